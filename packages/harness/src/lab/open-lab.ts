@@ -19,7 +19,13 @@ export interface LabNeeds extends Omit<LabPlan, 'openDisk'> {
 
 export async function openLab({ needsImages, ...needs }: LabNeeds): Promise<Lab> {
   const plan: LabPlan = { ...needs, openDisk: (path) => openDisk(path, needsImages) }
-  return isInside ? namespacesLab(plan) : loopbackLab(plan)
+  if (isInside) return namespacesLab(plan)
+  return loopbackLab(plan, process.platform === 'linux' ? new ProxiesNetwork() : null)
+}
+
+/** Builds a lab of folders and loopback ports with nothing between them: for measurements, and for tests that hurt only processes. */
+export function openPlainLab(needs: Omit<LabPlan, 'openDisk'>): Promise<Lab> {
+  return loopbackLab({ ...needs, openDisk: (path) => openDisk(path, false) }, null)
 }
 
 async function namespacesLab(plan: LabPlan): Promise<Lab> {
@@ -35,10 +41,9 @@ async function namespacesLab(plan: LabPlan): Promise<Lab> {
   return buildLab(plan, new NamespacesNetwork(star), new Map(places))
 }
 
-/** Builds a lab of loopback ports, for every user. On Linux proxies stand before the ports by which machines reach each other. */
-async function loopbackLab(plan: LabPlan): Promise<Lab> {
+/** Builds a lab of loopback ports, for every user. The proxies of `network` stand before the ports by which machines reach each other. */
+async function loopbackLab(plan: LabPlan, network: ProxiesNetwork | null): Promise<Lab> {
   const names = namesOf(plan.nodes)
-  const network = process.platform === 'linux' ? new ProxiesNetwork() : null
   const free = await freePorts(2 * names.length * plan.ports.length)
   const prefix = endWithThis()
   const places = new Map<string, Place>()

@@ -1,11 +1,8 @@
 // One node of this build, or of another.
-import { fileURLToPath } from 'node:url'
+import { launcher, THREADPOOL_SIZE } from '../store/quorate-serve.ts'
 import { type Launch, Restartable } from './restartable.ts'
 
-export const launcher: string = fileURLToPath(new URL('../../../cli/bin/quorate.js', import.meta.url))
-
-/** File system, LevelDB and DNS share libuv's pool, which must have its size before the process starts. */
-export const THREADPOOL_SIZE = '12'
+export { launcher }
 
 export interface NodePlan {
   readonly name: string

@@ -1,22 +1,25 @@
 // Reads the status of every node of a cluster of processes, through a client that is replaced when it fails.
-import { type Cache, connect } from '@quorate/client'
+import { type Cache, connect, type ConnectOptions } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 
 const TIMEOUT_MS = 1_000
 
 export class StatusReader {
   readonly #endpoints: readonly string[]
+  readonly #options: ConnectOptions
   #cache: Cache | null = null
 
-  constructor(endpoints: readonly string[]) {
+  constructor(endpoints: readonly string[], options: ConnectOptions = {}) {
     this.#endpoints = endpoints
+    this.#options = options
   }
 
   /** Returns the statuses of the nodes that answer; none while no node can be reached or there is no cluster yet. */
   async read(): Promise<NodeStatus[]> {
+    const { timeout = TIMEOUT_MS } = this.#options
     try {
-      this.#cache ??= await connect(this.#endpoints, { timeout: TIMEOUT_MS })
-      const reports = await this.#cache.status({ timeout: TIMEOUT_MS })
+      this.#cache ??= await connect(this.#endpoints, { ...this.#options, timeout })
+      const reports = await this.#cache.status({ timeout })
       // The form of the status is the node's own. It is not checked, as the tests only compare what is in it.
       const statuses = reports.flatMap(({ status }) =>
         status === null ? [] : [status as unknown as NodeStatus],

@@ -1,5 +1,8 @@
+/** Flags of a command by their names; `true` for a flag without a value. */
+export type Flags = Readonly<Record<string, string | number | true>>
+
 /** Returns the arguments of a command: `--name value` for each flag, and `--name` where the value is true. */
-export function flagsOf(flags: Readonly<Record<string, string | number | true>>): string[] {
+export function flagsOf(flags: Flags): string[] {
   return Object.entries(flags).flatMap(([name, value]) =>
     value === true ? [`--${name}`] : [`--${name}`, String(value)],
   )

@@ -6,21 +6,16 @@ import type { Store } from './store.ts'
 
 /** Longer than a node tries to carry a command out. */
 const TIMEOUT_MS = 8_000
-const quorate = quorateStore()
 let clients = 0
 
 class NotConnected extends Error {}
 
 export const quorateRedis: Store = {
-  ...quorate,
+  ...quorateStore({ flags: (machine) => ({ redis: machine.address('redis').listen }) }),
   name: 'quorate-redis',
   about: 'this build, used with a Redis client',
   features: ['counters'],
   ports: ['client', 'peer', 'redis'],
-  command: (machine, machines) => {
-    const { arguments: given, ...command } = quorate.command(machine, machines)
-    return { ...command, arguments: [...given, '--redis', machine.address('redis').listen] }
-  },
   connect: async (machines) => {
     // Clients are spread evenly, so that each machine has some, also one that is cut off.
     let at = clients++

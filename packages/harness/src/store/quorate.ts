@@ -1,117 +1,84 @@
 // Quorate as a store under test.
 import type { NodeStatus } from '@quorate/node'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { StateHashes } from '../check/state-hashes.ts'
+import type { Violation } from '../check/violation.ts'
 import type { Machine } from '../lab/machine.ts'
-import { describeStatus } from '../process/describe-status.ts'
-import { launcher, THREADPOOL_SIZE } from '../process/node-process.ts'
-import { StatusReader } from '../process/status-reader.ts'
 import { connectQuorate } from '../workload/quorate-client.ts'
-import { flagsOf } from './flags.ts'
+import type { Flags } from './flags.ts'
+import { QuorateCluster } from './quorate-cluster.ts'
 import { CatchingUp, isSettled } from './quorate-copies.ts'
+import { serveCommand, type ServeOptions } from './quorate-serve.ts'
 import type { Leading, Store } from './store.ts'
 
 /** Each look costs every node an answer. */
 const POLL_MS = 100
 
-export interface QuorateOptions {
+const UNDER_TEST: Flags = {
+  // The machines have networks of their own, in which nobody else is.
+  'insecure-network': true,
+  'allow-admin': true,
+  // Small, so that segments, checkpoints and snapshots turn over within a run.
+  'segment-bytes': 65_536,
+  'retain-bytes': 131_072,
+  'checkpoint-log-bytes': 65_536,
+  'checkpoint-ms-min': 200,
+  'checkpoint-ms-max': 1_000,
+  // Otherwise damage in a file that nobody reads shows only after a day.
+  'scrub-ms': 10_000,
+}
+
+export interface QuorateOptions extends Partial<ServeOptions> {
   readonly name?: string
   readonly about?: string
-  readonly shards?: number
-  /** Further flags of `quorate serve`; `true` for a flag without a value. */
-  readonly flags?: Readonly<Record<string, string | number | true>>
-  readonly environment?: Readonly<Record<string, string>>
-  /** `bin/quorate.js` of another build. */
-  readonly launcher?: string
 }
 
 /** Returns this repository's own build as a store, or a changed one for a control. */
 export function quorateStore(options: QuorateOptions = {}): Store {
-  const { shards = 4, flags = {}, environment = {} } = options
+  const { name = 'quorate', about = 'this build', shards = 4, flags = {} } = options
+  const serve: ServeOptions = {
+    ...options,
+    shards,
+    flags: (machine) => ({ ...UNDER_TEST, ...(typeof flags === 'function' ? flags(machine) : flags) }),
+  }
+  const observe = async <Seen>(
+    machines: readonly Machine[],
+    look: (cluster: QuorateCluster) => Promise<Seen>,
+  ): Promise<Seen> => {
+    const cluster = new QuorateCluster(machines, serve)
+    try {
+      return await look(cluster)
+    } finally {
+      await cluster.close()
+    }
+  }
   return {
-    name: options.name ?? 'quorate',
-    about: options.about ?? 'this build',
+    name,
+    about,
     features: ['versions', 'counters', 'quorate'],
     ports: ['client', 'peer'],
-    command: (machine, machines) => {
-      const own = { client: machine.address('client'), peer: machine.address('peer') }
-      return {
-        program: process.execPath,
-        arguments: [
-          options.launcher ?? launcher,
-          'serve',
-          ...flagsOf({
-            id: machine.name,
-            data: `${machine.disk.directory}/data`,
-            listen: own.client.listen,
-            'peer-listen': own.peer.listen,
-            'peer-advertise': own.peer.advertise,
-            // The machines have networks of their own, in which nobody else is.
-            'insecure-network': true,
-            'allow-admin': true,
-            bootstrap: machines.map((one) => `${one.name}=${one.address('peer').advertise}`).join(','),
-            shards,
-            // Small, so that segments, checkpoints and snapshots turn over within a run.
-            'segment-bytes': 65_536,
-            'retain-bytes': 131_072,
-            'checkpoint-log-bytes': 65_536,
-            'checkpoint-ms-min': 200,
-            'checkpoint-ms-max': 1_000,
-            // Otherwise damage in a file that nobody reads shows only after a day.
-            'scrub-ms': 10_000,
-            ...flags,
-          }),
-        ],
-        environment: { UV_THREADPOOL_SIZE: THREADPOOL_SIZE, ...environment },
-      }
-    },
-    connect: (machines) => connectQuorate(endpointsOf(machines)),
-    leaders: async (machines) => {
-      const reader = new StatusReader(endpointsOf(machines))
-      try {
-        return leadingOf(await reader.read())
-      } finally {
-        await reader.close()
-      }
-    },
-    whole: (machines, timeoutMs) => {
-      const catchingUp = new CatchingUp()
-      return until(machines, timeoutMs, (statuses) => catchingUp.isDone(statuses, machines.length))
-    },
-    settle: async (machines, timeoutMs) => {
-      const hashes = new StateHashes()
-      await until(machines, timeoutMs, (statuses) => {
-        for (const status of statuses) hashes.observe(status)
-        return isSettled(statuses, machines.length)
-      })
-      return hashes.violations
-    },
+    command: (machine, machines) => serveCommand(machine, machines, serve),
+    connect: (machines) => connectQuorate(machines.map((machine) => machine.address('client').listen)),
+    leaders: (machines) => observe(machines, async (cluster) => leadingOf(await cluster.statuses())),
+    whole: (machines, timeoutMs) => observe(machines, (cluster) => untilWhole(cluster, timeoutMs)),
+    settle: (machines, timeoutMs) => observe(machines, (cluster) => settle(cluster, timeoutMs)),
   }
 }
 
-function endpointsOf(machines: readonly Machine[]): string[] {
-  return machines.map((machine) => machine.address('client').listen)
+async function untilWhole(cluster: QuorateCluster, timeoutMs: number): Promise<void> {
+  const catchingUp = new CatchingUp()
+  const isWhole = (statuses: readonly NodeStatus[]): boolean =>
+    catchingUp.isDone(statuses, cluster.machines.length)
+  await cluster.waitFor('every group has all its copies', timeoutMs, isWhole, POLL_MS)
 }
 
-/** Reads the statuses of all nodes until they are as wanted. Throws if that takes longer. */
-async function until(
-  machines: readonly Machine[],
-  timeoutMs: number,
-  met: (statuses: readonly NodeStatus[]) => boolean,
-): Promise<void> {
-  const reader = new StatusReader(endpointsOf(machines))
-  const deadlineMs = performance.now() + timeoutMs
-  try {
-    for (let statuses = await reader.read(); !met(statuses); statuses = await reader.read()) {
-      if (performance.now() > deadlineMs)
-        throw new Error(
-          `copies are missing after ${timeoutMs} ms:\n${statuses.map(describeStatus).join('\n')}`,
-        )
-      await sleep(POLL_MS)
-    }
-  } finally {
-    await reader.close()
+async function settle(cluster: QuorateCluster, timeoutMs: number): Promise<readonly Violation[]> {
+  const hashes = new StateHashes()
+  const isLevel = (statuses: readonly NodeStatus[]): boolean => {
+    for (const status of statuses) hashes.observe(status)
+    return isSettled(statuses, cluster.machines.length)
   }
+  await cluster.waitFor('all copies are at the same index', timeoutMs, isLevel, POLL_MS)
+  return hashes.violations
 }
 
 function leadingOf(statuses: readonly NodeStatus[]): Leading[] {

@@ -1,0 +1,49 @@
+// The command that runs one node of Quorate on a machine. Tests and benchmarks start every node of a cluster with it.
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { Command, Machine } from '../lab/machine.ts'
+import { type Flags, flagsOf } from './flags.ts'
+
+/** `bin/quorate.js` of this build. */
+export const launcher: string = fileURLToPath(new URL('../../../cli/bin/quorate.js', import.meta.url))
+
+/** File system, LevelDB and DNS share libuv's pool, which must have its size before the process starts. */
+export const THREADPOOL_SIZE = '12'
+
+export interface ServeOptions {
+  readonly shards: number
+  /** Further flags of `quorate serve`, for all machines or for each. They replace those that `serveCommand` gives. */
+  readonly flags?: Flags | ((machine: Machine) => Flags)
+  readonly environment?: Readonly<Record<string, string>>
+  /** `bin/quorate.js` of another build. */
+  readonly launcher?: string | undefined
+  /** Arguments of Node itself, before the launcher. */
+  readonly nodeArguments?: readonly string[]
+}
+
+/**
+ * Returns `quorate serve` with a user's defaults, for a machine with the ports `client` and `peer`. A machine that is not among
+ * the founders joins through them.
+ */
+export function serveCommand(machine: Machine, founders: readonly Machine[], options: ServeOptions): Command {
+  const { shards, flags = {}, environment, nodeArguments = [] } = options
+  const peer = machine.address('peer')
+  const peerOf = (one: Machine): string => one.address('peer').advertise
+  const entry = founders.includes(machine)
+    ? { bootstrap: founders.map((one) => `${one.name}=${peerOf(one)}`).join(), shards }
+    : { join: founders.map(peerOf).join() }
+  const serveArguments = flagsOf({
+    id: machine.name,
+    data: path.resolve(machine.disk.directory, 'data'),
+    listen: machine.address('client').listen,
+    'peer-listen': peer.listen,
+    ...(peer.advertise === peer.listen ? {} : { 'peer-advertise': peer.advertise }),
+    ...entry,
+    ...(typeof flags === 'function' ? flags(machine) : flags),
+  })
+  return {
+    program: process.execPath,
+    arguments: [...nodeArguments, path.resolve(options.launcher ?? launcher), 'serve', ...serveArguments],
+    environment: { UV_THREADPOOL_SIZE: THREADPOOL_SIZE, ...environment },
+  }
+}

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { findElections } from '../src/load/elections.ts'
+import { findElections } from '../src/workload/elections.ts'
 import type { FaultRecord, LeadingRecord } from '../src/trial/result.ts'
 
 const at = (atMs: number, machine: string, term: number): LeadingRecord => ({

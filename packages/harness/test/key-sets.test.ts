@@ -1,6 +1,6 @@
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { KeySets } from '../src/load/key-sets.ts'
+import { KeySets } from '../src/workload/key-sets.ts'
 
 const MINUTE_MS = 60_000
 

@@ -2,9 +2,9 @@
 import { createSeededRandom } from '@quorate/runtime'
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
-import { openBench } from '../src/load/bench.ts'
-import type { Surroundings } from '../src/load/workload.ts'
-import { workloads } from '../src/load/workloads.ts'
+import { openContext } from '../src/workload/context.ts'
+import type { Surroundings } from '../src/workload/workload.ts'
+import { workloads } from '../src/workload/workloads.ts'
 import type { Store } from '../src/store/store.ts'
 import type { Operation } from '../src/workload/history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
@@ -108,7 +108,7 @@ async function findings(name: string, flaws: Flaws): Promise<readonly string[]> 
   if (workload === undefined) throw new Error(`there is no workload ${name}`)
   const store = new MemoryStore(flaws)
   const history: Operation[] = []
-  const { bench, check } = openBench({
+  const { context, check } = openContext({
     store: {} as Store,
     machines: [],
     // Overload multiplies them.
@@ -117,7 +117,7 @@ async function findings(name: string, flaws: Flaws): Promise<readonly string[]> 
     connect: async () => store.connect(),
     record: (operation) => void history.push(operation),
   })
-  const load = await workload.start(bench)
+  const load = await workload.start(context)
   while (history.length < OPERATIONS) {
     await turn()
     check()

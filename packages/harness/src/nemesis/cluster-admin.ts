@@ -1,7 +1,7 @@
 // Orders of an operator, given while other faults go on.
 import type { Cache } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
-import { isQuorate } from '../load/cache-of.ts'
+import { isQuorate } from '../workload/cache-of.ts'
 import type { Field } from './nemesis.ts'
 
 /** Resolves with null while there is nobody to connect to. */

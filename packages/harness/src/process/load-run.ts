@@ -12,20 +12,11 @@ import {
 } from '../workload/history.ts'
 import { keysOf, type WorkloadShape } from '../workload/plan.ts'
 import { connectQuorate } from '../workload/quorate-client.ts'
+import { realClock } from '../workload/real-clock.ts'
 import type { StallMeter } from './stall-meter.ts'
-import { readAllKeys, runWorker, type WorkerClock, type WorkloadClient } from '../workload/worker.ts'
+import { readAllKeys, runWorker, type WorkloadClient } from '../workload/worker.ts'
 
 const FINAL_READ_ATTEMPTS = 4
-
-export const realClock: WorkerClock = {
-  nowMs: () => performance.now(),
-  // The shortest timer takes a whole millisecond, so a load without pauses uses none.
-  sleep: (delayMs) =>
-    new Promise((resolve) => {
-      if (delayMs < 1) setImmediate(resolve)
-      else setTimeout(resolve, delayMs)
-    }),
-}
 
 export interface LoadOptions {
   readonly endpoints: readonly string[]

@@ -1,6 +1,6 @@
 // A client that only scans all entries, now and then, in half of the runs.
 import type { Operation } from '../workload/history.ts'
-import { scanKeys } from '../workload/scan.ts'
+import { scanKeys } from '../workload/scan-reads.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { createSimulatedClient } from './simulated-client.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'

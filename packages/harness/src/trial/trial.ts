@@ -3,8 +3,8 @@ import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeOperation, type Violation } from '../check/violation.ts'
 import type { Lab } from '../lab/lab.ts'
-import { openBench } from '../load/bench.ts'
-import type { Load, Workload } from '../load/workload.ts'
+import { openContext } from '../workload/context.ts'
+import type { Load, Workload } from '../workload/workload.ts'
 import type { Nemesis } from '../nemesis/nemesis.ts'
 import { workloadClient } from '../store/client.ts'
 import type { Store } from '../store/store.ts'
@@ -64,9 +64,9 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   const record = (operation: Operation): void => void history.push(operation)
   beganMs = performance.now()
   const leaders = new LeaderWatch(store, machines, now)
-  const { bench, check } = openBench({ store, machines, clients, random, connect, record })
+  const { context, check } = openContext({ store, machines, clients, random, connect, record })
   const loads: Load[] = []
-  for (const workload of workloads) loads.push(await workload.start(bench))
+  for (const workload of workloads) loads.push(await workload.start(context))
   const rate = new RateMeter(() => history.length, now)
   const calmMs = calmOf(lengthMs)
   await sleep(calmMs)

@@ -1,9 +1,9 @@
 // Clients of a workload, each of which repeats one step until the workload ends.
 import type { Random } from '@quorate/runtime'
-import { realClock } from '../process/load-run.ts'
-import type { Operation } from '../workload/history.ts'
-import type { PlannedOperation } from '../workload/plan.ts'
-import { runOperation, type WorkloadClient } from '../workload/worker.ts'
+import { realClock } from './real-clock.ts'
+import type { Operation } from './history.ts'
+import type { PlannedOperation } from './plan.ts'
+import { runOperation, type WorkloadClient } from './worker.ts'
 
 const THINK_MS = 10
 

@@ -1,5 +1,5 @@
 // The workloads that have a name.
-import { mixedShape } from '../workload/plan.ts'
+import { mixedShape } from './plan.ts'
 import { fills } from './fills.ts'
 import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'

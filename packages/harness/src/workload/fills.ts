@@ -1,11 +1,11 @@
 // `getOrSet` with loaders that are slow, fail, find nothing or never end: one loads, the others wait, and no lease stays.
 import { checkFills } from '../check/fills.ts'
 import type { Violation } from '../check/violation.ts'
-import { realClock } from '../process/load-run.ts'
+import { realClock } from './real-clock.ts'
 import { drawFill } from '../simulation/fill-mix.ts'
 import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
-import { FillCall, type FillOperation } from '../workload/fill-call.ts'
-import type { FillPlan } from '../workload/fill-plan.ts'
+import { FillCall, type FillOperation } from './fill-call.ts'
+import type { FillPlan } from './fill-plan.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Workload } from './workload.ts'
 
@@ -21,18 +21,18 @@ export const fills: Workload = {
   name: 'fills',
   about: 'getOrSet with loaders that are slow, fail or never end',
   needs: ['quorate'],
-  start: async (bench) => {
+  start: async (context) => {
     const operations: FillOperation[] = []
     const violations: Violation[] = []
     const calls: FillCall[] = []
-    const chance = new SeededRandom(Math.floor(bench.random.next() * CHANCE_MAX), 'fills')
+    const chance = new SeededRandom(Math.floor(context.random.next() * CHANCE_MAX), 'fills')
     const begin = (plan: FillPlan, process: string, loaded = new Map<unknown, number>()): FillCall => {
       const call = new FillCall(plan, {
         process,
         clock: realClock,
         record: (operation) => {
           operations.push(operation)
-          bench.record(operation)
+          context.record(operation)
         },
         violate: (message) => void violations.push({ checker: 'fills', message, operations: [] }),
         loaded,
@@ -40,7 +40,7 @@ export const fills: Workload = {
       calls.push(call)
       return call
     }
-    const clients = await bench.repeat(
+    const clients = await context.repeat(
       'fills',
       async ({ name, client }) => {
         const loaded = new Map<unknown, number>()
@@ -57,7 +57,7 @@ export const fills: Workload = {
       judge: async () => {
         // What loads behind a stale value has ended with its client, and nobody heard how.
         for (const call of calls) call.lost()
-        const client = await bench.connect()
+        const client = await context.connect()
         for (let at = 0; at < KEYS; at += 1) {
           const key = `fills-${at}`
           const from = operations.length

@@ -3,7 +3,7 @@ import type { Cache } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { checkElements, type WholeRead } from '../check/elements.ts'
 import type { Violation } from '../check/violation.ts'
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from './history.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Workload } from './workload.ts'
 
@@ -17,16 +17,16 @@ export const set: Workload = {
   name: 'set',
   about: 'unique elements, none of which a scan of all may miss',
   needs: ['quorate'],
-  start: async (bench) => {
+  start: async (context) => {
     const sets = [new ElementSet(0)]
     let reads = 0
-    const adding = await bench.repeat('set', async ({ name, run }) => {
+    const adding = await context.repeat('set', async ({ name, run }) => {
       let newest = sets.at(-1)
       if (newest === undefined || newest.size === ELEMENTS_MAX)
         sets.push((newest = new ElementSet(sets.length)))
       newest.adds.push(await run({ f: 'set', key: newest.next(), argument: name }))
     })
-    const reading = await bench.repeat(
+    const reading = await context.repeat(
       'set-reader',
       async ({ name, client, random }) => {
         const one = sets[Math.floor(random.next() * sets.length)]
@@ -37,7 +37,7 @@ export const set: Workload = {
     return {
       stop: async () => void (await Promise.all([adding.stop(), reading.stop()])),
       judge: async () => {
-        const client = await bench.connect()
+        const client = await context.connect()
         const violations: Violation[] = []
         for (const one of sets) violations.push(...(await one.judge(cacheOf(client))))
         await client.close()

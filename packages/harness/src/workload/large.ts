@@ -1,6 +1,6 @@
 // Values of 1 MB among small ones.
 import { crc16 } from '@quorate/protocol'
-import type { WorkloadShape } from '../workload/plan.ts'
+import type { WorkloadShape } from './plan.ts'
 import { findElections, spreadLeaders } from './elections.ts'
 import { startKeyed } from './keyed.ts'
 import { withLongValues } from './long-values.ts'
@@ -22,9 +22,9 @@ const lengthOf = (name: string): number => (crc16(Buffer.from(name)) % ONE_IN ==
 export const large: Workload = {
   name: 'large',
   about: 'values of 1 MB among small ones, which cost no leader its place',
-  start: async (bench) => {
-    const leading = await spreadLeaders(bench)
-    const load = await startKeyed(bench, 'large', shape, { wrap: (one) => withLongValues(one, lengthOf) })
+  start: async (context) => {
+    const leading = await spreadLeaders(context)
+    const load = await startKeyed(context, 'large', shape, { wrap: (one) => withLongValues(one, lengthOf) })
     return { ...load, lacks: (seen) => findElections(seen, leading) }
   },
 }

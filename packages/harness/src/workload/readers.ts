@@ -9,15 +9,15 @@ const KEYS = 8
 export const readers: Workload = {
   name: NAME,
   about: 'some clients write, others only read and have no reason to look for another leader',
-  start: async (bench) => {
+  start: async (context) => {
     const shape = {
       registerKeys: KEYS,
       counterKeys: 0,
       thinkMsMean: 10,
       weights: { get: 0, set: 1, cas: 0, incr: 0, del: 0 },
     }
-    const writing = await startKeyed(bench, NAME, shape, { alsoRead: () => reading.history })
-    const reading = await bench.repeat(`${NAME}-only`, async ({ run, random }) => {
+    const writing = await startKeyed(context, NAME, shape, { alsoRead: () => reading.history })
+    const reading = await context.repeat(`${NAME}-only`, async ({ run, random }) => {
       const key = writing.keys()[Math.floor(random.next() * KEYS)]
       if (key !== undefined) await run({ f: 'get', key })
     })

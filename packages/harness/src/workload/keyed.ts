@@ -5,13 +5,13 @@ import { checkLifetimes } from '../check/lifetime.ts'
 import { checkLinearizable } from '../check/linearizable.ts'
 import { checkPresence } from '../check/presence.ts'
 import type { Violation } from '../check/violation.ts'
-import { realClock } from '../process/load-run.ts'
-import type { Operation, Seen } from '../workload/history.ts'
-import type { WorkloadShape } from '../workload/plan.ts'
-import { readAllKeys } from '../workload/worker.ts'
+import { realClock } from './real-clock.ts'
+import type { Operation, Seen } from './history.ts'
+import type { WorkloadShape } from './plan.ts'
+import { readAllKeys } from './worker.ts'
 import type { ClientsOptions, Step } from './clients.ts'
 import { KeySets } from './key-sets.ts'
-import type { Bench, Load, Workload } from './workload.ts'
+import type { WorkloadContext, Load, Workload } from './workload.ts'
 
 const FINAL_READ_ATTEMPTS = 4
 /** A key may stay so much longer than its time: the log clock stands still while nobody leads. */
@@ -34,23 +34,23 @@ export function keyedWorkload(
   about: Pick<Workload, 'name' | 'about' | 'needs'>,
   shape: WorkloadShape,
 ): Workload {
-  return { ...about, start: (bench) => startKeyed(bench, about.name, shape) }
+  return { ...about, start: (context) => startKeyed(context, about.name, shape) }
 }
 
 export async function startKeyed(
-  bench: Bench,
+  context: WorkloadContext,
   name: string,
   shape: WorkloadShape,
   options: KeyedOptions = {},
 ): Promise<KeyedLoad> {
   const { wrap = (client) => client, alsoRead = () => [] } = options
-  const sets = new KeySets({ suffix: `.${name}`, ...shape }, bench.random)
+  const sets = new KeySets({ suffix: `.${name}`, ...shape }, context.random)
   const step: Step = async ({ name: process, run }) => {
     const planner = sets.plannerOf(process)
     const { key, seen } = await run(planner.next())
     if (seen !== null) planner.saw(key, seen)
   }
-  const clients = await bench.repeat(name, step, { ...options, thinkMs: shape.thinkMsMean })
+  const clients = await context.repeat(name, step, { ...options, thinkMs: shape.thinkMsMean })
   return {
     history: clients.history,
     keys: () => sets.current(),
@@ -59,9 +59,9 @@ export async function startKeyed(
       const last: Operation[] = []
       const record = (operation: Operation): void => {
         last.push(operation)
-        bench.record(operation)
+        context.record(operation)
       }
-      const client = wrap(await bench.connect())
+      const client = wrap(await context.connect())
       const reader = { process: `${name}-0`, client, clock: realClock, record }
       const keys = sets.all()
       const finalReads = await readAllKeys(reader, keys, FINAL_READ_ATTEMPTS)

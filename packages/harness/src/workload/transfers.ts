@@ -2,7 +2,7 @@
 import type { Cache, Change } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import type { Violation } from '../check/violation.ts'
-import type { Operation } from '../workload/history.ts'
+import type { Operation } from './history.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Worker } from './clients.ts'
 import type { Workload } from './workload.ts'
@@ -22,10 +22,10 @@ export const transfers: Workload = {
   name: 'transfers',
   about: 'sums over several keys, which transactions keep',
   needs: ['quorate'],
-  start: async (bench) => {
+  start: async (context) => {
     const violations: Violation[] = []
     let proved = 0
-    const clients = await bench.repeat('transfer', async (worker) => {
+    const clients = await context.repeat('transfer', async (worker) => {
       const { client, random } = worker
       const bank = Math.floor(random.next() * BANKS)
       const balances = await balancesOf(worker, bank)
@@ -49,7 +49,7 @@ export const transfers: Workload = {
     return {
       stop: () => clients.stop(),
       judge: async () => {
-        const client = await bench.connect()
+        const client = await context.connect()
         const cache = cacheOf(client)
         for (let bank = 0; bank < BANKS; bank += 1)
           violations.push(...judged(bank, await lastOf(cache, bank)))

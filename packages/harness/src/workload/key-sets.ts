@@ -1,6 +1,6 @@
 // The keys of a workload. Clients leave them for new ones from time to time, so that no key has a history that is too long to judge.
 import type { Random } from '@quorate/runtime'
-import { keysOf, Planner, type WorkloadShape } from '../workload/plan.ts'
+import { keysOf, Planner, type WorkloadShape } from './plan.ts'
 
 /** The more operations of a key have an unknown outcome, the more orders have to be tried. A minute brings few, whatever is hurt. */
 const LAST_MS = 60_000

@@ -1,5 +1,5 @@
 // Lets a client write long values, of which the history has only the short names.
-import type { Outcome, WorkloadClient } from '../workload/worker.ts'
+import type { Outcome, WorkloadClient } from './worker.ts'
 
 const END = '|'
 /** Made once: the clients share the machine with the store, which has to be the one that is busy. */

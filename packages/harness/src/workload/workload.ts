@@ -4,12 +4,12 @@ import type { Violation } from '../check/violation.ts'
 import type { Machine } from '../lab/machine.ts'
 import type { Feature, Store } from '../store/store.ts'
 import type { FaultRecord, Finding, LeadingRecord } from '../trial/result.ts'
-import type { Operation } from '../workload/history.ts'
-import type { WorkloadClient } from '../workload/worker.ts'
+import type { Operation } from './history.ts'
+import type { WorkloadClient } from './worker.ts'
 import type { Clients, ClientsOptions, Step } from './clients.ts'
 
 /** What a workload works with. */
-export interface Bench {
+export interface WorkloadContext {
   readonly store: Store
   readonly machines: readonly Machine[]
   readonly clients: number
@@ -44,5 +44,5 @@ export interface Workload {
   readonly needs?: readonly Feature[]
   /** It asks for so much that operations run into their deadline, also without a fault. */
   readonly overloads?: true
-  start(bench: Bench): Promise<Load>
+  start(context: WorkloadContext): Promise<Load>
 }

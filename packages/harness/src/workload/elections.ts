@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Leading } from '../store/store.ts'
 import type { Finding } from '../trial/result.ts'
 import { isQuorate } from './cache-of.ts'
-import type { Bench, Surroundings } from './workload.ts'
+import type { WorkloadContext, Surroundings } from './workload.ts'
 
 const HAND_OVER_ATTEMPTS = 20
 /** A new leader tells that it leads within this time, ms. */
@@ -35,11 +35,11 @@ export function findElections({ faults, leaders }: Surroundings, before: readonl
  * Spreads the leaders of a Quorate cluster evenly over its nodes. Otherwise it does so itself after some time, and that looks like an
  * election. Other stores stay as they are. Resolves with who leads what then.
  */
-export async function spreadLeaders(bench: Bench): Promise<readonly Leading[]> {
-  const client = await bench.connect()
+export async function spreadLeaders(context: WorkloadContext): Promise<readonly Leading[]> {
+  const client = await context.connect()
   if (isQuorate(client)) await spread(client.cache)
   await client.close()
-  return (await bench.store.leaders?.(bench.machines)) ?? []
+  return (await context.store.leaders?.(context.machines)) ?? []
 }
 
 async function spread(cache: Cache): Promise<void> {

@@ -1,6 +1,6 @@
 // The client's own interface, for workloads that need more than single operations.
 import type { Cache } from '@quorate/client'
-import type { WorkloadClient } from '../workload/worker.ts'
+import type { WorkloadClient } from './worker.ts'
 
 /** Throws for a client of another store: the workload has to say that it needs `quorate`. */
 export function cacheOf(client: WorkloadClient): Cache {

@@ -1,8 +1,8 @@
 // More clients than the store can serve at once: it has to refuse some, and to stay as it is otherwise.
 import { timeUntilServed } from '../trial/probe.ts'
 import type { Finding } from '../trial/result.ts'
-import type { Operation } from '../workload/history.ts'
-import type { WorkloadShape } from '../workload/plan.ts'
+import type { Operation } from './history.ts'
+import type { WorkloadShape } from './plan.ts'
 import { findElections, spreadLeaders } from './elections.ts'
 import { startKeyed } from './keyed.ts'
 import { withLongValues } from './long-values.ts'
@@ -33,10 +33,10 @@ export const overload: Workload = {
   about: 'more clients than can be served at once: some are refused, and nothing else happens',
   needs: ['quorate'],
   overloads: true,
-  start: async (bench) => {
-    const leading = await spreadLeaders(bench)
-    const load = await startKeyed(bench, 'overload', shape, {
-      count: bench.clients * TIMES_CLIENTS,
+  start: async (context) => {
+    const leading = await spreadLeaders(context)
+    const load = await startKeyed(context, 'overload', shape, {
+      count: context.clients * TIMES_CLIENTS,
       wrap: (client) => {
         const long = withLongValues(client, () => LENGTH)
         return { ...long, execute: (planned) => long.execute({ ...planned, timeout: TIMEOUT_MS }) }
@@ -46,7 +46,7 @@ export const overload: Workload = {
     return {
       ...load,
       judge: async () => {
-        servedMs = await timeUntilServed(() => bench.connect(), SERVED_MS_MAX)
+        servedMs = await timeUntilServed(() => context.connect(), SERVED_MS_MAX)
         return load.judge()
       },
       lacks: (seen) => [

@@ -1,7 +1,7 @@
-// Lists what the nodes of a cluster report of themselves, and tells whether every shard is served.
+// Lists what the nodes of a cluster report of themselves, and sums it up for each shard.
 import type { NodeReport, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-import { META_GROUP } from '@quorate/protocol'
+import { judgeGroups } from '@quorate/protocol'
 
 /** Stands in the list for a node that did not answer. */
 export interface UnreachableNode {
@@ -70,32 +70,21 @@ export function summariseShards(
   nodes: readonly ListedNode[],
   map: Pick<ShardMap, 'groups'> = { groups: [] },
 ): ShardSummary[] {
-  const hosted = nodes.flatMap((node) => node.shards)
-  const groups = new Set([...hosted, ...map.groups].map(({ group }) => group))
-  return [...groups]
-    .toSorted((a, b) => a - b)
-    .map((group) => {
-      const replicas = nodes.flatMap((node) =>
-        node.shards.filter((shard) => shard.group === group).map((shard) => ({ ...shard, node: node.id })),
-      )
-      // If two nodes both believe to lead, the one with the higher term is right.
-      const leading = replicas
-        .filter(({ role, servesReads, state }) => role === 'leader' && servesReads && state === 'live')
-        .toSorted((a, b) => b.term - a.term)[0]
-      const commitIndex = Math.max(0, ...replicas.map((replica) => replica.commitIndex))
-      return {
-        group,
-        leader: leading?.node ?? null,
-        term: Math.max(0, ...replicas.map(({ term }) => term)),
-        commitIndex,
-        lagMax: Math.max(0, ...replicas.map(({ appliedIndex }) => commitIndex - appliedIndex)),
-        ...contentOf(leading ?? replicas[0]),
-        replicas: replicas.length,
-        failing: replicas
-          .filter(({ state }) => state !== 'live')
-          .map(({ node, state, reason }) => `${node} ${state}${reason === null ? '' : `: ${reason}`}`),
-      }
-    })
+  return judgeGroups<ShardStatus>(nodes, map).map(({ group, leader, replicas }) => {
+    const commitIndex = Math.max(0, ...replicas.map((replica) => replica.commitIndex))
+    return {
+      group,
+      leader: leader?.node ?? null,
+      term: Math.max(0, ...replicas.map(({ term }) => term)),
+      commitIndex,
+      lagMax: Math.max(0, ...replicas.map(({ appliedIndex }) => commitIndex - appliedIndex)),
+      ...contentOf(leader ?? replicas[0]),
+      replicas: replicas.length,
+      failing: replicas
+        .filter(({ state }) => state !== 'live')
+        .map(({ node, state, reason }) => `${node} ${state}${reason === null ? '' : `: ${reason}`}`),
+    }
+  })
 }
 
 /** Fills in 0 for what a node of an older version does not report. */
@@ -108,17 +97,4 @@ function contentOf(
   const { keys = 0, bytes = 0, hits = 0, misses = 0, evictions = 0, expiries = 0 } = shard ?? {}
   const { lastVersion = 0, slots = 0 } = shard ?? {}
   return { keys, bytes, hits, misses, evictions, expiries, lastVersion, slots }
-}
-
-/**
- * Returns the groups that nobody serves: none if all is well. `expected`: the groups that there must be, if they are known, as a cluster that
- * is still forming reports fewer.
- */
-export function unservedGroups(
-  summaries: readonly ShardSummary[],
-  expected: readonly number[] = [META_GROUP],
-): number[] {
-  const served = new Set(summaries.filter(({ leader }) => leader !== null).map(({ group }) => group))
-  const known = new Set([...expected, ...summaries.map(({ group }) => group)])
-  return [...known].filter((group) => !served.has(group)).toSorted((a, b) => a - b)
 }

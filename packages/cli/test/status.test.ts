@@ -2,7 +2,7 @@ import { QuorateError } from '@quorate/protocol'
 import type { NodeReport } from '@quorate/client'
 import type { SlotMoveStatus } from '@quorate/node'
 import { beforeEach, expect, test, vi } from 'vitest'
-import { listNodes, summariseShards, unservedGroups } from '../src/cluster-status.ts'
+import { listNodes, summariseShards } from '../src/cluster-status.ts'
 import {
   answered,
   nodeStatus,
@@ -139,11 +139,4 @@ test('lag is counted from the highest commit index known', () => {
     nodeStatus('n2', [shardStatus(1, 'follower', { commitIndex: 12, appliedIndex: 10 })]),
   ])
   expect(summary).toMatchObject({ commitIndex: 20, lagMax: 10 })
-})
-
-test('shards that a forming cluster does not have yet count as unserved', () => {
-  const summaries = summariseShards([nodeStatus('n1', [shardStatus(0, 'leader'), shardStatus(1, 'leader')])])
-  expect(unservedGroups(summaries)).toEqual([])
-  expect(unservedGroups(summaries, [0, 1, 2, 3])).toEqual([2, 3])
-  expect(unservedGroups([])).toEqual([0])
 })

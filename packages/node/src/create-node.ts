@@ -37,7 +37,7 @@ import { type CompleteOptions, completeOptions } from './life/complete-options.t
 import { handOver, transferLeadership } from './fitness/hand-over.ts'
 import { completeSettings } from './settings.ts'
 import { nodeMeasures } from './report/measures.ts'
-import { check, factsOf, readinessOf } from './report/readiness.ts'
+import { factsOf, readinessOf } from './report/readiness.ts'
 import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
 import { stayForCopies } from './life/stay-for-copies.ts'
 import { Ticker } from './life/ticker.ts'
@@ -244,7 +244,11 @@ class Node implements QuorateNode {
     const isEnding = this.#isLeaving || this.#stopping !== undefined
     const running = this.#phase === 'running' && this.#isOpen && !isEnding
     const phase = isEnding ? 'stopping' : this.#phase
-    const first = check('running', running, running || phase !== 'running' ? phase : 'starting')
+    const first = {
+      name: 'running',
+      ok: running,
+      detail: running || phase !== 'running' ? phase : 'starting',
+    }
     return this.#parts === null || !running ? [first] : [first, ...readinessOf(factsOf(this.#parts))]
   }
 

@@ -1,5 +1,5 @@
 // The reports of a node about itself: its status document, its numbers, and whether it can do its part.
-import type { ErrorCode } from '@quorate/protocol'
+import type { ErrorCode, HealthCheck } from '@quorate/protocol'
 import type { Durations } from '@quorate/storage'
 
 /** The document of `quorate status -o json`, one per node. Stable; fields are only added. */
@@ -271,10 +271,5 @@ export interface RequestCount {
   readonly count: number
 }
 
-export interface ReadinessCheck {
-  /** `running`, `storage`, `cluster`, `map`, `copies`, `meta group`, `shard 3`. */
-  readonly name: string
-  readonly ok: boolean
-  /** Why the check failed, or what it found, in a few words. */
-  readonly detail: string
-}
+/** A line of `/readyz`. Its name is `running`, `storage`, `cluster`, `map`, `copies`, `meta group`, or like `shard 3`. */
+export type ReadinessCheck = HealthCheck

@@ -36,6 +36,17 @@ export {
   encodeSlots,
   type SlotMove,
 } from './operator/slot-move.ts'
+export {
+  areServed,
+  type HealthCheck,
+  healthCheck,
+  judgeGroups,
+  replicaCheck,
+  type ReplicaStanding,
+  type ReplicaStatus,
+  servingLeader,
+  unservedGroups,
+} from './health.ts'
 export { type ClusterId, type DirId, type GroupId, META_GROUP } from './identity.ts'
 export { peerFrameTypes } from './frame-types.ts'
 export { assertKey, borrowKey, encodeKey } from './key.ts'

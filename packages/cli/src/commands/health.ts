@@ -4,7 +4,7 @@ import { type Command, Option } from 'commander'
 import { accessOf } from '../access.ts'
 import { parseAddress } from '../arguments.ts'
 import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
-import { listNodes, summariseShards } from '../cluster-status.ts'
+import { listNodes } from '../cluster-status.ts'
 import { paint } from '../color.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
@@ -63,7 +63,7 @@ async function healthOfCluster(
   call: CallOptions,
 ): Promise<ExitCode> {
   const nodes = listNodes(await cache.status(call))
-  return report(context, options, healthOf(cache.shardMap(), nodes, summariseShards(nodes)))
+  return report(context, options, healthOf(cache.shardMap(), nodes))
 }
 
 async function report(context: CliContext, options: ClientOptions, health: Health): Promise<ExitCode> {

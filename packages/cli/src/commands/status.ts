@@ -1,6 +1,7 @@
 // `quorate status`
+import { unservedGroups } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
-import { listNodes, summariseShards, unservedGroups } from '../cluster-status.ts'
+import { listNodes, summariseShards } from '../cluster-status.ts'
 import { nodeTable, shardTable } from '../cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
@@ -22,7 +23,8 @@ export const addStatus: AddCommand = (program, context, finish) => {
       finish(
         await withCache(context, options, async (cache, call) => {
           const nodes = listNodes(await cache.status(call))
-          const shards = summariseShards(nodes, cache.shardMap())
+          const map = cache.shardMap()
+          const shards = summariseShards(nodes, map)
           const moving = await movingSlots(nodes, cache, call)
           await printList(context, options, {
             records: nodes,
@@ -33,7 +35,7 @@ export const addStatus: AddCommand = (program, context, finish) => {
               return `${tables}${movingSlotsTable(moving, color)}`
             },
           })
-          return unservedGroups(shards).length === 0 ? exitCodes.done : exitCodes.unhealthy
+          return unservedGroups(nodes, map).length === 0 ? exitCodes.done : exitCodes.unhealthy
         }),
       )
     })

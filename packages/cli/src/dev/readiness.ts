@@ -1,10 +1,11 @@
 // Waits until a cluster serves: every shard has a leader that answers reads.
+import type { ShardMap } from '@quorate/client'
 import { messageOf } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type ListedNode, listNodes, summariseShards, unservedGroups } from '../cluster-status.ts'
+import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { Access } from '../access.ts'
 import type { CallOptions, CliContext } from '../context.ts'
-import { META_GROUP, QuorateError } from '@quorate/protocol'
+import { META_GROUP, QuorateError, unservedGroups } from '@quorate/protocol'
 import { showProgress } from '../progress.ts'
 
 const pollMs = 100
@@ -47,13 +48,13 @@ async function whatIsMissing(
   call: CallOptions & Access,
 ): Promise<string | null> {
   try {
-    const { nodes, groups } = await lookAt(context, addresses, call)
+    const { nodes, map } = await lookAt(context, addresses, call)
     if (nodes.length < addresses.length) return `the cluster has ${nodes.length} of ${addresses.length} nodes`
     const absent = nodes.filter(({ state }) => state !== 'serving')
     if (absent.length > 0) return absent.map(({ id, state }) => `${id} is ${state}`).join(', ')
     // The founder opens the shards when all nodes are in.
-    if (groups.every((group) => group === META_GROUP)) return 'the shards are opened'
-    const unserved = unservedGroups(summariseShards(nodes), groups)
+    if (map.groups.every(({ group }) => group === META_GROUP)) return 'the shards are opened'
+    const unserved = unservedGroups(nodes, map)
     return unserved.length === 0 ? null : `no leader for shard ${unserved.join(', ')}`
   } catch (error) {
     if (error instanceof QuorateError && error.code === 'CANNOT_CONNECT') return 'no node answers yet'
@@ -63,8 +64,8 @@ async function whatIsMissing(
 
 interface Seen {
   readonly nodes: readonly ListedNode[]
-  /** Groups in the shard map. Their ids are not the first ones any more once shards were retired. */
-  readonly groups: readonly number[]
+  /** Names the groups: their ids are not the first ones any more once shards were retired. */
+  readonly map: ShardMap
 }
 
 async function lookAt(
@@ -75,7 +76,7 @@ async function lookAt(
   const cache = await context.connect(addresses, call)
   try {
     const nodes = listNodes(await cache.status(call))
-    return { nodes, groups: cache.shardMap().groups.map(({ group }) => group) }
+    return { nodes, map: cache.shardMap() }
   } finally {
     await cache.close()
   }

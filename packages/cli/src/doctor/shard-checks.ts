@@ -1,8 +1,7 @@
 // Checks of shards: whether they are served, whole, and spread.
 import type { NodeView } from '@quorate/client'
-import { META_GROUP } from '@quorate/protocol'
+import { META_GROUP, unservedGroups } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
-import { unservedGroups } from '../cluster-status.ts'
 import { counted } from '../operator/sizes.ts'
 import { type Check, type Facts, type Finding, shardsNamed, withPlan } from './finding.ts'
 
@@ -12,8 +11,8 @@ const shardsOf = ({ map }: Pick<Facts, 'map'>): { readonly group: number; readon
     .filter(({ group }) => group !== META_GROUP)
     .map(({ group }) => ({ group, hosts: nodesOf(map, group) }))
 
-export const unservedShards: Check = ({ shards, map }) => {
-  const unserved = unservedGroups(shards)
+export const unservedShards: Check = ({ nodes, map }) => {
+  const unserved = unservedGroups(nodes, map)
   if (unserved.length === 0) return []
   const hosts = [...new Set(unserved.flatMap((group) => nodesOf(map, group)))]
   return [

@@ -4,12 +4,13 @@ import type { NodeStatus } from '@quorate/node'
 import {
   decodeServerFrame,
   encodeClientFrame,
+  healthCheck,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
   type ServerFrame,
   type ShardMap,
 } from '@quorate/protocol'
-import { check, judge, type OneNode } from './judge.ts'
+import { judge, type OneNode } from './judge.ts'
 
 /** Rejects with the reason why no answer came: the network's error, or bytes that no node sends to clients. */
 export function askClientPort(address: string, signal: AbortSignal, network: Network): Promise<OneNode> {
@@ -25,7 +26,10 @@ export function askClientPort(address: string, signal: AbortSignal, network: Net
     }
     const take = (frame: ServerFrame): void => {
       if (frame.type === 'unwelcome')
-        answer({ alive: check('alive', true, 'answers'), ready: [check('ready', false, frame.message)] })
+        answer({
+          alive: healthCheck('alive', true, 'answers'),
+          ready: [healthCheck('ready', false, frame.message)],
+        })
       else if (frame.type === 'welcome') {
         map = frame.map
         connection.send(encodeClientFrame({ type: 'status', requestId: 1 }))

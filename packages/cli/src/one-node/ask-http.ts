@@ -2,8 +2,9 @@
 import { get, type IncomingMessage } from 'node:http'
 import { get as getSecurely } from 'node:https'
 import type { SecureContextOptions } from 'node:tls'
+import { healthCheck } from '@quorate/protocol'
 import { isLoopback } from '@quorate/transport'
-import { check, type OneNode } from './judge.ts'
+import type { OneNode } from './judge.ts'
 
 /** Room for a line for each of a thousand shards, and more. */
 const bodyBytesMax = 1_048_576
@@ -29,15 +30,15 @@ export async function askHttp(
   const tls = isSecure ? (credentials ?? {}) : null
   if (isSecure) health = await request(address, '/healthz', signal, tls)
   if (health.status === upgradeRequired) return tls === null ? 'plain' : 'tls'
-  const alive = check('alive', health.status === 200, health.body.trim())
+  const alive = healthCheck('alive', health.status === 200, health.body.trim())
   if (!alive.ok) return { alive, ready: [] }
   const { status, body } = await request(address, '/readyz?verbose', signal, tls)
   const checks = [...body.matchAll(/^\[([+-])\] ([^:\n]+): (.*)$/gm)].map(
-    ([, mark, name = '', detail = '']) => check(name, mark === '+', detail),
+    ([, mark, name = '', detail = '']) => healthCheck(name, mark === '+', detail),
   )
   // The status decides whether the node is ready; the lines only say why.
   const agrees = checks.length > 0 && checks.every(({ ok }) => ok) === (status === 200)
-  return { alive, ready: agrees ? checks : [check('ready', status === 200, body.trim())] }
+  return { alive, ready: agrees ? checks : [healthCheck('ready', status === 200, body.trim())] }
 }
 
 /** With a `token` the other side has to prove itself on this machine, too. */

@@ -1,12 +1,12 @@
 // Checks the health of one node at one of its ports. Probes use this: they have little time and must not depend on other nodes.
 import { messageOf } from '@quorate/runtime'
-import { BadFrameError } from '@quorate/protocol'
+import { BadFrameError, healthCheck } from '@quorate/protocol'
 import { createWebSocketNetwork, Credentials, isLoopback, isWildcard } from '@quorate/transport'
 import type { Access } from '../access.ts'
 import { parseAddress } from '../arguments.ts'
 import type { Health } from '../health.ts'
 import { askHttp } from './ask-http.ts'
-import { check, type OneNode } from './judge.ts'
+import type { OneNode } from './judge.ts'
 
 /** Resolves with `degraded` if the node lives but is not ready. */
 export async function healthOfNode(
@@ -27,7 +27,7 @@ export async function healthOfNode(
     return { verdict: !alive.ok ? 'unhealthy' : ready.every(({ ok }) => ok) ? 'healthy' : 'degraded', checks }
   } catch (error) {
     const why = end.signal.aborted ? `no answer within ${timeoutMs} ms` : messageOf(error)
-    return { verdict: 'unhealthy', checks: [check('alive', false, `${address}: ${why}`)] }
+    return { verdict: 'unhealthy', checks: [healthCheck('alive', false, `${address}: ${why}`)] }
   } finally {
     clearTimeout(timer)
     aborted.removeEventListener('abort', abort)

@@ -1,24 +1,15 @@
 // Judges from the reports of its nodes whether the cluster serves.
-import { type GroupId, META_GROUP } from '@quorate/protocol'
+import { judgeGroups, META_GROUP, type ReplicaStatus } from '@quorate/protocol'
 import type { Health, NodeReport, ShardHealth } from '../api/cluster.ts'
 import type { Topology } from '../route/topology.ts'
 
-interface ReplicaReport {
-  readonly node: string
-  readonly group: GroupId
-  readonly leads: boolean
-  readonly isLive: boolean
-  readonly term: number
-}
-
 export function healthOf(reports: readonly NodeReport[], topology: Topology): Health {
-  const replicas = reports.flatMap((report) => replicasIn(report))
+  const judged = judgeGroups(reports.map((report) => ({ id: report.name, shards: replicasIn(report) })))
+  const byGroup = new Map(judged.map((health) => [health.group, health]))
   const shards = (topology.map?.groups ?? []).map(({ group, replicas: members }): ShardHealth => {
-    const told = replicas.filter((replica) => replica.group === group)
-    // Two replicas may both believe that they lead: the one with the higher term is right.
-    const leading = told.filter(({ leads }) => leads).toSorted((one, other) => other.term - one.term)[0]
-    const live = told.filter(({ isLive }) => isLive).length
-    return { shard: group, leader: leading?.node ?? null, replicas: members.length, live }
+    const { leader = null, replicas = [] } = byGroup.get(group) ?? {}
+    const live = replicas.filter(({ state }) => state === 'live').length
+    return { shard: group, leader: leader?.node ?? null, replicas: members.length, live }
   })
   const nodes = reports.map(({ name, clientAddress, error }) => ({
     name,
@@ -36,14 +27,15 @@ function statusOf(nodes: Health['nodes'], shards: readonly ShardHealth[]): Healt
 }
 
 /** Returns the replicas in a node's status document. The document comes from another process: parts of the wrong form are left out. */
-function replicasIn({ name, status }: NodeReport): ReplicaReport[] {
+function replicasIn({ status }: NodeReport): ReplicaStatus[] {
   const shards: unknown = status?.['shards']
   if (!Array.isArray(shards)) return []
-  return shards.flatMap((shard: unknown): ReplicaReport[] => {
+  return shards.flatMap((shard: unknown): ReplicaStatus[] => {
     if (typeof shard !== 'object' || shard === null) return []
     const { group, role, servesReads, state, term } = shard as Record<string, unknown>
     if (typeof group !== 'number' || typeof term !== 'number') return []
-    const isLive = state === 'live'
-    return [{ node: name, group, leads: isLive && role === 'leader' && servesReads === true, isLive, term }]
+    return [{ group, term, state: textOf(state), role: textOf(role), servesReads: servesReads === true }]
   })
 }
+
+const textOf = (field: unknown): string => (typeof field === 'string' ? field : '')

@@ -1,6 +1,6 @@
 // A cluster of real nodes in a simulated world, and what an observer outside can ask of it.
 import type { NodeOptions, NodeSettings, NodeStatus } from '@quorate/node'
-import type { SlotMove } from '@quorate/protocol'
+import { areServed, type SlotMove } from '@quorate/protocol'
 import { groupsThatDiffer } from './convergence.ts'
 import { SimulatedMachine } from './simulated-machine.ts'
 import type { World } from './world.ts'
@@ -72,11 +72,9 @@ export class SimulatedCluster {
 
   /** Returns whether every shard and the meta group have a leader that serves reads. */
   served(): boolean {
-    const leaders = new Set<number>()
     const statuses = this.statuses()
-    for (const { shards } of statuses)
-      for (const shard of shards) if (shard.role === 'leader' && shard.servesReads) leaders.add(shard.group)
-    if (leaders.size === 0 || !this.#groups(statuses).every((group) => leaders.has(group))) return false
+    const groups = this.#groups(statuses)
+    if (groups.length === 0 || !areServed(statuses, groups)) return false
     this.#hasFormed = true
     return true
   }

@@ -1,6 +1,14 @@
 // Checks whether a node can do its part now. A rolling restart must not go on before it can.
 import type { MissingCopy } from '@quorate/cluster'
-import { type DirId, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
+import {
+  type DirId,
+  healthCheck,
+  type MapGroup,
+  META_GROUP,
+  replicaCheck,
+  type ReplicaStanding,
+  type ShardMap,
+} from '@quorate/protocol'
 import type { NodeParts } from '../life/node-parts.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReadinessCheck } from '../status.ts'
@@ -28,8 +36,6 @@ export interface ReadinessFacts {
 export type HostedReplica = Pick<Replica, 'group' | 'condition' | 'reason'> & {
   readonly raft: Pick<Replica['raft'], 'role' | 'leader' | 'servesReads'>
 }
-
-export const check = (name: string, ok: boolean, detail: string): ReadinessCheck => ({ name, ok, detail })
 
 export function factsOf(parts: NodeParts): ReadinessFacts {
   const { dirId, clusterId } = parts.identity()
@@ -64,12 +70,12 @@ export function readinessOf(facts: ReadinessFacts): ReadinessCheck[] {
   const isAlone = !(map?.nodes ?? []).some((node) => node.dirId !== dirId && isHeard(node.dirId))
   return [
     storageCheck(facts),
-    check('cluster', clusterId !== null, clusterId ?? 'belongs to none yet'),
-    check('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
-    ...(groups.has(META_GROUP) ? [] : [check('meta group', formed, 'not hosted here')]),
+    healthCheck('cluster', clusterId !== null, clusterId ?? 'belongs to none yet'),
+    healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
+    ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
     // A node that hosts nothing misses no leader when it is cut off. It could send clients only to where it hears nobody.
     ...(formed && groups.size === 0
-      ? [check('peers', !isAlone, isAlone ? 'hears no other node' : 'heard; it hosts no shard')]
+      ? [healthCheck('peers', !isAlone, isAlone ? 'hears no other node' : 'heard; it hosts no shard')]
       : []),
     ...(formed && !isAlone && (facts.isFilling || !hostsShards) ? [copiesCheck(map, facts.missing())] : []),
     ...[...groups]
@@ -79,8 +85,8 @@ export function readinessOf(facts: ReadinessFacts): ReadinessCheck[] {
 }
 
 function storageCheck({ lowOnSpace, mayLead }: ReadinessFacts): ReadinessCheck {
-  if (lowOnSpace) return check('storage', false, 'low on space: writes are refused')
-  return check('storage', mayLead, mayLead ? 'writes' : 'a write or sync does not end')
+  if (lowOnSpace) return healthCheck('storage', false, 'low on space: writes are refused')
+  return healthCheck('storage', mayLead, mayLead ? 'writes' : 'a write or sync does not end')
 }
 
 function groupCheck(
@@ -88,18 +94,18 @@ function groupCheck(
   group: number,
   isArriving: boolean,
 ): ReadinessCheck {
-  const name = group === META_GROUP ? 'meta group' : `shard ${group}`
   const replica = replicaOf(group)
   const buried = condemned.find((one) => one.group === group)
-  if (isArriving) return check(name, true, 'a copy is on its way here')
+  const found = replicaCheck(group, replica === undefined ? undefined : standingOf(replica))
+  const { name } = found
+  if (isArriving) return healthCheck(name, true, 'a copy is on its way here')
   if (replica === undefined && buried !== undefined)
-    return check(name, false, `condemned: ${buried.reason ?? 'no reason known'}`)
-  if (replica === undefined) return check(name, false, 'not up yet')
-  const { condition, reason, raft } = replica
-  if (condition !== 'live') return check(name, false, reason === null ? condition : `${condition}: ${reason}`)
-  if (raft.leader === null) return check(name, false, 'hears no leader')
-  if (raft.role === 'leader' && !raft.servesReads) return check(name, false, 'elected, does not serve yet')
+    return healthCheck(name, false, `condemned: ${buried.reason ?? 'no reason known'}`)
   // If the next node were restarted now, this replica might have to lead, and would answer nothing until it has applied its log.
-  if (!hasCaughtUp(group)) return check(name, false, 'applies what its log holds')
-  return check(name, true, raft.role === 'leader' ? 'leads' : raft.role)
+  if (found.ok && !hasCaughtUp(group)) return healthCheck(name, false, 'applies what its log holds')
+  return found
+}
+
+function standingOf({ condition, reason, raft }: HostedReplica): ReplicaStanding {
+  return { state: condition, reason, role: raft.role, leader: raft.leader, servesReads: raft.servesReads }
 }

@@ -1,0 +1,64 @@
+// When a group counts as served, and when a replica does its part.
+import { expect, test } from 'vitest'
+import {
+  areServed,
+  judgeGroups,
+  replicaCheck,
+  type ReplicaStanding,
+  type ReplicaStatus,
+  unservedGroups,
+} from '../src/index.ts'
+
+const leader = (group: number, change: Partial<ReplicaStatus> = {}): ReplicaStatus => ({
+  group,
+  state: 'live',
+  role: 'leader',
+  term: 1,
+  servesReads: true,
+  ...change,
+})
+const mapOf = (...groups: number[]): { groups: { group: number }[] } => ({
+  groups: groups.map((group) => ({ group })),
+})
+
+test('of two replicas that believe to lead, the one with the higher term serves', () => {
+  const [health] = judgeGroups([
+    { id: 'n1', shards: [leader(1, { term: 4 })] },
+    { id: 'n2', shards: [leader(1, { term: 5 })] },
+  ])
+  expect(health?.leader?.node).toBe('n2')
+  expect(health?.replicas.map(({ node }) => node)).toEqual(['n1', 'n2'])
+})
+
+test.each([{ servesReads: false }, { state: 'stopped' }, { role: 'follower' }])(
+  'a replica with %o serves nothing',
+  (change) => {
+    const nodes = [{ id: 'n1', shards: [leader(0), leader(1, change)] }]
+    expect(unservedGroups(nodes, mapOf())).toEqual([1])
+    expect(areServed(nodes, [0, 1])).toBe(false)
+    expect(areServed(nodes, [0])).toBe(true)
+  },
+)
+
+test('shards that a forming cluster does not have yet count as unserved', () => {
+  const nodes = [{ id: 'n1', shards: [leader(0), leader(1)] }]
+  expect(unservedGroups(nodes, mapOf(0, 1))).toEqual([])
+  expect(unservedGroups(nodes, mapOf(0, 10, 1, 2))).toEqual([2, 10])
+  expect(unservedGroups([], mapOf())).toEqual([0])
+})
+
+test.each<[Partial<ReplicaStanding>, boolean, string]>([
+  [{}, true, 'follower'],
+  [{ leader: null }, false, 'hears no leader'],
+  [{ role: 'leader', servesReads: true }, true, 'leads'],
+  [{ role: 'leader' }, false, 'elected, does not serve yet'],
+  [{ state: 'stopped' }, false, 'stopped'],
+  [{ state: 'condemned', reason: 'damaged row' }, false, 'condemned: damaged row'],
+])('the check of a replica with %o is %s: %s', (change, ok, detail) => {
+  const follower = { state: 'live', reason: null, role: 'follower', leader: 'n1', servesReads: false }
+  expect(replicaCheck(3, { ...follower, ...change })).toEqual({ name: 'shard 3', ok, detail })
+})
+
+test('a replica that is not up fails its check', () => {
+  expect(replicaCheck(0, undefined)).toEqual({ name: 'meta group', ok: false, detail: 'not up yet' })
+})

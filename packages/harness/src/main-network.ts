@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { canEnter, isInside, networkPackages, runInside } from './lab/enter-namespaces.ts'
-import type { Lab } from './lab/lab.ts'
+import type { RealLab } from './lab/real-lab.ts'
 import { CLIENTS, type Impairment } from './lab/network.ts'
 import { bothWays } from './lab/network-links.ts'
 import { openLab } from './lab/open-lab.ts'
@@ -44,7 +44,7 @@ async function main(): Promise<number> {
   return 0
 }
 
-async function hurt({ machines, network }: Lab): Promise<void> {
+async function hurt({ machines, network }: RealLab): Promise<void> {
   const [machine] = machines
   if (machine === undefined) return
   const [host = '', port = ''] = machine.address('echo').listen.split(':')

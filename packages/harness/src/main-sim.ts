@@ -31,7 +31,7 @@ function serveParent(): void {
 }
 
 async function runMany(
-  { twice, jobs, shards, cache, moves, plans, slotMoves, out }: SimArguments,
+  { twice, jobs, shards, cache, relocations, plans, slotMoves, out }: SimArguments,
   orders: readonly SeedOrder[],
 ): Promise<boolean> {
   const summary = new Summary()
@@ -55,9 +55,10 @@ async function runMany(
   for (const [seed, hash] of others)
     if (hash !== hashes.get(seed))
       summary.fail(seed, `not deterministic: ${hashes.get(seed) ?? 'no trace'} and ${hash}`)
-  for (const line of summary.lines(replayCommand({ shards, cache, moves, plans, slotMoves }))) print(line)
+  for (const line of summary.lines(replayCommand({ shards, cache, relocations, plans, slotMoves })))
+    print(line)
   for (const result of summary.violating.slice(0, SHRUNK_SEEDS_MAX))
-    await shrink(result, { seed: result.seed, shards, cache, moves, plans, slotMoves }, out)
+    await shrink(result, { seed: result.seed, shards, cache, relocations, plans, slotMoves }, out)
   if (twice && summary.ok) print(`${orders.length} seeds twice: equal traces`)
   return summary.ok
 }
@@ -125,8 +126,8 @@ async function main(): Promise<void> {
     serveParent()
     return
   }
-  const { seeds, shards, cache, moves, plans, slotMoves } = options
-  const orders = seeds.map((seed) => ({ seed, shards, cache, moves, plans, slotMoves, schedule }))
+  const { seeds, shards, cache, relocations, plans, slotMoves } = options
+  const orders = seeds.map((seed) => ({ seed, shards, cache, relocations, plans, slotMoves, schedule }))
   const [order] = orders
   const ok =
     options.single !== null && order !== undefined

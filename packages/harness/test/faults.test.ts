@@ -1,7 +1,7 @@
 // A run lasts up to half an hour: what clients saw in it is kept, whatever becomes of one fault.
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import type { Lab } from '../src/lab/lab.ts'
+import type { RealLab } from '../src/lab/real-lab.ts'
 import type { Nemesis } from '../src/nemesis/nemesis.ts'
 import type { Store } from '../src/store/store.ts'
 import { Faults } from '../src/trial/faults.ts'
@@ -21,7 +21,7 @@ it.each([
     strike: async () => ({ what: 'struck', machines: [], ...fault }),
   }
   const faults = new Faults({
-    lab: { machines: [] } as unknown as Lab,
+    lab: { machines: [] } as unknown as RealLab,
     store: {} as Store,
     nemeses: [nemesis],
     random: createSeededRandom(1),

@@ -2,9 +2,9 @@ import type { Cache } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import type { Lab } from '../src/lab/lab.ts'
+import type { RealLab } from '../src/lab/real-lab.ts'
 import { members } from '../src/nemesis/members.ts'
-import type { Field } from '../src/nemesis/nemesis.ts'
+import type { RealContext } from '../src/nemesis/nemesis.ts'
 import type { Store } from '../src/store/store.ts'
 
 /** A cluster whose drained nodes lose a replica each time that somebody looks. */
@@ -18,8 +18,8 @@ class FakeCluster {
   /** Thrown by the next changes, one each. */
   readonly refusals: QuorateError[] = []
 
-  readonly field: Field = {
-    lab: { machines: [] as Lab['machines'] } as Lab,
+  readonly context: RealContext = {
+    lab: { machines: [] as RealLab['machines'] } as RealLab,
     store: { connect: async () => this.#connect() } as unknown as Store,
     random: createSeededRandom(1),
     claim: () => null,
@@ -55,7 +55,7 @@ const refusal = (outcome: 'not-done' | 'unknown'): QuorateError =>
 
 it('a node that hosts replicas is emptied, and let in again', async () => {
   const cluster = new FakeCluster()
-  const fault = await members.strike(cluster.field)
+  const fault = await members.strike(cluster.context)
   expect(fault?.machines).toEqual(['n1'])
   expect(await fault?.proof()).toBe('1 of 3 replicas moved')
   cluster.refusals.push(refusal('not-done'), refusal('unknown'))
@@ -66,8 +66,8 @@ it('a node that hosts replicas is emptied, and let in again', async () => {
 it('a refused change is no fault, and one whose answer was lost may be', async () => {
   const cluster = new FakeCluster()
   cluster.refusals.push(refusal('not-done'))
-  expect(await members.strike(cluster.field)).toBeNull()
+  expect(await members.strike(cluster.context)).toBeNull()
   expect(cluster.connections).toBe(0)
   cluster.refusals.push(refusal('unknown'))
-  expect(await members.strike(cluster.field)).not.toBeNull()
+  expect(await members.strike(cluster.context)).not.toBeNull()
 })

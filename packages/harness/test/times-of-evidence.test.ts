@@ -1,7 +1,7 @@
 // An election is blamed on the load only if it was over before a fault began. So a fault is dated early, and what was seen is dated late.
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it, vi } from 'vitest'
-import type { Lab } from '../src/lab/lab.ts'
+import type { RealLab } from '../src/lab/real-lab.ts'
 import type { Nemesis } from '../src/nemesis/nemesis.ts'
 import type { Store } from '../src/store/store.ts'
 import { Faults } from '../src/trial/faults.ts'
@@ -23,7 +23,7 @@ it('who leads is dated by the answer, not by the question', async () => {
 
 it('a fault is dated from when it began to strike', async () => {
   let now = 100
-  const lab = { machines: [] } as unknown as Lab
+  const lab = { machines: [] } as unknown as RealLab
   const nemesis: Nemesis = {
     name: 'slow',
     about: 'needs time to strike',

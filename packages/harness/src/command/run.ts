@@ -2,7 +2,7 @@
 import { createSeededRandom } from '@quorate/runtime'
 import { rmSync } from 'node:fs'
 import path from 'node:path'
-import type { Lab } from '../lab/lab.ts'
+import type { RealLab } from '../lab/real-lab.ts'
 import { openLab } from '../lab/open-lab.ts'
 import type { Workload } from '../workload/workload.ts'
 import type { Nemesis } from '../nemesis/nemesis.ts'
@@ -57,7 +57,7 @@ async function runIn(directory: string, request: RunRequest): Promise<TrialEnd> 
   }
 }
 
-function refuseObstacles(nemeses: readonly Nemesis[], lab: Lab): void {
+function refuseObstacles(nemeses: readonly Nemesis[], lab: RealLab): void {
   for (const nemesis of nemeses) {
     const obstacle = nemesis.obstacle?.(lab) ?? null
     if (obstacle !== null) throw new NotHereError(`${nemesis.name} is not possible here: ${obstacle}`)

@@ -3,7 +3,7 @@ import { freePorts } from '../process/free-ports.ts'
 import { openDisk } from './disk.ts'
 import { endWithThis, isInside } from './enter-namespaces.ts'
 import type { Address } from './machine.ts'
-import { buildLab, type Lab, type LabPlan, namesOf, type Place } from './lab.ts'
+import { buildLab, type RealLab, type LabPlan, namesOf, type Place } from './real-lab.ts'
 import { Namespaces } from './namespaces.ts'
 import { NamespacesNetwork } from './namespaces-network.ts'
 import { CLIENTS, noNetwork } from './network.ts'
@@ -17,18 +17,18 @@ export interface LabNeeds extends Omit<LabPlan, 'openDisk'> {
   readonly needsImages: boolean
 }
 
-export async function openLab({ needsImages, ...needs }: LabNeeds): Promise<Lab> {
+export async function openLab({ needsImages, ...needs }: LabNeeds): Promise<RealLab> {
   const plan: LabPlan = { ...needs, openDisk: (path) => openDisk(path, needsImages) }
   if (isInside) return namespacesLab(plan)
   return loopbackLab(plan, process.platform === 'linux' ? new ProxiesNetwork() : null)
 }
 
 /** Builds a lab of folders and loopback ports with nothing between them: for measurements, and for tests that hurt only processes. */
-export function openPlainLab(needs: Omit<LabPlan, 'openDisk'>): Promise<Lab> {
+export function openPlainLab(needs: Omit<LabPlan, 'openDisk'>): Promise<RealLab> {
   return loopbackLab({ ...needs, openDisk: (path) => openDisk(path, false) }, null)
 }
 
-async function namespacesLab(plan: LabPlan): Promise<Lab> {
+async function namespacesLab(plan: LabPlan): Promise<RealLab> {
   const names = namesOf(plan.nodes)
   const star = await Namespaces.open(`${plan.directory}/network`, CLIENTS, names)
   const places = names.map((name): [string, Place] => {
@@ -42,7 +42,7 @@ async function namespacesLab(plan: LabPlan): Promise<Lab> {
 }
 
 /** Builds a lab of loopback ports, for every user. The proxies of `network` stand before the ports by which machines reach each other. */
-async function loopbackLab(plan: LabPlan, network: ProxiesNetwork | null): Promise<Lab> {
+async function loopbackLab(plan: LabPlan, network: ProxiesNetwork | null): Promise<RealLab> {
   const names = namesOf(plan.nodes)
   const free = await freePorts(2 * names.length * plan.ports.length)
   const prefix = endWithThis()

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import { StatusReader } from '../process/status-reader.ts'
 import { connectCache, unlessRefused } from './cluster-admin.ts'
-import type { Field, Nemesis } from './nemesis.ts'
+import type { RealContext, Nemesis } from './nemesis.ts'
 import { waitFor } from './wait-for.ts'
 
 const POLL_MS = 100
@@ -19,9 +19,9 @@ export const away: Nemesis = {
   sparesMajority: true,
   needs: ['quorate'],
   lastsMs: [0, 0],
-  strike: async (field) => {
-    const { machines } = field.lab
-    const [machine] = field.claim(1) ?? []
+  strike: async (context) => {
+    const { machines } = context.lab
+    const [machine] = context.claim(1) ?? []
     if (machine === undefined) return null
     // Without it nobody could tell later what the node needs. Other faults may keep it from answering for a while.
     const before = await waitFor(
@@ -38,7 +38,7 @@ export const away: Nemesis = {
         while (performance.now() < deadlineMs) {
           const missed = groupsMissed(before, await statusesOf(machines))
           if (missed > 0) return `the log that it needs is deleted in ${missed} groups`
-          await fillLogs(field)
+          await fillLogs(context)
           await sleep(POLL_MS)
         }
         return null
@@ -49,8 +49,8 @@ export const away: Nemesis = {
 }
 
 /** Writes to all shards. Some may refuse it while other faults go on. */
-async function fillLogs(field: Field): Promise<void> {
-  const cache = await connectCache(field)
+async function fillLogs(context: RealContext): Promise<void> {
+  const cache = await connectCache(context)
   if (cache === null) return
   const keys = Array.from({ length: FILLING.keys }, (_, at) => `away-${at}`)
   await Promise.all(keys.map((key) => cache.set(key, FILLING.value).catch(unlessRefused)))

@@ -2,10 +2,10 @@
 import type { Cache } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { isQuorate } from '../workload/cache-of.ts'
-import type { Field } from './nemesis.ts'
+import type { RealContext } from './nemesis.ts'
 
 /** Resolves with null while there is nobody to connect to. */
-export async function connectCache({ store, lab }: Field): Promise<Cache | null> {
+export async function connectCache({ store, lab }: RealContext): Promise<Cache | null> {
   try {
     const client = await store.connect(lab.machines)
     return isQuorate(client) ? client.cache : null

@@ -1,10 +1,10 @@
 // Whom a fault of the network hits: half of the time the machine that leads the most.
-import type { Field } from './nemesis.ts'
+import type { RealContext } from './nemesis.ts'
 
 const LEADER_SHARE = 0.5
 
 /** Resolves with the names of all machines, in an order drawn by chance. */
-export async function drawMachines({ lab, store, random }: Field): Promise<string[]> {
+export async function drawMachines({ lab, store, random }: RealContext): Promise<string[]> {
   const names = lab.machines
     .map(({ name }) => ({ name, draw: random.next() }))
     .toSorted((left, right) => left.draw - right.draw)

@@ -21,10 +21,10 @@ export const fullDisk: Nemesis = {
   lastsMs: [3_000, 8_000],
   needsImages: true,
   obstacle: ({ machines }) => imageObstacle(machines.map(({ disk }) => disk)),
-  strike: async (field) => {
-    const victims = drawVictims(field, field.random.next() < 1 / 3)
+  strike: async (context) => {
+    const victims = drawVictims(context, context.random.next() < 1 / 3)
     if (victims === null) return null
-    const isRestarted = field.random.next() < 1 / 3
+    const isRestarted = context.random.next() < 1 / 3
     const taken = await Promise.all(victims.map(fill))
     if (isRestarted) {
       // Some have ended by now, as one of their writes has failed.

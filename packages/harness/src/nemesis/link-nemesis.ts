@@ -30,10 +30,10 @@ export function linkNemesis({ draw, ...nemesis }: BadLinks): Nemesis {
       return networkPackages(isSlow(example))
     },
     obstacle: ({ network }) => network.obstacle(example),
-    strike: async (field) => {
-      const { network } = field.lab
-      const next = (): number => field.random.next()
-      const machines = await drawMachines(field)
+    strike: async (context) => {
+      const { network } = context.lab
+      const next = (): number => context.random.next()
+      const machines = await drawMachines(context)
       const [first = '', ...others] = machines
       const clients = network.hasClients ? [CLIENTS] : []
       const isOne = next() < ONE_MACHINE_SHARE

@@ -2,7 +2,7 @@
 import type { Cache, NodeView } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { connectCache, unlessRefused } from './cluster-admin.ts'
-import type { Field, Nemesis } from './nemesis.ts'
+import type { RealContext, Nemesis } from './nemesis.ts'
 import { waitFor } from './wait-for.ts'
 
 /** With three copies of everything, one more node is needed that a copy can move to. */
@@ -17,9 +17,9 @@ export const members: Nemesis = {
   nodesMin: NODES_MIN,
   lastsMs: [3_000, 10_000],
   obstacle: ({ machines }) => (machines.length < NODES_MIN ? `it needs ${NODES_MIN} machines` : null),
-  strike: async (field) => {
-    const cache = await connectCache(field)
-    const node = cache === null ? null : await drainOne(cache, field)
+  strike: async (context) => {
+    const cache = await connectCache(context)
+    const node = cache === null ? null : await drainOne(cache, context)
     if (cache === null || node === null) {
       await cache?.close()
       return null
@@ -46,7 +46,7 @@ export const members: Nemesis = {
 }
 
 /** Resolves with the node as it was before; null if nothing was changed. */
-async function drainOne(cache: Cache, { random }: Field): Promise<NodeView | null> {
+async function drainOne(cache: Cache, { random }: RealContext): Promise<NodeView | null> {
   const nodes = await nodesOf(cache)
   // An earlier one may still be on its way.
   if (nodes.some(({ drained }) => drained)) return null

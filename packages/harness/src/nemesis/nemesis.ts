@@ -1,12 +1,12 @@
 // A nemesis makes one kind of fault, again and again. Each fault has to prove that it bit.
 import type { Random } from '@quorate/runtime'
-import type { Lab } from '../lab/lab.ts'
+import type { RealLab } from '../lab/real-lab.ts'
 import type { Machine } from '../lab/machine.ts'
 import type { Feature, Store } from '../store/store.ts'
 
 /** What a nemesis works on. */
-export interface Field {
-  readonly lab: Lab
+export interface RealContext {
+  readonly lab: RealLab
   readonly store: Store
   readonly random: Random
   /**
@@ -45,9 +45,9 @@ export interface Nemesis {
   /** Each machine needs a file system of its own. Others run on folders, which are faster. */
   readonly needsImages?: true
   /** Returns why this lab cannot have the fault; null if it can. */
-  obstacle?(lab: Lab): string | null
+  obstacle?(lab: RealLab): string | null
   /** Called before the first start of the nodes. */
-  prepare?(field: Field): void
+  prepare?(context: RealContext): void
   /** Makes the fault, and resolves once it is there. */
-  strike(field: Field): Promise<Fault | null>
+  strike(context: RealContext): Promise<Fault | null>
 }

@@ -19,9 +19,9 @@ export const partition: Nemesis = {
     return networkPackages()
   },
   obstacle: ({ network }) => network.obstacle({ cut: 'drop' }),
-  strike: async (field) => {
-    const { lab, random } = field
-    const shapes = shapesOf(await drawMachines(field), random).filter(
+  strike: async (context) => {
+    const { lab, random } = context
+    const shapes = shapesOf(await drawMachines(context), random).filter(
       ({ links }) => lab.network.hasClients || !isNamed(CLIENTS, links),
     )
     const shape = shapes[Math.floor(random.next() * shapes.length)]

@@ -24,13 +24,13 @@ export const powerLoss: Nemesis = {
   prepare: () => {
     isAllNext = true
   },
-  strike: async (field) => {
-    const victims = drawVictims(field, isAllNext)
+  strike: async (context) => {
+    const victims = drawVictims(context, isAllNext)
     if (victims === null) return null
-    isAllNext = victims.length < field.lab.machines.length
-    const isAfterCrash = field.random.next() < 1 / 3
+    isAllNext = victims.length < context.lab.machines.length
+    const isAfterCrash = context.random.next() < 1 / 3
     await killAll(victims)
-    if (isAfterCrash) await recoverALittle(victims, field.random)
+    if (isAfterCrash) await recoverALittle(victims, context.random)
     const canaries = victims.map(({ disk }) => path.join(disk.directory, 'canary'))
     for (const canary of canaries) writeFileSync(canary, Buffer.alloc(CANARY_BYTES, 1))
     await Promise.all(victims.map(async ({ disk }) => disk.losePower?.()))

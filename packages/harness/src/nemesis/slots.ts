@@ -1,7 +1,7 @@
 // Slots move from one shard to another and back, while other faults go on.
 import type { Cache } from '@quorate/client'
 import { connectCache, unlessRefused } from './cluster-admin.ts'
-import type { Field, Nemesis } from './nemesis.ts'
+import type { RealContext, Nemesis } from './nemesis.ts'
 import { waitFor } from './wait-for.ts'
 
 /** Under other faults a move may have to begin anew several times. */
@@ -21,9 +21,9 @@ export const slots: Nemesis = {
   about: 'half of the slots of a shard move to another one, and back',
   needs: ['quorate'],
   lastsMs: [3_000, 10_000],
-  strike: async (field) => {
-    const cache = await connectCache(field)
-    const move = cache === null ? null : await begin(cache, field)
+  strike: async (context) => {
+    const cache = await connectCache(context)
+    const move = cache === null ? null : await begin(cache, context)
     if (cache === null || move === null) {
       await cache?.close()
       return null
@@ -51,7 +51,7 @@ export const slots: Nemesis = {
   },
 }
 
-async function begin(cache: Cache, { random }: Field): Promise<Move | null> {
+async function begin(cache: Cache, { random }: RealContext): Promise<Move | null> {
   const map = cache.shardMap()
   const shards = map.groups.map(({ group }) => group).filter((group) => group > 0)
   const from = shards[Math.floor(random.next() * shards.length)] ?? 0

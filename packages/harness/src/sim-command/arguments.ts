@@ -14,7 +14,7 @@ export interface SimArguments {
   /** Shards of every run; undefined: each seed draws its own number. */
   readonly shards: number | undefined
   readonly cache: boolean
-  readonly moves: boolean
+  readonly relocations: boolean
   readonly plans: boolean
   readonly slotMoves: boolean
   /** This process serves seeds to a parent. */
@@ -57,11 +57,22 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       worker: { type: 'boolean', default: false },
     },
   })
-  const { worker, twice, cache, moves, plans, seed, seeds, shrink, out, schedule: scheduleFile } = values
+  const {
+    worker,
+    twice,
+    cache,
+    moves: relocations,
+    plans,
+    seed,
+    seeds,
+    shrink,
+    out,
+    schedule: scheduleFile,
+  } = values
   const jobs = positive('--jobs', values.jobs)
   const shards = values.shards === undefined ? undefined : positive('--shards', values.shards)
   const slotMoves = values['slot-moves']
-  const common = { scheduleFile, out, jobs, twice, shards, cache, moves, plans, slotMoves, worker }
+  const common = { scheduleFile, out, jobs, twice, shards, cache, relocations, plans, slotMoves, worker }
   if (worker) return { ...common, seeds: [], single: null }
   if ([seed, seeds, shrink].filter((one) => one !== undefined).length !== 1)
     throw new Error('give one of --seed, --seeds and --shrink')

@@ -3,7 +3,7 @@ import { parseSchedule } from '../schedule/schedule.ts'
 import { runSeed, type RunOptions, type SeedResult } from '../simulation/run-seed.ts'
 
 /** Options for every seed of a command, in place of what each draws. */
-export type CommonOrder = Pick<RunOptions, 'shards' | 'cache' | 'moves' | 'plans' | 'slotMoves'>
+export type CommonOrder = Pick<RunOptions, 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves'>
 
 export interface SeedOrder extends CommonOrder {
   readonly seed: number
@@ -26,6 +26,6 @@ export function runOrder(
 export function asOrder(message: unknown): SeedOrder {
   if (typeof message !== 'object' || message === null || !('seed' in message))
     throw new Error('a parent sent something else than an order')
-  const { seed, shards, cache, moves, plans, slotMoves, schedule } = message as Partial<SeedOrder>
-  return { seed: Number(seed), shards, cache, moves, plans, slotMoves, schedule }
+  const { seed, shards, cache, relocations, plans, slotMoves, schedule } = message as Partial<SeedOrder>
+  return { seed: Number(seed), shards, cache, relocations, plans, slotMoves, schedule }
 }

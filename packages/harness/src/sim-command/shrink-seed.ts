@@ -56,13 +56,13 @@ export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Pr
 }
 
 /** Returns the command that runs the simulator, up to the seed. */
-export function replayCommand({ shards, cache, moves, plans, slotMoves }: CommonOrder): string {
+export function replayCommand({ shards, cache, relocations, plans, slotMoves }: CommonOrder): string {
   const flags = [
     ...(shards === undefined ? [] : [`--shards ${shards}`]),
     ...(cache === true ? ['--cache'] : []),
-    ...(moves === true ? ['--moves'] : []),
+    ...(relocations === true ? ['--moves'] : []),
     ...(plans === true ? ['--plans'] : []),
-    ...(slotMoves === true ? ['--slot-moves'] : []),
+    ...(slotMoves === true ? ['--slot-relocations'] : []),
   ]
   return ['node packages/harness/dist/main-sim.js', ...flags].join(' ')
 }

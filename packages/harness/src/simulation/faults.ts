@@ -7,7 +7,7 @@ import { failDisk, fillDisk, rotBits, slowDisk } from './disk-faults.ts'
 import type { DrawContext, Fault, FaultContext, FaultEffect } from './fault.ts'
 import { blackHole, swizzle } from './link-faults.ts'
 import { changeMembers } from './membership-faults.ts'
-import { move } from './move-fault.ts'
+import { relocate } from './relocate-fault.ts'
 import { operate } from './plan-fault.ts'
 import { moveSlots } from './slot-fault.ts'
 import { crashAtStep } from './step-fault.ts'
@@ -49,7 +49,7 @@ const faults: { readonly [Kind in FaultKind]: Fault<FaultArguments[Kind]> } = {
   'crash-at-boundary': crashAtBoundary,
   'crash-then-power-loss': crashThenPowerLoss,
   'crash-at-step': crashAtStep,
-  move,
+  move: relocate,
   plan: operate,
   slots: moveSlots,
   pause,

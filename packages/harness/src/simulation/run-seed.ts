@@ -108,7 +108,7 @@ export interface RunOptions {
   /** Makes the run bounded and loads through `getOrSet`, whatever the seed draws. */
   readonly cache?: boolean | undefined
   /** Lets nodes come back elsewhere now and then, whatever the seed draws. */
-  readonly moves?: boolean | undefined
+  readonly relocations?: boolean | undefined
   /** Lets operators change the plan of the cluster, which heals itself, whatever the seed draws. */
   readonly plans?: boolean | undefined
   /** Lets slots move between shards, there and back, whatever the seed draws. */
@@ -119,7 +119,7 @@ export interface RunOptions {
 
 /** Runs a seed. Never rejects: what goes wrong is a violation. Installs the guards for its duration. */
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedResult> {
-  const drawn = planRun(new SeededRandom(seed, 'plan'), options.cache, options.moves, options.plans)
+  const drawn = planRun(new SeededRandom(seed, 'plan'), options.cache, options.relocations, options.plans)
   const sized = options.shards === undefined ? drawn : withShards(drawn, options.shards)
   const plan = options.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
   const world = new World(seed, new Trace(options.sink), (host) => host.startsWith('n'))
@@ -170,8 +170,8 @@ class SeedRun {
     if (plan.largeValues) world.codec = largeValues
     this.#evictions = new Evictions(() => world.time.nowMs)
     const removed = this.#evictions.reported
-    const moves = plan.faults.includes('move') || given?.some(({ kind }) => kind === 'move') === true
-    this.#cluster = new SimulatedCluster(world, { ...plan, removed, moves, shardsChange: this.#moving })
+    const relocations = plan.faults.includes('move') || given?.some(({ kind }) => kind === 'move') === true
+    this.#cluster = new SimulatedCluster(world, { ...plan, removed, relocations, shardsChange: this.#moving })
     this.#always = new AlwaysOn(world, this.#cluster, plan, slotsOf(keysOf(simulatedShape)), message)
     const reads = drawReadMix(new SeededRandom(world.seed, 'reads'))
     world.note('world', `reads ${JSON.stringify(reads)}`)

@@ -47,7 +47,7 @@ export function createSimulatedClient(
   const endpoints = only === undefined ? cluster.machines.map((machine) => clientAddressOf(machine.name)) : []
   // If nodes move, every address may be an old one, and names that follow nodes have to be enough. A majority of the nodes has
   // them, as a minority may have halted for good.
-  if (cluster.moves)
+  if (cluster.relocations)
     endpoints.push(...(only === undefined ? majorityOf(cluster.machines) : [only]).map(nameOf))
   else if (only !== undefined) endpoints.push(clientAddressOf(only))
   let connecting: Promise<QuorateWorkload> | null = null

@@ -13,14 +13,14 @@ export interface ClusterOptions {
   readonly maxBytes: number
   readonly removed: NonNullable<NodeOptions['removed']>
   /** Whether nodes may come back at other addresses. */
-  readonly moves?: boolean
+  readonly relocations?: boolean
   /** Whether operators may open and retire shards. */
   readonly shardsChange?: boolean
 }
 
 export class SimulatedCluster {
   readonly machines: readonly SimulatedMachine[]
-  readonly moves: boolean
+  readonly relocations: boolean
   readonly #world: World
   /** How many shards it was founded with. */
   readonly shardsAtFirst: number
@@ -30,7 +30,7 @@ export class SimulatedCluster {
   constructor(world: World, options: ClusterOptions) {
     this.#world = world
     this.shardsAtFirst = options.shards
-    this.moves = options.moves === true
+    this.relocations = options.relocations === true
     this.#shardsChange = options.shardsChange === true
     const all = nodeNames(options.nodes + options.spares)
     const bootstrap = all.slice(0, options.nodes)

@@ -94,11 +94,11 @@ const RETIRE_MS = 12_000
 const TINY_SHARE = 0.1
 
 /**
- * Draws the plan of a run. With `cache` the run is bounded and loads through `getOrSet`; with `moves` its nodes come back
+ * Draws the plan of a run. With `cache` the run is bounded and loads through `getOrSet`; with `relocations` its nodes come back
  * elsewhere now and then; with `plans` operators say what shall move, and there are nodes to move it to. Everything else is drawn as
  * without them.
  */
-export function planRun(random: SeededRandom, cache = false, moves = false, plans = false): RunPlan {
+export function planRun(random: SeededRandom, cache = false, relocations = false, plans = false): RunPlan {
   const enabled = faultKinds.filter(() => random.chance(0.5))
   const tiny = random.chance(TINY_SHARE)
   const nodes = random.chance(0.25) ? 5 : 3
@@ -119,7 +119,10 @@ export function planRun(random: SeededRandom, cache = false, moves = false, plan
       snapshotChunkBytes: tiny ? 4_096 : 16_384,
       stateHashEvery: tiny ? 8 : 64,
     },
-    faults: [...(enabled.length > 0 ? enabled : (['crash'] as const)), ...(moves ? (['move'] as const) : [])],
+    faults: [
+      ...(enabled.length > 0 ? enabled : (['crash'] as const)),
+      ...(relocations ? (['move'] as const) : []),
+    ],
     faultPauseMsMean: random.between(800, 3_000),
     climate: random.chance(0.5) ? fairClimate : poorClimate(random),
     durationMs: DURATION_MS,

@@ -1,9 +1,9 @@
 // Lets nemeses strike in rounds. Those of one round strike together, so that their faults meet; behind it the store is whole again.
 import { messageOf, type Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Lab } from '../lab/lab.ts'
+import type { RealLab } from '../lab/real-lab.ts'
 import type { Machine } from '../lab/machine.ts'
-import type { Fault, Field, Nemesis } from '../nemesis/nemesis.ts'
+import type { Fault, RealContext, Nemesis } from '../nemesis/nemesis.ts'
 import type { Store } from '../store/store.ts'
 import { Claims } from './claims.ts'
 import type { FaultRecord } from './result.ts'
@@ -20,7 +20,7 @@ const RETRY_MS = 100
 const WHOLE_TIMEOUT_MS = 600_000
 
 export interface FaultOptions {
-  readonly lab: Lab
+  readonly lab: RealLab
   readonly store: Store
   readonly nemeses: readonly Nemesis[]
   readonly random: Random
@@ -51,7 +51,7 @@ export class Faults {
 
   /** Called before the nodes start. */
   prepare(): void {
-    for (const nemesis of this.#options.nemeses) nemesis.prepare?.(this.#field([]))
+    for (const nemesis of this.#options.nemeses) nemesis.prepare?.(this.#context([]))
   }
 
   /** Strikes for so long, and until each nemesis has struck. Resolves once all faults are healed; rejects if one could not be made. */
@@ -87,7 +87,7 @@ export class Faults {
     while (performance.now() < latest) {
       // The store may feel the fault before `strike` resolves.
       const fromMs = this.#options.now()
-      const fault = await nemesis.strike(this.#field(taken))
+      const fault = await nemesis.strike(this.#context(taken))
       if (fault !== null) return { fault, fromMs }
       this.#claims.free(taken.splice(0))
       await sleep(RETRY_MS)
@@ -130,7 +130,7 @@ export class Faults {
     await store.whole?.(lab.machines, WHOLE_TIMEOUT_MS)
   }
 
-  #field(taken: Machine[]): Field {
+  #context(taken: Machine[]): RealContext {
     const { lab, store, random } = this.#options
     return {
       lab,

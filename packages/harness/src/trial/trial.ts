@@ -2,7 +2,7 @@
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeOperation, type Violation } from '../check/violation.ts'
-import type { Lab } from '../lab/lab.ts'
+import type { RealLab } from '../lab/real-lab.ts'
 import { openContext } from '../workload/context.ts'
 import type { Load, Workload } from '../workload/workload.ts'
 import type { Nemesis } from '../nemesis/nemesis.ts'
@@ -24,7 +24,7 @@ const CALM_MS_MAX = 5_000
 
 export interface TrialPlan {
   readonly store: Store
-  readonly lab: Lab
+  readonly lab: RealLab
   readonly workloads: readonly Workload[]
   readonly nemeses: readonly Nemesis[]
   /** Clients of each workload. */
@@ -175,7 +175,7 @@ function shifted(operation: Operation, beganMs: number): Operation {
   }
 }
 
-function notServed({ machines }: Lab): string {
+function notServed({ machines }: RealLab): string {
   const logs = machines.map((machine) => `${machine.name}:\n${machine.lastLog()}`)
   return `the store does not serve after ${SERVED_TIMEOUT_MS} ms\n${logs.join('\n')}`
 }

@@ -5,7 +5,7 @@ import type { Disk } from './disk.ts'
 import { type Address, Machine } from './machine.ts'
 import type { Network } from './network.ts'
 
-export interface Lab {
+export interface RealLab {
   readonly machines: readonly Machine[]
   readonly network: Network
   /** Removes everything that the lab has made outside of its directory. */
@@ -32,7 +32,7 @@ export interface Place {
 export const namesOf = (nodes: number): string[] => Array.from({ length: nodes }, (_, at) => `n${at + 1}`)
 
 /** Puts a machine with a disk of its own at each place of the network. */
-export function buildLab(plan: LabPlan, network: Network, places: ReadonlyMap<string, Place>): Lab {
+export function buildLab(plan: LabPlan, network: Network, places: ReadonlyMap<string, Place>): RealLab {
   const { directory, openDisk } = plan
   mkdirSync(directory, { recursive: true })
   const machines = [...places].map(([name, place]) => {

@@ -1,4 +1,4 @@
-// All nodes have moved, and clients know only one address that still leads to a node.
+// All nodes are at other addresses, and clients know only one address that still leads to a node.
 import { describe, expect, it } from 'vitest'
 import { clientAddressOf } from '../src/simulation/simulated-machine.ts'
 import { SimulatedCluster } from '../src/simulation/simulated-cluster.ts'
@@ -8,13 +8,13 @@ import { World } from '../src/simulation/world.ts'
 
 const BUDGET_MS = 30_000
 
-class Moved {
+class Relocated {
   readonly world = new World(1, new Trace(), (host) => host.startsWith('n'))
   readonly cluster: SimulatedCluster
 
   constructor() {
     const options = { nodes: 3, spares: 0, shards: 2, settings: {}, maxBytes: 0, removed: () => {} }
-    this.cluster = new SimulatedCluster(this.world, { ...options, moves: true })
+    this.cluster = new SimulatedCluster(this.world, { ...options, relocations: true })
   }
 
   async wait<Value>(promise: Promise<Value>): Promise<Value> {
@@ -34,7 +34,7 @@ class Moved {
   }
 
   /** Moves all nodes elsewhere. At their old places dials are refused, or hang. */
-  async move(isSilent: boolean): Promise<void> {
+  async relocate(isSilent: boolean): Promise<void> {
     const left = new Set(this.cluster.machines.map(({ place }) => clientAddressOf(place)))
     for (const machine of this.cluster.machines) {
       machine.crash(false)
@@ -50,21 +50,25 @@ describe.each([
   ['are silent', true],
 ] as const)('where the addresses that a client knows %s, all but one', (_, isSilent) => {
   it('one that runs goes on within the time of one operation', async () => {
-    const moved = new Moved()
-    await moved.served()
-    const cache = await moved.wait(createSimulatedClient('c1', moved.world, moved.cluster).cache())
-    await moved.wait(cache?.set('kept', 'yes') ?? Promise.reject(new Error('no client')))
-    await moved.move(isSilent)
-    expect(await moved.wait(cache?.get('kept') ?? Promise.resolve(null))).toBe('yes')
+    const relocated = new Relocated()
+    await relocated.served()
+    const cache = await relocated.wait(
+      createSimulatedClient('c1', relocated.world, relocated.cluster).cache(),
+    )
+    await relocated.wait(cache?.set('kept', 'yes') ?? Promise.reject(new Error('no client')))
+    await relocated.relocate(isSilent)
+    expect(await relocated.wait(cache?.get('kept') ?? Promise.resolve(null))).toBe('yes')
     const known = cache?.topology().nodes.map(({ clientAddress }) => clientAddress)
     expect(known?.toSorted()).toEqual(['pn1', 'pn2', 'pn3'].map(clientAddressOf))
   })
 
   it('one that begins connects', async () => {
-    const moved = new Moved()
-    await moved.served()
-    await moved.move(isSilent)
-    const cache = await moved.wait(createSimulatedClient('c1', moved.world, moved.cluster).cache())
-    expect(await moved.wait(cache?.get('nothing') ?? Promise.resolve(null))).toBe(undefined)
+    const relocated = new Relocated()
+    await relocated.served()
+    await relocated.relocate(isSilent)
+    const cache = await relocated.wait(
+      createSimulatedClient('c1', relocated.world, relocated.cluster).cache(),
+    )
+    expect(await relocated.wait(cache?.get('nothing') ?? Promise.resolve(null))).toBe(undefined)
   })
 })

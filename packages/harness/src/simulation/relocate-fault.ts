@@ -5,8 +5,8 @@ import { type Fault, running } from './fault.ts'
 /** Places where no node is at the beginning. */
 const SPARE_PLACES = ['p1', 'p2', 'p3', 'p4', 'p5', 'p6', 'p7']
 
-/** Mostly moves all running nodes, so that none is where the others know it to be. */
-export const move: Fault<FaultArguments['move']> = {
+/** Mostly relocates all running nodes, so that none is where the others know it to be. */
+export const relocate: Fault<FaultArguments['move']> = {
   draw: (context) => {
     const { cluster, random } = context
     const shuffled = random.shuffle(running(context))
@@ -18,13 +18,13 @@ export const move: Fault<FaultArguments['move']> = {
     return { nodes, to: free.slice(0, nodes.length), for: random.wholeBetween(50, 3_000) }
   },
   inject: ({ cluster }, { nodes, to }) => {
-    const moving = nodes.map((name) => cluster.machine(name))
-    const taken = cluster.machines.filter((machine) => !moving.includes(machine)).map(({ place }) => place)
+    const relocated = nodes.map((name) => cluster.machine(name))
+    const taken = cluster.machines.filter((machine) => !relocated.includes(machine)).map(({ place }) => place)
     const isPossible =
       new Set(to).size === nodes.length && !to.some((place) => taken.includes(place)) && nodes.length > 0
-    if (!isPossible || !moving.every((machine) => machine.running)) return null
-    for (const { name } of moving) cluster.crashNode(name, { powerLoss: false })
-    for (const [at, machine] of moving.entries()) machine.place = to[at] ?? machine.place
+    if (!isPossible || !relocated.every((machine) => machine.running)) return null
+    for (const { name } of relocated) cluster.crashNode(name, { powerLoss: false })
+    for (const [at, machine] of relocated.entries()) machine.place = to[at] ?? machine.place
     return {
       heal: () => {
         for (const name of nodes) cluster.restartNode(name)

@@ -244,11 +244,8 @@ class Node implements QuorateNode {
     const isEnding = this.#isLeaving || this.#stopping !== undefined
     const running = this.#phase === 'running' && this.#isOpen && !isEnding
     const phase = isEnding ? 'stopping' : this.#phase
-    const first = {
-      name: 'running',
-      ok: running,
-      detail: running || phase !== 'running' ? phase : 'starting',
-    }
+    const detail = running || phase !== 'running' ? phase : 'starting'
+    const first = { name: 'running', ok: running, detail }
     return this.#parts === null || !running ? [first] : [first, ...readinessOf(factsOf(this.#parts))]
   }
 

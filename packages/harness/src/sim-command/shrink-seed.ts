@@ -62,7 +62,7 @@ export function replayCommand({ shards, cache, relocations, plans, slotMoves }: 
     ...(cache === true ? ['--cache'] : []),
     ...(relocations === true ? ['--moves'] : []),
     ...(plans === true ? ['--plans'] : []),
-    ...(slotMoves === true ? ['--slot-relocations'] : []),
+    ...(slotMoves === true ? ['--slot-moves'] : []),
   ]
   return ['node packages/harness/dist/main-sim.js', ...flags].join(' ')
 }

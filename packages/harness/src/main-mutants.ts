@@ -2,114 +2,157 @@
 // code 1 if a mutant survives or does not fit, 2 on misuse.
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { type MutantArguments, parseMutantArguments, usage } from './mutation/arguments.ts'
-import { hunt } from './mutation/hunt.ts'
-import { readMutants } from './mutation/mutant-file.ts'
-import type { Killer, Mutant } from './mutation/mutant.ts'
-import { staleRows, writeRows } from './mutation/page.ts'
-import { misfits } from './mutation/patch.ts'
-import { recheck } from './mutation/recheck.ts'
-import { medianSeconds } from './mutation/median-seconds.ts'
+import { parseArgs } from 'node:util'
+import { misfit, type Mutant, readMutants } from './mutation/mutant-file.ts'
+import { type Finding, layers, readTable, staleRows, writeTable } from './mutation/table.ts'
+import { type Failure, joinTrials, runTrial, trialsOf } from './mutation/trials.ts'
 import { WorkspaceCopy } from './mutation/workspace-copy.ts'
+import { parseSeeds } from './sim-command/arguments.ts'
+
+const usage = `usage: npm run mutants -- [flags]
+  --layers ${layers.join(',')}   layers that look, in this order (default: all)
+  --only TEXT      only mutants with this in their name or file; may be repeated
+  --first          stop at the first layer that finds a mutant (default)
+  --all            let every layer look
+  --seeds A..B     seeds of the simulator (default 1..12)
+  --jobs J         mutants at a time, each in a copy of its own (default 1)
+  --write          write docs/contributing/reports/mutants.md; rows of mutants that were left out are kept
+  --check          only: does every patch fit, is the page complete
+  --named          only test files that a mutant names, and no simulator: a quick look while writing one
+  --short          only the few that npm test runs`
 
 const workspace = path.resolve(import.meta.dirname, '../../..')
-const page = path.join(workspace, 'docs', 'contributing/reports/mutants.md')
-const all = readMutants(path.join(workspace, 'packages', 'harness', 'mutants'))
+const packages = path.join(workspace, 'packages')
+const page = path.join(workspace, 'docs/contributing/reports/mutants.md')
+const mutants = readMutants(path.join(packages, 'harness/mutants'))
+const lastTable = readTable(readFileSync(page, 'utf8'))
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`)
 }
 
-function chosen({ only, short }: MutantArguments): Mutant[] {
-  return all.filter(
-    (mutant) =>
-      (!short || mutant.short) &&
-      (only.length === 0 || only.some((text) => `${mutant.name} ${mutant.file}`.includes(text))),
-  )
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error)
 }
 
-interface Results {
-  readonly killers: Map<string, readonly Killer[]>
-  readonly complaints: string[]
-  /** A test or seed also failed without any mutant, so no result counts. */
-  unsound: boolean
+/** Parses the flags. Throws with a sentence if they make no sense. */
+function parseFlags() {
+  const flag = { type: 'boolean', default: false } as const
+  const { values } = parseArgs({
+    options: {
+      layers: { type: 'string', default: layers.join(',') },
+      only: { type: 'string', multiple: true, default: [''] },
+      jobs: { type: 'string', default: '1' },
+      seeds: { type: 'string', default: '1..12' },
+      first: flag,
+      all: flag,
+      write: flag,
+      check: flag,
+      short: flag,
+      named: flag,
+    },
+  })
+  if (values.first && values.all) throw new Error('--first or --all')
+  const chosen = values.layers.split(',')
+  if (!chosen.every((name) => layers.some((layer) => layer === name)))
+    throw new Error(`--layers ${values.layers}: there are ${layers.join(', ')}`)
+  const jobs = Number(values.jobs)
+  if (!Number.isSafeInteger(jobs) || jobs < 1) throw new Error(`--jobs ${values.jobs}: write 1 or more`)
+  const seeds = parseSeeds(values.seeds)
+  // The short run is about tests; `npm test` runs the simulator by itself.
+  return { ...values, layers: chosen, jobs, seeds: values.short || values.named ? [] : seeds }
 }
 
-/** Runs one lane, which has its own copy of the workspace: takes waiting mutants until none is left. */
-async function work(waiting: Mutant[], options: MutantArguments, results: Results): Promise<void> {
-  const { killers, complaints } = results
+type Flags = ReturnType<typeof parseFlags>
+type Found = Finding & Failure
+
+/** Lets the layers look for the mutant that is in the copy. Returns at most one finding of each layer; none if it survives. */
+async function hunt(copy: WorkspaceCopy, mutant: Mutant, flags: Flags): Promise<Found[]> {
+  const found: Found[] = []
+  for (const { layer, ...trial } of trialsOf(packages, mutant, lastTable.get(mutant.name) ?? [], flags)) {
+    if (!flags.layers.includes(layer) || found.some((finding) => finding.layer === layer)) continue
+    const end = await runTrial(copy, trial)
+    if (typeof end === 'object') found.push({ layer, ...end })
+    if (found.length > 0 && !flags.all) break
+  }
+  return found
+}
+
+/** Runs what found a mutant again on sound sources: a test that fails there too has proved nothing. Returns the complaints. */
+async function recheck(found: readonly Found[]): Promise<string[]> {
   const copy = new WorkspaceCopy(workspace)
-  try {
+  const complaints: string[] = []
+  for (const trial of joinTrials(found.map(({ again }) => again))) {
+    const end = await runTrial(copy, trial)
+    if (end !== 'passed') complaints.push(`FAILS WITHOUT ANY MUTANT: ${end === 'timed out' ? end : end.by}`)
+  }
+  return complaints
+}
+
+/** Returns the position of the cheapest layer among the findings; Infinity if there is none. */
+function cheapest(findings: readonly Finding[] = []): number {
+  return Math.min(...findings.map(({ layer }) => layers.indexOf(layer)))
+}
+
+/** Hunts the chosen mutants, prints what found each, and returns the complaints. */
+async function huntAll(chosen: readonly Mutant[], flags: Flags): Promise<string[]> {
+  const results = new Map<string, Found[]>()
+  const complaints: string[] = []
+  const waiting = [...chosen]
+  const job = async (copy: WorkspaceCopy): Promise<void> => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
       try {
         await copy.apply(mutant)
-        const found = await hunt(copy.directory, mutant, options)
-        killers.set(mutant.name, found)
+        const found = await hunt(copy, mutant, flags)
+        results.set(mutant.name, found)
+        for (const { layer, by } of found) print(`${layer.padEnd(10)} ${mutant.name}  <-  ${by}`)
         if (found.length === 0) complaints.push(`SURVIVES: ${mutant.name} (${mutant.breaks})`)
-        for (const line of describe(mutant, found)) print(line)
       } catch (error) {
-        complaints.push(error instanceof Error ? error.message : String(error))
-        print(`NO MUTANT   ${mutant.name}`)
-      } finally {
-        copy.restore(mutant)
+        complaints.push(`NO MUTANT: ${mutant.name}: ${messageOf(error)}`)
       }
+      copy.restore(mutant)
     }
-    // Every lane does this at its end, so the last one sees the killers of all.
-    const unsound = await recheckNew(copy.directory, killers)
-    if (unsound.length > 0) results.unsound = true
-    complaints.push(...unsound)
-  } finally {
-    copy.remove()
   }
-}
+  await Promise.all(chosen.slice(0, flags.jobs).map(() => job(new WorkspaceCopy(workspace))))
 
-const rechecked = new Set<Killer>()
-
-async function recheckNew(
-  directory: string,
-  killers: ReadonlyMap<string, readonly Killer[]>,
-): Promise<string[]> {
-  const fresh = [...killers.values()].flat().filter((killer) => !rechecked.has(killer))
-  for (const killer of fresh) rechecked.add(killer)
-  return recheck(directory, fresh)
-}
-
-function describe({ name }: Mutant, killers: readonly Killer[]): string[] {
-  if (killers.length === 0) return [`SURVIVES    ${name}`]
-  return killers.map(
-    ({ layer, by, seconds }) => `${layer.padEnd(10)} ${seconds.toFixed(1).padStart(6)} s  ${name}  <-  ${by}`,
+  const unsound = await recheck([...results.values()].flat())
+  if (flags.write && unsound.length === 0)
+    writeFileSync(page, writeTable(readFileSync(page, 'utf8'), mutants, new Map([...lastTable, ...results])))
+  const killed = [...results].filter(([, found]) => found.length > 0)
+  const dearer = killed.filter(([name, found]) => cheapest(found) > cheapest(lastTable.get(name)))
+  for (const [name, found] of dearer)
+    print(
+      `DEARER: ${name}: ${layers[cheapest(found)]}, in the table ${layers[cheapest(lastTable.get(name))]}`,
+    )
+  print(
+    `${chosen.length} mutants, ${killed.length} found, ${dearer.length} by a dearer layer than in the table`,
   )
+  return [...complaints, ...unsound]
 }
 
-function finish(complaints: readonly string[]): number {
-  for (const complaint of complaints) print(complaint)
-  return complaints.length === 0 ? 0 : 1
+/** Does what the flags say, and returns the complaints. */
+async function run(flags: Flags): Promise<string[]> {
+  const misfits = mutants.flatMap((mutant) => misfit(packages, mutant) ?? [])
+  if (flags.check) return [...misfits, ...staleRows(lastTable, mutants)]
+  if (misfits.length > 0) return misfits
+  const chosen = mutants.filter(
+    ({ name, file, short }) =>
+      (short || !flags.short) && flags.only.some((text) => `${name} ${file}`.includes(text)),
+  )
+  return chosen.length === 0 ? ['no mutant is chosen'] : huntAll(chosen, flags)
 }
 
 async function main(): Promise<number> {
-  let options: MutantArguments
+  let flags: Flags
   try {
-    options = parseMutantArguments(process.argv.slice(2))
+    flags = parseFlags()
   } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n${usage}\n`)
+    process.stderr.write(`${messageOf(error)}\n${usage}\n`)
     return 2
   }
-  const unfit = misfits(path.join(workspace, 'packages'), all)
-  if (options.check) return finish([...unfit, ...staleRows(readFileSync(page, 'utf8'), all)])
-  if (unfit.length > 0) return finish(unfit)
-  const mutants = chosen(options)
-  if (mutants.length === 0) return finish(['no mutant is chosen'])
-  const results: Results = { killers: new Map(), complaints: [], unsound: false }
-  const waiting = [...mutants]
-  const lanes = Math.min(options.jobs, mutants.length)
-  await Promise.all(Array.from({ length: lanes }, () => work(waiting, options, results)))
-  if (options.write && !results.unsound)
-    writeFileSync(page, writeRows(readFileSync(page, 'utf8'), all, results.killers))
-  const firsts = [...results.killers.values()].flatMap(([killer]) => (killer === undefined ? [] : [killer]))
-  print(
-    `${mutants.length} mutants, ${firsts.length} found, median ${medianSeconds(firsts).toFixed(1)} s until found`,
-  )
-  return finish(results.complaints)
+  const complaints = await run(flags)
+  for (const complaint of complaints) print(complaint)
+  return complaints.length === 0 ? 0 : 1
 }
 
 // Copies are removed when this process exits, so a signal makes it exit.

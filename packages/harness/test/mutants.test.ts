@@ -1,11 +1,8 @@
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { parseMutants } from '../src/mutation/mutant-file.ts'
-import type { Mutant } from '../src/mutation/mutant.ts'
-import { readRows, staleRows, writeRows } from '../src/mutation/page.ts'
-import { misfits, patch } from '../src/mutation/patch.ts'
-import { kindOfTest, unitTests } from '../src/mutation/test-files.ts'
-import { medianSeconds } from '../src/mutation/median-seconds.ts'
+import { misfit, type Mutant, parseMutants } from '../src/mutation/mutant-file.ts'
+import { type Finding, readTable, staleRows, writeTable } from '../src/mutation/table.ts'
+import { joinTrials, trialsOf } from '../src/mutation/trials.ts'
 
 const packages = path.resolve(import.meta.dirname, '../..')
 
@@ -73,6 +70,7 @@ describe('files of mutants', () => {
     ['without a change', text.slice(0, text.lastIndexOf('<<<'))],
     ['without what it breaks', text.replace('breaks: A3\n', '')],
     ['with an unknown field', text.replace('breaks: A3', 'breaks: A3\nby: somebody')],
+    ['with a field twice', text.replace('breaks: A3', 'breaks: A3\nbreaks: A4')],
     ['that changes nothing', text.replace('cut(2)', 'cut(1)')],
   ])('a mutant %s is refused with its place', (_what, broken) => {
     expect(() => parseMutants('here.txt', broken)).toThrow('here.txt')
@@ -80,83 +78,93 @@ describe('files of mutants', () => {
 })
 
 describe('a patch', () => {
-  it('replaces its text where that occurs once', () => {
-    expect(patch('zero one three', mutant('m'))).toBe('zero two three')
+  const real = {
+    ...mutant('m'),
+    file: 'harness/src/mutation/mutant-file.ts',
+    original: 'export function misfit(',
+  }
+
+  it('fits if its text occurs once', () => {
+    expect(misfit(packages, real)).toBeNull()
   })
 
-  it('must name files that exist, and fit its own', () => {
-    const real = { ...mutant('m'), file: 'harness/src/mutation/patch.ts', original: 'export function patch(' }
-    expect(misfits(packages, [real])).toEqual([])
-    expect(misfits(packages, [{ ...real, original: 'no such text' }])).toHaveLength(1)
-    expect(misfits(packages, [{ ...real, tests: ['raft/test/no-such.test.ts'] }])).toHaveLength(1)
-    expect(misfits(packages, [{ ...real, file: 'raft/src/no-such.ts' }])).toHaveLength(1)
-  })
-
-  it.each(['nothing here', 'one and one'])('refuses the text "%s"', (source) => {
-    expect(() => patch(source, mutant('m'))).toThrow('"m"')
-  })
-})
-
-describe('the layer of a test file', () => {
-  it('is told by whether it imports fast-check, itself or through a file beside it', () => {
-    expect(kindOfTest(packages, 'raft/test/terms.test.ts')).toBe('scripted')
-    expect(kindOfTest(packages, 'raft/test/quorum.test.ts')).toBe('property')
-    expect(kindOfTest(packages, 'protocol/test/frames.test.ts')).toBe('property')
-  })
-
-  it('is asked of unit tests only', () => {
-    const tests = unitTests(packages, 'storage')
-    expect(tests).toContain('storage/test/log/damage.test.ts')
-    expect(tests.filter((file) => file.includes('system'))).toEqual([])
+  it.each([
+    [{ original: 'no such text' }, 'its text is not in'],
+    [{ original: 'export function' }, 'twice'],
+    [{ tests: ['raft/test/no-such.test.ts'] }, 'does not exist'],
+    [{ file: 'raft/src/no-such.ts' }, 'does not exist'],
+  ])('does not fit with %j', (change, complaint) => {
+    expect(misfit(packages, { ...real, ...change })).toContain(complaint)
   })
 })
 
-describe('the page of mutants', () => {
-  const killer = { layer: 'scripted', by: 'a|b', again: { seed: 1 }, seconds: 1.25 } as const
+describe('the trials of a mutant', () => {
+  const [terms, quorum] = ['raft/test/terms.test.ts', 'raft/test/quorum.test.ts']
+  const damage = 'storage/test/log/damage.test.ts'
+  const ofStorage = { ...mutant('m'), file: 'storage/src/index.ts', tests: [quorum, terms] }
 
-  it('keeps the rows of mutants that were not run, and drops those of mutants that are gone', () => {
-    const first = writeRows(
-      page,
-      [mutant('m'), mutant('n')],
-      new Map([
-        ['m', [killer]],
-        ['n', [killer]],
-      ]),
-    )
-    const later = { ...killer, layer: 'simulator', seconds: 9 } as const
-    const second = writeRows(first, [mutant('n'), mutant('m')], new Map([['m', [later]]]))
-    expect([...readRows(second).entries()]).toEqual([
-      ['n', '| n | B1 | scripted | a\\|b | 1.3 |'],
-      ['m', '| m | B1 | simulator | a\\|b | 9.0 |'],
+  it('are the test that found it last, the files that it names, the unit tests of its package, and the seeds', () => {
+    const last = [{ layer: 'property', by: `${quorum}: a: b` }] as const
+    const trials = [...trialsOf(packages, ofStorage, last, { named: false, seeds: [7] })]
+    expect(trials).toEqual([
+      { layer: 'property', files: [quorum], names: ['a: b'] },
+      { layer: 'scripted', files: [terms] },
+      { layer: 'property', files: [quorum] },
+      { layer: 'scripted', files: expect.arrayContaining([damage]) as unknown },
+      { layer: 'property', files: expect.arrayContaining(['storage/test/log/crash.test.ts']) as unknown },
+      { layer: 'simulator', seed: 7 },
     ])
-    const third = writeRows(second, [mutant('n')], new Map())
-    expect([...readRows(third).keys()]).toEqual(['n'])
-    expect(third.startsWith('Words.\n')).toBe(true)
+    expect(JSON.stringify(trials)).not.toContain('.system.')
+  })
+
+  it('are only of the files that it names with --named; one that imports fast-check through another file is a property', () => {
+    const files = ['protocol/test/frames.test.ts']
+    const last = [{ layer: 'scripted', by: `${damage}: a` }] as const
+    expect([...trialsOf(packages, { ...ofStorage, tests: files }, last, { named: true, seeds: [] })]).toEqual(
+      [{ layer: 'property', files }],
+    )
+  })
+
+  it('are repeated without a mutant as they ran: whole files whole, single tests by their names, each seed once', () => {
+    const trials = [
+      { seed: 1 },
+      { files: ['a'] },
+      { files: ['b'], names: ['x'] },
+      { seed: 1 },
+      { files: ['b'], names: ['y'] },
+    ]
+    expect(joinTrials(trials)).toEqual([{ files: ['a'] }, { files: ['b'], names: ['x', 'y'] }, { seed: 1 }])
+  })
+})
+
+describe('the table of mutants', () => {
+  const findings: Finding[] = [
+    { layer: 'scripted', by: 'a | b $&' },
+    { layer: 'simulator', by: 'seed 1: c' },
+  ]
+  const table = new Map([
+    ['m', findings],
+    ['n', []],
+  ])
+
+  it('is read as it was written, and says so where nobody found the mutant', () => {
+    const written = writeTable(page, [mutant('m'), mutant('n')], table)
+    expect(readTable(written)).toEqual(table)
+    expect(written).toContain(
+      '| m | B1 | scripted<br>simulator | a \\| b $&<br>seed 1: c |\n| n | B1 | **nobody** |',
+    )
+    expect(written.startsWith('Words.\n')).toBe(true)
+  })
+
+  it('loses the rows of mutants that are gone', () => {
+    const written = writeTable(page, [mutant('m'), mutant('n')], table)
+    expect([...readTable(writeTable(written, [mutant('n')], table)).keys()]).toEqual(['n'])
   })
 
   it('is stale while a mutant has no row or survives, or a row has no mutant', () => {
-    const written = writeRows(page, [mutant('m')], new Map([['m', [killer]]]))
-    expect(staleRows(written, [mutant('m')])).toEqual([])
-    expect(staleRows(written, [mutant('n')])).toHaveLength(2)
-    const survived = writeRows(written, [mutant('m')], new Map([['m', []]]))
-    expect(staleRows(survived, [mutant('m')])).toEqual(['"m" survives'])
-  })
-
-  it('says so where nobody found the mutant', () => {
-    expect([...readRows(writeRows(page, [mutant('m')], new Map([['m', []]]))).values()]).toEqual([
-      '| m | B1 | **nobody** | | |',
-    ])
-  })
-})
-
-describe('the median', () => {
-  it.each([
-    [[3, 1, 2], 2],
-    [[4, 1, 3, 2], 2],
-  ])('of %j is %d', (seconds, median) => {
-    const killers = seconds.map(
-      (each) => ({ layer: 'scripted', by: '', again: { seed: 1 }, seconds: each }) as const,
-    )
-    expect(medianSeconds(killers)).toBe(median)
+    const found = new Map([['m', findings]])
+    expect(staleRows(found, [mutant('m')])).toEqual([])
+    expect(staleRows(found, [mutant('n')])).toHaveLength(2)
+    expect(staleRows(table, [mutant('m'), mutant('n')])).toEqual(['"n" survives'])
   })
 })

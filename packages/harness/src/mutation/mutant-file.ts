@@ -1,11 +1,22 @@
-// Reads `mutants/*.txt`: blocks of `key: value` lines, each with one search-and-replace. The format is described in
-// docs/contributing/testing.md.
-import { readFileSync, readdirSync } from 'node:fs'
+// Mutants: deliberate bugs, each one exact change of one source file (docs/contributing/testing.md, "Proof that the tests test").
+import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
-import type { Mutant } from './mutant.ts'
 
-const keys = ['mutant', 'breaks', 'file', 'tests'] as const
-type Key = (typeof keys)[number]
+export interface Mutant {
+  /** The bug as a sentence. Names are unique. */
+  readonly name: string
+  /** What it breaks: rules of docs/correctness.md and numbers of the bug catalogue; or a promise in words. */
+  readonly breaks: string
+  /** The source file, relative to `packages/`. */
+  readonly file: string
+  /** Text that occurs exactly once in the file. */
+  readonly original: string
+  readonly replacement: string
+  /** Test files, relative to `packages/`, that are expected to find it. May be empty. */
+  readonly tests: readonly string[]
+  /** Belongs to the short run in `npm test`. */
+  readonly short: boolean
+}
 
 /** Reads all mutants of a folder, in the order of their files and lines. Throws if one cannot be read or a name occurs twice. */
 export function readMutants(folder: string): Mutant[] {
@@ -13,73 +24,55 @@ export function readMutants(folder: string): Mutant[] {
     .filter((file) => file.endsWith('.txt'))
     .toSorted()
     .flatMap((file) => parseMutants(file, readFileSync(path.join(folder, file), 'utf8')))
-  const names = new Set<string>()
-  for (const { name } of mutants) {
-    if (names.has(name)) throw new Error(`two mutants are called "${name}"`)
-    names.add(name)
-  }
+  const twice = mutants.find(({ name }, index) => mutants.findIndex((other) => other.name === name) < index)
+  if (twice !== undefined) throw new Error(`two mutants are called "${twice.name}"`)
   return mutants
 }
 
 /** Parses the mutants of one file. Errors name `source`. */
 export function parseMutants(source: string, text: string): Mutant[] {
-  const lines = text.split('\n')
-  const mutants: Mutant[] = []
-  let fields = new Map<Key, string>()
-  let short = false
-  for (let at = 0; at < lines.length; at++) {
-    const line = lines[at] ?? ''
-    const where = `${source}:${at + 1}`
-    if (line === '' || line.startsWith('#')) continue
-    if (line === 'short') {
-      short = true
-    } else if (line === '<<<') {
-      const middle = endOfPart(lines, at + 1, '===', where)
-      const end = endOfPart(lines, middle + 1, '>>>', where)
-      const original = lines.slice(at + 1, middle).join('\n')
-      const replacement = lines.slice(middle + 1, end).join('\n')
-      mutants.push(toMutant(fields, original, replacement, short, where))
-      fields = new Map()
-      short = false
-      at = end
-    } else {
-      readField(fields, line, where)
-    }
+  const blocks = text.split(/\n>>>$/m)
+  if (linesOf(blocks.pop() ?? '').length > 0)
+    throw new Error(`${source}: the last mutant is not ended by >>>`)
+  return blocks.map((block, index) => parseMutant(`${source}, mutant ${index + 1}`, block))
+}
+
+function parseMutant(where: string, block: string): Mutant {
+  const parts = /^(.*?)\n<<<\n(.*?)\n===(?:\n(.*))?$/s.exec(block)
+  if (parts === null) throw new Error(`${where}: no change between <<<, === and >>>`)
+  const [, head = '', original = '', replacement = ''] = parts
+  const fields = new Map<string, string>()
+  for (const line of linesOf(head)) {
+    const [key = '', ...value] = line.split(': ')
+    if (!['mutant', 'breaks', 'file', 'tests', 'short'].includes(key) || fields.has(key))
+      throw new Error(`${where}: an unknown or repeated field: ${line}`)
+    fields.set(key, value.join(': ').trim())
   }
-  if (fields.size > 0) throw new Error(`${source}: the last mutant has no change`)
-  return mutants
-}
-
-function readField(fields: Map<Key, string>, line: string, where: string): void {
-  const colon = line.indexOf(': ')
-  const key = keys.find((one) => one === line.slice(0, colon))
-  if (key === undefined) throw new Error(`${where}: not one of ${keys.join(', ')}: ${line}`)
-  if (fields.has(key)) throw new Error(`${where}: a second ${key}`)
-  fields.set(key, line.slice(colon + 2).trim())
-}
-
-function endOfPart(lines: readonly string[], from: number, mark: string, where: string): number {
-  const end = lines.indexOf(mark, from)
-  if (end < 0) throw new Error(`${where}: the change is not ended by ${mark}`)
-  return end
-}
-
-function toMutant(
-  fields: ReadonlyMap<Key, string>,
-  original: string,
-  replacement: string,
-  short: boolean,
-  where: string,
-): Mutant {
-  const field = (key: Key): string => {
-    const value = fields.get(key)
-    if (value === undefined || value === '') throw new Error(`${where}: a mutant without ${key}`)
-    return value
-  }
-  // The page of results is a table, where a bar would end the cell.
-  if (field('mutant').includes('|')) throw new Error(`${where}: a name with a bar`)
+  const [name, breaks, file] = ['mutant', 'breaks', 'file'].map((key) => fields.get(key))
+  if (!name || !breaks || !file) throw new Error(`${where}: needs the fields mutant, breaks and file`)
+  // The results are a table, where a bar would end the cell.
+  if (name.includes('|')) throw new Error(`${where}: a name with a bar`)
   if (original === replacement) throw new Error(`${where}: a change that changes nothing`)
   const tests = fields.get('tests')?.split(/\s+/) ?? []
-  const [name, breaks, file] = [field('mutant'), field('breaks'), field('file')]
-  return { name, breaks, file, original, replacement, tests, short }
+  return { name, breaks, file, original, replacement, tests, short: fields.has('short') }
+}
+
+/** Returns the lines that are neither empty nor comments. */
+function linesOf(text: string): string[] {
+  return text.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
+}
+
+/** Says why a mutant does not fit the sources in `packages`; null if it fits. */
+export function misfit(packages: string, { name, file, original, tests }: Mutant): string | null {
+  const missing = [file, ...tests].filter((each) => !existsSync(path.join(packages, each)))
+  if (missing.length > 0) return `"${name}" names ${missing.join(' ')}, which does not exist`
+  const text = readFileSync(path.join(packages, file), 'utf8')
+  const at = text.indexOf(original)
+  if (at < 0) return `"${name}" no longer fits: its text is not in ${file}`
+  return text.includes(original, at + 1) ? `"${name}" does not fit: its text is in ${file} twice` : null
+}
+
+/** Returns the package that owns a path relative to `packages/`. */
+export function packageOf(file: string): string {
+  return file.slice(0, file.indexOf('/'))
 }

@@ -34,7 +34,6 @@ export async function openDevPage(parts: DevPageParts): Promise<HttpPort> {
   const server = await openHttpPort({
     address,
     pages: new PageGuard([], () => undefined),
-    obeysOwnPage: true,
     hosts: new HostGuard([address], parts.allowHosts, () => undefined),
     tls: null,
     answer: (request) => answer(request, { ...parts, watch, load, secret }),

@@ -1,7 +1,7 @@
 // A port that answers HTTP: its limits, whom it refuses before it looks at a request, and the headers of all answers.
 import { messageOf, openSockets } from '@quorate/runtime'
 import { type NetworkTls, openDoor, openSecureDoor, type PageGuard } from '@quorate/transport'
-import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import type { HostGuard } from './host-guard.ts'
 
@@ -31,8 +31,6 @@ export interface HttpPortParts {
   readonly address: string
   readonly pages: PageGuard
   readonly hosts: HostGuard
-  /** Lets the page of this port in where a browser names it, as it does in a POST. `hosts` decides under which names that page may be. */
-  readonly obeysOwnPage?: true
   /** Null for answers that are not encrypted. */
   readonly tls: NetworkTls | null
   readonly answer: (request: IncomingMessage) => Promise<Reply>
@@ -49,15 +47,15 @@ export async function openHttpPort(parts: HttpPortParts): Promise<HttpPort> {
   }
   const handlers = {
     request: (request: IncomingMessage, response: ServerResponse) => {
-      const { origin, host } = request.headers
-      const isOwn = parts.obeysOwnPage === true && host !== undefined && origin === `http://${host}`
-      const refusal = (isOwn ? null : pages.refusalOf(request.headers)) ?? hosts.refusalOf(host)
+      const { headers } = request
+      const refusal =
+        (isOfOwnPage(headers) ? null : pages.refusalOf(headers)) ?? hosts.refusalOf(headers.host)
       if (refusal !== null) {
         // Closes the connection: a browser would keep it for more such requests, and only few are allowed.
         response.setHeader('connection', 'close')
         return send(request, response, { status: 403, body: refusal })
       }
-      const reader = pages.allowedOrigin(request.headers)
+      const reader = pages.allowedOrigin(headers)
       if (reader !== null)
         response.setHeader('access-control-allow-origin', reader).setHeader('vary', 'origin')
       parts
@@ -74,6 +72,13 @@ export async function openHttpPort(parts: HttpPortParts): Promise<HttpPort> {
     close: () => new Promise((resolve) => door.close(resolve)),
   }
 }
+
+/**
+ * A browser names the origin of this port's own page when that page loads a module or sends a POST. The scheme may be `https` although
+ * the port has no TLS, behind a proxy. `HostGuard` decides under which names the page may be.
+ */
+const isOfOwnPage = ({ origin, host }: IncomingHttpHeaders): boolean =>
+  host !== undefined && (origin === `http://${host}` || origin === `https://${host}`)
 
 async function listen(server: Server, address: string): Promise<string> {
   const { host, port } = hostAndPort(address)

@@ -127,7 +127,7 @@ async function build(input, plugins, output) {
   for (const { moduleIds } of chunks) for (const id of moduleIds) checkOrigin(id)
 }
 
-/** Makes the files that a browser loads: one module, one style sheet. */
+/** Makes the files that a browser loads: the page's module, one for its charts, and one style sheet. */
 async function buildPage() {
   const [from, to] = [path.join(root, 'packages/page/src'), path.join(dist, 'page')]
   const bundle = await rolldown({
@@ -136,7 +136,7 @@ async function buildPage() {
     checks: { bundlerTimings: false },
     transform: { target: 'es2022' },
   })
-  const { output } = await bundle.write({ dir: to, format: 'esm', minify: true })
+  const { output } = await bundle.write({ dir: to, format: 'esm', minify: true, chunkFileNames: 'charts.js' })
   await bundle.close()
   for (const { moduleIds } of output) for (const id of moduleIds) checkOrigin(id)
   for (const name of ['index.html', 'icon.svg']) copyFileSync(path.join(from, name), path.join(to, name))

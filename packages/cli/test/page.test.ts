@@ -59,9 +59,17 @@ describe('at a node', () => {
     expect(await (await ask('/')).text()).toMatch(/^\/healthz\n\/readyz\n/)
   })
 
+  test('the page may load its own module, for which a browser names the origin; no other page may', async () => {
+    const statusFor = async (origin: string) => (await ask('/page/page.js', { headers: { origin } })).status
+    expect(await statusFor(`http://${port.address}`)).toBe(200)
+    expect(await statusFor(`https://${port.address}`)).toBe(200)
+    expect(await statusFor('http://127.0.0.1:1')).toBe(403)
+    expect(await statusFor('null')).toBe(403)
+  })
+
   test('everything that the page loads takes less than 100 KiB', async () => {
     const sizes = await Promise.all(
-      ['/', '/page/page.js', '/page/page.css', '/page/icon.svg'].map(async (path) => {
+      ['/', '/page/page.js', '/page/charts.js', '/page/page.css', '/page/icon.svg'].map(async (path) => {
         const response = await ask(path, { headers: html })
         expect(response.status, path).toBe(200)
         return Number(response.headers.get('content-length'))
@@ -73,12 +81,17 @@ describe('at a node', () => {
   })
 
   test('nobody sees the cluster without a token, and each sees it with his own', async () => {
+    expect((await ask('/', { headers: html })).status).toBe(200)
     expect((await ask('/page/picture')).status).toBe(401)
     expect((await ask('/page/picture', { headers: { authorization: 'Bearer bad' } })).status).toBe(401)
     expect(tokens).toEqual([])
-    const { nodes, findings } = await look({ headers: { authorization: 'Bearer good' } })
+    const { nodes, findings, shards, servedShards } = await look({
+      headers: { authorization: 'Bearer good' },
+    })
+    // The meta group is no shard.
+    expect([shards, servedShards]).toEqual([1, 1])
     expect(nodes.map(({ name, state, leads }) => [name, state, leads])).toEqual([
-      ['n1', 'serving', 2],
+      ['n1', 'serving', 1],
       ['n2', 'serving', 0],
       ['n3', 'serving', 0],
     ])
@@ -135,7 +148,8 @@ describe('at a node', () => {
     const report = await ask('/page/events?level=info', { headers })
     expect(await report.json()).toMatchObject([{ node: 'n1', events: [] }])
     expect(report.headers.get('connection')).toBe('close')
-    expect((await ask('/page/events')).status).toBe(401)
+    const refusal = await ask('/page/events')
+    expect([refusal.status, refusal.headers.get('connection')]).toEqual([401, 'close'])
   })
 
   test('a node takes no orders', async () => {
@@ -198,6 +212,12 @@ describe('at quorate dev', () => {
     expect((await look()).demo?.load.isOn).toBe(false)
   })
 
+  test('it asks the nodes while the browser still loads the page', async () => {
+    const status = vi.spyOn(cache, 'status')
+    await ask('/', { headers: html })
+    await vi.waitFor(() => expect(status).toHaveBeenCalledTimes(1))
+  })
+
   test('it tells what all nodes report', async () => {
     const reports: unknown = await (await ask('/page/events?since=x')).json()
     expect(reports).toEqual([{ node: 'n1', events: ['/events?since=x'] }])
@@ -233,9 +253,9 @@ describe('at quorate dev', () => {
   })
 
   test('nobody is told that the plan cannot be seen while a leader for it is elected', async () => {
+    vi.useFakeTimers({ toFake: ['performance'] })
     await look()
     cache.admin.failure = new QuorateError('NO_LEADER', 'not-done', 'no leader')
-    vi.useFakeTimers({ toFake: ['performance'] })
     vi.advanceTimersByTime(2000)
     const soon = (await look()).findings
     vi.advanceTimersByTime(20_000)

@@ -1,5 +1,5 @@
 // `main-page-pictures`: takes pictures of the page that `quorate dev` serves, in Chromium, and checks what it says of real nodes: all
-// well, one killed and started again from the page, one drained. A full disk and 300 nodes are made up.
+// well, one killed and started again from the page, one drained. A full disk and 300 nodes are made up. Then it runs `page-checks.ts`.
 import type { NodePicture, Picture } from '@quorate/page'
 import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
@@ -8,18 +8,17 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { browserPackages, hasBrowser } from './process/browser.ts'
 import { installPackages } from './process/debian-package.ts'
-import { DevTools, type OpenPage, type Screen } from './process/devtools.ts'
+import { startDev } from './process/dev-cluster.ts'
+import { desktop, DevTools, type OpenPage, type Screen } from './process/devtools.ts'
 import { runOnLoopbackOnly } from './process/loopback-only.ts'
 import { launcher } from './process/node-process.ts'
-import { NamespacedProcess } from './process/own-namespace.ts'
+import { foreignPagesSeeNothing, markupStaysText, nothingWithoutToken } from './process/page-checks.ts'
 import { readOptions } from './process/read-options.ts'
 import { printLine, runMain, skip } from './process/report.ts'
 import { makeWorkDirectory, removeWorkDirectory } from './process/work-directory.ts'
 
-const START_MS = 60_000
 /** Long enough for curves that one can see. */
 const CURVE_MS = 12_000
-const desktop: Screen = { width: 1200, height: 900, colors: 'light' }
 /** What docs/operations/page.png shows of the page. */
 const guide = { width: 720, height: 800, scale: 0.75 }
 const phone: Screen = { width: 390, height: 844, colors: 'dark', isPhone: true }
@@ -43,22 +42,23 @@ async function main(): Promise<number> {
 
 async function takeAll(): Promise<number> {
   const directory = makeWorkDirectory('page')
-  const size = ['--nodes', '4', '--shards', '8', '--data', path.join(directory, 'data')]
-  const dev = new NamespacedProcess([process.execPath, launcher, 'dev', ...size], false)
-  const end = performance.now() + START_MS
-  while (!dev.output.includes('ready ') && performance.now() < end)
-    await Promise.race([dev.wrote(), sleep(500)])
-  const url = /^page (\S+)$/m.exec(dev.output)?.[1]
-  if (url === undefined) throw new Error(`no page: ${dev.output}`)
+  const dev = await startDev(directory, ['--nodes', '4', '--shards', '8'])
   mkdirSync(values.out, { recursive: true })
   const browser = await DevTools.open(directory)
-  await realNodes(browser, url)
-  await madeUp(browser, url)
-  await browser.close()
+  await realNodes(browser, dev.pageUrl)
+  await madeUp(browser, dev.pageUrl)
+  await markupStaysText(browser, dev)
+  // The checks below are refused, of which the browser complains rightly.
+  const complaints = [...browser.complaints]
+  await foreignPagesSeeNothing(browser, dev)
   await dev.stop()
-  for (const complaint of browser.complaints) printLine(`the browser complains: ${complaint}`)
+  const secured = await startDev(path.join(directory, 'secured'), ['--nodes', '1', '--tls'])
+  await nothingWithoutToken(browser, secured)
+  await secured.stop()
+  await browser.close()
+  for (const complaint of complaints) printLine(`the browser complains: ${complaint}`)
   printLine(`the pictures are in ${path.resolve(values.out)}`)
-  if (browser.complaints.length > 0) return 1
+  if (complaints.length > 0) return 1
   removeWorkDirectory(directory)
   return 0
 }
@@ -66,6 +66,7 @@ async function takeAll(): Promise<number> {
 async function realNodes(browser: DevTools, url: string): Promise<void> {
   const page = await browser.page(url, desktop)
   await page.reads(/All is well/)
+  await page.reads(/A small load/)
   await page.click('[role=switch]')
   await sleep(CURVE_MS)
   await page.click('section[aria-labelledby=hot] button')
@@ -85,8 +86,6 @@ async function realNodes(browser: DevTools, url: string): Promise<void> {
   await page.take(path.join(values.out, 'guide.png'), guide)
   const small = await browser.page(url, phone)
   await small.reads(/wrong/)
-  const loadedMs = await small.value('performance.getEntriesByType("navigation")[0].domContentLoadedEventEnd')
-  printLine(`the page was loaded after ${Math.round(Number(loadedMs))} ms`)
   await sleep(CURVE_MS / 2)
   await take(small, 'phone')
   await small.close()
@@ -133,6 +132,8 @@ async function madeUp(browser: DevTools, url: string): Promise<void> {
       },
     ],
     checks: real.checks,
+    shards: 1024,
+    servedShards: 1024,
     showsKeys: false,
     nodes: manyNodes(first, turn),
   }))

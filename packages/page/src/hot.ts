@@ -4,7 +4,9 @@ import type { HotReport } from './reports.ts'
 const ROWS_MAX = 10
 
 export interface HotPicture {
+  /** The nodes that have counted, and how many shards they lead. */
   readonly nodes: readonly string[]
+  readonly shards: number
   /** Over how long was counted. */
   readonly seconds: number
   readonly operationsPerSecond: number
@@ -25,7 +27,8 @@ export interface Row {
 export function hotPicture(reports: readonly HotReport[]): HotPicture {
   const entries = sum(reports.map((report) => report.entries))
   return {
-    nodes: reports.map(({ node }) => node),
+    nodes: reports.filter(({ shards }) => shards.length > 0).map(({ node }) => node),
+    shards: new Set(reports.flatMap(({ shards }) => shards)).size,
     seconds: Math.max(0, ...reports.map(({ seconds }) => seconds)),
     operationsPerSecond: sum(reports.map(({ operations, seconds }) => operations / seconds)),
     busiestKeys: top(

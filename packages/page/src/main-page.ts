@@ -16,12 +16,13 @@ import { Well } from './views/well.ts'
 /** After an answer without a picture. */
 const RETRY_MS = 2000
 
-/** How often the page asks what happened, in the place of a picture. */
+/** How often the page asks what happened. */
 const EVENTS_MS = 5000
 
 let moments: readonly Moment[] = []
 let answer: Answer | null = null
-let events: readonly LoggedEvent[] = []
+/** Null until the server was asked for them. */
+let events: readonly LoggedEvent[] | null = null
 let eventsAskedAt = 0
 /** Why the last order was refused. */
 let refusal: string | null = null
@@ -31,10 +32,13 @@ async function look(): Promise<void> {
   clearTimeout(timer)
   // A page that nobody sees asks for nothing.
   if (document.hidden) return
-  // One question at a time, and never two within a second.
-  if (answer?.kind === 'picture' && Date.now() - eventsAskedAt > EVENTS_MS) await lookAtEvents()
-  else await lookAtPicture()
+  // One question at a time: a viewer takes one connection at most.
+  await lookAtPicture()
   draw()
+  if (answer?.kind === 'picture' && Date.now() - eventsAskedAt > EVENTS_MS) {
+    await lookAtEvents()
+    draw()
+  }
   clearTimeout(timer)
   // Without a token there is nothing to ask again.
   if (answer?.kind !== 'token')
@@ -50,7 +54,8 @@ async function lookAtPicture(): Promise<void> {
 async function lookAtEvents(): Promise<void> {
   eventsAskedAt = Date.now()
   // The next picture tells of a server that does not answer.
-  events = mergeEvents(events, await askEvents(askedSince(events)).catch(() => []))
+  const reports = await askEvents(askedSince(events ?? [])).catch(() => [])
+  events = mergeEvents(events ?? [], reports)
 }
 
 function draw(): void {
@@ -64,11 +69,12 @@ function Page(): Markup {
   return html`
     ${answer?.kind === 'fault' && html`<p class="wrong banner" role="alert">${answer.reason}</p>`}
     ${refusal !== null && html`<p class="wrong banner" role="alert">${refusal}</p>`}
+    ${picture !== undefined && html`<${Well} picture=${picture} /><${Nodes} picture=${picture} onOrder=${give} />`}
     ${
+      // The first frame has only the verdict and the nodes. The other views follow with the events, a moment later.
       picture !== undefined &&
-      html`<${Well} picture=${picture} />
-        <${Nodes} picture=${picture} onOrder=${give} />
-        <${Load} moments=${moments} onOrder=${give} />
+      events !== null &&
+      html`<${Load} moments=${moments} onOrder=${give} />
         <${Charts} moments=${moments} />
         <${Events} events=${events} />
         <${Hot} />

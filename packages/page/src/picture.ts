@@ -7,6 +7,9 @@ export interface Picture {
   readonly findings: readonly FindingPicture[]
   /** How many checks were made; 0 if nothing could be asked. */
   readonly checks: number
+  /** How many shards the cluster has, without the meta group, and how many of them have a leader that serves; 0 if nothing could be asked. */
+  readonly shards: number
+  readonly servedShards: number
   /** In the order of their names. */
   readonly nodes: readonly NodePicture[]
   /** Whether the server shows keys and their values to this viewer. */
@@ -27,7 +30,7 @@ export interface NodePicture {
   readonly name: string
   /** `serving` if all is well. */
   readonly state: string
-  /** How many shards it leads. */
+  /** How many shards it leads, without the meta group. */
   readonly leads: number
   readonly readsPerSecond: number | null
   readonly writesPerSecond: number | null

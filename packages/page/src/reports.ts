@@ -18,6 +18,8 @@ export interface LoggedEvent {
 export interface HotReport {
   readonly node: string
   readonly seconds: number
+  /** The shards that the node leads. It counts only their keys. */
+  readonly shards: readonly number[]
   readonly operations: number
   readonly busiestKeys: readonly { readonly key: string; readonly operations: number }[]
   readonly busiestPrefixes: readonly { readonly prefix: string; readonly operations: number }[]

@@ -1,4 +1,5 @@
-// Numbers as people read them, and the command in a sentence.
+// Numbers as people read them, the command in a sentence, and the verdict.
+import type { Picture } from './picture.ts'
 
 /** Formats a rate or a count: `0.5`, `950`, `12.3k`, `4.5M`. */
 export function short(value: number | null): string {
@@ -8,6 +9,9 @@ export function short(value: number | null): string {
   if (value < 10_000) return value.toFixed(0)
   return value < 1_000_000 ? `${(value / 1000).toFixed(1)}k` : `${(value / 1_000_000).toFixed(1)}M`
 }
+
+/** Formats a count with its noun: `1 node`, `3 nodes`. */
+export const counted = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`
 
 export const milliseconds = (value: number | null): string => (value === null ? '–' : `${short(value)} ms`)
 
@@ -43,4 +47,15 @@ export function span(leftMs: number | null): string {
   if (seconds < 120) return `${Math.ceil(seconds)} s`
   if (seconds < 7200) return `${Math.round(seconds / 60)} min`
   return seconds < 172_800 ? `${Math.round(seconds / 3600)} h` : `${Math.round(seconds / 86_400)} d`
+}
+
+/** Returns the first line of the page. Where something is wrong, it also says whether programs can notice. */
+export function verdictOf({ findings, checks, shards, servedShards }: Picture): string {
+  const wrong = findings.filter(({ level }) => level === 'wrong').length
+  if (wrong === 0) return `All is well: ${checks} checks found nothing wrong`
+  const trouble = `${counted(wrong, 'thing')} ${wrong === 1 ? 'is' : 'are'} wrong`
+  if (shards === 0) return trouble
+  return servedShards === shards
+    ? `${trouble}, but every shard is served`
+    : `${trouble}, and ${servedShards} of ${counted(shards, 'shard')} ${servedShards === 1 ? 'is' : 'are'} served`
 }

@@ -5,6 +5,7 @@ import type { HotReport } from '../src/reports.ts'
 const report = (node: string, fields: Partial<HotReport>): HotReport => ({
   node,
   seconds: 5,
+  shards: [1],
   operations: 0,
   busiestKeys: [],
   busiestPrefixes: [],
@@ -47,6 +48,11 @@ test('counts of several nodes become rates of the cluster, and a prefix is the s
     seen: 0.5,
     largestPrefixes: [{ name: 'user:', amount: 15 }],
   })
+})
+
+test('a node that leads no shard has counted nothing, and is not named', () => {
+  const reports = [report('n1', { shards: [] }), report('n2', { shards: [1, 4] })]
+  expect(hotPicture(reports)).toMatchObject({ nodes: ['n2'], shards: 2 })
 })
 
 test('an empty cluster was looked at as a whole', () => {

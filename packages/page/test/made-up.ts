@@ -18,6 +18,8 @@ export const picture = (nodes: readonly NodePicture[], fields: Partial<Picture> 
   askAgainMs: 1000,
   findings: [],
   checks: 1,
+  shards: 8,
+  servedShards: 8,
   nodes,
   showsKeys: true,
   ...fields,

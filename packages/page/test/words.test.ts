@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest'
-import { adviceOf, bytes, milliseconds, short, span } from '../src/words.ts'
+import { adviceOf, bytes, milliseconds, short, span, verdictOf } from '../src/words.ts'
+import type { Picture } from '../src/picture.ts'
+import { picture } from './made-up.ts'
 
 test('numbers are short, and a number that is not known is a dash', () => {
   expect([0, 0.52, 9.96, 950, 12_345, 4_500_000, 45_000_000].map(short)).toEqual([
@@ -47,4 +49,17 @@ test('the time that is left is told in one unit, and never as nothing', () => {
     '5 d',
   ])
   expect(span(null)).toBe('–')
+})
+
+test('the verdict says whether programs can notice what is wrong', () => {
+  const finding = { level: 'wrong', what: 'n1 is silent', means: '', do: '' } as const
+  const verdict = (fields: Partial<Picture>) => verdictOf(picture([], { checks: 23, ...fields }))
+  expect(verdict({ findings: [{ ...finding, level: 'advice' }] })).toBe(
+    'All is well: 23 checks found nothing wrong',
+  )
+  expect(verdict({ findings: [finding] })).toBe('1 thing is wrong, but every shard is served')
+  expect(verdict({ findings: [finding, finding], servedShards: 5 })).toBe(
+    '2 things are wrong, and 5 of 8 shards are served',
+  )
+  expect(verdict({ findings: [finding], shards: 0, servedShards: 0 })).toBe('1 thing is wrong')
 })

@@ -58,6 +58,7 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
   const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
   const isOrder = method === 'POST'
   if (!isOrder && method !== 'GET' && method !== 'HEAD') return line(405, 'only GET, HEAD and POST')
+  if (!isOrder && path === '/' && known.token === null) known.watch.lookAhead()
   const file = isOrder ? null : await pageFile(path, known.secret)
   if (file !== null) return file
   if (known.token !== null && !isSame(bearerOf(headers), known.token)) return line(401, 'this needs a token')

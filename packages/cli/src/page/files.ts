@@ -11,6 +11,7 @@ const directory = new URL('../../../../dist/page/', import.meta.url)
 const types: Readonly<Record<string, string>> = {
   'index.html': 'text/html; charset=utf-8',
   'page.js': 'text/javascript; charset=utf-8',
+  'charts.js': 'text/javascript; charset=utf-8',
   'page.css': 'text/css; charset=utf-8',
   'icon.svg': 'image/svg+xml',
 }
@@ -45,8 +46,21 @@ export async function pageFile(path: string, secret: string | null = null): Prom
   const name = path === '/' ? 'index.html' : path.replace(/^\/page\//, '')
   const type = Object.hasOwn(types, name) ? types[name] : undefined
   if (type === undefined || (name === 'index.html') !== (path === '/')) return null
-  const text = await readFile(new URL(name, directory), 'utf8')
-  const head = secret === null ? '' : `<meta name="quorate-orders" content="${secret}" />`
-  const body = await promisify(gzip)(text.replace('</head>', `${head}</head>`))
+  const body = name === 'index.html' ? await packIndex(secret) : (packed.get(name) ?? (await pack(name)))
   return { status: 200, body, type, headers: { ...pageHeaders, 'content-encoding': 'gzip' } }
+}
+
+/** Files by name, as they are sent: a node compresses each only once, however many people open the page. */
+const packed = new Map<string, Buffer>()
+
+async function pack(name: string): Promise<Buffer> {
+  const body = await promisify(gzip)(await readFile(new URL(name, directory)))
+  packed.set(name, body)
+  return body
+}
+
+async function packIndex(secret: string | null): Promise<Buffer> {
+  const text = await readFile(new URL('index.html', directory), 'utf8')
+  const head = secret === null ? '' : `<meta name="quorate-orders" content="${secret}" />`
+  return promisify(gzip)(text.replace('</head>', `${head}</head>`))
 }

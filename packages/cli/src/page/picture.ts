@@ -1,6 +1,7 @@
 // Makes the picture that the page shows of what the nodes have told.
 import type { NodeStatus } from '@quorate/node'
 import type { FindingPicture, NodePicture, Picture } from '@quorate/page'
+import { META_GROUP } from '@quorate/protocol'
 import type { ListedNode } from '../cluster-status.ts'
 import { checks, examine } from '../doctor/examine.ts'
 import type { Facts } from '../doctor/finding.ts'
@@ -25,10 +26,13 @@ export function pictureOf(
 ): ClusterPicture {
   const found = examine(facts).filter(({ check }) => tellsOfPlan || check !== 'plan is seen')
   const rates = new Map(ratesBetween(before, now).nodes.map((node) => [node.id, node]))
+  const shards = facts.shards.filter(({ group }) => group !== META_GROUP)
   return {
     askAgainMs: Math.max(ASK_AGAIN_MS, facts.nodes.length * ASK_AGAIN_MS_PER_NODE),
     findings: found.map(({ level, what, means, do: hint }) => ({ level, what, means, do: hint })),
     checks: Object.keys(checks).length,
+    shards: shards.length,
+    servedShards: shards.filter(({ leader }) => leader !== null).length,
     nodes: facts.nodes.map((node) => ({
       ...nodePicture(node, rates.get(node.id)),
       requestMs: requestMs(
@@ -61,7 +65,7 @@ function nodePicture(node: ListedNode, rates: NodeRates | undefined): Omit<NodeP
   return {
     name: node.id,
     state: node.state,
-    leads: rates?.leads ?? 0,
+    leads: told?.shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length ?? 0,
     readsPerSecond: rates?.readsPerSecond ?? null,
     writesPerSecond: rates?.writesPerSecond ?? null,
     diskMs: told?.log.meanWriteMs ?? null,
@@ -90,6 +94,8 @@ export function pictureOfSilence(names: readonly string[], reason: string): Clus
     askAgainMs: ASK_AGAIN_MS,
     findings: [finding],
     checks: 0,
+    shards: 0,
+    servedShards: 0,
     nodes: names.map((name) => ({
       name,
       state: 'unreachable',

@@ -48,6 +48,11 @@ export class Watch {
     return this.#looking
   }
 
+  /** Begins the look that a browser is going to ask for, while the browser still loads the page. That question reports a failure. */
+  lookAhead(): void {
+    this.look().catch(() => undefined)
+  }
+
   async close(): Promise<void> {
     this.#closed.abort()
     clearTimeout(this.#idle)

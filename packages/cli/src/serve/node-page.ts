@@ -30,6 +30,7 @@ export class NodePage {
     const { headers } = request
     const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
     if (path === '/' && !wantsPage(headers)) return null
+    if (path === '/' && this.#node.admits(undefined)) this.#watchOf(null)?.lookAhead()
     const file = await pageFile(path)
     if (file !== null || !questions.has(path)) return file
     const token = bearerOf(headers)

@@ -94,8 +94,8 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
 async function reportOfPage(path: string, question: Question, parts: ReportParts): Promise<Reply | null> {
   if (path !== '/page/events' && path !== '/page/hot') return null
   const report = await reportAt(path.slice('/page'.length), question, parts)
-  if (report === null || report.status !== 200) return report
-  return { ...report, body: `[${report.body}]`, headers: pageHeaders }
+  if (report === null) return null
+  return { ...report, body: report.status === 200 ? `[${report.body}]` : report.body, headers: pageHeaders }
 }
 
 const otherwise = (path: string): Reply =>

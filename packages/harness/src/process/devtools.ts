@@ -17,6 +17,8 @@ export interface Screen {
   readonly isPhone?: boolean
 }
 
+export const desktop: Screen = { width: 1200, height: 900, colors: 'light' }
+
 /** The beginning of a page, in its own pixels; the picture has `scale` times as many. */
 export interface Part {
   readonly width: number
@@ -68,13 +70,14 @@ export class DevTools {
     return this.#end()
   }
 
-  /** Opens a page. `script` runs in it before its own. */
+  /** Opens a page in a window that shares no cache and no connection with others. `script` runs in the page before its own. */
   async page(
     url: string,
     { width, height, colors, isPhone = false }: Screen,
     script = '',
   ): Promise<OpenPage> {
-    const { targetId } = await this.send('Target.createTarget', { url: 'about:blank' })
+    const { browserContextId } = await this.send('Target.createBrowserContext', {})
+    const { targetId } = await this.send('Target.createTarget', { url: 'about:blank', browserContextId })
     const { sessionId } = await this.send('Target.attachToTarget', { targetId, flatten: true })
     const send = (method: string, params: object = {}) => this.send(method, params, String(sessionId))
     for (const domain of ['Page', 'Runtime', 'Log']) await send(`${domain}.enable`)
@@ -115,15 +118,19 @@ export class OpenPage {
     this.#send = send
   }
 
-  /** Returns the value of an expression in the page, or what its promise brings. */
+  /** Returns the value of an expression in the page. */
   async value(expression: string): Promise<unknown> {
     const { result, exceptionDetails } = await this.#send('Runtime.evaluate', {
       expression,
-      awaitPromise: true,
       returnByValue: true,
     })
     if (exceptionDetails !== undefined) throw new Error(`${expression}: ${JSON.stringify(exceptionDetails)}`)
     return (result as { readonly value?: unknown }).value
+  }
+
+  /** Waits until an expression is true in the page. */
+  async has(condition: string): Promise<void> {
+    await until(condition, async () => ((await this.value(condition)) === true ? true : null))
   }
 
   /** Waits until a person would read this text. */

@@ -1,6 +1,6 @@
 // One chart of the last minutes, drawn by uPlot.
-import { useEffect, useRef } from 'preact/hooks'
-import uPlot from 'uplot'
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type uPlot from 'uplot'
 import type { Line } from '../curves.ts'
 import { html, type Markup } from '../html.ts'
 
@@ -23,10 +23,13 @@ export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
   const place = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot | null>(null)
   const names = lines.map(({ name }) => name).join('\n')
+  // uPlot is more than half of the page's code. It is loaded after the first frame, so that the verdict does not wait for it.
+  const [library, setLibrary] = useState<{ readonly default: typeof uPlot } | null>(null)
+  useEffect(() => void import('uplot').then(setLibrary), [])
   useEffect(() => {
     const element = place.current
-    if (element === null) return undefined
-    const chart = new uPlot(
+    if (element === null || library === null) return undefined
+    const chart = new library.default(
       optionsOf(names.split('\n'), element.clientWidth, textOf),
       [[], ...lines.map(() => [])],
       element,
@@ -38,7 +41,7 @@ export function Chart({ title, times, lines, textOf }: ChartProps): Markup {
       observer.disconnect()
       chart.destroy()
     }
-  }, [names])
+  }, [names, library])
   useEffect(() => {
     const chart = plot.current
     chart?.setData([[...times], ...lines.map(({ values }) => [...values])])

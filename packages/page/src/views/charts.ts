@@ -48,6 +48,9 @@ export function Load({ moments, onOrder }: LoadProps): Markup | null {
   const times = moments.map(({ at }) => at)
   return html`<section aria-labelledby="load">
     <h2 id="load">A small load</h2>
+    <p class="note">
+      Switch the load on, then kill the node that leads the most shards: no operation should fail.
+    </p>
     <p class="search">
       <label>
         <input

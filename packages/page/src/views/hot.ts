@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { hotPicture, type HotPicture, type Row } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
 import { askHot } from '../server.ts'
-import { bytes, short } from '../words.ts'
+import { bytes, counted, short } from '../words.ts'
 
 const SECONDS = 5
 
@@ -36,10 +36,16 @@ export function Hot(): Markup {
 const perSecond = (amount: number): string => `${short(amount)}/s`
 
 function Counted({ seen }: { readonly seen: HotPicture }): Markup {
+  const { nodes, shards } = seen
+  if (shards === 0)
+    return html`<p role="status">
+      Nothing was counted: only the leader of a shard counts its keys, and this page has asked no leader. Open
+      the page of a node that leads shards, or type <code>quorate hot</code>.
+    </p>`
+  const where = `${counted(shards, 'shard')} that ${nodes.join(', ')} ${nodes.length === 1 ? 'leads' : 'lead'}`
+  const rate = `${short(seen.operationsPerSecond)} operations per second over ${seen.seconds.toFixed(0)} seconds`
   return html`<p role="status">
-      ${short(seen.operationsPerSecond)} operations per second in ${seen.seconds.toFixed(0)} seconds, in the
-      shards that ${seen.nodes.join(', ')} ${seen.nodes.length === 1 ? 'leads' : 'lead'}. Sizes are of
-      ${' '}${Math.floor(seen.seen * 100)} % of the entries.
+      ${`${rate}, in the ${where}. Sizes are of ${Math.floor(seen.seen * 100)} % of their entries.`}
     </p>
     <div class="lists">
       <${List} title="busiest keys" rows=${seen.busiestKeys} textOf=${perSecond} />

@@ -3,16 +3,16 @@ import { useState } from 'preact/hooks'
 import { chooseColumns, COLUMNS_MAX } from '../columns.ts'
 import { html, type Markup } from '../html.ts'
 import type { NodePicture, Picture, ProcessPicture } from '../picture.ts'
-import { bytes, milliseconds, short } from '../words.ts'
+import { bytes, counted, milliseconds, short } from '../words.ts'
 
 const FULL = 'full'
 const rows: readonly (readonly [string, (node: NodePicture) => string])[] = [
   ['reads/s', ({ readsPerSecond }) => short(readsPerSecond)],
   ['writes/s', ({ writesPerSecond }) => short(writesPerSecond)],
-  ['a request', ({ requestMs }) => milliseconds(requestMs)],
-  ['disk', ({ diskMs, isDiskFull }) => (isDiskFull ? FULL : milliseconds(diskMs))],
+  ['a request takes', ({ requestMs }) => milliseconds(requestMs)],
+  ['a disk write takes', ({ diskMs, isDiskFull }) => (isDiskFull ? FULL : milliseconds(diskMs))],
   ['memory', ({ memoryBytes }) => bytes(memoryBytes)],
-  ['leads', ({ leads }) => String(leads)],
+  ['shards it leads', ({ leads }) => String(leads)],
 ]
 
 export interface NodesProps {
@@ -23,7 +23,7 @@ export interface NodesProps {
 export function Nodes({ picture, onOrder }: NodesProps): Markup {
   const [name, setName] = useState('')
   const [isAll, setIsAll] = useState(false)
-  const { nodes, demo } = picture
+  const { nodes, shards, demo } = picture
   const { shown, more } = chooseColumns(nodes, name, isAll)
   const search = html`<p class="search">
     <label>node <input type="search" value=${name} onInput=${takeText(setName)} /></label>
@@ -32,7 +32,7 @@ export function Nodes({ picture, onOrder }: NodesProps): Markup {
     </button>
   </p>`
   return html`<section aria-labelledby="nodes">
-    <h2 id="nodes">${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}</h2>
+    <h2 id="nodes">${counted(nodes.length, 'node')}</h2>
     ${nodes.length > COLUMNS_MAX && search}
     <div class="scroll" tabindex="0" role="region" aria-labelledby="nodes">
       <table>
@@ -70,8 +70,14 @@ export function Nodes({ picture, onOrder }: NodesProps): Markup {
         </tbody>
       </table>
     </div>
+    ${shards > 0 && nodes.length > 1 && html`<p class="note">${aboutShards(shards)}</p>`}
   </section>`
 }
+
+/** Explains the zeros in the table, which new users take for a fault (decision 29). */
+const aboutShards = (shards: number): string =>
+  `The keys are spread over ${counted(shards, 'shard')}. The node that leads a shard answers its reads and writes, and other nodes ` +
+  'keep copies. By default one node leads all shards until it gets busy, as that takes less CPU.'
 
 interface OrderProps {
   readonly process: ProcessPicture | undefined

@@ -1,17 +1,13 @@
 // View 1: is the cluster well, and what may fail next?
 import { html, type Markup } from '../html.ts'
 import type { FindingPicture, Picture } from '../picture.ts'
-import { adviceOf } from '../words.ts'
+import { adviceOf, verdictOf } from '../words.ts'
 
 export function Well({ picture }: { readonly picture: Picture }): Markup {
-  const { findings, checks } = picture
-  const wrong = findings.filter(({ level }) => level === 'wrong').length
-  const verdict =
-    wrong > 0
-      ? `${wrong} ${wrong === 1 ? 'thing is' : 'things are'} wrong`
-      : `All is well: ${checks} checks found nothing wrong`
+  const { findings } = picture
+  const isWrong = findings.some(({ level }) => level === 'wrong')
   return html`<section aria-labelledby="well">
-    <div role="status"><h2 id="well" class=${wrong > 0 ? 'wrong' : 'right'}>${verdict}</h2></div>
+    <div role="status"><h2 id="well" class=${isWrong ? 'wrong' : 'right'}>${verdictOf(picture)}</h2></div>
     <ul class="findings">
       ${findings.map((finding) => html`<${Finding} key=${finding.what} finding=${finding} />`)}
     </ul>

@@ -1,0 +1,201 @@
+// `main-page-cost`: measures what the page costs. Its viewers pay bytes and time until it shows the cluster; the nodes pay CPU for each
+// operation, with no viewer, one and twenty; scrapers and probes must get their answers while twenty browsers look.
+import { connect, type Cache } from '@quorate/client'
+import type { Picture } from '@quorate/page'
+import { readFileSync } from 'node:fs'
+import { get } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { browserPackages, hasBrowser } from './process/browser.ts'
+import { installPackages } from './process/debian-package.ts'
+import { type DevCluster, nodeUrlAt, startDev } from './process/dev-cluster.ts'
+import { desktop, DevTools } from './process/devtools.ts'
+import { runOnLoopbackOnly } from './process/loopback-only.ts'
+import { readOptions } from './process/read-options.ts'
+import { printLine, runMain, skip } from './process/report.ts'
+import { makeWorkDirectory, removeWorkDirectory } from './process/work-directory.ts'
+import { percentile } from './trial/percentile.ts'
+
+const VIEWERS = 20
+/** The load has so many operations under way, half of them writes. */
+const WORKERS = 64
+const KEYS = 10_000
+/** As `main-page.ts` of the page has it. */
+const EVENTS_MS = 5000
+/** The default of a probe of Kubernetes. */
+const PROBE_TIMEOUT_MS = 1000
+const nodeUrl = nodeUrlAt(0)
+
+const values = readOptions({
+  system: { type: 'boolean', default: false },
+  /** Which of the measurements to take. */
+  only: { type: 'string', default: 'time,cpu,probes' },
+  runs: { type: 'string', default: '10' },
+  /** How long one run of the load lasts. */
+  seconds: { type: 'string', default: '5' },
+  /** This program sets it when it starts itself again. */
+  inside: { type: 'boolean', default: false },
+})
+
+async function main(): Promise<number> {
+  if (values.inside) return measureAll()
+  if (!hasBrowser()) {
+    if (!values.system) return skip('chromium is not installed (give --system to install it)')
+    installPackages(...browserPackages)
+  }
+  return runOnLoopbackOnly()
+}
+
+async function measureAll(): Promise<number> {
+  const directory = makeWorkDirectory('page-cost')
+  const dev = await startDev(directory, [])
+  const wanted = values.only.split(',')
+  if (wanted.includes('cpu')) await measureCpu(dev)
+  const browser = await DevTools.open(directory)
+  if (wanted.includes('time')) await measureTime(browser, dev)
+  const isAnswered = !wanted.includes('probes') || (await probeBesideViewers(browser))
+  await browser.close()
+  await dev.stop()
+  removeWorkDirectory(directory)
+  return isAnswered ? 0 : 1
+}
+
+function spreadOf(figures: readonly number[], digits: number): string {
+  const [lowest, median, highest] = [0, 0.5, 1].map((share) => percentile(figures, share).toFixed(digits))
+  return `${median} (${lowest} to ${highest})`
+}
+
+/** Runs in the page, and notes when the browser has drawn the verdict: in the task after the next frame. */
+const noteFirstSight = `new MutationObserver((_, observer) => {
+  if (document.querySelector('#well') === null) return
+  observer.disconnect()
+  requestAnimationFrame(() => setTimeout(() => (window.firstSight = performance.now())))
+}).observe(document, { childList: true, subtree: true })`
+const bytesLoaded = `performance.getEntries().reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)`
+
+/** Each run is a browser window that has nothing in its caches. The first one also finds a server that has no connection to the nodes. */
+async function measureTime(browser: DevTools, { pageUrl }: DevCluster): Promise<void> {
+  for (const [name, url] of Object.entries({ 'quorate dev': pageUrl, 'a node': nodeUrl })) {
+    const times: number[] = []
+    let bytes = 0
+    for (let run = 0; run < Number(values.runs); run += 1) {
+      const page = await browser.page(url, desktop, noteFirstSight)
+      await page.has('window.firstSight > 0 && document.querySelector("canvas") !== null')
+      times.push(Number(await page.value('firstSight')))
+      bytes = Math.max(bytes, Number(await page.value(bytesLoaded)))
+      await page.close()
+    }
+    const first = `${times[0]?.toFixed(0)} the first time`
+    printLine(
+      `the page of ${name} shows the cluster after ${spreadOf(times, 0)} ms, ${first}; ${Math.ceil(bytes / 1024)} KiB`,
+    )
+  }
+}
+
+/** The viewers look at the page of a node, so that the nodes bear all of the cost. */
+async function measureCpu({ url }: DevCluster): Promise<void> {
+  const cache = await connect(url)
+  const pids = (await cache.status()).map(({ status }) => Number(status?.['pid']))
+  const ticksPerOperation = async (viewers: number): Promise<number> => {
+    const end = AbortSignal.timeout(Number(values.seconds) * 1000)
+    const before = cpuTicks(pids)
+    const looks = Array.from({ length: viewers }, (_, index) => view(nodeUrl, index / viewers, end))
+    const [operations] = await Promise.all([load(cache, end), ...looks])
+    return (cpuTicks(pids) - before) / operations
+  }
+  // The first run makes the keys, and lets Node compile the code of the nodes.
+  await ticksPerOperation(VIEWERS)
+  const crowds = [0, 1, VIEWERS]
+  const runs: Map<number, number>[] = []
+  for (let run = 0; run < Number(values.runs); run += 1) {
+    const costs = new Map<number, number>()
+    for (const viewers of [...crowds.slice(run % 3), ...crowds.slice(0, run % 3)])
+      costs.set(viewers, await ticksPerOperation(viewers))
+    runs.push(costs)
+  }
+  for (const viewers of crowds.slice(1)) {
+    const ratios = runs.map((costs) => (costs.get(viewers) ?? NaN) / (costs.get(0) ?? NaN))
+    printLine(
+      `CPU of the nodes for each operation with ${viewers} looking: ${spreadOf(ratios, 3)} times that with none`,
+    )
+  }
+  await cache.close()
+}
+
+/** Sums `utime` and `stime` of proc(5), which follow the name of the program in brackets. */
+function cpuTicks(pids: readonly number[]): number {
+  return pids
+    .flatMap((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ').slice(11, 13))
+    .reduce((sum: number, ticks) => sum + Number(ticks), 0)
+}
+
+/** Resolves with the number of operations. */
+async function load(cache: Cache, end: AbortSignal): Promise<number> {
+  let done = 0
+  const work = async (): Promise<void> => {
+    for (; !end.aborted; done += 2) {
+      const key = `key:${Math.floor(Math.random() * KEYS)}`
+      await cache.set(key, 'x'.repeat(100))
+      await cache.get(key)
+    }
+  }
+  await Promise.all(Array.from({ length: WORKERS }, work))
+  return done
+}
+
+/** Asks what the page asks, from `phase` seconds on. Browsers would take the cores from the nodes, and change what an operation costs. */
+async function view(url: string, phase: number, end: AbortSignal): Promise<void> {
+  const pause = (ms: number) => sleep(ms, undefined, { signal: end }).catch(() => undefined)
+  let eventsAskedAt = 0
+  await pause(phase * 1000)
+  while (!end.aborted) {
+    if (Date.now() - eventsAskedAt > EVENTS_MS) {
+      eventsAskedAt = Date.now()
+      await ask(`${url}page/events?level=info&since=${new Date(eventsAskedAt - EVENTS_MS).toISOString()}`)
+    }
+    await pause((JSON.parse(await ask(`${url}page/picture`)) as Picture).askAgainMs)
+  }
+}
+
+/** Asks over a new connection, as a probe does. Rejects unless the answer is 200. */
+function ask(url: string, signal?: AbortSignal): Promise<string> {
+  return new Promise((resolve, reject) => {
+    get(url, { agent: false, ...(signal === undefined ? {} : { signal }) }, (response) => {
+      const chunks: Buffer[] = []
+      response.on('data', (chunk: Buffer) => chunks.push(chunk)).on('error', reject)
+      response.on('end', () => {
+        if (response.statusCode === 200) resolve(Buffer.concat(chunks).toString())
+        else reject(new Error(`${url}: ${response.statusCode}`))
+      })
+    }).on('error', reject)
+  })
+}
+
+/** Twenty browser windows open the page of a node at once, and all count hot keys, which holds connections. Returns whether every probe was answered. */
+async function probeBesideViewers(browser: DevTools): Promise<boolean> {
+  const end = new AbortController()
+  const times: number[] = []
+  const failures: unknown[] = []
+  const probes = ['healthz', 'readyz', 'metrics'].map(async (route) => {
+    while (!end.signal.aborted) {
+      const start = performance.now()
+      await ask(`${nodeUrl}${route}`, AbortSignal.timeout(PROBE_TIMEOUT_MS)).catch((error) =>
+        failures.push(error),
+      )
+      times.push(performance.now() - start)
+      await sleep(100)
+    }
+  })
+  const pages = await Promise.all(Array.from({ length: VIEWERS }, () => browser.page(nodeUrl, desktop)))
+  await Promise.all(pages.map((page) => page.reads(/Hot and large keys/)))
+  await Promise.all(pages.map((page) => page.click('section[aria-labelledby=hot] button')))
+  await Promise.all(pages.map((page) => page.reads(/busiest keys|Nothing was counted|wait for this already/)))
+  end.abort()
+  await Promise.all(probes)
+  printLine(
+    `beside ${VIEWERS} browsers ${times.length} probes and scrapes took ${spreadOf(times, 0)} ms; ${failures.length} failed`,
+  )
+  for (const failure of failures.slice(0, 3)) printLine(`  ${String(failure)}`)
+  return failures.length === 0
+}
+
+await runMain(main)

@@ -1,0 +1,29 @@
+// Runs `quorate dev` on its default ports, for the programs that look at its page. They run in a network of their own.
+import path from 'node:path'
+import { launcher } from './node-process.ts'
+import { NamespacedProcess } from './own-namespace.ts'
+
+export interface DevCluster {
+  /** The page of `quorate dev`, with a slash at the end. */
+  readonly pageUrl: string
+  /** What a client connects to. */
+  readonly url: string
+  readonly data: string
+  stop(): Promise<unknown>
+}
+
+/** Returns the address of a node's own page, at its port for operators. The first node has the index 0. */
+export const nodeUrlAt = (index: number): string => `http://127.0.0.1:${7600 + index}/`
+
+/** Resolves when the cluster serves. */
+export async function startDev(directory: string, flags: readonly string[]): Promise<DevCluster> {
+  const data = path.join(directory, 'data')
+  const dev = new NamespacedProcess([process.execPath, launcher, 'dev', '--data', data, ...flags], false)
+  const said = (word: string) => new RegExp(`^${word} (\\S+)\\n`, 'm').exec(dev.output)?.[1]
+  for (;;) {
+    const [url, pageUrl] = [said('ready'), said('page')]
+    if (url !== undefined && pageUrl !== undefined) return { url, pageUrl, data, stop: () => dev.stop() }
+    if ((await Promise.race([dev.wrote(), dev.ended])) !== undefined)
+      throw new Error(`quorate dev has ended: ${dev.output}`)
+  }
+}

@@ -1,0 +1,92 @@
+// What only a real browser can show of the page: markup stays text, foreign pages see nothing, and nobody sees a cluster without its token.
+import { connect } from '@quorate/client'
+import type { Picture } from '@quorate/page'
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
+import { createServer, get } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import path from 'node:path'
+import { type DevCluster, nodeUrlAt } from './dev-cluster.ts'
+import { desktop, type DevTools } from './devtools.ts'
+import { printLine } from './report.ts'
+
+/** The page has no such element of its own. */
+const markup = (name: string): string => `<marquee>${name}</marquee>`
+
+/** Looks at the page of a node: a key, its value and an event have markup in them. */
+export async function markupStaysText(browser: DevTools, { url, pageUrl }: DevCluster): Promise<void> {
+  const cache = await connect(url)
+  // A node counts only the keys of the shards that it leads. So each shard needs keys, and the node must lead one.
+  const { nodes } = (await (await fetch(`${pageUrl}page/picture`)).json()) as Picture
+  const nodeUrl = nodeUrlAt(
+    nodes.findIndex(({ leads }) => leads === Math.max(...nodes.map((node) => node.leads))),
+  )
+  const keys = Array.from({ length: 40 }, (_, index) => `${markup('key')}:${index}`)
+  for (const key of keys) await cache.set(key, markup('value'))
+  await cache.close()
+  // The node logs the origin that it refuses.
+  await once(get(nodeUrl, { agent: false, headers: { origin: markup('event') } }), 'response')
+  const page = await browser.page(nodeUrl, desktop)
+  await page.reads(/<marquee>event/)
+  await page.click('section[aria-labelledby=hot] button')
+  await page.reads(/largest keys\s+<marquee>key[^]*largest prefixes\s+<marquee>key/)
+  await page.type('section[aria-labelledby=keys] input', markup('key'))
+  await page.click('section[aria-labelledby=keys] form button')
+  await page.reads(/40 keys[^]*<marquee>key[^]*<marquee>value/)
+  await page.click('table.keys button')
+  await page.reads(/<marquee>key.*\s+version \d+, never expires\s+<marquee>value/)
+  assert((await page.value('document.querySelector("marquee")')) === null, 'the page has made markup of text')
+  await page.close()
+  printLine('markup stays text')
+}
+
+/** Runs in a page and in its frames. A frame whose document has loaded tells the page its address. */
+const frameTellsItsAddress = `
+  window.framed = []
+  addEventListener('message', ({ data }) => framed.push(data))
+  if (parent !== window) addEventListener('load', () => parent.postMessage(document.title + ' ' + location.href, '*'))`
+
+/** A page of another port frames both pages and reads their pictures. It does the same with its own server, where both must succeed. */
+export async function foreignPagesSeeNothing(browser: DevTools, dev: DevCluster): Promise<void> {
+  const server = createServer((_, response) =>
+    response.setHeader('content-type', 'text/html').end('<title>Quorate</title>'),
+  ).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const own = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
+  const page = await browser.page(`${own}foreign`, desktop, frameTellsItsAddress)
+  await page.has('document.title === "Quorate" && document.body !== null')
+  await page.value(`(async () => {
+    const read = []
+    for (const url of ${JSON.stringify([dev.pageUrl, nodeUrlAt(0), own])}) {
+      await new Promise((onload) => document.body.append(Object.assign(document.createElement('iframe'), { src: url, onload })))
+      await fetch(url + 'page/picture').then(() => read.push(url), () => undefined)
+    }
+    window.read = read
+  })()`)
+  await page.has('window.read !== undefined')
+  const seen = JSON.stringify(await page.value('[read, framed.filter((one) => one.startsWith("Quorate"))]'))
+  assert(seen === JSON.stringify([[own], [`Quorate ${own}`]]), `a foreign page has read and framed ${seen}`)
+  await page.close()
+  server.close()
+  printLine('a foreign page can neither read the page nor frame it')
+}
+
+export async function nothingWithoutToken(browser: DevTools, { pageUrl, data }: DevCluster): Promise<void> {
+  const page = await browser.page(pageUrl, desktop)
+  const signIn = async (token: string): Promise<void> => {
+    assert(
+      (await page.value('document.querySelector("section")')) === null,
+      'the page shows a view without a token',
+    )
+    await page.type('input[type=password]', token)
+    await page.click('form button')
+  }
+  await page.reads(/asks for a token/)
+  await signIn('a-guess')
+  await page.reads(/is not known here/)
+  await signIn(readFileSync(path.join(data, 'token'), 'utf8'))
+  await page.reads(/1 node[^]*Look at a key/)
+  await page.close()
+  printLine('with tokens the page shows nothing without one')
+}

@@ -7,7 +7,7 @@ import { NS_PER_MS } from './check/records.ts'
 import { durationOf, formatFault, formatSchedule, parseSchedule } from './schedule/schedule.ts'
 import { parseSimArguments, type SimArguments, usage } from './sim-command/arguments.ts'
 import { describeResult, printReadableRun } from './sim-command/readable-run.ts'
-import { asOrder, runOrder, type SeedOrder } from './sim-command/run-order.ts'
+import { asOrder, findWorkloads, runOrder, type SeedOrder } from './sim-command/run-order.ts'
 import { replayCommand, shrinkSeed } from './sim-command/shrink-seed.ts'
 import { Summary } from './sim-command/summary.ts'
 import { otherSurroundings, plainSurroundings, runSeeds } from './sim-command/worker-pool.ts'
@@ -31,7 +31,7 @@ function serveParent(): void {
 }
 
 async function runMany(
-  { twice, jobs, shards, cache, relocations, plans, slotMoves, out }: SimArguments,
+  { twice, jobs, shards, cache, relocations, plans, slotMoves, workload, out }: SimArguments,
   orders: readonly SeedOrder[],
 ): Promise<boolean> {
   const summary = new Summary()
@@ -55,10 +55,10 @@ async function runMany(
   for (const [seed, hash] of others)
     if (hash !== hashes.get(seed))
       summary.fail(seed, `not deterministic: ${hashes.get(seed) ?? 'no trace'} and ${hash}`)
-  for (const line of summary.lines(replayCommand({ shards, cache, relocations, plans, slotMoves })))
+  for (const line of summary.lines(replayCommand({ shards, cache, relocations, plans, slotMoves, workload })))
     print(line)
   for (const result of summary.violating.slice(0, SHRUNK_SEEDS_MAX))
-    await shrink(result, { seed: result.seed, shards, cache, relocations, plans, slotMoves }, out)
+    await shrink(result, { seed: result.seed, shards, cache, relocations, plans, slotMoves, workload }, out)
   if (twice && summary.ok) print(`${orders.length} seeds twice: equal traces`)
   return summary.ok
 }
@@ -113,6 +113,7 @@ async function main(): Promise<void> {
   let schedule: string | undefined
   try {
     options = parseSimArguments(process.argv.slice(2))
+    await findWorkloads(options.workload)
     if (options.scheduleFile !== undefined) {
       schedule = readFileSync(options.scheduleFile, 'utf8')
       parseSchedule(schedule)
@@ -126,8 +127,17 @@ async function main(): Promise<void> {
     serveParent()
     return
   }
-  const { seeds, shards, cache, relocations, plans, slotMoves } = options
-  const orders = seeds.map((seed) => ({ seed, shards, cache, relocations, plans, slotMoves, schedule }))
+  const { seeds, shards, cache, relocations, plans, slotMoves, workload } = options
+  const orders = seeds.map((seed) => ({
+    seed,
+    shards,
+    cache,
+    relocations,
+    plans,
+    slotMoves,
+    workload,
+    schedule,
+  }))
   const [order] = orders
   const ok =
     options.single !== null && order !== undefined

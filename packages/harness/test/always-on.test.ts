@@ -204,6 +204,13 @@ describe('an acknowledged write', () => {
     expect(one.violations).toEqual(['acknowledged with c1.23 on the disks of n1, 2 needed'])
   })
 
+  it('of a loyal client is looked for, too; a value that names no writer is not', () => {
+    const loyal = { ...write, argument: 'c8-at-n1.5' }
+    expect(judge(loyal, ['n1', 'c8-at-n1.5'], ['n2', 'c8-at-n1.5'])).toEqual({ judged: 1, violations: [] })
+    expect(judge(loyal, ['n1', 'c8-at-n1.5']).violations).toHaveLength(1)
+    expect(judge({ ...write, argument: 'c1' }).judged).toBe(0)
+  })
+
   it('alone is looked for: not what failed, is unknown, or changed nothing', () => {
     for (const type of ['fail', 'info'] as const) expect(judge({ ...write, type }).judged).toBe(0)
     expect(judge({ ...write, f: 'cas', applied: false }).judged).toBe(0)

@@ -4,9 +4,9 @@ import { SimulatedCluster } from '../src/simulation/simulated-cluster.ts'
 import { createSimulatedClient, type SimulatedClient } from '../src/simulation/simulated-client.ts'
 import { Trace } from '../src/simulation/trace.ts'
 import { World } from '../src/simulation/world.ts'
-import type { Operation } from '../src/workload/history.ts'
+import { type Operation, unanswered } from '../src/workload/history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
-import { runOperation } from '../src/workload/worker.ts'
+import type { WorkloadClient } from '../src/workload/worker.ts'
 import type { Answered, ClusterModel } from './cluster-model.ts'
 
 export const KEYS = ['key-0', 'key-1', 'counter-0'] as const
@@ -26,6 +26,7 @@ export class Cluster {
   readonly nodes: SimulatedCluster
   readonly history: Operation[] = []
   readonly #clients: readonly SimulatedClient[]
+  readonly #connections = new Map<SimulatedClient, WorkloadClient>()
   /** The newest version that each client saw of each key. */
   readonly #versions = new Map<string, number>()
   #written = 0
@@ -60,9 +61,10 @@ export class Cluster {
     const answered: Answered[] = []
     for (const intent of intents) {
       const planned = this.#plan(intent)
-      const { client, clock, name } = this.#client(intent.client)
-      const record = (operation: Operation): void => void this.history.push(operation)
-      void runOperation({ process: name, client, clock, record }, planned).then((operation) => {
+      const client = this.#client(intent.client)
+      const { name } = client
+      void this.#run(client, planned).then((operation) => {
+        this.history.push(operation)
         if (operation.seen !== null)
           this.#versions.set(`${name} ${operation.key}`, operation.seen.version ?? 0)
         answered.push({ planned, outcome: operation })
@@ -71,6 +73,17 @@ export class Cluster {
     if (!(await this.world.until(() => answered.length === intents.length, BUDGET_MS)))
       throw new Error('an operation did not end by its deadline')
     return answered
+  }
+
+  /** A client connects with its first operation, so that it can also start while no node answers. */
+  async #run(client: SimulatedClient, planned: PlannedOperation): Promise<Operation> {
+    const callMs = client.clock.nowMs()
+    const connection = this.#connections.get(client) ?? (await client.connect())
+    if (connection !== null) this.#connections.set(client, connection)
+    // Nothing was sent before there was a connection, so the operation certainly did not happen.
+    const outcome = (await connection?.execute(planned)) ?? unanswered('fail', 'NOT_CONNECTED')
+    const returnMs = outcome.type === 'info' ? null : client.clock.nowMs()
+    return { process: client.name, ...planned, ...outcome, callMs, returnMs }
   }
 
   #client(number: number): SimulatedClient {

@@ -36,3 +36,10 @@ test('replicas that removed different entries at one version are found', () => {
   evictions.reported(1, [removal('evicted', 'a', 6, 7)])
   expect(evictions.violations).toHaveLength(1)
 })
+
+test('the eviction of a key that no client used is found', () => {
+  const evictions = new Evictions(() => 0)
+  evictions.reported(1, [removal('evicted', 'a', 5, 7), removal('evicted', 'b', 6, 8)])
+  evictions.checkKeys([{ key: 'a' }])
+  expect(evictions.violations).toMatchObject([{ message: 'b was evicted, and no client used it' }])
+})

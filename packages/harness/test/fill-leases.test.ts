@@ -54,10 +54,10 @@ class Loaders {
   async ask(lease?: number): Promise<void> {
     await this.until('served', () => this.nodes.served())
     for (const client of this.clients)
-      void client.cache().then((cache) => {
+      void client.connect().then((connected) => {
         for (let caller = 0; caller < this.callersOfEach; caller += 1)
-          void cache
-            ?.getOrSet('cold', () => this.#load(client), { lease, timeout: TIMEOUT_MS })
+          void connected?.cache
+            .getOrSet('cold', () => this.#load(client), { lease, timeout: TIMEOUT_MS })
             .then((value) => this.values.push(value))
       })
     await this.until('somebody loads', () => this.loads.length > 0)

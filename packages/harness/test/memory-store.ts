@@ -60,14 +60,14 @@ export class MemoryStore {
   }
 
   /** Carries out an operation at this moment. */
-  execute({ f, key, argument, expectedVersion, ttl }: PlannedOperation): Outcome {
+  execute({ f, key, argument, expectedVersion, ttl, how }: PlannedOperation): Outcome {
     this.#tick()
     const found = this.read(key)
     const seen = { value: found?.value ?? null, version: found?.version ?? null }
     const expiresAt = f === 'get' && found?.expiresAt !== undefined ? { expiresAt: found.expiresAt } : {}
     const loses = f === 'cas' && (found?.version ?? 0) !== expectedVersion
     if (f === 'get' || loses || (found === undefined && (f === 'del' || f === 'touch' || f === 'persist')))
-      return { ...this.#answer(), ...expiresAt, applied: false, seen }
+      return { ...this.#answer(), ...expiresAt, ...(how === 'stale' && { age: 0 }), applied: false, seen }
     if (f === 'del') {
       this.entries.delete(key)
       this.#version += 1
@@ -75,7 +75,9 @@ export class MemoryStore {
     }
     const isRedated = f === 'touch' || f === 'persist'
     const value = f === 'incr' ? Number(seen.value) + Number(argument) : isRedated ? seen.value : argument
-    const version = this.write(key, value ?? '', ttl)
+    // A counter keeps the end that it began with.
+    const left = f === 'incr' && found?.expiresAt !== undefined ? found.expiresAt - this.#t : ttl
+    const version = this.write(key, value ?? '', left)
     return { ...this.#answer(), applied: true, seen: { value: isRedated ? null : value, version } }
   }
 

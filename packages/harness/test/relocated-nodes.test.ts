@@ -52,9 +52,8 @@ describe.each([
   it('one that runs goes on within the time of one operation', async () => {
     const relocated = new Relocated()
     await relocated.served()
-    const cache = await relocated.wait(
-      createSimulatedClient('c1', relocated.world, relocated.cluster).cache(),
-    )
+    const client = createSimulatedClient('c1', relocated.world, relocated.cluster)
+    const cache = (await relocated.wait(client.connect()))?.cache
     await relocated.wait(cache?.set('kept', 'yes') ?? Promise.reject(new Error('no client')))
     await relocated.relocate(isSilent)
     expect(await relocated.wait(cache?.get('kept') ?? Promise.resolve(null))).toBe('yes')
@@ -66,9 +65,8 @@ describe.each([
     const relocated = new Relocated()
     await relocated.served()
     await relocated.relocate(isSilent)
-    const cache = await relocated.wait(
-      createSimulatedClient('c1', relocated.world, relocated.cluster).cache(),
-    )
+    const client = createSimulatedClient('c1', relocated.world, relocated.cluster)
+    const cache = (await relocated.wait(client.connect()))?.cache
     expect(await relocated.wait(cache?.get('nothing') ?? Promise.resolve(null))).toBe(undefined)
   })
 })

@@ -187,7 +187,7 @@ describe('a node that is cut off', () => {
     const severed = (client: string): string[] =>
       ['n1', 'n2', 'n3'].filter((node) => weather.isSevered(client, node))
     expect(severed('c1')).toEqual(['n2', 'n3'])
-    expect(severed('f3')).toEqual(['n1'])
-    for (const client of ['c2', 'c0', 'at-n1', 'at-n3', 'scanner']) expect(severed(client)).toEqual([])
+    expect(severed('c3')).toEqual(['n1'])
+    for (const client of ['c2', 'c0', 'c5-at-n1', 'c7-at-n3']) expect(severed(client)).toEqual([])
   })
 })

@@ -1,22 +1,44 @@
 // What a seed draws for its run, with and without the kinds of faults that somebody has to ask for.
 import { expect, it } from 'vitest'
-import { SeededRandom } from '../src/simulation/seeded-random.ts'
-import { planRun } from '../src/simulation/swarm.ts'
+import { drawWorkloads, planRun, type RunWishes } from '../src/simulation/swarm.ts'
+import { transfers } from '../src/workload/transfers.ts'
 
 const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1)
 
 it('with operators every cluster heals and has a spare node, and all else is as without them', () => {
   for (const seed of SEEDS) {
-    const plain = planRun(new SeededRandom(seed, 'plan'))
-    const { operatorPauseMsMean, spares, settings, ...rest } = planRun(
-      new SeededRandom(seed, 'plan'),
-      false,
-      false,
-      true,
-    )
+    const plain = planRun(seed)
+    const { operatorPauseMsMean, spares, settings, ...rest } = planRun(seed, { plans: true })
     expect(operatorPauseMsMean).toBeGreaterThan(0)
     expect(spares).toBeGreaterThan(0)
     expect(settings.replaceAfterMs).toBeGreaterThan(0)
     expect({ ...rest, spares: plain.spares, settings: plain.settings }).toEqual(plain)
+  }
+})
+
+const mixOf = (seed: number, wishes?: RunWishes): string[] =>
+  drawWorkloads(seed, planRun(seed, wishes), wishes).map(({ workload }) => workload.name)
+
+it('every seed has `combined`, and draws its own mix of the workloads that do something else', () => {
+  for (const seed of SEEDS) expect(mixOf(seed)[0]).toBe('combined')
+  const drawn = new Set(SEEDS.flatMap((seed) => mixOf(seed)))
+  expect([...drawn]).toEqual(expect.arrayContaining(['fills', 'windows', 'set', 'transfers']))
+  expect(drawn).not.toContain('overload')
+  expect(new Set(SEEDS.map((seed) => mixOf(seed).join())).size).toBeGreaterThan(4)
+})
+
+it('a cluster that evicts has fills if it was asked for, and no workload that cannot judge evictions', () => {
+  for (const seed of SEEDS) {
+    expect(planRun(seed, { cache: true }).maxBytes).toBeGreaterThan(0)
+    expect(mixOf(seed, { cache: true })).toContain('fills')
+    expect(mixOf(seed, { cache: true })).not.toContain('transfers')
+  }
+})
+
+it('a workload that is asked for runs once in every seed, on a cluster that keeps everything if it needs one', () => {
+  const wishes = { workloads: [transfers] }
+  for (const seed of SEEDS) {
+    expect(planRun(seed, wishes).maxBytes).toBe(0)
+    expect(mixOf(seed, wishes).filter((name) => name === 'transfers')).toHaveLength(1)
   }
 })

@@ -5,7 +5,6 @@ import { expect, it } from 'vitest'
 import { openContext } from '../src/workload/context.ts'
 import type { Surroundings } from '../src/workload/workload.ts'
 import { workloads } from '../src/workload/workloads.ts'
-import type { Store } from '../src/store/store.ts'
 import type { Operation } from '../src/workload/history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
 import type { Outcome } from '../src/workload/worker.ts'
@@ -75,6 +74,17 @@ const broken: readonly (readonly [workload: string, what: string, Flaws])[] = [
     sometimes('set', (planned, _, store) => store.execute({ ...planned, ttl: (planned.ttl ?? 0) + 100 })),
   ],
   ['readers', 'shows what was replaced', sometimes('get', past())],
+  [
+    'windows',
+    'begins the window anew with each increment',
+    sometimes('incr', ({ key, ttl }, rightly, store) => {
+      const outcome = rightly()
+      const entry = store.entries.get(key)
+      if (entry !== undefined)
+        store.entries.set(key, { ...entry, expiresAt: (outcome.position?.t ?? 0) + (ttl ?? 0) })
+      return outcome
+    }),
+  ],
   ['set', 'leaves elements out of scans', { hides: (key) => key.endsWith('7') }],
   // One key alone may be deleted whenever a scan comes by.
   ['scan', 'leaves keys out of scans', { hides: (key) => key.startsWith('key-') }],
@@ -101,6 +111,7 @@ const broken: readonly (readonly [workload: string, what: string, Flaws])[] = [
     }),
   ],
   ['mixed', 'acknowledges deletions that it forgets', sometimes('del', forget)],
+  ['combined', 'shows what was replaced', sometimes('get', past())],
 ]
 
 async function findings(name: string, flaws: Flaws): Promise<readonly string[]> {
@@ -109,7 +120,7 @@ async function findings(name: string, flaws: Flaws): Promise<readonly string[]> 
   const store = new MemoryStore(flaws)
   const history: Operation[] = []
   const { context, check } = openContext({
-    store: {} as Store,
+    store: {},
     machines: [],
     // Overload multiplies them.
     clients: name === 'overload' ? 1 : CLIENTS,

@@ -3,8 +3,8 @@
 import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
-/** Finds values of the workload, each of which names its writer and counts its writes. */
-const VALUE = /(?:c|at-n)\d+\.\d+/g
+/** Finds values that name their writer and count its writes: `c7.23`, `c8-at-n1.5`. Other values of workloads are not looked for. */
+const VALUE = /c\d+(?:-at-n\d+)?\.\d+/g
 
 export class DurableQuorum {
   readonly violations: Violation[] = []
@@ -31,6 +31,7 @@ export class DurableQuorum {
   acknowledged(operation: Operation, needed: number): void {
     const { type, f, applied, argument } = operation
     if (type !== 'ok' || !applied || (f !== 'set' && f !== 'cas') || typeof argument !== 'string') return
+    if (argument.match(VALUE)?.[0] !== argument) return
     this.#judged += 1
     const holders = [...(this.#holders.get(argument) ?? [])].toSorted()
     if (holders.length >= needed) return

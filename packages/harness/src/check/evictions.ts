@@ -62,6 +62,13 @@ export class Evictions {
         this.#violate(`${id} has ${bytes} bytes in group ${group}, of ${bytesMax} and a quarter`)
   }
 
+  /** Checks that only keys of the clients were evicted: no workload would judge the eviction of another one. */
+  checkKeys(history: readonly Pick<Operation, 'key'>[]): void {
+    const used = new Set(history.map(({ key }) => key))
+    for (const { key } of this.#operations)
+      if (!used.has(key)) this.#violate(`${key} was evicted, and no client used it`)
+  }
+
   #violate(message: string): void {
     this.#violations.push({ checker: 'evictions', message, operations: [] })
   }

@@ -17,12 +17,13 @@ export interface SimArguments {
   readonly relocations: boolean
   readonly plans: boolean
   readonly slotMoves: boolean
+  readonly workload: string | undefined
   /** This process serves seeds to a parent. */
   readonly worker: boolean
 }
 
 export const usage = `usage: main-sim --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
-                [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--jobs J] [--twice] [--out DIR]
+                [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--workload W] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   with exactly these faults, in place of those that the seed draws (docs/contributing/simulator.md has the language)
   --print-schedule  prints the faults of the run, and nothing else
@@ -33,6 +34,7 @@ export const usage = `usage: main-sim --seed N [--schedule FILE] [--print-schedu
   --moves           nodes come back at other addresses now and then, mostly all at once (default: they never do)
   --plans           operators change the plan of the cluster, which heals itself and has spare nodes (default: a half heals)
   --slot-moves      operators open and retire shards, and move slots there and back (default: all stays as it is)
+  --workload W      every run has these workloads beside those that it draws: names, or modules (./mine.mjs), with commas
   --jobs J          worker processes (default 1)
   --twice           each seed in two processes with other time zone, stack and heap: the traces must be equal`
 
@@ -52,6 +54,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       moves: { type: 'boolean', default: false },
       plans: { type: 'boolean', default: false },
       'slot-moves': { type: 'boolean', default: false },
+      workload: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       twice: { type: 'boolean', default: false },
       worker: { type: 'boolean', default: false },
@@ -67,12 +70,25 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     seeds,
     shrink,
     out,
+    workload,
     schedule: scheduleFile,
   } = values
   const jobs = positive('--jobs', values.jobs)
   const shards = values.shards === undefined ? undefined : positive('--shards', values.shards)
   const slotMoves = values['slot-moves']
-  const common = { scheduleFile, out, jobs, twice, shards, cache, relocations, plans, slotMoves, worker }
+  const common = {
+    scheduleFile,
+    out,
+    jobs,
+    twice,
+    shards,
+    cache,
+    relocations,
+    plans,
+    slotMoves,
+    workload,
+    worker,
+  }
   if (worker) return { ...common, seeds: [], single: null }
   if ([seed, seeds, shrink].filter((one) => one !== undefined).length !== 1)
     throw new Error('give one of --seed, --seeds and --shrink')

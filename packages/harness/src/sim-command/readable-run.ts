@@ -28,6 +28,7 @@ export function describeResult(result: SeedResult): string[] {
   return [
     `seed ${seed}: ${plan.nodes} nodes, ${plan.shards} shards, ${(simulatedMs / 1000).toFixed(1)} simulated s, ${events} events, ` +
       `${counts.ok} ok, ${counts.fail} fail, ${counts.info} unknown`,
+    `  workloads ${JSON.stringify(result.workloads)}`,
     `  faults ${JSON.stringify(faults)}`,
     ...violations.flatMap(({ checker, message, operations }) => [
       `  VIOLATION ${checker}: ${message}`,

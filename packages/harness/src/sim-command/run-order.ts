@@ -1,9 +1,18 @@
 // An order to run a seed, with options that replace some of what the seed draws.
+import { findParts } from '../command/find-part.ts'
 import { parseSchedule } from '../schedule/schedule.ts'
 import { runSeed, type RunOptions, type SeedResult } from '../simulation/run-seed.ts'
+import type { Workload } from '../workload/workload.ts'
+import { workloads } from '../workload/workloads.ts'
 
 /** Options for every seed of a command, in place of what each draws. */
-export type CommonOrder = Pick<RunOptions, 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves'>
+export interface CommonOrder extends Pick<
+  RunOptions,
+  'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves'
+> {
+  /** Names of workloads and paths of modules, with commas between them. */
+  readonly workload?: string | undefined
+}
 
 export interface SeedOrder extends CommonOrder {
   readonly seed: number
@@ -13,19 +22,29 @@ export interface SeedOrder extends CommonOrder {
 
 export type Watchers = Pick<RunOptions, 'sink' | 'message'>
 
-/** Runs a seed. Throws ScheduleError before anything runs. */
-export function runOrder(
-  { seed, schedule, ...common }: SeedOrder,
+/** Runs a seed. Rejects before anything runs if its schedule or its workloads cannot be followed. */
+export async function runOrder(
+  { seed, schedule, workload, ...common }: SeedOrder,
   watchers: Watchers = {},
 ): Promise<SeedResult> {
   const faults = schedule === undefined ? undefined : parseSchedule(schedule)
-  return runSeed(seed, { ...common, schedule: faults, ...watchers })
+  return runSeed(seed, { ...common, schedule: faults, workloads: await findWorkloads(workload), ...watchers })
+}
+
+/** Rejects if the list names something that is no workload, or one that cannot be simulated. */
+export async function findWorkloads(list = ''): Promise<Workload[]> {
+  const found = await findParts('workload', list, workloads)
+  const overloading = found.find(({ overloads }) => overloads === true)
+  if (overloading !== undefined)
+    throw new Error(`${overloading.name} needs real processes: work takes no time on a simulated node`)
+  return found
 }
 
 /** Reads a message of this program's own parent, so it checks only that the message is an order at all. */
 export function asOrder(message: unknown): SeedOrder {
   if (typeof message !== 'object' || message === null || !('seed' in message))
     throw new Error('a parent sent something else than an order')
-  const { seed, shards, cache, relocations, plans, slotMoves, schedule } = message as Partial<SeedOrder>
-  return { seed: Number(seed), shards, cache, relocations, plans, slotMoves, schedule }
+  const { seed, shards, cache, relocations, plans, slotMoves, workload, schedule } =
+    message as Partial<SeedOrder>
+  return { seed: Number(seed), shards, cache, relocations, plans, slotMoves, workload, schedule }
 }

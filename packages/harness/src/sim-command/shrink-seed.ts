@@ -56,13 +56,21 @@ export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Pr
 }
 
 /** Returns the command that runs the simulator, up to the seed. */
-export function replayCommand({ shards, cache, relocations, plans, slotMoves }: CommonOrder): string {
+export function replayCommand({
+  shards,
+  cache,
+  relocations,
+  plans,
+  slotMoves,
+  workload,
+}: CommonOrder): string {
   const flags = [
     ...(shards === undefined ? [] : [`--shards ${shards}`]),
     ...(cache === true ? ['--cache'] : []),
     ...(relocations === true ? ['--moves'] : []),
     ...(plans === true ? ['--plans'] : []),
     ...(slotMoves === true ? ['--slot-moves'] : []),
+    ...(workload === undefined ? [] : [`--workload ${workload}`]),
   ]
   return ['node packages/harness/dist/main-sim.js', ...flags].join(' ')
 }

@@ -37,10 +37,6 @@ export class Summary {
     const simulatedSeconds = total(({ simulatedMs }) => simulatedMs) / 1000
     const cpuSeconds = total(({ cpuMs }) => cpuMs) / 1000
     const realSeconds = (performance.now() - this.#started) / 1000
-    const faults = new Map<string, number>()
-    for (const result of this.#results)
-      for (const [kind, count] of Object.entries(result.faults))
-        faults.set(kind, (faults.get(kind) ?? 0) + count)
     return [
       ...[...this.#failing.values()].flat(),
       `runs ${this.#results.length}, simulated ${simulatedSeconds.toFixed(0)} s in ${realSeconds.toFixed(0)} s: ` +
@@ -48,14 +44,14 @@ export class Summary {
         `${(simulatedSeconds / cpuSeconds).toFixed(1)} per second of a core`,
       `events ${total(({ events }) => events)}, ${(total(({ events }) => events) / realSeconds).toFixed(0)} a second; ` +
         `operations ${(total(({ counts }) => counts.ok) / realSeconds).toFixed(1)} a second`,
-      `faults ${[...faults].map(([kind, count]) => `${kind} ${count}`).join(', ') || 'none'}`,
+      `faults ${sumByName(this.#results.map(({ faults }) => faults))}`,
       `operations checked ${total(({ counts }) => counts.ok)}, failed ${total(({ counts }) => counts.fail)}, ` +
         `unknown ${total(({ counts }) => counts.info)}; state hashes compared ${total((result) => result.hashesCompared)}, ` +
         `writes found on the disks ${total(({ durableJudged }) => durableJudged)}; ` +
         `evictions ${total(({ evictions }) => evictions)}, slots moved ${total(({ slotsMoved }) => slotsMoved)}`,
       `of them read by lease ${total(({ relaxed }) => relaxed.lease)}, stale ${total(({ relaxed }) => relaxed.stale)} ` +
-        `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}; ` +
-        `operations of fills ${total(({ fills }) => fills)}`,
+        `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}`,
+      `by workload: ${sumByName(this.#results.map(({ workloads }) => workloads))}`,
       ...(total(({ slotsMoved }) => slotsMoved) > 0
         ? crashPointTable(this.#results.map(({ crashPoints }) => crashPoints))
         : []),
@@ -63,4 +59,12 @@ export class Summary {
       ...[...this.#failing.keys()].map((seed) => `  ${replayCommand} --seed ${seed}`),
     ]
   }
+}
+
+/** Adds up the counts of all runs: `crash 7, pause 3`. */
+function sumByName(runs: readonly Readonly<Record<string, number>>[]): string {
+  const sums = new Map<string, number>()
+  for (const [name, count] of runs.flatMap((counts) => Object.entries(counts)))
+    sums.set(name, (sums.get(name) ?? 0) + count)
+  return [...sums].map(([name, sum]) => `${name} ${sum}`).join(', ') || 'none'
 }

@@ -1,12 +1,14 @@
 // Checks the invariants that hold at every moment of every run, on nodes, wire, disks and answers.
-import type { NodeStatus } from '@quorate/node'
 import { DurableQuorum } from '../check/durable-quorum.ts'
+import type { Evictions } from '../check/evictions.ts'
 import { ReplicaProgress } from '../check/replica-progress.ts'
 import { SlotOwners } from '../check/slot-owners.ts'
 import { StateHashes } from '../check/state-hashes.ts'
 import type { Violation } from '../check/violation.ts'
 import { WireRules } from '../check/wire-rules.ts'
 import type { Operation } from '../workload/history.ts'
+import { slotsOf } from '../workload/key-slots.ts'
+import { keysOf, registerShape } from '../workload/plan.ts'
 import { type CrashPointCounts, CrashPoints } from './crash-points.ts'
 import { observeFrame, type ObservedMessage, readPeerFrame } from './observed-message.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
@@ -20,6 +22,10 @@ const MEMBERS_MIN = 3
 /** A broken rule is broken again and again, so only the first violations are shown. */
 const TOLD_MAX = 5
 
+const LOOK_EVERY_MS = 600
+/** A slot stands still for longer than that while it moves. */
+const LOOK_AT_MOVES_EVERY_MS = 20
+
 export class AlwaysOn {
   readonly #world: World
   readonly #cluster: SimulatedCluster
@@ -28,6 +34,7 @@ export class AlwaysOn {
   readonly #wire = new WireRules()
   readonly #durable = new DurableQuorum()
   readonly #owners = new SlotOwners()
+  readonly #evictions: Evictions
   readonly #crashPoints: CrashPoints
   /** The slots of the workload's keys, if slots move. */
   readonly #slots: readonly number[]
@@ -40,14 +47,15 @@ export class AlwaysOn {
     world: World,
     cluster: SimulatedCluster,
     plan: RunPlan,
-    slots: readonly number[],
+    evictions: Evictions,
     message?: (message: ObservedMessage) => void,
   ) {
     this.#world = world
     this.#cluster = cluster
+    this.#evictions = evictions
     this.#crashPoints = new CrashPoints(cluster)
     if (plan.slotPauseMsMean !== undefined) world.nodeDying = (name) => this.#crashPoints.dying(name)
-    this.#slots = plan.slotPauseMsMean === undefined ? [] : slots
+    this.#slots = plan.slotPauseMsMean === undefined ? [] : slotsOf(keysOf(registerShape))
     this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
     // Looks at the node before a peer has told it anything.
     world.nodeStarted = (name) => {
@@ -104,26 +112,37 @@ export class AlwaysOn {
     return quorum
   }
 
-  /** Checks every node. Returns what they reported for other checks, as asking again would cost as much. */
-  look(): NodeStatus[] {
+  /** Looks at the nodes from now on. */
+  start(): void {
+    const movesSlots = this.#slots.length > 0
+    this.#every(LOOK_EVERY_MS, () => this.look(!movesSlots))
+    if (movesSlots) this.#every(LOOK_AT_MOVES_EVERY_MS, () => this.#lookAtMoves())
+  }
+
+  #every(intervalMs: number, look: () => void): void {
+    look()
+    this.#world.process.schedule(intervalMs, 'observe', () => this.#every(intervalMs, look))
+  }
+
+  /** Checks every node. */
+  look(areSlotsAtRest: boolean): void {
     const clusters = new Set<string>()
-    const statuses: NodeStatus[] = []
     for (const machine of this.#cluster.machines) {
       const status = machine.status()
       if (status === null) continue
-      statuses.push(status)
       this.#hashes.observe(status)
       this.#progress.observe(status, !machine.damaged)
+      // A shard that gives slots away, or takes full ones, is above its limit until it has evicted.
+      if (areSlotsAtRest) this.#evictions.observe(status)
       if (status.clusterId !== null) clusters.add(status.clusterId)
       for (const slot of this.#slots)
         for (const { group } of status.shards) this.#observe(machine, group, slot)
     }
     if (clusters.size > 1) this.#world.fail(`there is more than one cluster: ${[...clusters].join(' ')}`)
-    return statuses
   }
 
   /** Asks both shards of every open move for the slots of the workload's keys. Costs little, so that it can be done often. */
-  lookAtMoves(): void {
+  #lookAtMoves(): void {
     for (const machine of this.#cluster.machines)
       for (const { from, to } of machine.slotMoves())
         for (const slot of this.#slots) for (const group of [from, to]) this.#observe(machine, group, slot)

@@ -1,118 +1,142 @@
-// The clients of a run, each a process with a workload of its own. When one dies, the outcome of its operation under way is unknown.
+// The clients of a simulated run: starts the workloads that the seed has drawn, records what their clients see, and lets faults
+// kill a client.
+import type { Violation } from '../check/violation.ts'
+import { ClientGroup, type ClientWorld, type RunningClient } from '../workload/clients.ts'
 import type { Operation } from '../workload/history.ts'
-import type { PlannedOperation, WorkloadShape } from '../workload/plan.ts'
-import { runWorker, type WorkloadClient } from '../workload/worker.ts'
-import type { SeededRandom } from './seeded-random.ts'
-import { createSimulatedClient, type SimulatedClient } from './simulated-client.ts'
+import type { Load, WorkloadContext } from '../workload/workload.ts'
+import type { AlwaysOn } from './always-on.ts'
+import { SeededRandom } from './seeded-random.ts'
+import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
+import type { DrawnWorkload } from './swarm.ts'
 import type { World } from './world.ts'
 
-interface Member {
-  readonly simulated: SimulatedClient
-  pending: { readonly planned: PlannedOperation; readonly callMs: number } | null
-  crashed: boolean
-}
+/** Loyal clients take these nodes in turns: every cluster has them. */
+const LOYAL_NODES = 3
 
 export class ClientFleet {
+  /** What the clients of each workload have seen, by its name. */
+  readonly histories: Map<string, Operation[]> = new Map()
   readonly #world: World
   readonly #cluster: SimulatedCluster
-  readonly #shape: WorkloadShape
-  readonly #record: (operation: Operation) => void
-  readonly #working = new Set<Member>()
-  #started = 0
-  #stopped = false
+  readonly #always: AlwaysOn
+  readonly #groups: ClientGroup[] = []
+  /** The group of each client that a fault has killed, and that was not replaced yet. */
+  readonly #shortOfOne: ClientGroup[] = []
+  readonly #loads: Load[] = []
+  #started: Promise<unknown> = Promise.resolve()
+  #spawned = 0
+  #spawnedLoyal = 0
 
-  constructor(
-    world: World,
-    cluster: SimulatedCluster,
-    shape: WorkloadShape,
-    record: (operation: Operation) => void,
-  ) {
+  constructor(world: World, cluster: SimulatedCluster, always: AlwaysOn) {
     this.#world = world
     this.#cluster = cluster
-    this.#shape = shape
-    this.#record = record
+    this.#always = always
   }
 
-  /** How many clients have not ended. */
-  get working(): number {
-    return this.#working.size
+  /** Does not wait until clients are connected, so that faults also meet those that connect. */
+  start(mix: readonly DrawnWorkload[], evictions: WorkloadContext['evictions']): void {
+    const starts = mix.map((drawn) => drawn.workload.start(this.#contextOf(drawn, evictions)))
+    this.#started = Promise.all(starts).then((loads) => this.#loads.push(...loads))
   }
 
-  /** Starts one more client, under a name that no other had. */
-  startOne(): void {
-    if (this.#stopped) return
-    this.#started += 1
-    const simulated = createSimulatedClient(`c${this.#started}`, this.#world, this.#cluster)
-    const member: Member = { simulated, pending: null, crashed: false }
-    this.#working.add(member)
-    const worker = runWorker({
-      process: simulated.name,
-      client: this.#watched(member),
-      clock: simulated.clock,
-      chance: simulated.random,
-      shape: this.#shape,
-      stopped: () => this.#stopped,
-      record: (operation) => {
-        member.pending = null
-        this.#record(operation)
-      },
-    })
-    void worker.then(() => this.#working.delete(member))
+  async stop(): Promise<void> {
+    await this.#started
+    await Promise.all(this.#loads.map((load) => load.stop()))
   }
 
-  /** Returns the name of a client that may die; null if there is none to spare: one stays, so that there is load. */
+  /** Lets each workload make its last reads, and resolves with what their judges found. */
+  async judge(): Promise<Violation[]> {
+    return (await Promise.all(this.#loads.map((load) => load.judge()))).flat()
+  }
+
+  /** Returns what the workloads had to show, and did not. */
+  lacks(): Violation[] {
+    const findings = this.#loads.flatMap((load) => load.lacks?.({ faults: [], leaders: [] }) ?? [])
+    return findings.map(({ by, message }) => ({ checker: by, message, operations: [] }))
+  }
+
+  /** Returns the name of a client that may die; null if there is none to spare: one of each group stays, so that there is load. */
   pickVictim(random: SeededRandom): string | null {
-    const living = [...this.#working]
-    if (living.length < 2) return null
+    // Most loyal clients wait for a leader that they cannot reach, and have sent nothing that could be lost.
+    const groups = this.#groups.filter(({ options, running }) => !options.isLoyal && running.size > 1)
+    const living = groups.flatMap(({ running }) => [...running])
+    if (living.length === 0) return null
     // Prefers a client that waits for an answer, as the others lose nothing.
-    const waiting = living.filter(({ pending }) => pending !== null)
-    return random.pick(waiting.length > 0 ? waiting : living).simulated.name
+    const waiting = living.filter(hasWork)
+    return random.pick(waiting.length > 0 ? waiting : living).process.name
   }
 
   /** Kills a client; returns whether it had an operation under way. Null if no such client lives. */
   crash(name: string): { readonly hadWork: boolean } | null {
-    const member = [...this.#working].find(({ simulated }) => simulated.name === name)
-    if (member === undefined) return null
-    const { simulated, pending } = member
-    member.crashed = true
-    this.#working.delete(member)
-    simulated.crash()
-    if (pending !== null) this.#record(lostOperation(name, pending.planned, pending.callMs))
-    return { hadWork: pending !== null }
+    for (const group of this.#groups) {
+      const client = [...group.running].find(({ process }) => process.name === name)
+      if (client === undefined) continue
+      const hadWork = hasWork(client)
+      group.crash(client)
+      this.#shortOfOne.push(group)
+      return { hadWork }
+    }
+    return null
   }
 
-  /** Lets each client end after its operation. */
-  stop(): void {
-    this.#stopped = true
+  /** Starts a client in the place of one that `crash` has killed. */
+  startOne(): void {
+    this.#shortOfOne.shift()?.startOne()
   }
 
-  #watched(member: Member): WorkloadClient {
-    const { client } = member.simulated
-    return {
-      execute: async (planned) => {
-        member.pending = { planned, callMs: this.#world.time.nowMs }
-        const outcome = await client.execute(planned)
-        // A dead client reports nothing: its operation is recorded as unknown already.
-        if (member.crashed) return new Promise(() => {})
-        return outcome
+  #contextOf({ workload, clients }: DrawnWorkload, evictions: WorkloadContext['evictions']): WorkloadContext {
+    const world = this.#world
+    const history: Operation[] = []
+    this.histories.set(workload.name, history)
+    const clientWorld: ClientWorld = {
+      spawn: (name, isLoyal) => this.#spawn(name, isLoyal),
+      record: (operation) => {
+        history.push(operation)
+        if (operation.inPage !== true) this.#answered(operation)
       },
-      close: () => client.close(),
+      failed: (error) => world.failWith(`a step of ${workload.name} failed`, error),
+    }
+    return {
+      clients,
+      clock: clockOf(world.process, world),
+      random: new SeededRandom(world.seed, `workload/${workload.name}`),
+      slowdown: SLOWDOWN,
+      keepsTime: false,
+      evictions,
+      repeat: (name, step, options) => {
+        const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })
+        this.#groups.push(group)
+        return group.start()
+      },
+      connect: async () => {
+        const client = await this.#spawn(workload.name, false).connect()
+        if (client === null) throw new Error(`no node answers a client of ${workload.name}`)
+        return client
+      },
     }
   }
-}
 
-function lostOperation(process: string, planned: PlannedOperation, callMs: number): Operation {
-  return {
-    process,
-    ...planned,
-    type: 'info',
-    applied: false,
-    seen: null,
-    position: null,
-    shard: null,
-    error: 'CLIENT_CRASHED',
-    callMs,
-    returnMs: null,
+  /** Clients are `c1`, `c2`, ... whatever their workload, as the network and the check of the disks know them by such names. */
+  #spawn(role: string, isLoyal: boolean): SimulatedClient {
+    this.#spawned += 1
+    const only = isLoyal ? this.#cluster.machines[this.#spawnedLoyal++ % LOYAL_NODES]?.name : undefined
+    const name = only === undefined ? `c${this.#spawned}` : `c${this.#spawned}-at-${only}`
+    this.#world.note(name, `is ${role}`)
+    return createSimulatedClient(name, this.#world, this.#cluster, only)
+  }
+
+  #answered(operation: Operation): void {
+    const { process, type, f, key, argument, seen, error } = operation
+    const world = this.#world
+    this.#always.answered(operation)
+    world.trace.text(
+      world.time.nowMs,
+      process,
+      `${type} ${f} ${key} ${String(argument)} ${String(seen?.value)}`,
+    )
+    if (type !== 'ok') world.note(process, `${type} ${f} ${key} ${error ?? ''}`)
   }
 }
+
+const hasWork = ({ calls }: RunningClient): boolean => calls.size > 0

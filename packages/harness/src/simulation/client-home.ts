@@ -2,8 +2,8 @@
 
 /** Nodes that are in every cluster. */
 const HOMES = ['n1', 'n2', 'n3'] as const
-/** Clients that look for leaders: `c7`, `f2`. Any other client sees the one node that it knows, or all. */
-const clientName = /^[cf](\d+)$/
+/** Clients that look for leaders: `c7`. A loyal client, `c8-at-n1`, sees the one node that it knows. */
+const clientName = /^c(\d+)$/
 
 /**
  * Returns the node beside which a host lives. Every other client lives beside a node: what cuts that node off from the others

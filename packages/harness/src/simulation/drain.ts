@@ -59,9 +59,11 @@ export class Drain {
   }
 
   async connect(name: string): Promise<Cache> {
-    const cache = await this.world.time.until(createSimulatedClient(name, this.world, this.cluster).cache())
-    if (cache === null) throw new Error(`${name} found no node`)
-    return cache
+    const client = await this.world.time.until(
+      createSimulatedClient(name, this.world, this.cluster).connect(),
+    )
+    if (client === null) throw new Error(`${name} found no node`)
+    return client.cache
   }
 
   /** Moves the shards to these nodes, one after the other. Returns how long that took, ms. */

@@ -1,70 +1,38 @@
 // One seed is one run: plan, boot, load and faults, healing, final reads, verdict. The same seed gives the same trace.
-import { limits } from '@quorate/protocol'
-import { checkCounters, totalCounters } from '../check/counters.ts'
 import { Evictions } from '../check/evictions.ts'
-import { checkFills } from '../check/fills.ts'
 import { checkFloor } from '../check/floor.ts'
-import { judgeHistory } from '../check/judge.ts'
 import { checkLogClock } from '../check/log-clock.ts'
-import { checkPresence } from '../check/presence.ts'
 import { checkShardOrder } from '../check/shard-order.ts'
 import type { Violation } from '../check/violation.ts'
-import { checkWindows } from '../check/windows.ts'
+import type { ScheduledFault } from '../schedule/schedule.ts'
+import { combined } from '../workload/combined.ts'
 import {
   countHistory,
   countRelaxed,
   type HistoryCounts,
   type Operation,
   type RelaxedCounts,
-  type Seen,
 } from '../workload/history.ts'
-import { slotsOf } from '../workload/key-slots.ts'
-import { keysOf, registerShape, type WorkloadShape } from '../workload/plan.ts'
-import { readAllKeys } from '../workload/worker.ts'
+import { isPlanned } from '../workload/plan.ts'
 import { AlwaysOn } from './always-on.ts'
-import type { CrashPointCounts } from './crash-points.ts'
 import { ClientFleet } from './client-fleet.ts'
-import { Fillers } from './fillers.ts'
-import { largeValues } from './large-values.ts'
+import type { CrashPointCounts } from './crash-points.ts'
 import { installGuards } from './guards.ts'
-import { LoyalClients } from './loyal-clients.ts'
-import { withdrawChanges } from './membership-faults.ts'
-import type { ScheduledFault } from '../schedule/schedule.ts'
 import { Nemesis } from './nemesis.ts'
 import type { ObservedMessage } from './observed-message.ts'
-import { PlanWatch } from './plan-watch.ts'
-import { SeededRandom } from './seeded-random.ts'
-import { SlotWatch } from './slot-watch.ts'
-import { createSimulatedClient, type SimulatedClient } from './simulated-client.ts'
-import { wallMsAt } from './simulated-process.ts'
+import { carryOutPlan, converge, heal, moveSlots } from './recovery.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
-import { drawReadMix } from './read-mix.ts'
-import { Scanner } from './scanner.ts'
-import { planRun, type RunPlan, withShards, withSlotMoves } from './swarm.ts'
+import { wallMsAt } from './simulated-process.ts'
+import { drawWorkloads, planRun, type RunPlan, type RunWishes } from './swarm.ts'
 import { Trace, type TraceLine } from './trace.ts'
-import { Visitors, WINDOW_MS } from './visitors.ts'
 import { World } from './world.ts'
 
 const BOOT_BUDGET_MS = 30_000
-/** After everything is healed, every shard must be served within this time. */
-const RECOVERY_BUDGET_MS = 20_000
 /** The load goes on for this long on the healed cluster. */
 const HEALED_LOAD_MS = 3_000
 /** A client's last operation ends by its deadline, so a client that takes longer than this hangs. */
-const DRAIN_BUDGET_MS = 15_000
+const STOP_BUDGET_MS = 15_000
 const FINAL_READS_BUDGET_MS = 60_000
-const CONVERGENCE_BUDGET_MS = 20_000
-/** Within this time, and as much more for each shard, replicas are where the plan of the operators wants them. */
-const PLAN_BUDGET_MS = 40_000
-const PLAN_BUDGET_MS_PER_SHARD = 2_000
-/** Within this time all slots have moved where the last operator wants them. */
-const SLOTS_BUDGET_MS = 120_000
-/** A calmer load than on real processes: each operation gets more simulated time, and so more faults. */
-const simulatedShape: WorkloadShape = { ...registerShape, thinkMsMean: 400 }
-const OBSERVE_EVERY_MS = 600
-/** A slot stands still for longer than that while it moves. */
-const OBSERVE_MOVES_EVERY_MS = 20
-const FINAL_READ_ATTEMPTS = 3
 
 export interface SeedResult {
   readonly seed: number
@@ -80,8 +48,8 @@ export interface SeedResult {
   readonly evictions: number
   /** How many keys scans showed, or showed to be absent. */
   readonly scanned: number
-  /** How many operations the calls of `getOrSet` were made of. */
-  readonly fills: number
+  /** How many operations of each workload were answered. */
+  readonly workloads: Readonly<Record<string, number>>
   readonly relaxed: RelaxedCounts
   readonly faults: Readonly<Record<string, number>>
   readonly hashesCompared: number
@@ -94,49 +62,31 @@ export interface SeedResult {
   /** When the load began, ms; the times of the schedule count from here. */
   readonly loadFromMs: number
   readonly schedule: readonly ScheduledFault[]
-  /** What clients saw and the cluster evicted; empty if nothing is wrong. */
+  /** What clients saw of single keys, and the cluster evicted of them; empty if nothing is wrong. */
   readonly history: readonly Operation[]
 }
 
-export interface RunOptions {
+export interface RunOptions extends RunWishes {
   /** Gets every readable line of the run. */
   readonly sink?: ((line: TraceLine) => void) | undefined
   /** Gets every message between nodes that decides something. It makes a run slower, but does not change it. */
   readonly message?: ((message: ObservedMessage) => void) | undefined
-  /** Shards of the cluster, in place of what the seed draws. */
-  readonly shards?: number | undefined
-  /** Makes the run bounded and loads through `getOrSet`, whatever the seed draws. */
-  readonly cache?: boolean | undefined
-  /** Lets nodes come back elsewhere now and then, whatever the seed draws. */
-  readonly relocations?: boolean | undefined
-  /** Lets operators change the plan of the cluster, which heals itself, whatever the seed draws. */
-  readonly plans?: boolean | undefined
-  /** Lets slots move between shards, there and back, whatever the seed draws. */
-  readonly slotMoves?: boolean | undefined
   /** Exactly these faults, in place of what the seed draws; such a run may be empty. */
   readonly schedule?: readonly ScheduledFault[] | undefined
 }
 
 /** Runs a seed. Never rejects: what goes wrong is a violation. Installs the guards for its duration. */
 export async function runSeed(seed: number, options: RunOptions = {}): Promise<SeedResult> {
-  const drawn = planRun(new SeededRandom(seed, 'plan'), options.cache, options.relocations, options.plans)
-  const sized = options.shards === undefined ? drawn : withShards(drawn, options.shards)
-  const plan = options.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
   const world = new World(seed, new Trace(options.sink), (host) => host.startsWith('n'))
   const cpuBefore = process.cpuUsage()
   const removeGuards = installGuards((error) => world.fail(error.stack ?? error.message))
-  const onRejection = (error: unknown): void =>
-    world.fail(
-      `unhandled rejection: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
-    )
+  const onRejection = (error: unknown): void => world.failWith('unhandled rejection', error)
   process.on('unhandledRejection', onRejection)
-  const run = new SeedRun(world, plan, options)
+  const run = new SeedRun(world, options)
   try {
     await run.execute()
   } catch (error) {
-    world.fail(
-      `the run broke off: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
-    )
+    world.failWith('the run broke off', error)
   } finally {
     process.off('unhandledRejection', onRejection)
     removeGuards()
@@ -147,118 +97,80 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
 
 class SeedRun {
   readonly #world: World
+  readonly #options: RunOptions
   readonly #plan: RunPlan
-  readonly #cluster: SimulatedCluster
-  readonly #given: readonly ScheduledFault[] | undefined
-  readonly #clients: ClientFleet
-  readonly #scanner: Scanner
-  readonly #fillers: Fillers
-  readonly #loyal: LoyalClients
-  readonly #visitors: Visitors
-  readonly #nemesis: Nemesis
-  readonly #always: AlwaysOn
   readonly #evictions: Evictions
-  readonly #history: Operation[] = []
-  #finalReads = new Map<string, Seen>()
+  readonly #cluster: SimulatedCluster
+  readonly #always: AlwaysOn
+  readonly #clients: ClientFleet
+  readonly #nemesis: Nemesis
+  /** What the judges of the workloads and the floor have found. */
+  readonly #judged: Violation[] = []
   #loadFromMs = 0
-  #finished = false
 
-  constructor(world: World, plan: RunPlan, { schedule: given, message }: RunOptions) {
-    this.#given = given
+  constructor(world: World, options: RunOptions) {
+    const { schedule, message } = options
+    const plan = planRun(world.seed, options)
     this.#world = world
+    this.#options = options
     this.#plan = plan
-    if (plan.largeValues) world.codec = largeValues
     this.#evictions = new Evictions(() => world.time.nowMs)
-    const removed = this.#evictions.reported
-    const relocations = plan.faults.includes('move') || given?.some(({ kind }) => kind === 'move') === true
-    this.#cluster = new SimulatedCluster(world, { ...plan, removed, relocations, shardsChange: this.#moving })
-    this.#always = new AlwaysOn(world, this.#cluster, plan, slotsOf(keysOf(simulatedShape)), message)
-    const reads = drawReadMix(new SeededRandom(world.seed, 'reads'))
-    world.note('world', `reads ${JSON.stringify(reads)}`)
-    this.#clients = new ClientFleet(world, this.#cluster, { ...simulatedShape, reads }, (operation) =>
-      this.#record(operation),
-    )
-    this.#scanner = new Scanner(world, this.#cluster, keysOf(simulatedShape))
-    this.#fillers = new Fillers(world, this.#cluster)
-    this.#loyal = new LoyalClients(world, this.#cluster, (operation) => this.#record(operation))
-    this.#visitors = new Visitors(world, this.#cluster)
-    this.#nemesis = new Nemesis({ world, cluster: this.#cluster, clients: this.#clients }, plan, given)
-  }
-
-  /** Whether slots move between shards. */
-  get #moving(): boolean {
-    return this.#plan.slotPauseMsMean !== undefined
+    this.#cluster = new SimulatedCluster(world, {
+      ...plan,
+      removed: this.#evictions.reported,
+      relocations: plan.faults.includes('move') || schedule?.some(({ kind }) => kind === 'move') === true,
+      shardsChange: plan.slotPauseMsMean !== undefined,
+    })
+    this.#always = new AlwaysOn(world, this.#cluster, plan, this.#evictions, message)
+    this.#clients = new ClientFleet(world, this.#cluster, this.#always)
+    this.#nemesis = new Nemesis({ world, cluster: this.#cluster, clients: this.#clients }, plan, schedule)
   }
 
   async execute(): Promise<void> {
-    const world = this.#world
-    world.note('world', `plan ${JSON.stringify(this.#plan)}`)
-    for (const { name } of this.#cluster.machines) this.#cluster.startNode(name)
-    this.#observe()
-    if (this.#moving) this.#observeMoves()
-    if (!(await world.until(() => this.#cluster.served(), BOOT_BUDGET_MS))) {
-      world.fail(`the cluster did not form: ${this.#cluster.describe()}`)
-      return
-    }
+    const [world, cluster, plan, clients] = [this.#world, this.#cluster, this.#plan, this.#clients]
+    world.note('world', `plan ${JSON.stringify(plan)}`)
+    for (const { name } of cluster.machines) cluster.startNode(name)
+    this.#always.start()
+    if (!(await world.until(() => cluster.served(), BOOT_BUDGET_MS)))
+      return world.fail(`the cluster did not form: ${cluster.describe()}`)
     world.note('world', 'served')
-    await this.#load()
-    await this.#readEverything()
-    if (this.#plan.operatorPauseMsMean !== undefined) await this.#carryOutPlan()
-    if (this.#moving) await this.#moveSlots()
-    if (!(await world.until(() => this.#cluster.converged(), CONVERGENCE_BUDGET_MS)))
-      world.fail(`replicas did not converge: ${this.#cluster.describe()}`)
-    this.#fillers.end()
-    this.#finished = true
-    this.#look()
+
+    this.#loadFromMs = world.time.nowMs
+    const evictions = plan.maxBytes > 0 ? this.#evictions.operations : undefined
+    clients.start(drawWorkloads(world.seed, plan, this.#options), evictions)
+    this.#nemesis.start()
+    await world.pass(plan.durationMs)
+    this.#nemesis.stop()
+    await heal(cluster, plan)
+    await world.pass(HEALED_LOAD_MS)
+    await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
+
+    if (plan.operatorPauseMsMean !== undefined) await carryOutPlan(cluster, plan)
+    if (plan.slotPauseMsMean !== undefined) await moveSlots(cluster)
+    this.#judged.push(
+      ...((await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())) ?? []),
+    )
+    await converge(cluster)
+    this.#evictions.checkKeys([...clients.histories.values()].flat())
+    this.#always.look(true)
+    if (this.#options.schedule === undefined) this.#judged.push(...this.#checkFloor(), ...clients.lacks())
   }
 
   result(): Omit<SeedResult, 'cpuMs'> {
     const world = this.#world
-    const counts = countHistory(this.#history)
-    const counters = new Map([...this.#finalReads].map(([key, seen]) => [key, counterValue(seen)]))
-    const { hashes: hashesCompared, durable: durableJudged, moved: slotsMoved } = this.#always.compared
-    const size = {
-      simulatedSeconds: world.time.nowMs / 1000,
-      completedOperations: counts.ok,
-      effectiveFaults: this.#nemesis.total,
-      comparedStates: hashesCompared,
-      durableWrites: durableJudged,
-    }
-    const evictions = this.#evictions.operations.filter(
-      ({ key }) => !Fillers.owns(key) && !Visitors.owns(key),
-    )
-    const fills = [
-      ...this.#fillers.operations,
-      ...this.#evictions.operations.filter(({ key }) => Fillers.owns(key)),
-    ]
-    const visits = [
-      ...this.#visitors.operations,
-      ...this.#evictions.operations.filter(({ key }) => Visitors.owns(key)),
-    ]
-    const evicted = new Set(evictions.map(({ key }) => key))
-    // An evicted counter has lost what it counted; `judgeHistory` knows when, and judges it.
-    const kept = this.#history.filter(({ key }) => !evicted.has(key))
-    const history = [...this.#history, ...evictions]
-    const seen = [...history, ...this.#scanner.operations]
-    const checks = this.#finished
-      ? [
-          ...checkCounters(totalCounters(kept, counters)),
-          ...checkPresence(history, this.#finalReads),
-          ...(this.#given === undefined ? checkFloor(size) : []),
-        ]
-      : []
+    const histories = [...this.#clients.histories]
+    const seen = histories.flatMap(([, history]) => history)
+    const called = seen.filter(isCalled)
+    const all = [...seen, ...this.#evictions.operations]
     const violations = [
       ...world.violations,
       ...this.#always.violations,
       ...this.#evictions.violations,
-      ...judgeHistory(seen),
-      ...checkLogClock([...seen, ...fills, ...visits], wallMsAt),
-      ...checkShardOrder([...seen, ...fills, ...visits]),
-      ...this.#fillers.violations,
-      ...checkFills(fills),
-      ...checkWindows(visits, WINDOW_MS),
-      ...checks,
+      ...this.#judged,
+      ...checkLogClock(all, wallMsAt),
+      ...checkShardOrder(all),
     ]
+    const { hashes: hashesCompared, durable: durableJudged, moved: slotsMoved } = this.#always.compared
     return {
       seed: world.seed,
       plan: this.#plan,
@@ -266,11 +178,11 @@ class SeedRun {
       events: world.trace.events,
       traceHash: world.trace.digest(),
       simulatedMs: world.time.nowMs,
-      counts,
+      counts: countHistory(called),
       evictions: this.#evictions.operations.length,
-      scanned: this.#scanner.operations.length,
-      fills: this.#fillers.operations.length,
-      relaxed: countRelaxed(this.#history),
+      scanned: seen.length - called.length,
+      workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
+      relaxed: countRelaxed(called),
       faults: Object.fromEntries(this.#nemesis.counts),
       hashesCompared,
       durableJudged,
@@ -278,133 +190,28 @@ class SeedRun {
       crashPoints: this.#always.crashPoints,
       loadFromMs: this.#loadFromMs,
       schedule: this.#nemesis.schedule,
-      history: violations.length === 0 ? [] : seen,
+      history: violations.length === 0 ? [] : all.filter(({ key }) => isPlanned(key)),
     }
   }
 
-  /** Lets clients work, first under faults, then on a healed cluster. */
-  async #load(): Promise<void> {
-    const world = this.#world
-    for (let number = 1; number <= this.#plan.clients; number++) this.#clients.startOne()
-    this.#scanner.start()
-    if (this.#plan.fills) this.#fillers.start()
-    this.#loyal.start()
-    this.#visitors.start()
-    this.#loadFromMs = world.time.nowMs
-    this.#nemesis.start()
-    await world.pass(this.#plan.durationMs)
-    this.#nemesis.stop()
-    this.#heal()
-    if (!(await world.until(() => this.#allServed(), RECOVERY_BUDGET_MS)))
-      world.fail(`not served ${RECOVERY_BUDGET_MS} ms after healing: ${this.#cluster.describe()}`)
-    await world.pass(HEALED_LOAD_MS)
-    this.#clients.stop()
-    this.#scanner.stop()
-    this.#fillers.stop()
-    this.#loyal.stop()
-    this.#visitors.stop()
-    const hasEnded = (): boolean =>
-      this.#clients.working === 0 &&
-      !this.#scanner.working &&
-      !this.#fillers.working &&
-      !this.#loyal.working &&
-      !this.#visitors.working
-    if (!(await world.until(hasEnded, DRAIN_BUDGET_MS)))
-      world.fail(
-        `${this.#clients.working} clients, a scan or a load hang: an operation did not end by its deadline`,
-      )
+  /** Lets time pass until the work of the clients ends. If it fails or hangs, so does the run, which goes on so that more is seen. */
+  #within<Result>(budgetMs: number, what: string, work: Promise<Result>): Promise<Result | void> {
+    return this.#world.time.until(work, budgetMs).catch((error: unknown) => this.#world.failWith(what, error))
   }
 
-  #heal(): void {
-    const world = this.#world
-    world.weather.clear()
-    world.weather.climate = { ...this.#plan.climate, loss: 0, duplication: 0, overtakingMs: 0 }
-    world.applyWeather()
-    for (const { name, refused } of this.#cluster.machines) if (!refused) this.#cluster.restartNode(name)
-    world.note('world', 'healed for good')
-    // Where replicas are placed by a plan, it has to find the way out of changes that cannot end.
-    if (this.#plan.operatorPauseMsMean === undefined) withdrawChanges(this.#cluster)
-  }
-
-  async #carryOutPlan(): Promise<void> {
-    const watch = new PlanWatch(this.#cluster)
-    watch.look()
-    const budgetMs = PLAN_BUDGET_MS + PLAN_BUDGET_MS_PER_SHARD * this.#plan.shards
-    if (!(await this.#world.until(() => watch.isAtRest, budgetMs)))
-      this.#world.fail(`the plan is not carried out after ${budgetMs} ms: ${watch.flaws.join('; ')}`)
-  }
-
-  /** Waits until all slots are where operators want them. */
-  async #moveSlots(): Promise<void> {
-    const watch = new SlotWatch(this.#cluster)
-    watch.look()
-    if (!(await this.#world.until(() => watch.isAtRest, SLOTS_BUDGET_MS)))
-      this.#world.fail(`slots are not where they shall be after ${SLOTS_BUDGET_MS} ms: ${watch.told}`)
-    else if (
-      !(await this.#world.until(() => this.#cluster.slotsOwned() === limits.slots, RECOVERY_BUDGET_MS))
-    )
-      this.#world.fail(`the shards own ${this.#cluster.slotsOwned()} slots together, of ${limits.slots}`)
-  }
-
-  #allServed(): boolean {
-    return (
-      this.#cluster.machines.every(({ running, refused }) => running || refused) && this.#cluster.served()
-    )
-  }
-
-  async #readEverything(): Promise<void> {
-    const client = this.#client('c0')
-    let done = false
-    const keys = keysOf(simulatedShape)
-    void readAllKeys(this.#workerOptions(client), keys, FINAL_READ_ATTEMPTS).then((seen) => {
-      this.#finalReads = seen
-      done = true
+  #checkFloor(): Violation[] {
+    return checkFloor({
+      simulatedSeconds: this.#world.time.nowMs / 1000,
+      // Other workloads, which a seed may or may not have, must not make up for this one.
+      completedOperations: countAnswered(this.#clients.histories.get(combined.name) ?? []),
+      effectiveFaults: this.#nemesis.total,
+      comparedStates: this.#always.compared.hashes,
+      durableWrites: this.#always.compared.durable,
     })
-    if (!(await this.#world.until(() => done, FINAL_READS_BUDGET_MS)))
-      this.#world.fail('the final reads did not end')
-  }
-
-  #client(name: string): SimulatedClient {
-    return createSimulatedClient(name, this.#world, this.#cluster)
-  }
-
-  #workerOptions(client: SimulatedClient): {
-    process: string
-    client: SimulatedClient['client']
-    clock: SimulatedClient['clock']
-    record: (operation: Operation) => void
-  } {
-    const { name, clock } = client
-    return { process: name, client: client.client, clock, record: (operation) => this.#record(operation) }
-  }
-
-  #record(operation: Operation): void {
-    this.#history.push(operation)
-    this.#always.answered(operation)
-    const { process, type, f, key, seen, error } = operation
-    this.#world.trace.text(this.#world.time.nowMs, process, `${type} ${f} ${key} ${String(seen?.value)}`)
-    if (type !== 'ok') this.#world.note(process, `${type} ${f} ${key} ${error ?? ''}`)
-  }
-
-  #observeMoves(): void {
-    this.#always.lookAtMoves()
-    this.#world.process.schedule(OBSERVE_MOVES_EVERY_MS, 'observe', () => this.#observeMoves())
-  }
-
-  #observe(): void {
-    this.#look()
-    this.#world.process.schedule(OBSERVE_EVERY_MS, 'observe', () => this.#observe())
-  }
-
-  #look(): void {
-    const statuses = this.#always.look()
-    // A shard that gives slots away, or takes full ones, is above its limit until it has evicted.
-    if (!this.#moving || this.#finished) for (const status of statuses) this.#evictions.observe(status)
   }
 }
 
-/** Returns 0 for an absent counter, which was never incremented. */
-function counterValue({ value, version }: Seen): number | null {
-  if (version === null) return 0
-  return typeof value === 'number' ? value : null
-}
+/** The reads that the page of a scan stands for do not count as load. */
+const isCalled = ({ inPage }: Operation): boolean => inPage !== true
+
+const countAnswered = (history: readonly Operation[]): number => countHistory(history.filter(isCalled)).ok

@@ -1,8 +1,9 @@
 // A client process of a simulated world: real client code on a simulated runtime.
-import type { Cache } from '@quorate/client'
+import { QuorateError } from '@quorate/protocol'
 import type { Network } from '@quorate/runtime'
+import type { ClientProcess } from '../workload/clients.ts'
 import { connectQuorate, type QuorateWorkload } from '../workload/quorate-client.ts'
-import type { Outcome, WorkerClock, WorkloadClient } from '../workload/worker.ts'
+import type { WorkerClock } from '../workload/worker.ts'
 import { createProcessNetwork } from './process-network.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { clientAddressOf, type SimulatedMachine } from './simulated-machine.ts'
@@ -10,31 +11,32 @@ import type { SimulatedCluster } from './simulated-cluster.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { World } from './world.ts'
 
-export interface SimulatedClient {
-  readonly name: string
-  readonly client: WorkloadClient
-  /** Resolves with the connected cache; null if no node answers. */
-  readonly cache: () => Promise<Cache | null>
-  readonly clock: WorkerClock
-  /** Random numbers of its workload, apart from those of the client code. */
-  readonly random: SeededRandom
-  /** Kills the client (SIGKILL). */
-  crash(): void
+/** Clients pause so much longer than on real processes: each operation gets more simulated time, and so more faults. */
+export const SLOWDOWN = 40
+
+/** The timeout of a loyal client. An election is over by then, so that the winner first hears the operations that waited for it. */
+const LOYAL_TIMEOUT_MS = 300
+const LOYAL_PAUSE_MS_MEAN = 150
+/**
+ * The share of its turns that a loyal client uses while nobody is cut off. There is little to find then, and every answer that
+ * another node leads costs a dozen events.
+ */
+const LOYAL_CALM_SHARE = 0.07
+
+export interface SimulatedClient extends Required<ClientProcess> {
+  connect(): Promise<QuorateWorkload | null>
 }
 
-export interface ClientLimits {
-  /** The only node that it can reach. Default: all. */
-  readonly only?: string
-  /** The timeout in ms. Default: the client's own. */
-  readonly timeout?: number
-}
-
-/** Makes a client that connects with its first operation, so that it can also start while no node answers. */
+/**
+ * With `only` the client is loyal: it reaches that node alone, and has only what that node says of itself. So it asks a deposed
+ * leader that does not know it yet, and writes to the next leader as soon as it leads. Other clients find that one only when the
+ * old leader has given up.
+ */
 export function createSimulatedClient(
   name: string,
   world: World,
   cluster: SimulatedCluster,
-  { only, ...limits }: ClientLimits = {},
+  only?: string,
 ): SimulatedClient {
   const process = new SimulatedProcess(name, world.time)
   const network = following(cluster, createProcessNetwork(process, world.hub.networkFor(name), world))
@@ -44,55 +46,48 @@ export function createSimulatedClient(
     random: new SeededRandom(world.seed, `${name}/client`),
     network: only === undefined ? network : reachingOnly(network, cluster.machine(only)),
   }
-  const endpoints = only === undefined ? cluster.machines.map((machine) => clientAddressOf(machine.name)) : []
-  // If nodes move, every address may be an old one, and names that follow nodes have to be enough. A majority of the nodes has
-  // them, as a minority may have halted for good.
-  if (cluster.relocations)
-    endpoints.push(...(only === undefined ? majorityOf(cluster.machines) : [only]).map(nameOf))
-  else if (only !== undefined) endpoints.push(clientAddressOf(only))
-  let connecting: Promise<QuorateWorkload> | null = null
-  const connected = async (): Promise<QuorateWorkload | string> => {
-    try {
-      connecting ??= connectQuorate(endpoints, {
-        runtime,
-        ...(world.codec && { codec: world.codec }),
-        ...limits,
-      })
-      return await connecting
-    } catch (error) {
-      connecting = null
-      return error instanceof Error ? error.message : String(error)
-    }
-  }
+  const endpoints = endpointsOf(cluster, only)
+  const options = only === undefined ? { runtime } : { runtime, timeout: LOYAL_TIMEOUT_MS }
+  const clock = clockOf(process, world)
+  // The workload has random numbers apart from those of the client code.
+  const random = new SeededRandom(world.seed, `${name}/workload`)
   return {
     name,
-    random: new SeededRandom(world.seed, `${name}/workload`),
+    clock,
+    random,
+    connect: () =>
+      connectQuorate(endpoints, options).catch((error: unknown) => {
+        if (!(error instanceof QuorateError)) throw error
+        world.note(name, `cannot connect: ${error.code}`)
+        return null
+      }),
+    think: async (meanMs) => {
+      if (only === undefined) return clock.sleep(random.exponential(meanMs * SLOWDOWN))
+      do await clock.sleep(random.exponential(LOYAL_PAUSE_MS_MEAN))
+      while (world.weather.calm && !random.chance(LOYAL_CALM_SHARE))
+    },
     crash: () => {
       world.note(name, 'CRASH')
       process.kill()
       world.hub.disconnect(name)
     },
-    clock: {
-      nowMs: () => world.time.nowMs,
-      sleep: (delayMs) => new Promise((resolve) => void process.timers.after(delayMs, resolve)),
-    },
-    cache: async () => {
-      const client = await connected()
-      return typeof client === 'string' ? null : client.cache
-    },
-    client: {
-      execute: async (operation): Promise<Outcome> => {
-        const client = await connected()
-        // Nothing was sent before there was a connection, so the operation certainly did not happen.
-        if (typeof client === 'string')
-          return { type: 'fail', applied: false, seen: null, position: null, shard: null, error: client }
-        return client.execute(operation)
-      },
-      close: async () => {
-        await (await connecting)?.close()
-      },
-    },
   }
+}
+
+/** Returns virtual time, and a sleep that ends only if the process lives. */
+export function clockOf(process: SimulatedProcess, { time }: World): WorkerClock {
+  return {
+    nowMs: () => time.nowMs,
+    sleep: (delayMs) => new Promise((resolve) => void process.timers.after(delayMs, resolve)),
+  }
+}
+
+function endpointsOf({ machines, relocations }: SimulatedCluster, only: string | undefined): string[] {
+  if (only !== undefined) return [relocations ? nameOf(only) : clientAddressOf(only)]
+  const addresses = machines.map(({ name }) => clientAddressOf(name))
+  // If nodes move, every address may be an old one, and names that follow nodes have to be enough. A majority of the nodes has
+  // them, as a minority may have halted for good.
+  return relocations ? [...addresses, ...majorityOf(machines).map(nameOf)] : addresses
 }
 
 /** Lets a client reach one node only: at any other address nobody listens. */

@@ -1,7 +1,11 @@
-// Swarm testing: each seed enables its own random subset of faults and sizes, so that rare combinations are reached
-// (Groce et al., "Swarm testing", ISSTA 2012).
+// Swarm testing: each seed enables its own random subset of faults, workloads and sizes, so that rare combinations are
+// reached (Groce et al., "Swarm testing", ISSTA 2012).
 import type { NodeSettings } from '@quorate/node'
-import type { SeededRandom } from './seeded-random.ts'
+import { combined } from '../workload/combined.ts'
+import { fills } from '../workload/fills.ts'
+import type { Workload } from '../workload/workload.ts'
+import { workloads } from '../workload/workloads.ts'
+import { SeededRandom } from './seeded-random.ts'
 import { type Climate, fairClimate } from './weather.ts'
 
 export const faultKinds = [
@@ -44,6 +48,7 @@ export interface RunPlan {
   /** Nodes that join the first ones and host no shard until a change of members gives them one. */
   readonly spares: number
   readonly shards: number
+  /** Clients of the workload `combined`. */
   readonly clients: number
   readonly settings: Partial<NodeSettings>
   readonly faults: readonly FaultKind[]
@@ -52,14 +57,31 @@ export interface RunPlan {
   readonly durationMs: number
   /** How much the cluster keeps, in bytes; 0 = no limit. */
   readonly maxBytes: number
-  /** Whether some clients load through `getOrSet`. */
-  readonly fills: boolean
-  /** Whether some values are larger than a segment of the log. */
-  readonly largeValues: boolean
   /** Mean time between two things that operators ask for, ms; absent if there are no operators. */
   readonly operatorPauseMsMean?: number
   /** Mean time between two changes of shards and of who owns slots, ms; absent if slots stay where they are. */
   readonly slotPauseMsMean?: number
+}
+
+/** What a run shall have, whatever its seed draws. */
+export interface RunWishes {
+  /** So many shards. */
+  readonly shards?: number | undefined
+  /** The cluster evicts, and clients load through `getOrSet`. */
+  readonly cache?: boolean | undefined
+  /** Nodes come back elsewhere now and then. */
+  readonly relocations?: boolean | undefined
+  /** Operators change the plan of the cluster, which heals itself and has nodes to move replicas to. */
+  readonly plans?: boolean | undefined
+  /** Slots move between shards, there and back. */
+  readonly slotMoves?: boolean | undefined
+  /** These workloads run beside those that the seed draws. The cluster evicts only if all of them can judge that. */
+  readonly workloads?: readonly Workload[] | undefined
+}
+
+export interface DrawnWorkload {
+  readonly workload: Workload
+  readonly clients: number
 }
 
 const DURATION_MS = 60_000
@@ -76,10 +98,9 @@ const SHARD_BYTES = [350, 650] as const
 /** On more shards than this, all keys of the workload would find room. */
 const BOUNDED_SHARDS_MAX = 2
 
-const FILLS_SHARE = 0.5
-
-/** The share of runs with large values. Bounded runs have none, as their bound is less than one such value. */
-const LARGE_VALUES_SHARE = 0.3
+/** For a workload that does not say otherwise. */
+const WORKLOAD_SHARE = 0.1
+const WORKLOAD_CLIENTS = 2
 
 /** In half of the runs nodes are replaced within seconds, so that members change by plans, by faults and by both at once. */
 const HEALING_SHARE = 0.5
@@ -93,17 +114,36 @@ const RETIRE_MS = 12_000
 /** One run in ten has tiny limits, and so meets boundaries on every step. */
 const TINY_SHARE = 0.1
 
-/**
- * Draws the plan of a run. With `cache` the run is bounded and loads through `getOrSet`; with `relocations` its nodes come back
- * elsewhere now and then; with `plans` operators say what shall move, and there are nodes to move it to. Everything else is drawn as
- * without them.
- */
-export function planRun(random: SeededRandom, cache = false, relocations = false, plans = false): RunPlan {
+/** Draws the plan of a run. Whatever the wishes do not name is drawn as without them. */
+export function planRun(seed: number, wishes: RunWishes = {}): RunPlan {
+  const drawn = drawPlan(new SeededRandom(seed, 'plan'), wishes)
+  const sized = wishes.shards === undefined ? drawn : withShards(drawn, wishes.shards)
+  return wishes.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
+}
+
+/** Draws the workloads of a run. Each has a stream of chance of its own, so that a new workload changes only the seeds that draw it. */
+export function drawWorkloads(seed: number, plan: RunPlan, wishes: RunWishes = {}): DrawnWorkload[] {
+  const wished = [...(wishes.cache === true ? [fills] : []), ...(wishes.workloads ?? [])]
+  const drawn = workloads
+    .filter(({ name, simulated }) =>
+      new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_SHARE),
+    )
+    .filter((workload) => workload.overloads !== true && (plan.maxBytes === 0 || judgesEvictions(workload)))
+  return [...new Set([combined, ...drawn, ...wished])].map((workload) => ({
+    workload,
+    clients: workload === combined ? plan.clients : (workload.simulated?.clients ?? WORKLOAD_CLIENTS),
+  }))
+}
+
+const judgesEvictions = ({ simulated }: Workload): boolean => simulated?.judgesEvictions === true
+
+function drawPlan(random: SeededRandom, wishes: RunWishes): RunPlan {
+  const { cache = false, relocations = false, plans = false, workloads: wished = [] } = wishes
   const enabled = faultKinds.filter(() => random.chance(0.5))
   const tiny = random.chance(TINY_SHARE)
   const nodes = random.chance(0.25) ? 5 : 3
   const spares = 1 + random.below(SPARES_MAX)
-  const plan: Omit<RunPlan, 'maxBytes' | 'fills' | 'largeValues'> = {
+  const plan: Omit<RunPlan, 'maxBytes'> = {
     nodes,
     // With as many nodes as copies there is nothing to change. Each further node costs time, as all pairs of nodes talk.
     spares: (enabled.includes('members') && nodes === 3) || plans ? spares : 0,
@@ -127,29 +167,26 @@ export function planRun(random: SeededRandom, cache = false, relocations = false
     climate: random.chance(0.5) ? fairClimate : poorClimate(random),
     durationMs: DURATION_MS,
   }
-  // Drawn last, so that a seed draws everything before as it did when there were no limits.
-  const isBounded = random.chance(BOUNDED_SHARE) || cache
+  const isBounded = (random.chance(BOUNDED_SHARE) || cache) && wished.every(judgesEvictions)
   const shards = isBounded ? Math.min(plan.shards, BOUNDED_SHARDS_MAX) : plan.shards
   const maxBytes = isBounded ? shards * Math.floor(random.between(...SHARD_BYTES)) : 0
-  const fills = random.chance(FILLS_SHARE) || cache
-  const largeValues = random.chance(LARGE_VALUES_SHARE) && !isBounded
   const heals = random.chance(HEALING_SHARE) || plans
   const settings = heals
     ? { ...plan.settings, replaceAfterMs: random.between(...REPLACE_AFTER_MS) }
     : plan.settings
-  const drawn = { ...plan, settings, shards, maxBytes, fills, largeValues }
+  const drawn = { ...plan, settings, shards, maxBytes }
   return plans ? { ...drawn, operatorPauseMsMean: random.between(...OPERATOR_PAUSE_MS_MEAN) } : drawn
 }
 
 /** Returns the same plan with slots that move between shards. */
-export function withSlotMoves(plan: RunPlan, random: SeededRandom): RunPlan {
+function withSlotMoves(plan: RunPlan, random: SeededRandom): RunPlan {
   const settings = { ...plan.settings, retireMs: RETIRE_MS }
   const slotPauseMsMean = random.between(...SLOT_PAUSE_MS_MEAN)
   return { ...withShards(plan, Math.max(2, plan.shards)), settings, slotPauseMsMean }
 }
 
 /** Returns the same plan with another number of shards, each of which has as many bytes as before. */
-export function withShards(plan: RunPlan, shards: number): RunPlan {
+function withShards(plan: RunPlan, shards: number): RunPlan {
   return { ...plan, shards, maxBytes: (plan.maxBytes / plan.shards) * shards }
 }
 

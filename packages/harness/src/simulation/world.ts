@@ -1,5 +1,4 @@
 // What everything in one simulated run shares: time, trace, weather, network, and the list of violations.
-import type { Codec } from '@quorate/client'
 import { VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
 import type { Violation } from '../check/violation.ts'
@@ -23,8 +22,6 @@ export class World {
   /** The process in which faults and the network itself run. It never dies. */
   readonly process: SimulatedProcess
   readonly violations: Violation[] = []
-  /** How clients write values; null: as they do by default. */
-  codec: Codec | null = null
   /** Called for every frame that arrives, with both hosts. The bytes are the receiver's again when this returns. */
   frameArrived: ((from: string, to: string, bytes: Uint8Array) => void) | null = null
   /** Returns the machine at a place, which an address names. The place of a machine that has never moved has the machine's name. */
@@ -71,6 +68,11 @@ export class World {
   fail(message: string): void {
     this.note('world', `VIOLATION ${message}`)
     this.violations.push({ checker: 'run', message, operations: [] })
+  }
+
+  /** Records something that was thrown as a violation. */
+  failWith(what: string, error: unknown): void {
+    this.fail(`${what}: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`)
   }
 
   /**

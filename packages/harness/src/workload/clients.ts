@@ -1,89 +1,207 @@
-// Clients of a workload, each of which repeats one step until the workload ends.
-import type { Random } from '@quorate/runtime'
-import { realClock } from './real-clock.ts'
-import type { Operation } from './history.ts'
+// The one driver of load: a group of clients, each of which repeats a step until the workload ends. A world, real or simulated,
+// supplies the processes in which they run.
+import type { SeededRandom } from '../simulation/seeded-random.ts'
+import { type Operation, unanswered } from './history.ts'
 import type { PlannedOperation } from './plan.ts'
-import { runOperation, type WorkloadClient } from './worker.ts'
+import type { ShortPlan, Step, Worker, WorkerClock, WorkloadClient } from './worker.ts'
 
 const THINK_MS = 10
-
-/** What is left out is null: `{ f: 'get', key: 'a' }`. */
-export type ShortPlan = Pick<PlannedOperation, 'f' | 'key'> & Partial<PlannedOperation>
-
-/** One client, as its step sees it. */
-export interface Worker {
-  /** Unique in the run. */
-  readonly name: string
-  readonly client: WorkloadClient
-  readonly random: Random
-  /** Runs an operation and records it. Never rejects: its `type` tells how it ended. */
-  readonly run: (operation: ShortPlan) => Promise<Operation>
-}
-
-export type Step = (worker: Worker) => Promise<unknown>
 
 export interface ClientsOptions {
   /** Default: as many as the run asks for. */
   readonly count?: number
-  /** Mean pause between two steps, ms. Default 10. */
+  /** How many workers repeat the step side by side in each client. Default 1. */
+  readonly workers?: number
+  /** Mean pause between two steps on real processes, ms. Default 10. */
   readonly thinkMs?: number
+  /** The clients shall stay with one node each. The simulator lets them reach no other; on real processes they are like any client. */
+  readonly isLoyal?: boolean
   /** Stands between the steps and each client that is connected. Default: nothing does. */
   readonly wrap?: (client: WorkloadClient) => WorkloadClient
 }
 
 export interface Clients {
-  /** What `run` has recorded, in the order in which it ended. */
+  /** What the workers have recorded, in the order in which it ended. */
   readonly history: readonly Operation[]
   /** Lets each client end its step, and closes it. Rejects if a step did. */
   stop(): Promise<void>
+  /** Runs a task in one more client and closes that: for the last reads. Its operations are part of `history`. */
+  once<Result>(task: (worker: Worker) => Promise<Result>): Promise<Result>
 }
 
-export interface ClientParts {
-  readonly clients: number
-  readonly random: Random
-  readonly connect: () => Promise<WorkloadClient>
-  readonly record: (operation: Operation) => void
-  /** Is told at once what a step rejected with. Its client has ended then. */
-  readonly failed: (error: unknown) => void
+/** Where clients run. */
+export interface ClientWorld {
+  /** Starts a process for a client. The world may give it another name than this one. */
+  spawn(name: string, isLoyal: boolean): ClientProcess
+  record(operation: Operation): void
+  /** Is told at once what a step rejected with. Its worker has ended then. */
+  failed(error: unknown): void
 }
 
-export async function startClients(
-  parts: ClientParts,
-  name: string,
-  step: Step,
-  { count = parts.clients, thinkMs = THINK_MS, wrap = (client) => client }: ClientsOptions = {},
-): Promise<Clients> {
-  const { random, failed } = parts
-  const history: Operation[] = []
-  const record = (operation: Operation): void => {
-    history.push(operation)
-    parts.record(operation)
+export interface ClientProcess {
+  readonly name: string
+  readonly clock: WorkerClock
+  readonly random: SeededRandom
+  /** Resolves with null if no node answers now, but one may later. */
+  connect(): Promise<WorkloadClient | null>
+  /** Pauses between two steps. */
+  think(meanMs: number): Promise<void>
+  /** Kills the process (SIGKILL). Missing if the world cannot. */
+  readonly crash?: () => void
+}
+
+/** An operation that has not ended. */
+interface Call extends PlannedOperation {
+  readonly process: string
+  readonly callMs: number
+}
+
+/** A client that is connected, and what it has under way. */
+export interface RunningClient {
+  readonly process: ClientProcess
+  readonly connection: WorkloadClient
+  readonly steps: Set<Promise<unknown>>
+  readonly calls: Set<Call>
+}
+
+export class ClientGroup implements Clients {
+  readonly history: Operation[] = []
+  /** The clients that repeat the step. None crashes once the group is stopped, so `stop` can wait for their steps. */
+  readonly running: Set<RunningClient> = new Set()
+  readonly options: Required<ClientsOptions>
+  readonly #world: ClientWorld
+  readonly #name: string
+  readonly #step: Step
+  readonly #errors: unknown[] = []
+  #spawned = 0
+  #isStopped = false
+
+  constructor(world: ClientWorld, name: string, step: Step, options: ClientsOptions & { count: number }) {
+    this.#world = world
+    this.#name = name
+    this.#step = step
+    this.options = { workers: 1, thinkMs: THINK_MS, isLoyal: false, wrap: (client) => client, ...options }
   }
-  const connected = await Promise.all(Array.from({ length: count }, async () => wrap(await parts.connect())))
-  let stopped = false
-  const isStopped = (): boolean => stopped
-  const repeat = async (worker: Worker): Promise<void> => {
-    while (!isStopped()) {
-      await step(worker)
-      await realClock.sleep(-Math.log(1 - random.next()) * thinkMs)
+
+  /** Resolves when each client is at work, or has found no node and will try again. */
+  async start(): Promise<this> {
+    await Promise.all(Array.from({ length: this.options.count }, () => this.#join(this.#spawn())))
+    return this
+  }
+
+  /** Starts one more client, under a name that no other had. */
+  startOne(): void {
+    if (!this.#isStopped) this.#watch(this.#join(this.#spawn()))
+  }
+
+  /** Kills a client. Its operations under way may still happen, so they are recorded as unknown. */
+  crash(client: RunningClient): void {
+    this.running.delete(client)
+    client.process.crash?.()
+    for (const call of client.calls)
+      this.#record({ ...call, ...unanswered('info', 'CLIENT_CRASHED'), returnMs: null })
+    client.calls.clear()
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true
+    const clients = [...this.running]
+    await Promise.all(clients.flatMap(({ steps }) => [...steps]))
+    await Promise.all(clients.map(({ connection }) => connection.close()))
+    if (this.#errors.length > 0) throw this.#errors[0]
+  }
+
+  async once<Result>(task: (worker: Worker) => Promise<Result>): Promise<Result> {
+    const client = await this.#connect(this.#world.spawn(`${this.#name}-0`, false))
+    if (client === null) throw new Error(`no node answers the last client of ${this.#name}`)
+    const result = await task(this.#workerOf(client, client.process.name))
+    await client.connection.close()
+    return result
+  }
+
+  #spawn(): ClientProcess {
+    this.#spawned += 1
+    return this.#world.spawn(`${this.#name}-${this.#spawned}`, this.options.isLoyal)
+  }
+
+  async #connect(process: ClientProcess): Promise<RunningClient | null> {
+    const connection = await process.connect()
+    if (connection === null) return null
+    return { process, connection: this.options.wrap(connection), steps: new Set(), calls: new Set() }
+  }
+
+  async #join(process: ClientProcess): Promise<void> {
+    const { workers, thinkMs } = this.options
+    const client = await this.#connect(process)
+    if (this.#isStopped) return client?.connection.close()
+    if (client === null) return this.#watch(process.think(thinkMs).then(() => this.#join(process)))
+    this.running.add(client)
+    for (let number = 1; number <= workers; number += 1) {
+      const name = workers === 1 ? process.name : `${process.name}.${number}`
+      this.#watch(this.#repeat(client, this.#workerOf(client, name)))
     }
   }
-  const working = connected.map((client, at) => {
-    const process = `${name}-${at + 1}`
-    const run: Worker['run'] = (operation) =>
-      runOperation(
-        { process, client, clock: realClock, record },
-        { argument: null, expectedVersion: null, ...operation },
-      )
-    return repeat({ name: process, client, random, run })
-  })
-  for (const ended of working) void ended.catch(failed)
-  return {
-    history,
-    stop: async () => {
-      stopped = true
-      await Promise.all(working)
-      await Promise.all(connected.map((client) => client.close()))
-    },
+
+  async #repeat({ process, steps }: RunningClient, worker: Worker): Promise<void> {
+    while (!this.#isStopped) {
+      const step = this.#step(worker)
+      steps.add(step)
+      await step
+      steps.delete(step)
+      await process.think(this.options.thinkMs)
+    }
+  }
+
+  #workerOf(client: RunningClient, name: string): Worker {
+    return {
+      name,
+      client: client.connection,
+      clock: client.process.clock,
+      random: client.process.random,
+      run: (operation) => this.#run(client, name, operation),
+      record: (operation) => this.#record(operation),
+      crashAfter: (delayMs) => this.#watch(this.#crashAfter(client, delayMs)),
+    }
+  }
+
+  async #run(
+    { process, connection, calls }: RunningClient,
+    name: string,
+    plan: ShortPlan,
+  ): Promise<Operation> {
+    const planned = { argument: null, expectedVersion: null, ...plan }
+    const call = { process: name, ...planned, callMs: process.clock.nowMs() }
+    calls.add(call)
+    const outcome = await connection.execute(planned)
+    // A client that has crashed reports nothing: its operation is recorded as unknown already.
+    if (!calls.delete(call)) return new Promise(() => {})
+    const operation = {
+      ...call,
+      ...outcome,
+      returnMs: outcome.type === 'info' ? null : process.clock.nowMs(),
+    }
+    this.#record(operation)
+    return operation
+  }
+
+  async #crashAfter(client: RunningClient, delayMs: number): Promise<void> {
+    if (client.process.crash === undefined) return
+    await client.process.clock.sleep(delayMs)
+    if (this.#isStopped) return
+    this.crash(client)
+    this.startOne()
+  }
+
+  #record(operation: Operation): void {
+    this.history.push(operation)
+    this.#world.record(operation)
+  }
+
+  /** Reports the failure of work that nobody waits for. */
+  #watch(work: Promise<void>): void {
+    work.catch((error: unknown) => {
+      this.#errors.push(error)
+      this.#world.failed(error)
+    })
   }
 }

@@ -1,6 +1,23 @@
-// What the workloads of a run share.
-import { startClients } from './clients.ts'
+// The context of workloads on real processes. Their clients all run in the process of the harness.
+import type { Random } from '@quorate/runtime'
+import type { Machine } from '../lab/machine.ts'
+import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
+import type { Store } from '../store/store.ts'
+import { ClientGroup, type ClientWorld } from './clients.ts'
+import type { Operation } from './history.ts'
+import { realClock } from './real-clock.ts'
+import type { WorkloadClient } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
+
+export interface ContextParts {
+  readonly store: Pick<Store, 'leaders'>
+  readonly machines: readonly Machine[]
+  readonly clients: number
+  readonly random: Random
+  readonly connect: () => Promise<WorkloadClient>
+  /** Takes note of an operation that has ended, for the history, the rates and the page. */
+  readonly record: (operation: Operation) => void
+}
 
 export interface OpenContext {
   readonly context: WorkloadContext
@@ -8,16 +25,41 @@ export interface OpenContext {
   readonly check: () => void
 }
 
-export function openContext(parts: Omit<WorkloadContext, 'repeat'>): OpenContext {
+export function openContext({
+  store,
+  machines,
+  clients,
+  random,
+  connect,
+  record,
+}: ContextParts): OpenContext {
+  const seed = Math.floor(random.next() * CHANCE_MAX)
   const errors: unknown[] = []
-  const failed = (error: unknown): void => void errors.push(error)
-  return {
-    context: {
-      ...parts,
-      repeat: (name, step, options) => startClients({ ...parts, failed }, name, step, options),
+  const world: ClientWorld = {
+    spawn: (name) => {
+      const own = new SeededRandom(seed, name)
+      const think = (meanMs: number): Promise<void> => realClock.sleep(own.exponential(meanMs))
+      return { name, clock: realClock, random: own, connect, think }
     },
-    check: () => {
-      if (errors.length > 0) throw errors[0]
+    record: (operation) => {
+      // One page of a scan stands for many reads, which would distort rates and latencies.
+      if (operation.inPage !== true) record(operation)
     },
+    failed: (error) => void errors.push(error),
   }
+  const context: WorkloadContext = {
+    clients,
+    clock: realClock,
+    random: new SeededRandom(seed, 'workloads'),
+    slowdown: 1,
+    keepsTime: true,
+    repeat: (name, step, options) =>
+      new ClientGroup(world, name, step, { count: clients, ...options }).start(),
+    connect,
+    leaders: store.leaders?.bind(store, machines),
+  }
+  const check = (): void => {
+    if (errors.length > 0) throw errors[0]
+  }
+  return { context, check }
 }

@@ -1,11 +1,11 @@
 // Load alone may cost no leader its place: elections that no fault explains.
 import type { Cache, NodeReport } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Leading } from '../store/store.ts'
 import type { Finding } from '../trial/result.ts'
 import { isQuorate } from './cache-of.ts'
-import type { WorkloadContext, Surroundings } from './workload.ts'
+import type { WorkerClock } from './worker.ts'
+import type { Surroundings, WorkloadContext } from './workload.ts'
 
 const HAND_OVER_ATTEMPTS = 20
 /** A new leader tells that it leads within this time, ms. */
@@ -36,18 +36,19 @@ export function findElections({ faults, leaders }: Surroundings, before: readonl
  * election. Other stores stay as they are. Resolves with who leads what then.
  */
 export async function spreadLeaders(context: WorkloadContext): Promise<readonly Leading[]> {
+  if (context.leaders === undefined) return []
   const client = await context.connect()
-  if (isQuorate(client)) await spread(client.cache)
+  if (isQuorate(client)) await spread(client.cache, context.clock)
   await client.close()
-  return (await context.store.leaders?.(context.machines)) ?? []
+  return context.leaders()
 }
 
-async function spread(cache: Cache): Promise<void> {
+async function spread(cache: Cache, clock: WorkerClock): Promise<void> {
   for (let attempt = 0; attempt < HAND_OVER_ATTEMPTS; attempt += 1) {
     const next = nextHandOver(await cache.status())
     if (next === undefined) return
     await cache.admin.transferLeader(next.group, next.to)
-    await sleep(HAND_OVER_MS)
+    await clock.sleep(HAND_OVER_MS)
   }
 }
 

@@ -38,7 +38,7 @@ type Intent = Pick<FillOperation, 'key' | 'argument' | 'expectedVersion' | 'ttl'
 const RELEASE_MS_MAX = 9_000
 
 /** Returns the key at which a client keeps the lease of a value that is still served. */
-export const besideOf = (key: string): string => `\0fill:${key}`
+const besideOf = (key: string): string => `\0fill:${key}`
 
 export class FillCall {
   readonly #plan: FillPlan

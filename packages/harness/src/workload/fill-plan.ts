@@ -1,4 +1,11 @@
-// What a caller does at a key that is filled.
+// What a caller does at a key that is filled: loaders that fail, hang and outlive their lease, next to deletions and other writes.
+import type { SeededRandom } from '../simulation/seeded-random.ts'
+
+const TTL_MS_MAX = 3_000
+const STALE_MS_MAX = 1_500
+const TIMEOUT_MS = [1_000, 3_000] as const
+/** The shortest lease is over before its loader begins, and the longest outlives an election. */
+const LEASE_MS = [30, 1_500] as const
 
 export interface LoaderPlan {
   readonly ends: 'value' | 'nothing' | 'error' | 'never'
@@ -19,3 +26,24 @@ export type FillPlan = { readonly key: string } & (
       readonly loader: LoaderPlan
     }
 )
+
+export function drawFill(key: string, value: number, random: SeededRandom): FillPlan {
+  const kind = random.next()
+  if (kind < 0.1) return { f: 'get', key }
+  if (kind < 0.2) return { f: 'del', key }
+  const ttl = random.chance(0.7) ? random.wholeBetween(1, TTL_MS_MAX) : undefined
+  if (kind < 0.25) return { f: 'set', key, value, ttl }
+  const staleWhileRevalidate =
+    ttl !== undefined && random.chance(0.5) ? random.wholeBetween(1, STALE_MS_MAX) : 0
+  const lease = random.wholeBetween(...LEASE_MS)
+  const timeout = random.between(...TIMEOUT_MS)
+  const loader = loaderWithin(lease, random)
+  return { f: 'fill', key, value, ttl, staleWhileRevalidate, lease, timeout, loader }
+}
+
+/** Most loaders end well within their lease. The others fail, hang, or lose to the next caller. */
+function loaderWithin(lease: number, random: SeededRandom): LoaderPlan {
+  const afterMs = lease * (random.chance(0.7) ? random.between(0, 0.5) : random.between(0.5, 3))
+  const kind = random.next()
+  return { ends: kind < 0.7 ? 'value' : kind < 0.8 ? 'nothing' : kind < 0.93 ? 'error' : 'never', afterMs }
+}

@@ -1,19 +1,20 @@
 // `getOrSet` with loaders that are slow, fail, find nothing or never end: one loads, the others wait, and no lease stays.
 import { checkFills } from '../check/fills.ts'
 import type { Violation } from '../check/violation.ts'
-import { realClock } from './real-clock.ts'
-import { drawFill } from '../simulation/fill-mix.ts'
-import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
-import { FillCall, type FillOperation } from './fill-call.ts'
-import type { FillPlan } from './fill-plan.ts'
 import { cacheOf } from './cache-of.ts'
-import type { Workload } from './workload.ts'
+import { FillCall, type FillOperation } from './fill-call.ts'
+import { drawFill, type FillPlan } from './fill-plan.ts'
+import type { Worker, WorkloadClient } from './worker.ts'
+import { lackUnless, withEvictions, type Workload } from './workload.ts'
 
-/** Few, so that callers meet. */
-const KEYS = 6
+/** Fewer keys than clients, so that callers meet. */
+const KEYS_PER_CLIENT = 2 / 3
 /** In one client, where they share what one of them loads. */
 const CALLERS = 2
-const THINK_MS = 50
+/** The share of loads during whose lease the client crashes. */
+const CRASH_SHARE = 0.03
+/** Loading behind a stale value, which no caller waits for, is over within this time: two timeouts. */
+const BEHIND_MS_MAX = 10_000
 /** The longest lease that a loader may have left is over by then. */
 const LAST_TIMEOUT_MS = 10_000
 
@@ -21,64 +22,77 @@ export const fills: Workload = {
   name: 'fills',
   about: 'getOrSet with loaders that are slow, fail or never end',
   needs: ['quorate'],
+  simulated: { share: 0.5, clients: 3, judgesEvictions: true },
   start: async (context) => {
-    const operations: FillOperation[] = []
-    const violations: Violation[] = []
-    const calls: FillCall[] = []
-    const chance = new SeededRandom(Math.floor(context.random.next() * CHANCE_MAX), 'fills')
-    const begin = (plan: FillPlan, process: string, loaded = new Map<unknown, number>()): FillCall => {
-      const call = new FillCall(plan, {
-        process,
-        clock: realClock,
-        record: (operation) => {
-          operations.push(operation)
-          context.record(operation)
-        },
-        violate: (message) => void violations.push({ checker: 'fills', message, operations: [] }),
-        loaded,
-      })
-      calls.push(call)
-      return call
+    const keys = Array.from({ length: Math.ceil(context.clients * KEYS_PER_CLIENT) }, (_, at) => `fill-${at}`)
+    const calls = new FillCalls()
+    const step = (worker: Worker): Promise<void> => {
+      const { random } = worker
+      const plan = drawFill(random.pick(keys), calls.nextValue(), random)
+      if (plan.f === 'fill' && random.chance(CRASH_SHARE)) worker.crashAfter(random.between(0, plan.lease))
+      return calls.run(worker, plan)
     }
-    const clients = await context.repeat(
-      'fills',
-      async ({ name, client }) => {
-        const loaded = new Map<unknown, number>()
-        const callers = Array.from({ length: CALLERS }, (_, at) => {
-          const plan = { ...drawFill(calls.length + 1, chance), key: `fills-${chance.below(KEYS)}` }
-          return begin(plan, `${name}.${at + 1}`, loaded).run(cacheOf(client))
-        })
-        await Promise.all(callers)
-      },
-      { thinkMs: THINK_MS },
-    )
+    const clients = await context.repeat('fills', step, { workers: CALLERS })
+    const history: readonly FillOperation[] = clients.history
     return {
       stop: () => clients.stop(),
       judge: async () => {
-        // What loads behind a stale value has ended with its client, and nobody heard how.
-        for (const call of calls) call.lost()
-        const client = await context.connect()
-        for (let at = 0; at < KEYS; at += 1) {
-          const key = `fills-${at}`
-          const from = operations.length
-          await begin(lastFill(key, calls.length + 1), 'fills-0').run(cacheOf(client))
-          if (operations.slice(from).some(isValue)) continue
-          violations.push({
-            checker: 'fills',
-            message: `${key} could not be loaded at the end`,
-            operations: [],
-          })
-        }
-        await client.close()
-        return [...violations, ...checkFills(operations)]
+        calls.giveUp()
+        await clients.once(async (worker) => {
+          for (const key of keys) {
+            const from = history.length
+            await calls.run(worker, lastFill(key, calls.nextValue()))
+            if (!history.slice(from).some(isValue)) calls.violate(`${key} could not be loaded at the end`)
+          }
+        })
+        return [...calls.violations, ...checkFills(withEvictions(history, context))]
       },
-      lacks: () =>
-        operations.some(({ leaseUntil, applied }) => leaseUntil !== undefined && applied)
-          ? []
-          : [{ by: 'fills', message: 'nobody had anything to load', operations: [] }],
+      lacks: () => lackUnless(history.some(isLease), 'fills', 'nobody had anything to load'),
     }
   },
 }
+
+/** What the callers of one client share. */
+interface ClientCalls {
+  readonly loaded: Map<unknown, number>
+  /** The calls that may still write, each with the time after which it certainly does not. */
+  readonly open: Map<FillCall, number>
+}
+
+/** The calls of all clients. */
+class FillCalls {
+  readonly violations: Violation[] = []
+  readonly #clients = new Map<WorkloadClient, ClientCalls>()
+  #values = 0
+
+  /** Returns a value that nobody has written. */
+  nextValue(): number {
+    this.#values += 1
+    return this.#values
+  }
+
+  async run({ name, client, clock, record }: Worker, plan: FillPlan): Promise<void> {
+    const { loaded, open }: ClientCalls = this.#clients.get(client) ?? { loaded: new Map(), open: new Map() }
+    this.#clients.set(client, { loaded, open })
+    for (const [call, overMs] of open) if (overMs < clock.nowMs()) open.delete(call)
+    const violate = (message: string): void => this.violate(message)
+    const call = new FillCall(plan, { process: name, clock, record, violate, loaded })
+    open.set(call, Infinity)
+    await call.run(cacheOf(client))
+    open.set(call, clock.nowMs() + BEHIND_MS_MAX)
+  }
+
+  /** Records as unknown what was under way when its client crashed or was closed: nobody has heard how it ended. */
+  giveUp(): void {
+    for (const { open } of this.#clients.values()) for (const call of open.keys()) call.lost()
+  }
+
+  violate(message: string): void {
+    this.violations.push({ checker: 'fills', message, operations: [] })
+  }
+}
+
+const isLease = ({ leaseUntil, applied }: FillOperation): boolean => leaseUntil !== undefined && applied
 
 /** Returns whether the operation wrote or showed a value that somebody loaded. */
 const isValue = ({ type, applied, argument, seen }: FillOperation): boolean =>

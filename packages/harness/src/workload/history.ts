@@ -60,6 +60,14 @@ export interface Operation {
   readonly error: string | null
 }
 
+/** Returns the outcome of an operation that got no answer. */
+export function unanswered(
+  type: 'fail' | 'info',
+  error: string,
+): Pick<Operation, 'type' | 'applied' | 'seen' | 'position' | 'shard' | 'error'> {
+  return { type, applied: false, seen: null, position: null, shard: null, error }
+}
+
 export interface HistoryCounts {
   readonly ok: number
   readonly fail: number

@@ -1,8 +1,12 @@
 // The keys of a workload. Clients leave them for new ones from time to time, so that no key has a history that is too long to judge.
-import type { Random } from '@quorate/runtime'
 import { keysOf, Planner, type WorkloadShape } from './plan.ts'
+import type { Worker } from './worker.ts'
+import type { WorkloadContext } from './workload.ts'
 
-/** The more operations of a key have an unknown outcome, the more orders have to be tried. A minute brings few, whatever is hurt. */
+/**
+ * The more operations of a key have an unknown outcome, the more orders have to be tried. A minute brings few, whatever is hurt.
+ * Clients that are slowed down keep their keys longer by as much.
+ */
 const LAST_MS = 60_000
 
 interface KeySet {
@@ -15,14 +19,14 @@ interface KeySet {
 
 export class KeySets {
   readonly #shape: WorkloadShape
-  readonly #random: Random
-  readonly #now: () => number
+  readonly #clock: WorkloadContext['clock']
+  readonly #lastMs: number
   readonly #sets: KeySet[] = []
 
-  constructor(shape: WorkloadShape, random: Random, now: () => number = () => performance.now()) {
+  constructor(shape: WorkloadShape, { clock, slowdown }: Pick<WorkloadContext, 'clock' | 'slowdown'>) {
     this.#shape = shape
-    this.#random = random
-    this.#now = now
+    this.#clock = clock
+    this.#lastMs = LAST_MS * slowdown
   }
 
   /** Returns all keys that were ever in use. */
@@ -36,17 +40,17 @@ export class KeySets {
   }
 
   /** Returns what plans the operations of this client on the keys that are in use now. */
-  plannerOf(process: string): Planner {
+  plannerOf({ name, random }: Pick<Worker, 'name' | 'random'>): Planner {
     const { shape, planners } = this.#newest()
-    const planner = planners.get(process) ?? new Planner(process, shape, this.#random)
-    planners.set(process, planner)
+    const planner = planners.get(name) ?? new Planner(name, shape, random)
+    planners.set(name, planner)
     return planner
   }
 
   #newest(): KeySet {
     const last = this.#sets.at(-1)
-    const nowMs = this.#now()
-    if (last !== undefined && nowMs - last.sinceMs < LAST_MS) return last
+    const nowMs = this.#clock.nowMs()
+    if (last !== undefined && nowMs - last.sinceMs < this.#lastMs) return last
     const { suffix = '' } = this.#shape
     const shape = { ...this.#shape, suffix: last === undefined ? suffix : `${suffix}-${this.#sets.length}` }
     const next = { shape, keys: keysOf(shape), sinceMs: nowMs, planners: new Map<string, Planner>() }

@@ -5,28 +5,34 @@ import { checkLifetimes } from '../check/lifetime.ts'
 import { checkLinearizable } from '../check/linearizable.ts'
 import { checkPresence } from '../check/presence.ts'
 import type { Violation } from '../check/violation.ts'
-import { realClock } from './real-clock.ts'
+import type { Clients, ClientsOptions } from './clients.ts'
 import type { Operation, Seen } from './history.ts'
-import type { WorkloadShape } from './plan.ts'
-import { readAllKeys } from './worker.ts'
-import type { ClientsOptions, Step } from './clients.ts'
 import { KeySets } from './key-sets.ts'
-import type { WorkloadContext, Load, Workload } from './workload.ts'
+import { LongValues } from './long-values.ts'
+import type { WorkloadShape } from './plan.ts'
+import type { Step, Worker, WorkloadClient } from './worker.ts'
+import { type Load, withEvictions, type Workload, type WorkloadContext } from './workload.ts'
 
 const FINAL_READ_ATTEMPTS = 4
 /** A key may stay so much longer than its time: the log clock stands still while nobody leads. */
 const LATE_MS_MAX = 10_000
 
 export interface KeyedOptions extends Omit<ClientsOptions, 'thinkMs'> {
-  /** Returns further reads of the same keys, which count in the same history. */
+  /** Default: all values are short. */
+  readonly values?: LongValues
+  /** Returns further operations on the same keys, which count in the same history. */
   readonly alsoRead?: () => readonly Operation[]
 }
 
 export interface KeyedLoad extends Load {
-  /** What the clients have done so far. */
+  readonly name: string
+  /** What the clients that follow the shape have done so far. */
   readonly history: readonly Operation[]
-  /** Returns the keys that they use at the moment. */
+  readonly values: LongValues
+  /** Returns the keys that the clients use at the moment. */
   readonly keys: () => readonly string[]
+  /** Starts further clients on the same keys. They are stopped and judged with the others. */
+  readonly join: WorkloadContext['repeat']
 }
 
 /** Makes a workload of get, set, cas, del, incr and keys that expire, mixed as `shape` says. */
@@ -34,44 +40,60 @@ export function keyedWorkload(
   about: Pick<Workload, 'name' | 'about' | 'needs'>,
   shape: WorkloadShape,
 ): Workload {
-  return { ...about, start: (context) => startKeyed(context, about.name, shape) }
+  return { ...about, simulated: partOfCombined, start: (context) => startKeyed(context, about.name, shape) }
 }
+
+/** For workloads that no seed has to draw, as every seed has `combined`, which does the same among other things. */
+export const partOfCombined = { share: 0, clients: 4, judgesEvictions: true } as const
 
 export async function startKeyed(
   context: WorkloadContext,
   name: string,
   shape: WorkloadShape,
-  options: KeyedOptions = {},
+  { values = new LongValues(() => 0), alsoRead = () => [], ...options }: KeyedOptions = {},
 ): Promise<KeyedLoad> {
-  const { wrap = (client) => client, alsoRead = () => [] } = options
-  const sets = new KeySets({ suffix: `.${name}`, ...shape }, context.random)
-  const step: Step = async ({ name: process, run }) => {
-    const planner = sets.plannerOf(process)
-    const { key, seen } = await run(planner.next())
+  const sets = new KeySets({ suffix: `.${name}`, ...shape }, context)
+  const wrap = (client: WorkloadClient): WorkloadClient => values.wrap(options.wrap?.(client) ?? client)
+  const groups: Clients[] = []
+  const join: KeyedLoad['join'] = async (groupName, step, groupOptions) => {
+    const group = await context.repeat(groupName, step, { ...groupOptions, wrap })
+    groups.push(group)
+    return group
+  }
+  const step: Step = async (worker) => {
+    const planner = sets.plannerOf(worker)
+    const { key, seen } = await worker.run(planner.next())
     if (seen !== null) planner.saw(key, seen)
   }
-  const clients = await context.repeat(name, step, { ...options, thinkMs: shape.thinkMsMean })
+  const clients = await join(name, step, { ...options, thinkMs: shape.thinkMsMean })
   return {
+    name,
     history: clients.history,
+    values,
     keys: () => sets.current(),
-    stop: () => clients.stop(),
+    join,
+    stop: async () => void (await Promise.all(groups.map((group) => group.stop()))),
     judge: async () => {
-      const last: Operation[] = []
-      const record = (operation: Operation): void => {
-        last.push(operation)
-        context.record(operation)
-      }
-      const client = wrap(await context.connect())
-      const reader = { process: `${name}-0`, client, clock: realClock, record }
       const keys = sets.all()
-      const finalReads = await readAllKeys(reader, keys, FINAL_READ_ATTEMPTS)
-      await client.close()
+      const finalReads = await clients.once((worker) => readAll(worker, keys))
+      const history = [...groups.flatMap((group) => group.history), ...alsoRead()]
       return [
         ...unread(keys.filter((key) => !finalReads.has(key))),
-        ...judge([...clients.history, ...alsoRead(), ...last], finalReads),
+        ...judge(withEvictions(history, context), finalReads, context),
       ]
     },
   }
+}
+
+/** Reads every key after all other operations, linearizably and as part of the history. A key that never answers is left out. */
+async function readAll({ run }: Worker, keys: readonly string[]): Promise<Map<string, Seen>> {
+  const found = new Map<string, Seen>()
+  for (const key of keys)
+    for (let attempt = 0; attempt < FINAL_READ_ATTEMPTS && !found.has(key); attempt += 1) {
+      const { type, seen } = await run({ f: 'get', key })
+      if (type === 'ok' && seen !== null) found.set(key, seen)
+    }
+  return found
 }
 
 function unread(keys: readonly string[]): Violation[] {
@@ -80,19 +102,25 @@ function unread(keys: readonly string[]): Violation[] {
   return [{ checker: 'presence', message, operations: [] }]
 }
 
-function judge(history: readonly Operation[], finalReads: ReadonlyMap<string, Seen>): Violation[] {
-  const totals = new Map(
-    [...finalReads].map(([key, { value }]) => [key, typeof value === 'number' ? value : 0]),
-  )
-  const counters = checkCounters(totalCounters(history, totals))
+function judge(
+  history: readonly Operation[],
+  finalReads: ReadonlyMap<string, Seen>,
+  { keepsTime }: WorkloadContext,
+): Violation[] {
+  const totals = new Map([...finalReads].map(([key, seen]) => [key, countIn(seen)]))
+  // An evicted counter has lost what it counted; `judgeHistory` knows when, and judges it.
+  const evicted = new Set(history.filter(({ f }) => f === 'evict').map(({ key }) => key))
+  const counters = checkCounters(totalCounters(history, totals).filter(({ key }) => !evicted.has(key)))
   // A store that gives no positions is judged by what clients saw alone.
-  const isPositioned = history.some(({ position }) => position !== null)
-  return isPositioned
-    ? [
-        ...checkPresence(history, finalReads),
-        ...counters,
-        ...judgeHistory(history),
-        ...checkLifetimes(history, LATE_MS_MAX),
-      ]
-    : [...counters, ...checkLinearizable(operationsByKey(history))]
+  if (history.every(({ position }) => position === null))
+    return [...counters, ...checkLinearizable(operationsByKey(history))]
+  return [
+    ...checkPresence(history, finalReads),
+    ...counters,
+    ...judgeHistory(history),
+    ...(keepsTime ? checkLifetimes(history, LATE_MS_MAX) : []),
+  ]
 }
+
+/** Returns 0 for an absent counter, which was never incremented, and null for what is no counter. */
+const countIn = ({ value }: Seen): number | null => (typeof value === 'string' ? null : (value ?? 0))

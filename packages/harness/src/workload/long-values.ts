@@ -1,37 +1,52 @@
-// Lets a client write long values, of which the history has only the short names.
+// Lets clients write long values, of which the history has only the short names.
+import { crc16 } from '@quorate/protocol'
 import type { Outcome, WorkloadClient } from './worker.ts'
 
 const END = '|'
 /** Made once: the clients share the machine with the store, which has to be the one that is busy. */
 const FILLING = '.'.repeat(1_000_000)
+const LONG_ONE_IN = 12
 
-/**
- * `lengthOf` tells how long the value of a name is; 0: the name itself is the value. A value that comes back otherwise than it was written
- * gets a name that nobody gave.
- */
-export function withLongValues(client: WorkloadClient, lengthOf: (name: string) => number): WorkloadClient {
-  const written = (name: string): string => {
-    const length = lengthOf(name)
-    const filling = FILLING.slice(0, length - 2 * (name.length + END.length))
+export class LongValues {
+  readonly #lengthOf: (name: string) => number
+
+  /** `lengthOf` tells how long the value of a name is; 0: the name itself is the value. */
+  constructor(lengthOf: (name: string) => number) {
+    this.#lengthOf = lengthOf
+  }
+
+  /** Makes one value in twelve this long. The name alone decides, so that a read knows what it has to find. */
+  static amongShortOnes(length: number): LongValues {
+    return new LongValues((name) => (crc16(Buffer.from(name)) % LONG_ONE_IN === 0 ? length : 0))
+  }
+
+  /** Returns a client that takes names and shows names, while the store has the values. */
+  wrap(client: WorkloadClient): WorkloadClient {
+    return {
+      ...client,
+      execute: async (planned) => {
+        const { argument } = planned
+        const long = typeof argument === 'string' ? this.#valueOf(argument) : argument
+        return this.shortened(await client.execute({ ...planned, argument: long }))
+      },
+      close: () => client.close(),
+    }
+  }
+
+  /** Puts the name in the place of the value. A value that comes back otherwise than it was written gets a name that nobody gave. */
+  shortened<Answer extends Pick<Outcome, 'seen'>>(answer: Answer): Answer {
+    const { seen } = answer
+    if (typeof seen?.value !== 'string') return answer
+    const [name = ''] = seen.value.split(END, 1)
+    const value =
+      this.#valueOf(name) === seen.value ? name : `damaged: ${seen.value.length} characters of ${name}`
+    return { ...answer, seen: { ...seen, value } }
+  }
+
+  #valueOf(name: string): string {
+    const length = this.#lengthOf(name)
+    if (length === 0) return name
     // The name stands at both ends, so that halves of two values are found.
-    return length === 0 ? name : `${name}${END}${filling}${END}${name}`
-  }
-  const named = (value: string): string => {
-    const [name = ''] = value.split(END, 1)
-    return written(name) === value ? name : `damaged: ${value.length} characters of ${name}`
-  }
-  const short = (outcome: Outcome): Outcome => {
-    const { seen } = outcome
-    return typeof seen?.value === 'string'
-      ? { ...outcome, seen: { ...seen, value: named(seen.value) } }
-      : outcome
-  }
-  return {
-    execute: async (planned) => {
-      const { argument } = planned
-      const long = typeof argument === 'string' ? written(argument) : argument
-      return short(await client.execute({ ...planned, argument: long }))
-    },
-    close: () => client.close(),
+    return `${name}${END}${FILLING.slice(0, length - 2 * (name.length + END.length))}${END}${name}`
   }
 }

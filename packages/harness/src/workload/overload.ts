@@ -1,12 +1,11 @@
 // More clients than the store can serve at once: it has to refuse some, and to stay as it is otherwise.
 import { timeUntilServed } from '../trial/probe.ts'
-import type { Finding } from '../trial/result.ts'
 import type { Operation } from './history.ts'
 import type { WorkloadShape } from './plan.ts'
 import { findElections, spreadLeaders } from './elections.ts'
 import { startKeyed } from './keyed.ts'
-import { withLongValues } from './long-values.ts'
-import type { Workload } from './workload.ts'
+import { LongValues } from './long-values.ts'
+import { lackUnless, type Workload } from './workload.ts'
 
 const TIMES_CLIENTS = 32
 /**
@@ -25,7 +24,7 @@ const shape: WorkloadShape = {
   suffix: '.{overload}',
   counterKeys: 0,
   thinkMsMean: 1,
-  weights: { get: 1, set: 8, cas: 0, incr: 0, del: 1 },
+  weights: { get: 1, set: 8, del: 1 },
 }
 
 export const overload: Workload = {
@@ -37,10 +36,11 @@ export const overload: Workload = {
     const leading = await spreadLeaders(context)
     const load = await startKeyed(context, 'overload', shape, {
       count: context.clients * TIMES_CLIENTS,
-      wrap: (client) => {
-        const long = withLongValues(client, () => LENGTH)
-        return { ...long, execute: (planned) => long.execute({ ...planned, timeout: TIMEOUT_MS }) }
-      },
+      values: new LongValues(() => LENGTH),
+      wrap: (client) => ({
+        ...client,
+        execute: (planned) => client.execute({ ...planned, timeout: TIMEOUT_MS }),
+      }),
     })
     let servedMs = 0
     return {
@@ -51,9 +51,14 @@ export const overload: Workload = {
       },
       lacks: (seen) => [
         ...findElections(seen, leading),
-        ...lacking(!load.history.some(isRefusal), 'the store refused nothing: it was not overloaded'),
-        ...lacking(
-          servedMs >= SERVED_MS_MAX,
+        ...lackUnless(
+          load.history.some(isRefusal),
+          'overload',
+          'the store refused nothing: it was not overloaded',
+        ),
+        ...lackUnless(
+          servedMs < SERVED_MS_MAX,
+          'overload',
           `not all keys are served ${SERVED_MS_MAX} ms after the load has ended`,
         ),
       ],
@@ -65,6 +70,3 @@ export const overload: Workload = {
 const refusals: ReadonlySet<string | null> = new Set(['OVERLOADED', 'LATE', 'TIMEOUT'])
 
 const isRefusal = ({ type, error }: Operation): boolean => type === 'fail' && refusals.has(error)
-
-const lacking = (isTrue: boolean, message: string): Finding[] =>
-  isTrue ? [{ by: 'overload', message, operations: [] }] : []

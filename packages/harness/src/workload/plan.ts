@@ -40,15 +40,17 @@ export interface WorkloadShape {
   readonly reads?: ReadMix
   /** Pause of a client between two operations, mean in ms. */
   readonly thinkMsMean: number
-  /** How often each kind is drawn, relative to the others. */
-  readonly weights: Readonly<Record<Exclude<ClientOperationKind, 'touch' | 'persist'>, number>>
+  /** How often each kind is drawn, relative to the others; missing = never. */
+  readonly weights: Readonly<Partial<Record<Exclude<ClientOperationKind, 'touch' | 'persist'>, number>>>
 }
 
+/** So few keys that clients meet all the time. Faults of the simulator move the slots of these keys. */
 export const registerShape: WorkloadShape = {
   registerKeys: 12,
   counterKeys: 4,
   briefKeys: 4,
-  thinkMsMean: 40,
+  suffix: '',
+  thinkMsMean: 10,
   weights: { get: 5, set: 4, cas: 3, incr: 3, del: 1 },
 }
 
@@ -75,6 +77,11 @@ const TTL_MS_MAX = 3_000
 /** Returns whether a key of the workload expires, so that what holds of it depends on time. */
 export function isBrief(key: string): boolean {
   return key.startsWith(BRIEF)
+}
+
+/** Returns whether a key is one that a `Planner` uses, so that a model of `quorate-check` fits its history. */
+export function isPlanned(key: string): boolean {
+  return isBrief(key) || key.startsWith('key-') || key.startsWith('counter-')
 }
 
 /** Random numbers for the workload; the simulator's seeded ones and real ones both fit. */

@@ -1,7 +1,7 @@
 // Runs the operations of a workload on a Quorate client. Each call becomes one outcome, with the position that the client's observer got.
 import { type Cache, connect, type ConnectOptions, type OperationEvent } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
-import type { Seen } from './history.ts'
+import { type Seen, unanswered } from './history.ts'
 import type { PlannedOperation } from './plan.ts'
 import type { Outcome, WorkloadClient } from './worker.ts'
 
@@ -39,8 +39,7 @@ async function execute(cache: Cache, operation: PlannedOperation): Promise<Outco
   } catch (error) {
     // Any other error is a bug of the client, not an outcome: it must not pass for "did not happen".
     if (!(error instanceof QuorateError)) throw error
-    const type = error.outcome === 'not-done' ? 'fail' : 'info'
-    return { type, applied: false, seen: null, position: null, shard: null, error: error.code }
+    return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
   }
 }
 

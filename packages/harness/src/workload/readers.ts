@@ -1,26 +1,26 @@
 // Clients that only read stay with the leader that answers them. A leader that was replaced, and does not know it, shows them the past.
-import { startKeyed } from './keyed.ts'
+import type { Clients } from './clients.ts'
+import { type KeyedLoad, partOfCombined, startKeyed } from './keyed.ts'
+import type { WorkloadShape } from './plan.ts'
+import type { Step } from './worker.ts'
 import type { Workload } from './workload.ts'
 
-const NAME = 'readers'
-/** Few, so that what is read was written a moment ago. */
-const KEYS = 8
+/** Few keys, so that what is read was written a moment ago. */
+const shape: WorkloadShape = { registerKeys: 8, counterKeys: 0, thinkMsMean: 10, weights: { set: 1 } }
 
 export const readers: Workload = {
-  name: NAME,
+  name: 'readers',
   about: 'some clients write, others only read and have no reason to look for another leader',
+  simulated: partOfCombined,
   start: async (context) => {
-    const shape = {
-      registerKeys: KEYS,
-      counterKeys: 0,
-      thinkMsMean: 10,
-      weights: { get: 0, set: 1, cas: 0, incr: 0, del: 0 },
-    }
-    const writing = await startKeyed(context, NAME, shape, { alsoRead: () => reading.history })
-    const reading = await context.repeat(`${NAME}-only`, async ({ run, random }) => {
-      const key = writing.keys()[Math.floor(random.next() * KEYS)]
-      if (key !== undefined) await run({ f: 'get', key })
-    })
-    return { ...writing, stop: async () => void (await Promise.all([writing.stop(), reading.stop()])) }
+    const load = await startKeyed(context, 'readers', shape, { isLoyal: true })
+    await joinReaders(load, context.clients, shape.registerKeys)
+    return load
   },
+}
+
+/** Starts loyal clients that read the first `keys` keys of the load. */
+export function joinReaders(load: KeyedLoad, count: number, keys: number): Promise<Clients> {
+  const read: Step = ({ run, random }) => run({ f: 'get', key: random.pick(load.keys().slice(0, keys)) })
+  return load.join(`${load.name}-reader`, read, { count, isLoyal: true })
 }

@@ -1,13 +1,16 @@
 // Whole scans beside writes. Each key that a scan shows, or shows to be absent, counts as a read of it.
-import type { Operation } from './history.ts'
-import type { WorkloadShape } from './plan.ts'
-import { scanKeys } from './scan-reads.ts'
+import type { OperationEvent, Scanned } from '@quorate/client'
+import { QuorateError, type ScanPlace, slotOf } from '@quorate/protocol'
 import { cacheOf } from './cache-of.ts'
-import { startKeyed } from './keyed.ts'
-import type { Workload } from './workload.ts'
+import type { Clients } from './clients.ts'
+import type { Operation } from './history.ts'
+import { type KeyedLoad, partOfCombined, startKeyed } from './keyed.ts'
+import type { WorkloadShape } from './plan.ts'
+import type { Step, Worker } from './worker.ts'
+import { lackUnless, type Workload } from './workload.ts'
 
 const SCANNERS = 2
-const SCAN_EVERY_MS = 200
+const SCAN_EVERY_MS = 175
 
 const shape: WorkloadShape = {
   registerKeys: 48,
@@ -21,20 +24,101 @@ export const scan: Workload = {
   name: 'scan',
   about: 'whole scans beside writes, each page of which shows what was there',
   needs: ['quorate'],
+  simulated: partOfCombined,
   start: async (context) => {
-    const reads: Operation[] = []
-    const load = await startKeyed(context, 'scan', shape, { alsoRead: () => reads })
-    const scanning = await context.repeat(
-      'scanner',
-      async ({ name, client }) =>
-        void reads.push(...(await scanKeys(cacheOf(client), name, load.keys(), () => performance.now()))),
-      { count: SCANNERS, thinkMs: SCAN_EVERY_MS },
-    )
-    return {
-      stop: async () => void (await Promise.all([load.stop(), scanning.stop()])),
-      judge: () => load.judge(),
-      lacks: () =>
-        reads.length > 0 ? [] : [{ by: 'scan', message: 'no scan brought a page', operations: [] }],
-    }
+    const load = await startKeyed(context, 'scan', shape)
+    const { history } = await joinScanners(load)
+    return { ...load, lacks: () => lackUnless(history.length > 0, 'scan', 'no scan brought a page') }
   },
+}
+
+/** Starts clients that scan all entries now and then, and record a read for each key of the load. */
+export function joinScanners(load: KeyedLoad): Promise<Clients> {
+  const step: Step = async (worker) => {
+    for (const read of await scanKeys(worker, load.keys())) worker.record(load.values.shortened(read))
+  }
+  return load.join(`${load.name}-scanner`, step, { count: SCANNERS, thinkMs: SCAN_EVERY_MS })
+}
+
+interface Key {
+  readonly name: string
+  readonly bytes: Uint8Array
+  readonly slot: number
+}
+
+interface ShownPage {
+  readonly event: OperationEvent
+  readonly keys: readonly Key[]
+  readonly callMs: number
+  readonly returnMs: number
+}
+
+/**
+ * Scans all entries. Each page is linearizable, so each key that it covers was read at its position. If the scan fails, the
+ * pages before count.
+ */
+async function scanKeys(
+  { name: process, client, clock }: Worker,
+  names: readonly string[],
+): Promise<Operation[]> {
+  const pages: ShownPage[] = []
+  const left = new Set(
+    names.map((name) => {
+      const bytes = new TextEncoder().encode(name)
+      return { name, bytes, slot: slotOf(bytes) }
+    }),
+  )
+  let callMs = clock.nowMs()
+  const observer = (event: OperationEvent): void => {
+    if (event.result?.type !== 'page' || event.slots === undefined) return
+    const returnMs = clock.nowMs()
+    pages.push({ event, keys: takeCovered(left, event.slots, event.result.next), callMs, returnMs })
+    callMs = returnMs
+  }
+  const shown = new Map<string, Scanned>()
+  try {
+    for await (const entry of cacheOf(client).scan('', { observer })) {
+      if (shown.has(entry.key)) throw new Error(`a scan showed ${entry.key} twice`)
+      shown.set(entry.key, entry)
+    }
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error
+  }
+  return pages.flatMap((page) => page.keys.map(({ name }) => readOf(process, name, shown.get(name), page)))
+}
+
+/** Takes the keys out of `left` that a page has covered: those of the slots that it was asked for, up to where the next one begins. */
+function takeCovered(left: Set<Key>, slots: Uint8Array, next: ScanPlace | null): Key[] {
+  const isCovered = ({ slot, bytes }: Key): boolean =>
+    ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0 &&
+    (next === null || slot < next.slot || (slot === next.slot && Buffer.compare(bytes, next.after) <= 0))
+  const covered = [...left].filter(isCovered)
+  for (const key of covered) left.delete(key)
+  return covered
+}
+
+function readOf(
+  process: string,
+  key: string,
+  entry: Scanned | undefined,
+  { event: { position, group }, callMs, returnMs }: ShownPage,
+): Operation {
+  const { value = null, version = null, expiresAt } = entry ?? {}
+  return {
+    process,
+    type: 'ok',
+    f: 'get',
+    key,
+    argument: null,
+    expectedVersion: null,
+    applied: false,
+    seen: { value: value as string | number | null, version },
+    ...(expiresAt === undefined ? {} : { expiresAt }),
+    callMs,
+    returnMs,
+    position,
+    inPage: true,
+    shard: group,
+    error: null,
+  }
 }

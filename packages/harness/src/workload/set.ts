@@ -1,11 +1,11 @@
 // Elements are only added, while others read the whole set again and again.
-import type { Cache } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { checkElements, type WholeRead } from '../check/elements.ts'
 import type { Violation } from '../check/violation.ts'
 import type { Operation } from './history.ts'
 import { cacheOf } from './cache-of.ts'
-import type { Workload } from './workload.ts'
+import type { Step, Worker } from './worker.ts'
+import { lackUnless, type Workload } from './workload.ts'
 
 /** A set with so many elements is full, and the next one begins: reads would take ever longer. */
 const ELEMENTS_MAX = 10_000
@@ -20,36 +20,30 @@ export const set: Workload = {
   start: async (context) => {
     const sets = [new ElementSet(0)]
     let reads = 0
-    const adding = await context.repeat('set', async ({ name, run }) => {
+    const adding = await context.repeat('set', ({ name, run }) => {
       let newest = sets.at(-1)
       if (newest === undefined || newest.size === ELEMENTS_MAX)
         sets.push((newest = new ElementSet(sets.length)))
-      newest.adds.push(await run({ f: 'set', key: newest.next(), argument: name }))
+      return run({ f: 'set', key: newest.next(), argument: name })
     })
-    const reading = await context.repeat(
-      'set-reader',
-      async ({ name, client, random }) => {
-        const one = sets[Math.floor(random.next() * sets.length)]
-        if ((await one?.read(cacheOf(client), name)) === true) reads += 1
-      },
-      { count: READERS, thinkMs: READ_EVERY_MS },
-    )
+    const read: Step = async (worker) => {
+      if (await worker.random.pick(sets).read(worker)) reads += 1
+    }
+    const reading = await context.repeat('set-reader', read, { count: READERS, thinkMs: READ_EVERY_MS })
     return {
       stop: async () => void (await Promise.all([adding.stop(), reading.stop()])),
-      judge: async () => {
-        const client = await context.connect()
-        const violations: Violation[] = []
-        for (const one of sets) violations.push(...(await one.judge(cacheOf(client))))
-        await client.close()
-        return violations
-      },
-      lacks: () => (reads > 0 ? [] : [{ by: 'set', message: 'no scan came to its end', operations: [] }]),
+      judge: () =>
+        adding.once(async (worker) => {
+          const violations: Violation[] = []
+          for (const one of sets) violations.push(...(await one.judge(worker, adding.history)))
+          return violations
+        }),
+      lacks: () => lackUnless(reads > 0, 'set', 'no scan came to its end'),
     }
   },
 }
 
 class ElementSet {
-  readonly adds: Operation[] = []
   size = 0
   readonly #prefix: string
   readonly #reads: WholeRead[] = []
@@ -65,22 +59,23 @@ class ElementSet {
   }
 
   /** Resolves with false if the scan failed on its way. */
-  async read(cache: Cache, process: string): Promise<boolean> {
-    const callMs = performance.now()
+  async read({ name: process, client, clock }: Worker): Promise<boolean> {
+    const callMs = clock.nowMs()
     const elements: string[] = []
     try {
-      for await (const { key } of cache.scan(this.#prefix)) elements.push(key)
+      for await (const { key } of cacheOf(client).scan(this.#prefix)) elements.push(key)
     } catch (error) {
       if (error instanceof QuorateError) return false
       throw error
     }
-    this.#reads.push({ process, callMs, returnMs: performance.now(), elements })
+    this.#reads.push({ process, callMs, returnMs: clock.nowMs(), elements })
     return true
   }
 
-  async judge(cache: Cache): Promise<Violation[]> {
+  async judge(worker: Worker, history: readonly Operation[]): Promise<Violation[]> {
+    const adds = history.filter(({ key }) => key.startsWith(this.#prefix))
     for (let attempt = 0; attempt < FINAL_READ_ATTEMPTS; attempt += 1)
-      if (await this.read(cache, 'set-0')) return checkElements(this.adds, this.#reads)
+      if (await this.read(worker)) return checkElements(adds, this.#reads)
     const message = `${this.#prefix} could not be read at the end`
     return [{ checker: 'elements', message, operations: [] }]
   }

@@ -4,8 +4,8 @@ import { QuorateError } from '@quorate/protocol'
 import type { Violation } from '../check/violation.ts'
 import type { Operation } from './history.ts'
 import { cacheOf } from './cache-of.ts'
-import type { Worker } from './clients.ts'
-import type { Workload } from './workload.ts'
+import type { Worker } from './worker.ts'
+import { lackUnless, type Workload } from './workload.ts'
 
 const BANKS = 4
 const ACCOUNTS = 5
@@ -27,11 +27,11 @@ export const transfers: Workload = {
     let proved = 0
     const clients = await context.repeat('transfer', async (worker) => {
       const { client, random } = worker
-      const bank = Math.floor(random.next() * BANKS)
+      const bank = random.below(BANKS)
       const balances = await balancesOf(worker, bank)
       if (balances === null) return
-      const from = Math.floor(random.next() * ACCOUNTS)
-      const amount = Math.floor(random.next() * AMOUNT_MAX)
+      const from = random.below(ACCOUNTS)
+      const amount = random.below(AMOUNT_MAX)
       const gains = balances.map((_, at) =>
         at === from ? -amount : at === (from + 1) % ACCOUNTS ? amount : 0,
       )
@@ -48,16 +48,13 @@ export const transfers: Workload = {
     })
     return {
       stop: () => clients.stop(),
-      judge: async () => {
-        const client = await context.connect()
-        const cache = cacheOf(client)
-        for (let bank = 0; bank < BANKS; bank += 1)
-          violations.push(...judged(bank, await lastOf(cache, bank)))
-        await client.close()
-        return violations
-      },
-      lacks: () =>
-        proved > 0 ? [] : [{ by: 'transfers', message: 'no transaction took place', operations: [] }],
+      judge: () =>
+        clients.once(async ({ client }) => {
+          for (let bank = 0; bank < BANKS; bank += 1)
+            violations.push(...judged(bank, await lastOf(cacheOf(client), bank)))
+          return violations
+        }),
+      lacks: () => lackUnless(proved > 0, 'transfers', 'no transaction took place'),
     }
   },
 }

@@ -1,4 +1,5 @@
-// One client process of a workload: plans an operation, runs and records it, pauses, until it is told to stop.
+// One client of a workload, as its steps see it.
+import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Operation, OperationPosition, Seen } from './history.ts'
 import { type Chance, type PlannedOperation, Planner, type WorkloadShape } from './plan.ts'
 
@@ -28,6 +29,28 @@ export interface WorkerClock {
   nowMs(): number
   sleep(delayMs: number): Promise<void>
 }
+
+/** What is left out is null: `{ f: 'get', key: 'a' }`. */
+export type ShortPlan = Pick<PlannedOperation, 'f' | 'key'> & Partial<PlannedOperation>
+
+export interface Worker {
+  /** Unique in the run. */
+  readonly name: string
+  /** A client of Quorate also has its own interface: see `cacheOf`. */
+  readonly client: WorkloadClient
+  /** A sleep on this clock never ends if the client crashes meanwhile. */
+  readonly clock: WorkerClock
+  readonly random: SeededRandom
+  /** Runs an operation and records it. Never rejects: its `type` tells how it ended. */
+  readonly run: (operation: ShortPlan) => Promise<Operation>
+  /** Records an operation that did not go through `run`. */
+  readonly record: (operation: Operation) => void
+  /** Lets the client crash after this time, and another one take its place. Only the simulator can: elsewhere nothing happens. */
+  readonly crashAfter: (delayMs: number) => void
+}
+
+/** What a client does again and again. If the client crashes, its step never goes on. */
+export type Step = (worker: Worker) => Promise<unknown>
 
 export interface WorkerOptions {
   readonly process: string

@@ -1,33 +1,55 @@
-// A workload: what clients do with a store, and how their answers are judged.
-import type { Random } from '@quorate/runtime'
+// A workload: what clients do with a store, and how their answers are judged. The same workload runs on real processes and in the
+// simulator, so it takes time and chance from its context (docs/contributing/harness.md, "A workload for both worlds").
 import type { Violation } from '../check/violation.ts'
-import type { Machine } from '../lab/machine.ts'
-import type { Feature, Store } from '../store/store.ts'
+import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { Feature, Leading } from '../store/store.ts'
 import type { FaultRecord, Finding, LeadingRecord } from '../trial/result.ts'
+import type { Clients, ClientsOptions } from './clients.ts'
 import type { Operation } from './history.ts'
-import type { WorkloadClient } from './worker.ts'
-import type { Clients, ClientsOptions, Step } from './clients.ts'
+import type { Step, WorkerClock, WorkloadClient } from './worker.ts'
+
+export interface Workload {
+  readonly name: string
+  readonly about: string
+  /** Default: get, set and del are enough. */
+  readonly needs?: readonly Feature[]
+  /** It asks for so much that operations run into their deadline, also without a fault. Only real processes can be overloaded. */
+  readonly overloads?: true
+  readonly simulated?: SimulatedLoad
+  start(context: WorkloadContext): Promise<Load>
+}
+
+/** How the simulator uses a workload. */
+export interface SimulatedLoad {
+  /** The share of the seeds that draw it. Default 0.1. */
+  readonly share?: number
+  /** Default 2. */
+  readonly clients?: number
+  /** Its judge takes `context.evictions` into account. Otherwise it never runs on a cluster that evicts. */
+  readonly judgesEvictions?: boolean
+}
 
 /** What a workload works with. */
 export interface WorkloadContext {
-  readonly store: Store
-  readonly machines: readonly Machine[]
+  /** How many clients the run asks for. */
   readonly clients: number
-  readonly random: Random
-  /** Connects one more client. That of Quorate also has `cache`, its own interface. */
-  connect(): Promise<WorkloadClient>
-  /** Takes note of an operation that has ended, for the history, the rates and the page. */
-  record(operation: Operation): void
-  /** Connects clients, and lets each of them repeat `step` until they are stopped. `name` begins their names. */
+  readonly clock: WorkerClock
+  readonly random: SeededRandom
+  /** Pauses between steps last this many times as long as the workload says: 1 on real processes. */
+  readonly slowdown: number
+  /** Whether keys have to expire on time by `clock`. Not in the simulator, whose faults change the rate of many clocks at once. */
+  readonly keepsTime: boolean
+  /** What the store has evicted so far, of all workloads. Missing if the store has no limit. */
+  readonly evictions?: readonly Operation[] | undefined
+  /** Connects clients, and lets each of them repeat `step` until they are stopped. */
   repeat(name: string, step: Step, options?: ClientsOptions): Promise<Clients>
+  /** Connects a client whose operations nobody records. The caller closes it. */
+  connect(): Promise<WorkloadClient>
+  /** Resolves with who leads what. Missing in the simulator, and if the store does not tell. */
+  readonly leaders?: (() => Promise<readonly Leading[]>) | undefined
 }
 
-/** What went on while the workload ran. Times are ms since the workloads began. */
-export interface Surroundings {
-  readonly faults: readonly FaultRecord[]
-  readonly leaders: readonly LeadingRecord[]
-}
-
+/** A workload that has been started. */
 export interface Load {
   /** Ends the operations under way, and closes the clients. */
   stop(): Promise<void>
@@ -37,12 +59,21 @@ export interface Load {
   lacks?(during: Surroundings): readonly Finding[]
 }
 
-export interface Workload {
-  readonly name: string
-  readonly about: string
-  /** Default: get, set and del are enough. */
-  readonly needs?: readonly Feature[]
-  /** It asks for so much that operations run into their deadline, also without a fault. */
-  readonly overloads?: true
-  start(context: WorkloadContext): Promise<Load>
+/** What went on while the workload ran on real processes; empty in the simulator. Times are ms since the workloads began. */
+export interface Surroundings {
+  readonly faults: readonly FaultRecord[]
+  readonly leaders: readonly LeadingRecord[]
+}
+
+/** Returns the finding for `lacks`, unless the run has shown what it had to. */
+export const lackUnless = (isShown: boolean, by: string, message: string): Finding[] =>
+  isShown ? [] : [{ by, message, operations: [] }]
+
+/** Returns the history, followed by the evictions of its keys. */
+export function withEvictions(
+  history: readonly Operation[],
+  { evictions = [] }: WorkloadContext,
+): Operation[] {
+  const keys = new Set(history.map(({ key }) => key))
+  return [...history, ...evictions.filter(({ key }) => keys.has(key))]
 }

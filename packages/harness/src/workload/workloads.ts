@@ -1,5 +1,6 @@
-// The workloads that have a name.
+// The workloads that have a name. Each runs on real processes, and in its share of the simulator's seeds.
 import { mixedShape } from './plan.ts'
+import { combined } from './combined.ts'
 import { fills } from './fills.ts'
 import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
@@ -8,15 +9,15 @@ import { readers } from './readers.ts'
 import { scan } from './scan.ts'
 import { set } from './set.ts'
 import { transfers } from './transfers.ts'
+import { windows } from './windows.ts'
 import type { Workload } from './workload.ts'
 
 const THINK_MS = 10
-const none = { get: 0, set: 0, cas: 0, incr: 0, del: 0 }
 
 export const workloads: readonly Workload[] = [
   keyedWorkload(
     { name: 'register', about: 'get, set and del on few keys, so that clients meet', needs: [] },
-    { registerKeys: 16, counterKeys: 0, thinkMsMean: THINK_MS, weights: { ...none, get: 5, set: 4, del: 1 } },
+    { registerKeys: 16, counterKeys: 0, thinkMsMean: THINK_MS, weights: { get: 5, set: 4, del: 1 } },
   ),
   keyedWorkload(
     { name: 'cas', about: 'conditional sets: of several who saw the same, one wins', needs: ['versions'] },
@@ -24,12 +25,12 @@ export const workloads: readonly Workload[] = [
       registerKeys: 8,
       counterKeys: 0,
       thinkMsMean: THINK_MS,
-      weights: { ...none, get: 4, set: 1, cas: 5, del: 1 },
+      weights: { get: 4, set: 1, cas: 5, del: 1 },
     },
   ),
   keyedWorkload(
     { name: 'counter', about: 'increments, each of which counts exactly once', needs: ['counters'] },
-    { registerKeys: 0, counterKeys: 8, thinkMsMean: THINK_MS, weights: { ...none, get: 1, incr: 3 } },
+    { registerKeys: 0, counterKeys: 8, thinkMsMean: THINK_MS, weights: { get: 1, incr: 3 } },
   ),
   keyedWorkload(
     {
@@ -43,10 +44,11 @@ export const workloads: readonly Workload[] = [
       briefKeys: 24,
       briefShare: 1,
       thinkMsMean: THINK_MS,
-      weights: none,
+      weights: {},
     },
   ),
   readers,
+  windows,
   set,
   scan,
   transfers,
@@ -57,4 +59,5 @@ export const workloads: readonly Workload[] = [
     { name: 'mixed', about: 'all kinds of operations on many keys', needs: ['versions', 'counters'] },
     mixedShape,
   ),
+  combined,
 ]

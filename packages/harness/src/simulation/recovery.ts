@@ -1,0 +1,59 @@
+// What has to become of a simulated cluster once the faults are over, and within which time. Each function fails the run otherwise.
+import { limits } from '@quorate/protocol'
+import { withdrawChanges } from './membership-faults.ts'
+import { PlanWatch } from './plan-watch.ts'
+import type { SimulatedCluster } from './simulated-cluster.ts'
+import { SlotWatch } from './slot-watch.ts'
+import type { RunPlan } from './swarm.ts'
+
+/** After everything is healed, every shard must be served within this time. */
+const RECOVERY_BUDGET_MS = 20_000
+/** Within this time, and as much more for each shard, replicas are where the plan of the operators wants them. */
+const PLAN_BUDGET_MS = 40_000
+const PLAN_BUDGET_MS_PER_SHARD = 2_000
+/** Within this time all slots have moved where the last operator wants them. */
+const SLOTS_BUDGET_MS = 120_000
+const CONVERGENCE_BUDGET_MS = 20_000
+
+/** Mends the network, starts all nodes, and waits until every shard is served. */
+export async function heal(cluster: SimulatedCluster, plan: RunPlan): Promise<void> {
+  const { world, machines } = cluster
+  world.weather.clear()
+  world.weather.climate = { ...plan.climate, loss: 0, duplication: 0, overtakingMs: 0 }
+  world.applyWeather()
+  for (const { name, refused } of machines) if (!refused) cluster.restartNode(name)
+  world.note('world', 'healed for good')
+  // Where replicas are placed by a plan, it has to find the way out of changes that cannot end.
+  if (plan.operatorPauseMsMean === undefined) withdrawChanges(cluster)
+  const isServed = (): boolean =>
+    cluster.machines.every(({ running, refused }) => running || refused) && cluster.served()
+  if (!(await world.until(isServed, RECOVERY_BUDGET_MS)))
+    world.fail(`not served ${RECOVERY_BUDGET_MS} ms after healing: ${cluster.describe()}`)
+}
+
+/** Waits until replicas are where operators want them. */
+export async function carryOutPlan(cluster: SimulatedCluster, { shards }: RunPlan): Promise<void> {
+  const { world } = cluster
+  const watch = new PlanWatch(cluster)
+  watch.look()
+  const budgetMs = PLAN_BUDGET_MS + PLAN_BUDGET_MS_PER_SHARD * shards
+  if (!(await world.until(() => watch.isAtRest, budgetMs)))
+    world.fail(`the plan is not carried out after ${budgetMs} ms: ${watch.flaws.join('; ')}`)
+}
+
+/** Waits until all slots are where operators want them. */
+export async function moveSlots(cluster: SimulatedCluster): Promise<void> {
+  const { world } = cluster
+  const watch = new SlotWatch(cluster)
+  watch.look()
+  if (!(await world.until(() => watch.isAtRest, SLOTS_BUDGET_MS)))
+    world.fail(`slots are not where they shall be after ${SLOTS_BUDGET_MS} ms: ${watch.told}`)
+  else if (!(await world.until(() => cluster.slotsOwned() === limits.slots, RECOVERY_BUDGET_MS)))
+    world.fail(`the shards own ${cluster.slotsOwned()} slots together, of ${limits.slots}`)
+}
+
+/** Waits until the replicas of each group are equal. */
+export async function converge(cluster: SimulatedCluster): Promise<void> {
+  if (!(await cluster.world.until(() => cluster.converged(), CONVERGENCE_BUDGET_MS)))
+    cluster.world.fail(`replicas did not converge: ${cluster.describe()}`)
+}

@@ -1,0 +1,63 @@
+// Everything that clients do with single keys, on the same few keys. Each run draws how they read, whether some values are long,
+// and whether others scan. Every seed of the simulator has this workload.
+import type { SeededRandom } from '../simulation/seeded-random.ts'
+import { startKeyed } from './keyed.ts'
+import { LongValues } from './long-values.ts'
+import { type ReadMix, registerShape } from './plan.ts'
+import { joinReaders } from './readers.ts'
+import { joinScanners } from './scan.ts'
+import type { Step } from './worker.ts'
+import type { Workload } from './workload.ts'
+
+/** Four in five runs have reads by lease, and four in five stale ones. */
+const RELAXED_SHARE = 0.8
+/** Only a leader can give an answer of the smallest age. The greatest age is one that a follower keeps through an election. */
+const MAX_AGE_MS_MIN = 20
+const MAX_AGE_MS_MAX = 5_000
+
+const LONG_VALUES_SHARE = 0.3
+/** Such a value has memory of its own, and exceeds a segment of the log and a chunk of a snapshot as the harness sets them. */
+const LONG_LENGTH = 140_000
+
+const SCANS_SHARE = 0.5
+
+/** A loyal writer and a loyal reader for each of the first three nodes. */
+const LOYAL_CLIENTS = 3
+/** Few, so that somebody reads what somebody else has just written. */
+const LOYAL_KEYS = 3
+
+export const combined: Workload = {
+  name: 'combined',
+  about: 'all operations on few keys; by chance also relaxed reads, long values and scans',
+  needs: ['quorate'],
+  simulated: { share: 1, judgesEvictions: true },
+  start: async (context) => {
+    const { random } = context
+    const shape = { ...registerShape, reads: drawReadMix(random) }
+    // The limit of a cluster that evicts is less than one long value.
+    const hasLongValues = random.chance(LONG_VALUES_SHARE) && context.evictions === undefined
+    const hasScans = random.chance(SCANS_SHARE)
+    const values = LongValues.amongShortOnes(hasLongValues ? LONG_LENGTH : 0)
+    const load = await startKeyed(context, 'combined', shape, { values })
+    let written = 0
+    const write: Step = (worker) => {
+      written += 1
+      const key = worker.random.pick(load.keys().slice(0, LOYAL_KEYS))
+      return worker.run({ f: 'set', key, argument: `${worker.name}.${written}` })
+    }
+    await Promise.all([
+      load.join('combined-writer', write, { count: LOYAL_CLIENTS, isLoyal: true }),
+      joinReaders(load, LOYAL_CLIENTS, LOYAL_KEYS),
+      hasScans && joinScanners(load),
+    ])
+    return load
+  },
+}
+
+function drawReadMix(random: SeededRandom): ReadMix {
+  const lease = random.chance(RELAXED_SHARE) ? random.between(0.1, 0.5) : 0
+  const stale = random.chance(RELAXED_SHARE) ? random.between(0.1, 0.5) : 0
+  const limited = random.next()
+  const maxAgeMs = MAX_AGE_MS_MIN * (MAX_AGE_MS_MAX / MAX_AGE_MS_MIN) ** random.next()
+  return { lease, stale, limited, maxAgeMs }
+}

@@ -1,0 +1,35 @@
+// Clients count within time windows, as a limit of requests does.
+import { checkWindows } from '../check/windows.ts'
+import { lackUnless, withEvictions, type Workload } from './workload.ts'
+
+/** As long as an election takes, so that many windows end while there is no leader. */
+const WINDOW_MS = 1_500
+const KEYS = ['window-0', 'window-1']
+/** The share of reads; all other operations count. */
+const GET_SHARE = 0.3
+
+export const windows: Workload = {
+  name: 'windows',
+  about: 'counters that end with their window of time, and count each increment once',
+  needs: ['quorate'],
+  simulated: { share: 0.5, judgesEvictions: true },
+  start: async (context) => {
+    const clients = await context.repeat('windows', ({ run, random }) => {
+      const key = random.pick(KEYS)
+      return run(
+        random.chance(GET_SHARE) ? { f: 'get', key } : { f: 'incr', key, argument: 1, ttl: WINDOW_MS },
+      )
+    })
+    const { history } = clients
+    return {
+      stop: () => clients.stop(),
+      judge: async () => checkWindows(withEvictions(history, context), WINDOW_MS),
+      lacks: () =>
+        lackUnless(
+          history.some(({ applied }) => applied),
+          'windows',
+          'nothing was counted',
+        ),
+    }
+  },
+}

@@ -8,6 +8,8 @@ import {
   type PeerFrame,
 } from '@quorate/protocol'
 import { asError, type Timers } from '@quorate/runtime'
+import { Asker } from '../asker.ts'
+import { Waits } from '../waits.ts'
 
 /** What nodes ask each other. `who`: only the node that leads the group answers. */
 type Question = Operation | { readonly do: 'who'; readonly group: GroupId }
@@ -22,7 +24,7 @@ export interface OperationsParts {
   readonly hostsOf: (group: GroupId) => readonly DirId[]
   /** Returns true if this node leads the group and serves it. */
   readonly leads: (group: GroupId) => boolean
-  readonly send: (peer: DirId, frame: OperationFrame) => void
+  readonly send: (peer: DirId, frame: PeerFrame) => void
   /** Carries out an operation here. */
   readonly carryOut: (operation: Operation) => Promise<OperationAnswer>
   /** Called if carrying an operation out broke something that must hold. */
@@ -43,15 +45,15 @@ const VIEW_MS = 1_000
 
 export class Operations {
   readonly #parts: OperationsParts
-  readonly #asked = new Map<number, (from: DirId, json: string) => void>()
-  /** Ends each question and pause at once. */
-  readonly #waiting = new Set<() => void>()
+  readonly #waits: Waits
+  /** Answers are JSON texts. */
+  readonly #asker: Asker<string>
   #underWay = 0
-  #ids = 0
-  #closed = false
 
   constructor(parts: OperationsParts) {
     this.#parts = parts
+    this.#waits = new Waits(parts.timers)
+    this.#asker = new Asker(parts, this.#waits, 0)
   }
 
   /** Never rejects: what went wrong is in the answer. */
@@ -72,12 +74,11 @@ export class Operations {
 
   /** The node stops: what is still under way ends without an answer, and leaves no timer behind. */
   close(): void {
-    this.#closed = true
-    for (const end of this.#waiting) end()
+    this.#waits.close()
   }
 
   received(from: DirId, { type, requestId, json }: OperationFrame): void {
-    if (type === 'operated') return this.#asked.get(requestId)?.(from, json)
+    if (type === 'operated') return this.#asker.answered(from, requestId, json)
     const question = parsed(json)
     if (question === null) return
     const answer = (given: OperationAnswer): void =>
@@ -96,75 +97,40 @@ export class Operations {
     const { exists, leads, carryOut } = this.#parts
     if (!exists(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
     const looks = operation.do === 'forecast' ? FORECAST_LOOKS : LOOKS
-    for (let look = 0; look < looks && !this.#closed; look += 1) {
+    for (let look = 0; look < looks && !this.#waits.isClosed; look += 1) {
       const leader = leads(group) ? null : await this.#find(group)
       if (leader === undefined) continue
       const answer = leader === null ? await carryOut(operation) : await this.#askLeader(leader, operation)
       // It did not lead any more, and did nothing.
       if (answer.ok || answer.code !== 'NO_LEADER') return answer
-      await this.#pause()
+      await this.#waits.pause(LOOK_MS)
     }
     const what = group === META_GROUP ? 'the meta group' : `shard ${group}`
     return refusal('NO_LEADER', `nobody leads ${what} now, or only nodes of an older version do`)
   }
 
   /** Resolves with the node that leads the group; with undefined if none says so in time. */
-  #find(group: GroupId): Promise<DirId | undefined> {
-    const question: Question = { do: 'who', group }
-    return this.#question(this.#parts.hostsOf(group), question, LOOK_MS, (from) => from)
+  async #find(group: GroupId): Promise<DirId | undefined> {
+    const reply = await this.#asker.ask(this.#parts.hostsOf(group), LOOK_MS, frameOf({ do: 'who', group }))
+    return reply?.from
   }
 
   async #askLeader(leader: DirId, operation: Operation): Promise<OperationAnswer> {
     const patienceMs = operation.do === 'view' ? VIEW_MS : ANSWER_MS
-    const answer = await this.#question([leader], operation, patienceMs, (_, json) => answerIn(json))
-    if (answer != null) return answer
+    const reply = await this.#asker.ask([leader], patienceMs, frameOf(operation))
+    const answer = reply === null ? null : answerIn(reply.answer)
+    if (answer !== null) return answer
     if (operation.do === 'view') return refusal('NO_LEADER', 'the node that leads did not answer')
     return refusal(
       'UNKNOWN',
       'the node that decides did not answer: look whether it happened, or do it again',
     )
   }
-
-  #question<Answer>(
-    nodes: readonly DirId[],
-    question: Question,
-    patienceMs: number,
-    answered: (from: DirId, json: string) => Answer,
-  ): Promise<Answer | undefined> {
-    this.#ids += 1
-    const requestId = this.#ids
-    return new Promise((resolve) => {
-      const end = this.#endAfter(patienceMs, (answer?: Answer) => {
-        this.#asked.delete(requestId)
-        resolve(answer)
-      })
-      this.#asked.set(requestId, (from, json) => {
-        if (nodes.includes(from)) end(answered(from, json))
-      })
-      for (const node of nodes)
-        this.#parts.send(node, { type: 'operate', requestId, json: JSON.stringify(question) })
-    })
-  }
-
-  #pause(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#endAfter(LOOK_MS, resolve)
-    })
-  }
-
-  /** Calls `ended` once: when the returned function is called, after `ms`, or when the node stops. */
-  #endAfter<Result>(ms: number, ended: (result?: Result) => void): (result?: Result) => void {
-    const end = (result?: Result): void => {
-      if (!this.#waiting.delete(late)) return
-      timer.cancel()
-      ended(result)
-    }
-    const late = (): void => end()
-    const timer = this.#parts.timers.after(this.#closed ? 0 : ms, late)
-    this.#waiting.add(late)
-    return end
-  }
 }
+
+const frameOf =
+  (question: Question) =>
+  (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: JSON.stringify(question) })
 
 const groupOf = (operation: Operation): GroupId =>
   operation.do === 'transfer' || operation.do === 'forecast' ? operation.group : META_GROUP

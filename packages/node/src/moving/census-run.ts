@@ -8,7 +8,7 @@ import {
   ownersFound,
 } from '@quorate/cluster'
 import type { GroupId, SlotAnswer, SlotQuestion, ToldSlots } from '@quorate/protocol'
-import type { Waits } from './waits.ts'
+import type { Waits } from '../waits.ts'
 
 /** Pause between two rounds. */
 const AGAIN_MS = 50

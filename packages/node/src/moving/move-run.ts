@@ -14,7 +14,7 @@ import { deleteRows } from './delete-rows.ts'
 import { decidedSlots, type MoveTask, type MoveView, nextTask, Progress } from './next-task.ts'
 import { Room } from './room.ts'
 import { SourceClock } from './source-clock.ts'
-import type { Waits } from './waits.ts'
+import type { Waits } from '../waits.ts'
 
 /** Pause before a step is tried again, or the record is looked at again. */
 const AGAIN_MS = 25

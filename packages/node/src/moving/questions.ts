@@ -1,6 +1,7 @@
-// Asks the source of a move, wherever its leader is, and matches the answers.
+// Asks the source of a move, wherever its leader is.
 import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotQuestion } from '@quorate/protocol'
-import type { Waits } from './waits.ts'
+import { Asker } from '../asker.ts'
+import type { Waits } from '../waits.ts'
 
 export interface QuestionsParts {
   readonly self: DirId
@@ -17,21 +18,15 @@ export interface QuestionsParts {
   readonly answerHere: (group: GroupId, question: SlotQuestion) => Promise<SlotAnswer>
 }
 
-interface Waiting {
-  readonly node: DirId
-  readonly answered: (answer: SlotAnswer) => void
-}
-
 export class Questions {
   readonly #parts: QuestionsParts
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #asker: Asker<SlotAnswer>
   /** The node that led the group when it was last asked. */
   readonly #leaders = new Map<GroupId, DirId>()
-  #lastId: number
 
   constructor(parts: QuestionsParts) {
     this.#parts = parts
-    this.#lastId = parts.firstId
+    this.#asker = new Asker(parts, parts.waits, parts.firstId)
   }
 
   /**
@@ -71,10 +66,8 @@ export class Questions {
     return null
   }
 
-  /** Handles an answer. One that nobody waits for, or that comes from another node, changes nothing. */
   answered(from: DirId, { requestId, answer }: Extract<PeerFrame, { type: 'slotAnswer' }>): void {
-    const waiting = this.#waiting.get(requestId)
-    if (waiting?.node === from) waiting.answered(answer)
+    this.#asker.answered(from, requestId, answer)
   }
 
   async #askNode(
@@ -83,16 +76,14 @@ export class Questions {
     question: SlotQuestion,
     patienceMs: number,
   ): Promise<SlotAnswer | null> {
-    const { self, waits, send, answerHere } = this.#parts
+    const { self, waits, answerHere } = this.#parts
     if (node === self) return waits.within(patienceMs, answerHere(group, question))
-    this.#lastId += 1
-    const requestId = this.#lastId
-    const answer = new Promise<SlotAnswer>((answered) => {
-      this.#waiting.set(requestId, { node, answered })
-    })
-    send(node, { type: 'slotRequest', requestId, group, question })
-    const result = await waits.within(patienceMs, answer)
-    this.#waiting.delete(requestId)
-    return result
+    const reply = await this.#asker.ask([node], patienceMs, (requestId) => ({
+      type: 'slotRequest',
+      requestId,
+      group,
+      question,
+    }))
+    return reply?.answer ?? null
   }
 }

@@ -1,7 +1,7 @@
 // Waits until the target of a move can take more rows.
 import { type StagedEntry, stagedEntryBytes } from '@quorate/protocol'
 import type { MovingShard } from '../shard/moving-shard.ts'
-import type { Waits } from './waits.ts'
+import type { Waits } from '../waits.ts'
 
 /** Pause before the target is looked at again. */
 const AGAIN_MS = 25

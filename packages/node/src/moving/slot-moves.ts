@@ -18,7 +18,7 @@ import { CensusRun, type CensusView } from './census-run.ts'
 import { MoveRun } from './move-run.ts'
 import { Questions } from './questions.ts'
 import { answerTarget } from './source.ts'
-import { Waits } from './waits.ts'
+import { Waits } from '../waits.ts'
 
 /** Questions of other nodes that are answered at a time. Each may hold a page with a large value. */
 const ANSWERING_MAX = 32
@@ -67,7 +67,6 @@ export class SlotMoves {
   #census: CensusRun | null = null
   #toldAt = -Infinity
   #answering = 0
-  #closed = false
 
   constructor(parts: SlotMovesParts) {
     this.#parts = parts
@@ -110,7 +109,6 @@ export class SlotMoves {
   }
 
   close(): void {
-    this.#closed = true
     this.#waits.close()
   }
 
@@ -129,12 +127,12 @@ export class SlotMoves {
   #begin({ id, from, to }: SlotMove): void {
     const { shard, moves, now, event, halt } = this.#parts
     const target = shard(to)
-    if (target?.leads !== true || this.#closed) return
+    if (target?.leads !== true || this.#waits.isClosed) return
     // A recovered shard does not know what it has accepted. It would say that the move has ended, and its source would keep the rows.
     if (doubtOf(target) !== 0) return
     const run = new MoveRun({
       target,
-      record: () => (this.#closed ? null : (moves().find((move) => move.id === id) ?? null)),
+      record: () => (this.#waits.isClosed ? null : (moves().find((move) => move.id === id) ?? null)),
       ask: (question, patienceMs, attempt) => this.#questions.ask(from, question, patienceMs, attempt),
       now,
       waits: this.#waits,
@@ -150,7 +148,7 @@ export class SlotMoves {
   #beginCensus(): void {
     const { metaState, report, halt } = this.#parts
     this.#census = new CensusRun({
-      view: () => (this.#closed ? null : metaState()),
+      view: () => (this.#waits.isClosed ? null : metaState()),
       ask: (group, question, patienceMs) => this.#questions.ask(group, question, patienceMs, 0),
       report,
       waits: this.#waits,

@@ -1,4 +1,4 @@
-// Pauses and time limits of everything that moves slots. All of them end at once when the node stops.
+// Pauses and time limits of work that spans many turns. All of them end at once when the node stops, and leave no timer behind.
 import type { Timers } from '@quorate/runtime'
 
 export class Waits {
@@ -8,6 +8,11 @@ export class Waits {
 
   constructor(timers: Pick<Timers, 'after'>) {
     this.#timers = timers
+  }
+
+  /** True once the node stops. */
+  get isClosed(): boolean {
+    return this.#closed
   }
 
   pause(ms: number): Promise<void> {

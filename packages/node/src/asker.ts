@@ -1,0 +1,55 @@
+// Sends questions to other nodes and matches their answers. The network may lose, delay or repeat both.
+import type { DirId, PeerFrame } from '@quorate/protocol'
+import type { Waits } from './waits.ts'
+
+export interface FrameSender {
+  /** Sends a frame, which may be lost. */
+  send(node: DirId, frame: PeerFrame): void
+}
+
+interface Reply<Answer> {
+  readonly from: DirId
+  readonly answer: Answer
+}
+
+interface OpenQuestion<Answer> {
+  readonly nodes: readonly DirId[]
+  readonly resolve: (reply: Reply<Answer>) => void
+}
+
+export class Asker<Answer> {
+  readonly #sender: FrameSender
+  readonly #waits: Waits
+  readonly #open = new Map<number, OpenQuestion<Answer>>()
+  #lastId: number
+
+  /** The ids of questions begin behind `lastId`. */
+  constructor(sender: FrameSender, waits: Waits, lastId: number) {
+    this.#sender = sender
+    this.#waits = waits
+    this.#lastId = lastId
+  }
+
+  /** Sends one question to all of these nodes. Resolves with the first reply; with null if none comes in time, or the node stops. */
+  async ask(
+    nodes: readonly DirId[],
+    patienceMs: number,
+    frameOf: (requestId: number) => PeerFrame,
+  ): Promise<Reply<Answer> | null> {
+    this.#lastId += 1
+    const requestId = this.#lastId
+    const reply = new Promise<Reply<Answer>>((resolve) => {
+      this.#open.set(requestId, { nodes, resolve })
+    })
+    for (const node of nodes) this.#sender.send(node, frameOf(requestId))
+    const first = await this.#waits.within(patienceMs, reply)
+    this.#open.delete(requestId)
+    return first
+  }
+
+  /** Handles an answer. It changes nothing if its question has ended, or if its sender was not asked. */
+  answered(from: DirId, requestId: number, answer: Answer): void {
+    const question = this.#open.get(requestId)
+    if (question?.nodes.includes(from) === true) question.resolve({ from, answer })
+  }
+}

@@ -1,6 +1,6 @@
 // Makes the node's service for its client doors.
 import { STATUS_TEXT_BYTES, statusText } from './report/status-text.ts'
-import { type DirId, type GroupId, levels, type MapGroup } from '@quorate/protocol'
+import type { DirId, GroupId } from '@quorate/protocol'
 import { LevelGate } from './access/level-gate.ts'
 import type { Service } from './doors/service.ts'
 import { VersionRaises } from './shard/version-raises.ts'
@@ -12,24 +12,15 @@ interface Reports {
   readonly tokenUses: () => NodeStatus['tokens']
 }
 
-export function clientService(parts: NodeParts, name: string, { status, tokenUses }: Reports): Service {
+export function clientService(parts: NodeParts, { status, tokenUses }: Reports): Service {
   let hints = 0
   const raises = new VersionRaises()
-  const { administration } = parts.membership
-  const gate = new LevelGate({
-    level: () => parts.plan.record.plan.level,
-    raise: (level) => {
-      // Nodes of 02fa112, of which one may decide, know no other name for this level.
-      const change = level === levels.transactions ? { transactions: true } : { level }
-      return administration.operate(JSON.stringify({ do: 'change', change }))
-    },
-    now: () => parts.now(),
-  })
+  const gate = new LevelGate(parts)
   return {
-    identity: () => ({ ...parts.identity(), name }),
+    identity: () => ({ ...parts.identity(), name: parts.options.name }),
     map: () => parts.map.map,
     shard: (group) => parts.replicas.get(group)?.shard ?? null,
-    isMapped: (group) => groupOf(parts, group) !== undefined,
+    isMapped: (group) => parts.map.group(group) !== null,
     leaderHint: (group) => leaderAddress(parts, group, (hints += 1)),
     whereSlotWent: (slot, former) => whereSlotWent(parts, slot, former),
     leftWith: (slot, group) => {
@@ -41,7 +32,7 @@ export function clientService(parts: NodeParts, name: string, { status, tokenUse
       return statusText(tokens === undefined ? status() : { ...status(), tokens }, STATUS_TEXT_BYTES)
     },
     levelRefusal: (level) => gate.refusal(level),
-    operate: async (json) => JSON.stringify(await administration.operate(json)),
+    operate: async (json) => JSON.stringify(await parts.router.operateJson(json)),
     copyShard: (group, slots) => parts.shardCopies.open(group, slots),
     raiseVersions: async (group, ahead) => {
       const shard = parts.replicas.get(group)?.shard
@@ -50,7 +41,7 @@ export function clientService(parts: NodeParts, name: string, { status, tokenUse
         ? 'NOT_LEADER'
         : raises.raise(group, shard, { ahead, slots: map.slots })
     },
-    now: () => parts.now(),
+    now: parts.now,
   }
 }
 
@@ -59,8 +50,8 @@ function leaderAddress(parts: NodeParts, group: GroupId, turn: number): string |
   const replica = parts.replicas.get(group)?.replica
   if (replica === undefined) return addressOf(parts, hostElsewhere(parts, group, turn))
   // A condemned replica hears nothing any more, and the last leader that it knew may be itself.
-  if (replica.condition === 'condemned' || replica.raft.leader === null) return null
-  return addressOf(parts, parts.map.nodeOf(group, replica.raft.leader))
+  if (replica.condition === 'condemned') return null
+  return addressOf(parts, parts.replicas.leaderOf(group))
 }
 
 const addressOf = ({ map }: NodeParts, node: DirId | null): string | null =>
@@ -71,10 +62,11 @@ const addressOf = ({ map }: NodeParts, node: DirId | null): string | null =>
  * one that has an older map may name this node, and a client would go back and forth between the two.
  */
 function hostElsewhere(parts: NodeParts, id: GroupId, turn: number): DirId | null {
-  const { replicas = [], change = null } = groupOf(parts, id) ?? {}
+  const { replicas = [], change = null } = parts.map.group(id) ?? {}
   const staying = replicas.filter(({ incarnation }) => change?.target.includes(incarnation) ?? true)
-  const self = parts.identity().dirId
-  return staying.some(({ node }) => node === self) ? null : (staying[turn % staying.length]?.node ?? null)
+  return staying.some(({ node }) => node === parts.self)
+    ? null
+    : (staying[turn % staying.length]?.node ?? null)
 }
 
 /** An open move has newer news of its slots than the map. Where one arrives nothing is told: it is served there in a moment. */
@@ -87,6 +79,3 @@ function whereSlotWent({ map, slotMoves }: NodeParts, slot: number, former: Grou
   const owner = map.map?.slots[slot] ?? 0
   return owner === 0 || owner === former ? null : owner
 }
-
-const groupOf = ({ map }: NodeParts, id: GroupId): MapGroup | undefined =>
-  map.map?.groups.find(({ group }) => group === id)

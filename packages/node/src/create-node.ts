@@ -11,9 +11,9 @@ import {
 } from '@quorate/protocol'
 import { asError, type Listener, type Network, type Runtime } from '@quorate/runtime'
 import type { SlotOwner } from '@quorate/state-machine'
-import { openStorage, type Storage } from '@quorate/storage'
+import { openStorage } from '@quorate/storage'
 import { CertificateWatch } from './life/certificate-watch.ts'
-import { Joining } from './life/joining.ts'
+import { readFounding } from './life/founding-file.ts'
 import { OwnLabels } from './life/own-labels.ts'
 import { Access } from './access/access.ts'
 import { Audit } from './access/audit.ts'
@@ -22,10 +22,8 @@ import { ClientAcceptor } from './doors/native/client-acceptor.ts'
 import { clientService } from './client-service.ts'
 import { type Guard, guardedNetwork, guardedTimers, guardWith } from './life/guarded-runtime.ts'
 import type { Founding } from './members/controller.ts'
-import { requestChange } from './members/request-change.ts'
 import { noPlan } from '@quorate/cluster'
-import type { HotWatch } from './report/hot/hot-watch.ts'
-import { watchHotKeys } from './report/hot/watch-hot-keys.ts'
+import { HotWatch } from './report/hot/hot-watch.ts'
 import type { NodeEvent } from './event.ts'
 import type { NodeOptions, QuorateNode } from './node.ts'
 import type { MemorySizes } from './group/memory-sizes.ts'
@@ -39,9 +37,11 @@ import { completeSettings } from './settings.ts'
 import { nodeMeasures } from './report/measures.ts'
 import { factsOf, readinessOf } from './report/readiness.ts'
 import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
-import { stayForCopies } from './life/stay-for-copies.ts'
 import { Ticker } from './life/ticker.ts'
 import { Turn } from './turn.ts'
+
+/** How often a node that leaves looks whether the copies have come that it waits for. */
+const COPIES_LOOK_MS = 100
 
 /** Makes a node; nothing is opened before `start`. Throws a RangeError if settings contradict each other. */
 export function createNode(options: NodeOptions): QuorateNode {
@@ -61,11 +61,9 @@ class Node implements QuorateNode {
   /** Size of the cluster that this node may form. */
   readonly #size: Pick<Founding, 'shards' | 'bytesMax'>
   #resolveHalted: (error: Error) => void = () => {}
-  #storage: Storage | null = null
   #parts: NodeParts | null = null
   #clients: ClientAcceptor | null = null
   #hot: HotWatch | null = null
-  #joining: Joining | null = null
   #certificates: CertificateWatch | null = null
   readonly #addresses: OwnAddresses
   readonly #access: Access
@@ -101,7 +99,7 @@ class Node implements QuorateNode {
     this.#size = { shards, bytesMax: maxBytes }
     const { runtime, peerNetwork } = options
     this.#memorySizes = ownMemorySizes(runtime.memory, options.memory)
-    this.#guard = guardWith((error) => this.#halt(error))
+    this.#guard = guardWith(this.#halt)
     const network = guardedNetwork(runtime.network, this.#guard)
     const { clock, random, disk, effort, memory } = runtime
     const timers = guardedTimers(runtime.timers, this.#guard)
@@ -115,15 +113,12 @@ class Node implements QuorateNode {
       ...(memory === undefined ? {} : { memory }),
     }
     this.#peerNetwork = peerNetwork === undefined ? network : guardedNetwork(peerNetwork, this.#guard)
-    this.#turn = new Turn(this.#runtime.timers, (error) => this.#halt(error))
+    this.#turn = new Turn(this.#runtime.timers, this.#halt)
     this.#ticker = new Ticker({
       runtime: this.#runtime,
       late: () => this.#parts?.late(),
-      tick: (now) => {
-        this.#parts?.tick()
-        this.#joining?.tick(now)
-      },
-      failed: (error) => this.#halt(error),
+      tick: (now) => this.#parts?.tick(now),
+      failed: this.#halt,
     })
     this.halted = new Promise((resolve) => {
       this.#resolveHalted = resolve
@@ -159,17 +154,29 @@ class Node implements QuorateNode {
   async leave(patienceMs: number): Promise<void> {
     await this.#starting?.catch(() => {})
     const parts = this.#parts
-    const isRunning = (): boolean => this.#phase === 'running' && this.#stopping === undefined
-    if (parts === null || !isRunning()) return
+    if (parts === null || !this.#goesOn()) return
     this.#isLeaving = true
     parts.fitness.leave()
     await handOver(parts.replicas.all(), this.#runtime)
-    await stayForCopies({
-      runtime: this.#runtime,
-      awaited: () => (isRunning() ? parts.copies.awaited() : []),
-      patienceMs,
-      event: (event) => this.#event(event),
-    })
+    await this.#stayForCopies(parts, patienceMs)
+  }
+
+  /** Waits until copies have come that take the place of this node's own (docs/internals/shards.md, "Copies on their way"). */
+  async #stayForCopies({ copies, now, timers }: NodeParts, patienceMs: number): Promise<void> {
+    const awaited = (): readonly number[] => (this.#goesOn() ? copies.awaited() : [])
+    const deadline = now() + patienceMs
+    let hasTold = false
+    for (let groups = awaited(); groups.length > 0 && now() < deadline; groups = awaited()) {
+      if (!hasTold) this.#event({ code: 'stop_waits', groups, atMostMs: patienceMs })
+      hasTold = true
+      await new Promise<void>((resolve) => {
+        timers.after(COPIES_LOOK_MS, resolve)
+      })
+    }
+  }
+
+  #goesOn(): boolean {
+    return this.#phase === 'running' && this.#stopping === undefined
   }
 
   async stop(): Promise<void> {
@@ -191,10 +198,10 @@ class Node implements QuorateNode {
   }
 
   status(): NodeStatus {
-    const { parts } = this.#running()
+    const parts = this.#running()
     const state =
-      this.#phase === 'halted' ? 'halted' : this.#storage?.identity.clusterId == null ? 'blank' : 'serving'
-    return nodeStatus(parts, this.#running().storage, {
+      this.#phase === 'halted' ? 'halted' : parts.storage.identity.clusterId === null ? 'blank' : 'serving'
+    return nodeStatus(parts, {
       state,
       name: this.#options.name,
       clientAddress: this.clientAddress,
@@ -235,9 +242,9 @@ class Node implements QuorateNode {
   }
 
   measures(): NodeMeasures | null {
-    if (this.#parts === null || this.#storage === null) return null
+    if (this.#parts === null) return null
     const certificates = this.#certificates?.report() ?? []
-    return { ...nodeMeasures(this.#parts, this.#storage, this.#clients), certificates }
+    return { ...nodeMeasures(this.#parts, this.#clients), certificates }
   }
 
   readiness(): ReadinessCheck[] {
@@ -250,7 +257,7 @@ class Node implements QuorateNode {
   }
 
   transferLeadership(group: number): boolean {
-    const replica = this.#running().parts.replicas.get(group)?.replica
+    const replica = this.#running().replicas.get(group)?.replica
     if (this.#phase !== 'running' || replica?.isLeader !== true) return false
     return transferLeadership(replica, () => true)
   }
@@ -268,17 +275,18 @@ class Node implements QuorateNode {
   }
 
   async #requestChange(request: AdminRequest): Promise<number> {
-    return requestChange(this.#running().parts, request)
+    return this.#running().meta.requestByNames(request)
   }
 
   async operate(operation: Operation): Promise<OperationAnswer> {
-    const { parts } = this.#running()
+    const parts = this.#running()
     if (this.#phase !== 'running') throw new Error('the node has ended')
-    return parts.membership.administration.operate(JSON.stringify(operation))
+    // The object is the host's, and may hold what JSON cannot, or change later. As a text it means the same here as at any other node.
+    return parts.router.operateJson(JSON.stringify(operation))
   }
 
   async record(group?: number): Promise<readonly string[]> {
-    const { replicas, flight } = this.#running().parts
+    const { replicas, flight } = this.#running()
     const hosted = [...replicas.all()].filter((one) => group === undefined || one.replica.group === group)
     if (hosted.length === 0) throw new RangeError(`no replica of group ${group} is hosted here`)
     const paths: string[] = []
@@ -286,9 +294,9 @@ class Node implements QuorateNode {
     return paths
   }
 
-  #running(): { readonly parts: NodeParts; readonly storage: Storage } {
-    if (this.#parts === null || this.#storage === null) throw new Error('the node is not started')
-    return { parts: this.#parts, storage: this.#storage }
+  #running(): NodeParts {
+    if (this.#parts === null) throw new Error('the node is not started')
+    return this.#parts
   }
 
   async #open(): Promise<void> {
@@ -307,15 +315,27 @@ class Node implements QuorateNode {
       segmentBytes: this.#settings.segmentBytes,
       retainBytes: this.#settings.retainBytes,
       onSynced: (ticket) => this.#guard(() => this.#synced(ticket)),
-      onFailure: (error) => this.#halt(error),
+      onFailure: this.#halt,
     })
     this.#closers.push(() => storage.close())
     this.#assertRunning()
-    this.#storage = storage
-    const joining = this.#makeJoining(storage)
-    this.#joining = joining
-    this.#addresses.check(joining.clusterId === null, (event) => this.#event(event))
-    const parts = this.#makeParts(storage, joining)
+    const founding = readFounding(storage)
+    this.#addresses.check(storage.identity.clusterId === null && founding === null, this.#event)
+    const parts = new NodeParts({
+      options: this.#options,
+      settings: this.#settings,
+      memorySizes: this.#memorySizes,
+      addresses: this.#addresses,
+      runtime,
+      peerNetwork: this.#peerNetwork,
+      storage,
+      turn: this.#turn,
+      founding,
+      size: this.#size,
+      isRunning: () => this.#phase === 'running',
+      event: this.#event,
+      halt: this.#halt,
+    })
     this.#parts = parts
     this.#closers.push(async () => {
       await parts.shardCopies.close()
@@ -325,35 +345,25 @@ class Node implements QuorateNode {
     parts.map.load()
     parts.plan.load()
     parts.copies.load()
-    parts.map.onChange((map) => {
-      parts.followMap(map)
-      this.#clients?.maps.changed()
-    })
+    parts.map.onChange(() => this.#clients?.maps.changed())
+    parts.plan.onChange(() => this.#clients?.checkAccess())
     await this.#listen(parts)
     this.#assertRunning()
     await parts.replicas.recover()
     this.#assertRunning()
     // Comes last, since a start that fails must say nothing, and must not count among the lives that peers may have met.
-    await parts.greeting.begin(storage, runtime.random)
+    await parts.greeting.begin()
     this.#assertRunning()
-    const forming = joining.begin()
+    const forming = parts.joining.begin()
     if (forming !== null) await forming
     this.#assertRunning()
     this.#ticker.start()
     parts.scrubber.start()
     const { certificates } = this.#options
-    const watch = new CertificateWatch(certificates, this.clientAddress, runtime.timers, (event) =>
-      this.#event(event),
-    )
+    const watch = new CertificateWatch(certificates, this.clientAddress, runtime.timers, this.#event)
     this.#certificates = watch
     this.#closers.push(async () => watch.close())
-    const labels = new OwnLabels({
-      dirId: storage.identity.dirId,
-      labels: this.#options.labels ?? {},
-      timers: runtime.timers,
-      operate: (operation) => parts.membership.administration.operate(JSON.stringify(operation)),
-      event: (event) => this.#event(event),
-    })
+    const labels = new OwnLabels(parts, this.#options.labels ?? {})
     this.#closers.push(async () => labels.close())
   }
 
@@ -362,56 +372,13 @@ class Node implements QuorateNode {
     if (this.#phase !== 'running') throw this.#haltReason ?? new Error('the node has ended')
   }
 
-  #makeJoining(storage: Storage): Joining {
-    return new Joining({
-      storage,
-      runtime: this.#runtime,
-      peerNetwork: this.#peerNetwork,
-      turn: this.#turn,
-      options: this.#options,
-      size: this.#size,
-      self: () => this.#self(),
-      node: () => this.#running().parts,
-      isRunning: () => this.#phase === 'running',
-      event: (event) => this.#event(event),
-      halt: (error) => this.#halt(error),
-    })
-  }
-
-  #makeParts(storage: Storage, joining: Joining): NodeParts {
-    const { name, bootstrap, join } = this.#options
-    const runtime = this.#runtime
-    return new NodeParts({
-      runtime,
-      peerNetwork: this.#peerNetwork,
-      storage,
-      settings: this.#settings,
-      memorySizes: this.#memorySizes,
-      turn: this.#turn,
-      name,
-      dataDirectory: this.#options.dataDirectory,
-      startedAt: runtime.clock.monotonicMs(),
-      self: () => this.#self(),
-      named: [...bootstrap, ...join.map((address) => ({ name: null, address }))],
-      own: () => [this.peerAddress, this.#addresses.peers.listens],
-      clusterId: () => joining.clusterId,
-      founding: () => joining.founding,
-      arrived: (caller) => joining.arrived(caller),
-      mapOffered: (caller, map) => joining.mapOffered(caller, map),
-      planChanged: () => this.#clients?.checkAccess(),
-      event: (event) => this.#event(event),
-      removed: (group, removals) => this.#options.removed?.(group, removals),
-      halt: (error) => this.#halt(error),
-    })
-  }
-
   async #listen(parts: NodeParts): Promise<void> {
     const { clients: own, peers } = this.#addresses
-    const hot = watchHotKeys(parts, this.#runtime)
+    const hot = new HotWatch(parts)
     this.#hot = hot
     const clients = new ClientAcceptor({
       turn: this.#turn,
-      service: clientService(parts, this.#options.name, {
+      service: clientService(parts, {
         status: () => this.status(),
         tokenUses: () => clients.tokenReport(parts.plan.record.plan.tokens),
       }),
@@ -420,7 +387,7 @@ class Node implements QuorateNode {
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,
       access: this.#access,
-      audit: new Audit(parts.now, (event) => this.#event(event)),
+      audit: new Audit(parts.now, this.#event),
     })
     this.#clients = clients
     peers.bound(this.#opened(await this.#peerNetwork.listen(peers.listens, parts.pairs.acceptor.accept)))
@@ -433,15 +400,9 @@ class Node implements QuorateNode {
     return listener.address
   }
 
-  #self(): MapNode {
-    const { peerAddress, clientAddress } = this
-    const { dirId, name } = this.#running().storage.identity
-    return { dirId, name, peerAddress, clientAddress }
-  }
-
   /** Returns this node as the map has it; null if it is not in the map. */
   #known(): MapNode | null {
-    return this.#parts?.map.node(this.#parts.identity().dirId) ?? null
+    return this.#parts?.map.node(this.#parts.self) ?? null
   }
 
   #synced(ticket: number): void {
@@ -450,7 +411,7 @@ class Node implements QuorateNode {
     this.#parts?.replicas.synced(ticket)
   }
 
-  #event(event: NodeEvent): void {
+  readonly #event = (event: NodeEvent): void => {
     const { log } = this.#options
     if (log === undefined) return
     // People know nodes by their names, and no peer by the identity of its directory.
@@ -460,7 +421,7 @@ class Node implements QuorateNode {
   }
 
   /** Halts the node, as it can no longer keep a promise. It says nothing more to anybody. */
-  #halt(reason: Error): void {
+  readonly #halt = (reason: Error): void => {
     if (this.#phase === 'halted' || this.#phase === 'stopped') return
     this.#phase = 'halted'
     this.#haltReason = reason
@@ -474,11 +435,11 @@ class Node implements QuorateNode {
   /** Silences the node at once, then closes what is open, in the reverse order of opening. */
   #closeAll(reason: Error): Promise<void> {
     this.#ticker.stop()
-    this.#joining?.close()
+    this.#parts?.joining.close()
     this.#hot?.close()
     this.#clients?.close()
-    this.#parts?.membership.administration.close()
-    this.#parts?.moving.close()
+    this.#parts?.router.close()
+    this.#parts?.slotMover.close()
     this.#parts?.pairs.close()
     this.#parts?.replicas.close()
     this.#turn.stop()

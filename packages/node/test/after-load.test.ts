@@ -5,12 +5,13 @@ import { AfterLoad } from '../src/life/after-load.ts'
 const MIB = 2 ** 20
 
 it('collects once after each load, when the last checkpoint is over and only a little is written', () => {
-  const seen = { now: 0, bytesWritten: 0, changedBytes: 0, collected: 0 }
+  const seen = { now: 0, bytesWritten: 0, collected: 0 }
+  const memory = { bytes: 0 }
   const afterLoad = new AfterLoad({
-    memory: { collect: () => (seen.collected += 1) },
+    processMemory: { collect: () => (seen.collected += 1) },
     now: () => seen.now,
-    bytesWritten: () => seen.bytesWritten,
-    changedBytes: () => seen.changedBytes,
+    journal: seen,
+    memory,
   })
   const wait = (ms: number, bytesPerTick: number): void => {
     for (const end = seen.now + ms; seen.now < end; seen.now += 100) {
@@ -22,10 +23,10 @@ it('collects once after each load, when the last checkpoint is over and only a l
   expect(seen.collected).toBe(0)
   wait(10_000, MIB)
   expect(seen.collected).toBe(0)
-  seen.changedBytes = 30 * MIB
+  memory.bytes = 30 * MIB
   wait(10_000, 0)
   expect(seen.collected).toBe(0)
-  seen.changedBytes = 0
+  memory.bytes = 0
   wait(4_000, 4_096)
   expect(seen.collected).toBe(0)
   wait(600_000, 4_096)

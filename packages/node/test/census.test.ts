@@ -14,7 +14,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { answerCensus } from '../src/moving/answer-census.ts'
 import { decidedSlots, Progress } from '../src/moving/next-task.ts'
-import { SlotMoves } from '../src/moving/slot-moves.ts'
+import { SlotMover } from '../src/moving/slot-mover.ts'
 import { MovingWorld } from './support/moving-world.ts'
 import { RecoveredWorld } from './support/recovered-world.ts'
 
@@ -104,23 +104,25 @@ test('a census begins once all nodes know its questions', async () => {
   const map = { ...emptyShardMap('c'.repeat(32)), groups: [group] }
   const census = { number: 9, shards: [{ group: 1, doubt: 0 }], slots: [0] }
   let level = levels.slotMoves - 1
-  const part = new SlotMoves({
+  const part = new SlotMover({
     self: 'a',
     boot: 1,
     timers: time.timers,
     now: () => time.nowMs,
-    moves: () => [],
-    shard: () => null,
-    leaderOf: () => null,
-    hostsOf: () => ['b'],
-    send: (_, frame) => void asked.push(frame),
-    metaState: () => ({
-      map,
-      plan: { ...noPlan, plan: { ...noPlan.plan, level } },
-      slots: { ...noSlotRecord, census },
-    }),
-    recovered: () => [],
-    report: () => {},
+    slotMoves: { moves: [] },
+    replicas: { get: () => undefined, all: () => [], leaderOf: () => null },
+    map: { hostsOf: () => ['b'] },
+    pairs: { send: (_, frame) => void asked.push(frame) },
+    meta: {
+      get leaderState() {
+        return {
+          map,
+          plan: { ...noPlan, plan: { ...noPlan.plan, level } },
+          slots: { ...noSlotRecord, census },
+        }
+      },
+      report: () => {},
+    },
     event: () => {},
     halt: (error) => expect.fail(error.message),
   })

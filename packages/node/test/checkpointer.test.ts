@@ -20,7 +20,7 @@ interface Fake {
   readonly wanted: { group: number; index: number }[]
   readonly compacted: unknown[]
   /** No replica needs the log up to this index. */
-  readonly needed: { upTo: number }
+  readonly sender: { logMayGoUpTo: number }
 }
 
 function fake(): Fake {
@@ -37,7 +37,7 @@ function fake(): Fake {
   }
   const wanted: Fake['wanted'] = []
   const compacted: unknown[] = []
-  const needed = { upTo: Infinity }
+  const sender = { logMayGoUpTo: Infinity }
   const state = {
     get appliedIndex() {
       return replica.appliedIndex
@@ -58,40 +58,41 @@ function fake(): Fake {
       return store.checkpointNumber
     },
   }
+  const hosted = {
+    sender,
+    replica: {
+      group: 1,
+      incarnation: 1,
+      condition: 'live',
+      installing: false,
+      generation: 1,
+      state,
+      released: () => {},
+      raft: replica,
+      get firstIndex() {
+        return replica.firstIndex
+      },
+      step: (input: { readonly index: number }) => {
+        compacted.push(input)
+        replica.firstIndex = input.index + 1
+      },
+      appliedConfiguration: configuration,
+      appliedConfigurationIndex: 0,
+    },
+  }
+  const log = { stats: { bytesWritten: 0 }, syncedPosition: 0, compactionWanted: () => wanted }
   const parts: unknown = {
-    store,
-    log: { stats: { bytesWritten: 0 }, syncedPosition: 0, compactionWanted: () => wanted },
+    storage: { store, log, sizes: { checkpointLogBytesMax: Infinity } },
     timers,
     settings: { checkpointMsMin: 100, checkpointMsMax: 10_000, checkpointLogBytes: 1_000 },
     now: () => clock.monotonicMs(),
-    replicas: () => [
-      {
-        group: 1,
-        incarnation: 1,
-        condition: 'live',
-        installing: false,
-        generation: 1,
-        state,
-        released: () => {},
-        raft: replica,
-        get firstIndex() {
-          return replica.firstIndex
-        },
-        step: (input: { readonly index: number }) => {
-          compacted.push(input)
-          replica.firstIndex = input.index + 1
-        },
-        appliedConfiguration: configuration,
-        appliedConfigurationIndex: 0,
-      },
-    ],
+    replicas: { get: (group: number) => (group === 1 ? hosted : undefined), all: () => [hosted] },
     journal: {
       append: (record: unknown) => compacted.push(record),
       whenSynced: () => synced.whenSynced(replica.appliedIndex),
     },
-    logBytesMax: Infinity,
+    memorySizes: { changedBytesMax: Infinity },
     reclaimer: { look: () => {}, close: () => {} },
-    logMayGoUpTo: () => needed.upTo,
     halt: (error: Error) => {
       throw error
     },
@@ -104,7 +105,7 @@ function fake(): Fake {
     log: synced,
     wanted,
     compacted,
-    needed,
+    sender,
   }
 }
 
@@ -147,7 +148,7 @@ describe('a checkpoint that somebody waits for', () => {
 
 describe('the log', () => {
   it('is let go behind a durable checkpoint as far as it asks, and no further: followers may still need the rest', async () => {
-    const { time, checkpointer, replica, log, wanted, compacted, needed } = fake()
+    const { time, checkpointer, replica, log, wanted, compacted, sender } = fake()
     wanted.push({ group: 1, index: 4 })
     checkpointer.compact()
     expect(compacted).toEqual([])
@@ -163,14 +164,14 @@ describe('the log', () => {
       { kind: 'compacted', index: 4, term: 2, checkpoint: 1, configurationIndex: 3 },
     ])
     // Nothing that a replica needs is deleted.
-    needed.upTo = 6
+    sender.logMayGoUpTo = 6
     wanted.splice(0, 1, { group: 1, index: 8 })
     checkpointer.compact()
     checkpointer.compact()
     expect(compacted.slice(2)).toMatchObject([{ index: 6 }, { index: 6, term: 2 }])
     // Nothing behind the checkpoint is deleted. Everything up to it is, also if the log asks for more: it may grow faster than
     // checkpoints are made.
-    needed.upTo = Infinity
+    sender.logMayGoUpTo = Infinity
     wanted.splice(0, 1, { group: 1, index: 12 })
     checkpointer.compact()
     checkpointer.compact()

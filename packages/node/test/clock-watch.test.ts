@@ -8,7 +8,7 @@ function watched(): {
   readonly pass: (ms: number) => void
 } {
   const at = { now: 5_000, wall: 1_000_000 }
-  const watch = new ClockWatch({ now: () => at.now, wallMs: () => at.wall })
+  const watch = new ClockWatch({ monotonicMs: () => at.now, wallMs: () => at.wall })
   watch.ticked()
   const pass = (ms: number): void => {
     at.now += ms

@@ -1,8 +1,10 @@
 // Leaderships are spread by transfers: the plan converges, never hands back, and ends within one if placement is even.
 import { describe, expect, it, vi } from 'vitest'
+import { noPlan } from '@quorate/cluster'
 import type { PeerFrame } from '@quorate/protocol'
-import { type BalancerParts, LeaderBalancer } from '../src/members/leader-balancer.ts'
-import type { Replica } from '../src/group/replica.ts'
+import { LeaderBalancer } from '../src/members/leader-balancer.ts'
+import { Idleness } from '../src/heartbeat/idleness.ts'
+import type { Hosted } from '../src/hosting/host-replica.ts'
 import { TestCluster } from './support/cluster.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
@@ -12,24 +14,27 @@ it('a node that has much to apply says nothing of what it leads, so that nothing
   const said: PeerFrame[] = []
   const replica = { group: 1, isLeader: false, isBehind: true }
   let now = 0
-  let disturbances = 0
   let passes = 0
-  const parts: Partial<BalancerParts> = {
-    everyMs: 100,
+  const idleness = new Idleness()
+  const balancer = new LeaderBalancer({
     self: 'n1',
-    rule: () => 'auto',
-    hostOf: (node) => node,
-    isDrained: () => false,
-    disturbances: () => disturbances,
-    replicas: () => {
-      passes += 1
-      return [replica as unknown as Replica]
-    },
+    settings: { balanceLeadersMs: 100 },
     now: () => now,
-    draw: () => 0.5,
-    broadcast: (frame) => said.push(frame),
-  }
-  const balancer = new LeaderBalancer(parts as BalancerParts)
+    random: { next: () => 0.5 },
+    effort: undefined,
+    map: { node: () => null, nodeOf: () => null, changeOf: () => null, incarnationAt: () => null },
+    plan: { record: noPlan, isDrained: () => false },
+    nodes: { isFit: () => true },
+    replicas: {
+      get: () => undefined,
+      all: () => {
+        passes += 1
+        return [{ replica } as unknown as Hosted]
+      },
+    },
+    idleness,
+    pairs: { broadcastLater: (frame) => said.push(frame) },
+  })
   const look = (): number => {
     now += 200
     balancer.tick()
@@ -37,7 +42,7 @@ it('a node that has much to apply says nothing of what it leads, so that nothing
   }
   expect([look(), look()]).toEqual([0, 0])
   replica.isBehind = false
-  disturbances += 1
+  idleness.disturb()
   expect([look(), look()]).toEqual([1, 2])
   // The balancer does not look again while nothing happens, as there may be a thousand replicas.
   expect(passes).toBe(2)

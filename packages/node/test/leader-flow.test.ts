@@ -1,8 +1,11 @@
 // Where the leaders of many shards go, how fast, and by which ways: real balancers over replicas that only know who leads them.
-import type { DirId, LeaderRule } from '@quorate/protocol'
+import { noPlan } from '@quorate/cluster'
+import type { LeaderRule } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import type { Replica } from '../src/group/replica.ts'
+import { Idleness } from '../src/heartbeat/idleness.ts'
+import type { Hosted } from '../src/hosting/host-replica.ts'
 import { type BalancerParts, LeaderBalancer } from '../src/members/leader-balancer.ts'
 
 const LOOK_MS = 500
@@ -32,8 +35,8 @@ class World {
   readonly #options: WorldOptions
   readonly #busyMs: number[]
   readonly #balancers: LeaderBalancer[]
+  readonly #idleness = new Idleness()
   #leaving = 0
-  #disturbances = 0
 
   constructor(options: WorldOptions) {
     const { nodes, shards, first } = options
@@ -67,33 +70,34 @@ class World {
 
   #partsOf(node: number): BalancerParts {
     const { rule, shards } = this.#options
-    const random = createSeededRandom(node + 1)
-    const replicas = Array.from({ length: shards }, (_, shard) => this.#replica(shard, node))
-    const parts: Partial<BalancerParts> = {
-      everyMs: LOOK_MS,
+    const hosted = Array.from(
+      { length: shards },
+      (_, shard) => ({ replica: this.#replica(shard, node) }) as Hosted,
+    )
+    return {
       self: name(node),
-      effort: { busyMs: () => this.#busyMs[node] ?? 0, freeCpus: () => 2 },
-      rule: () => rule,
-      hostOf: (of) => of,
-      map: {
-        changeOf: () => null,
-        nodeOf: (_group: number, voter: number) => name(voter),
-        incarnationAt: (_group: number, of: DirId) => Number(of.slice(1)),
-      } as unknown as BalancerParts['map'],
-      replicas: () => replicas,
-      replica: (group) => replicas[group - 1],
-      disturbances: () => this.#disturbances,
+      settings: { balanceLeadersMs: LOOK_MS },
       now: () => this.nowMs,
-      draw: () => random.next(),
-      isDrained: () => false,
-      isHealthy: () => true,
-      broadcast: (frame) => {
-        if (frame.type !== 'load') return
-        for (const [other, balancer] of this.#balancers.entries())
-          if (other !== node) balancer.heard(name(node), frame)
+      random: createSeededRandom(node + 1),
+      effort: { busyMs: () => this.#busyMs[node] ?? 0, freeCpus: () => 2 },
+      map: {
+        node: (dirId) => ({ dirId, name: dirId, peerAddress: `${dirId}:1`, clientAddress: `${dirId}:2` }),
+        changeOf: () => null,
+        nodeOf: (_group, voter) => name(voter),
+        incarnationAt: (_group, of) => Number(of.slice(1)),
+      },
+      plan: { record: { ...noPlan, plan: { ...noPlan.plan, leaders: rule } }, isDrained: () => false },
+      nodes: { isFit: () => true },
+      replicas: { get: (group) => hosted[group - 1], all: () => hosted },
+      idleness: this.#idleness,
+      pairs: {
+        broadcastLater: (frame) => {
+          if (frame.type !== 'load') return
+          for (const [other, balancer] of this.#balancers.entries())
+            if (other !== node) balancer.heard(name(node), frame)
+        },
       },
     }
-    return parts as BalancerParts
   }
 
   #replica(shard: number, node: number): Replica {
@@ -117,7 +121,7 @@ class World {
         if (this.#options.refusing?.has(to) === true) return
         this.leaders[shard] = to
         this.moves[shard] = (this.moves[shard] ?? 0) + 1
-        this.#disturbances += 1
+        this.#idleness.disturb()
       },
     }
     return replica as unknown as Replica

@@ -1,17 +1,20 @@
 // When the first command is taken that older versions do not know.
+import { noPlan } from '@quorate/cluster'
 import type { OperationAnswer } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { LevelGate } from '../src/access/level-gate.ts'
 
 it('asks once for it to be allowed, and says soon that a node is too old', async () => {
-  let [asked, level, nowMs] = [0, 1, 0]
+  let [asked, nowMs] = [0, 0]
+  const recordOf = (level: number) => ({ ...noPlan, plan: { ...noPlan.plan, level } })
+  const plan = { record: recordOf(1) }
   const answers: OperationAnswer[] = [
     { ok: false, code: 'NO_LEADER', message: 'nobody decides' },
     { ok: false, code: 'MIXED_VERSIONS', message: 'n2 is older' },
   ]
   const gate = new LevelGate({
-    level: () => level,
-    raise: async () => answers[asked++] ?? { ok: true, view: null },
+    plan,
+    router: { operate: async () => answers[asked++] ?? { ok: true, view: null } },
     now: () => nowMs,
   })
   expect([gate.refusal(3), gate.refusal(3)]).toEqual(['OVERLOADED', 'OVERLOADED'])
@@ -23,6 +26,6 @@ it('asks once for it to be allowed, and says soon that a node is too old', async
   nowMs = 2_000
   expect([gate.refusal(3), asked]).toEqual(['OVERLOADED', 3])
   expect(gate.refusal(1)).toBe(null)
-  level = 3
+  plan.record = recordOf(3)
   expect(gate.refusal(3)).toBe(null)
 })

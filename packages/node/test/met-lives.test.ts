@@ -12,12 +12,14 @@ async function keptTwice(
   let writes = 0
   const failures: Error[] = []
   const lives = new MetLives({
-    read: () => null,
-    write: async () => {
-      writes += 1
-      if (writes === 1 && first !== null) throw first
+    storage: {
+      readFile: () => null,
+      writeFile: async () => {
+        writes += 1
+        if (writes === 1 && first !== null) throw first
+      },
     },
-    failed: (error) => void failures.push(error),
+    halt: (error) => void failures.push(error),
   })
   lives.keep(LIVES)
   await new Promise((resolve) => setImmediate(resolve))

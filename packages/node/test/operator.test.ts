@@ -13,10 +13,11 @@ import {
 import { createSeededRandom } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
 import { dirId, mapOf } from '../../cluster/test/placement-world.ts'
-import type { SmallFile } from '../src/members/kept-file.ts'
-import { Operator } from '../src/members/operator.ts'
+import { NodeViews } from '../src/members/node-views.ts'
+import { OperationExecutor } from '../src/members/operation-executor.ts'
 import { Placement } from '../src/members/placement.ts'
 import { PlanHolder } from '../src/members/plan-holder.ts'
+import { defaultSettings } from '../src/settings.ts'
 
 const MIB = 1_048_576
 
@@ -30,43 +31,32 @@ async function changed(
 ) {
   const self = dirId(1)
   const levelOf = (node: string): number | null => known[node === dirId(2) ? 0 : 1] ?? null
-  const isHeard = (node: string): boolean => node === self || levelOf(node) !== null
+  const isHeard = (node: string): boolean => levelOf(node) !== null
   const map = { ...mapOf(3, [[1, 2, 3]]), slots: new Uint32Array(limits.slots).fill(1) }
   const state = { open: true, map, plan, slots: noSlotRecord } as MetaState
   const proposed: string[] = []
-  const operator = new Operator({
+  const settings = defaultSettings
+  const heard = { isHeard, isFit: isHeard, fitnessOf: () => 'fit' as const }
+  const nodes = new NodeViews({ self, heard, pairs: { levelOf } })
+  const forecast = { maxBytesLeast: 30 * MIB, bytes: 5, entries: 1, ms: 100 }
+  const executor = new OperationExecutor({
+    settings,
     random: createSeededRandom(1),
-    self,
-    placement: new Placement({
-      self,
-      replaceAfterMs: 0,
-      retireMs: 120_000,
-      isHeard,
-      mayJoin: isHeard,
-      fitnessOf: () => 'fit',
-      tells: isHeard,
-      knowsMachines: () => true,
-    }),
-    state: () => state,
-    replica: () => undefined,
-    request: async (command) => {
-      const text = 'textFor' in command ? command.textFor(state) : null
-      return text === null ? 0 : proposed.push(text)
+    nodes,
+    placement: new Placement({ self, settings, nodes }),
+    map: { node: () => null, nodeOf: () => null },
+    replicas: { get: () => undefined },
+    meta: {
+      state,
+      request: async (command) => {
+        const text = 'textFor' in command ? command.textFor(state) : null
+        return text === null ? 0 : proposed.push(text)
+      },
     },
-    nodeOf: () => null,
-    isHeard,
-    levelOf,
-    isHealthy: isHeard,
-    shardBytesMin: limits.shardBytesMin,
-    forecast: () => null,
-    ask: async () => ({
-      ok: true,
-      view: null,
-      forecast: { maxBytesLeast: 30 * MIB, bytes: 5, entries: 1, ms: 100 },
-    }),
+    router: { operate: async () => ({ ok: true, view: null, forecast }) },
   })
-  const answer = await operator.carryOut({ do: 'change', change })
-  const seen = await operator.carryOut({ do: 'view', change })
+  const answer = await executor.carryOut({ do: 'change', change })
+  const seen = await executor.carryOut({ do: 'view', change })
   const codeOf = (one: OperationAnswer): string => (one.ok ? 'ok' : one.code)
   return { code: codeOf(answer), proposed: proposed.length, seen: codeOf(seen) }
 }
@@ -117,17 +107,23 @@ describe('a change of what the cluster keeps', () => {
   })
 })
 
-function noFile(): SmallFile & { bytes: Uint8Array | null } {
-  const file = {
-    bytes: null as Uint8Array | null,
-    read: () => file.bytes,
-    write: (bytes: Uint8Array) => ((file.bytes = bytes), Promise.resolve()),
-  }
-  return file
+interface File {
+  bytes: Uint8Array | null
 }
 
-function holderOf(file: SmallFile, heard: (record: PlanRecord) => void = () => {}): PlanHolder {
-  const holder = new PlanHolder(heard, file, (error) => expect.fail(error.message))
+const noFile = (): File => ({ bytes: null })
+
+function holderOf(file: File, heard: (record: PlanRecord) => void = () => {}): PlanHolder {
+  const holder = new PlanHolder({
+    storage: {
+      readFile: () => file.bytes,
+      writeFile: async (_name, bytes) => {
+        file.bytes = bytes
+      },
+    },
+    halt: (error) => expect.fail(error.message),
+  })
+  holder.onChange(heard)
   holder.load()
   return holder
 }

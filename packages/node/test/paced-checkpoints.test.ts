@@ -6,7 +6,7 @@ import { PacedCheckpoints } from '../src/checkpoint/paced-checkpoints.ts'
 it('the node makes one at a time, and rests four times as long, also after one that has failed', async () => {
   const time = new VirtualTime()
   const began: number[] = []
-  const checkpoints = {
+  const checkpointer = {
     now: (group: number): Promise<number> => {
       began.push(time.nowMs)
       return new Promise((resolve, reject) => {
@@ -14,7 +14,7 @@ it('the node makes one at a time, and rests four times as long, also after one t
       })
     },
   }
-  const paced = new PacedCheckpoints({ checkpoints, timers: time.timers, now: () => time.nowMs })
+  const paced = new PacedCheckpoints({ checkpointer, timers: time.timers, now: () => time.nowMs })
   const ends = Promise.allSettled([1, 2, 3].map((group) => paced.make(group)))
   await time.run(200)
   expect(began).toEqual([0, 50, 100])

@@ -49,24 +49,32 @@ class Side {
     })
     this.heard = new HeardPeers(dirId, this.process.clock)
     this.pairs = new Pairs({
-      network: world.hub.networkFor(dirId),
-      runtime: { clock: this.process.clock, timers, random: createSeededRandom(1) },
+      self: dirId,
+      boot: 1,
+      peerNetwork: world.hub.networkFor(dirId),
+      clock: this.process.clock,
+      now: () => this.process.clock.monotonicMs(),
+      timers,
+      random: createSeededRandom(1),
       turn: new Turn(timers, (error) => {
         throw error
       }),
-      neededLevel: () => this.neededLevel,
+      plan: this,
       rounds: this.rounds,
       quiet: this.#quiet(receiver),
       heard: this.heard,
       identity: () => ({ dirId, boot: 1, clusterId: null, mapEpoch: 0 }),
       map: { node: nodeOf, isRemoved: () => false },
-      named: [],
-      own: () => [],
-      metFile: { read: () => null, write: () => Promise.resolve(), failed: nothing },
+      options: { bootstrap: [], join: [] },
+      addresses: { peers: { listens: nodeOf(dirId).peerAddress } },
+      ownNode: () => nodeOf(dirId),
+      storage: { readFile: () => null, writeFile: () => Promise.resolve() },
       greeting: { hello: (to) => helloOf(dirId, (this.#links += 1), { features: peerFeatures(level), to }) },
       journal: { whenSynced: () => Promise.resolve(), syncedPosition: 0 },
       fitness: this.disk,
-      listener: { arrived: nothing, received: nothing, linked: nothing, refused: nothing, event: nothing },
+      listener: { arrived: nothing, received: nothing, linked: nothing, refused: nothing },
+      event: nothing,
+      halt: nothing,
     })
   }
 

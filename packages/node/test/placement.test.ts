@@ -18,8 +18,8 @@ class Leader {
   readonly world: World
   /** Whom each node misses, by number. */
   readonly missing = new Map<number, readonly number[]>()
-  /** Nodes of an older version tell nothing. */
-  readonly mute = new Set<number>()
+  /** Nodes of an older version. */
+  readonly older = new Set<DirId>()
   #ticks = 0
 
   constructor(map: ShardMap, plan: Partial<ClusterPlan> = {}) {
@@ -27,13 +27,13 @@ class Leader {
     const isHeard = (node: DirId): boolean => !this.#misses(1).includes(node)
     this.placement = new Placement({
       self: dirId(1),
-      replaceAfterMs: REPLACE_AFTER_MS,
-      retireMs: 120_000,
-      isHeard,
-      mayJoin: isHeard,
-      fitnessOf: (node) => (isHeard(node) ? 'fit' : null),
-      knowsMachines: (node) => !this.#isOlder(node),
-      tells: (node) => isHeard(node) && !this.#isOlder(node),
+      settings: { replaceAfterMs: REPLACE_AFTER_MS, retireMs: 120_000 },
+      nodes: {
+        isHeard,
+        isFit: isHeard,
+        fitnessOf: (node) => (isHeard(node) ? 'fit' : null),
+        knows: (node) => !this.older.has(node),
+      },
     })
   }
 
@@ -65,18 +65,14 @@ class Leader {
     return { map, plan: planRecord(1, planText(plan)) } as MetaState
   }
 
-  #isOlder(node: DirId): boolean {
-    return nodes.some((at) => dirId(at) === node && this.mute.has(at))
-  }
-
   #misses(at: number): DirId[] {
     return (this.missing.get(at) ?? []).map(dirId)
   }
 
   #tell(): void {
     for (const at of nodes)
-      if (!this.mute.has(at) && (at === 1 || !this.#misses(1).includes(dirId(at))))
-        this.placement.found(dirId(at), { type: 'findings', condemned: [], silent: this.#misses(at) })
+      if (at === 1 || !this.#misses(1).includes(dirId(at)))
+        this.placement.toldFindings(dirId(at), { type: 'findings', condemned: [], silent: this.#misses(at) })
   }
 }
 
@@ -95,9 +91,9 @@ it('asks for a refused change again only after a second, as each try is an entry
 it('moves a copy off a machine that has two of three once no older node is heard, which would move it back', () => {
   const leader = new Leader(mapOf(NODES, [[1, 2, 3]], meta))
   leader.world.standOn([1, 2, 2, 4, 5])
-  leader.mute.add(5)
+  leader.older.add(dirId(5))
   expect(leader.pass(2_000)).toEqual([])
-  leader.mute.clear()
+  leader.older.clear()
   expect(leader.pass(1_000)).toMatchObject([{ type: 'assign', group: 1 }])
 })
 
@@ -108,10 +104,11 @@ describe('a node is lost', () => {
     ['most of the others miss it', 'lost', [1, 2, 4], []],
     ['it is missed by half of those that can tell', 'silent', [1], [4, 5]],
     ['it is missed by most of those that can tell', 'lost', [1, 2], [4, 5]],
-  ])('or not where %s: %s', (_, state, missedBy, mute) => {
+  ])('or not where %s: %s', (_, state, missedBy, unheard) => {
     const leader = new Leader(onThree())
-    for (const at of mute) leader.mute.add(at)
     for (const at of missedBy) leader.missing.set(at, [3])
+    // Nodes that the one that decides does not hear cannot tell it anything.
+    leader.missing.set(1, [3, ...unheard])
     leader.pass(REPLACE_AFTER_MS - 1_000)
     expect(leader.stateOf(3)).toBe('silent')
     leader.pass(SLACK_MS)

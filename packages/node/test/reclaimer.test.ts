@@ -23,8 +23,8 @@ function worldOf(lives: readonly number[]) {
       return world.isLow
     },
   }
-  const shards = () => lives.map((bytes, at) => ({ group: at + 1, bytes }))
-  return { world, reclaimer: new Reclaimer({ storage, shards } as unknown as ReclaimerParts) }
+  const replicas = { storedByShard: () => lives.map((bytes, at) => ({ group: at + 1, bytes })) }
+  return { world, reclaimer: new Reclaimer({ storage, replicas } as unknown as ReclaimerParts) }
 }
 
 it('merges the files of shards of which much was deleted, once', async () => {

@@ -151,7 +151,7 @@ describe('the scrubber', () => {
     world.replica(1).condition = 'stopped'
     world.replica(2).condition = 'condemned'
     const pages = countPages(world)
-    await world.pass({ checkpoints: { durableHead: () => null, exclusively: world.exclusively } })
+    await world.pass({ checkpointer: { durableHead: () => null, exclusively: world.exclusively } })
     await world.pass()
     expect(pages()).toBe(0)
   })
@@ -198,7 +198,7 @@ describe('the pace of the scrubber', () => {
       const world = await ScrubWorld.open([1])
       const readAt: number[] = []
       countPages(world, () => readAt.push(world.time.nowMs))
-      await world.pass({ storedBytes: () => storedBytes })
+      await world.pass({ storedBytes })
       expect(readAt.length).toBeGreaterThan(3)
       for (const [at, moment] of readAt.slice(1).entries()) {
         const passed = Math.round((moment - (readAt[at] ?? 0)) * 1_000) / 1_000
@@ -213,7 +213,7 @@ describe('the pace of the scrubber', () => {
     const world = await ScrubWorld.open([1, 2, 3])
     const groups: number[] = []
     countViews(world, (group) => groups.push(group))
-    await world.pass({ draw: () => 0.5 })
+    await world.pass({ draw: 0.5 })
     expect(groups).toEqual([2, 3, 1])
   })
 })

@@ -29,12 +29,14 @@ function copiesOf(next: () => Promise<readonly StateRow[]>) {
   }
   const views = { closed: 0 }
   const copies = new ShardCopies({
-    store: {
-      openSnapshot: () => ({ next, seek: () => {}, close: async () => void (views.closed += 1) }),
+    storage: {
+      lowOnSpace: false,
+      store: {
+        openSnapshot: () => ({ next, seek: () => {}, close: async () => void (views.closed += 1) }),
+      },
     },
-    checkpoints: { now: async () => 1, exclusively: (work) => work(), durableHead: () => head },
-    replica: () => replica,
-    isFull: () => false,
+    checkpointer: { now: async () => 1, exclusively: (work) => work(), durableHead: () => head },
+    replicas: { get: () => ({ replica }) },
     timers: time.timers,
     now: () => time.nowMs,
     event: () => {},

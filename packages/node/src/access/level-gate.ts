@@ -1,13 +1,11 @@
 // Keeps what older versions cannot read out of the logs until every node knows it.
-import type { ErrorCode, OperationAnswer } from '@quorate/protocol'
+import type { PlanRecord } from '@quorate/cluster'
+import { type ErrorCode, levels, type Operation, type OperationAnswer } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
 
-export interface LevelGateParts {
-  /** Returns the level of the plan, as this node knows it. */
-  readonly level: () => number
-  /** Asks the node that decides to raise the level, which keeps older versions out from then on. */
-  readonly raise: (level: number) => Promise<OperationAnswer>
-  /** Monotonic ms. */
-  readonly now: () => number
+export interface LevelGateParts extends Pick<NodeContext, 'now'> {
+  readonly plan: { readonly record: PlanRecord }
+  readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
 /** An older node that is in the way is looked for again after so long. */
@@ -24,17 +22,20 @@ export class LevelGate {
 
   /** Returns null if a command that needs this level may be proposed now. The first one in the life of a cluster has to wait for a moment. */
   refusal(level: number): ErrorCode | null {
-    const { now } = this.#parts
-    if (this.#parts.level() >= level) return null
+    const { plan, now } = this.#parts
+    if (plan.record.plan.level >= level) return null
     if (now() < this.#refusedUntil) return 'MIXED_VERSIONS'
     if (!this.#isAsking) void this.#raise(level)
     return 'OVERLOADED'
   }
 
+  /** Asks the node that decides to raise the level, which keeps older versions out from then on. */
   async #raise(level: number): Promise<void> {
-    const { raise, now } = this.#parts
+    const { router, now } = this.#parts
     this.#isAsking = true
-    const answer = await raise(level)
+    // Nodes of 02fa112, of which one may decide, know no other name for this level.
+    const change = level === levels.transactions ? { transactions: true as const } : { level }
+    const answer = await router.operate({ do: 'change', change })
     this.#isAsking = false
     // An older version that leads the meta group does not know the level.
     const isOlder = !answer.ok && (answer.code === 'MIXED_VERSIONS' || answer.code === 'BAD_REQUEST')

@@ -1,30 +1,29 @@
 // Writes what apply changed into the state store, whole replicas at a time, and then lets the log be deleted up to there
 // (docs/internals/storage.md).
 import { encodeConfiguration } from '@quorate/protocol'
-import type { ReplicaCheckpoint, ReplicaHead, StateStore, WriteAheadLog } from '@quorate/storage'
-import { asError, type Timer, type Timers } from '@quorate/runtime'
+import type { ReplicaCheckpoint, ReplicaHead, Storage } from '@quorate/storage'
+import { asError, type Timer } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
+import type { MemorySizes } from '../group/memory-sizes.ts'
 import type { Journal } from '../journal.ts'
-import type { NodeSettings } from '../settings.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Reclaimer } from './reclaimer.ts'
 
-export interface CheckpointerParts {
-  readonly store: StateStore
-  readonly log: WriteAheadLog
-  /** A small disk, or little memory, wants checkpoints more often than the settings. */
-  readonly logBytesMax: number
-  readonly timers: Timers
-  readonly settings: NodeSettings
-  readonly now: () => number
-  readonly replicas: () => Iterable<Replica>
+interface CheckpointedReplica {
+  readonly replica: Replica
+  /** The log behind `logMayGoUpTo` is needed by snapshots under way, or by followers that have just installed one. */
+  readonly sender: { readonly logMayGoUpTo: number }
+}
+
+export interface CheckpointerParts extends Pick<NodeContext, 'settings' | 'now' | 'timers' | 'halt'> {
+  readonly storage: Pick<Storage, 'store' | 'log' | 'sizes'>
+  readonly memorySizes: Pick<MemorySizes, 'changedBytesMax'>
   readonly journal: Pick<Journal, 'append' | 'whenSynced'>
-  /**
-   * Returns the index up to which the group's log may be deleted. What follows is needed by snapshots under way, or by followers that have
-   * just installed one.
-   */
-  readonly logMayGoUpTo: (group: number) => number
+  readonly replicas: {
+    get(group: number): CheckpointedReplica | undefined
+    all(): Iterable<CheckpointedReplica>
+  }
   readonly reclaimer: Pick<Reclaimer, 'look' | 'close'>
-  readonly halt: (error: Error) => void
 }
 
 interface Wanted {
@@ -113,14 +112,15 @@ export class Checkpointer {
    * need a snapshot otherwise. Called after each checkpoint, and regularly in between, as the log may have begun a new file.
    */
   compact(): void {
-    for (const wanted of this.#parts.log.compactionWanted()) {
+    for (const wanted of this.#parts.storage.log.compactionWanted()) {
       const { group } = wanted
       const durable = this.#durable.get(group)
-      const replica = this.#replica(group)
-      if (durable === undefined || replica === null) continue
+      const hosted = this.#parts.replicas.get(group)
+      if (durable === undefined || hosted === undefined) continue
+      const { replica, sender } = hosted
       if (replica.condition !== 'live' || replica.installing) continue
       // This may be less than the log asks for: more may be written during a checkpoint than the log is to keep.
-      const index = Math.min(wanted.index, durable.head.appliedIndex, this.#parts.logMayGoUpTo(group))
+      const index = Math.min(wanted.index, durable.head.appliedIndex, sender.logMayGoUpTo)
       const term = index < replica.firstIndex ? null : replica.raft.termAt(index)
       if (term === null) continue
       const placed = replica.raft.configurationAt(index)
@@ -166,11 +166,6 @@ export class Checkpointer {
     })
   }
 
-  #replica(group: number): Replica | null {
-    for (const replica of this.#parts.replicas()) if (replica.group === group) return replica
-    return null
-  }
-
   #arm(): void {
     const { checkpointMsMin } = this.#parts.settings
     this.#timer = this.#parts.timers.after(checkpointMsMin / 2, () => {
@@ -182,12 +177,17 @@ export class Checkpointer {
   }
 
   #due(): boolean {
-    const { settings, log, logBytesMax, now } = this.#parts
+    const { settings, storage, memorySizes, now } = this.#parts
     const elapsed = now() - this.#lastAt
     if (elapsed < settings.checkpointMsMin) return false
+    // A small disk, or little memory, wants checkpoints more often than the settings.
+    const logBytesMax = Math.min(
+      settings.checkpointLogBytes,
+      storage.sizes.checkpointLogBytesMax,
+      memorySizes.changedBytesMax / 4,
+    )
     return (
-      log.stats.bytesWritten - this.#lastBytes >= Math.min(settings.checkpointLogBytes, logBytesMax) ||
-      elapsed >= settings.checkpointMsMax
+      storage.log.stats.bytesWritten - this.#lastBytes >= logBytesMax || elapsed >= settings.checkpointMsMax
     )
   }
 
@@ -201,11 +201,12 @@ export class Checkpointer {
   async #checkpoint(): Promise<void> {
     const wanted = this.#wanted
     this.#wanted = []
-    const { store, log, journal } = this.#parts
+    const { storage, journal, replicas } = this.#parts
+    const { store, log } = storage
     this.#lastAt = this.#parts.now()
     this.#lastBytes = log.stats.bytesWritten
     const chosen: { readonly replica: Replica; readonly checkpoint: ReplicaCheckpoint }[] = []
-    for (const replica of this.#parts.replicas()) {
+    for (const { replica } of replicas.all()) {
       if (replica.condition !== 'live' || replica.installing) continue
       if (replica.state.appliedIndex === this.durableIndex(replica.group)) continue
       chosen.push({ replica, checkpoint: freeze(replica) })

@@ -1,13 +1,11 @@
 // Checkpoints that clients ask for, by copies of shards. Each takes disk and event loop from those who write, so that the node rests between them.
-import type { Timer, Timers } from '@quorate/runtime'
+import type { Timer } from '@quorate/runtime'
 import type { GroupId } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
 import type { Checkpointer } from './checkpointer.ts'
 
-export interface PacedCheckpointsParts {
-  readonly checkpoints: Pick<Checkpointer, 'now'>
-  readonly timers: Timers
-  /** Monotonic ms. */
-  readonly now: () => number
+export interface PacedCheckpointsParts extends Pick<NodeContext, 'now' | 'timers'> {
+  readonly checkpointer: Pick<Checkpointer, 'now'>
 }
 
 /** The node rests for so many times as long as the last of these checkpoints took: together they get a fifth of its time at most. */
@@ -25,11 +23,11 @@ export class PacedCheckpoints {
 
   /** Makes a checkpoint that includes everything the group has applied when this is called. */
   make(group: GroupId): Promise<number> {
-    const { checkpoints, now } = this.#parts
+    const { checkpointer, now } = this.#parts
     let beganAt = 0
     const made = this.#turn.then(() => {
       beganAt = now()
-      return checkpoints.now(group)
+      return checkpointer.now(group)
     })
     const rest = (): Promise<void> => this.#rest(REST * (now() - beganAt))
     this.#turn = made.then(rest, rest)

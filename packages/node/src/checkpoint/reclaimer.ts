@@ -4,8 +4,8 @@ import type { Storage } from '@quorate/storage'
 
 export interface ReclaimerParts {
   readonly storage: Pick<Storage, 'lowOnSpace' | 'store'>
-  /** The shards here, each with the bytes of its entries. */
-  readonly shards: () => Iterable<{ readonly group: number; readonly bytes: number }>
+  /** `storedByShard` returns the shards here, each with the bytes of its entries. */
+  readonly replicas: { storedByShard(): Iterable<{ readonly group: number; readonly bytes: number }> }
 }
 
 /** A shard's files are written anew if at least this part of them is deleted: less would cost more than it brings. */
@@ -41,11 +41,11 @@ export class Reclaimer {
   }
 
   async #run(): Promise<void> {
-    const { storage, shards } = this.#parts
+    const { storage, replicas } = this.#parts
     while (this.#isDue && storage.lowOnSpace) {
       this.#isDue = false
       // All shards have their turn, also once there is some space: writes would soon fill it, and be refused again.
-      for (const { group, bytes } of shards()) {
+      for (const { group, bytes } of replicas.storedByShard()) {
         if (this.#isClosed) return
         const inFiles = await storage.store.fileBytes(group)
         if (inFiles - bytes > inFiles * DELETED_PART) await storage.store.mergeFiles(group)

@@ -1,36 +1,39 @@
 // Reads everything in the state store about once per `scrubMs`, slowly, to find damage before it is needed (docs/internals/storage.md).
 import { META_GROUP } from '@quorate/protocol'
-import { asError, type Timer, type Timers } from '@quorate/runtime'
+import { asError, type Random, type Timer } from '@quorate/runtime'
 import { createScrub, type Scrub } from '@quorate/state-machine'
-import { DamagedRowError, type ReplicaHead, type StateSnapshot, type StateStore } from '@quorate/storage'
+import {
+  DamagedRowError,
+  type ReplicaHead,
+  type StateSnapshot,
+  type StateStore,
+  type Storage,
+} from '@quorate/storage'
 import { createMetaScrub } from './scrub-meta.ts'
 import type { Checkpointer } from './checkpointer.ts'
-import type { NodeEvent } from '../event.ts'
+import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
+import type { NodeSettings } from '../settings.ts'
 
 /** The part of a replica that the scrubber uses. */
 export type ScrubbedReplica = Pick<Replica, 'group' | 'generation' | 'condition' | 'condemn'>
 
-export interface ScrubberParts {
-  readonly store: Pick<StateStore, 'openSnapshot' | 'verifyFiles'>
-  readonly timers: Timers
-  /** How long a pass over everything takes, with the rest at its end, ms. */
-  readonly scrubMs: number
-  /** Monotonic ms. */
-  readonly now: () => number
-  /** Uniform in [0, 1). */
-  readonly draw: () => number
-  /** All replicas of the node, in whatever condition. */
-  readonly replicas: () => Iterable<ScrubbedReplica>
-  /** About how many bytes the store holds for them. */
-  readonly storedBytes: () => number
-  /** Returns true while the disk is full. No view may be open then, as LevelDB keeps files for it that could go. */
-  readonly isFull: () => boolean
-  /** A small disk has no room for what a view holds for minutes: it is read as fast as ever allowed. */
-  readonly isDiskSmall: boolean
-  readonly checkpoints: Pick<Checkpointer, 'durableHead' | 'exclusively'>
-  readonly event: (event: NodeEvent) => void
-  readonly halt: (error: Error) => void
+export interface ScrubberParts extends Pick<NodeContext, 'now' | 'timers' | 'event' | 'halt'> {
+  readonly settings: Pick<NodeSettings, 'scrubMs'>
+  readonly random: Pick<Random, 'next'>
+  readonly storage: {
+    readonly store: Pick<StateStore, 'openSnapshot' | 'verifyFiles'>
+    /** No view may be open while this is true, as LevelDB keeps files for a view that could go. */
+    readonly lowOnSpace: boolean
+    readonly sizes: Pick<Storage['sizes'], 'isSmall'>
+  }
+  readonly replicas: {
+    /** Returns all replicas of the node, in whatever condition. */
+    all(): Iterable<{ readonly replica: ScrubbedReplica }>
+    /** About how many bytes the store holds for them. */
+    readonly storedBytes: number
+  }
+  readonly checkpointer: Pick<Checkpointer, 'durableHead' | 'exclusively'>
 }
 
 /** Bytes that one step reads and checks: well under a millisecond of the event loop. */
@@ -88,20 +91,20 @@ export class Scrubber {
   }
 
   async #run(): Promise<void> {
-    const { now, scrubMs } = this.#parts
+    const { now, settings } = this.#parts
     while (!this.#stopped) {
       const startedAt = now()
       await this.#pass()
-      await this.#pause(Math.max(startedAt + scrubMs - now(), PAGE_MS_MIN))
+      await this.#pause(Math.max(startedAt + settings.scrubMs - now(), PAGE_MS_MIN))
     }
   }
 
   async #pass(): Promise<void> {
-    const { replicas, draw, event } = this.#parts
+    const { replicas, random, event } = this.#parts
     this.#rows = 0
-    const all = [...replicas()]
+    const all = [...replicas.all()].map(({ replica }) => replica)
     // Begins at a random replica: a node that never runs for a whole pass would otherwise read the same replicas each time.
-    const first = Math.floor(draw() * all.length)
+    const first = Math.floor(random.next() * all.length)
     let walked = 0
     for (const replica of [...all.slice(first), ...all.slice(0, first)])
       if (await this.#walk(replica)) walked += 1
@@ -113,7 +116,7 @@ export class Scrubber {
   async #walk(replica: ScrubbedReplica): Promise<boolean> {
     let isSound: boolean | 'full'
     do {
-      while (!this.#stopped && this.#parts.isFull()) await this.#pause(FULL_MS)
+      while (!this.#stopped && this.#parts.storage.lowOnSpace) await this.#pause(FULL_MS)
       isSound = await this.#walkOnce(replica)
     } while (isSound === 'full')
     return isSound
@@ -122,7 +125,7 @@ export class Scrubber {
   async #walkOnce(replica: ScrubbedReplica): Promise<boolean | 'full'> {
     if (this.#stopped) return false
     const walk = await this.#unlessStopped(
-      this.#parts.checkpoints.exclusively(async () => this.#open(replica)),
+      this.#parts.checkpointer.exclusively(async () => this.#open(replica)),
     )
     if (walk === null) return false
     try {
@@ -139,11 +142,11 @@ export class Scrubber {
   /** Opens a view while nothing is written, so that it shows exactly the checkpoint of this head. */
   #open(replica: ScrubbedReplica): Walk | null {
     const { group, generation, condition } = replica
-    const head = this.#parts.checkpoints.durableHead(group)
+    const head = this.#parts.checkpointer.durableHead(group)
     // This may run after the stop, when nobody would close the view.
     if (this.#stopped || condition !== 'live' || head === null || head.generation !== generation) return null
     const scrub = group === META_GROUP ? createMetaScrub(head) : createScrub(group, head.machine)
-    return { replica, head, scrub, view: this.#parts.store.openSnapshot(group, generation) }
+    return { replica, head, scrub, view: this.#parts.storage.store.openSnapshot(group, generation) }
   }
 
   async #read(walk: Walk): Promise<boolean | 'full'> {
@@ -151,7 +154,7 @@ export class Scrubber {
     for (;;) {
       await this.#pause(this.#pageMs())
       if (!this.#isCurrent(walk)) return false
-      if (this.#parts.isFull()) return 'full'
+      if (this.#parts.storage.lowOnSpace) return 'full'
       const page = await view.next(PAGE_BYTES)
       if (!this.#isCurrent(walk)) return false
       const difference = page.length === 0 ? scrub.finish() : scrub.rows(page)
@@ -166,22 +169,25 @@ export class Scrubber {
 
   #isCurrent({ replica, head }: Walk): boolean {
     if (this.#stopped || replica.condition !== 'live' || replica.generation !== head.generation) return false
-    for (const hosted of this.#parts.replicas()) if (hosted === replica) return true
+    for (const hosted of this.#parts.replicas.all()) if (hosted.replica === replica) return true
     return false
   }
 
   #pageMs(): number {
-    if (this.#parts.isDiskSmall) return PAGE_MS_MIN
-    const pages = this.#parts.storedBytes() / PAGE_BYTES + 1
-    return Math.min(Math.max(this.#parts.scrubMs / pages, PAGE_MS_MIN), PAGE_MS_MAX)
+    const { storage, replicas, settings } = this.#parts
+    // A small disk has no room for what a view holds for minutes: it is read as fast as ever allowed.
+    if (storage.sizes.isSmall) return PAGE_MS_MIN
+    const pages = replicas.storedBytes / PAGE_BYTES + 1
+    return Math.min(Math.max(settings.scrubMs / pages, PAGE_MS_MIN), PAGE_MS_MAX)
   }
 
   /** Checks the store's files. A damaged one can hide a row or bring an older one back, of any replica. */
   async #verifyFiles(): Promise<void> {
     if (this.#stopped) return
-    const damage = await this.#unlessStopped(this.#parts.store.verifyFiles())
+    const damage = await this.#unlessStopped(this.#parts.storage.store.verifyFiles())
     if (damage === null || this.#stopped) return
-    for (const replica of this.#parts.replicas()) replica.condemn(`scrubber: the state store: ${damage}`)
+    for (const { replica } of this.#parts.replicas.all())
+      replica.condemn(`scrubber: the state store: ${damage}`)
   }
 
   async #pause(delayMs: number): Promise<void> {

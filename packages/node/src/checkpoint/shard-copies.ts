@@ -1,9 +1,9 @@
 // Copies of shards for backups: frozen views of the store, read page by page (docs/internals/storage.md, "Copies for backups").
 import { type CopiedEntry, copiedEntryBytes, type ErrorCode, type GroupId } from '@quorate/protocol'
-import { asError, type Timer, type Timers } from '@quorate/runtime'
+import { asError, type Timer } from '@quorate/runtime'
 import { FrozenEntries } from '@quorate/state-machine'
 import { DamagedRowError, type StateSnapshot, type StateStore, StoreFailedError } from '@quorate/storage'
-import type { NodeEvent } from '../event.ts'
+import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Checkpointer } from './checkpointer.ts'
 import { PacedCheckpoints } from './paced-checkpoints.ts'
@@ -34,16 +34,14 @@ type CopiedReplica = Pick<Replica, 'generation' | 'condition' | 'failed'> & {
   readonly state: Pick<Replica['state'], 'appliedIndex'>
 }
 
-export interface ShardCopiesParts {
-  readonly store: Pick<StateStore, 'openSnapshot'>
-  readonly checkpoints: Pick<Checkpointer, 'now' | 'exclusively' | 'durableHead'>
-  readonly replica: (group: GroupId) => CopiedReplica | undefined
-  /** Returns true while the disk is low on space, which a view would keep from being freed. */
-  readonly isFull: () => boolean
-  readonly timers: Timers
-  /** Monotonic ms. */
-  readonly now: () => number
-  readonly event: (event: NodeEvent) => void
+export interface ShardCopiesParts extends Pick<NodeContext, 'now' | 'timers' | 'event'> {
+  readonly storage: {
+    readonly store: Pick<StateStore, 'openSnapshot'>
+    /** No copy is made while this is true, as a view would keep space from being freed. */
+    readonly lowOnSpace: boolean
+  }
+  readonly checkpointer: Pick<Checkpointer, 'now' | 'exclusively' | 'durableHead'>
+  readonly replicas: { get(group: GroupId): { readonly replica: CopiedReplica } | undefined }
 }
 
 /** The copies that this node is making, for whichever client. */
@@ -85,32 +83,33 @@ export class ShardCopies {
 
   #admit(): void {
     if (this.#isClosed) throw stopped()
-    if (this.#parts.isFull()) throw full()
+    if (this.#parts.storage.lowOnSpace) throw full()
     if (this.#open.size + this.#opening >= COPIES_MAX)
       throw new CopyRefusedError('OVERLOADED', `this node is making ${COPIES_MAX} copies, and takes no more`)
   }
 
   async #freeze(group: GroupId, wanted: Uint8Array): Promise<ShardCopy> {
-    const { store, checkpoints, replica: replicaOf } = this.#parts
-    const replica = replicaOf(group)
+    const { storage, checkpointer, replicas, now, event } = this.#parts
+    const replica = replicas.get(group)?.replica
     if (replica === undefined) throw gone(group)
     const { appliedIndex } = replica.state
     await this.#checkpoints.make(group).catch((error: unknown) => {
       throw new CopyRefusedError('NOT_LEADER', asError(error).message)
     })
-    return checkpoints.exclusively(async () => {
+    return checkpointer.exclusively(async () => {
       if (this.#isClosed) throw stopped()
-      const head = checkpoints.durableHead(group)
+      const head = checkpointer.durableHead(group)
       // A replica that was stopped or replaced meanwhile has no new checkpoint.
       if (head === null || head.appliedIndex < appliedIndex || replica.condition !== 'live') throw gone(group)
       const ended = (copy: ShardCopy): void => void this.#open.delete(copy)
       const failed = (error: unknown): CopyRefusedError => this.#failed(group, head.generation, error)
-      const view = store.openSnapshot(group, head.generation)
+      const view = storage.store.openSnapshot(group, head.generation)
       const copy = new ShardCopy(head.appliedIndex, head.machine, wanted, {
         view,
         ended,
         failed,
-        ...this.#parts,
+        now,
+        event,
       })
       this.#open.add(copy)
       this.#look()
@@ -122,7 +121,7 @@ export class ShardCopies {
   #failed(group: GroupId, generation: number, error: unknown): CopyRefusedError {
     const reason = asError(error)
     this.#parts.event({ code: 'copy_failed', group, reason: reason.message })
-    const replica = this.#parts.replica(group)
+    const replica = this.#parts.replicas.get(group)?.replica
     const isOwn = replica?.condition === 'live' && replica.generation === generation
     if (error instanceof StoreFailedError || (error instanceof DamagedRowError && isOwn))
       replica?.failed(reason)
@@ -134,7 +133,7 @@ export class ShardCopies {
     this.#timer ??= this.#parts.timers.after(LOOK_MS, () => {
       this.#timer = null
       for (const copy of this.#open) {
-        if (this.#parts.isFull()) void copy.end(full())
+        if (this.#parts.storage.lowOnSpace) void copy.end(full())
         else if (copy.idleMs > IDLE_MS)
           void copy.end(new CopyRefusedError('TIMEOUT', `nobody asked for more within ${IDLE_MS / 1_000} s`))
       }

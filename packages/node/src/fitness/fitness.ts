@@ -1,29 +1,25 @@
 // Judges whether this node should lead, by its disk and by what its groups achieve, and hands leaderships over if it should not.
-import type { DirId, GroupId, NodeFitness } from '@quorate/protocol'
+import type { NodeFitness } from '@quorate/protocol'
 import { isQuorum } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
-import { transferLeadership } from './hand-over.ts'
-import type { NodeEvent } from '../event.ts'
+import { transferToFit } from './hand-over.ts'
+import type { NodeContext } from '../context.ts'
 import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 import { fixed } from '../settings.ts'
 import { DiskPace } from './disk-pace.ts'
 import { ProgressWatch } from './progress-watch.ts'
-import type { NodeReplica } from '../group/host.ts'
+import type { NodeReplica, Places } from '../group/host.ts'
 import { Resignations } from './resignations.ts'
 import type { SnapshotSender } from '../checkpoint/snapshot-sender.ts'
 
 /** How often a leader without disk space, or with a stuck disk, tries to hand over. */
 const HAND_OVER_EVERY_MS = 1_000
 
-export interface FitnessParts {
-  /** Monotonic ms. */
-  readonly now: () => number
+export interface FitnessParts extends Pick<NodeContext, 'now' | 'event'> {
   readonly storage: Pick<Storage, 'log' | 'store' | 'damage' | 'lowOnSpace'>
-  readonly replicas: () => Iterable<NodeReplica>
-  /** Returns the node on which the map places that replica. */
-  readonly nodeOf: (group: GroupId, voter: number) => DirId | null
+  readonly map: Pick<Places, 'nodeOf'>
   readonly heard: Pick<HeardPeers, 'isFit' | 'fitnessOf' | 'someAreFull'>
-  readonly event: (event: NodeEvent) => void
+  readonly replicas: { all(): Iterable<{ readonly replica: NodeReplica }> }
 }
 
 export class Fitness {
@@ -38,10 +34,7 @@ export class Fitness {
   constructor(parts: FitnessParts) {
     this.#parts = parts
     this.#pace = new DiskPace(() => parts.storage.log.durations, parts.now())
-    this.#resignations = new Resignations({
-      now: () => parts.now(),
-      isFit: (replica, voter) => this.#isFit(replica, voter),
-    })
+    this.#resignations = new Resignations(parts)
   }
 
   /** How long a write of the log takes lately, ms; null if there was none. */
@@ -72,12 +65,12 @@ export class Fitness {
    * together.
    */
   quorumIsFull({ group, incarnation, raft }: NodeReplica): boolean {
-    const { nodeOf, heard } = this.#parts
+    const { map, heard } = this.#parts
     // Every write asks, and usually no disk is full.
     if (!heard.someAreFull) return false
     const says = (voter: number): NodeFitness | null => {
       if (voter === incarnation) return 'fit'
-      const node = nodeOf(group, voter)
+      const node = map.nodeOf(group, voter)
       return node === null ? null : heard.fitnessOf(node)
     }
     if (isQuorum(raft.configuration, (voter) => says(voter) === 'fit')) return false
@@ -112,7 +105,7 @@ export class Fitness {
     if (!storage.lowOnSpace && this.#disk !== 'handOver') return
     if (now() < this.#handOverAt) return
     this.#handOverAt = now() + HAND_OVER_EVERY_MS
-    for (const replica of replicas()) if (replica.isLeader) this.#transfer(replica)
+    for (const { replica } of replicas.all()) if (replica.isLeader) transferToFit(this.#parts, replica)
   }
 
   /** Judges one replica; called at each tick for replicas that may wait for something. `skip` keeps the tick from its core. */
@@ -126,19 +119,10 @@ export class Fitness {
       case 'stepDown':
         return this.#stepDown(replica, 'progress')
       case 'transfer':
-        this.#transfer(replica)
+        transferToFit(this.#parts, replica)
         this.#parts.event({ code: 'leader_stuck', group: replica.group })
         return 'tick'
     }
-  }
-
-  #transfer(replica: NodeReplica): void {
-    transferLeadership(replica, (voter) => this.#isFit(replica, voter))
-  }
-
-  #isFit({ group }: NodeReplica, voter: number): boolean {
-    const node = this.#parts.nodeOf(group, voter)
-    return node !== null && this.#parts.heard.isFit(node)
   }
 
   #stepDown(replica: NodeReplica, reason: 'disk' | 'progress'): 'skip' {

@@ -1,6 +1,7 @@
 // Hands leaderships to the best other replicas before an orderly stop, so that clients wait for a round trip and not for an election.
 import type { Runtime } from '@quorate/runtime'
-import type { NodeReplica } from '../group/host.ts'
+import type { NodeReplica, Places } from '../group/host.ts'
+import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 
 /** Longest wait for the transfers. Groups that are not handed over by then elect a new leader. */
 const HAND_OVER_MS = 400
@@ -53,6 +54,19 @@ export function transferLeadership(replica: NodeReplica, mayLead: (voter: number
   if (heir === null) return false
   transferTo(replica, heir)
   return true
+}
+
+export interface TransferParts {
+  readonly map: Pick<Places, 'nodeOf'>
+  readonly heard: Pick<HeardPeers, 'isFit'>
+}
+
+/** The same among the voters whose nodes answer and have a fit disk. */
+export function transferToFit({ map, heard }: TransferParts, replica: NodeReplica): boolean {
+  return transferLeadership(replica, (voter) => {
+    const node = map.nodeOf(replica.group, voter)
+    return node !== null && heard.isFit(node)
+  })
 }
 
 function heirOf({ raft, incarnation }: NodeReplica, mayLead: (voter: number) => boolean): number | null {

@@ -4,17 +4,14 @@
  * and answers nobody.
  */
 import { limits } from '@quorate/protocol'
-import { transferLeadership } from './hand-over.ts'
+import type { NodeContext } from '../context.ts'
+import { type TransferParts, transferToFit } from './hand-over.ts'
 import type { NodeReplica } from '../group/host.ts'
 
 /** Longest time for that: five election timeouts, during which nobody else can be elected. */
 const RESIGN_MS = 5 * limits.electionTimeoutMsMax
 
-export interface ResignationParts {
-  /** Monotonic ms. */
-  readonly now: () => number
-  readonly isFit: (replica: NodeReplica, voter: number) => boolean
-}
+type ResignationParts = TransferParts & Pick<NodeContext, 'now'>
 
 export class Resignations {
   readonly #parts: ResignationParts
@@ -43,7 +40,7 @@ export class Resignations {
       replica.raft.role === 'leader' &&
       replica.condition === 'stopped' &&
       mayGoOn &&
-      transferLeadership(replica, (voter) => this.#parts.isFit(replica, voter))
+      transferToFit(this.#parts, replica)
     if (goesOn) return
     this.#endsAt.delete(replica)
     replica.step({ type: 'stepDown' })

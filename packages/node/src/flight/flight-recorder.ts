@@ -1,12 +1,12 @@
 // Writes a flight recording of a replica, when something broke in it or when somebody asks (docs/operations/diagnosis.md, "The flight
 // recorder").
 import type { Raft } from '@quorate/raft'
-import type { Runtime } from '@quorate/runtime'
 import type { ReplicaHead, Storage } from '@quorate/storage'
 import type { Checkpointer } from '../checkpoint/checkpointer.ts'
-import type { NodeEvent } from '../event.ts'
+import type { NodeContext } from '../context.ts'
 import type { Flight, NodeReplica } from '../group/host.ts'
 import type { Journal } from '../journal.ts'
+import type { NodeOptions } from '../node.ts'
 import { FlightFiles } from './flight-files.ts'
 import { FlightDeck, FlightRing } from './flight-ring.ts'
 import { encodeRecording, type CoreRecording, type MachineRecording, type StoreRead } from './recording.ts'
@@ -17,16 +17,12 @@ const ENTRY_BYTES_MAX = 67_108_864
 /** Most recordings of breaks: one that happens again and again shows nothing new. */
 const BREAKS_MAX = 4
 
-export interface FlightParts {
-  readonly journal: Pick<Journal, 'entries'>
-  readonly checkpoints: Pick<Checkpointer, 'exclusively' | 'durableHead'>
-  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'disk'>
+export interface FlightParts extends Pick<NodeContext, 'clock' | 'timers' | 'disk' | 'event'> {
+  readonly options: Pick<NodeOptions, 'name' | 'dataDirectory'>
   readonly storage: Pick<Storage, 'identity' | 'store' | 'lowOnSpace'>
-  /** The node's name. */
-  readonly name: string
-  readonly dataDirectory: string
-  readonly clusterId: () => string | null
-  readonly event: (event: NodeEvent) => void
+  readonly journal: Pick<Journal, 'entries'>
+  readonly checkpointer: Pick<Checkpointer, 'exclusively' | 'durableHead'>
+  readonly joining: { readonly clusterId: string | null }
 }
 
 type Recorded = Pick<NodeReplica, 'group' | 'incarnation' | 'raft' | 'state' | 'generation' | 'flight'>
@@ -40,8 +36,8 @@ export class FlightRecorder {
 
   constructor(parts: FlightParts) {
     this.#parts = parts
-    const { runtime, dataDirectory, storage } = parts
-    this.#files = new FlightFiles(runtime.disk, dataDirectory, () => storage.lowOnSpace)
+    const { disk, options, storage } = parts
+    this.#files = new FlightFiles(disk, options.dataDirectory, () => storage.lowOnSpace)
   }
 
   ring(raft: Raft): FlightRing {
@@ -83,22 +79,22 @@ export class FlightRecorder {
   }
 
   async #recordMachine({ group, generation, state }: Recorded): Promise<MachineRecording> {
-    const { journal, checkpoints, storage, clusterId } = this.#parts
-    const from = (checkpoints.durableHead(group)?.appliedIndex ?? 0) + 1
+    const { journal, checkpointer, storage, joining } = this.#parts
+    const from = (checkpointer.durableHead(group)?.appliedIndex ?? 0) + 1
     const to = state.appliedIndex
     const live = hashOf(state)
     // Taken now, as the log may delete these entries as soon as this turn ends.
     const kept = from > to ? [] : journal.entries(group, from, to, ENTRY_BYTES_MAX)
     if (kept === null || (kept.at(-1)?.index ?? to) < to)
       throw new NoMachineError('there is too much behind the newest checkpoint')
-    return checkpoints.exclusively(async () => {
-      const head = checkpoints.durableHead(group)
+    return checkpointer.exclusively(async () => {
+      const head = checkpointer.durableHead(group)
       // A checkpoint that was under way may have ended meanwhile.
       if (head !== null && head.appliedIndex > to)
         throw new NoMachineError('a checkpoint overtook the recording')
       const reads: StoreRead[] = []
       const begun = {
-        clusterId: clusterId() ?? '',
+        clusterId: joining.clusterId ?? '',
         head: head === null ? null : headOf(head),
         entries: kept.filter(({ index }) => index > (head?.appliedIndex ?? 0)),
       }
@@ -110,8 +106,7 @@ export class FlightRecorder {
     })
   }
 
-  readonly #breathe = (): Promise<void> =>
-    new Promise((resolve) => this.#parts.runtime.timers.endOfTurn(resolve))
+  readonly #breathe = (): Promise<void> => new Promise((resolve) => this.#parts.timers.endOfTurn(resolve))
 
   async #write(
     { group, incarnation }: Recorded,
@@ -120,14 +115,15 @@ export class FlightRecorder {
     machine: MachineRecording | null,
     machineMissing: string | null,
   ): Promise<string> {
-    const { name: node, storage, runtime } = this.#parts
+    const { options, storage, clock } = this.#parts
+    const node = options.name
     this.#written += 1
     const path = await this.#files.write(
       `${sortable(storage.identity.boot)}-${sortable(this.#written)}-group-${group}.flight`,
       encodeRecording({
         reason,
         node,
-        at: runtime.clock.wallMs(),
+        at: clock.wallMs(),
         group,
         incarnation,
         core,

@@ -1,16 +1,11 @@
 // Tells whether the monotonic clock can be trusted with the age of a heartbeat (docs/internals/time.md, "Leases"; D6).
 import { limits } from '@quorate/protocol'
+import type { Clock } from '@quorate/runtime'
 
 /**
  * Ms by which wall and monotonic clock may drift apart after a heartbeat left. Beyond, its confirmation gives neither a lease nor an age.
  */
 const CLOCKS_DISAGREE_MS = 50
-
-export interface ClockWatchParts {
-  /** Monotonic ms. */
-  readonly now: () => number
-  readonly wallMs: () => number
-}
 
 /**
  * One per node. Two things end all leases until a later heartbeat is confirmed: a stall of this process, and a disagreement of its two
@@ -19,7 +14,7 @@ export interface ClockWatchParts {
  * still").
  */
 export class ClockWatch {
-  readonly #parts: ClockWatchParts
+  readonly #clock: Clock
   #tickedAt = -Infinity
   #stalledAt = -Infinity
   #disagreedAt = -Infinity
@@ -27,14 +22,14 @@ export class ClockWatch {
   #offsetMin = Infinity
   #offsetMax = -Infinity
 
-  constructor(parts: ClockWatchParts) {
-    this.#parts = parts
+  constructor(clock: Clock) {
+    this.#clock = clock
   }
 
   /** Called whenever the node's timer runs. */
   ticked(): void {
     this.look()
-    this.#tickedAt = this.#parts.now()
+    this.#tickedAt = this.#clock.monotonicMs()
   }
 
   /** Returns a moment in monotonic ms: heartbeats that left up to then can give no lease. */
@@ -46,13 +41,13 @@ export class ClockWatch {
   /** Returns the age in ms; null if the clock that measured it may have stood still meanwhile. */
   trustedAge(age: number): number | null {
     this.look()
-    return this.#parts.now() - age > this.#disagreedAt ? age : null
+    return this.#clock.monotonicMs() - age > this.#disagreedAt ? age : null
   }
 
   /** Compares the clocks. Also called before each heartbeat: its confirmation counts only if the clocks agreed since it left. */
   look(): void {
-    const now = this.#parts.now()
-    const offset = this.#parts.wallMs() - now
+    const now = this.#clock.monotonicMs()
+    const offset = this.#clock.wallMs() - now
     this.#offsetMin = Math.min(this.#offsetMin, offset)
     this.#offsetMax = Math.max(this.#offsetMax, offset)
     // A tick is due at each heartbeat, and may be one heartbeat late.

@@ -13,8 +13,8 @@ export const AGE_UNKNOWN: number = Number.MAX_SAFE_INTEGER
 export interface LedParts {
   readonly heartbeats: PairHeartbeats
   readonly replicaOf: (group: GroupId) => QuietReplica | undefined
-  readonly nodeOf: (group: GroupId, replica: number) => DirId | null
-  readonly self: () => DirId
+  readonly map: { nodeOf(group: GroupId, replica: number): DirId | null }
+  readonly self: DirId
 }
 
 /** Many groups share one seat, so that their age is computed once. */
@@ -90,7 +90,7 @@ export class LedGroups {
   }
 
   #quorum(nodes: readonly (DirId | null)[], now: number): number {
-    const self = this.#parts.self()
+    const { self } = this.#parts
     return majorityOf(
       nodes.map((node) =>
         node === self ? now : node === null ? -Infinity : this.#parts.heartbeats.answeredSentAt(node),
@@ -103,7 +103,7 @@ export class LedGroups {
    * that is told more than it holds has therefore lost entries.
    */
   #refresh(group: GroupId): void {
-    const { heartbeats, replicaOf, nodeOf } = this.#parts
+    const { heartbeats, replicaOf, map } = this.#parts
     const replica = replicaOf(group)
     if (replica === undefined || replica.raft.role !== 'leader' || replica.condition !== 'live') {
       heartbeats.lead(group, [])
@@ -115,8 +115,8 @@ export class LedGroups {
     if (servesReads) this.#firstCommits.told(incarnation, commitIndex)
     const led: Led[] = []
     for (const receiver of membersOf(configuration)) {
-      const peer = receiver === incarnation ? null : nodeOf(group, receiver)
-      if (peer === null || peer === this.#parts.self()) continue
+      const peer = receiver === incarnation ? null : map.nodeOf(group, receiver)
+      if (peer === null || peer === this.#parts.self) continue
       const match = raft.matchIndexOf(receiver) ?? 0
       led.push({
         peer,
@@ -133,7 +133,7 @@ export class LedGroups {
   }
 
   #seat(group: GroupId, { voters, outgoing }: Configuration): void {
-    const node = (replica: number): DirId | null => this.#parts.nodeOf(group, replica)
+    const node = (replica: number): DirId | null => this.#parts.map.nodeOf(group, replica)
     const isOf = (nodes: readonly (DirId | null)[], replicas: readonly number[]): boolean =>
       nodes.length === replicas.length && replicas.every((one, at) => nodes[at] === node(one))
     const known = this.#seatOf.get(group)

@@ -1,5 +1,6 @@
 // Lets groups in which nothing happens cost nothing: decides which replicas heartbeats, answers and ticks step at once, and which later.
 import type { DirId, GroupId } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
 import { Attention, type Ticked } from './attention.ts'
 import type { ClockWatch } from './clock-watch.ts'
 import type { Seat } from './fewest-peers.ts'
@@ -11,18 +12,19 @@ import type { Missed, QuietReplica } from './quiet-replica.ts'
 
 type HeartbeatReplica = QuietReplica & Ticked
 
-export interface QuietParts<Replica extends HeartbeatReplica> {
-  /** Monotonic ms. */
-  readonly now: () => number
+export interface QuietParts<Replica extends HeartbeatReplica> extends Pick<
+  NodeContext,
+  'self' | 'boot' | 'now'
+> {
   readonly clocks: ClockWatch
   readonly idleness: Idleness
-  readonly self: () => DirId
-  /** Number of this start of the process. */
-  readonly boot: () => number
-  readonly replicaOf: (group: GroupId) => Replica | undefined
-  readonly nodeOf: (group: GroupId, replica: number) => DirId | null
+  readonly map: { nodeOf(group: GroupId, replica: number): DirId | null }
+  readonly replicas: {
+    get(group: GroupId): { readonly replica: Replica } | undefined
+    all(): Iterable<{ readonly replica: Replica }>
+  }
   /** Called at each tick for each replica attended; `skip` keeps the tick from its core. */
-  readonly look: (replica: Replica) => 'tick' | 'skip'
+  look(replica: Replica): 'tick' | 'skip'
 }
 
 /**
@@ -41,7 +43,8 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
 
   constructor(parts: QuietParts<Replica>) {
     this.#parts = parts
-    const { now, replicaOf, nodeOf, self } = parts
+    const { now, map, self } = parts
+    const replicaOf = this.#replicaOf
     const attend = (group: GroupId): void => {
       const replica = replicaOf(group)
       if (replica !== undefined) this.#attention.attend(replica)
@@ -54,19 +57,18 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
     this.receiver = new HeartbeatReceiver({
       now,
       replicaOf,
-      hosts: (peer, group, replica) => nodeOf(group, replica) === peer,
+      hosts: (peer, group, replica) => map.nodeOf(group, replica) === peer,
       attend: (replica) => attend(replica.group),
-      sentAt: (peer, boot, sequence) =>
-        boot === parts.boot() ? this.heartbeats.sentAt(peer, sequence) : null,
+      sentAt: (peer, boot, sequence) => (boot === parts.boot ? this.heartbeats.sentAt(peer, sequence) : null),
     })
-    this.#led = new LedGroups({ heartbeats: this.heartbeats, replicaOf, nodeOf, self })
+    this.#led = new LedGroups({ heartbeats: this.heartbeats, replicaOf, map, self })
     this.#attention = new Attention({
       now,
       hosts: (replica) => replicaOf(replica.group) === replica,
       hushed: ({ raft, group }) =>
         raft.role === 'leader' ? this.#led.hushed(group) : this.receiver.hushed(group),
       confirmedAt: (group, peer) => this.heartbeats.confirmedAt(group, peer),
-      look: parts.look,
+      look: (replica) => parts.look(replica),
     })
   }
 
@@ -96,8 +98,8 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   }
 
   /** Called when the shard map changed, or which replicas there are. */
-  mapChanged(replicas: Iterable<Replica>): void {
-    for (const replica of replicas) {
+  mapChanged(): void {
+    for (const { replica } of this.#parts.replicas.all()) {
       this.#led.note(replica.group)
       this.#attention.attend(replica)
     }
@@ -129,7 +131,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
     for (const replica of this.#reading) {
       replica.catchUp()
       // A replica that has ended hears no more answers.
-      if (replica.raft.readsWaiting === 0 || this.#parts.replicaOf(replica.group) !== replica)
+      if (replica.raft.readsWaiting === 0 || this.#replicaOf(replica.group) !== replica)
         this.#reading.delete(replica)
     }
   }
@@ -166,9 +168,11 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
     return age === null ? null : this.#parts.clocks.trustedAge(age)
   }
 
+  readonly #replicaOf = (group: GroupId): Replica | undefined => this.#parts.replicas.get(group)?.replica
+
   #ageOf(replica: Replica, appliedIndex: number): number | null {
     const { raft, group, condition } = replica
-    if (condition !== 'live' || this.#parts.replicaOf(group) !== replica) return null
+    if (condition !== 'live' || this.#replicaOf(group) !== replica) return null
     if (raft.role !== 'leader') return this.receiver.staleAge(group, appliedIndex)
     const now = this.#parts.now()
     const sentAt = this.#led.confirmedSentAt(group, now)

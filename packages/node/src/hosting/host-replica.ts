@@ -25,10 +25,9 @@ export interface HostReplicaParts {
   readonly host: ReplicaHost
   readonly storage: Storage
   readonly checkpointer: Checkpointer
-  readonly clusterId: () => string
+  readonly joining: { readonly clusterId: string | null }
   /** Monotonic ms of the process start. */
   readonly startedAt: number
-  readonly newSnapshotId: () => string
 }
 
 /** What a replica goes on from: what recovery found, or nothing. */
@@ -42,14 +41,18 @@ export interface Found {
   readonly lastStamp: number
 }
 
-export async function hostReplica(parts: HostReplicaParts, found: Found): Promise<Hosted> {
-  const { host, storage, checkpointer, newSnapshotId, startedAt } = parts
+export async function hostReplica(
+  parts: HostReplicaParts,
+  found: Found,
+  newSnapshotId: () => string,
+): Promise<Hosted> {
+  const { host, storage, checkpointer, joining, startedAt } = parts
   const { group, incarnation, head, recovered } = found
   const draw = host.draw()
   // The core gets the same random number. All that others can learn of it is the time at which this replica campaigns.
   const options = { keySeed: keySeedOf(draw), hotBytesMax: host.memory.shardEntryBytes }
   const restore = (from: Parameters<typeof restoreState>[3]): ReturnType<typeof restoreState> =>
-    restoreState(storage.store, group, parts.clusterId(), from, options)
+    restoreState(storage.store, group, joining.clusterId ?? '', from, options)
   const state = await restore(head)
   const generation = head?.generation ?? (await storage.store.nextGeneration())
   const raft = createRaft({ self: incarnation, recovered, startedAt, draw })

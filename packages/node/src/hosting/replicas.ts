@@ -4,6 +4,7 @@ import { isOver } from '@quorate/cluster'
 import { asError } from '@quorate/runtime'
 import {
   BadFrameError,
+  type DirId,
   encodeConfiguration,
   type GroupId,
   META_GROUP,
@@ -13,6 +14,7 @@ import {
 import { type Configuration, InvariantViolation, type Recovered } from '@quorate/raft'
 import { BadStateError } from '@quorate/state-machine'
 import { DamagedRowError, DamageError, type RecoveredReplica, type ReplicaHead } from '@quorate/storage'
+import type { NodeContext } from '../context.ts'
 import { faultOfMessage, faultOfSnapshot, PeerFault } from '../heartbeat/peer-fault.ts'
 import { type Found, type Hosted, hostReplica, type HostReplicaParts } from './host-replica.ts'
 import { recoverReplica } from './recover.ts'
@@ -20,11 +22,9 @@ import { MemoryShares } from './memory-shares.ts'
 import { isMember, provesExclusion, removeReplica } from './removal.ts'
 import { Replica } from '../group/replica.ts'
 
-export interface ReplicasParts extends HostReplicaParts {
-  /** Called when this node hosts the meta group's replica, which then gets its controller. */
-  readonly metaHosted: (replica: Replica) => void
-  /** Called when the meta group's replica was removed from this node. */
-  readonly metaLeft: () => void
+export interface ReplicasParts extends HostReplicaParts, Pick<NodeContext, 'self' | 'boot'> {
+  /** Hears when the meta group's replica comes to this node, and when it is removed. */
+  readonly meta: { hosted(replica: Replica): void; left(): void }
 }
 
 export class Replicas {
@@ -44,6 +44,7 @@ export class Replicas {
    */
   #recovered = false
   #map: ShardMap | null = null
+  #snapshots = 0
 
   constructor(parts: ReplicasParts) {
     this.#parts = parts
@@ -56,6 +57,12 @@ export class Replicas {
 
   all(): Iterable<Hosted> {
     return this.#hosted.values()
+  }
+
+  /** Returns the node that leads the group, as far as the replica here knows; null if it does not know, or there is none. */
+  leaderOf(group: GroupId): DirId | null {
+    const leader = this.#hosted.get(group)?.replica.raft.leader ?? null
+    return leader === null ? null : this.#parts.host.map.nodeOf(group, leader)
   }
 
   /** Bytes of all entries and stored answers of the shards here. */
@@ -135,9 +142,8 @@ export class Replicas {
       if (isOver(map, groups.get(replica.group), replica.incarnation)) this.#remove(replica.group)
     for (const { group, incarnation } of this.#condemned.values())
       if (isOver(map, groups.get(group), incarnation)) this.#remove(group)
-    const { dirId } = this.#parts.storage.identity
     for (const { group, replicas, founders } of map.groups) {
-      const own = replicas.find((one) => one.node === dirId)
+      const own = replicas.find((one) => one.node === this.#parts.self)
       if (own === undefined || this.#hosted.has(group) || this.#busy.has(group)) continue
       if (this.knows(group, own.incarnation)) continue
       // The founders of a group all know its first members. Later members learn the configuration from its log.
@@ -196,26 +202,26 @@ export class Replicas {
    * peer sends.
    */
   receive(
+    peer: DirId,
     frame: Extract<PeerFrame, { type: 'messages' | 'snapshotChunk' | 'snapshotAnswer' | 'stateHash' }>,
-    sentBy: (group: GroupId, replica: number) => boolean,
-    excluded: (group: GroupId, replica: number, configurationIndex: number) => void,
   ): void {
+    const { map, peers } = this.#parts.host
     if (frame.type === 'messages') {
       for (const message of frame.messages) {
         const hosted = this.#hosted.get(message.group)
         if (hosted?.replica.incarnation !== message.to) continue
-        const { appliedConfigurationIndex, condition } = hosted.replica
+        const { appliedConfigurationIndex: configurationIndex, condition } = hosted.replica
         // The message is handled all the same, as its sender may know a newer configuration than this replica.
         if (condition === 'live' && provesExclusion(hosted.replica, message.from))
-          excluded(message.group, message.from, appliedConfigurationIndex)
-        if (!sentBy(message.group, message.from)) continue
+          peers.send(peer, { type: 'excluded', group: message.group, to: message.from, configurationIndex })
+        if (map.nodeOf(message.group, message.from) !== peer) continue
         refuse(faultOfMessage(hosted.replica.raft, message))
         hosted.replica.receive(message)
       }
       return
     }
     const hosted = this.#hosted.get(frame.group)
-    if (hosted === undefined || !sentBy(frame.group, frame.from)) return
+    if (hosted === undefined || map.nodeOf(frame.group, frame.from) !== peer) return
     if (frame.type === 'stateHash') return hosted.hashes.heard(frame.from, frame.index, frame.hash)
     if (hosted.replica.incarnation !== frame.to) return
     if (frame.type === 'snapshotChunk') {
@@ -249,7 +255,7 @@ export class Replicas {
     this.#hosted.delete(group)
     this.#shares.changed()
     this.#condemned.delete(group)
-    if (group === META_GROUP) this.#parts.metaLeft()
+    if (group === META_GROUP) this.#parts.meta.left()
     const { replicas } = this.#parts.storage
     const found = replicas.find(({ log }) => log.group === group && log.incarnation === incarnation)
     this.#end(group, incarnation, () => hosted?.replica.generation ?? found?.head?.generation ?? null)
@@ -257,16 +263,18 @@ export class Replicas {
 
   /** `incarnation` is null if the record of the removal is written already. */
   #end(group: GroupId, incarnation: number | null, generation: () => number | null): void {
-    const { host, storage, checkpointer } = this.#parts
+    const { host } = this.#parts
     this.#busy.add(group)
-    removeReplica({ host, storage, checkpointer: checkpointer }, { group, incarnation, generation }).then(
-      () => {
-        this.#busy.delete(group)
-        host.event({ code: 'replica_removed', group, incarnation: this.#newest.get(group) })
-        if (this.#map !== null) this.follow(this.#map)
-      },
-      this.#failed,
-    )
+    removeReplica(this.#parts, { group, incarnation, generation }).then(() => {
+      this.#busy.delete(group)
+      host.event({ code: 'replica_removed', group, incarnation: this.#newest.get(group) })
+      if (this.#map !== null) this.follow(this.#map)
+    }, this.#failed)
+  }
+
+  readonly #newSnapshotId = (): string => {
+    this.#snapshots += 1
+    return `${this.#parts.self}.${this.#parts.boot}.${this.#snapshots}`
   }
 
   readonly #failed = (error: unknown): void => {
@@ -337,12 +345,12 @@ export class Replicas {
 
   async #host(found: Found): Promise<void> {
     const { group } = found
-    const hosted = await hostReplica(this.#parts, found)
+    const hosted = await hostReplica(this.#parts, found, this.#newSnapshotId)
     const { replica } = hosted
     replica.waitsForDisk = () => this.#waiting.add(replica)
     this.#hosted.set(group, hosted)
     this.#shares.changed()
-    if (group === META_GROUP) this.#parts.metaHosted(replica)
+    if (group === META_GROUP) this.#parts.meta.hosted(replica)
     this.#parts.host.quiet.stepped(replica)
     replica.apply.advance(found.recovered.commitIndex)
     this.#parts.host.leadershipChanged(group)

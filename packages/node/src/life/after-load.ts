@@ -1,19 +1,21 @@
 // Gives memory back once a load has ended. V8 collects garbage only while something new is allocated, and a node that rests allocates nearly
 // nothing: the batches of its last checkpoints, and pieces of memory that entries have left, would stay for hours.
 import type { ProcessMemory } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
+import type { Memory } from '../group/memory.ts'
+import type { Journal } from '../journal.ts'
 
 /** 32 MiB written to the log: less leaves little behind. */
 const LOAD_BYTES = 33_554_432
 /** Under a load the garbage goes by itself, and a collection now would be one too many. */
 const REST_MS = 5_000
 
-export interface AfterLoadParts {
-  readonly memory: Pick<ProcessMemory, 'collect'>
-  readonly now: () => number
-  /** Bytes written to the log since the start. */
-  readonly bytesWritten: () => number
-  /** Bytes of changed entries that wait for a checkpoint, which leaves garbage itself. */
-  readonly changedBytes: () => number
+export interface AfterLoadParts extends Pick<NodeContext, 'now'> {
+  /** Null if this process knows nothing of its memory. */
+  readonly processMemory: Pick<ProcessMemory, 'collect'> | null
+  readonly journal: Pick<Journal, 'bytesWritten'>
+  /** `bytes` are changed entries that wait for a checkpoint, which leaves garbage itself. */
+  readonly memory: Pick<Memory, 'bytes'>
 }
 
 export class AfterLoad {
@@ -30,15 +32,16 @@ export class AfterLoad {
 
   /** Called at every heartbeat. */
   tick(): void {
-    const { memory, now, bytesWritten, changedBytes } = this.#parts
-    const bytes = bytesWritten()
+    const { processMemory, memory, journal, now } = this.#parts
+    if (processMemory === null) return
+    const bytes = journal.bytesWritten
     // A resting cluster writes a little, too.
-    if (changedBytes() > 0 || bytes - this.#lastBytes > LOAD_BYTES / 32) {
+    if (memory.bytes > 0 || bytes - this.#lastBytes > LOAD_BYTES / 32) {
       this.#restsSince = now()
       this.#lastBytes = bytes
     }
     if (bytes - this.#collectedAt < LOAD_BYTES || now() - this.#restsSince < REST_MS) return
     this.#collectedAt = bytes
-    memory.collect()
+    processMemory.collect()
   }
 }

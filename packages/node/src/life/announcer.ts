@@ -1,16 +1,18 @@
 // Announces new addresses: a node that was started at others than the map has asks to be entered again, as a joining one does.
-import type { MapNode, PeerFrame } from '@quorate/protocol'
+import type { MapNode } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
+import type { Pairs } from '../links/pairs.ts'
+import type { MapHolder } from '../members/map-holder.ts'
+import type { MetaGroup } from '../members/meta-group.ts'
 
 /** How often a node at another address than the map says asks to be entered anew. */
 const ANNOUNCE_MS = 250
 
-export interface AnnouncerParts {
-  /** Monotonic ms. */
-  readonly now: () => number
-  /** Returns this node as the map has it; null if it is not in the map. */
-  readonly known: () => MapNode | null
-  readonly self: () => MapNode
-  readonly ask: (join: Extract<PeerFrame, { type: 'join' }>) => void
+export interface AnnouncerParts extends Pick<NodeContext, 'self' | 'now'> {
+  readonly map: Pick<MapHolder, 'node'>
+  readonly pairs: Pick<Pairs, 'broadcast'>
+  readonly meta: Pick<MetaGroup, 'join'>
+  ownNode(): MapNode
 }
 
 export class Announcer {
@@ -22,13 +24,15 @@ export class Announcer {
   }
 
   tick(): void {
-    const { now, known, self, ask } = this.#parts
-    const entered = known()
+    const { self, now, map, pairs, meta } = this.#parts
+    const entered = map.node(self)
     if (entered === null) return
-    const own = self()
+    const own = this.#parts.ownNode()
     if (entered.peerAddress === own.peerAddress && entered.clientAddress === own.clientAddress) return
     if (now() < this.#nextAt) return
     this.#nextAt = now() + ANNOUNCE_MS
-    ask({ type: 'join', ...own })
+    const frame = { type: 'join' as const, ...own }
+    pairs.broadcast(frame)
+    meta.join(self, frame)
   }
 }

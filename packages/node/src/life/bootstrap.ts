@@ -1,28 +1,25 @@
 // Finds the cluster of a blank node: forms it with the other blank nodes named, or asks an existing one to add this node
 // (docs/internals/shards.md).
 import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
-import type { Network, Random, Timer, Timers } from '@quorate/runtime'
-import type { NodeEvent } from '../event.ts'
+import type { Timer } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
 import { haltIfForGood } from './directory-refused-error.ts'
-import type { NamedAddress } from '../node.ts'
+import type { NodeOptions } from '../node.ts'
+import type { Greeting } from '../links/greeting.ts'
 import type { Welcome } from '../links/outbound-channel.ts'
 import { PeerLink } from '../links/peer-link.ts'
-import type { Turn } from '../turn.ts'
 
-export interface BootstrapParts {
-  readonly self: MapNode
-  readonly bootstrap: readonly NamedAddress[]
-  readonly join: readonly string[]
-  readonly network: Network
-  readonly timers: Timers
-  readonly random: Random
-  readonly turn: Turn
-  readonly hello: () => PeerHello
-  /** Called if all named nodes are blank and this one is the first of them. Forms their cluster; `nodes` has the order of the flag. */
-  readonly form: (nodes: readonly MapNode[]) => void
-  readonly event: (event: NodeEvent) => void
-  readonly halt: (error: Error) => void
+export interface BootstrapParts extends Pick<
+  NodeContext,
+  'peerNetwork' | 'timers' | 'random' | 'turn' | 'event' | 'halt'
+> {
+  readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
+  readonly greeting: Pick<Greeting, 'hello' | 'hasBegun'>
+  ownNode(): MapNode
 }
+
+/** Called if all named nodes are blank and this one is the first of them. Forms their cluster; `nodes` has the order of the flag. */
+type Form = (nodes: readonly MapNode[]) => void
 
 interface Asked {
   readonly address: string
@@ -38,18 +35,23 @@ const WAITS_MS = 5_000
 
 export class Bootstrap {
   readonly #parts: BootstrapParts
+  readonly #self: MapNode
+  readonly #form: Form
   readonly #asked: Asked[] = []
   readonly #callers = new Map<DirId, PeerHello>()
   #timer: Timer | null = null
   #waits: Timer | null = null
   #ended = false
 
-  constructor(parts: BootstrapParts) {
+  constructor(parts: BootstrapParts, form: Form) {
     this.#parts = parts
-    for (const { name, address } of parts.bootstrap) if (name !== parts.self.name) this.#ask(address, name)
-    for (const address of parts.join) this.#ask(address, null)
+    this.#self = parts.ownNode()
+    this.#form = form
+    const { bootstrap, join } = parts.options
+    for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#ask(address, name)
+    for (const address of join) this.#ask(address, null)
     parts.turn.at('propose', () => this.#judge())
-    if (parts.bootstrap.length + parts.join.length === 0) this.#tellWaits()
+    if (bootstrap.length + join.length === 0) this.#tellWaits()
     else this.#armWaits()
   }
 
@@ -64,7 +66,9 @@ export class Bootstrap {
    * gives addresses, and then any name does.
    */
   trusts(name: string): boolean {
-    return this.#parts.join.length > 0 || this.#parts.bootstrap.some((one) => one.name === name)
+    return (
+      this.#parts.options.join.length > 0 || this.#parts.options.bootstrap.some((one) => one.name === name)
+    )
   }
 
   /** Called at every tick of the node; `now` in monotonic ms. */
@@ -84,7 +88,7 @@ export class Bootstrap {
   }
 
   #tellWaits(): void {
-    const { bootstrap, join, event } = this.#parts
+    const { bootstrap, join } = this.#parts.options
     const silent = this.#asked.filter(({ welcome }) => welcome === null)
     const nodes = silent.map(({ name, address }) => (name === null ? address : `${name} at ${address}`))
     const isTold = bootstrap.length + join.length > 0
@@ -93,23 +97,23 @@ export class Bootstrap {
       : nodes.length === 0
         ? 'all nodes answer, and none has taken this one in yet'
         : null
-    event({ code: 'bootstrap_waits', nodes, reason })
+    this.#parts.event({ code: 'bootstrap_waits', nodes, reason })
     if (isTold) this.#armWaits()
   }
 
   #ask(address: string, name: string | null): void {
-    const { network, timers, random, turn, hello, event, halt } = this.#parts
+    const { peerNetwork, timers, random, turn, greeting, event, halt } = this.#parts
     const asked: Asked = {
       address,
       name,
       welcome: null,
       link: new PeerLink({
         address: () => address,
-        network,
+        network: peerNetwork,
         timers,
         random,
         turn,
-        hello,
+        hello: () => greeting.hello(null),
         welcomed: (welcome) => {
           asked.welcome = welcome
           this.#judge()
@@ -130,10 +134,10 @@ export class Bootstrap {
   #judge(): void {
     if (this.#ended) return
     if (this.#asked.some((asked) => this.#mayBeMember(asked))) return this.#join()
-    const [first] = this.#parts.bootstrap
-    if (first?.name !== this.#parts.self.name) return
-    const nodes: MapNode[] = [this.#parts.self]
-    for (const { address, name } of this.#parts.bootstrap.slice(1)) {
+    const [first] = this.#parts.options.bootstrap
+    if (first?.name !== this.#self.name) return
+    const nodes: MapNode[] = [this.#self]
+    for (const { address, name } of this.#parts.options.bootstrap.slice(1)) {
       const asked = this.#asked.find((one) => one.address === address)
       const dirId = asked?.welcome?.dirId
       const caller = dirId === undefined ? undefined : this.#callers.get(dirId)
@@ -143,7 +147,7 @@ export class Bootstrap {
     }
     if (new Set<DirId>(nodes.map((node) => node.dirId)).size < nodes.length) return
     this.#ended = true
-    this.#parts.form(nodes)
+    this.#form(nodes)
   }
 
   /**
@@ -151,15 +155,16 @@ export class Bootstrap {
    * and ignore the request if they have not.
    */
   #mayBeMember({ welcome }: Asked): boolean {
-    const { bootstrap, self } = this.#parts
+    const { bootstrap } = this.#parts.options
     return (
-      welcome !== null && (welcome.clusterId !== null || bootstrap.every(({ name }) => name !== self.name))
+      welcome !== null &&
+      (welcome.clusterId !== null || bootstrap.every(({ name }) => name !== this.#self.name))
     )
   }
 
   /** Asks every member that is reachable. The leader of the meta group adds this node, and then the map comes by itself. */
   #join(): void {
-    const { dirId, name, peerAddress, clientAddress } = this.#parts.self
+    const { dirId, name, peerAddress, clientAddress } = this.#self
     for (const asked of this.#asked)
       if (this.#mayBeMember(asked)) asked.link.send({ type: 'join', name, dirId, peerAddress, clientAddress })
     if (this.#timer !== null) return

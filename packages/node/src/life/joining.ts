@@ -1,47 +1,48 @@
 // Brings a node into its cluster: it goes on with the one it belongs to, forms one, or is added to one (docs/internals/shards.md).
 import { FIRST_INCARNATION } from '@quorate/cluster'
 import { type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
-import { asError, type Network, type Runtime } from '@quorate/runtime'
-import type { Storage } from '@quorate/storage'
-import type { NodeEvent } from '../event.ts'
+import { asError } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { Pairs } from '../links/pairs.ts'
 import type { Caller } from '../links/peer-acceptor.ts'
 import type { Founding } from '../members/controller.ts'
-import type { NodeOptions } from '../node.ts'
-import type { Turn } from '../turn.ts'
-import { Bootstrap } from './bootstrap.ts'
-import { readFounding, writeFounding } from './founding-file.ts'
-import type { NodeParts } from './node-parts.ts'
+import type { MapHolder } from '../members/map-holder.ts'
+import { Bootstrap, type BootstrapParts } from './bootstrap.ts'
+import { writeFounding } from './founding-file.ts'
 
 /** Replicas of each group, if there are so many nodes. */
 const REPLICAS = 3
 
-export interface JoiningParts {
-  readonly storage: Storage
-  readonly runtime: Pick<Runtime, 'timers' | 'random'>
-  readonly peerNetwork: Network
-  readonly turn: Turn
-  readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
+export interface JoiningParts extends BootstrapParts, Pick<NodeContext, 'storage'> {
+  readonly map: Pick<MapHolder, 'map' | 'node' | 'offer'>
+  readonly pairs: Pick<Pairs, 'acceptor'>
+  readonly replicas: Pick<Replicas, 'knows' | 'create'>
+  followMap(map: ShardMap): void
+}
+
+export interface JoiningStart {
+  /** The note that an earlier process wrote when it formed the cluster; null if none did. */
+  readonly founding: Founding | null
   /** Size of the cluster that this node may form. */
   readonly size: Pick<Founding, 'shards' | 'bytesMax'>
-  readonly self: () => MapNode
-  readonly node: () => NodeParts
   /** Returns false once the node stops or has halted; then nothing new may be written. */
   readonly isRunning: () => boolean
-  readonly event: (event: NodeEvent) => void
-  readonly halt: (error: Error) => void
 }
 
 export class Joining {
   readonly #parts: JoiningParts
+  readonly #start: JoiningStart
   #founding: Founding | null
   #bootstrap: Bootstrap | null = null
   #isAdopting = false
   /** A map that came before this node was ready to join. It is kept, as a peer sends its map only once. */
   #early: { readonly caller: Caller; readonly map: ShardMap } | null = null
 
-  constructor(parts: JoiningParts) {
+  constructor(parts: JoiningParts, start: JoiningStart) {
     this.#parts = parts
-    this.#founding = readFounding(parts.storage)
+    this.#start = start
+    this.#founding = start.founding
   }
 
   /** The note that this node wrote when it formed its cluster; null if it formed none. */
@@ -68,8 +69,8 @@ export class Joining {
 
   /** Handles a map from a peer. A blank node belongs to a cluster from the first map on that names its directory. */
   mapOffered(caller: Caller, map: ShardMap): void {
-    const { storage, node, isRunning, event, halt } = this.#parts
-    const parts = node()
+    const parts = this.#parts
+    const { storage, event, halt } = parts
     const { clusterId, dirId } = storage.identity
     if (clusterId !== null) {
       // A member that called while it was blank named no cluster; the map shows that it is one. What other callers send is ignored.
@@ -86,7 +87,7 @@ export class Joining {
       .adoptCluster(map.clusterId)
       .then(() => {
         // A node that was closed meanwhile must not begin to write again.
-        if (!isRunning()) return
+        if (!this.#start.isRunning()) return
         event({ code: 'cluster_joined', clusterId: map.clusterId })
         this.close()
         parts.map.offer(map)
@@ -106,35 +107,22 @@ export class Joining {
 
   /** Goes on with the cluster to which the directory belongs. The map on disk is followed until peers have a newer one. */
   #goOn(): void {
-    const parts = this.#parts.node()
-    if (parts.map.map !== null) parts.followMap(parts.map.map)
+    const { map } = this.#parts.map
+    if (map !== null) this.#parts.followMap(map)
   }
 
   /** Forms or finds a cluster for a blank node. */
   #seek(): void {
-    const { options, runtime, peerNetwork, turn, self, node, event, halt } = this.#parts
-    const { greeting, pairs } = node()
-    this.#bootstrap = new Bootstrap({
-      self: self(),
-      bootstrap: options.bootstrap,
-      join: options.join,
-      network: peerNetwork,
-      timers: runtime.timers,
-      random: runtime.random,
-      turn,
-      hello: () => greeting.hello(null),
-      form: (nodes) => this.#form(nodes),
-      event,
-      halt,
-    })
+    this.#bootstrap = new Bootstrap(this.#parts, (nodes) => this.#form(nodes))
     // Some peers called before this node knew what it was looking for.
-    for (const caller of pairs.acceptor.callers()) this.#bootstrap.arrived(caller.hello)
+    for (const caller of this.#parts.pairs.acceptor.callers()) this.#bootstrap.arrived(caller.hello)
     if (this.#early !== null) this.mapOffered(this.#early.caller, this.#early.map)
   }
 
   #form(nodes: readonly MapNode[]): void {
-    const { storage, runtime, size, isRunning, halt } = this.#parts
-    const clusterId = Buffer.from(runtime.random.bytes(16)).toString('hex')
+    const { storage, random, halt } = this.#parts
+    const { size, isRunning } = this.#start
+    const clusterId = Buffer.from(random.bytes(16)).toString('hex')
     const founding = { clusterId, nodes, replicas: Math.min(REPLICAS, nodes.length), ...size }
     this.#founding = founding
     writeFounding(storage, founding)
@@ -148,8 +136,7 @@ export class Joining {
    * After a crash at any point the next start goes on here.
    */
   async #found({ clusterId, shards, bytesMax }: Founding): Promise<void> {
-    const { storage, node, event } = this.#parts
-    const { replicas } = node()
+    const { storage, replicas, event } = this.#parts
     if (!replicas.knows(META_GROUP, FIRST_INCARNATION))
       await replicas.create(META_GROUP, FIRST_INCARNATION, {
         voters: [FIRST_INCARNATION],

@@ -1,17 +1,20 @@
-// Builds the running parts of a node from the ground up, and holds them. Each part is used directly: nothing here forwards to it.
-import type { CountedShard, MetaState } from '@quorate/cluster'
-import { type DirId, type GroupId, META_GROUP, type ShardMap, levels } from '@quorate/protocol'
-import { asError, type ProcessMemory } from '@quorate/runtime'
+// Builds the running parts of a node and holds them. Each part is given this object, and names in its own file which of the parts it uses
+// (docs/internals/node.md, "Parts").
+import { type DirId, type GroupId, levels, type MapNode, type ShardMap } from '@quorate/protocol'
+import type { Clock, Disk, Effort, Network, ProcessMemory, Random, Runtime, Timers } from '@quorate/runtime'
+import type { Storage } from '@quorate/storage'
 import { Checkpointer } from '../checkpoint/checkpointer.ts'
 import { Reclaimer } from '../checkpoint/reclaimer.ts'
 import { Scrubber } from '../checkpoint/scrubber.ts'
 import { ShardCopies } from '../checkpoint/shard-copies.ts'
 import { SnapshotTraffic } from '../checkpoint/snapshot-traffic.ts'
+import type { NodeContext } from '../context.ts'
+import type { NodeEvent } from '../event.ts'
 import { Fitness } from '../fitness/fitness.ts'
 import { FlightRecorder } from '../flight/flight-recorder.ts'
 import type { NodeReplica, ReplicaHost } from '../group/host.ts'
 import { Memory } from '../group/memory.ts'
-import type { Replica } from '../group/replica.ts'
+import type { MemorySizes } from '../group/memory-sizes.ts'
 import { ClockWatch } from '../heartbeat/clock-watch.ts'
 import { HeardPeers } from '../heartbeat/heard-peers.ts'
 import { Idleness } from '../heartbeat/idleness.ts'
@@ -20,127 +23,197 @@ import { ReadRounds } from '../heartbeat/read-rounds.ts'
 import { Replicas } from '../hosting/replicas.ts'
 import { Journal } from '../journal.ts'
 import { Greeting } from '../links/greeting.ts'
-import { MET_FILE } from '../links/met-lives.ts'
 import { Pairs } from '../links/pairs.ts'
 import type { OwnIdentity } from '../links/peer-acceptor.ts'
-import { CopyWatch, FILLING_FILE } from '../members/copy-watch.ts'
-import { MAP_FILE, MapHolder } from '../members/map-holder.ts'
-import { Membership } from '../members/membership.ts'
-import type { SmallFile } from '../members/kept-file.ts'
-import { PLAN_FILE, PlanHolder } from '../members/plan-holder.ts'
+import { CopyWatch } from '../members/copy-watch.ts'
+import { FailureReports } from '../members/failure-reports.ts'
+import { LeaderBalancer } from '../members/leader-balancer.ts'
+import { MapHolder } from '../members/map-holder.ts'
+import { MembershipDriver } from '../members/membership-driver.ts'
+import { MetaGroup } from '../members/meta-group.ts'
+import { NodeViews } from '../members/node-views.ts'
+import { OperationExecutor } from '../members/operation-executor.ts'
+import { OperationRouter } from '../members/operation-router.ts'
+import { Placement } from '../members/placement.ts'
+import { PlanBroadcast } from '../members/plan-broadcast.ts'
+import { PlanHolder } from '../members/plan-holder.ts'
 import { SlotMovesHolder } from '../members/slot-moves-holder.ts'
-import { doubtOf } from '../moving/answer-census.ts'
-import { SlotMoves } from '../moving/slot-moves.ts'
-import { LeaderNews } from './leader-news.ts'
+import { SlotMover } from '../moving/slot-mover.ts'
+import type { NodeSettings } from '../settings.ts'
+import type { Turn } from '../turn.ts'
 import { AfterLoad } from './after-load.ts'
 import { Announcer } from './announcer.ts'
-import { haltIfForGood } from './directory-refused-error.ts'
-import type { LifeCycle } from './life-cycle.ts'
-import { PeerFrames } from './peer-frames.ts'
+import type { CompleteOptions } from './complete-options.ts'
+import { Joining, type JoiningStart } from './joining.ts'
+import { LeaderNews } from './leader-news.ts'
+import type { OwnAddresses } from './own-address.ts'
+import { PeerListener, raiseFormat } from './peer-listener.ts'
 
-export class NodeParts {
+/** What `create-node.ts` has opened and worked out before there are any parts. */
+export interface NodeStart
+  extends
+    JoiningStart,
+    Pick<NodeContext, 'settings' | 'storage' | 'turn' | 'peerNetwork' | 'event' | 'halt'> {
+  readonly options: CompleteOptions
+  readonly runtime: Runtime
+  readonly memorySizes: MemorySizes
+  readonly addresses: OwnAddresses
+}
+
+/** Invariant: the constructor of a part uses only parts that were built before it. Its methods may use all. */
+export class NodeParts implements NodeContext {
+  readonly self: DirId
+  readonly boot: number
+  readonly options: CompleteOptions
+  readonly settings: NodeSettings
+  readonly memorySizes: MemorySizes
+  readonly addresses: OwnAddresses
+  readonly storage: Storage
+  readonly turn: Turn
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly disk: Disk
+  readonly peerNetwork: Network
+  readonly effort: Effort | undefined
+  /** Null if this process knows nothing of its memory. */
+  readonly processMemory: ProcessMemory | null
+  /** Monotonic ms. */
+  readonly startedAt: number
+  readonly event: (event: NodeEvent) => void
+  readonly halt: (error: Error) => void
+
+  // This node's log and memory, and its copies of what the meta group has decided.
   readonly journal: Journal
   readonly memory: Memory
-  readonly map: MapHolder
   readonly plan: PlanHolder
-  readonly slotMoves: SlotMovesHolder = new SlotMovesHolder()
-  readonly greeting: Greeting
+  readonly map: MapHolder
+  readonly slotMoves: SlotMovesHolder
+  readonly joining: Joining
+
+  // Peers and heartbeats.
   readonly heard: HeardPeers
+  readonly nodes: NodeViews
+  readonly clocks: ClockWatch
+  readonly idleness: Idleness
+  readonly rounds: ReadRounds
+  readonly greeting: Greeting
   readonly fitness: Fitness
   readonly quiet: QuietGroups<NodeReplica>
+  readonly listener: PeerListener
   readonly pairs: Pairs
+
+  // Replicas and their state on disk.
+  readonly reclaimer: Reclaimer
   readonly checkpointer: Checkpointer
   readonly flight: FlightRecorder
+  readonly host: ReplicaHost
   readonly replicas: Replicas
-  readonly membership: Membership
-  readonly copies: CopyWatch
-  /** This node's part in moves of slots. */
-  readonly moving: SlotMoves
   readonly scrubber: Scrubber
   /** Copies of shards that clients are reading, for backups. */
   readonly shardCopies: ShardCopies
-  readonly #life: LifeCycle
-  readonly #clocks: ClockWatch
-  readonly #idleness = new Idleness()
-  readonly #rounds: ReadRounds
-  readonly #frames: PeerFrames
+
+  // Members of groups, operations of operators, and moves of slots.
+  readonly meta: MetaGroup
+  readonly placement: Placement
+  readonly failureReports: FailureReports
+  readonly planBroadcast: PlanBroadcast
+  readonly executor: OperationExecutor
+  readonly router: OperationRouter
+  readonly driver: MembershipDriver
+  readonly balancer: LeaderBalancer
+  readonly copies: CopyWatch
+  readonly slotMover: SlotMover
+
   readonly #announcer: Announcer
-  readonly #afterLoad: AfterLoad | null
+  readonly #afterLoad: AfterLoad
   readonly #leaderNews: LeaderNews
 
-  constructor(life: LifeCycle) {
-    this.#life = life
-    const { storage, runtime, memorySizes, halt } = life
-    const { clock } = runtime
-    this.journal = new Journal(storage.log, life.turn)
-    this.memory = new Memory(storage, memorySizes)
-    const file = (name: string): SmallFile => ({
-      read: () => storage.readFile(name),
-      write: (bytes) => storage.writeFile(name, bytes),
-    })
-    this.map = new MapHolder(file(MAP_FILE), halt, () => this.plan.record.plan)
-    const planChanged = (): void => {
-      this.pairs.acceptor.levelChanged()
-      this.membership.administration.spreadPlan()
-      for (const { shard } of this.replicas.all()) shard?.limitChanged()
-      if (this.plan.record.plan.level >= levels.transactions) this.#raiseFormat()
-      life.planChanged()
-    }
-    this.plan = new PlanHolder(planChanged, file(PLAN_FILE), halt)
-    this.#leaderNews = new LeaderNews(this.map, life.event)
-    this.slotMoves.onChange(() => {
-      this.membership.administration.spreadSlotMoves()
-      this.moving.tick()
-    })
-    this.heard = new HeardPeers(this.#dirId, clock)
-    this.#clocks = new ClockWatch({ now: this.now, wallMs: () => clock.wallMs() })
-    this.#rounds = new ReadRounds(() => life.turn.at('read', this.pairs.beatIfDue))
-    this.greeting = new Greeting(() => ({
-      ...this.identity(),
-      ...life.self(),
-      recoveredLog: storage.recoveredPosition,
-    }))
-    this.fitness = new Fitness({
-      now: this.now,
-      storage,
-      replicas: () => this.#hosted(),
-      nodeOf: (group, voter) => this.map.nodeOf(group, voter),
-      heard: this.heard,
-      event: life.event,
-    })
-    this.quiet = this.#makeQuiet()
-    this.pairs = this.#makePairs()
-    this.checkpointer = this.#makeCheckpointer()
-    this.flight = new FlightRecorder({ ...life, journal: this.journal, checkpoints: this.checkpointer })
-    this.replicas = this.#makeReplicas()
-    this.membership = this.#makeMembership()
-    this.copies = this.#makeCopyWatch(file(FILLING_FILE))
-    this.moving = this.#makeMoving()
-    this.#frames = new PeerFrames({
-      map: this.map,
-      pairs: this.pairs,
-      replicas: this.replicas,
-      membership: this.membership,
-      moving: this.moving,
-      life,
-    })
-    this.scrubber = this.#makeScrubber()
-    this.shardCopies = this.#makeShardCopies()
-    this.#announcer = this.#makeAnnouncer()
-    this.#afterLoad = this.#makeAfterLoad()
+  constructor(start: NodeStart) {
+    const { runtime, storage } = start
+    this.self = storage.identity.dirId
+    this.boot = storage.identity.boot
+    this.options = start.options
+    this.settings = start.settings
+    this.memorySizes = start.memorySizes
+    this.addresses = start.addresses
+    this.storage = storage
+    this.turn = start.turn
+    this.clock = runtime.clock
+    this.timers = runtime.timers
+    this.random = runtime.random
+    this.disk = runtime.disk
+    this.peerNetwork = start.peerNetwork
+    this.effort = runtime.effort
+    this.processMemory = runtime.memory ?? null
+    this.startedAt = this.now()
+    this.event = start.event
+    this.halt = start.halt
+
+    this.journal = new Journal(storage.log, this.turn)
+    this.memory = new Memory(storage, this.memorySizes)
+    this.plan = new PlanHolder(this)
+    this.map = new MapHolder(this)
+    this.slotMoves = new SlotMovesHolder()
+    this.joining = new Joining(this, start)
+
+    this.heard = new HeardPeers(this.self, this.clock)
+    this.nodes = new NodeViews(this)
+    this.clocks = new ClockWatch(this.clock)
+    this.idleness = new Idleness()
+    this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.beatIfDue))
+    this.greeting = new Greeting(this)
+    this.fitness = new Fitness(this)
+    this.quiet = new QuietGroups<NodeReplica>(this)
+    this.listener = new PeerListener(this)
+    this.pairs = new Pairs(this)
+
+    this.reclaimer = new Reclaimer(this)
+    this.checkpointer = new Checkpointer(this)
+    this.flight = new FlightRecorder(this)
+    this.host = this.#replicaHost()
+    this.replicas = new Replicas(this)
+    this.scrubber = new Scrubber(this)
+    this.shardCopies = new ShardCopies(this)
+
+    this.meta = new MetaGroup(this)
+    this.placement = new Placement(this)
+    this.failureReports = new FailureReports(this)
+    this.planBroadcast = new PlanBroadcast(this)
+    this.executor = new OperationExecutor(this)
+    this.router = new OperationRouter(this)
+    this.driver = new MembershipDriver(this)
+    this.balancer = new LeaderBalancer(this)
+    this.copies = new CopyWatch(this)
+    this.slotMover = new SlotMover(this)
+
+    this.#announcer = new Announcer(this)
+    this.#afterLoad = new AfterLoad(this)
+    this.#leaderNews = new LeaderNews(this.map, this.event)
+
+    this.map.onChange((map) => this.followMap(map))
+    this.plan.onChange(() => this.#followPlan())
+    this.slotMoves.onChange(() => this.#followSlotMoves())
   }
 
   /** Monotonic ms. */
-  readonly now = (): number => this.#life.runtime.clock.monotonicMs()
-
-  /** Null if this process knows nothing of its memory. */
-  get processMemory(): ProcessMemory | null {
-    return this.#life.runtime.memory ?? null
-  }
+  readonly now = (): number => this.clock.monotonicMs()
 
   identity(): OwnIdentity {
-    const { dirId, boot, clusterId } = this.#life.storage.identity
+    const { dirId, boot, clusterId } = this.storage.identity
     return { dirId, boot, clusterId, mapEpoch: this.map.epoch }
+  }
+
+  /** Returns this node as others have to know it. */
+  ownNode(): MapNode {
+    const { clients, peers } = this.addresses
+    const known = this.map.node(this.self)
+    return {
+      dirId: this.self,
+      name: this.storage.identity.name,
+      peerAddress: peers.told(known?.peerAddress),
+      clientAddress: clients.told(known?.clientAddress),
+    }
   }
 
   /**
@@ -149,155 +222,79 @@ export class NodeParts {
    */
   late(): void {
     // Answers are late as well, so that peers must not hold theirs back until their next heartbeat.
-    this.#idleness.disturb()
+    this.idleness.disturb()
     this.pairs.beat()
   }
 
-  /** Called at every heartbeat: runs the timers of groups that wait for something, then sends the heartbeats. */
-  tick(): void {
-    this.#clocks.ticked()
-    if (this.fitness.watchDisk()) this.quiet.mapChanged(this.#hosted())
+  /** Called at every heartbeat: runs the timers of groups that wait for something, then sends the heartbeats. `now` in monotonic ms. */
+  tick(now: number): void {
+    this.clocks.ticked()
+    if (this.fitness.watchDisk()) this.quiet.mapChanged()
     this.quiet.tick()
-    this.membership.tick()
+    this.meta.tick()
+    this.failureReports.tick()
+    this.planBroadcast.tick()
+    this.driver.tick()
+    this.balancer.tick()
     this.copies.tick()
-    this.moving.tick()
+    this.slotMover.tick()
     this.#announcer.tick()
-    this.#afterLoad?.tick()
+    this.#afterLoad.tick()
     this.fitness.leadElsewhere()
-    // Last, so that the heartbeats no longer say that a replica leads which has just stepped down.
+    // Behind all that steps replicas, so that the heartbeats no longer say that a replica leads which has just stepped down.
     this.pairs.tick()
+    this.joining.tick(now)
+  }
+
+  /** Called at each tick for each replica that waits for something; `skip` keeps the tick from its core. */
+  look(replica: NodeReplica): 'tick' | 'skip' {
+    const hosted = this.replicas.get(replica.group)
+    if (this.map.map !== null) hosted?.shard?.found(this.map.map)
+    return this.fitness.look(replica, hosted?.sender)
   }
 
   /** Lets peers and replicas follow the map, when it changed or was loaded. */
   followMap(map: ShardMap): void {
     // While a node starts, it speaks to nobody. At the end of its start it follows the newest map.
     if (!this.greeting.hasBegun) return
-    this.pairs.setNodes(map.nodes.filter((node) => node.dirId !== this.#dirId))
+    this.pairs.setNodes(map.nodes.filter((node) => node.dirId !== this.self))
     this.replicas.follow(map)
-    this.quiet.mapChanged(this.#hosted())
+    this.quiet.mapChanged()
     this.pairs.broadcast({ type: 'map', map })
   }
 
-  /**
-   * Called when transactions may come into a log: a peer is there that knows them, or the plan lets them in. Before that a node of 507e88b can go
-   * back, if it was upgraded while the others were not.
-   */
-  #raiseFormat(): void {
-    const { storage, halt } = this.#life
-    storage.raiseFormat().catch((error: unknown) => halt(asError(error)))
+  #followPlan(): void {
+    this.pairs.acceptor.levelChanged()
+    this.planBroadcast.sendPlan()
+    for (const { shard } of this.replicas.all()) shard?.limitChanged()
+    if (this.plan.record.plan.level >= levels.transactions) raiseFormat(this)
   }
 
-  get #dirId(): DirId {
-    return this.#life.storage.identity.dirId
-  }
-
-  *#hosted(): Iterable<Replica> {
-    for (const { replica } of this.replicas.all()) yield replica
-  }
-
-  /** Returns the shards that this node leads and that have not been told since their recovery what is their own. */
-  #recovered(): CountedShard[] {
-    return [...this.replicas.all()].flatMap(({ replica: { group }, shard }) => {
-      const doubt = shard?.moving.leads === true ? doubtOf(shard.moving) : 0
-      return doubt === 0 ? [] : [{ group, doubt }]
-    })
+  #followSlotMoves(): void {
+    this.planBroadcast.sendSlotMoves()
+    this.slotMover.tick()
   }
 
   #leadershipChanged(group: GroupId): void {
     this.quiet.changed(group)
-    this.membership.leadershipChanged()
+    this.balancer.leadershipChanged()
     const hosted = this.replicas.get(group)
     if (hosted === undefined) return
     if (!hosted.replica.isLeader) hosted.sender.stop()
     this.#leaderNews.changed(hosted.replica)
   }
 
-  #makeQuiet(): QuietGroups<NodeReplica> {
-    return new QuietGroups<NodeReplica>({
-      now: this.now,
-      clocks: this.#clocks,
-      idleness: this.#idleness,
-      self: () => this.#dirId,
-      boot: () => this.#life.storage.identity.boot,
-      replicaOf: (group) => this.replicas.get(group)?.replica,
-      nodeOf: (group, replica) => this.map.nodeOf(group, replica),
-      look: (replica) => {
-        const hosted = this.replicas.get(replica.group)
-        if (this.map.map !== null) hosted?.shard?.found(this.map.map)
-        return this.fitness.look(replica, hosted?.sender)
-      },
-    })
-  }
-
-  #makePairs(): Pairs {
-    const { storage, event, halt, ...life } = this.#life
-    return new Pairs({
-      network: life.peerNetwork,
-      runtime: life.runtime,
-      turn: life.turn,
-      journal: this.journal,
-      map: this.map,
-      identity: () => this.identity(),
-      neededLevel: () => this.plan.neededLevel,
-      greeting: this.greeting,
-      rounds: this.#rounds,
-      quiet: this.quiet,
-      heard: this.heard,
-      fitness: this.fitness,
-      named: life.named,
-      own: life.own,
-      metFile: {
-        read: () => storage.readFile(MET_FILE),
-        write: (bytes) => storage.writeFile(MET_FILE, bytes),
-        failed: halt,
-      },
-      listener: {
-        arrived: (caller) => {
-          this.#raiseFormat()
-          life.arrived(caller)
-          this.membership.administration.met(caller.hello.dirId)
-        },
-        received: (caller, frame) => this.#frames.received(caller, frame),
-        linked: (peer, mapEpoch) => {
-          const { map, epoch } = this.map
-          if (map !== null && mapEpoch < epoch) this.pairs.send(peer, { type: 'map', map })
-          this.membership.administration.met(peer)
-        },
-        refused: (code, message) => haltIfForGood(halt, code, message),
-        event,
-      },
-    })
-  }
-
-  #makeCheckpointer(): Checkpointer {
-    const { storage, runtime, settings, memorySizes, halt } = this.#life
-    return new Checkpointer({
-      store: storage.store,
-      log: storage.log,
-      logBytesMax: Math.min(storage.sizes.checkpointLogBytesMax, memorySizes.changedBytesMax / 4),
-      timers: runtime.timers,
-      settings,
-      now: this.now,
-      replicas: () => this.#hosted(),
-      journal: this.journal,
-      reclaimer: new Reclaimer({ storage, shards: () => this.replicas.storedByShard() }),
-      logMayGoUpTo: (group) => this.replicas.get(group)?.sender.logMayGoUpTo ?? Infinity,
-      halt,
-    })
-  }
-
-  #host(): ReplicaHost {
-    const { turn, runtime, storage, settings, event, removed, halt } = this.#life
+  #replicaHost(): ReplicaHost {
     return {
-      turn,
-      timers: runtime.timers,
-      store: storage.store,
-      settings,
+      turn: this.turn,
+      timers: this.timers,
+      store: this.storage.store,
+      settings: this.settings,
       journal: this.journal,
       map: this.map,
       peers: this.pairs,
       heard: this.heard,
-      rounds: this.#rounds,
+      rounds: this.rounds,
       quiet: this.quiet,
       memory: this.memory,
       checkpoints: this.checkpointer,
@@ -306,149 +303,11 @@ export class NodeParts {
       fitness: this.fitness,
       slotsMayMove: () => this.plan.record.plan.level >= levels.slotMoves,
       now: this.now,
-      draw: () => runtime.random.next(),
+      draw: () => this.random.next(),
       leadershipChanged: (group) => this.#leadershipChanged(group),
-      event,
-      removed,
-      halt,
+      event: this.event,
+      removed: (group, removals) => this.options.removed?.(group, removals),
+      halt: this.halt,
     }
-  }
-
-  #makeReplicas(): Replicas {
-    const { storage, clusterId, startedAt } = this.#life
-    const { dirId, boot } = storage.identity
-    let snapshots = 0
-    return new Replicas({
-      host: this.#host(),
-      storage,
-      checkpointer: this.checkpointer,
-      clusterId: () => clusterId() ?? '',
-      startedAt,
-      newSnapshotId: () => `${dirId}.${boot}.${(snapshots += 1)}`,
-      metaHosted: (replica) => this.membership.metaHosted(replica),
-      metaLeft: () => this.membership.metaLeft(),
-    })
-  }
-
-  #makeMembership(): Membership {
-    const { runtime, settings, turn, founding, event, halt } = this.#life
-    return new Membership({
-      self: this.#dirId,
-      map: this.map,
-      plan: this.plan,
-      slotMoves: this.slotMoves,
-      replicas: this.replicas,
-      pairs: this.pairs,
-      heard: this.heard,
-      idleness: this.#idleness,
-      balanceLeadersMs: settings.balanceLeadersMs,
-      replaceAfterMs: settings.replaceAfterMs,
-      retireMs: settings.retireMs,
-      shardBytesMin: settings.shardBytesMin,
-      turn,
-      founding,
-      now: this.now,
-      timers: runtime.timers,
-      random: runtime.random,
-      effort: runtime.effort,
-      event,
-      halt,
-    })
-  }
-
-  #makeCopyWatch(file: SmallFile): CopyWatch {
-    return new CopyWatch({
-      self: this.#dirId,
-      map: this.map,
-      plan: this.plan,
-      heard: this.heard,
-      replicas: this.replicas,
-      replaceAfterMs: this.#life.settings.replaceAfterMs,
-      now: this.now,
-      file,
-      failed: this.#life.halt,
-    })
-  }
-
-  #makeMoving(): SlotMoves {
-    const { storage, runtime, event, halt } = this.#life
-    return new SlotMoves({
-      self: this.#dirId,
-      boot: storage.identity.boot,
-      timers: runtime.timers,
-      now: this.now,
-      moves: () => this.slotMoves.moves,
-      shard: (group) => this.replicas.get(group)?.shard?.moving ?? null,
-      leaderOf: (group) => {
-        const leader = this.replicas.get(group)?.replica.raft.leader ?? null
-        return leader === null ? null : this.map.nodeOf(group, leader)
-      },
-      hostsOf: (group) => this.map.hostsOf(group),
-      send: (node, frame) => this.pairs.send(node, frame),
-      metaState: () => {
-        const meta = this.replicas.get(META_GROUP)?.replica
-        if (meta?.isLeader !== true || !meta.raft.servesReads) return null
-        return meta.state.appliedTerm === meta.raft.currentTerm ? (meta.state as MetaState) : null
-      },
-      recovered: () => this.#recovered(),
-      report: (report) => this.membership.report(report),
-      event,
-      halt,
-    })
-  }
-
-  #makeScrubber(): Scrubber {
-    const { storage, runtime, settings, event, halt } = this.#life
-    return new Scrubber({
-      store: storage.store,
-      timers: runtime.timers,
-      scrubMs: settings.scrubMs,
-      now: this.now,
-      draw: () => runtime.random.next(),
-      replicas: () => this.#hosted(),
-      storedBytes: () => this.replicas.storedBytes,
-      isFull: () => storage.lowOnSpace,
-      isDiskSmall: storage.sizes.isSmall,
-      checkpoints: this.checkpointer,
-      event,
-      halt,
-    })
-  }
-
-  #makeShardCopies(): ShardCopies {
-    const { storage, runtime, event } = this.#life
-    return new ShardCopies({
-      store: storage.store,
-      checkpoints: this.checkpointer,
-      replica: (group) => this.replicas.get(group)?.replica,
-      isFull: () => storage.lowOnSpace,
-      timers: runtime.timers,
-      now: this.now,
-      event,
-    })
-  }
-
-  #makeAfterLoad(): AfterLoad | null {
-    const { storage } = this.#life
-    const memory = this.processMemory
-    if (memory === null) return null
-    return new AfterLoad({
-      memory,
-      now: this.now,
-      bytesWritten: () => storage.log.stats.bytesWritten,
-      changedBytes: () => this.memory.bytes,
-    })
-  }
-
-  #makeAnnouncer(): Announcer {
-    return new Announcer({
-      now: this.now,
-      known: () => this.map.node(this.#dirId),
-      self: this.#life.self,
-      ask: (join) => {
-        this.pairs.broadcast(join)
-        this.#frames.joined(join, join.dirId)
-      },
-    })
   }
 }

@@ -1,21 +1,11 @@
 // Tells the cluster where this node stands, as its settings say (docs/operations/settings.md, "Labels").
-import {
-  type DirId,
-  type Labels,
-  type Operation,
-  type OperationAnswer,
-  spelledAlike,
-} from '@quorate/protocol'
-import type { Timer, Timers } from '@quorate/runtime'
-import type { NodeEvent } from '../event.ts'
+import { type Labels, type OperationAnswer, spelledAlike } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
+import type { OperationRouter } from '../members/operation-router.ts'
 
-export interface OwnLabelsParts {
-  readonly dirId: DirId
-  readonly labels: Labels
-  readonly timers: Timers
-  /** Never rejects while the node runs. */
-  readonly operate: (operation: Operation) => Promise<OperationAnswer>
-  readonly event: (event: NodeEvent) => void
+export interface OwnLabelsParts extends Pick<NodeContext, 'self' | 'timers' | 'event'> {
+  readonly router: Pick<OperationRouter, 'operate'>
 }
 
 /** Pause before the next try: while the cluster forms, this node is not in it yet, or nobody leads the meta group. */
@@ -31,13 +21,15 @@ const PASSING: ReadonlySet<string> = new Set(['NO_LEADER', 'UNKNOWN', 'OVERLOADE
  */
 export class OwnLabels {
   readonly #parts: OwnLabelsParts
+  readonly #labels: Labels
   #timer: Timer | null = null
   #isClosed = false
   #obstacle: string | null = null
 
-  constructor(parts: OwnLabelsParts) {
+  constructor(parts: OwnLabelsParts, labels: Labels) {
     this.#parts = parts
-    if (Object.keys(parts.labels).length > 0) this.#tellIn(0)
+    this.#labels = labels
+    if (Object.keys(labels).length > 0) this.#tellIn(0)
   }
 
   close(): void {
@@ -54,25 +46,25 @@ export class OwnLabels {
     if (this.#isClosed || answer === null) return
     if (PASSING.has(answer.code)) return this.#tellIn(AGAIN_MS)
     if (answer.message !== this.#obstacle)
-      this.#parts.event({ code: 'labels_refused', labels: this.#parts.labels, reason: answer.message })
+      this.#parts.event({ code: 'labels_refused', labels: this.#labels, reason: answer.message })
     this.#obstacle = answer.message
     this.#tellIn(REFUSED_AGAIN_MS)
   }
 
   /** Resolves with null once the cluster has the labels, else with why not. */
   async #ask(): Promise<Extract<OperationAnswer, { ok: false }> | null> {
-    const { dirId, labels, operate } = this.#parts
-    const seen = await operate({ do: 'view' })
+    const { self, router } = this.#parts
+    const seen = await router.operate({ do: 'view' })
     if (!seen.ok) return seen
-    const own = seen.view?.nodes.find((node) => node.dirId === dirId)
+    const own = seen.view?.nodes.find((node) => node.dirId === self)
     if (seen.view == null || own === undefined)
       return { ok: false, code: 'UNKNOWN_NODE', message: 'this node is not in the map yet' }
-    const wanted = Object.entries(spelledAlike(labels, seen.view))
+    const wanted = Object.entries(spelledAlike(this.#labels, seen.view))
     const news = wanted.filter(([name, value]) => own.labels[name] !== value)
     if (news.length === 0) return null
-    const answer = await operate({
+    const answer = await router.operate({
       do: 'change',
-      change: { labels: { [dirId]: Object.fromEntries(news) } },
+      change: { labels: { [self]: Object.fromEntries(news) } },
     })
     return answer.ok ? null : answer
   }

@@ -1,30 +1,31 @@
 // Makes the hellos with which this process introduces itself to its peers.
 import {
   type DirId,
+  type MapNode,
   type PeerHello,
   peerFeatures,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
 } from '@quorate/protocol'
-import type { Random } from '@quorate/runtime'
-import type { Storage } from '@quorate/storage'
+import type { NodeContext } from '../context.ts'
 import { readLives, writeLives } from './lives.ts'
+import type { OwnIdentity } from './peer-acceptor.ts'
 
 /** Number of possible lives: so many that two never get the same by chance. */
 const LIVES = 2 ** 52
 
-type Self = Pick<
-  PeerHello,
-  'clusterId' | 'dirId' | 'boot' | 'mapEpoch' | 'recoveredLog' | 'name' | 'peerAddress' | 'clientAddress'
->
+export interface GreetingParts extends Pick<NodeContext, 'storage' | 'random'> {
+  identity(): OwnIdentity
+  ownNode(): MapNode
+}
 
 export class Greeting {
-  readonly #self: () => Self
+  readonly #parts: GreetingParts
   #life: Pick<PeerHello, 'life' | 'earlierLives'> | null = null
   #links = 0
 
-  constructor(self: () => Self) {
-    this.#self = self
+  constructor(parts: GreetingParts) {
+    this.#parts = parts
   }
 
   get hasBegun(): boolean {
@@ -35,7 +36,8 @@ export class Greeting {
    * Draws the number of this life and writes it into the data directory, before the first hello. If it were not there, peers could not tell
    * the directory from an old copy of it later.
    */
-  async begin(storage: Storage, random: Random): Promise<void> {
+  async begin(): Promise<void> {
+    const { storage, random } = this.#parts
     const earlierLives = readLives(storage)
     const life = Math.floor(random.next() * LIVES)
     await writeLives(storage, [[storage.identity.boot, life, storage.recoveredPosition], ...earlierLives])
@@ -52,7 +54,9 @@ export class Greeting {
       protocolMin: PROTOCOL_VERSION_MIN,
       protocolMax: PROTOCOL_VERSION_MAX,
       features: peerFeatures(),
-      ...this.#self(),
+      ...this.#parts.identity(),
+      ...this.#parts.ownNode(),
+      recoveredLog: this.#parts.storage.recoveredPosition,
       ...this.#life,
       to,
       channel: 'control',

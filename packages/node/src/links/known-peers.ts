@@ -1,10 +1,14 @@
 // Remembers the directories that called this node, so that an old copy of one is recognised (docs/internals/storage.md).
-import type { DirId, PeerHello } from '@quorate/protocol'
+import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
 import type { Caller, InboundLink } from './inbound-link.ts'
-import { type MetFile, MetLives } from './met-lives.ts'
+import { MetLives, type MetLivesParts } from './met-lives.ts'
 
 /** Directories outside the shard map of which something is remembered, because they called. */
 export const STRANGERS_MAX = 1_024
+
+export interface KnownPeersParts extends MetLivesParts {
+  readonly map: { node(dirId: DirId): MapNode | null }
+}
 
 export interface KnownPeer {
   boot: number
@@ -26,12 +30,12 @@ export interface KnownPeer {
 export class KnownPeers {
   /** The one that called longest ago comes first. */
   readonly #known = new Map<DirId, KnownPeer>()
-  readonly #isMember: (dirId: DirId) => boolean
+  readonly #map: KnownPeersParts['map']
   readonly #lives: MetLives
 
-  constructor(isMember: (dirId: DirId) => boolean, file: MetFile) {
-    this.#isMember = isMember
-    this.#lives = new MetLives(file)
+  constructor(parts: KnownPeersParts) {
+    this.#map = parts.map
+    this.#lives = new MetLives(parts)
     for (const [dirId, boot, life] of this.#lives.read())
       this.#known.set(dirId, { boot, life, syncedLog: 0, link: null, linkNumber: 0, caller: null })
   }
@@ -66,6 +70,10 @@ export class KnownPeers {
     const forgotten = this.#makeRoom()
     this.#known.set(dirId, known)
     return { known, forgotten }
+  }
+
+  #isMember(dirId: DirId): boolean {
+    return this.#map.node(dirId) !== null
   }
 
   #makeRoom(): KnownPeer | null {

@@ -1,35 +1,33 @@
 // The file of the lives in which the other members were met last. It lets this node recognise an old copy of a directory even if all nodes,
 // with that copy, were restarted at the same time (rule 10).
 import { BadFrameError, type DirId } from '@quorate/protocol'
-import { DamageError, isFull } from '@quorate/storage'
+import { DamageError, isFull, type Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
+import type { NodeContext } from '../context.ts'
 
 /** Name of the file in the data directory. */
-export const MET_FILE = 'met'
+const MET_FILE = 'met'
 const FORMAT = 1
 const packr = new Packr({ useRecords: false })
 
 export type MetLife = readonly [dirId: DirId, boot: number, life: number]
 
-export interface MetFile {
-  read(): Uint8Array | null
-  write(bytes: Uint8Array): Promise<void>
-  /** Called if the file could not be written, unless the disk was full. */
-  failed(error: Error): void
+export interface MetLivesParts extends Pick<NodeContext, 'halt'> {
+  readonly storage: Pick<Storage, 'readFile' | 'writeFile'>
 }
 
 export class MetLives {
-  readonly #file: MetFile
+  readonly #parts: MetLivesParts
   #written: string | null = null
 
-  constructor(file: MetFile) {
-    this.#file = file
+  constructor(parts: MetLivesParts) {
+    this.#parts = parts
   }
 
   /** Reads the file. A damaged one counts as empty, as the members will be met again. Throws a `BadFrameError` if it has another format. */
   read(): readonly MetLife[] {
     try {
-      const bytes = this.#file.read()
+      const bytes = this.#parts.storage.readFile(MET_FILE)
       return bytes === null ? [] : decodeMet(bytes)
     } catch (error) {
       if (error instanceof DamageError) return []
@@ -42,8 +40,8 @@ export class MetLives {
     const told = JSON.stringify(lives)
     if (told === this.#written) return
     this.#written = told
-    this.#file.write(packr.pack([FORMAT, lives])).catch((error: Error) => {
-      if (!isFull(error)) return this.#file.failed(error)
+    this.#parts.storage.writeFile(MET_FILE, packr.pack([FORMAT, lives])).catch((error: Error) => {
+      if (!isFull(error)) return this.#parts.halt(error)
       // A node with a full disk goes on, and writes the lives at the next opportunity. Until then the older ones recognise fewer copies.
       if (this.#written === told) this.#written = null
     })

@@ -1,7 +1,8 @@
 // Looks for peers that do not answer at their known addresses, and reports them once in the log.
-import type { DirId, PeerHello, PeerRefusal } from '@quorate/protocol'
-import type { Network } from '@quorate/runtime'
-import type { NodeEvent } from '../event.ts'
+import type { DirId, MapNode, PeerRefusal } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
+import type { NodeOptions } from '../node.ts'
+import type { Greeting } from './greeting.ts'
 import type { Peer } from './peer.ts'
 import { PeerSearch } from './peer-search.ts'
 
@@ -10,21 +11,13 @@ const MISSING_TICKS = 10
 /** After so many ticks, 5 s, an event tells the operator. */
 const NOT_FOUND_TICKS = 100
 
-/** An address that this node was given at its start, with the name of the node there, if that was given. */
-export interface NamedPlace {
-  readonly name: string | null
-  readonly address: string
-}
-
-export interface MissingPeersParts {
-  readonly network: Network
-  readonly hello: (to: DirId) => PeerHello
-  readonly named: readonly NamedPlace[]
-  /** The addresses of this node itself. */
-  readonly own: () => readonly string[]
-  readonly peers: ReadonlyMap<DirId, Peer>
-  readonly refused: (code: PeerRefusal, message: string) => void
-  readonly event: (event: NodeEvent) => void
+export interface MissingPeersParts extends Pick<NodeContext, 'peerNetwork' | 'event'> {
+  /** Peers may be at these addresses, besides those in the map. */
+  readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
+  readonly addresses: { readonly peers: { readonly listens: string } }
+  readonly greeting: Pick<Greeting, 'hello'>
+  readonly listener: { refused(code: PeerRefusal, message: string): void }
+  ownNode(): MapNode
 }
 
 interface Missing {
@@ -35,15 +28,17 @@ interface Missing {
 
 export class MissingPeers {
   readonly #parts: MissingPeersParts
+  readonly #peers: ReadonlyMap<DirId, Peer>
   readonly #missing = new Map<DirId, Missing>()
 
-  constructor(parts: MissingPeersParts) {
+  constructor(parts: MissingPeersParts, peers: ReadonlyMap<DirId, Peer>) {
     this.#parts = parts
+    this.#peers = peers
   }
 
   /** Called at every tick of the node. It counts ticks, not time: if this process stalls, its peers are not missing. */
   tick(): void {
-    for (const [dirId, peer] of this.#parts.peers)
+    for (const [dirId, peer] of this.#peers)
       if (peer.link.ready) this.forget(dirId)
       else this.#miss(dirId, peer)
   }
@@ -67,36 +62,38 @@ export class MissingPeers {
   }
 
   #search(dirId: DirId, peer: Peer): PeerSearch {
-    const { network, hello, refused } = this.#parts
+    const { peerNetwork, greeting, listener } = this.#parts
     return new PeerSearch({
-      network,
-      hello: () => hello(dirId),
+      network: peerNetwork,
+      hello: () => greeting.hello(dirId),
       next: () => this.#elsewhere(peer),
       welcomed: (address, welcome) => peer.found(address, welcome),
       failed: (address, reason) => peer.places.failed(address, reason),
-      refused,
+      refused: (code, message) => listener.refused(code, message),
     })
   }
 
   /** Returns the next address to try: of all that are known from any source, the one tried longest ago, but none where another node is. */
   #elsewhere({ node, places }: Peer): string | null {
-    const { named, own, peers } = this.#parts
-    const others = [...peers.values()]
+    const { options, addresses } = this.#parts
+    const own = [this.#parts.ownNode().peerAddress, addresses.peers.listens]
+    const others = [...this.#peers.values()]
     const linked = others.filter(({ link }) => link.ready).map(({ link }) => link.address)
-    const taken = new Set([...own(), ...places.likely, ...linked])
-    const namesakes = named.filter(({ name }) => name === node.name)
-    const all = [...namesakes, ...named].map(({ address }) => address)
-    const free = [...all, ...others.map((other) => other.node.peerAddress)].filter((one) => !taken.has(one))
+    const taken = new Set([...own, ...places.likely, ...linked])
+    const namesakes = options.bootstrap.filter(({ name }) => name === node.name)
+    const named = [...namesakes, ...options.bootstrap].map(({ address }) => address)
+    const all = [...named, ...options.join, ...others.map((other) => other.node.peerAddress)]
+    const free = all.filter((one) => !taken.has(one))
     const tried = [...places.tried.keys()]
     return free.toSorted((one, other) => tried.indexOf(one) - tried.indexOf(other))[0] ?? null
   }
 
-  /** Reports all peers that are missing now in one event: after a move that may be every peer. */
+  /** Reports all peers that are missing now in one event: after a change of addresses that may be every peer. */
   #tell(): void {
     const nodes: string[] = []
     const tried = new Map<string, string>()
     for (const [dirId, missing] of this.#missing) {
-      const peer = this.#parts.peers.get(dirId)
+      const peer = this.#peers.get(dirId)
       if (peer === undefined) continue
       missing.told = true
       nodes.push(peer.node.name)

@@ -8,22 +8,18 @@ import type {
   PeerFrame,
   PeerRefusal,
 } from '@quorate/protocol'
-import type { Network, Runtime } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
 import type { Ticked } from '../heartbeat/attention.ts'
 import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 import type { QuietGroups } from '../heartbeat/quiet-groups.ts'
 import type { QuietReplica } from '../heartbeat/quiet-replica.ts'
-import type { NodeEvent } from '../event.ts'
 import type { Journal } from '../journal.ts'
-import type { Turn } from '../turn.ts'
-import type { Greeting } from './greeting.ts'
 import { fitnessFor } from './fitness-for.ts'
-import { MissingPeers, type NamedPlace } from './missing-peers.ts'
-import type { MetFile } from './met-lives.ts'
+import { MissingPeers, type MissingPeersParts } from './missing-peers.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
 import { Rest } from './rest.ts'
-import { type Caller, type OwnIdentity, PeerAcceptor } from './peer-acceptor.ts'
+import { type AcceptorParts, type Caller, PeerAcceptor } from './peer-acceptor.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 
 /** Calls from the links to the node. */
@@ -35,23 +31,11 @@ export interface PairsListener {
   linked(peer: DirId, mapEpoch: number): void
   /** Called when a peer refuses this node, for example because its directory is an old copy. */
   refused(code: PeerRefusal, message: string): void
-  event(event: NodeEvent): void
 }
 
-export interface PairsParts {
-  readonly network: Network
-  readonly runtime: Pick<Runtime, 'clock' | 'timers' | 'random'>
-  readonly turn: Turn
+export interface PairsParts
+  extends AcceptorParts, MissingPeersParts, Pick<NodeContext, 'self' | 'boot' | 'clock' | 'random' | 'turn'> {
   readonly journal: Pick<Journal, 'whenSynced' | 'syncedPosition'>
-  readonly map: {
-    /** Returns null if the map does not name the directory. */
-    node(dirId: DirId): MapNode | null
-    isRemoved(dirId: DirId): boolean
-  }
-  readonly identity: () => OwnIdentity
-  /** Returns the level without which a peer cannot take part. */
-  readonly neededLevel: () => number
-  readonly greeting: Pick<Greeting, 'hello'>
   readonly rounds: ReadRounds
   readonly quiet: Pick<
     QuietGroups<QuietReplica & Ticked>,
@@ -60,12 +44,6 @@ export interface PairsParts {
   readonly heard: HeardPeers
   /** The state of this node's disk, as peers are told. */
   readonly fitness: { readonly said: NodeFitness }
-  /** Addresses given at the start of this node, where peers may be besides those in the map. */
-  readonly named: readonly NamedPlace[]
-  /** Addresses at which peers reach this node. */
-  readonly own: () => readonly string[]
-  /** The file that remembers the members that this node met. */
-  readonly metFile: MetFile
   readonly listener: PairsListener
 }
 
@@ -77,20 +55,21 @@ export class Pairs {
   readonly #peers = new Map<DirId, Peer>()
   readonly #missing: MissingPeers
   #stopped = false
-  readonly #rest = new Rest(() => this.#now())
+  readonly #rest: Rest
   readonly #readQuorum: ReadQuorum
   /** True if the newest heartbeats said that nothing happens here. */
   #wasCalm = false
 
   constructor(parts: PairsParts) {
     this.#parts = parts
-    const { runtime, map, journal, listener, quiet } = parts
+    const { self, now, timers, listener, quiet } = parts
+    this.#rest = new Rest(now)
     const canAsk = (peer: DirId): boolean =>
       this.#peers.get(peer)?.link.ready === true && !quiet.heartbeats.lags(peer)
     this.#readQuorum = new ReadQuorum({
-      timers: runtime.timers,
-      now: () => this.#now(),
-      self: () => parts.identity().dirId,
+      timers,
+      now,
+      self,
       peers: () => [...this.#peers.keys()].filter((peer) => canAsk(peer)),
       canAsk,
       seats: () => quiet.seats,
@@ -98,32 +77,15 @@ export class Pairs {
       isAwaited: () => parts.rounds.awaited !== null,
       askAll: () => this.beat(),
     })
-    this.acceptor = new PeerAcceptor({
-      timers: runtime.timers,
-      now: () => runtime.clock.monotonicMs(),
-      nameOf: (dirId) => map.node(dirId)?.name ?? null,
-      metFile: parts.metFile,
-      logSynced: () => journal.whenSynced(),
-      identity: parts.identity,
-      neededLevel: parts.neededLevel,
-      isRemoved: (dirId) => map.isRemoved(dirId),
+    this.acceptor = new PeerAcceptor(parts, {
       arrived: (caller) => {
         this.#peers.get(caller.hello.dirId)?.called(caller.hello)
         listener.arrived(caller)
       },
-      left: (caller) => parts.quiet.receiver.lost(caller.hello.dirId),
+      left: (caller) => quiet.receiver.lost(caller.hello.dirId),
       received: (caller, frame) => this.#received(caller, frame),
-      event: (event) => listener.event(event),
     })
-    this.#missing = new MissingPeers({
-      network: parts.network,
-      hello: (to) => parts.greeting.hello(to),
-      named: parts.named,
-      own: parts.own,
-      peers: this.#peers,
-      refused: (code, message) => listener.refused(code, message),
-      event: (event) => listener.event(event),
-    })
+    this.#missing = new MissingPeers(parts, this.#peers)
   }
 
   /** Keeps links to exactly these nodes, wherever each of them is. */
@@ -157,7 +119,7 @@ export class Pairs {
 
   #canRead(peer: DirId, boot: number | null): boolean {
     const told = boot === null ? null : this.acceptor.levelOf(peer, boot)
-    return told !== null && told >= this.#parts.neededLevel()
+    return told !== null && told >= this.#parts.plan.neededLevel
   }
 
   /** Returns the level that the peer told; null if it is not connected. */
@@ -176,7 +138,7 @@ export class Pairs {
 
   /** Called at every tick of the node. */
   tick(): void {
-    for (const { link } of this.#peers.values()) link.tick(this.#now())
+    for (const { link } of this.#peers.values()) link.tick(this.#parts.now())
     this.#missing.tick()
     if (!this.#rest.lasts || !this.#parts.quiet.isCalm) this.beat()
   }
@@ -187,7 +149,7 @@ export class Pairs {
    */
   beat(forReads = false): void {
     if (this.#stopped) return
-    const { rounds, quiet, runtime, journal } = this.#parts
+    const { rounds, quiet, clock, journal } = this.#parts
     const { receiver, heartbeats } = quiet
     const { confirmedAge, isCalm } = quiet.beforeBeat()
     const round = rounds.begin()
@@ -207,7 +169,7 @@ export class Pairs {
         answers,
         answersBoot,
         syncedLog: journal.syncedPosition,
-        wallMs: runtime.clock.wallMs(),
+        wallMs: clock.wallMs(),
         confirmedAge,
         patient: isCalm && peer.hasBeaten,
         // An answer to an earlier life of the peer would be useless to it.
@@ -236,11 +198,11 @@ export class Pairs {
 
   #peer(node: MapNode): Peer {
     const { dirId } = node
-    const { network, runtime, turn, greeting, quiet, listener } = this.#parts
+    const { peerNetwork, timers, random, turn, greeting, quiet, listener, event } = this.#parts
     return new Peer(node, {
-      network,
-      timers: runtime.timers,
-      random: runtime.random,
+      network: peerNetwork,
+      timers,
+      random,
       turn,
       hello: () => greeting.hello(dirId),
       metBoot: () => this.acceptor.bootOf(dirId),
@@ -250,7 +212,7 @@ export class Pairs {
         listener.linked(dirId, mapEpoch)
       },
       refused: (code, message) => listener.refused(code, message),
-      event: (event) => listener.event(event),
+      event,
     })
   }
 
@@ -262,12 +224,12 @@ export class Pairs {
 
   #heartbeat(caller: Caller, heartbeat: PairHeartbeat): void {
     const { dirId, boot, features } = caller.hello
-    const { quiet, runtime, fitness, heard } = this.#parts
+    const { quiet, clock, fitness, heard } = this.#parts
     heard.heardClock(dirId, heartbeat.wallMs, this.#sentAt(dirId, heartbeat.answersBoot, heartbeat.answers))
     heard.heardRest(dirId, heartbeat.resting)
     if (heartbeat.confirms) this.#confirmed(dirId, heartbeat)
     const answer = quiet.receiver.receive(dirId, boot, heartbeat, {
-      wallMs: runtime.clock.wallMs(),
+      wallMs: clock.wallMs(),
       fitness: fitnessFor(features, fitness.said),
     })
     if (answer === null) return
@@ -296,11 +258,11 @@ export class Pairs {
   }
 
   #answer(peer: DirId, answer: PairAnswer): void {
-    const { quiet, rounds, turn, heard, identity } = this.#parts
+    const { quiet, rounds, turn, heard, boot } = this.#parts
     heard.heardClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
     heard.heardFitness(peer, answer.fitness)
     // An answer to an earlier life of this node confirms nothing now.
-    if (answer.boot !== identity().boot) return
+    if (answer.boot !== boot) return
     this.#peers.get(peer)?.link.answered(answer.sequence)
     if (!quiet.heartbeats.answered(peer, answer)) return
     quiet.confirmed()
@@ -310,7 +272,7 @@ export class Pairs {
 
   /** Returns when this node's heartbeat of that boot and sequence left: what answers it was said later. -Infinity if that is not known. */
   #sentAt(peer: DirId, boot: number, sequence: number): number {
-    if (boot !== this.#parts.identity().boot) return -Infinity
+    if (boot !== this.#parts.boot) return -Infinity
     return this.#parts.quiet.heartbeats.sentAt(peer, sequence) ?? -Infinity
   }
 
@@ -324,10 +286,6 @@ export class Pairs {
     rounds.landed()
     // Somebody who was asked does not confirm a group, so the others may have to.
     if (this.#readQuorum.isPartial) this.beat()
-  }
-
-  #now(): number {
-    return this.#parts.runtime.clock.monotonicMs()
   }
 }
 

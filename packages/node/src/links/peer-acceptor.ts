@@ -6,6 +6,7 @@ import {
   encodePeerFrame,
   levelIn,
   limits,
+  type MapNode,
   offersOnlyOtherVersions,
   type PeerFrame,
   type PeerHello,
@@ -13,12 +14,13 @@ import {
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
 } from '@quorate/protocol'
-import type { Connection, ConnectionHandlers, Timer, Timers } from '@quorate/runtime'
+import type { Connection, ConnectionHandlers, Timer } from '@quorate/runtime'
 import { Audit } from '../access/audit.ts'
+import type { NodeContext } from '../context.ts'
+import type { Journal } from '../journal.ts'
 import { fixed } from '../settings.ts'
 import { type Caller, InboundLink } from './inbound-link.ts'
-import { type KnownPeer, KnownPeers } from './known-peers.ts'
-import type { MetFile } from './met-lives.ts'
+import { type KnownPeer, KnownPeers, type KnownPeersParts } from './known-peers.ts'
 import { PeerFault } from '../heartbeat/peer-fault.ts'
 import { unprovedName } from './proof.ts'
 
@@ -35,30 +37,30 @@ export interface OwnIdentity {
   readonly mapEpoch: number
 }
 
-export interface AcceptorParts {
-  readonly timers: Timers
-  readonly now: () => number
-  readonly identity: () => OwnIdentity
-  /** Returns the name that the map has for this directory; null if it is not there. */
-  readonly nameOf: (dirId: DirId) => string | null
-  /** The file that remembers the members that this node met. */
-  readonly metFile: MetFile
-  readonly logSynced: () => Promise<void>
-  /** Returns true if the directory was removed from this cluster. */
-  readonly isRemoved: (dirId: DirId) => boolean
-  /** Returns the level without which a caller cannot take part. */
-  readonly neededLevel: () => number
+export interface AcceptorParts extends KnownPeersParts, Pick<NodeContext, 'now' | 'timers' | 'event'> {
+  readonly map: {
+    /** Returns null if the map does not name the directory. */
+    node(dirId: DirId): MapNode | null
+    isRemoved(dirId: DirId): boolean
+  }
+  /** `neededLevel` is the level without which a peer cannot take part. */
+  readonly plan: { readonly neededLevel: number }
+  readonly journal: Pick<Journal, 'whenSynced'>
+  identity(): OwnIdentity
+}
+
+export interface AcceptorListener {
   /** Called with each frame of a caller that was welcomed. */
-  readonly received: (from: Caller, frame: PeerFrame) => void
-  readonly arrived: (caller: Caller) => void
+  received(from: Caller, frame: PeerFrame): void
+  arrived(caller: Caller): void
   /** Called when the caller's link ended and no newer one took its place. */
-  readonly left: (caller: Caller) => void
-  readonly event: (event: { readonly code: string; readonly [fact: string]: unknown }) => void
+  left(caller: Caller): void
 }
 
 /** The number of connections is bounded: `GREETINGS_MAX` that have not said hello, and three for each known directory. */
 export class PeerAcceptor {
   readonly #parts: AcceptorParts
+  readonly #listener: AcceptorListener
   readonly #known: KnownPeers
   readonly #audit: Audit
   /** Connections that have not said hello, oldest first, with the ticks that they have been here. */
@@ -66,9 +68,10 @@ export class PeerAcceptor {
   #timer: Timer | null = null
   #closed = false
 
-  constructor(parts: AcceptorParts) {
+  constructor(parts: AcceptorParts, listener: AcceptorListener) {
     this.#parts = parts
-    this.#known = new KnownPeers((dirId) => parts.nameOf(dirId) !== null, parts.metFile)
+    this.#listener = listener
+    this.#known = new KnownPeers(parts)
     this.#audit = new Audit(parts.now, parts.event)
     this.#arm()
   }
@@ -132,7 +135,7 @@ export class PeerAcceptor {
   mapChanged(): void {
     this.#known.keep()
     for (const { link } of this.#known.all())
-      if (link !== null && this.#parts.isRemoved(link.caller.hello.dirId)) link.refuse('REMOVED', REMOVED)
+      if (link !== null && this.#parts.map.isRemoved(link.caller.hello.dirId)) link.refuse('REMOVED', REMOVED)
   }
 
   close(): void {
@@ -188,7 +191,7 @@ export class PeerAcceptor {
     if (link.bound) {
       known.caller = link.caller
       this.#known.keep()
-      this.#parts.arrived(link.caller)
+      this.#listener.arrived(link.caller)
     }
     return link
   }
@@ -198,7 +201,10 @@ export class PeerAcceptor {
     const own = this.#parts.identity()
     const known = this.#known.get(hello.dirId)
     if (agreeProtocol(hello.protocolMin, hello.protocolMax) === null) return ['PROTOCOL_VERSION', VERSIONS]
-    const unproved = unprovedName(nodeNames, { ...hello, mapped: this.#parts.nameOf(hello.dirId) })
+    const unproved = unprovedName(nodeNames, {
+      ...hello,
+      mapped: this.#parts.map.node(hello.dirId)?.name ?? null,
+    })
     if (unproved !== null) {
       const { name } = hello
       this.#audit.tell({ code: 'peer_unproved', by: null, from: remote, name, certificateOf: nodeNames })
@@ -206,7 +212,7 @@ export class PeerAcceptor {
     }
     if (hello.clusterId !== null && own.clusterId !== null && hello.clusterId !== own.clusterId)
       return ['WRONG_CLUSTER', `this node belongs to cluster ${own.clusterId}`]
-    if (this.#parts.isRemoved(hello.dirId)) return ['REMOVED', REMOVED]
+    if (this.#parts.map.isRemoved(hello.dirId)) return ['REMOVED', REMOVED]
     if (this.#isTooOld(hello)) return ['PROTOCOL_VERSION', TOO_OLD]
     if (hello.dirId === own.dirId) return ['WRONG_NODE', 'a node does not talk to itself']
     if (hello.to !== null && hello.to !== own.dirId) return ['WRONG_NODE', `this is ${own.dirId}`]
@@ -215,7 +221,7 @@ export class PeerAcceptor {
   }
 
   #isTooOld({ features }: PeerHello): boolean {
-    return levelIn(features) < this.#parts.neededLevel()
+    return levelIn(features) < this.#parts.plan.neededLevel
   }
 
   /** Begins a newer link of a directory, which ends the one before. */
@@ -223,9 +229,9 @@ export class PeerAcceptor {
     known.link?.end()
     if (hello.boot > known.boot) this.#leave(known)
     const link = new InboundLink(hello, {
-      received: (frame) => this.#parts.received(link.caller, frame),
+      received: (frame) => this.#listener.received(link.caller, frame),
       now: this.#parts.now,
-      logSynced: this.#parts.logSynced,
+      logSynced: () => this.#parts.journal.whenSynced(),
       ended: () => {
         if (known.link === link) known.link = null
         this.#leave(known)
@@ -242,7 +248,7 @@ export class PeerAcceptor {
   #leave(known: KnownPeer): void {
     const { caller } = known
     known.caller = null
-    if (caller !== null) this.#parts.left(caller)
+    if (caller !== null) this.#listener.left(caller)
   }
 
   #forget(known: KnownPeer): void {

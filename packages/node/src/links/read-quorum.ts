@@ -10,7 +10,7 @@ export interface ReadQuorumParts {
   readonly timers: Pick<Timers, 'after'>
   /** Monotonic ms. */
   readonly now: () => number
-  readonly self: () => DirId
+  readonly self: DirId
   /** The peers that can be asked now. */
   readonly peers: () => readonly DirId[]
   readonly canAsk: (peer: DirId) => boolean
@@ -73,7 +73,7 @@ export class ReadQuorum {
       (one, other) => (delays.get(one) ?? 0) - (delays.get(other) ?? 0),
     )
     this.#seats = seats()
-    this.#chosen = fewestPeers(ranked, this.#seats, self())
+    this.#chosen = fewestPeers(ranked, this.#seats, self)
     this.#isPartial = this.#chosen.size < ranked.length
     const slowest = Math.max(0, ...[...this.#chosen].map((peer) => delays.get(peer) ?? 0))
     // The next heartbeat asks all peers anyway.

@@ -1,11 +1,5 @@
 // Drives the meta group while this node leads it: forms the cluster, opens it, adds nodes, and keeps the group's members
 // (docs/internals/shards.md).
-import { type DirId, levels, type MapNode } from '@quorate/protocol'
-import type { Replica } from '../group/replica.ts'
-import type { ReplicaBehaviour } from '../group/replica-parts.ts'
-import type { Turn } from '../turn.ts'
-import type { MembershipRequest, PlanRequest } from './membership-request.ts'
-import type { Placement } from './placement.ts'
 import {
   encodeMetaCommand,
   type MembershipCommand,
@@ -14,6 +8,16 @@ import {
   type MetaState,
   planOfHeir,
 } from '@quorate/cluster'
+import { levels, type MapNode } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
+import type { Replica } from '../group/replica.ts'
+import type { ReplicaBehaviour } from '../group/replica-parts.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { MembershipRequest, PlanRequest } from './membership-request.ts'
+import type { NodeViews } from './node-views.ts'
+import type { Placement } from './placement.ts'
+import type { PlanHolder } from './plan-holder.ts'
+import type { SlotMovesHolder } from './slot-moves-holder.ts'
 
 /** The founder's note, written to its disk before the cluster existed. */
 export interface Founding {
@@ -24,17 +28,16 @@ export interface Founding {
   readonly bytesMax: number
 }
 
-export interface ControllerParts {
-  readonly replica: Replica
-  readonly turn: Turn
-  readonly founding: Founding | null
+export interface ControllerParts extends Pick<NodeContext, 'turn'> {
+  readonly map: Pick<MapHolder, 'offer'>
+  readonly plan: Pick<PlanHolder, 'offer'>
+  readonly slotMoves: Pick<SlotMovesHolder, 'offer'>
+  readonly nodes: Pick<NodeViews, 'isHeard'>
   readonly placement: Placement
-  /** Returns true for this node itself, and for any that was heard lately. */
-  readonly isHeard: (node: DirId) => boolean
-  /** Called when a shard was recovered, and older nodes could not read in the log what follows from that. */
-  readonly allowSlotMoves: () => void
-  /** Called with each committed state. */
-  readonly changed: (state: MetaState) => void
+  /** `founding` is null unless this node formed the cluster. */
+  readonly joining: { readonly founding: Founding | null }
+  /** Is asked when a shard was recovered, and older nodes could not read in the log what follows from that. */
+  readonly meta: { allowSlotMoves(): void }
 }
 
 /**
@@ -43,18 +46,20 @@ export interface ControllerParts {
  */
 export class MetaController implements ReplicaBehaviour {
   readonly #parts: ControllerParts
+  readonly #replica: Replica
   readonly #joining: MapNode[] = []
   readonly #reports: MetaReport[] = []
   readonly #requests: MembershipRequest[] = []
   #proposing = false
 
-  constructor(parts: ControllerParts) {
+  constructor(parts: ControllerParts, replica: Replica) {
     this.#parts = parts
-    parts.changed(this.#state)
+    this.#replica = replica
+    this.#publish()
   }
 
   get #state(): MetaState {
-    return this.#parts.replica.state as MetaState
+    return this.#replica.state as MetaState
   }
 
   /** Notes that a blank node asks to be added. Only the leader acts on that. */
@@ -65,25 +70,25 @@ export class MetaController implements ReplicaBehaviour {
 
   /** Takes the report of a group's leader about its open change or move. Lost reports are repeated. */
   report(report: MetaReport): void {
-    if (!this.#parts.replica.isLeader) return
+    if (!this.#replica.isLeader) return
     if (report.type === 'shardRecovered' && this.#state.plan.plan.level < levels.slotMoves)
-      return this.#parts.allowSlotMoves()
+      return this.#parts.meta.allowSlotMoves()
     if (this.#reports.length >= WAITING_MAX || this.#reports.some((one) => isSame(one, report))) return
     this.#reports.push(report)
     this.#parts.turn.at('propose', this.#next)
   }
 
   request(request: MembershipRequest): void {
-    if (!this.#parts.replica.isLeader) return request.refused('NOT_LEADER')
+    if (!this.#replica.isLeader) return request.refused('NOT_LEADER')
     if (this.#requests.length >= WAITING_MAX) return request.refused('OVERLOADED')
     this.#requests.push(request)
     this.#parts.turn.at('propose', this.#next)
   }
 
   tick(): void {
-    if (this.#parts.replica.isLeader) {
+    if (this.#replica.isLeader) {
       const { slots, plan } = this.#state
-      if (slots.census !== null && plan.plan.level < levels.slotMoves) this.#parts.allowSlotMoves()
+      if (slots.census !== null && plan.plan.level < levels.slotMoves) this.#parts.meta.allowSlotMoves()
       this.#parts.placement.tick(this.#state)
     } else this.#parts.placement.follow()
     this.#next()
@@ -93,13 +98,13 @@ export class MetaController implements ReplicaBehaviour {
     this.#joining.length = 0
     // Also what nodes told a follower: it never forgets that it was told of damage which is long repaired.
     this.#parts.placement.clear()
-    if (this.#parts.replica.isLeader) return
+    if (this.#replica.isLeader) return
     this.#reports.length = 0
     for (const request of this.#requests.splice(0)) request.refused('NOT_LEADER')
   }
 
   applied(): void {
-    this.#parts.changed(this.#state)
+    this.#publish()
   }
 
   readsConfirmed(): void {}
@@ -107,7 +112,7 @@ export class MetaController implements ReplicaBehaviour {
 
   /** Also called after a snapshot, which brings a new state without entries. */
   appliedUpTo(): void {
-    this.#parts.changed(this.#state)
+    this.#publish()
   }
 
   ended(): void {
@@ -116,9 +121,18 @@ export class MetaController implements ReplicaBehaviour {
     for (const request of this.#requests.splice(0)) request.refused('NOT_LEADER')
   }
 
+  /** Gives the committed state to this node's copies of it. */
+  #publish(): void {
+    const { map, plan, slotMoves } = this.#parts
+    const state = this.#state
+    if (state.formed) map.offer(state.map)
+    plan.offer(state.plan)
+    slotMoves.offer(state.slots)
+  }
+
   /** Takes the next step that the committed state asks for, if this node leads and has applied all that is committed. */
   readonly #next = (): void => {
-    const { replica } = this.#parts
+    const replica = this.#replica
     if (!replica.isLeader || !replica.raft.servesReads || replica.condition !== 'live') return
     if (this.#proposing || replica.state.appliedIndex < replica.raft.commitIndex) return
     const state = this.#state
@@ -150,7 +164,7 @@ export class MetaController implements ReplicaBehaviour {
   }
 
   #form(): void {
-    const { founding } = this.#parts
+    const { founding } = this.#parts.joining
     if (founding === null) return
     const { nodes, shards, replicas, bytesMax } = founding
     this.#propose({ type: 'form', nodes, shards, replicas, bytesMax })
@@ -191,7 +205,9 @@ export class MetaController implements ReplicaBehaviour {
    */
   #leavesLiveQuorum(command: MetaCommand): boolean {
     if (command.type !== 'assign') return true
-    return command.nodes.filter(this.#parts.isHeard).length * 2 > command.nodes.length || unnamed(command)
+    return (
+      command.nodes.filter(this.#parts.nodes.isHeard).length * 2 > command.nodes.length || unnamed(command)
+    )
   }
 
   #propose(command: MetaCommand, outcome: Outcome = nobody): void {
@@ -200,8 +216,7 @@ export class MetaController implements ReplicaBehaviour {
       this.#proposing = false
       how()
     }
-    const { replica, turn } = this.#parts
-    replica.proposals.enqueue({
+    this.#replica.proposals.enqueue({
       bytes: encodeMetaCommand(command),
       requester: {
         answers: ended(() => {
@@ -213,7 +228,7 @@ export class MetaController implements ReplicaBehaviour {
         open: ended(outcome.open),
       },
     })
-    turn.at('propose', () => replica.proposeQueued())
+    this.#parts.turn.at('propose', () => this.#replica.proposeQueued())
   }
 }
 

@@ -3,27 +3,23 @@
 import { copiesToAwait, copyHolders, type CopyViews, type MissingCopy, missingCopies } from '@quorate/cluster'
 import { type DirId, type GroupId, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
+import type { NodeContext } from '../context.ts'
 import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import { KeptFile, type SmallFile } from './kept-file.ts'
+import { KeptFile, type KeptFileParts } from './kept-file.ts'
 import type { MapHolder } from './map-holder.ts'
+import type { NodeViews } from './node-views.ts'
 import type { PlanHolder } from './plan-holder.ts'
 
 /** Name of the file in the data directory. */
-export const FILLING_FILE = 'filling'
+const FILLING_FILE = 'filling'
 
-export interface CopyWatchParts {
-  readonly self: DirId
+export interface CopyWatchParts extends KeptFileParts, Pick<NodeContext, 'self' | 'settings' | 'now'> {
   readonly map: Pick<MapHolder, 'map' | 'onChange' | 'nodeOf'>
   readonly plan: Pick<PlanHolder, 'record'>
-  readonly heard: Pick<HeardPeers, 'heardAt' | 'fitnessOf' | 'isFit'>
+  readonly heard: Pick<HeardPeers, 'heardAt'>
+  readonly nodes: Pick<NodeViews, 'fitnessOf' | 'isFit'>
   readonly replicas: Pick<Replicas, 'get'>
-  /** 0 = replicas move only when an operator says so. */
-  readonly replaceAfterMs: number
-  /** Monotonic ms. */
-  readonly now: () => number
-  readonly file: SmallFile
-  readonly failed: (error: Error) => void
 }
 
 /** Where no copy will come, nobody waits for it. */
@@ -40,11 +36,12 @@ export class CopyWatch {
 
   constructor(parts: CopyWatchParts) {
     this.#parts = parts
-    const { self, heard, now, replaceAfterMs, map } = parts
-    this.#file = new KeptFile(parts.file, parts.failed)
+    const { heard, nodes, now, map } = parts
+    const { replaceAfterMs } = parts.settings
+    this.#file = new KeptFile(parts, FILLING_FILE)
     this.#views = {
-      isPresent: (node) => node === self || ['fit', 'full'].includes(heard.fitnessOf(node) ?? ''),
-      mayJoin: (node) => node === self || heard.isFit(node),
+      isPresent: (node) => ['fit', 'full'].includes(nodes.fitnessOf(node) ?? ''),
+      mayJoin: nodes.isFit,
       isLost: (node) => {
         const heardAt = heard.heardAt(node)
         return replaceAfterMs > 0 && heardAt !== null && now() - heardAt >= replaceAfterMs

@@ -1,25 +1,27 @@
 // A small file with the newest of what a node has heard. What comes while a write is under way is written after it, and only the last of it.
 import { asError } from '@quorate/runtime'
+import type { Storage } from '@quorate/storage'
+import type { NodeContext } from '../context.ts'
 
-export interface SmallFile {
-  /** Returns null if there is none. Throws a `DamageError` for other bytes than were written. */
-  read(): Uint8Array | null
-  write(bytes: Uint8Array): Promise<void>
+export interface KeptFileParts extends Pick<NodeContext, 'halt'> {
+  readonly storage: Pick<Storage, 'readFile' | 'writeFile'>
 }
 
 export class KeptFile {
-  readonly #file: SmallFile
-  readonly #failed: (error: Error) => void
+  readonly #parts: KeptFileParts
+  readonly #name: string
   #isWriting = false
   #next: (() => Uint8Array) | null = null
 
-  constructor(file: SmallFile, failed: (error: Error) => void) {
-    this.#file = file
-    this.#failed = failed
+  /** `name`: of the file in the data directory. */
+  constructor(parts: KeptFileParts, name: string) {
+    this.#parts = parts
+    this.#name = name
   }
 
+  /** Returns null if there is no file. Throws a `DamageError` for other bytes than were written. */
   read(): Uint8Array | null {
-    return this.#file.read()
+    return this.#parts.storage.readFile(this.#name)
   }
 
   /** `encode` is called when its turn comes. */
@@ -33,9 +35,9 @@ export class KeptFile {
     this.#next = null
     this.#isWriting = encode !== null
     if (encode === null) return
-    this.#file.write(encode()).then(
+    this.#parts.storage.writeFile(this.#name, encode()).then(
       () => this.#writeNext(),
-      (error: unknown) => this.#failed(asError(error)),
+      (error: unknown) => this.#parts.halt(asError(error)),
     )
   }
 }

@@ -1,41 +1,28 @@
 // Puts leaders where they cost least. Each node decides for the shards that it leads, from what the nodes tell each other.
-import {
-  type DirId,
-  type LeaderRule,
-  limits,
-  META_GROUP,
-  type NodeTime,
-  type PeerFrame,
-} from '@quorate/protocol'
-import type { Effort } from '@quorate/runtime'
-import { transferTo } from '../fitness/hand-over.ts'
-import type { MapHolder } from './map-holder.ts'
-import type { Replica } from '../group/replica.ts'
 import { type LedShard, type NodeLoad, planTransfer, type PlannedTransfer } from '@quorate/cluster'
+import { type DirId, limits, META_GROUP, type NodeTime } from '@quorate/protocol'
+import type { Random } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
+import { transferTo } from '../fitness/hand-over.ts'
+import type { Replica } from '../group/replica.ts'
+import type { Idleness } from '../heartbeat/idleness.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { Pairs } from '../links/pairs.ts'
+import type { NodeSettings } from '../settings.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { NodeViews } from './node-views.ts'
 import { OwnTime } from './own-time.ts'
+import type { PlanHolder } from './plan-holder.ts'
 
-export interface BalancerParts {
-  /** Average ms between two checks; 0 switches balancing off. */
-  readonly everyMs: number
-  readonly self: DirId
-  readonly effort: Effort | undefined
-  /** What operators have said. */
-  readonly rule: () => LeaderRule
-  /** Returns the machine on which a node runs. */
-  readonly hostOf: (node: DirId) => string
-  readonly map: MapHolder
-  readonly replicas: () => Iterable<Replica>
-  readonly replica: (group: number) => Replica | undefined
-  /** A number that changes whenever replicas or their leaders do. */
-  readonly disturbances: () => number
-  readonly now: () => number
-  /** Uniform in [0, 1). */
-  readonly draw: () => number
-  /** Returns true if this node is to be emptied. Then it hands over all that it leads. */
-  readonly isDrained: () => boolean
-  /** Returns true if the node answers, its disk is fit, and it is not to be emptied. */
-  readonly isHealthy: (node: DirId) => boolean
-  readonly broadcast: (frame: PeerFrame) => void
+export interface BalancerParts extends Pick<NodeContext, 'self' | 'now' | 'effort'> {
+  readonly random: Pick<Random, 'next'>
+  readonly settings: Pick<NodeSettings, 'balanceLeadersMs'>
+  readonly map: Pick<MapHolder, 'node' | 'nodeOf' | 'changeOf' | 'incarnationAt'>
+  readonly plan: Pick<PlanHolder, 'record' | 'isDrained'>
+  readonly nodes: Pick<NodeViews, 'isFit'>
+  readonly replicas: Pick<Replicas, 'get' | 'all'>
+  readonly idleness: Pick<Idleness, 'disturbances'>
+  readonly pairs: Pick<Pairs, 'broadcastLater'>
 }
 
 /** Nodes tell their counts at every check. A count that was not repeated for so many checks is ignored. */
@@ -81,6 +68,8 @@ interface Load {
  */
 export class LeaderBalancer {
   readonly #parts: BalancerParts
+  /** Average ms between two checks; 0 switches balancing off. */
+  readonly #everyMs: number
   readonly #loads = new Map<DirId, Load>()
   readonly #time: OwnTime
   readonly #createdAt: number
@@ -96,9 +85,10 @@ export class LeaderBalancer {
 
   constructor(parts: BalancerParts) {
     this.#parts = parts
+    this.#everyMs = parts.settings.balanceLeadersMs
     this.#createdAt = parts.now()
     this.#time = new OwnTime(parts.effort, this.#createdAt)
-    this.#lookAgain(this.#createdAt, parts.everyMs)
+    this.#lookAgain(this.#createdAt)
   }
 
   leadershipChanged(): void {
@@ -106,33 +96,33 @@ export class LeaderBalancer {
   }
 
   heard(from: DirId, { leads, time }: Pick<Load, 'leads' | 'time'>): void {
-    const { everyMs, now } = this.#parts
-    const heardAt = now()
+    const heardAt = this.#parts.now()
     const before = this.#loads.get(from)
-    const goesOn = before !== undefined && heardAt - before.heardAt <= LOOKS_REMEMBERED * everyMs
+    const goesOn = before !== undefined && heardAt - before.heardAt <= LOOKS_REMEMBERED * this.#everyMs
     this.#loads.set(from, { leads, time, heardAt, since: goesOn ? before.since : heardAt })
   }
 
   tick(): void {
-    const { everyMs, self, now: clock, broadcast, rule, hostOf } = this.#parts
-    const now = clock()
-    if (everyMs === 0) return
+    const { self, plan, pairs } = this.#parts
+    const now = this.#parts.now()
+    if (this.#everyMs === 0) return
     const due = now >= this.#lookAt
     if (!due && !this.#changed) return
     this.#changed = false
     const { led, since, someAreBehind } = this.#look(now)
     const time = this.#time.read(now)
-    const isDrained = this.#parts.isDrained()
+    // A node that is to be emptied hands over all that it leads.
+    const isDrained = plan.isDrained(self)
     // A node that tells no counts gets no leaderships. One with a backlog says nothing, as its replicas would not take over.
-    if (!someAreBehind && !isDrained) broadcast({ type: 'load', leads: led.length, time })
+    if (!someAreBehind && !isDrained) pairs.broadcastLater({ type: 'load', leads: led.length, time })
     if (!due) return
-    this.#lookAgain(now, everyMs)
+    this.#lookAgain(now)
     if (this.#waitsForTransfer(now) || now < this.#restsUntil) return
     const transfer = planTransfer({
       self,
-      own: { leads: led.length, time, host: hostOf(self) },
+      own: { leads: led.length, time, host: this.#machineOf(self) },
       others: this.#known(now),
-      rule: rule(),
+      rule: plan.record.plan.leaders,
       isDrained,
       mostFor: (node) => this.#most.get(node) ?? 1,
       shards: () => this.#shards(led, since, now),
@@ -141,17 +131,17 @@ export class LeaderBalancer {
   }
 
   /** Sets the next check half to one and a half intervals from now, so that nodes do not check at the same moment. */
-  #lookAgain(now: number, ms: number): void {
-    this.#lookAt = now + ms * (0.5 + this.#parts.draw())
+  #lookAgain(now: number): void {
+    this.#lookAt = now + this.#everyMs * (0.5 + this.#parts.random.next())
   }
 
   /** Goes through all replicas once, as there may be a thousand, and not at all if nothing has happened. */
   #look(now: number): Look {
-    const disturbances = this.#parts.disturbances()
+    const { disturbances } = this.#parts.idleness
     if (this.#last?.disturbances === disturbances) return this.#last
     const led: Replica[] = []
     let someAreBehind = false
-    for (const replica of this.#parts.replicas()) {
+    for (const { replica } of this.#parts.replicas.all()) {
       if (replica.group !== META_GROUP && replica.isLeader) led.push(replica)
       someAreBehind ||= replica.isBehind
     }
@@ -162,12 +152,19 @@ export class LeaderBalancer {
   }
 
   #known(now: number): Map<DirId, NodeLoad> {
-    const { everyMs, hostOf } = this.#parts
     const known = new Map<DirId, NodeLoad>()
     for (const [node, { leads, time, heardAt, since }] of this.#loads)
-      if (heardAt < now - LOOKS_REMEMBERED * everyMs) this.#forget(node)
-      else if (since <= now - LOOKS_TO_SETTLE * everyMs) known.set(node, { leads, time, host: hostOf(node) })
+      if (heardAt < now - LOOKS_REMEMBERED * this.#everyMs) this.#forget(node)
+      else if (since <= now - LOOKS_TO_SETTLE * this.#everyMs)
+        known.set(node, { leads, time, host: this.#machineOf(node) })
     return known
+  }
+
+  /** Returns the machine on which a node runs: its label `host`, or else the host in its address. */
+  #machineOf(node: DirId): string {
+    const { map, plan } = this.#parts
+    const address = map.node(node)?.peerAddress ?? ''
+    return plan.record.plan.labels[node]?.['host'] ?? address.slice(0, address.lastIndexOf(':'))
   }
 
   #forget(node: DirId): void {
@@ -176,8 +173,8 @@ export class LeaderBalancer {
   }
 
   *#shards(led: readonly Replica[], since: Look['since'], now: number): Iterable<LedShard> {
-    const { everyMs, isDrained } = this.#parts
-    const stayMs = isDrained() ? 0 : LOOKS_TO_STAY * everyMs
+    const { self, plan } = this.#parts
+    const stayMs = plan.isDrained(self) ? 0 : LOOKS_TO_STAY * this.#everyMs
     const isNew = now - this.#createdAt < SETTLED_MS
     for (const replica of led) {
       const ledMs = now - (since.get(replica.group) ?? now)
@@ -187,7 +184,7 @@ export class LeaderBalancer {
 
   #shard({ group, incarnation, raft }: Replica, isSettled: boolean): LedShard {
     const { voters, outgoing } = raft.configuration
-    const { map } = this.#parts
+    const { map, plan, nodes } = this.#parts
     // While the members change, the change itself decides who leads.
     if (outgoing.length > 0 || !raft.servesReads || map.changeOf(group) !== null)
       return { group, isSettled, heirs: [] }
@@ -197,7 +194,8 @@ export class LeaderBalancer {
         voter !== incarnation &&
         node !== null &&
         (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex &&
-        this.#parts.isHealthy(node)
+        nodes.isFit(node) &&
+        !plan.isDrained(node)
       return isHeir ? [node] : []
     })
     return { group, isSettled, heirs }
@@ -207,7 +205,7 @@ export class LeaderBalancer {
   #waitsForTransfer(now: number): boolean {
     if (this.#underWay === null) return false
     const { to, groups, endsAt } = this.#underWay
-    const failed = groups.some((group) => this.#parts.replica(group)?.isLeader === true)
+    const failed = groups.some((group) => this.#parts.replicas.get(group)?.replica?.isLeader === true)
     if (failed && now < endsAt) return true
     this.#underWay = null
     this.#most.set(to, failed ? 1 : 2 * groups.length)
@@ -219,7 +217,7 @@ export class LeaderBalancer {
     this.#underWay = { to, groups, endsAt: now + TRANSFER_MS }
     if (relieves) this.#restsUntil = now + RELIEF_MS
     for (const group of groups) {
-      const replica = this.#parts.replica(group)
+      const replica = this.#parts.replicas.get(group)?.replica
       const voter = this.#parts.map.incarnationAt(group, to)
       if (replica !== undefined && voter !== null) transferTo(replica, voter)
     }

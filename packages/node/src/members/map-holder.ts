@@ -1,21 +1,27 @@
 // This node's copy of the shard map. It routes and decides nothing. A small file keeps it, so that a restarted node finds its peers.
 import {
   BadFrameError,
-  type ClusterPlan,
   decodeShardMap,
   type DirId,
   encodeShardMap,
   type GroupId,
   type MapChange,
+  type MapGroup,
   type MapNode,
   META_GROUP,
   type ShardMap,
 } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
-import { KeptFile, type SmallFile } from './kept-file.ts'
+import { KeptFile, type KeptFileParts } from './kept-file.ts'
+import type { PlanHolder } from './plan-holder.ts'
 
 /** Name of the file in the data directory. */
 export const MAP_FILE = 'map'
+
+export interface MapHolderParts extends KeptFileParts {
+  /** Operators may have changed what the cluster keeps. */
+  readonly plan: Pick<PlanHolder, 'record'>
+}
 
 /** Holds the newest map seen. Invariant: the epoch never goes back, and the cluster never changes. */
 export class MapHolder {
@@ -27,13 +33,12 @@ export class MapHolder {
   #nodes = new Map<DirId, MapNode>()
   /** Number of shards. */
   #shards = 0
-  readonly #plan: () => ClusterPlan
+  readonly #plan: MapHolderParts['plan']
   #changes = new Map<GroupId, MapChange>()
 
-  /** `plan`: operators may have changed what the cluster keeps. */
-  constructor(file: SmallFile, failed: (error: Error) => void, plan: () => ClusterPlan) {
-    this.#file = new KeptFile(file, failed)
-    this.#plan = plan
+  constructor(parts: MapHolderParts) {
+    this.#file = new KeptFile(parts, MAP_FILE)
+    this.#plan = parts.plan
   }
 
   get map(): ShardMap | null {
@@ -48,7 +53,7 @@ export class MapHolder {
 
   /** Bytes that the entries of all shards may take; 0 = no limit. */
   get bytesMax(): number {
-    return this.#plan().maxBytes ?? this.#map?.bytesMax ?? 0
+    return this.#plan.record.plan.maxBytes ?? this.#map?.bytesMax ?? 0
   }
 
   get epoch(): number {
@@ -77,14 +82,21 @@ export class MapHolder {
     for (const listener of this.#changed) listener(map)
   }
 
+  group(id: GroupId): MapGroup | null {
+    return this.#map?.groups.find(({ group }) => group === id) ?? null
+  }
+
   nodeOf(group: GroupId, incarnation: number): DirId | null {
     return this.#nodeOfReplica.get(group)?.get(incarnation) ?? null
   }
 
   /** Returns the incarnation under which `node` hosts the group, by the map; null if it does not. */
   incarnationAt(group: GroupId, node: DirId): number | null {
-    const found = this.#map?.groups.find((one) => one.group === group)
-    return found?.replicas.find((one) => one.node === node)?.incarnation ?? null
+    return this.group(group)?.replicas.find((one) => one.node === node)?.incarnation ?? null
+  }
+
+  hosts(node: DirId, group: GroupId): boolean {
+    return this.incarnationAt(group, node) !== null
   }
 
   /** Returns the nodes that host the group. */

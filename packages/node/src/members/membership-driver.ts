@@ -1,22 +1,23 @@
 // Carries out the open changes of members in the groups that this node leads: one step at a time, each decided from committed state alone
 // (docs/internals/shards.md).
-import { type DirId, limits, type MapChange } from '@quorate/protocol'
+import { CatchUp, nextStep, type Step } from '@quorate/cluster'
+import { limits, type MapChange } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
 import { transferTo } from '../fitness/hand-over.ts'
-import type { MapHolder } from './map-holder.ts'
-import { CatchUp, type MembershipReport, nextStep, type Step } from '@quorate/cluster'
 import type { Replica } from '../group/replica.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { MetaGroup } from './meta-group.ts'
+import type { NodeViews } from './node-views.ts'
 
 /** A report to the meta group is repeated after so long, until the map shows that it arrived. */
 const REPORT_MS = 250
 
-export interface DriverParts {
-  readonly map: MapHolder
-  readonly replica: (group: number) => Replica | undefined
-  readonly now: () => number
-  /** Returns true if the node answers and its disk is fit. */
-  readonly isHealthy: (node: DirId) => boolean
-  /** Sends a report to the leader of the meta group. It may be lost. */
-  readonly report: (report: MembershipReport) => void
+export interface DriverParts extends Pick<NodeContext, 'now'> {
+  readonly map: Pick<MapHolder, 'changes' | 'nodeOf'>
+  readonly nodes: Pick<NodeViews, 'isFit'>
+  readonly replicas: Pick<Replicas, 'get'>
+  readonly meta: Pick<MetaGroup, 'report'>
 }
 
 interface Driven {
@@ -53,7 +54,7 @@ export class MembershipDriver {
   }
 
   #drive(group: number, change: MapChange): void {
-    const replica = this.#parts.replica(group)
+    const replica = this.#parts.replicas.get(group)?.replica
     if (replica?.isLeader !== true || !replica.raft.servesReads) {
       this.#driven.delete(group)
       return
@@ -66,7 +67,7 @@ export class MembershipDriver {
     }
     if (change.term !== term) {
       if (this.#isDue(driven, 'claiming', REPORT_MS))
-        this.#parts.report({ type: 'claim', group, change: change.id, term })
+        this.#parts.meta.report({ type: 'claim', group, change: change.id, term })
       return
     }
     this.#carryOut(replica, driven, nextStep(this.#view(replica, change, driven)))
@@ -87,7 +88,7 @@ export class MembershipDriver {
       mayLead: (voter) => {
         const node = this.#parts.map.nodeOf(group, voter)
         const holds = (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex
-        return holds && node !== null && driven.handOvers < HAND_OVERS_MAX && this.#parts.isHealthy(node)
+        return holds && node !== null && driven.handOvers < HAND_OVERS_MAX && this.#parts.nodes.isFit(node)
       },
     }
   }
@@ -109,7 +110,7 @@ export class MembershipDriver {
       case 'settle': {
         const { change, term } = driven
         if (this.#isDue(driven, 'settling', REPORT_MS))
-          this.#parts.report({ type: 'settle', group, change, term, voters: step.voters })
+          this.#parts.meta.report({ type: 'settle', group, change, term, voters: step.voters })
       }
     }
   }

@@ -22,32 +22,21 @@ import {
   type GroupId,
   limits,
   META_GROUP,
-  type NodeFitness,
   type PeerFrame,
   planText,
   type ShardMap,
   levels,
 } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
+import type { NodeSettings } from '../settings.ts'
 import { Absence } from './absence.ts'
 import { Findings } from './findings.ts'
+import type { NodeViews } from './node-views.ts'
 import { SlotPlacement } from './slot-placement.ts'
 
-export interface PlacementParts {
-  readonly self: DirId
-  /** A node that is missed for so long is replaced, and new nodes take their share; 0 = replicas move only when an operator says so. */
-  readonly replaceAfterMs: number
-  /** How long a shard that is to go stays without slots. */
-  readonly retireMs: number
-  /** Returns true for this node itself, and for any that was heard lately. */
-  readonly isHeard: (node: DirId) => boolean
-  /** Returns true if the node could take another replica now. */
-  readonly mayJoin: (node: DirId) => boolean
-  /** Returns what the node last said of its disk; null if it was not heard lately. */
-  readonly fitnessOf: (node: DirId) => NodeFitness | null
-  /** Returns true if the node tells what it finds. Older versions do not. */
-  readonly tells: (node: DirId) => boolean
-  /** Returns true if the node spreads copies over the machines that addresses tell. Older versions do not. */
-  readonly knowsMachines: (node: DirId) => boolean
+export interface PlacementParts extends Pick<NodeContext, 'self'> {
+  readonly settings: Pick<NodeSettings, 'replaceAfterMs' | 'retireMs'>
+  readonly nodes: Pick<NodeViews, 'isHeard' | 'isFit' | 'fitnessOf' | 'knows'>
 }
 
 export class Placement {
@@ -75,8 +64,8 @@ export class Placement {
 
   constructor(parts: PlacementParts) {
     this.#parts = parts
-    this.#absence = new Absence(parts.replaceAfterMs)
-    this.#slots = new SlotPlacement(parts.retireMs)
+    this.#absence = new Absence(parts.settings.replaceAfterMs)
+    this.#slots = new SlotPlacement(parts.settings.retireMs)
   }
 
   /** Called at each tick while this node leads the meta group. */
@@ -85,8 +74,7 @@ export class Placement {
     this.#isDue ||= this.#ticks % PLAN_TICKS === 0
     this.#findings.tick()
     this.#slots.tick()
-    const { tells } = this.#parts
-    const witnesses = new Set(map.nodes.map(({ dirId }) => dirId).filter(tells))
+    const witnesses = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#parts.nodes.isHeard))
     this.#absence.judge(map.nodes, (node) => this.#findings.isMissed(node, witnesses))
   }
 
@@ -130,7 +118,7 @@ export class Placement {
     this.#later = []
   }
 
-  found(from: DirId, findings: Extract<PeerFrame, { type: 'findings' }>): void {
+  toldFindings(from: DirId, findings: Extract<PeerFrame, { type: 'findings' }>): void {
     this.#findings.received(from, findings)
   }
 
@@ -168,7 +156,7 @@ export class Placement {
     const isNew = this.#isDue
     this.#isDue = false
     this.#hasRoom = false
-    const { replaceAfterMs } = this.#parts
+    const { replaceAfterMs } = this.#parts.settings
     if (isNew) {
       this.#forgetEnded(state)
       this.#heard = map.nodes.map(({ dirId }) => dirId).filter(views.isHeard)
@@ -201,7 +189,8 @@ export class Placement {
 
   /** Returns what operators see; with another `record` than the state's, what they would see after such a change of the plan. */
   view({ map, plan, slots }: MetaState, record: PlanRecord = plan): ClusterView {
-    const { self, replaceAfterMs, isHeard, fitnessOf } = this.#parts
+    const { self, settings, nodes } = this.#parts
+    const { replaceAfterMs } = settings
     const views = this.#views(map)
     const placement = planPlacement(map, record.plan, views, replaceAfterMs > 0)
     const view = clusterView(map, record, {
@@ -209,8 +198,8 @@ export class Placement {
       replaceAfterMs,
       stateOf: (node) => {
         if (this.#absence.isLost(node)) return 'lost'
-        if (!isHeard(node)) return 'silent'
-        const fitness = fitnessOf(node)
+        if (!nodes.isHeard(node)) return 'silent'
+        const fitness = nodes.fitnessOf(node)
         return fitness === 'unfit' || fitness === 'full' ? fitness : 'up'
       },
       placement,
@@ -228,14 +217,17 @@ export class Placement {
     return { type: 'assign', group, nodes }
   }
 
-  #views({ nodes }: ShardMap): PlacementViews {
-    const { isHeard, mayJoin, knowsMachines } = this.#parts
+  #views(map: ShardMap): PlacementViews {
+    const { nodes } = this.#parts
     return {
-      isHeard,
-      mayJoin,
+      isHeard: nodes.isHeard,
+      mayJoin: nodes.isFit,
       isLost: (node) => this.#absence.isLost(node),
       isCondemned: (group, node) => this.#findings.isCondemned(group, node),
-      spreadOverMachines: nodes.every(({ dirId }) => !isHeard(dirId) || knowsMachines(dirId)),
+      // An older node does not spread copies over the machines that addresses tell.
+      spreadOverMachines: map.nodes.every(
+        ({ dirId }) => !nodes.isHeard(dirId) || nodes.knows(dirId, levels.machines),
+      ),
     }
   }
 

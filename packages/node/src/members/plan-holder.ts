@@ -3,10 +3,10 @@
 import { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord } from '@quorate/cluster'
 import { BadFrameError, type DirId, LEVEL_MIN, levels } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
-import { KeptFile, type SmallFile } from './kept-file.ts'
+import { KeptFile, type KeptFileParts } from './kept-file.ts'
 
 /** Name of the file in the data directory. */
-export const PLAN_FILE = 'plan'
+const PLAN_FILE = 'plan'
 
 /**
  * Invariant: the epoch never goes back, but from a plan that the disk told to the first one that a leader tells: a meta group that was
@@ -14,15 +14,18 @@ export const PLAN_FILE = 'plan'
  */
 export class PlanHolder {
   #record: PlanRecord = noPlan
-  readonly #changed: (record: PlanRecord) => void
+  readonly #listeners: ((record: PlanRecord) => void)[] = []
   readonly #file: KeptFile
   /** There is a file, which must not say anything else than this node has heard. */
   #isKept = false
   #isFromDisk = false
 
-  constructor(changed: (record: PlanRecord) => void, file: SmallFile, failed: (error: Error) => void) {
-    this.#changed = changed
-    this.#file = new KeptFile(file, failed)
+  constructor(parts: KeptFileParts) {
+    this.#file = new KeptFile(parts, PLAN_FILE)
+  }
+
+  onChange(listener: (record: PlanRecord) => void): void {
+    this.#listeners.push(listener)
   }
 
   /** Reads the copy on disk. A damaged one counts as none. */
@@ -64,6 +67,6 @@ export class PlanHolder {
     this.#record = record
     this.#isKept ||= record.plan.tokens.length > 0 || record.plan.level > levels.plan
     if (this.#isKept) this.#file.write(() => encodePlanRecord(record))
-    this.#changed(record)
+    for (const listener of this.#listeners) listener(record)
   }
 }

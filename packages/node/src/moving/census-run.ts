@@ -2,49 +2,56 @@
 // (docs/internals/shards.md, "Slots after a recovery").
 import {
   type Census,
-  type CensusReport,
   type CountedShard,
   type MetaState,
   ownersFound,
+  type SlotReport,
 } from '@quorate/cluster'
-import type { GroupId, SlotAnswer, SlotQuestion, ToldSlots } from '@quorate/protocol'
+import type { GroupId, ToldSlots } from '@quorate/protocol'
 import type { Waits } from '../waits.ts'
+import type { Questions } from './questions.ts'
 
 /** Pause between two rounds. */
 const AGAIN_MS = 50
 /** Longest time for an answer: a shard that has no majority does not hold up the others for longer. */
 const PATIENCE_MS = 500
 
-export type CensusView = Pick<MetaState, 'map' | 'plan' | 'slots'>
+type CensusView = Pick<MetaState, 'map' | 'plan' | 'slots'>
 
-export interface CensusRunParts {
-  /** Returns the newest state while this node leads the meta group; null otherwise. */
-  readonly view: () => CensusView | null
-  readonly ask: (group: GroupId, question: SlotQuestion, patienceMs: number) => Promise<SlotAnswer | null>
+/** The meta group as moves of slots use it. */
+export interface MetaAccess {
+  /** The newest state while this node leads the meta group; null otherwise. */
+  readonly leaderState: CensusView | null
   /** Tells the meta group. It may be lost. */
-  readonly report: (report: CensusReport) => void
-  readonly waits: Waits
+  report(report: SlotReport): void
 }
 
 export class CensusRun {
-  readonly #parts: CensusRunParts
+  readonly #meta: MetaAccess
+  readonly #questions: Questions
+  readonly #waits: Waits
   /** What shards have said. Nothing of it changes before they are told what is their own. */
   readonly #told = new Map<GroupId, { readonly doubt: number; readonly slots: readonly ToldSlots[] }>()
 
-  constructor(parts: CensusRunParts) {
-    this.#parts = parts
+  constructor(meta: MetaAccess, questions: Questions, waits: Waits) {
+    this.#meta = meta
+    this.#questions = questions
+    this.#waits = waits
   }
 
   /** Resolves when the census has ended, or another node leads the meta group. */
   async run(): Promise<void> {
-    const { view, waits } = this.#parts
-    const number = view()?.slots.census?.number
-    for (let now = view(); now !== null; now = view()) {
+    const number = this.#view()?.slots.census?.number
+    for (let now = this.#view(); now !== null; now = this.#view()) {
       const { census } = now.slots
       if (census === null || census.number !== number) return
       await this.#round(now, census)
-      await waits.pause(AGAIN_MS)
+      await this.#waits.pause(AGAIN_MS)
     }
+  }
+
+  #view(): CensusView | null {
+    return this.#waits.isClosed ? null : this.#meta.leaderState
   }
 
   async #round({ map }: CensusView, census: Census): Promise<void> {
@@ -57,7 +64,7 @@ export class CensusRun {
       }),
     )
     const found = ownersFound(census, map, told)
-    for (const [group, some] of found) this.#parts.report({ type: 'slotsFound', move, group, slots: some })
+    for (const [group, some] of found) this.#meta.report({ type: 'slotsFound', move, group, slots: some })
     // What was decided counts once the log of the meta group has it: another leader may decide otherwise.
     if (found.size > 0) return
     const open = new Set(slots)
@@ -66,15 +73,15 @@ export class CensusRun {
     const isAll = slots.length === 0
     const tell = async (shard: CountedShard): Promise<void> => {
       const question = { type: 'own', move, slots: owned.get(shard.group) ?? [], isAll } as const
-      const answer = await this.#parts.ask(shard.group, question, PATIENCE_MS)
-      if (answer?.type === 'holds' && isAll) this.#parts.report({ type: 'shardCounted', move, ...shard })
+      const answer = await this.#questions.ask(shard.group, question, PATIENCE_MS, 0)
+      if (answer?.type === 'holds' && isAll) this.#meta.report({ type: 'shardCounted', move, ...shard })
     }
     await Promise.all(shards.filter(({ group }) => told.has(group)).map(tell))
   }
 
   async #fence({ group, doubt }: CountedShard, move: number): Promise<void> {
     if (this.#told.get(group)?.doubt === doubt) return
-    const answer = await this.#parts.ask(group, { type: 'fence', move, doubt }, PATIENCE_MS)
+    const answer = await this.#questions.ask(group, { type: 'fence', move, doubt }, PATIENCE_MS, 0)
     if (answer?.type === 'told') this.#told.set(group, { doubt, slots: answer.told })
   }
 }

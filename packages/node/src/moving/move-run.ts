@@ -1,20 +1,22 @@
 // Carries out one move at the leader of its target, step by step, until that leader or the record of the move is gone.
 import {
+  type GroupId,
   limits,
   type MoveStep,
   type SlotAnswer,
   type SlotMove,
   slotOf,
   type SlotQuestion,
+  type StagedEntry,
+  stagedEntryBytes,
 } from '@quorate/protocol'
-import type { NodeEvent } from '../event.ts'
+import type { NodeContext } from '../context.ts'
 import { type MovingShard, noKey } from '../shard/moving-shard.ts'
+import type { Waits } from '../waits.ts'
 import { type CopyParts, copySlots } from './copy-slots.ts'
 import { deleteRows } from './delete-rows.ts'
 import { decidedSlots, type MoveTask, type MoveView, nextTask, Progress } from './next-task.ts'
-import { Room } from './room.ts'
-import { SourceClock } from './source-clock.ts'
-import type { Waits } from '../waits.ts'
+import type { Questions } from './questions.ts'
 
 /** Pause before a step is tried again, or the record is looked at again. */
 const AGAIN_MS = 25
@@ -22,36 +24,40 @@ const AGAIN_MS = 25
 const PATIENCE_MS = 500
 /** Pause while the clocks of both shards differ too much. */
 const CLOCKS_AGAIN_MS = 1_000
+/** How often the source is asked whether it serves the slots still, while the target has no space for them. */
+const SERVED_LOOK_MS = 500
 
-export interface MoveRunParts {
+export interface MoveRunParts extends Pick<NodeContext, 'now' | 'event'> {
+  /** The open moves, as this node knows them. */
+  readonly slotMoves: { readonly moves: readonly SlotMove[] }
+}
+
+interface MoveStart {
+  readonly move: SlotMove
   readonly target: MovingShard
-  /** Returns the newest record of the move; null once it is gone. */
-  readonly record: () => SlotMove | null
-  /**
-   * Asks the source. Resolves with null if no answer comes in time. Rows come from another replica if `attempt` is another number, as far as
-   * there is one.
-   */
-  readonly ask: (question: SlotQuestion, patienceMs: number, attempt: number) => Promise<SlotAnswer | null>
-  /** Monotonic ms. */
-  readonly now: () => number
+  readonly questions: Questions
   readonly waits: Waits
-  readonly event: (event: NodeEvent) => void
 }
 
 type Held = Extract<SlotAnswer, { type: 'holds' }>
 type Outcome = 'done' | 'again'
 
 export class MoveRun {
-  readonly term: number
   readonly #parts: MoveRunParts
+  readonly #id: number
+  readonly #from: GroupId
+  readonly #target: MovingShard
+  /** The term in which this node leads the target. The run ends with it. */
+  readonly #term: number
+  readonly #questions: Questions
+  readonly #waits: Waits
   readonly #progress = new Progress()
-  readonly #room: Room
-  readonly #clock: SourceClock
   /** The version counter and log clock of the source, as its last freeze answered. */
   #source = { lastVersion: 0, clock: 0 }
   /** All slots of the move, ascending. Its record only ever loses some. */
   #slots: readonly number[] | null = null
   #hasEnded = false
+  #hasToldOfClocks = false
   /** What has come under this leader: how many slots, and the longest time for which some of them stood still, ms. */
   #came = { slots: 0, pauseMs: 0 }
   /** The last rows that were asked for are of slots that the source does not hold in the state that was expected. */
@@ -59,11 +65,14 @@ export class MoveRun {
   /** Whether the last rows that were staged while slots stand still have arrived. */
   #lastStaged: Promise<boolean> = Promise.resolve(true)
 
-  constructor(parts: MoveRunParts) {
+  constructor(parts: MoveRunParts, { move, target, questions, waits }: MoveStart) {
     this.#parts = parts
-    this.#room = new Room({ ...parts, goesOn: () => this.#goesOn })
-    this.#clock = new SourceClock(parts.target, parts.event)
-    this.term = parts.target.term
+    this.#id = move.id
+    this.#from = move.from
+    this.#target = target
+    this.#term = target.term
+    this.#questions = questions
+    this.#waits = waits
   }
 
   /** Resolves when there is nothing more to do here. Never rejects but for a broken invariant. */
@@ -72,7 +81,7 @@ export class MoveRun {
     for (let view = this.#view(); view !== null; view = this.#view()) {
       this.#forgetDecided(view)
       if ((await this.#carryOut(nextTask(view, this.#progress), view)) === 'again')
-        await this.#parts.waits.pause(AGAIN_MS)
+        await this.#waits.pause(AGAIN_MS)
     }
   }
 
@@ -135,19 +144,25 @@ export class MoveRun {
     return { type: 'decided', ...decided, isAll }
   }
 
+  /** Returns the newest record of the move; null once it is gone, or the node stops. */
+  #record(): SlotMove | null {
+    if (this.#waits.isClosed) return null
+    return this.#parts.slotMoves.moves.find(({ id }) => id === this.#id) ?? null
+  }
+
   #view(): MoveView | null {
-    const { target, record, now } = this.#parts
-    const move = record()
-    if (move === null || !target.leads || target.term !== this.term) return null
+    const target = this.#target
+    const move = this.#record()
+    if (move === null || !target.leads || target.term !== this.#term) return null
     this.#slots ??= this.#slotsOf(move)
     const { state } = target
     const [ownerOf, sealOf] = [state.slotOwner.bind(state), state.slotContent.bind(state)]
-    return { move, slots: this.#slots, ownerOf, sealOf, now: now() }
+    return { move, slots: this.#slots, ownerOf, sealOf, now: this.#parts.now() }
   }
 
   /** Returns the slots that are open, and those that were decided under earlier leaders: something of them may be left to delete. */
   #slotsOf({ id, slots }: SlotMove): number[] {
-    const { state } = this.#parts.target
+    const { state } = this.#target
     const open = new Set(slots)
     const all: number[] = []
     for (let slot = 0; slot < limits.slots; slot += 1) {
@@ -158,7 +173,7 @@ export class MoveRun {
   }
 
   #isArriving(slot: number, id: number): boolean {
-    const { state, move } = this.#parts.target.state.slotOwner(slot)
+    const { state, move } = this.#target.state.slotOwner(slot)
     return state === 'arriving' && move === id
   }
 
@@ -181,7 +196,7 @@ export class MoveRun {
       case 'purge':
         return this.#askFor(task.do, move, task.slots)
       case 'clean': {
-        const left = await this.#inTime(deleteRows(this.#parts.target, task.move, task.slots))
+        const left = await this.#inTime(deleteRows(this.#target, task.move, task.slots))
         return left === null ? 'again' : 'done'
       }
       case 'end':
@@ -197,7 +212,7 @@ export class MoveRun {
    * the move: that shows nothing to delete either. So one more entry has to be committed first.
    */
   async #isAllGone(): Promise<boolean> {
-    const { target } = this.#parts
+    const target = this.#target
     const answer = await this.#inTime(target.propose({ kind: 'tick', group: target.group }))
     if (answer?.type !== 'applied') return false
     this.#slots = null
@@ -206,12 +221,12 @@ export class MoveRun {
   }
 
   async #look({ id: move }: SlotMove, slots: readonly number[]): Promise<Outcome> {
-    const askedAt = this.#parts.target.leaderTime()
+    const askedAt = this.#target.leaderTime()
     const answer = await this.#ask({ type: 'sizes', move, slots })
     if (answer?.type !== 'sizes' || answer.bytes.length !== slots.length) return 'again'
-    if (!this.#clock.agrees(answer.clock, askedAt)) {
-      this.#clock.tell(move, answer.clock)
-      await this.#parts.waits.pause(CLOCKS_AGAIN_MS)
+    if (!this.#clocksAgree(answer.clock, askedAt)) {
+      this.#tellOfClocks(answer.clock)
+      await this.#waits.pause(CLOCKS_AGAIN_MS)
       return 'again'
     }
     for (const [at, slot] of slots.entries()) this.#progress.bytes.set(slot, answer.bytes[at] ?? 0)
@@ -219,22 +234,41 @@ export class MoveRun {
   }
 
   async #expect(move: SlotMove, slots: readonly number[]): Promise<Outcome> {
-    if (!this.#parts.target.mayStage) return 'again'
+    if (!this.#target.mayStage) return 'again'
     return (await this.#propose('expect', move.id, slots)) === null ? 'again' : 'done'
   }
 
   async #freeze({ id: move }: SlotMove, slots: readonly number[]): Promise<Outcome> {
-    const { target, now } = this.#parts
+    const { now } = this.#parts
+    const target = this.#target
     this.#progress.frozenAt ??= now()
     const askedAt = target.leaderTime()
     const answer = await this.#ask({ type: 'freeze', move, slots })
     if (answer?.type !== 'holds' || answer.seals.length !== answer.slots.length) return 'again'
-    if (!this.#clock.agrees(answer.clock, askedAt)) {
-      this.#clock.tell(move, answer.clock)
+    if (!this.#clocksAgree(answer.clock, askedAt)) {
+      this.#tellOfClocks(answer.clock)
       this.#progress.givesBack = 'clocks differ'
     }
     this.#sealed(answer)
     return answer.slots.length > 0 ? 'done' : 'again'
+  }
+
+  /**
+   * Returns true if the log clock of the source is close enough to that of the target: entries would else expire early here, or this clock
+   * be carried ahead. The source read its clock between `askedAt` and now.
+   */
+  #clocksAgree(clock: number, askedAt: number): boolean {
+    const now = this.#target.leaderTime()
+    return clock >= askedAt - limits.clockSkewMs && clock <= now + limits.clockSkewMs
+  }
+
+  /** Tells once that the move waits because the clocks differ. */
+  #tellOfClocks(clock: number): void {
+    if (this.#hasToldOfClocks) return
+    this.#hasToldOfClocks = true
+    const { group } = this.#target
+    const differMs = Math.round(clock - this.#target.leaderTime())
+    this.#parts.event({ code: 'slot_move_waits', move: this.#id, group, reason: 'clocks differ', differMs })
   }
 
   #sealed({ slots, seals, lastVersion, clock }: Held): void {
@@ -259,7 +293,7 @@ export class MoveRun {
   }
 
   #copyParts(move: number, isFrozen: boolean): CopyParts {
-    const { target } = this.#parts
+    const target = this.#target
     const ask = async <Type extends SlotAnswer['type']>(
       question: SlotQuestion,
       type: Type,
@@ -279,7 +313,8 @@ export class MoveRun {
           this.#isElsewhere = key !== undefined && (await this.#isServed(move, slotOf(key))) === false
           return !this.#isElsewhere
         }
-        if (!(await (isFrozen ? this.#room.comes() : this.#room.comesFor(entries, isServed)))) return false
+        const hasSpace = isFrozen ? this.#waitForSpace() : this.#waitForSpaceWhileServed(entries, isServed)
+        if (!(await hasSpace)) return false
         const section = { kind: 'stage', group: target.group, move, entries, absent } as const
         if (isFrozen && !(await this.#lastStaged)) return false
         const staged = this.#inTime(target.propose(section)).then((answer) => answer?.type === 'applied')
@@ -294,12 +329,35 @@ export class MoveRun {
   }
 
   get #goesOn(): boolean {
-    const { target, record } = this.#parts
-    return this.#leftMs() > 0 && target.leads && record()?.back === false
+    return this.#leftMs() > 0 && this.#target.leads && this.#record()?.back === false
+  }
+
+  /** Resolves with true once the target can take more rows; with false if it cannot in time, or the copy is over before that. */
+  async #waitForSpace(patienceMs: number = Infinity): Promise<boolean> {
+    const { now } = this.#parts
+    const until = now() + patienceMs
+    while (this.#goesOn && !this.#target.mayStage && now() < until) await this.#waits.pause(AGAIN_MS)
+    return this.#goesOn && this.#target.mayStage
+  }
+
+  /**
+   * The same for these entries, as long as their source serves them. A late command of an earlier leader may have frozen them, so that
+   * clients wait: then it resolves with false.
+   */
+  async #waitForSpaceWhileServed(
+    entries: readonly StagedEntry[],
+    isServed: () => Promise<boolean>,
+  ): Promise<boolean> {
+    const bytes = entries.reduce((sum, entry) => sum + stagedEntryBytes(entry), 0)
+    const delayMs = entries.length === 0 ? 0 : this.#target.pace(bytes)
+    if (delayMs > 0) await this.#waits.pause(delayMs)
+    while (!(await this.#waitForSpace(SERVED_LOOK_MS))) if (!this.#goesOn || !(await isServed())) return false
+    return true
   }
 
   async #accept({ id: move }: SlotMove, slots: readonly number[]): Promise<Outcome> {
-    const { target, now } = this.#parts
+    const { now } = this.#parts
+    const target = this.#target
     const { seals, copied } = this.#progress
     const known = slots.flatMap((slot) => seals.get(slot) ?? [])
     if (known.length !== slots.length) return 'again'
@@ -333,19 +391,26 @@ export class MoveRun {
     }
     const held = await this.#propose('drop', move.id, slots)
     if (held === null) return 'again'
-    const { target, event } = this.#parts
+    const { event } = this.#parts
     const { givesBack: reason } = this.#progress
-    event({ code: 'slots_given_back', move: move.id, from: move.from, to: target.group, slots: held, reason })
+    event({
+      code: 'slots_given_back',
+      move: move.id,
+      from: move.from,
+      to: this.#target.group,
+      slots: held,
+      reason,
+    })
     this.#endBatch()
     return 'done'
   }
 
   #end({ id: move, from }: SlotMove): void {
     this.#hasEnded = true
-    const { target, event } = this.#parts
+    const { event } = this.#parts
     const { slots, pauseMs } = this.#came
     if (slots > 0)
-      event({ code: 'slots_moved', move, from, to: target.group, slots, pauseMs: Math.ceil(pauseMs) })
+      event({ code: 'slots_moved', move, from, to: this.#target.group, slots, pauseMs: Math.ceil(pauseMs) })
   }
 
   #endBatch(): void {
@@ -365,7 +430,7 @@ export class MoveRun {
 
   /** Does a step to the slots in the target's log. Resolves with the number of slots for which it holds; null if that is none, or unknown. */
   async #propose(step: MoveStep, move: number, slots: readonly number[]): Promise<number | null> {
-    const { target } = this.#parts
+    const target = this.#target
     const section = {
       kind: 'move',
       group: target.group,
@@ -381,20 +446,21 @@ export class MoveRun {
     return answer.result.holds.length === 0 ? null : answer.result.holds.length
   }
 
+  /** Asks the source. Resolves with null if no answer comes in time. After a copy that did not fit, rows come from another replica. */
   async #ask(question: SlotQuestion): Promise<SlotAnswer | null> {
-    return this.#parts.ask(question, Math.max(1, this.#leftMs()), this.#progress.misfits)
+    return this.#questions.ask(this.#from, question, Math.max(1, this.#leftMs()), this.#progress.misfits)
   }
 
   /** Returns how long a step may take: not beyond the time for which slots may stand still, as they then have to be given back. */
   #leftMs(): number {
     const { frozenAt, givesBack } = this.#progress
-    const move = this.#parts.record()
+    const move = this.#record()
     if (frozenAt === null || givesBack !== null || move === null) return PATIENCE_MS
     return Math.min(PATIENCE_MS, frozenAt + move.maxPauseMs - this.#parts.now())
   }
 
   /** Resolves with null if the entry is not applied in time. It may still be, and then the next look at the slots shows it. */
   #inTime<Result>(result: Promise<Result | null>): Promise<Result | null> {
-    return this.#parts.waits.within(Math.max(1, this.#leftMs()), result)
+    return this.#waits.within(Math.max(1, this.#leftMs()), result)
   }
 }

@@ -1,32 +1,31 @@
 // Asks the source of a move, wherever its leader is.
 import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotQuestion } from '@quorate/protocol'
-import { Asker } from '../asker.ts'
+import { Asker, type FrameSender } from '../asker.ts'
+import type { NodeContext } from '../context.ts'
 import type { Waits } from '../waits.ts'
 
-export interface QuestionsParts {
-  readonly self: DirId
-  /** Drawn so that no answer to an earlier process of this node fits a question of this one. */
-  readonly firstId: number
-  readonly waits: Waits
-  /** Monotonic ms. */
-  readonly now: () => number
-  /** Returns the nodes that host the group, by the shard map. */
-  readonly hostsOf: (group: GroupId) => readonly DirId[]
-  /** Sends a frame, which may be lost. */
-  readonly send: (node: DirId, frame: PeerFrame) => void
-  /** Answers a question to this very node. */
-  readonly answerHere: (group: GroupId, question: SlotQuestion) => Promise<SlotAnswer>
+export interface QuestionsParts extends Pick<NodeContext, 'self' | 'boot' | 'now'> {
+  readonly map: { hostsOf(group: GroupId): readonly DirId[] }
+  readonly pairs: FrameSender
 }
+
+/** Answers a question to this very node. */
+type AnswerHere = (group: GroupId, question: SlotQuestion) => Promise<SlotAnswer>
 
 export class Questions {
   readonly #parts: QuestionsParts
+  readonly #waits: Waits
+  readonly #answerHere: AnswerHere
   readonly #asker: Asker<SlotAnswer>
   /** The node that led the group when it was last asked. */
   readonly #leaders = new Map<GroupId, DirId>()
 
-  constructor(parts: QuestionsParts) {
+  constructor(parts: QuestionsParts, waits: Waits, answerHere: AnswerHere) {
     this.#parts = parts
-    this.#asker = new Asker(parts, parts.waits, parts.firstId)
+    this.#waits = waits
+    this.#answerHere = answerHere
+    // With these ids no answer to an earlier process of this node fits a question of this one.
+    this.#asker = new Asker(parts.pairs, waits, parts.boot * 2 ** 32)
   }
 
   /**
@@ -39,9 +38,9 @@ export class Questions {
     patienceMs: number,
     attempt: number,
   ): Promise<SlotAnswer | null> {
-    const { now, hostsOf } = this.#parts
+    const { now, map } = this.#parts
     const until = now() + patienceMs
-    const hosts = hostsOf(group)
+    const hosts = map.hostsOf(group)
     const leader = this.#leaders.get(group)
     let at = Math.max(0, hosts.indexOf(leader ?? ''))
     if ('isFrozen' in question && attempt > 0) {
@@ -76,8 +75,7 @@ export class Questions {
     question: SlotQuestion,
     patienceMs: number,
   ): Promise<SlotAnswer | null> {
-    const { self, waits, answerHere } = this.#parts
-    if (node === self) return waits.within(patienceMs, answerHere(group, question))
+    if (node === this.#parts.self) return this.#waits.within(patienceMs, this.#answerHere(group, question))
     const reply = await this.#asker.ask([node], patienceMs, (requestId) => ({
       type: 'slotRequest',
       requestId,

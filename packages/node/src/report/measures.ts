@@ -1,5 +1,4 @@
 // Collects the numbers of a node at one moment, for a program that shows them. They were counted anyway, or are read here.
-import type { Storage } from '@quorate/storage'
 import { RequestCounts } from './request-counts.ts'
 import { memoryStatus } from './memory-status.ts'
 import type { NodeParts } from '../life/node-parts.ts'
@@ -13,9 +12,9 @@ export interface ClientCounts {
 
 export function nodeMeasures(
   parts: NodeParts,
-  storage: Storage,
   clients: ClientCounts | null,
 ): Omit<NodeMeasures, 'certificates'> {
+  const { storage } = parts
   const { batches, syncs, bytesWritten, segments, busySince } = storage.log.stats
   const { dirId } = storage.identity
   const now = parts.now()

@@ -1,6 +1,6 @@
 // Builds the node's status document from its parts, when it is asked for.
 import { buildVersion } from '@quorate/runtime'
-import { durationBoundsMs, type LogStats, type RecoveredReplica, type Storage } from '@quorate/storage'
+import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
 import type { MapHolder } from '../members/map-holder.ts'
 import type { Hosted } from '../hosting/host-replica.ts'
 import type { NodeParts } from '../life/node-parts.ts'
@@ -117,7 +117,8 @@ function logStatus(
   return { batches, syncs, bytesWritten, meanWriteMs }
 }
 
-export function nodeStatus(parts: NodeParts, storage: Storage, facts: NodeFacts): NodeStatus {
+export function nodeStatus(parts: NodeParts, facts: NodeFacts): NodeStatus {
+  const { storage } = parts
   const { dirId, boot, clusterId } = storage.identity
   const now = parts.now()
   const shards = [...parts.replicas.all()].map((hosted) =>
@@ -155,7 +156,7 @@ export function nodeStatus(parts: NodeParts, storage: Storage, facts: NodeFacts)
       id,
       target: target.map((one) => parts.map.node(parts.map.nodeOf(group, one) ?? '')?.name ?? `?${one}`),
       cancelled,
-      step: parts.membership.stepOf(group),
+      step: parts.driver.stepOf(group),
     })),
     ...(slotMoves.length > 0 && { slotMoves }),
   }

@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import { type Connection, createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
-import { type Caller, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
+import { type Caller, type AcceptorParts, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
 import { PeerLink } from '../../src/links/peer-link.ts'
 import { Turn } from '../../src/turn.ts'
 import { VirtualProcess } from './virtual-process.ts'
@@ -116,28 +116,35 @@ export class LinkWorld {
   }
 
   #accept(): PeerAcceptor {
-    return new PeerAcceptor({
+    const parts: AcceptorParts = {
       timers: this.far.timers,
       now: () => this.far.clock.monotonicMs(),
       identity: () => ({ dirId: B, boot: 1, clusterId: null, mapEpoch: 0 }),
-      nameOf: (dirId) => (this.members.has(dirId) ? 'n' : null),
-      neededLevel: () => this.neededLevel,
-      metFile: {
-        read: () => this.met,
-        write: async (bytes) => {
+      map: {
+        node: (dirId) =>
+          this.members.has(dirId) ? { dirId, name: 'n', peerAddress: '', clientAddress: '' } : null,
+        isRemoved: (dirId) => this.removed.has(dirId),
+      },
+      plan: this,
+      storage: {
+        readFile: () => this.met,
+        writeFile: async (_name, bytes) => {
           this.met = bytes
         },
-        failed: (error) => {
-          throw error
-        },
       },
-      isRemoved: (dirId) => this.removed.has(dirId),
-      logSynced: () =>
-        this.syncs ? Promise.resolve() : new Promise((resolve) => void this.#waiting.push(resolve)),
+      journal: {
+        whenSynced: () =>
+          this.syncs ? Promise.resolve() : new Promise((resolve) => void this.#waiting.push(resolve)),
+      },
+      event: (event) => this.events.push(event),
+      halt: (error) => {
+        throw error
+      },
+    }
+    return new PeerAcceptor(parts, {
       received: (_caller, frame) => this.received.push(frame),
       arrived: (caller) => this.arrived.push(caller),
       left: (caller) => this.left.push(caller),
-      event: (event) => this.events.push(event),
     })
   }
 

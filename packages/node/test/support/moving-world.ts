@@ -15,7 +15,8 @@ import {
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import type { NodeEvent } from '../../src/index.ts'
-import { SlotMoves } from '../../src/moving/slot-moves.ts'
+import { SlotMovesHolder } from '../../src/members/slot-moves-holder.ts'
+import { SlotMover } from '../../src/moving/slot-mover.ts'
 import { Dice } from './dice.ts'
 import { SimulatedGroup } from './simulated-group.ts'
 
@@ -314,10 +315,9 @@ export class MovingNode {
   /** Nothing that the node says or hears arrives. */
   isCut = false
   readonly #world: MovingWorld
-  #moves: readonly SlotMove[] = []
-  #epoch = 0
+  #slotMoves = new SlotMovesHolder()
   #boot = 0
-  #part: SlotMoves | null = null
+  #part: SlotMover | null = null
 
   constructor(world: MovingWorld, at: number) {
     this.#world = world
@@ -335,23 +335,31 @@ export class MovingNode {
     if (this.isUp) return
     const { time, groups } = this.#world
     this.#boot += 1
-    this.#part = new SlotMoves({
+    this.#part = new SlotMover({
       self: this.name,
       boot: this.#boot,
       timers: time.timers,
       now: () => time.nowMs,
-      moves: () => this.#moves,
-      shard: (group) => groups[group - 1]?.replicas[this.at] ?? null,
-      leaderOf: (group) => {
-        const { leader, replicas } = this.#world.group(group)
-        return leader === null ? null : (this.#world.nodes[replicas.indexOf(leader)]?.name ?? null)
+      slotMoves: this.#slotMoves,
+      map: { hostsOf: () => this.#world.nodes.map(({ name }) => name) },
+      replicas: {
+        get: (group) => {
+          const moving = groups[group - 1]?.replicas[this.at]
+          return moving === undefined ? undefined : { shard: { moving } }
+        },
+        // Only reports of recovered shards look at all, and this world has no census.
+        all: () => [],
+        leaderOf: (group) => {
+          const { leader, replicas } = this.#world.group(group)
+          return leader === null ? null : (this.#world.nodes[replicas.indexOf(leader)]?.name ?? null)
+        },
       },
-      hostsOf: () => this.#world.nodes.map(({ name }) => name),
-      send: (to, frame) => this.#world.send(this, to, frame),
-      metaState: () => null,
-      recovered: () => [],
-      report: (report) => {
-        if (!this.isCut && !this.#world.dice.chance(this.#world.faults)) this.#world.report(report)
+      pairs: { send: (to, frame) => this.#world.send(this, to, frame) },
+      meta: {
+        leaderState: null,
+        report: (report) => {
+          if (!this.isCut && !this.#world.dice.chance(this.#world.faults)) this.#world.report(report)
+        },
       },
       event: (event) => void this.#world.events.push(event),
       halt: (error) => void this.#world.problems.push(`node ${this.at} halted: ${error.stack}`),
@@ -361,8 +369,7 @@ export class MovingNode {
   crash(): void {
     this.#part?.close()
     this.#part = null
-    this.#moves = []
-    this.#epoch = 0
+    this.#slotMoves = new SlotMovesHolder()
     for (const { replicas } of this.#world.groups) {
       const replica = replicas[this.at]
       if (replica === undefined) continue
@@ -372,9 +379,7 @@ export class MovingNode {
   }
 
   heard(epoch: number, moves: readonly SlotMove[]): void {
-    if (this.isCut || epoch <= this.#epoch) return
-    this.#epoch = epoch
-    this.#moves = moves
+    if (!this.isCut) this.#slotMoves.offer({ epoch, moves })
   }
 
   tick(): void {

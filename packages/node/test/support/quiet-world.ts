@@ -110,21 +110,23 @@ class TestNode {
   constructor(world: QuietWorld, id: number, groups: number) {
     this.id = id
     this.eager = new EagerPairs(this.replicas, (replica) => dirOf(nodeOf(replica)))
+    const hosted = new Map<GroupId, { readonly replica: TestReplica }>()
     this.quiet = world.lazy
       ? new QuietGroups<TestReplica>({
           now: () => world.now,
-          clocks: new ClockWatch({ now: () => world.now, wallMs: () => world.now }),
+          clocks: new ClockWatch({ monotonicMs: () => world.now, wallMs: () => world.now }),
           idleness: new Idleness(),
-          self: () => dirOf(id),
-          boot: () => 1,
-          replicaOf: (group) => this.replicas.get(group),
-          nodeOf: (_, replica) => dirOf(nodeOf(replica)),
+          self: dirOf(id),
+          boot: 1,
+          replicas: { get: (group) => hosted.get(group), all: () => hosted.values() },
+          map: { nodeOf: (_, replica) => dirOf(nodeOf(replica)) },
           look: () => 'tick',
         })
       : null
     for (let group = 1; group <= groups; group += 1) {
       const replica = new TestReplica(world, this, group)
       this.replicas.set(group, replica)
+      hosted.set(group, { replica })
       this.quiet?.stepped(replica)
     }
   }

@@ -46,6 +46,16 @@ export class FakeReplica implements ScrubbedReplica {
   }
 }
 
+interface ScrubberOptions {
+  readonly scrubMs?: number
+  readonly store?: ScrubberParts['storage']['store']
+  readonly checkpointer?: ScrubberParts['checkpointer']
+  readonly isFull?: () => boolean
+  readonly storedBytes?: number
+  /** Every random number. */
+  readonly draw?: number
+}
+
 export class ScrubWorld {
   readonly time: VirtualTime = new VirtualTime()
   readonly states: MemoryStateWorld
@@ -153,24 +163,33 @@ export class ScrubWorld {
     })
   }
 
-  scrubber(changes: Partial<ScrubberParts> = {}): Scrubber {
+  scrubber(options: ScrubberOptions = {}): Scrubber {
+    const { scrubMs = 100_000, store = this.store, isFull = () => false, draw = 0 } = options
+    const { replicas } = this
     return new Scrubber({
-      store: this.store,
+      storage: {
+        store,
+        sizes: { isSmall: false },
+        get lowOnSpace() {
+          return isFull()
+        },
+      },
       timers: this.time.timers,
-      scrubMs: 100_000,
+      settings: { scrubMs },
       now: () => this.time.nowMs,
-      draw: () => 0,
-      replicas: () => this.replicas,
-      storedBytes: () => this.replicas.length * KEYS * VALUE_BYTES,
-      isFull: () => false,
-      isDiskSmall: false,
-      checkpoints: {
+      random: { next: () => draw },
+      replicas: {
+        all: () => replicas.map((replica) => ({ replica })),
+        get storedBytes() {
+          return options.storedBytes ?? replicas.length * KEYS * VALUE_BYTES
+        },
+      },
+      checkpointer: options.checkpointer ?? {
         durableHead: (group) => this.#heads.get(group) ?? null,
         exclusively: this.exclusively,
       },
       event: (event) => this.events.push({ ...event, atMs: this.time.nowMs }),
       halt: (error) => this.halts.push(error),
-      ...changes,
     })
   }
 
@@ -179,8 +198,8 @@ export class ScrubWorld {
   }
 
   /** Runs one pass from its beginning to its end. */
-  async pass(changes: Partial<ScrubberParts> = {}): Promise<void> {
-    const scrubber = this.scrubber(changes)
+  async pass(options: ScrubberOptions = {}): Promise<void> {
+    const scrubber = this.scrubber(options)
     const before = this.events.length
     scrubber.start()
     await this.until(() => this.events.length > before || this.halts.length > 0, 1_000_000)

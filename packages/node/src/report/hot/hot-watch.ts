@@ -1,25 +1,22 @@
 // Finds the busiest and the largest keys of the shards that this node leads. It costs something only while somebody waits for its report.
+import { META_GROUP } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
+import type { NodeParts } from '../../life/node-parts.ts'
 import type { HotReport } from '../../status.ts'
 import { KeyCounts } from './key-counts.ts'
 import { keyOf } from './key-name.ts'
-import { type SampledShard, type SampleParts, SizeSample } from './size-sample.ts'
+import { type SampledShard, SizeSample } from './size-sample.ts'
 
 /** Keys and prefixes of each kind that a report names. */
 const SHOWN = 20
 
-export interface LedShard extends SampledShard {
+interface LedShard extends SampledShard {
   /** What is in the shard. */
   readonly keys: number
   readonly bytes: number
 }
 
-export interface HotWatchParts extends SampleParts {
-  /** Monotonic ms. */
-  readonly now: () => number
-  /** Returns the shards that this node leads now. */
-  readonly led: () => readonly LedShard[]
-}
+type HotWatchParts = Pick<NodeParts, 'now' | 'timers' | 'random' | 'map' | 'replicas'>
 
 export class HotWatch {
   /** Null while nobody asks, which is all that doors look at then. */
@@ -48,11 +45,11 @@ export class HotWatch {
   }
 
   async #count(durationMs: number): Promise<HotReport> {
-    const { now, timers, led } = this.#parts
+    const { now, timers } = this.#parts
     const begunAt = now()
     const counts = new KeyCounts()
     this.counts = counts
-    const sample = new SizeSample(this.#parts, led())
+    const sample = new SizeSample(this.#parts, ledShards(this.#parts))
     await new Promise<void>((resolve) => {
       const timer: Timer = timers.after(this.#isClosed ? 0 : durationMs, resolve)
       this.#end = () => {
@@ -62,7 +59,7 @@ export class HotWatch {
     })
     this.counts = null
     sample.end()
-    const shards = led()
+    const shards = ledShards(this.#parts)
     const sum = (name: 'keys' | 'bytes'): number => shards.reduce((all, shard) => all + shard[name], 0)
     // The sample stands for all entries.
     const share = sample.bytes === 0 ? 0 : Math.max(1, sum('bytes') / sample.bytes)
@@ -84,4 +81,14 @@ export class HotWatch {
         .map(({ name, weight }) => ({ prefix: keyOf(name), bytes: Math.round(weight * share) })),
     }
   }
+}
+
+function ledShards({ map, replicas }: HotWatchParts): LedShard[] {
+  const owners = map.map?.slots ?? new Uint32Array()
+  return [...replicas.all()].flatMap(({ replica: { group, isLeader }, shard }) => {
+    if (!isLeader || shard === null || group === META_GROUP) return []
+    const { keys, bytes } = shard.state.stats
+    const slots = [...owners.keys()].filter((slot) => owners[slot] === group)
+    return [{ group, shard, slots, keys, bytes }]
+  })
 }

@@ -9,8 +9,9 @@ import {
   type ScanPlace,
   type ScanSection,
 } from '@quorate/protocol'
-import type { Timer, Timers } from '@quorate/runtime'
+import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
+import type { NodeContext } from '../../context.ts'
 import { FrequentItems, type WeighedItem } from './frequent-items.ts'
 import { nameOf, prefixesOf } from './key-name.ts'
 
@@ -37,11 +38,7 @@ export interface SampledShard {
   readonly slots: readonly number[]
 }
 
-export interface SampleParts {
-  readonly timers: Timers
-  /** Uniform in [0, 1). */
-  readonly draw: () => number
-}
+type SampleParts = Pick<NodeContext, 'timers' | 'random'>
 
 interface Part extends Pick<SampledShard, 'group' | 'shard'> {
   /** Bits of the slots that are left. */
@@ -62,7 +59,7 @@ export class SizeSample {
   constructor(parts: SampleParts, shards: readonly SampledShard[]) {
     this.#parts = parts
     const halves = shards.map(({ group, shard, slots }) => {
-      const from = Math.floor(parts.draw() * slots.length)
+      const from = Math.floor(parts.random.next() * slots.length)
       return [slots.slice(from), slots.slice(0, from)].map((some) => ({
         group,
         shard,

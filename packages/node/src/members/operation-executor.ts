@@ -1,11 +1,8 @@
 // Carries out operations at the node that leads the group they are about: the meta group, or the shard whose leadership moves.
 import { basisOf, changePlan, type MetaState, type PlanResult } from '@quorate/cluster'
 import {
-  type DirId,
+  type ClusterPlan,
   type GroupId,
-  LEVEL,
-  LEVEL_MIN,
-  levels,
   type LimitForecast,
   limits,
   type MapNode,
@@ -17,51 +14,46 @@ import {
   planText,
 } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
 import { transferLeadership, transferTo } from '../fitness/hand-over.ts'
-import type { Replica } from '../group/replica.ts'
-import { forecastOf } from './limit-forecast.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { MapHolder } from './map-holder.ts'
 import { type MembershipRefusal, MembershipRefusedError } from './membership-request.ts'
-import type { MembershipRequest } from './membership-request.ts'
+import type { MetaGroup } from './meta-group.ts'
+import type { NodeViews } from './node-views.ts'
 import type { Placement } from './placement.ts'
-import { withSessionSecret } from './session-secret.ts'
 
-export interface OperatorParts {
-  readonly random: Random
-  readonly self: DirId
-  readonly placement: Placement
-  /** The state of the meta group here; null if this node hosts none. */
-  readonly state: () => MetaState | null
-  readonly replica: (group: number) => Replica | undefined
-  /** Proposes a command to the meta group. Rejects with a `MembershipRefusedError`. */
-  readonly request: (command: MembershipRequest['command']) => Promise<number>
-  /** Returns the node of a replica; null if the map has none. */
-  readonly nodeOf: (group: GroupId, incarnation: number) => MapNode | null
-  readonly isHeard: (node: DirId) => boolean
-  /** Returns the level that the node told; null if it has not said hello. */
-  readonly levelOf: (node: DirId) => number | null
-  /** Least part of `maxBytes` for each shard. */
-  readonly shardBytesMin: number
-  /** Returns what another `maxBytes` would do to a shard; null if this node does not lead it. */
-  readonly forecast: (group: GroupId, maxBytes: number) => LimitForecast | null
-  /** Asks the node that leads the group which the operation is about. */
-  readonly ask: (operation: Operation) => Promise<OperationAnswer>
-  /** Returns true if the node could lead now. */
-  readonly isHealthy: (node: DirId) => boolean
+export interface OperationExecutorParts extends Pick<NodeContext, 'settings' | 'random'> {
+  readonly map: Pick<MapHolder, 'node' | 'nodeOf'>
+  readonly nodes: NodeViews
+  readonly replicas: Pick<Replicas, 'get'>
+  readonly meta: Pick<MetaGroup, 'state' | 'request'>
+  readonly placement: Pick<Placement, 'view' | 'mayBeOrdered'>
+  /** Takes questions to the leaders of shards. */
+  readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
 
-const refusal = (code: OperationRefusal, message: string): OperationAnswer => ({ ok: false, code, message })
+/** Shards that are asked for their forecast at the same time. */
+const FORECASTS_AT_ONCE = 16
+const SECRET_BYTES = 32
 
-export class Operator {
-  readonly #parts: OperatorParts
+export const refusal = (code: OperationRefusal, message: string): OperationAnswer => ({
+  ok: false,
+  code,
+  message,
+})
 
-  constructor(parts: OperatorParts) {
+export class OperationExecutor {
+  readonly #parts: OperationExecutorParts
+
+  constructor(parts: OperationExecutorParts) {
     this.#parts = parts
   }
 
   async carryOut(operation: Operation): Promise<OperationAnswer> {
     if (operation.do === 'transfer') return this.#transfer(operation)
     if (operation.do === 'forecast') return this.#forecast(operation)
-    const state = this.#parts.state()
+    const state = this.#parts.meta.state
     if (state === null || !state.open) return refusal('NO_LEADER', 'the cluster is still forming')
     try {
       if (operation.do === 'view')
@@ -75,7 +67,7 @@ export class Operator {
   }
 
   #forecast({ group, maxBytes }: Extract<Operation, { do: 'forecast' }>): OperationAnswer {
-    const forecast = this.#parts.forecast(group, maxBytes)
+    const forecast = this.#parts.replicas.get(group)?.shard?.forecast(maxBytes) ?? null
     if (forecast === null) return refusal('NO_LEADER', `shard ${group} has no leader here`)
     return { ok: true, view: null, forecast }
   }
@@ -89,24 +81,44 @@ export class Operator {
     const { maxBytes } = change ?? {}
     if (maxBytes === undefined || !answer.ok || answer.view === null) return answer
     const shards = map.groups.flatMap(({ group }) => (group === META_GROUP ? [] : group))
-    const found = await forecastOf(shards, maxBytes, this.#parts.ask)
+    const total = await this.#forecastOf(shards, maxBytes)
     // With the code NO_LEADER the whole operation would be tried again: the meta group has a leader.
-    if ('ok' in found) return refusal('UNSAFE', `nobody can tell what that would evict: ${found.message}`)
+    if ('ok' in total) return refusal('UNSAFE', `nobody can tell what that would evict: ${total.message}`)
     const keeps = plan.plan.maxBytes ?? map.bytesMax
     const isLess = maxBytes > 0 && (keeps === 0 || maxBytes < keeps)
-    if (isLess && maxBytes < found.maxBytesLeast) {
+    if (isLess && maxBytes < total.maxBytesLeast) {
       const why = 'of which entries with evict: false may take a tenth'
-      return refusal('UNSAFE', `maxBytes must be at least ${found.maxBytesLeast}, ${why}, not ${maxBytes}`)
+      return refusal('UNSAFE', `maxBytes must be at least ${total.maxBytesLeast}, ${why}, not ${maxBytes}`)
     }
-    return { ...answer, view: { ...answer.view, forecast: found } }
+    return { ...answer, view: { ...answer.view, forecast: total } }
+  }
+
+  /** Asks the leader of each shard what another `maxBytes` would do. Resolves with the sum, or with the answer of the first that could not tell. */
+  async #forecastOf(
+    shards: readonly GroupId[],
+    maxBytes: number,
+  ): Promise<LimitForecast | Extract<OperationAnswer, { ok: false }>> {
+    const { router } = this.#parts
+    let sum: LimitForecast = { maxBytesLeast: 0, bytes: 0, entries: 0, ms: 0 }
+    for (let at = 0; at < shards.length; at += FORECASTS_AT_ONCE) {
+      const some = shards.slice(at, at + FORECASTS_AT_ONCE)
+      const answers = await Promise.all(
+        some.map((group) => router.operate({ do: 'forecast', group, maxBytes })),
+      )
+      for (const answer of answers) {
+        if (!answer.ok) return answer
+        if (answer.forecast !== undefined) sum = together(sum, answer.forecast)
+      }
+    }
+    return sum
   }
 
   #view(state: MetaState, change: PlanChange | undefined): OperationAnswer {
-    const { placement } = this.#parts
+    const { placement, nodes, settings } = this.#parts
     if (change === undefined) return { ok: true, view: placement.view(state) }
-    const result = changePlan(state.map, state.plan.plan, change, state.slots, this.#parts.shardBytesMin)
+    const result = changePlan(state.map, state.plan.plan, change, state.slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
-    const obstacle = this.#levelObstacle(state, result.plan.level)
+    const obstacle = nodes.levelObstacle(state, result.plan.level)
     if (obstacle !== null) return obstacle
     return { ok: true, view: placement.view(state, { ...state.plan, plan: result.plan }) }
   }
@@ -119,7 +131,7 @@ export class Operator {
         : await this.#withForecast(state, operation.change, this.#view(state, operation.change))
     if (ahead?.ok === false) return ahead
     const refused: OperationAnswer[] = []
-    await this.#parts.request({
+    await this.#parts.meta.request({
       type: 'plan',
       textFor: (newest) => {
         const text = this.#textFor(newest, operation)
@@ -134,7 +146,7 @@ export class Operator {
       const open = await this.#undoOpenChanges()
       if (open !== null) return open
     }
-    const now = this.#view(this.#parts.state() ?? state, undefined)
+    const now = this.#view(this.#parts.meta.state ?? state, undefined)
     const evicts = ahead?.view?.forecast
     return evicts === undefined || !now.ok || now.view === null
       ? now
@@ -146,6 +158,7 @@ export class Operator {
     state: MetaState,
     { change, basis }: Extract<Operation, { do: 'change' }>,
   ): string | OperationAnswer {
+    const { nodes, settings, random } = this.#parts
     const { map, plan, slots } = state
     if (basis !== undefined && basis !== basisOf(map, plan.epoch))
       return refusal('STALE', 'the cluster has changed since that plan was made: make a new one')
@@ -154,54 +167,14 @@ export class Operator {
         'MIXED_VERSIONS',
         'the plan is of a newer version than the node that decides: upgrade it',
       )
-    const result: PlanResult = changePlan(map, plan.plan, change, slots, this.#parts.shardBytesMin)
+    const result: PlanResult = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
-    const obstacle = this.#levelObstacle(state, result.plan.level)
+    const obstacle = nodes.levelObstacle(state, result.plan.level)
     if (obstacle !== null) return obstacle
-    const text = planText(withSessionSecret(result.plan, this.#parts.random))
+    const text = planText(withSessionSecret(result.plan, random))
     return Buffer.byteLength(text) > limits.operationBytes
       ? refusal('BAD_REQUEST', `the plan would exceed ${limits.operationBytes} bytes`)
       : text
-  }
-
-  /** Lets slots move, also if no operator has ever asked for that: a recovered shard needs it. Resolves with what is in the way, or null. */
-  async allowSlotMoves(): Promise<string | null> {
-    let obstacle: OperationAnswer | null = null
-    const textFor = (newest: MetaState): string | null => {
-      const { plan, isReadable } = newest.plan
-      if (plan.level >= levels.slotMoves || !isReadable) return null
-      obstacle = this.#levelObstacle(newest, levels.slotMoves)
-      return obstacle === null ? planText({ ...plan, level: levels.slotMoves }) : null
-    }
-    try {
-      await this.#parts.request({ type: 'plan', textFor })
-    } catch (error) {
-      if (error instanceof MembershipRefusedError) return error.message
-      throw error
-    }
-    const refused = obstacle as OperationAnswer | null
-    return refused === null || refused.ok ? null : refused.message
-  }
-
-  /**
-   * Returns an answer if the plan cannot get this level, as a node is heard that does not know it. One that is away and older is refused when it
-   * comes back.
-   */
-  #levelObstacle({ map, plan }: MetaState, level: number): OperationAnswer | null {
-    if (level <= Math.max(LEVEL_MIN, plan.plan.level)) return null
-    const { self, isHeard, levelOf } = this.#parts
-    const heard = map.nodes.filter(({ dirId }) => isHeard(dirId))
-    const names = (lacks: (known: number | null) => boolean): string =>
-      heard
-        .filter(({ dirId }) => lacks(dirId === self ? LEVEL : levelOf(dirId)))
-        .map(({ name }) => name)
-        .join(', ')
-    const older = names((known) => known !== null && known < level)
-    if (older !== '')
-      return refusal('MIXED_VERSIONS', `${older} must be upgraded first: an older version does not know this`)
-    // It has just lost its connection, and says hello or is silent in a moment. Until then the operation is tried again.
-    const unknown = names((known) => known === null)
-    return unknown === '' ? null : refusal('NO_LEADER', `${unknown} has not said its version yet`)
   }
 
   /**
@@ -209,12 +182,12 @@ export class Operator {
    * the plan is changed by now, so that the operation must not be passed on to the next leader as if nothing had happened.
    */
   async #undoOpenChanges(): Promise<OperationAnswer | null> {
-    const groups = this.#parts.state()?.map.groups ?? []
+    const groups = this.#parts.meta.state?.map.groups ?? []
     for (const { group, change } of groups) {
       if (group === META_GROUP || change === null || change.cancelled) continue
       if (!this.#parts.placement.mayBeOrdered(change.id)) continue
       try {
-        await this.#parts.request({ type: 'cancel', group, change: change.id })
+        await this.#parts.meta.request({ type: 'cancel', group, change: change.id })
       } catch (error) {
         if (!(error instanceof MembershipRefusedError)) throw error
         // It has ended meanwhile.
@@ -239,36 +212,53 @@ export class Operator {
       ({ group, replicas }) => group !== META_GROUP && replicas.some((one) => one.node === node.dirId),
     ).length
     if (hosted > 0) return refusal('UNSAFE', `${name} still hosts ${hosted} replicas: drain it first`)
-    await this.#parts.request({ type: 'removeNode', dirId: node.dirId })
-    return this.#view(this.#parts.state() ?? state, undefined)
+    await this.#parts.meta.request({ type: 'removeNode', dirId: node.dirId })
+    return this.#view(this.#parts.meta.state ?? state, undefined)
   }
 
   /** Removes a node with all that it hosts. Shards that have lost their quorum with it have to be recovered on a machine that has a copy. */
   async #strikeOut(state: MetaState, { dirId, name }: MapNode): Promise<OperationAnswer> {
-    if (this.#parts.isHeard(dirId)) return refusal('UNSAFE', `${name} is heard: it is not lost`)
-    await this.#parts.request({ type: 'banNodes', nodes: [dirId], survivors: [] })
-    return this.#view(this.#parts.state() ?? state, undefined)
+    if (this.#parts.nodes.isHeard(dirId)) return refusal('UNSAFE', `${name} is heard: it is not lost`)
+    await this.#parts.meta.request({ type: 'banNodes', nodes: [dirId], survivors: [] })
+    return this.#view(this.#parts.meta.state ?? state, undefined)
   }
 
   #transfer({ group, to }: Extract<Operation, { do: 'transfer' }>): OperationAnswer {
-    const { replica: replicaOf, isHealthy } = this.#parts
-    const replica = replicaOf(group)
+    const { map, nodes, replicas } = this.#parts
+    const replica = replicas.get(group)?.replica
     if (replica?.isLeader !== true) return refusal('NO_LEADER', `shard ${group} has no leader here`)
     const { voters } = replica.raft.configuration
-    const nodes = new Map(voters.map((voter) => [voter, this.#parts.nodeOf(group, voter)]))
+    const hosts = new Map(voters.map((voter) => [voter, map.node(map.nodeOf(group, voter) ?? '')]))
+    const isFit = (voter: number): boolean => nodes.isFit(hosts.get(voter)?.dirId ?? '')
     if (to === undefined) {
-      const isFit = (voter: number): boolean => isHealthy(nodes.get(voter)?.dirId ?? '')
       if (transferLeadership(replica, isFit)) return { ok: true, view: null }
       return refusal('UNSAFE', `no other replica of shard ${group} could lead now`)
     }
-    const [heir] = [...nodes].find(([, node]) => node?.name === to || node?.dirId === to) ?? []
+    const [heir] = [...hosts].find(([, node]) => node?.name === to || node?.dirId === to) ?? []
     if (heir === undefined) return refusal('UNKNOWN_NODE', `${to} hosts no voter of shard ${group}`)
     if (heir === replica.incarnation) return { ok: true, view: null }
-    if (!isHealthy(nodes.get(heir)?.dirId ?? '')) return refusal('UNSAFE', `${to} could not lead now`)
+    if (!isFit(heir)) return refusal('UNSAFE', `${to} could not lead now`)
     transferTo(replica, heir)
     return { ok: true, view: null }
   }
 }
+
+/** Shards evict at the same time. */
+const together = (sum: LimitForecast, one: LimitForecast): LimitForecast => ({
+  maxBytesLeast: Math.max(sum.maxBytesLeast, one.maxBytesLeast),
+  bytes: sum.bytes + one.bytes,
+  entries: sum.entries + one.entries,
+  ms: Math.max(sum.ms, one.ms),
+})
+
+/**
+ * Gives the plan the secret by which nodes recognise grants of sessions. The plan has one from its first token on, and keeps it: with
+ * another one, clients would lose their sessions.
+ */
+const withSessionSecret = (plan: ClusterPlan, random: Random): ClusterPlan =>
+  plan.tokens.length === 0 || plan.sessionSecret !== ''
+    ? plan
+    : { ...plan, sessionSecret: Buffer.from(random.bytes(SECRET_BYTES)).toString('hex') }
 
 /** Says in words why the meta group refused a command. */
 const explained = (code: MembershipRefusal): OperationAnswer => {

@@ -1,0 +1,142 @@
+// Gives each frame of a peer to the part that handles it, and tells the parts when a peer connects. Heartbeats do not come here, as the
+// links answer them (links/pairs.ts).
+import { planRecord } from '@quorate/cluster'
+import { type DirId, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
+import { PeerFault } from '../heartbeat/peer-fault.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { Pairs, PairsListener } from '../links/pairs.ts'
+import type { Caller } from '../links/peer-acceptor.ts'
+import type { LeaderBalancer } from '../members/leader-balancer.ts'
+import type { MapHolder } from '../members/map-holder.ts'
+import type { MetaGroup } from '../members/meta-group.ts'
+import type { OperationRouter } from '../members/operation-router.ts'
+import type { Placement } from '../members/placement.ts'
+import type { PlanBroadcast } from '../members/plan-broadcast.ts'
+import type { PlanHolder } from '../members/plan-holder.ts'
+import type { SlotMovesHolder } from '../members/slot-moves-holder.ts'
+import type { SlotMover } from '../moving/slot-mover.ts'
+import { haltIfForGood } from './directory-refused-error.ts'
+import type { Joining } from './joining.ts'
+
+export interface PeerListenerParts extends Pick<NodeContext, 'storage' | 'event' | 'halt'> {
+  readonly map: MapHolder
+  readonly plan: PlanHolder
+  readonly slotMoves: SlotMovesHolder
+  readonly pairs: Pairs
+  readonly replicas: Replicas
+  readonly joining: Joining
+  readonly meta: MetaGroup
+  readonly placement: Placement
+  readonly planBroadcast: PlanBroadcast
+  readonly balancer: LeaderBalancer
+  readonly router: OperationRouter
+  readonly slotMover: SlotMover
+}
+
+export class PeerListener implements PairsListener {
+  readonly #parts: PeerListenerParts
+
+  constructor(parts: PeerListenerParts) {
+    this.#parts = parts
+  }
+
+  /** Each case says who may send the frame. The frame of anybody else is ignored. */
+  received(caller: Caller, frame: PeerFrame): void {
+    const parts = this.#parts
+    const { map } = parts
+    const peer = caller.hello.dirId
+    switch (frame.type) {
+      case 'messages':
+      case 'snapshotChunk':
+      case 'snapshotAnswer':
+      case 'stateHash':
+        return parts.replicas.receive(peer, frame)
+      case 'excluded':
+        if (map.hosts(peer, frame.group)) parts.replicas.excluded(frame)
+        return
+      case 'map':
+        return parts.joining.mapOffered(caller, frame.map)
+      case 'join':
+        // A node outside the map may ask only for itself. Members pass on the requests of others.
+        if (frame.dirId !== peer && !this.#isMember(peer))
+          throw new PeerFault('a stranger wants another directory to join')
+        // What it has proved is the name in its hello.
+        if (frame.dirId === peer && frame.name !== caller.hello.name)
+          throw new PeerFault('it wants to join by another name than it said')
+        return parts.meta.join(peer, frame)
+      case 'metaReport':
+        return parts.meta.reported(peer, frame.command)
+      case 'plan':
+        if (this.#isMetaMember(peer)) parts.plan.offer(planRecord(frame.epoch, frame.text), true)
+        return
+      case 'slotMoves':
+        if (this.#isMetaMember(peer)) parts.slotMoves.offer(frame)
+        return
+      case 'silences':
+        if (this.#isMetaLeader(peer)) parts.placement.toldSilences(frame.silences)
+        return
+      case 'findings':
+        if (this.#isMember(peer)) parts.placement.toldFindings(peer, frame)
+        return
+      case 'load':
+        if (this.#isMember(peer)) parts.balancer.heard(peer, frame)
+        return
+      case 'operate':
+      case 'operated':
+        if (this.#isMember(peer)) parts.router.received(peer, frame)
+        return
+      case 'slotRequest':
+      case 'slotAnswer':
+        if (this.#isMember(peer)) parts.slotMover.received(peer, frame)
+        return
+      case 'hello':
+      case 'welcome':
+      case 'unwelcome':
+      case 'heartbeat':
+      case 'heartbeatAnswer':
+      case 'probe':
+      case 'progress':
+        return parts.event({ code: 'peer_unexpected_frame', peer, type: frame.type })
+    }
+  }
+
+  arrived(caller: Caller): void {
+    const { joining, planBroadcast } = this.#parts
+    raiseFormat(this.#parts)
+    joining.arrived(caller)
+    planBroadcast.met(caller.hello.dirId)
+  }
+
+  linked(peer: DirId, mapEpoch: number): void {
+    const { pairs, planBroadcast } = this.#parts
+    const { map, epoch } = this.#parts.map
+    if (map !== null && mapEpoch < epoch) pairs.send(peer, { type: 'map', map })
+    planBroadcast.met(peer)
+  }
+
+  refused(code: PeerRefusal, message: string): void {
+    haltIfForGood(this.#parts.halt, code, message)
+  }
+
+  #isMember(peer: DirId): boolean {
+    return this.#parts.map.node(peer) !== null
+  }
+
+  #isMetaMember(peer: DirId): boolean {
+    return this.#isMember(peer) && this.#parts.map.hosts(peer, META_GROUP)
+  }
+
+  #isMetaLeader(peer: DirId): boolean {
+    return this.#isMember(peer) && this.#parts.replicas.leaderOf(META_GROUP) === peer
+  }
+}
+
+/**
+ * Raises the format of the data directory once transactions may come into a log: a peer is there that knows them, or the plan lets them
+ * in. Before that a node of 507e88b can go back, if it was upgraded while the others were not.
+ */
+export function raiseFormat({ storage, halt }: Pick<NodeContext, 'storage' | 'halt'>): void {
+  storage.raiseFormat().catch((error: unknown) => halt(asError(error)))
+}

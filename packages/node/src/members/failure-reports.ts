@@ -1,0 +1,70 @@
+// Tells the members of the meta group which nodes are silent and which replicas are condemned, so that its leader can replace them.
+import { levels, META_GROUP } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { Pairs } from '../links/pairs.ts'
+import { TELL_TICKS } from './findings.ts'
+import type { MapHolder } from './map-holder.ts'
+import type { MetaGroup } from './meta-group.ts'
+import type { NodeViews } from './node-views.ts'
+import type { Placement } from './placement.ts'
+
+export interface FailureReportsParts extends Pick<NodeContext, 'self'> {
+  readonly map: Pick<MapHolder, 'map' | 'hostsOf'>
+  readonly nodes: NodeViews
+  readonly replicas: Pick<Replicas, 'condemnedGroups'>
+  readonly meta: Pick<MetaGroup, 'replica'>
+  readonly placement: Pick<Placement, 'toldFindings' | 'silences'>
+  readonly pairs: Pick<Pairs, 'send'>
+}
+
+/** How often it is told that nobody is silent any more. Some of that may be lost. */
+const SILENCES_REPEATED = 5
+
+export class FailureReports {
+  readonly #parts: FailureReportsParts
+  #ticks = 0
+  #hadFindings = false
+  /** How often the silences are told once more, though there are none. */
+  #silencesToTell = 0
+
+  constructor(parts: FailureReportsParts) {
+    this.#parts = parts
+  }
+
+  tick(): void {
+    this.#ticks += 1
+    if (this.#ticks % TELL_TICKS !== 0) return
+    this.#tellFindings()
+    this.#tellSilences()
+  }
+
+  /** Tells what this node finds wrong. If nothing is, it says so once after something was, and is then quiet. */
+  #tellFindings(): void {
+    const { self, map, nodes, replicas, placement, pairs } = this.#parts
+    const condemned = replicas.condemnedGroups()
+    const silent = (map.map?.nodes ?? [])
+      .map(({ dirId }) => dirId)
+      .filter((node) => ['unfit', null].includes(nodes.fitnessOf(node)))
+    const hasFindings = condemned.length > 0 || silent.length > 0
+    if (!hasFindings && !this.#hadFindings) return
+    this.#hadFindings = hasFindings
+    const frame = { type: 'findings' as const, condemned, silent }
+    for (const node of map.hostsOf(META_GROUP))
+      if (node === self) placement.toldFindings(self, frame)
+      else pairs.send(node, frame)
+  }
+
+  /** The leader tells the other members for how long nodes have been silent: one of them may have to replace these nodes. */
+  #tellSilences(): void {
+    const { self, map, nodes, meta, placement, pairs } = this.#parts
+    if (meta.replica?.isLeader !== true) return
+    const { silences } = placement
+    if (silences.length > 0) this.#silencesToTell = SILENCES_REPEATED
+    else if (this.#silencesToTell === 0) return
+    else this.#silencesToTell -= 1
+    for (const node of map.hostsOf(META_GROUP))
+      if (node !== self && nodes.knows(node, levels.silences))
+        pairs.send(node, { type: 'silences', silences })
+  }
+}

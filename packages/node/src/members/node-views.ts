@@ -1,0 +1,63 @@
+// How the nodes of the cluster look from here. This node itself counts as heard, fit and of the newest level.
+import type { MetaState } from '@quorate/cluster'
+import { type DirId, LEVEL, LEVEL_MIN, type NodeFitness, type OperationAnswer } from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
+import type { HeardPeers } from '../heartbeat/heard-peers.ts'
+import type { Pairs } from '../links/pairs.ts'
+
+export interface NodeViewsParts extends Pick<NodeContext, 'self'> {
+  readonly heard: Pick<HeardPeers, 'isHeard' | 'isFit' | 'fitnessOf'>
+  readonly pairs: Pick<Pairs, 'levelOf'>
+}
+
+export class NodeViews {
+  readonly #parts: NodeViewsParts
+
+  constructor(parts: NodeViewsParts) {
+    this.#parts = parts
+  }
+
+  /** Returns true if the node was heard lately. */
+  readonly isHeard = (node: DirId): boolean => node === this.#parts.self || this.#parts.heard.isHeard(node)
+
+  /** Returns true if the node answers and its disk is fit, so that it could lead or take another replica now. */
+  readonly isFit = (node: DirId): boolean => node === this.#parts.self || this.#parts.heard.isFit(node)
+
+  /** Returns what the node last said of its disk; null if it was not heard lately. */
+  fitnessOf(node: DirId): NodeFitness | null {
+    return node === this.#parts.self ? 'fit' : this.#parts.heard.fitnessOf(node)
+  }
+
+  /** Returns true if the node has told this level or a higher one. */
+  knows(node: DirId, level: number): boolean {
+    return (this.#levelOf(node) ?? 0) >= level
+  }
+
+  /**
+   * Returns a refusal if the plan cannot get this level, as a node is heard that does not know it. An older node that is away is refused
+   * when it comes back.
+   */
+  levelObstacle({ map, plan }: MetaState, level: number): Extract<OperationAnswer, { ok: false }> | null {
+    if (level <= Math.max(LEVEL_MIN, plan.plan.level)) return null
+    const heard = map.nodes.filter(({ dirId }) => this.isHeard(dirId))
+    const names = (lacks: (known: number | null) => boolean): string =>
+      heard
+        .filter(({ dirId }) => lacks(this.#levelOf(dirId)))
+        .map(({ name }) => name)
+        .join(', ')
+    const older = names((known) => known !== null && known < level)
+    if (older !== '') {
+      const message = `${older} must be upgraded first: an older version does not know this`
+      return { ok: false, code: 'MIXED_VERSIONS', message }
+    }
+    // Such a node has just lost its connection, and says hello or is silent in a moment. Until then the operation is tried again.
+    const unknown = names((known) => known === null)
+    if (unknown === '') return null
+    return { ok: false, code: 'NO_LEADER', message: `${unknown} has not said its version yet` }
+  }
+
+  /** Returns null if the node has not said hello. */
+  #levelOf(node: DirId): number | null {
+    return node === this.#parts.self ? LEVEL : this.#parts.pairs.levelOf(node)
+  }
+}

@@ -1,0 +1,190 @@
+// Brings an operator's operation to the node that leads the group it is about. Any node takes operations.
+import {
+  type DirId,
+  type GroupId,
+  META_GROUP,
+  type Operation,
+  type OperationAnswer,
+  type PeerFrame,
+} from '@quorate/protocol'
+import { asError } from '@quorate/runtime'
+import { Asker } from '../asker.ts'
+import type { NodeContext } from '../context.ts'
+import type { Replicas } from '../hosting/replicas.ts'
+import type { Pairs } from '../links/pairs.ts'
+import { Waits } from '../waits.ts'
+import type { MapHolder } from './map-holder.ts'
+import { type OperationExecutor, refusal } from './operation-executor.ts'
+
+/** What nodes ask each other. `who`: only the node that leads the group answers. */
+type Question = Operation | { readonly do: 'who'; readonly group: GroupId }
+
+type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
+
+export interface OperationRouterParts extends Pick<NodeContext, 'self' | 'timers' | 'halt'> {
+  readonly map: Pick<MapHolder, 'map' | 'group' | 'hostsOf'>
+  readonly replicas: Pick<Replicas, 'get'>
+  readonly pairs: Pick<Pairs, 'send'>
+  readonly executor: Pick<OperationExecutor, 'carryOut'>
+}
+
+/** Operations that are under way at a node; more are refused. */
+const UNDER_WAY_MAX = 64
+/** A leader is looked for so many times, at this distance: longer than two elections take. */
+const LOOKS = 20
+const LOOK_MS = 250
+/** The same for what a shard would evict: the operation that needs it has to be answered within `VIEW_MS`. */
+const FORECAST_LOOKS = 3
+/** The node that leads has so long to answer. */
+const ANSWER_MS = 5_000
+/** After so long somebody is asked for a view again, as that does no harm. */
+const VIEW_MS = 1_000
+
+export class OperationRouter {
+  readonly #parts: OperationRouterParts
+  readonly #waits: Waits
+  /** Answers are JSON texts. */
+  readonly #asker: Asker<string>
+  #underWay = 0
+
+  constructor(parts: OperationRouterParts) {
+    this.#parts = parts
+    this.#waits = new Waits(parts.timers)
+    this.#asker = new Asker(parts.pairs, this.#waits, 0)
+  }
+
+  /** The same as `operate`, for a text from outside of the node. */
+  operateJson(json: string): Promise<OperationAnswer> {
+    return this.#operate(parsed(json))
+  }
+
+  /** Carries out an operation, here or at the node that decides. Never rejects: what went wrong is in the answer. */
+  operate(operation: Operation): Promise<OperationAnswer> {
+    return this.#operate(operation)
+  }
+
+  /** Ends what is still under way without an answer, as the node stops. */
+  close(): void {
+    this.#waits.close()
+  }
+
+  received(from: DirId, { type, requestId, json }: OperationFrame): void {
+    if (type === 'operated') return this.#asker.answered(from, requestId, json)
+    const question = parsed(json)
+    if (!isQuestion(question)) return
+    const { pairs, executor, halt } = this.#parts
+    const answer = (given: OperationAnswer): void =>
+      pairs.send(from, { type: 'operated', requestId, json: JSON.stringify(given) })
+    if (question.do === 'who') {
+      if (this.#leads(question.group)) answer({ ok: true, view: null })
+      return
+    }
+    if (!this.#leads(groupOf(question))) return answer(refusal('NO_LEADER', 'another node leads now'))
+    executor.carryOut(question).then(answer, (error: unknown) => halt(asError(error)))
+  }
+
+  async #operate(operation: unknown): Promise<OperationAnswer> {
+    if (!isQuestion(operation)) return refusal('BAD_REQUEST', 'this is no operation')
+    if (this.#underWay >= UNDER_WAY_MAX) return refusal('OVERLOADED', 'too many operations are under way')
+    this.#underWay += 1
+    try {
+      return await this.#passOn(operation)
+    } catch (error) {
+      this.#parts.halt(asError(error))
+      return refusal('UNKNOWN', 'the node halted')
+    } finally {
+      this.#underWay -= 1
+    }
+  }
+
+  async #passOn(operation: Question): Promise<OperationAnswer> {
+    if (operation.do === 'who') return refusal('BAD_REQUEST', 'this is no operation')
+    const group = groupOf(operation)
+    const { executor } = this.#parts
+    if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
+    const looks = operation.do === 'forecast' ? FORECAST_LOOKS : LOOKS
+    for (let look = 0; look < looks && !this.#waits.isClosed; look += 1) {
+      const leader = this.#leads(group) ? null : await this.#find(group)
+      if (leader === undefined) continue
+      const answer =
+        leader === null ? await executor.carryOut(operation) : await this.#askLeader(leader, operation)
+      // It did not lead any more, and did nothing.
+      if (answer.ok || answer.code !== 'NO_LEADER') return answer
+      await this.#waits.pause(LOOK_MS)
+    }
+    const what = group === META_GROUP ? 'the meta group' : `shard ${group}`
+    return refusal('NO_LEADER', `nobody leads ${what} now, or only nodes of an older version do`)
+  }
+
+  /** Returns false if there is no such group. A node that does not know the map yet cannot rule a group out. */
+  #mayExist(group: GroupId): boolean {
+    const { map } = this.#parts
+    return group === META_GROUP || map.map === null || map.group(group) !== null
+  }
+
+  /** Returns true if this node leads the group and serves it. */
+  #leads(group: GroupId): boolean {
+    const replica = this.#parts.replicas.get(group)?.replica
+    return replica?.isLeader === true && replica.raft.servesReads
+  }
+
+  /** Resolves with the node that leads the group; with undefined if none says so in time. */
+  async #find(group: GroupId): Promise<DirId | undefined> {
+    const { self, map } = this.#parts
+    // There may be none for a moment, after a start.
+    const others = map.hostsOf(group).filter((node) => node !== self)
+    const reply = await this.#asker.ask(others, LOOK_MS, frameOf({ do: 'who', group }))
+    return reply?.from
+  }
+
+  async #askLeader(leader: DirId, operation: Operation): Promise<OperationAnswer> {
+    const patienceMs = operation.do === 'view' ? VIEW_MS : ANSWER_MS
+    const reply = await this.#asker.ask([leader], patienceMs, frameOf(operation))
+    const answer = reply === null ? null : answerIn(reply.answer)
+    if (answer !== null) return answer
+    if (operation.do === 'view') return refusal('NO_LEADER', 'the node that leads did not answer')
+    return refusal(
+      'UNKNOWN',
+      'the node that decides did not answer: look whether it happened, or do it again',
+    )
+  }
+}
+
+const frameOf =
+  (question: Question) =>
+  (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: JSON.stringify(question) })
+
+const groupOf = (operation: Operation): GroupId =>
+  operation.do === 'transfer' || operation.do === 'forecast' ? operation.group : META_GROUP
+
+/** Returns null for a text that is no JSON. */
+function parsed(json: string): unknown {
+  try {
+    return JSON.parse(json)
+  } catch {
+    return null
+  }
+}
+
+/** Returns null for anything that is no answer: a peer's mistake must not end this node. */
+function answerIn(json: string): OperationAnswer | null {
+  const value = parsed(json)
+  const isAnswer = typeof value === 'object' && value !== null && 'ok' in value
+  return isAnswer ? (value as OperationAnswer) : null
+}
+
+/** The fields of a change are checked by the node that decides. */
+function isQuestion(value: unknown): value is Question {
+  if (typeof value !== 'object' || value === null || !('do' in value)) return false
+  const { do: what, change, basis, node, group, to, maxBytes } = value as Record<string, unknown>
+  const isChange = typeof change === 'object' && change !== null && !Array.isArray(change)
+  const isGroup = Number.isSafeInteger(group) && (group as number) >= 0
+  return (
+    (what === 'view' && (change === undefined || isChange)) ||
+    (what === 'change' && isChange && (basis === undefined || typeof basis === 'string')) ||
+    (what === 'remove' && typeof node === 'string') ||
+    (what === 'transfer' && isGroup && (to === undefined || typeof to === 'string')) ||
+    (what === 'forecast' && isGroup && Number.isSafeInteger(maxBytes) && (maxBytes as number) >= 0) ||
+    (what === 'who' && isGroup)
+  )
+}

@@ -3,8 +3,8 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { writeHistories } from './check/write-histories.ts'
-import { NS_PER_MS } from './check/records.ts'
-import { durationOf, formatFault, formatSchedule, parseSchedule } from './schedule/schedule.ts'
+import { bandsOf } from './page/seed-page.ts'
+import { formatSchedule, parseSchedule } from './schedule/schedule.ts'
 import { parseSimArguments, type SimArguments, usage } from './sim-command/arguments.ts'
 import { describeResult, printReadableRun } from './sim-command/readable-run.ts'
 import { asOrder, findWorkloads, runOrder, type SeedOrder } from './sim-command/run-order.ts'
@@ -72,14 +72,10 @@ async function runApart(order: SeedOrder): Promise<SeedResult | null> {
   return result
 }
 
-function keepHistory({ seed, history, schedule, loadFromMs }: SeedResult, out: string): void {
+function keepHistory(result: SeedResult, out: string): void {
   mkdirSync(out, { recursive: true })
-  const faults = schedule.map((fault) => {
-    const fromMs = loadFromMs + fault.atMs
-    const toMs = fromMs + durationOf(fault)
-    return { from: fromMs * NS_PER_MS, to: toMs * NS_PER_MS, label: formatFault(fault), node: null }
-  })
-  for (const line of writeHistories(path.join(out, `seed-${seed}`), history, faults)) print(line)
+  for (const line of writeHistories(path.join(out, `seed-${result.seed}`), result.history, bandsOf(result)))
+    print(line)
 }
 
 function shrink(result: SeedResult, order: SeedOrder, out: string): Promise<void> {

@@ -1,13 +1,10 @@
-// The page of a run: its bins, its words, and that foreign text stays text.
+// The pages of a run, a seed and a matrix: their figures, their words, and that foreign text stays text.
 import { expect, test } from 'vitest'
 import { repeatCommand } from '../src/command/repeat.ts'
-import { binHistory } from '../src/page/bins.ts'
-import { spansOf } from '../src/page/fault-bands.ts'
-import { packRows, reignsOf } from '../src/page/machine-lanes.ts'
 import { formatMatrix } from '../src/page/matrix-page.ts'
 import { formatLength, formatMoment } from '../src/page/numbers.ts'
-import { formatPage } from '../src/page/page.ts'
-import { timeAxis } from '../src/page/time-axis.ts'
+import { formatPage, reignsOf } from '../src/page/page.ts'
+import { formatSeedPage, type WatchedSeed } from '../src/page/seed-page.ts'
 import type { FaultRecord, TrialResult } from '../src/trial/result.ts'
 import type { Operation } from '../src/workload/history.ts'
 
@@ -69,48 +66,36 @@ function textOf(page: string): string {
     .replaceAll(/\s+/g, ' ')
 }
 
-test('an answer counts when it came, its latency when it was asked for', () => {
-  const bins = binHistory(
-    [
-      operation({ callMs: 100, returnMs: 110 }),
-      operation({ callMs: 200, returnMs: 230 }),
-      operation({ callMs: 900, returnMs: 2_900 }),
-      operation({ callMs: 1_500, returnMs: 1_501, type: 'fail' }),
-      operation({ callMs: 1_600, returnMs: null, type: 'info' }),
-      // A final read, behind the end.
-      operation({ callMs: 3_100, returnMs: 3_200 }),
-    ],
-    3_000,
-    3,
-  )
-  expect(bins).toEqual([
-    { fromMs: 0, toMs: 1_000, ok: 2, fail: 0, info: 0, medianMs: 30, p99Ms: 2_000, slowestMs: 2_000 },
-    { fromMs: 1_000, toMs: 2_000, ok: 0, fail: 1, info: 1, medianMs: null, p99Ms: null, slowestMs: null },
-    { fromMs: 2_000, toMs: 3_000, ok: 1, fail: 0, info: 0, medianMs: null, p99Ms: null, slowestMs: null },
+test('operations are counted by kind and by the time of their call, errors by their code', () => {
+  const page = formatPage({ ...nothing, lengthMs: 20_000 }, [
+    operation({ callMs: 100, returnMs: 110 }),
+    operation({ callMs: 200, returnMs: 230 }),
+    operation({ callMs: 900, returnMs: 2_900 }),
+    operation({ callMs: 1_500, returnMs: 1_501, type: 'fail', error: 'NO_LEADER' }),
+    operation({ callMs: 1_600, returnMs: null, type: 'info', error: 'TIMEOUT' }),
+    // A final read, behind the end.
+    operation({ callMs: 20_100, returnMs: 20_200 }),
   ])
+  expect(textOf(page)).toContain('get 4 1 1 30 ms 2.0 s 2.0 s')
+  expect(textOf(page)).toMatch(/ 0.0 s 3 0 0 30 ms 2.0 s 2.0 s 1.0 s 0 1 1 - - - .* 19.0 s 0 0 0 - - - $/)
+  expect(textOf(page)).toContain(
+    'NO_LEADER failed: it did not happen 1 1.5 s 1.5 s TIMEOUT unknown: it may have',
+  )
 })
 
-test('faults that touch on the screen become one band', () => {
-  const axis = timeAxis(1_000_000)
-  const spans = spansOf(
-    [
-      fault({ fromMs: 500_000, toMs: 600_000 }),
-      fault({ fromMs: 100_000, toMs: 100_100 }),
-      fault({ fromMs: 100_300, toMs: 110_000 }),
-    ],
-    axis,
-  )
-  expect(spans.map(({ from, to }) => [from, to])).toEqual([
-    [10, 11],
-    [50, 60],
+test('each fault is a band, and a row with its proof or why it has none', () => {
+  const faults = [fault({}), fault({ proof: null, recoveryMs: null }), fault({ problem: 'n1 did not start' })]
+  const page = formatPage({ ...nothing, nemeses: ['crash'], faults }, [])
+  expect(page.match(/<g class="fault"><title>crash \(n1\)/g)).toHaveLength(3)
+  // Two rows have room for the names of bands that begin together.
+  expect(page.match(/>crash \(n1\)<\/text>/g)).toHaveLength(2)
+  for (const text of [
+    '2.0 s 2.0 s crash: n1 is killed process 7 is gone 512 ms',
+    'none: without any effect another fault went on',
+    'n1 did not start',
+    'crash 3 1 512 ms 512 ms',
   ])
-  expect(spans[0]?.title).toBe('2 faults')
-})
-
-test('boxes that overlap stand below each other, and a recovery belongs to its box', () => {
-  const box = (from: number, to: number, served = to) => ({ from, to, served })
-  const rows = packRows([box(40, 50), box(0, 10, 20), box(15, 30), box(20, 35)])
-  expect(rows).toEqual([[box(0, 10, 20), box(20, 35), box(40, 50)], [box(15, 30)]])
+    expect(textOf(page)).toContain(text)
 })
 
 test('a reign ends when the machine leads nothing, and goes on while others change', () => {
@@ -121,9 +106,11 @@ test('a reign ends when the machine leads nothing, and goes on while others chan
     { atMs: 200, leading: [leading('n2', '1', 5)] },
     { atMs: 300, leading: [leading('n1', '1', 6)] },
   ]
-  expect(reignsOf('n1', leaders, 1_000)).toEqual([
-    { fromMs: 0, toMs: 200, groups: 2, term: 4 },
-    { fromMs: 300, toMs: 1_000, groups: 1, term: 6 },
+  expect(reignsOf(leaders, 1_000).map(({ from, to, title }) => [from / 1e6, to / 1e6, title])).toEqual([
+    [0, 200, 'n1 leads 1 in term 3, 2 in term 4'],
+    [0, 100, 'n2 leads 3 in term 1'],
+    [200, 300, 'n2 leads 1 in term 5'],
+    [300, 1_000, 'n1 leads 1 in term 6'],
   ])
 })
 
@@ -133,12 +120,7 @@ test('times read well at every length', () => {
       formatLength(ms).replaceAll('\u{A0}', ' '),
     ),
   ).toEqual(['0 ms', '0.42 ms', '10 ms', '874 ms', '1.0 s', '3.9 s', '1 min 0 s', '12 min 5 s', '2 h 1 min'])
-  expect([0, 59_960, 67_440, 3_661_000].map((ms) => formatMoment(ms))).toEqual([
-    '0:00.0',
-    '1:00.0',
-    '1:07.4',
-    '1:01:01.0',
-  ])
+  expect([formatMoment(59_960), formatMoment(67_440.12, 4)]).toEqual(['60.0\u{A0}s', '67.4401\u{A0}s'])
 })
 
 test('the command that repeats a run survives a shell', () => {
@@ -157,7 +139,7 @@ test('each verdict says what it means, also without faults and operations', () =
   for (const [verdict, meaning] of Object.entries(meanings)) {
     const page = formatPage({ ...nothing, verdict: verdict as TrialResult['verdict'] }, [])
     expect(textOf(page)).toMatch(meaning)
-    expect(page).toContain(`<span class="verdict ${verdict}">`)
+    expect(page).toContain(`<span class="mark ${verdict}">`)
     expect(page).not.toMatch(/NaN|Infinity|undefined|null/)
   }
 })
@@ -189,7 +171,7 @@ test('a finding shows its operations, and marks the one without a place', () => 
     other,
     read,
   ])
-  expect(textOf(page)).toMatch(/register-2 key-1: get → old has no place 0:02\.0000 0:02\.0100/)
+  expect(textOf(page)).toMatch(/4 register-2 get → old 2\.000 2\.010 has no place/)
   expect(page).toMatch(/class="bar evidence suspect"><title>line 4, process register-2: get → old/)
   expect(textOf(page)).toContain('had been replaced at least 990 ms before it asked')
   expect(page).not.toContain('elsewhere')
@@ -206,6 +188,7 @@ test('the page needs nothing else, and text of users stays text', () => {
     callMs: 2_500,
     returnMs: null,
   })
+  const finding = { by: hostile, message: hostile, operations: [hostile], evidence: [strange] }
   const page = formatPage(
     {
       ...nothing,
@@ -217,7 +200,7 @@ test('the page needs nothing else, and text of users stays text', () => {
       isolation: { network: hostile, disks: hostile },
       faults: [fault({ nemesis: hostile, what: hostile, machines: [hostile], proof: hostile })],
       leaders: [{ atMs: 0, leading: [{ machine: hostile, group: hostile, term: 1 }] }],
-      findings: [{ by: hostile, message: hostile, operations: [hostile], evidence: [strange] }],
+      findings: [finding, finding],
     },
     [strange],
   )
@@ -225,7 +208,7 @@ test('the page needs nothing else, and text of users stays text', () => {
   expect(page).not.toMatch(/<script/)
   expect(page).not.toContain('\u001b')
   expect(page.match(/<\/title>/g)?.length).toBe(page.match(/<title>/g)?.length)
-  expect(page.replaceAll("xmlns='http://www.w3.org/2000/svg'", '')).not.toMatch(/https?:|src=|url\(/)
+  expect(page).not.toMatch(/https?:|src=|url\(/)
   expect(page).toContain("default-src 'none'")
 })
 
@@ -236,4 +219,62 @@ test('the page of a matrix counts what is not ok, and links to each run that end
   expect(page.match(/href="[^"]*"/g)).toEqual(['href="a%20%22b/index.html"'])
   expect(page).not.toMatch(/<script/)
   expect(textOf(formatMatrix([row], 4))).toContain('1 of 4 runs ok')
+})
+
+const line = (timeMs: number, process: string, text: string) => ({ timeMs, process, text })
+const message = (timeMs: number, group: number, text: string) => ({
+  timeMs,
+  from: 'n1',
+  to: 'n2',
+  group,
+  text,
+})
+const seed: WatchedSeed = {
+  seed: 7,
+  violations: [],
+  history: [],
+  schedule: [],
+  loadFromMs: 0,
+  lines: [],
+  messages: [],
+}
+
+test('the page of a seed has the faults of the whole run, and the messages before the run knew, all as text', () => {
+  const page = formatSeedPage(
+    {
+      ...seed,
+      lines: [
+        line(100, 'world', 'fault pause node=n1 for=1'),
+        line(200, 'n1', 'long ago'),
+        line(60_000, 'world', 'VIOLATION <script>'),
+        line(64_000, 'n1', 'much later'),
+      ],
+      messages: [
+        message(300, 1, 'early'),
+        message(59_000, 1, 'append 1..2 t<3>'),
+        message(63_000, 1, 'late'),
+      ],
+      violations: [{ checker: 'durable', message: 'on the disks of <nobody>', operations: [] }],
+    },
+    'main-sim --seed <7>',
+  )
+  for (const shown of [
+    'fault pause',
+    'VIOLATION &lt;script&gt;',
+    '→ n2: g1 append 1..2 t&lt;3&gt;',
+    '&lt;nobody&gt;',
+  ])
+    expect(page).toContain(shown)
+  for (const hidden of ['long ago', 'much later', 'early', 'late<', '<script', '<7>'])
+    expect(page).not.toContain(hidden)
+})
+
+test('the page of a seed marks the operation without a place, and has only the messages of its shard', () => {
+  const read = operation({ callMs: 5_000, returnMs: 5_010, shard: 2 })
+  const violation = { checker: 'linearizability', message: 'wrong', operations: [read], suspects: [read] }
+  const messages = [message(4_000, 1, 'of another shard'), message(4_000, 2, 'vote? t3')]
+  const text = textOf(formatSeedPage({ ...seed, violations: [violation], history: [read], messages }, ''))
+  expect(text).toContain('register-1 get → nothing 5.000 5.010 has no place')
+  expect(text).toMatch(/4.0000 s → n2: g2 vote\? t3 5.0000 s register-1: calls get key-1/)
+  expect(text).not.toContain('of another shard')
 })

@@ -7,7 +7,6 @@ import type { Violation } from '../src/check/violation.ts'
 import { parseSchedule } from '../src/schedule/schedule.ts'
 import { parseSimArguments } from '../src/sim-command/arguments.ts'
 import type { SeedOrder } from '../src/sim-command/run-order.ts'
-import { sequenceDiagram } from '../src/sim-command/sequence-diagram.ts'
 import { shrinkSeed } from '../src/sim-command/shrink-seed.ts'
 import { shrinkFaults } from '../src/sim-command/shrink.ts'
 import type { SeedResult } from '../src/simulation/run-seed.ts'
@@ -117,44 +116,6 @@ describe('a failing seed', () => {
     } finally {
       rmSync(out, { recursive: true })
     }
-  })
-})
-
-describe('a sequence diagram', () => {
-  const line = (timeMs: number, process: string, text: string) => ({ timeMs, process, text })
-  const message = (timeMs: number, group: number, text: string) => ({
-    timeMs,
-    from: 'n1',
-    to: 'n2',
-    group,
-    text,
-  })
-
-  it('has the faults of the whole run, and of messages those before the run knew, with all text made harmless', () => {
-    const html = sequenceDiagram({
-      replay: 'main-sim --seed <7>',
-      lines: [
-        line(100, 'world', 'fault pause node=n1 for=1'),
-        line(200, 'n1', 'long ago'),
-        line(60_000, 'world', 'VIOLATION <script>'),
-        line(64_000, 'n1', 'much later'),
-      ],
-      messages: [
-        message(300, 1, 'early'),
-        message(59_000, 1, 'append 1..2 t<3>'),
-        message(63_000, 1, 'late'),
-      ],
-      violations: [broken],
-    })
-    for (const shown of [
-      'fault pause',
-      'VIOLATION &lt;script&gt;',
-      'g1 append 1..2 t&lt;3&gt;',
-      '&lt;nobody&gt;',
-    ])
-      expect(html).toContain(shown)
-    for (const hidden of ['long ago', 'much later', 'early', 'late<', '<script', '<7>'])
-      expect(html).not.toContain(hidden)
   })
 })
 

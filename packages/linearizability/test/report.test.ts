@@ -126,5 +126,5 @@ test('a drawing shows either true time, or each step of the order with the same 
     trueScale(0, 8_000_000)
       .ticks.map(({ label }) => label)
       .slice(0, 3),
-  ).toEqual(['+0', '+1', '+2'])
+  ).toEqual(['+0 ms', '+1 ms', '+2 ms'])
 })

@@ -1,80 +1,98 @@
-// What went wrong in a run: the first finding with its operations, the others below it.
-import { type DrawnOperation, drawLanes, escapeHtml, type Fault } from '@quorate/linearizability'
+// What went wrong in a run or a seed: the first finding with its operations drawn, the others as a table.
+import type { Block, DrawnOperation, Fault } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
-import type { Evidence, FaultRecord, Finding, TrialResult } from '../trial/result.ts'
+import type { Evidence, Finding } from '../trial/result.ts'
 import type { Operation } from '../workload/history.ts'
 import { formatLength, formatMoment, plural } from './numbers.ts'
-import { formatTable } from './table.ts'
-import { tellOperation } from './tell-operation.ts'
 
 /** Further findings mostly show the same mistake again. */
 const FINDINGS_MAX = 50
 /** Operations on the same keys that are drawn around that of the finding. */
 const NEIGHBOURS_MAX = 40
+/** Longer values are cut: a page is for people. */
+const VALUE_MAX = 80
 
-export function showFindings({ findings, faults }: TrialResult, history: readonly Operation[]): string {
-  const [first, ...others] = findings
-  if (first === undefined) return ''
-  const shown = others.slice(0, FINDINGS_MAX)
-  const rest = others.length - shown.length
-  return `<section class="finding"><h2>What is wrong</h2>
-<p class="message">${messageOf(first)}</p>
-${showEvidence(first, faults, history)}
-${others.length === 0 ? '' : `<details><summary>${plural(others.length, 'more finding')}</summary><ul>${shown.map(listFinding).join('\n')}${rest > 0 ? `<li>and ${rest} more in verdict.json</li>` : ''}</ul></details>`}
-</section>`
-}
-
-function listFinding(finding: Finding): string {
-  const operations = (finding.evidence ?? []).map(
-    (operation) =>
-      `<li>${formatMoment(operation.callMs, 4)} ${escapeHtml(operation.process)} <code>${nameWithKey(operation)}</code>${operation.isSuspect === true ? ' <strong class="suspect">has no place</strong>' : ''}</li>`,
-  )
-  return `<li>${messageOf(finding)}${operations.length === 0 ? '' : `<ul>${operations.join('')}</ul>`}</li>`
-}
-
-const nameWithKey = (operation: Operation): string =>
-  escapeHtml(`${operation.key}: ${tellOperation(operation)}`)
-
-const messageOf = ({ by, message }: Finding): string =>
-  `<strong>${escapeHtml(by)}:</strong> ${escapeHtml(message)}`
-
-function showEvidence(
-  { evidence = [] }: Finding,
-  faults: readonly FaultRecord[],
+export function findingBlocks(
+  findings: readonly Omit<Finding, 'operations'>[],
   history: readonly Operation[],
-): string {
-  if (evidence.length === 0) return ''
-  const suspect = evidence.find(({ isSuspect }) => isSuspect === true)
-  const focus = suspect ?? evidence.at(-1)
-  const bands = faults.map(bandOf)
-  const rows = evidence.map((operation) => [
-    escapeHtml(operation.process),
-    `<code>${nameWithKey(operation)}</code>${operation.isSuspect === true ? ' <strong class="suspect">has no place</strong>' : ''}`,
-    formatMoment(operation.callMs, 4),
-    operation.returnMs === null ? 'unknown' : formatMoment(operation.returnMs, 4),
-  ])
-  const { shown, near } = drawnOf(evidence, focus?.callMs ?? 0, history)
-  return `<p>${explain(evidence, suspect)}</p>
-${formatTable('The operations that show it', ['client', 'operation', 'called', 'answered'], rows)}
-${shown.length < 2 ? '' : drawing('In their order', drawLanes(shown, bands, { isEven: true }))}
-${drawing('In time, with what else was done on the key', drawLanes(near, bands))}
-<p class="legend"><span class="suspect">has no place</span> <span class="evidence">shows it</span> <span class="open">outcome unknown</span> <span class="fault">fault</span></p>`
+  faults: readonly Fault[],
+): Block[] {
+  const [first, ...others] = findings
+  if (first === undefined) return []
+  const rows = others
+    .slice(0, FINDINGS_MAX)
+    .flatMap(({ by, message, evidence = [] }) => [
+      [by, message, ''],
+      ...evidence.map((operation) => [
+        '',
+        `${formatMoment(operation.callMs, 4)} ${operation.process}, ${operation.key}: ${inWords(operation)}`,
+        operation.isSuspect === true ? { text: 'has no place', mark: 'suspect' } : '',
+      ]),
+    ])
+  const cut = others.length > FINDINGS_MAX ? `, the first ${FINDINGS_MAX} of them` : ''
+  return [
+    { kind: 'heading', text: `${first.by}: ${first.message}` },
+    ...evidenceBlocks(first.evidence ?? [], history, faults),
+    {
+      kind: 'table',
+      caption: `${plural(others.length, 'more finding')}${cut}`,
+      heads: ['by', 'what', ''],
+      rows,
+    },
+  ]
 }
 
-const drawing = (title: string, lanes: string): string =>
-  `<h3>${title}</h3><div class="scroll" role="region" aria-label="${title}" tabindex="0">${lanes}</div>`
+function evidenceBlocks(
+  evidence: readonly Evidence[],
+  history: readonly Operation[],
+  faults: readonly Fault[],
+): Block[] {
+  const focus = evidence.find(({ isSuspect }) => isSuspect === true) ?? evidence.at(-1)
+  if (focus === undefined) return []
+  const keys = new Set(evidence.map(({ key }) => key))
+  const lines = new Map<string, number>()
+  const onKeys = history.filter(({ key }) => keys.has(key))
+  for (const [at, operation] of history.entries())
+    if (keys.has(operation.key)) lines.set(nameOf(operation), at + 1)
+  const draw = (operation: Operation): DrawnOperation => {
+    const own = evidence.find((one) => nameOf(one) === nameOf(operation))
+    return {
+      line: lines.get(nameOf(operation)) ?? 0,
+      process: operation.process,
+      operation: keys.size > 1 ? `${operation.key}: ${inWords(operation)}` : inWords(operation),
+      call: nanosecondsOf(operation.callMs),
+      return: operation.returnMs === null ? null : nanosecondsOf(operation.returnMs),
+      note: null,
+      suspect: own?.isSuspect === true,
+      evidence: own !== undefined,
+    }
+  }
+  const distance = ({ callMs }: Operation): number => Math.abs(callMs - focus.callMs)
+  const nearby = onKeys.toSorted((left, right) => distance(left) - distance(right)).slice(0, NEIGHBOURS_MAX)
+  return [
+    { kind: 'paragraph', text: explain(evidence, focus, [...keys].join(', ')) },
+    { kind: 'operations', evidence: evidence.map(draw), nearby: nearby.map(draw), faults },
+  ]
+}
 
-function explain(evidence: readonly Evidence[], suspect: Evidence | undefined): string {
-  if (evidence.length === 1) return 'Nothing that clients did explains this operation.'
-  const none = `No order of these ${evidence.length} operations explains what clients saw.`
-  if (suspect === undefined) return none
-  const name = `<strong>${escapeHtml(suspect.process)}</strong>`
-  const staleMs = staleForMs(suspect, evidence)
-  const stale =
-    staleMs === null
-      ? ''
-      : ` What ${name} read had been replaced at least ${formatLength(staleMs)} before it asked.`
-  return `${none} Without the answer to ${name} (<code>${escapeHtml(tellOperation(suspect))}</code>) there would be one.${stale}`
+/** A client has one operation at a time, so its name and the time of the call name the operation. */
+const nameOf = ({ process, callMs }: Operation): string => `${process} ${callMs}`
+
+/** Rounds to microseconds: further digits say nothing to a reader. */
+const nanosecondsOf = (ms: number): number => Math.round((ms * NS_PER_MS) / 1_000) * 1_000
+
+/** `focus` is the suspect; if the checker has found none, the last operation. */
+function explain(evidence: readonly Evidence[], focus: Evidence, keys: string): string {
+  if (evidence.length === 1) return `Nothing that clients did explains this operation on ${keys}.`
+  const sentences = [`No order of these ${evidence.length} operations on ${keys} explains what clients saw.`]
+  if (focus.isSuspect === true)
+    sentences.push(`Without the answer to ${focus.process} (${inWords(focus)}) there would be one.`)
+  const staleMs = staleForMs(focus, evidence)
+  if (staleMs !== null)
+    sentences.push(
+      `What ${focus.process} read had been replaced at least ${formatLength(staleMs)} before it asked.`,
+    )
+  return sentences.join(' ')
 }
 
 /** Returns how long before a read its value had been replaced, if the evidence shows that; null otherwise. */
@@ -87,47 +105,23 @@ function staleForMs({ f, seen, callMs }: Evidence, evidence: readonly Evidence[]
   return replacedMs < callMs ? callMs - replacedMs : null
 }
 
-/** Returns the operations on the keys of the evidence, those first that are nearest to a moment. */
-function drawnOf(
-  evidence: readonly Evidence[],
-  focusMs: number,
-  history: readonly Operation[],
-): { readonly shown: readonly DrawnOperation[]; readonly near: readonly DrawnOperation[] } {
-  const keys = new Set(evidence.map(({ key }) => key))
-  const own = new Map(evidence.map((operation) => [nameOf(operation), operation]))
-  const found = history.flatMap((operation, at) =>
-    keys.has(operation.key) ? [{ operation, line: at + 1 }] : [],
-  )
-  const draw = ({ operation, line }: (typeof found)[number]): DrawnOperation => {
-    const told = own.get(nameOf(operation))
-    return {
-      line,
-      process: operation.process,
-      operation: tellOperation(operation),
-      call: Math.round(operation.callMs * NS_PER_MS),
-      return: operation.returnMs === null ? null : Math.round(operation.returnMs * NS_PER_MS),
-      note: null,
-      suspect: told?.isSuspect === true,
-      evidence: told !== undefined,
-    }
-  }
-  return {
-    shown: found.filter(({ operation }) => own.has(nameOf(operation))).map(draw),
-    near: found
-      .toSorted((left, right) => distance(left.operation, focusMs) - distance(right.operation, focusMs))
-      .slice(0, NEIGHBOURS_MAX)
-      .map(draw),
-  }
+/** Puts an operation into a few words: what was asked, and the answer. */
+export function inWords(operation: Operation): string {
+  const { f, argument, expectedVersion } = operation
+  const condition = expectedVersion === null ? '' : ` if version ${expectedVersion}`
+  return `${f}${argument === null ? '' : ` ${valueInWords(argument)}`}${condition} → ${answerInWords(operation)}`
 }
 
-const distance = ({ callMs }: Operation, ms: number): number => Math.abs(callMs - ms)
+function answerInWords({ f, type, applied, seen, error }: Operation): string {
+  if (type !== 'ok') return `${type === 'fail' ? 'failed' : 'unknown'}${error === null ? '' : `, ${error}`}`
+  const shown = seen === null ? '' : seen.value === null ? 'nothing' : valueInWords(seen.value)
+  if (f === 'get' || f === 'incr') return shown
+  if (applied) return 'done'
+  return shown === '' ? 'not done' : `not done, saw ${shown}`
+}
 
-/** A client has one operation at a time, so its name and the time of the call name the operation. */
-const nameOf = ({ process, callMs }: Operation): string => `${process} ${callMs}`
-
-const bandOf = ({ nemesis, machines, fromMs, toMs }: FaultRecord): Fault => ({
-  from: fromMs * NS_PER_MS,
-  to: toMs * NS_PER_MS,
-  label: nemesis,
-  node: machines.length === 0 ? null : machines.join(', '),
-})
+/** Takes any value, as stores and workloads of users may have others than these types say. */
+function valueInWords(value: unknown): string {
+  const text = typeof value === 'string' ? value : JSON.stringify(value)
+  return text.length <= VALUE_MAX ? text : `${text.slice(0, VALUE_MAX)}… (${text.length} characters)`
+}

@@ -1,9 +1,8 @@
 // The page of a matrix: a row for each run, with a link to the run's own page.
-import { escapeHtml } from '@quorate/linearizability'
+import { type Cell, renderPage } from '@quorate/linearizability'
 import type { TrialResult } from '../trial/result.ts'
-import { formatCount, formatLength, quantile } from './numbers.ts'
-import { style } from './style.ts'
-import { formatTable } from './table.ts'
+import { formatRecoveries } from './figures.ts'
+import { formatCount } from './numbers.ts'
 
 export interface MatrixRow {
   readonly workload: string
@@ -14,54 +13,32 @@ export interface MatrixRow {
   readonly result: TrialResult | null
 }
 
-const HEADS = [
-  'workload',
-  'nemesis',
-  'verdict',
-  'operations',
-  'unknown',
-  'faults',
-  'recovery, median',
-  'longest',
-]
-
 export function formatMatrix(rows: readonly MatrixRow[], planned: number): string {
   const bad = rows.filter(({ result }) => result?.verdict !== 'ok').length
   const title = bad > 0 ? `${bad} of ${rows.length} runs failed` : `${rows.length} of ${planned} runs ok`
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta name="viewport" content="width=device-width">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>${title}</title>
-<style>${style}.scroll { max-height: none }</style>
-</head>
-<body><main>
-<h1>${title}</h1>
-${formatTable('Runs', HEADS, rows.map(cellsOf))}
-</main></body>
-</html>
-`
+  const heads = [
+    'workload',
+    'nemesis',
+    'verdict',
+    'operations',
+    'unknown',
+    'faults',
+    'recovery, median',
+    'longest',
+  ]
+  return renderPage(bad > 0 ? 'failed' : 'ok', title, [
+    { kind: 'table', caption: 'Runs', heads, rows: rows.map(cellsOf) },
+  ])
 }
 
-function cellsOf({ workload, nemesis, directory, result }: MatrixRow): string[] {
-  const names = [escapeHtml(workload), escapeHtml(nemesis)]
-  if (result === null)
-    return [...names, '<span class="verdict illegal">did not end</span>', '', '', '', '', '']
+function cellsOf({ workload, nemesis, directory, result }: MatrixRow): Cell[] {
+  if (result === null) return [workload, nemesis, { text: 'did not end', mark: 'illegal' }]
   const { verdict, counts, faults } = result
-  const recoveries = faults
-    .flatMap(({ recoveryMs }) => recoveryMs ?? [])
-    .toSorted((left, right) => left - right)
   return [
-    ...names,
-    `<a class="verdict ${verdict}" href="${escapeHtml(encodeURI(directory))}/index.html">${verdict}</a>`,
-    formatCount(counts.ok + counts.fail + counts.info),
-    formatCount(counts.info),
-    formatCount(faults.length),
-    ...[0.5, 1].map((share) => {
-      const ms = quantile(recoveries, share)
-      return ms === null ? '' : formatLength(ms)
-    }),
+    workload,
+    nemesis,
+    { text: verdict, mark: verdict, href: `${encodeURI(directory)}/index.html` },
+    ...[counts.ok + counts.fail + counts.info, counts.info, faults.length].map(formatCount),
+    ...formatRecoveries(faults),
   ]
 }

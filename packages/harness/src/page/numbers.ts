@@ -17,14 +17,9 @@ export function formatLength(ms: number): string {
   return hours > 0 ? `${hours}${NEXT}h ${minutes}${NEXT}min` : `${minutes}${NEXT}min ${seconds % 60}${NEXT}s`
 }
 
-/** Formats a moment of the run as minutes and seconds: "1:07.4". */
-export function formatMoment(ms: number, digits: number = 1): string {
-  const units = Math.round((ms / 1_000) * 10 ** digits)
-  const [minutes, rest] = [Math.floor(units / (60 * 10 ** digits)), units % (60 * 10 ** digits)]
-  const seconds = (rest / 10 ** digits).toFixed(digits).padStart(digits === 0 ? 2 : digits + 3, '0')
-  if (minutes < 60) return `${minutes}:${seconds}`
-  return `${Math.floor(minutes / 60)}:${String(minutes % 60).padStart(2, '0')}:${seconds}`
-}
+/** Formats a moment of the run in seconds, as the drawings of a page do: "67.4 s". */
+export const formatMoment = (ms: number, digits: number = 1): string =>
+  `${(ms / 1_000).toFixed(digits)}${NEXT}s`
 
 /** Returns the sorted value that this share of them does not exceed; null if there are none. */
 export function quantile(sorted: ArrayLike<number>, share: number): number | null {

@@ -1,61 +1,144 @@
-// The result of a run as one self-contained page: no network, no script.
-import { escapeHtml } from '@quorate/linearizability'
-import type { TrialResult } from '../trial/result.ts'
+// The page of a run on real processes: the verdict, what is wrong, who led, the faults with their proofs, and figures.
+import { type Bar, type Block, type Cell, type Fault, renderPage } from '@quorate/linearizability'
+import { NS_PER_MS } from '../check/records.ts'
+import { type FaultRecord, isProved, type LeadingRecord, type TrialResult } from '../trial/result.ts'
 import type { Operation } from '../workload/history.ts'
-import { binHistory, chooseBins } from './bins.ts'
-import { drawLatency, drawOutcomes, drawThroughput } from './charts.ts'
-import { drawBands, drawLegend } from './fault-bands.ts'
-import { listFaults, summariseNemeses } from './fault-tables.ts'
-import { showFindings } from './findings.ts'
-import { drawMachines } from './machine-lanes.ts'
-import { countErrorCodes, countKinds } from './operation-tables.ts'
-import { showFigures, showOverview, titleOf } from './overview.ts'
-import { style } from './style.ts'
-import { drawTimes, timeAxis } from './time-axis.ts'
-import { listTimes } from './time-table.ts'
+import { figureBlocks, formatRecoveries } from './figures.ts'
+import { findingBlocks } from './findings.ts'
+import { formatCount, formatLength, formatMoment, plural } from './numbers.ts'
 
-/** The rows of the table that says in figures what the charts show. */
-const LISTED = 20
-const ICON_COLOURS = { ok: '1a7f37', illegal: 'b42318', unknown: '9a6700', failed: '9a6700' } as const
+/** Nobody reads more faults than this; `verdict.json` has all. */
+const FAULTS_MAX = 2_000
+/** So many moments of a run can be told apart on a screen. */
+const MOMENTS = 400
 
-export function formatPage(result: TrialResult, history: readonly Operation[]): string {
-  const { verdict, nemeses } = result
-  const icon = `data:image/svg+xml,<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 9 9'><circle cx='4.5' cy='4.5' r='4' fill='%23${ICON_COLOURS[verdict]}'/></svg>`
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; img-src data:; base-uri 'none'; form-action 'none'">
-<meta name="viewport" content="width=device-width">
-<title>${verdict}: ${escapeHtml(titleOf(result))}</title>
-<link rel="icon" href="${icon}">
-<style>${style}</style>
-</head>
-<body><main>
-${showOverview(result)}
-${showFindings(result, history)}
-${showTimes(result, history)}
-${nemeses.length === 0 ? '' : `<section><h2>Faults</h2><div class="beside">${listFaults(result)}${summariseNemeses(result)}</div></section>`}
-<section><h2>Operations</h2>
-<div class="beside">${countKinds(history)}${countErrorCodes(history)}</div>
-</section>
-</main></body>
-</html>
-`
+const ISOLATIONS: Readonly<Record<string, string>> = {
+  namespaces: 'a network of its own for each machine',
+  proxies: 'a proxy on each link between machines',
+  none: 'one network for all machines',
+  image: 'a file system of its own for each machine',
+  folder: 'a folder for each machine',
 }
 
-function showTimes(result: TrialResult, history: readonly Operation[]): string {
-  const { lengthMs, faults, nemeses } = result
-  const axis = timeAxis(lengthMs)
-  const bins = binHistory(history, lengthMs, chooseBins(history.length))
-  return `<section><h2>Over time</h2>
-${showFigures(result)}
-${drawLegend(nemeses)}
-<div class="timeline">${drawBands(faults, nemeses, axis)}
-${drawThroughput(bins, axis)}
-${drawLatency(bins, axis)}
-${drawOutcomes(bins, axis)}
-${drawMachines(result, axis)}
-${drawTimes(axis)}</div>
-${listTimes(binHistory(history, lengthMs, LISTED), faults)}</section>`
+export function formatPage(result: TrialResult, history: readonly Operation[]): string {
+  const { verdict, store, workloads, nemeses, repeat, findings, leaders, lengthMs } = result
+  const title = `${store}: ${workloads.join(', ')} under ${nemeses.join(', ') || 'no faults'}`
+  const faults = result.faults.map(bandOf)
+  return renderPage(verdict, title, [
+    { kind: 'paragraph', text: meaningOf(result) },
+    { kind: 'facts', facts: factsOf(result) },
+    ...(repeat === undefined ? [] : [{ kind: 'command', text: repeat } as const]),
+    ...findingBlocks(findings, history, faults),
+    { kind: 'heading', text: 'Leaders and faults' },
+    {
+      kind: 'timeline',
+      caption: 'The groups that each machine led',
+      bars: reignsOf(leaders, lengthMs),
+      faults,
+      until: lengthMs * NS_PER_MS,
+    },
+    ...faultBlocks(result),
+    ...figureBlocks(result, history),
+  ])
+}
+
+function meaningOf({ verdict, faults, nemeses, counts }: TrialResult): string {
+  switch (verdict) {
+    case 'ok':
+      return `A correct store could have given all ${formatCount(counts.ok)} answers. ${
+        nemeses.length === 0
+          ? 'Nothing was made to go wrong in this run.'
+          : `${plural(faults.length, 'fault')} took effect meanwhile.`
+      }`
+    case 'illegal':
+      return 'Clients saw what a correct store never shows.'
+    case 'unknown':
+      return 'A checker could not decide: nothing is shown to be wrong, nor to be right.'
+    case 'failed':
+      return 'This run proves nothing: a fault had no effect, or the store did not serve as it should.'
+  }
+}
+
+function factsOf({
+  nodes,
+  clients,
+  seed,
+  startedAt,
+  lengthMs,
+  isolation,
+}: TrialResult): Record<string, string> {
+  return {
+    Machines: String(nodes),
+    Clients: `${clients} for each workload`,
+    Seed: String(seed),
+    Network: ISOLATIONS[isolation.network] ?? isolation.network,
+    Disks: ISOLATIONS[isolation.disks] ?? isolation.disks,
+    Began: startedAt.replace('T', ' ').replace(/\.\d+Z$/, ' UTC'),
+    Lasted: formatLength(lengthMs),
+  }
+}
+
+const bandOf = ({ nemesis, machines, fromMs, toMs }: FaultRecord): Fault => ({
+  from: fromMs * NS_PER_MS,
+  to: toMs * NS_PER_MS,
+  label: nemesis,
+  node: machines.length === 0 ? null : machines.join(', '),
+})
+
+/** Returns a bar for each time in which a machine led the same groups in the same terms. */
+export function reignsOf(leaders: readonly LeadingRecord[], lengthMs: number): Bar[] {
+  // The last record of each moment stands for it, so that the page of a long run stays small.
+  const moments = [
+    ...new Map(leaders.map((record) => [Math.floor((record.atMs / lengthMs) * MOMENTS), record])).values(),
+  ]
+  const reigns: Bar[] = []
+  for (const [at, { atMs, leading }] of moments.entries()) {
+    const [from, to] = [atMs * NS_PER_MS, (moments[at + 1]?.atMs ?? lengthMs) * NS_PER_MS]
+    if (atMs >= lengthMs) break
+    for (const lane of new Set(leading.map(({ machine }) => machine))) {
+      const own = leading.filter(({ machine }) => machine === lane)
+      const title = `${lane} leads ${own.map(({ group, term }) => `${group} in term ${term}`).join(', ')}`
+      const before = reigns.findLastIndex((reign) => reign.to === from && reign.title === title)
+      const reign = reigns[before]
+      if (reign === undefined)
+        reigns.push({ lane, from, to, label: own.map(({ group }) => group).join(', '), title })
+      else reigns[before] = { ...reign, to }
+    }
+  }
+  return reigns
+}
+
+function faultBlocks({ faults, nemeses }: TrialResult): Block[] {
+  const rows = faults
+    .toSorted((left, right) => left.fromMs - right.fromMs)
+    .slice(0, FAULTS_MAX)
+    .map((fault) => [
+      formatMoment(fault.fromMs),
+      formatLength(fault.toMs - fault.fromMs),
+      `${fault.nemesis}: ${fault.what}`,
+      proofOf(fault),
+      fault.recoveryMs === null ? 'another fault went on' : formatLength(fault.recoveryMs),
+    ])
+  const byNemesis = nemeses.map((name) => {
+    const own = faults.filter(({ nemesis }) => nemesis === name)
+    return [name, formatCount(own.length), formatCount(own.filter(isProved).length), ...formatRecoveries(own)]
+  })
+  const caption =
+    rows.length < faults.length
+      ? `The first ${plural(rows.length, 'fault')}; verdict.json has all`
+      : 'Every fault'
+  return [
+    { kind: 'table', caption, heads: ['at', 'for', 'what', 'proof', 'recovery'], rows },
+    {
+      kind: 'table',
+      caption: 'By nemesis',
+      heads: ['nemesis', 'faults', 'took effect', 'recovery, median', 'longest'],
+      rows: byNemesis,
+    },
+  ]
+}
+
+function proofOf({ proof, problem = null }: FaultRecord): Cell {
+  if (problem === null && proof !== null) return proof
+  return { text: problem ?? 'none: without any effect', mark: 'failed' }
 }

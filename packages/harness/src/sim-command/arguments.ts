@@ -27,7 +27,7 @@ export const usage = `usage: main-sim --seed N [--schedule FILE] [--print-schedu
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   with exactly these faults, in place of those that the seed draws (docs/contributing/simulator.md has the language)
   --print-schedule  prints the faults of the run, and nothing else
-  --shrink N        leaves out faults as long as the seed still fails; writes schedule and sequence diagram to DIR (default .)
+  --shrink N        leaves out faults as long as the seed still fails; writes the schedule and a page to DIR (default .)
   --seeds A..B      runs many and prints a summary
   --shards S        so many shards in every run (default: each seed draws 1 to 64)
   --cache           every run evicts and loads through getOrSet (default: a third does, and half)

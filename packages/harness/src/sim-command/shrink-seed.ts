@@ -1,12 +1,12 @@
 // Shrinks a failing seed to a short schedule that still fails, and draws what then happens. Both files lie next to each other.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { formatSeedPage } from '../page/seed-page.ts'
 import { formatSchedule, type ScheduledFault } from '../schedule/schedule.ts'
 import type { SeedResult } from '../simulation/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
 import type { CommonOrder, SeedOrder, Watchers } from './run-order.ts'
-import { sequenceDiagram } from './sequence-diagram.ts'
 import { shrinkFaults } from './shrink.ts'
 
 /** How many runs one seed may take. */
@@ -50,7 +50,7 @@ export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Pr
     message: (message) => messages.push(message),
   })
   const picture = path.join(out, `seed-${seed}.html`)
-  writeFileSync(picture, sequenceDiagram({ replay, lines, messages, violations: last.violations }))
+  writeFileSync(picture, formatSeedPage({ ...last, lines, messages }, replay))
   print(`  written: ${file}, ${picture}`)
   print(`  ${replay}`)
 }

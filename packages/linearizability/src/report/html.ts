@@ -1,13 +1,13 @@
-// The verdict as one self-contained page: no network, no script.
+// The verdict as a page: for each key what shows its verdict.
 import type { Fault } from '../history/fault.ts'
 import type { History } from '../history/history.ts'
 import { DRAWN_KEYS_MAX, DRAWN_OPERATIONS_MAX } from '../limits.ts'
-import type { HistoryVerdict, KeyVerdict } from '../verdict/verdict.ts'
-import { escapeHtml } from './escape.ts'
-import { type ReportedOperation, reportEvidence, reportOperation, summarise } from './key-report.ts'
-import { type DrawnOperation, drawLanes } from './lanes.ts'
-import { nearbyRows } from './nearby-rows.ts'
-import { style } from './style.ts'
+import type { Evidence, HistoryVerdict, KeyVerdict, Verdict } from '../verdict/verdict.ts'
+import { reportEvidence, reportOperation, summarise } from './key-report.ts'
+import type { DrawnOperation } from './lanes.ts'
+import { type Block, renderPage } from './page.ts'
+
+const WORST_FIRST: readonly Verdict[] = ['illegal', 'unknown', 'ok']
 
 export function formatHtml(
   history: History,
@@ -15,90 +15,57 @@ export function formatHtml(
   faults: readonly Fault[],
 ): string {
   const rows = history.rowsByKey()
-  const order = { illegal: 0, unknown: 1, ok: 2 }
   const shown = [...keys.entries()]
-    .toSorted(([, a], [, b]) => order[a.verdict] - order[b.verdict])
+    .toSorted(([, a], [, b]) => WORST_FIRST.indexOf(a.verdict) - WORST_FIRST.indexOf(b.verdict))
     .slice(0, DRAWN_KEYS_MAX)
   const { ok, fail, info } = history.counts
-  return `<!doctype html>
-<html lang="en">
-<head>
-<meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>${verdict}: linearizability of ${escapeHtml(history.model.name)}</title>
-<style>${style}</style>
-</head>
-<body>
-<h1><span class="${verdict}">${verdict}</span> as a ${escapeHtml(history.model.name)}</h1>
-<p>${ok} ok, ${fail} fail, ${info} info on ${keys.length} keys: ${count(keys, 'illegal')} illegal, ${count(keys, 'unknown')} unknown, ${count(keys, 'ok')} ok.</p>
-<p class="legend"><span class="suspect">without this answer there is an order</span> <span class="evidence">in the minimised history</span> <span class="open">outcome unknown</span> <span class="fault">fault</span></p>
-${shown.map(([index, key]) => formatKey(history, key, rows[index] ?? new Int32Array(), faults)).join('\n')}
-${keys.length > shown.length ? `<p>${keys.length - shown.length} more keys are not shown.</p>` : ''}
-</body>
-</html>
-`
+  const byVerdict = WORST_FIRST.map((one) => `${keys.filter((key) => key.verdict === one).length} ${one}`)
+  const hidden = keys.length > shown.length ? `; ${keys.length - shown.length} are not shown` : ''
+  return renderPage(verdict, `as a ${history.model.name}`, [
+    {
+      kind: 'facts',
+      facts: { Operations: `${ok} ok, ${fail} fail, ${info} info`, Keys: `${byVerdict.join(', ')}${hidden}` },
+    },
+    ...shown.flatMap(([index, key]) => keyBlocks(history, key, rows[index] ?? new Int32Array(), faults)),
+  ])
 }
 
-function count(keys: readonly KeyVerdict[], verdict: KeyVerdict['verdict']): number {
-  return keys.filter((key) => key.verdict === verdict).length
-}
-
-function formatKey(
-  history: History,
-  verdict: KeyVerdict,
-  rows: Int32Array,
-  faults: readonly Fault[],
-): string {
-  const evidence = reportEvidence(history, verdict)
-  const parts = [
-    '<section>',
-    `<h2><span class="${verdict.verdict}">${verdict.verdict}</span> key ${escapeHtml(JSON.stringify(verdict.key))}</h2>`,
-    `<p>${escapeHtml(summarise(history, verdict))}</p>`,
-  ]
-  if (verdict.refutedWitness !== null) {
-    const { row, reason } = verdict.refutedWitness
-    parts.push(
-      `<p>The positions that the system gave are no order: line ${history.row(row).line}, ${escapeHtml(reason)}.</p>`,
+function keyBlocks(history: History, key: KeyVerdict, rows: Int32Array, faults: readonly Fault[]): Block[] {
+  const evidence = reportEvidence(history, key).map((operation) => ({ ...operation, evidence: true }))
+  const nearby = nearbyOperations(history, rows, key.verdict === 'illegal' ? key.evidence : null)
+  const sentences = [summarise(history, key)]
+  if (key.refutedWitness !== null) {
+    const { row, reason } = key.refutedWitness
+    sentences.push(
+      `The positions that the system gave are no order: line ${history.row(row).line}, ${reason}.`,
     )
   }
-  if (evidence.length > 0) {
-    parts.push('<h3>Minimised history</h3>', formatTable(evidence))
-    parts.push(drawLanes(asEvidence(evidence), faults, { isEven: true }))
-  }
-  const near = nearbyRows(history, rows, verdict, DRAWN_OPERATIONS_MAX)
-  parts.push(
-    `<h3>${near.length < rows.length ? `${near.length} of ${rows.length} operations, in the time of the above` : 'All operations'}</h3>`,
-    drawLanes(asNeighbours(history, verdict, near), faults),
-    '</section>',
-  )
-  return parts.join('\n')
+  if (nearby.length < rows.length)
+    sentences.push(`${nearby.length} of its ${rows.length} operations are drawn.`)
+  return [
+    { kind: 'heading', text: `key ${JSON.stringify(key.key)}`, verdict: key.verdict },
+    ...sentences.map((text): Block => ({ kind: 'paragraph', text })),
+    { kind: 'operations', evidence, nearby, faults },
+  ]
 }
 
-function asEvidence(operations: readonly ReportedOperation[]): DrawnOperation[] {
-  return operations.map((operation) => ({ ...operation, evidence: true }))
-}
-
-function asNeighbours(history: History, verdict: KeyVerdict, rows: readonly number[]): DrawnOperation[] {
-  const evidence = verdict.verdict === 'illegal' ? verdict.evidence : null
-  const inEvidence = new Set(evidence?.parts.map(({ row }) => row))
-  const suspects = new Set(evidence?.suspects)
-  if (evidence !== null && evidence.firstIllegal !== null) suspects.add(evidence.firstIllegal)
-  return rows.map((row) => ({
-    ...reportOperation(history, row, { suspect: suspects.has(row) }),
-    evidence: inEvidence.has(row),
-  }))
-}
-
-function formatTable(operations: readonly ReportedOperation[]): string {
-  const rows = operations.map(({ line, process, operation, note, call, return: end, suspect }) => {
-    const cells = [
-      String(line),
-      process,
-      `${operation}${note === null ? '' : ` (${note})`}`,
-      String(call),
-      String(end ?? ''),
-    ]
-    return `<tr${suspect ? ' class="suspect"' : ''}>${cells.map((cell) => `<td>${escapeHtml(cell)}</td>`).join('')}</tr>`
-  })
-  return `<table><tr><th>line</th><th>process</th><th>operation</th><th>call</th><th>return</th></tr>${rows.join('\n')}</table>`
+/**
+ * Chooses the operations of a key that are drawn, as a million bars explain nothing: those nearest in time to the suspect or the
+ * minimised history; without evidence the first ones. Returns them sorted by call.
+ */
+function nearbyOperations(history: History, rows: Int32Array, evidence: Evidence | null): DrawnOperation[] {
+  const parts = evidence?.parts.map(({ row }) => row) ?? []
+  const suspects = [...(evidence?.suspects ?? []), evidence?.firstIllegal ?? null]
+  const focus = suspects[0] ?? parts.at(-1)
+  const distance = (row: number): number =>
+    focus === undefined ? 0 : Math.abs(history.callOf(row) - history.callOf(focus))
+  const byCall = (a: number, b: number): number => history.callOf(a) - history.callOf(b)
+  return [...rows]
+    .toSorted((a, b) => distance(a) - distance(b) || byCall(a, b))
+    .slice(0, DRAWN_OPERATIONS_MAX)
+    .toSorted(byCall)
+    .map((row) => ({
+      ...reportOperation(history, row, { suspect: suspects.includes(row) }),
+      evidence: parts.includes(row),
+    }))
 }

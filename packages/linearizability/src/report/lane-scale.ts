@@ -3,7 +3,7 @@
 const NS_PER_MS = 1_000_000
 const TICKS_MAX = 10
 /** The least room of a tick's label, as a share of the width. */
-const LABEL_SHARE = 0.045
+const LABEL_SHARE = 0.065
 
 export interface Tick {
   /** 0 to 1. */
@@ -16,7 +16,7 @@ export interface LaneScale {
   readonly to: number
   /** Returns where a moment is, 0 to 1; moments outside of the drawing are at its edges. */
   readonly at: (moment: number) => number
-  /** Labelled with the ms since `from`. */
+  /** Labelled with the time since `from`. */
   readonly ticks: readonly Tick[]
 }
 
@@ -26,7 +26,7 @@ export function trueScale(from: number, to: number): LaneScale {
   const step = stepOf((to - from) / TICKS_MAX)
   const ticks = Array.from({ length: Math.floor((to - from) / step) + 1 }, (_, tick) => ({
     at: at(from + tick * step),
-    label: formatMs(tick * step),
+    label: formatOffset(tick * step),
   }))
   return { from, to, at, ticks }
 }
@@ -43,7 +43,7 @@ export function evenScale(moments: readonly number[], from: number, to: number):
   const ticks: Tick[] = []
   for (const moment of known.slice(0, -1))
     if (at(moment) - (ticks.at(-1)?.at ?? -1) >= LABEL_SHARE)
-      ticks.push({ at: at(moment), label: formatMs(moment - from) })
+      ticks.push({ at: at(moment), label: formatOffset(moment - from) })
   return { from, to, at, ticks }
 }
 
@@ -53,5 +53,8 @@ function stepOf(least: number): number {
   return ([1, 2, 5].find((digit) => digit * power >= least) ?? 10) * power
 }
 
-/** Formats nanoseconds as ms, with the digits that matter. */
-const formatMs = (ns: number): string => `+${Number((ns / NS_PER_MS).toPrecision(5))}`
+/** Formats nanoseconds as ms or seconds, with the digits that matter. */
+function formatOffset(ns: number): string {
+  const ms = Number((ns / NS_PER_MS).toPrecision(5))
+  return ms < 1_000 ? `+${ms} ms` : `+${Number((ms / 1_000).toPrecision(5))} s`
+}

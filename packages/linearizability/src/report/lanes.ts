@@ -1,4 +1,4 @@
-// Draws operations as bars in a lane per process, with the faults behind them.
+// Draws spans of time, such as operations, as bars in lanes, with the faults as bands behind them.
 import type { Fault } from '../history/fault.ts'
 import { escapeHtml } from './escape.ts'
 import type { ReportedOperation } from './key-report.ts'
@@ -9,19 +9,32 @@ export interface DrawnOperation extends ReportedOperation {
   readonly evidence: boolean
 }
 
+export interface Bar {
+  readonly lane: string
+  /** Nanoseconds, as the times of faults. */
+  readonly from: number
+  readonly to: number
+  /** Stands in the bar as far as there is room. */
+  readonly label: string
+  /** Shown when the pointer rests on the bar. */
+  readonly title: string
+  readonly marks?: readonly string[]
+}
+
 const LABEL_WIDTH = 130
 const CHART_WIDTH = 1_150
+const WIDTH = LABEL_WIDTH + CHART_WIDTH + 40
 const LANE_HEIGHT = 24
-const TOP = 34
+const TOP = 44
 const NS_PER_SECOND = 1_000_000_000
-const BAR_LABEL_PX_PER_CHARACTER = 6.2
+const PX_PER_CHARACTER = 6.8
 
 export interface LaneOptions {
   /** True: the same room between any two moments, so that the order of few operations is easy to read. */
   readonly isEven?: boolean
 }
 
-/** Returns an SVG element; empty if there is nothing to draw. */
+/** Draws operations in a lane for each process. Returns an SVG element; empty if there is nothing to draw. */
 export function drawLanes(
   operations: readonly DrawnOperation[],
   faults: readonly Fault[],
@@ -33,71 +46,81 @@ export function drawLanes(
   const last = moments.reduce((most, moment) => Math.max(most, moment))
   // Open operations reach to the edge, a little behind the last moment.
   const to = last + Math.max((last - from) * 0.04, 1)
-  const scale = isEven ? evenScale(moments, from, to) : trueScale(from, to)
-  const x = (moment: number) => LABEL_WIDTH + scale.at(moment) * CHART_WIDTH
-  const lanes = [...new Set(operations.map(({ process }) => process))].toSorted((a, b) =>
+  const bars = operations.map(
+    ({ line, process, operation, note, call, return: end, evidence, suspect }): Bar => ({
+      lane: process,
+      from: call,
+      to: end ?? to,
+      label: operation,
+      title: `line ${line}, process ${process}: ${operation}${note === null ? '' : ` (${note})`}, ${call} to ${end ?? 'unknown'}`,
+      marks: [end === null && 'open', evidence && 'evidence', suspect && 'suspect'].filter(
+        (mark) => mark !== false,
+      ),
+    }),
+  )
+  return drawBars(bars, faults, isEven ? evenScale(moments, from, to) : trueScale(from, to))
+}
+
+/** Returns an SVG element. */
+export function drawBars(bars: readonly Bar[], faults: readonly Fault[], scale: LaneScale): string {
+  const lanes = [...new Set(bars.map(({ lane }) => lane))].toSorted((a, b) =>
     a.localeCompare(b, 'en', { numeric: true }),
   )
   const height = TOP + lanes.length * LANE_HEIGHT + 6
-  const width = LABEL_WIDTH + CHART_WIDTH + 10
-  const bands = faults.filter((fault) => fault.to >= from && fault.from <= to)
   return [
-    `<svg viewBox="0 0 ${width} ${height}" width="${width}" height="${height}" class="lanes" role="img" aria-label="${operations.length} operations of ${lanes.length} processes">`,
-    ...bands.map((fault, index) => drawBand(fault, x, height, index)),
-    ...lanes.map((process, lane) => drawLane(process, lane, width)),
+    `<svg viewBox="0 0 ${WIDTH} ${height}" width="${WIDTH}" height="${height}" class="lanes" role="img" aria-label="${bars.length} bars in ${lanes.length} lanes">`,
+    ...drawBands(faults, scale, height),
+    ...lanes.map(drawLane),
     drawTimes(scale, height),
-    ...operations.map((operation) => drawBar(operation, lanes.indexOf(operation.process), x, to)),
+    ...bars.map((bar) => drawBar(bar, lanes.indexOf(bar.lane), scale)),
     '</svg>',
   ].join('\n')
 }
 
+/** Returns the x of a share of the chart's width, 0 to 1. */
+const xOf = (share: number): number => Math.round((LABEL_WIDTH + share * CHART_WIDTH) * 10) / 10
+
 function drawTimes({ from, ticks }: LaneScale, height: number): string {
-  const drawn = ticks.map(({ at, label }) => {
-    const x = (LABEL_WIDTH + at * CHART_WIDTH).toFixed(1)
-    return `<line x1="${x}" x2="${x}" y1="15" y2="${height}"/><text x="${x}" y="12" class="time">${label}</text>`
-  })
-  return `<text x="4" y="12" class="time">ms from ${(from / NS_PER_SECOND).toFixed(3)} s</text>${drawn.join('')}`
-}
-
-function drawBand(
-  { from, to, label, node }: Fault,
-  x: (moment: number) => number,
-  height: number,
-  index: number,
-): string {
-  const name = escapeHtml(node === null ? label : `${label} (${node})`)
-  const left = x(from)
-  return (
-    `<g class="fault"><title>${name}</title>` +
-    `<rect x="${left.toFixed(1)}" y="16" width="${Math.max(1, x(to) - left).toFixed(1)}" height="${height - 16}"/>` +
-    `<text x="${(left + 3).toFixed(1)}" y="${index % 2 === 0 ? 22 : 31}">${name}</text></g>`
+  const drawn = ticks.map(
+    ({ at, label }) =>
+      `<line x1="${xOf(at)}" x2="${xOf(at)}" y1="15" y2="${height}"/><text x="${xOf(at)}" y="12" class="time">${label}</text>`,
   )
+  return `<text x="4" y="12" class="time">from ${(from / NS_PER_SECOND).toFixed(3)} s</text>${drawn.join('')}`
 }
 
-function drawLane(process: string, lane: number, width: number): string {
+/** The names of the bands stand in two rows. A name for which neither has room shows only under the pointer. */
+function drawBands(faults: readonly Fault[], scale: LaneScale, height: number): string[] {
+  const rowEnds = [0, 0]
+  return faults
+    .filter(({ from, to }) => to >= scale.from && from <= scale.to)
+    .toSorted((a, b) => a.from - b.from)
+    .map(({ from, to, label, node }) => {
+      const name = node === null ? label : `${label} (${node})`
+      const left = xOf(scale.at(from))
+      const row = rowEnds.findIndex((end) => end <= left)
+      if (row >= 0) rowEnds[row] = left + (name.length + 1) * PX_PER_CHARACTER
+      return (
+        `<g class="fault"><title>${escapeHtml(name)}</title>` +
+        `<rect x="${left}" y="16" width="${Math.max(1, xOf(scale.at(to)) - left).toFixed(1)}" height="${height - 16}"/>` +
+        `${row < 0 ? '' : `<text x="${left}" dx="3" y="${27 + row * 12}">${escapeHtml(name)}</text>`}</g>`
+      )
+    })
+}
+
+function drawLane(name: string, lane: number): string {
   const y = TOP + lane * LANE_HEIGHT
-  return (
-    `<line x1="0" x2="${width}" y1="${y}" y2="${y}"/>` +
-    `<text x="4" y="${y + 16}" class="process">${escapeHtml(shorten(process, 18))}</text>`
-  )
+  return `<line x1="0" x2="${WIDTH}" y1="${y}" y2="${y}"/><text x="4" y="${y + 16}" class="process">${escapeHtml(shorten(name, 18))}</text>`
 }
 
-function drawBar(operation: DrawnOperation, lane: number, x: (moment: number) => number, to: number): string {
-  const { call, return: end, line, process, note } = operation
-  const left = x(call)
-  const width = Math.max(2, x(end ?? to) - left)
+function drawBar({ from, to, label, title, marks = [] }: Bar, lane: number, scale: LaneScale): string {
+  const left = xOf(scale.at(from))
+  const width = Math.max(2, xOf(scale.at(to)) - left)
   const y = TOP + lane * LANE_HEIGHT + 3
-  const classes = ['bar']
-  if (end === null) classes.push('open')
-  if (operation.evidence) classes.push('evidence')
-  if (operation.suspect) classes.push('suspect')
-  const title = `line ${line}, process ${process}: ${operation.operation}${note === null ? '' : ` (${note})`}, ${call} to ${end ?? 'unknown'}`
-  const room = Math.floor(width / BAR_LABEL_PX_PER_CHARACTER)
-  const label = room < 4 ? '' : shorten(operation.operation, room)
+  const room = Math.floor(width / PX_PER_CHARACTER)
   return (
-    `<g class="${classes.join(' ')}"><title>${escapeHtml(title)}</title>` +
-    `<rect x="${left.toFixed(1)}" y="${y}" width="${width.toFixed(1)}" height="${LANE_HEIGHT - 6}" rx="3"/>` +
-    `<text x="${(left + 3).toFixed(1)}" y="${y + 13}">${escapeHtml(label)}</text></g>`
+    `<g class="${escapeHtml(['bar', ...marks].join(' '))}"><title>${escapeHtml(title)}</title>` +
+    `<rect x="${left}" y="${y}" width="${width.toFixed(1)}" height="${LANE_HEIGHT - 6}" rx="3"/>` +
+    `<text x="${left}" dx="3" y="${y + 13}">${escapeHtml(room < 4 ? '' : shorten(label, room))}</text></g>`
   )
 }
 

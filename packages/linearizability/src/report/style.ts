@@ -30,11 +30,20 @@ export const laneStyle = `
 .lanes .fault rect { fill: var(--fault); fill-opacity: .14 } .lanes .fault text { fill: var(--fault-ink) }
 `
 
-export const style: string = `${palette}
-body { font: 14px/1.45 system-ui, sans-serif; margin: 2em; color: var(--ink); background: var(--paper) }
-h1 span, h2 span { padding: 0 .4em; border-radius: 4px; color: #fff }
-span.ok { background: var(--ok) } span.illegal { background: var(--illegal) } span.unknown { background: var(--unknown) }
-section { border-top: 1px solid var(--line); margin-top: 2em; overflow-x: auto }
-table { border-collapse: collapse } td, th { padding: .15em .8em; text-align: left; border-bottom: 1px solid var(--faint) }
-tr.suspect td { background: color-mix(in srgb, var(--suspect) 35%, transparent); font-weight: 600 }
-${laneStyle}`
+export const style: string = `${palette}${laneStyle}
+body { font: 15px/1.5 system-ui, sans-serif; margin: 0; color: var(--ink); background: var(--paper) }
+main { max-width: 82rem; margin: auto; padding: 1.5rem }
+h1 { font-size: 1.9rem; margin: 0 0 .6rem } h2 { font-size: 1.25rem; margin: 2rem 0 .6rem } h3 { font-size: 1rem; margin: 1.2rem 0 0 }
+h1, h2, p, dd, pre { overflow-wrap: anywhere } p { margin: .6em 0; max-width: 52rem }
+pre { white-space: pre-wrap; background: var(--faint); padding: .3em .6em; border-radius: .3em }
+dl { display: flex; flex-wrap: wrap; gap: .1rem 1.6rem; margin: .6em 0 } dl div { display: flex; gap: .5rem }
+dt { color: var(--quiet) } dd { margin: 0 }
+.mark { padding: .05em .45em; border-radius: .25em; white-space: nowrap; color: #fff; background: var(--unknown) }
+.mark.ok { background: var(--ok) } .mark.illegal, .mark.suspect { background: var(--illegal) }
+.scroll { overflow: auto; max-height: 80vh } .scroll .lanes { width: 100%; min-width: 58rem; height: auto }
+table { border-collapse: collapse; font-variant-numeric: tabular-nums }
+th, td { text-align: left; vertical-align: top; padding: .2rem 1.1rem .2rem 0; border-bottom: 1px solid var(--faint) }
+td { max-width: 30rem; overflow-wrap: break-word }
+th { position: sticky; top: 0; background: var(--paper); color: var(--quiet); font-weight: 500 }
+@media print { .scroll { max-height: none; overflow: visible } * { print-color-adjust: exact } }
+`

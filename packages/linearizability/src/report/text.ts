@@ -2,7 +2,6 @@
 import type { History } from '../history/history.ts'
 import type { HistoryVerdict } from '../verdict/verdict.ts'
 import { reportEvidence, reportOperation, summarise } from './key-report.ts'
-import { oneLine } from './one-line.ts'
 
 const KEYS_SHOWN_MAX = 20
 const OPERATIONS_SHOWN_MAX = 40
@@ -38,4 +37,9 @@ export function formatText(history: History, { verdict, keys }: HistoryVerdict):
     )
   }
   return lines.join('\n')
+}
+
+/** Makes foreign text safe on a terminal: a question mark replaces what could move the cursor or break the line. */
+function oneLine(text: string): string {
+  return text.replaceAll(/\p{C}/gu, '?')
 }

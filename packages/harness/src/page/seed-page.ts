@@ -1,0 +1,95 @@
+// The page of a failing seed: what is wrong, its faults, and what the nodes did and sent each other before.
+import { type Block, type Fault, renderPage } from '@quorate/linearizability'
+import { NS_PER_MS } from '../check/records.ts'
+import { durationOf, formatFault } from '../schedule/schedule.ts'
+import type { ObservedMessage } from '../simulation/observed-message.ts'
+import type { SeedResult } from '../simulation/run-seed.ts'
+import type { TraceLine } from '../simulation/trace.ts'
+import { findingBlocks, inWords } from './findings.ts'
+import { formatMoment } from './numbers.ts'
+
+/** Nobody reads more events than this, so only the last ones before the violation are shown. */
+const EVENTS_MAX = 400
+/** The events begin this long before the first operation of a violation, or before the run found the violation. */
+const BEFORE_MS = 2_000
+const AFTER_MS = 200
+
+export interface WatchedSeed extends Pick<
+  SeedResult,
+  'seed' | 'violations' | 'history' | 'schedule' | 'loadFromMs'
+> {
+  readonly lines: readonly TraceLine[]
+  readonly messages: readonly ObservedMessage[]
+}
+
+/** `replay` is the command that runs the seed again. */
+export function formatSeedPage(run: WatchedSeed, replay: string): string {
+  const { seed, violations, history, lines } = run
+  const findings = violations.map(({ checker, message, operations, suspects = [] }) => ({
+    by: checker,
+    message,
+    evidence: operations.map((one) => (suspects.includes(one) ? { ...one, isSuspect: true as const } : one)),
+  }))
+  const faults = lines.filter(({ text }) => /^(fault|healed|VIOLATION) /.test(text))
+  const verdict =
+    violations.length === 0 ? 'ok' : violations.every((one) => one.isUndecided) ? 'unknown' : 'illegal'
+  return renderPage(verdict, `seed ${seed}`, [
+    { kind: 'command', text: replay },
+    ...findingBlocks(findings, history, bandsOf(run)),
+    { kind: 'heading', text: 'Faults and messages' },
+    {
+      kind: 'table',
+      caption: 'Faults and violations of the whole run',
+      heads: ['at', 'what'],
+      rows: faults.map(({ timeMs, text }) => [formatMoment(timeMs, 4), text]),
+    },
+    eventTable(eventsOf(run)),
+  ])
+}
+
+/** Returns the faults of a seed on the clock of its history. */
+export function bandsOf({ schedule, loadFromMs }: Pick<SeedResult, 'schedule' | 'loadFromMs'>): Fault[] {
+  return schedule.map((fault) => {
+    const fromMs = loadFromMs + fault.atMs
+    const toMs = fromMs + durationOf(fault)
+    return { from: fromMs * NS_PER_MS, to: toMs * NS_PER_MS, label: formatFault(fault), node: null }
+  })
+}
+
+/** Selects what happened near the violation; of the messages only those of its shard, if that is known. */
+function eventsOf({ lines, messages, violations }: WatchedSeed): TraceLine[] {
+  const operations = violations.flatMap((violation) => violation.operations)
+  const shards = new Set(operations.map(({ shard }) => shard))
+  const sent = messages
+    .filter(({ group }) => shards.size === 0 || shards.has(null) || shards.has(group))
+    .map(({ timeMs, from, to, group, text }) => ({
+      timeMs,
+      process: from,
+      text: `→ ${to}: g${group} ${text}`,
+    }))
+  const asked = operations.flatMap((operation) => {
+    const { process, f, key, callMs, returnMs } = operation
+    const call = { timeMs: callMs, process, text: `calls ${f} ${key}` }
+    return returnMs === null ? [call] : [call, { timeMs: returnMs, process, text: inWords(operation) }]
+  })
+  const found = lines.find(({ text }) => text.startsWith('VIOLATION')) ?? lines.at(-1)
+  const focus = asked.length > 0 ? asked.map(({ timeMs }) => timeMs) : [found?.timeMs ?? 0]
+  const [fromMs, toMs] = [Math.min(...focus) - BEFORE_MS, Math.max(...focus) + AFTER_MS]
+  return [...lines, ...sent, ...asked]
+    .filter(({ timeMs }) => timeMs >= fromMs && timeMs <= toMs)
+    .toSorted((left, right) => left.timeMs - right.timeMs)
+    .slice(-EVENTS_MAX)
+}
+
+const isNode = (process: string): boolean => /^n\d+$/.test(process)
+
+/** Gives each node a column, in which its messages stand. Faults and clients share the last one. */
+function eventTable(events: readonly TraceLine[]): Block {
+  const nodes = [...new Set(events.map(({ process }) => process))].filter(isNode).toSorted()
+  const rows = events.map(({ timeMs, process, text }) => [
+    formatMoment(timeMs, 4),
+    ...nodes.map((node) => (node === process ? text : '')),
+    isNode(process) ? '' : `${process}: ${text}`,
+  ])
+  return { kind: 'table', caption: 'Up to the violation', heads: ['at', ...nodes, 'others'], rows }
+}

@@ -1,0 +1,137 @@
+// A result as one self-contained page: no network, no script. A page is given as plain text in blocks, and is escaped only here
+// and in the drawings, so text that looks like markup stays text.
+import type { Fault } from '../history/fault.ts'
+import { escapeHtml } from './escape.ts'
+import { trueScale } from './lane-scale.ts'
+import { type Bar, drawBars, drawLanes, type DrawnOperation } from './lanes.ts'
+import { style } from './style.ts'
+
+/** Text, or a word that stands out: a verdict, or `suspect`. With `href` the word is a link. */
+export type Cell = string | { readonly text: string; readonly mark: string; readonly href?: string }
+
+export type Block =
+  | { readonly kind: 'heading'; readonly text: string; readonly verdict?: string }
+  | { readonly kind: 'paragraph' | 'command'; readonly text: string }
+  | { readonly kind: 'facts'; readonly facts: Readonly<Record<string, string>> }
+  /** Left out if it has no rows. */
+  | {
+      readonly kind: 'table'
+      readonly caption: string
+      readonly heads: readonly string[]
+      readonly rows: readonly (readonly Cell[])[]
+    }
+  | {
+      readonly kind: 'timeline'
+      readonly caption: string
+      readonly bars: readonly Bar[]
+      readonly faults: readonly Fault[]
+      readonly until: number
+    }
+  /** The operations that prove a verdict, as a table and in their order; then `nearby` in true time. */
+  | {
+      readonly kind: 'operations'
+      readonly evidence: readonly DrawnOperation[]
+      readonly nearby: readonly DrawnOperation[]
+      readonly faults: readonly Fault[]
+    }
+
+const NS_PER_SECOND = 1_000_000_000
+const LEGEND =
+  '<p class="legend"><span class="suspect">has no place</span> <span class="evidence">shows it</span> ' +
+  '<span class="open">outcome unknown</span> <span class="fault">fault</span></p>'
+
+export function renderPage(verdict: string, title: string, blocks: readonly Block[]): string {
+  return `<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'">
+<meta name="viewport" content="width=device-width">
+<title>${escapeHtml(`${verdict}: ${title}`)}</title>
+<style>${style}</style>
+</head>
+<body><main>
+<h1>${renderTitle(title, verdict)}</h1>
+${blocks.map(renderBlock).join('\n')}
+</main></body>
+</html>
+`
+}
+
+function renderBlock(block: Block): string {
+  switch (block.kind) {
+    case 'heading':
+      return `<h2>${renderTitle(block.text, block.verdict)}</h2>`
+    case 'paragraph':
+      return `<p>${escapeHtml(block.text)}</p>`
+    case 'command':
+      return `<pre>${escapeHtml(block.text)}</pre>`
+    case 'facts': {
+      const facts = Object.entries(block.facts).map(
+        ([name, value]) => `<div><dt>${escapeHtml(name)}</dt><dd>${escapeHtml(value)}</dd></div>`,
+      )
+      return `<dl>${facts.join('\n')}</dl>`
+    }
+    case 'table':
+      return renderTable(block.caption, block.heads, block.rows)
+    case 'timeline':
+      return renderRegion(block.caption, drawBars(block.bars, block.faults, trueScale(0, block.until)))
+    case 'operations':
+      return renderOperations(block.evidence, block.nearby, block.faults)
+  }
+}
+
+function renderOperations(
+  evidence: readonly DrawnOperation[],
+  nearby: readonly DrawnOperation[],
+  faults: readonly Fault[],
+): string {
+  const rows = evidence.map(({ line, process, operation, note, call, return: end, suspect }) => [
+    String(line),
+    process,
+    note === null ? operation : `${operation} (${note})`,
+    formatSeconds(call),
+    end === null ? 'unknown' : formatSeconds(end),
+    suspect ? { text: 'has no place', mark: 'suspect' } : '',
+  ])
+  return [
+    renderTable(
+      'The operations that show it',
+      ['line', 'process', 'operation', 'called, s', 'answered, s', ''],
+      rows,
+    ),
+    evidence.length < 2 ? '' : renderRegion('In their order', drawLanes(evidence, faults, { isEven: true })),
+    nearby.length === 0
+      ? ''
+      : renderRegion('In time, with other operations on the key', drawLanes(nearby, faults)) + LEGEND,
+  ].join('\n')
+}
+
+/** Formats nanoseconds as seconds, without zeros behind the third digit. */
+const formatSeconds = (ns: number): string => (ns / NS_PER_SECOND).toFixed(9).replace(/0{1,6}$/, '')
+
+function renderTable(caption: string, heads: readonly string[], rows: readonly (readonly Cell[])[]): string {
+  if (rows.length === 0) return ''
+  const head = heads.map((name) => `<th scope="col">${escapeHtml(name)}</th>`).join('')
+  const body = rows.map((cells) => `<tr>${cells.map((cell) => `<td>${renderCell(cell)}</td>`).join('')}</tr>`)
+  return renderRegion(
+    caption,
+    `<table><thead><tr>${head}</tr></thead>\n<tbody>${body.join('\n')}</tbody></table>`,
+  )
+}
+
+/** Puts HTML below a caption, into a region that scrolls by itself where the screen is too small for it. */
+function renderRegion(caption: string, html: string): string {
+  const name = escapeHtml(caption)
+  return `<h3>${name}</h3><div class="scroll" role="region" aria-label="${name}" tabindex="0">${html}</div>`
+}
+
+function renderTitle(text: string, verdict: string | undefined): string {
+  return `${verdict === undefined ? '' : renderCell({ text: verdict, mark: verdict })} ${escapeHtml(text)}`
+}
+
+function renderCell(cell: Cell): string {
+  if (typeof cell === 'string') return escapeHtml(cell)
+  const word = `<span class="mark ${escapeHtml(cell.mark)}">${escapeHtml(cell.text)}</span>`
+  return cell.href === undefined ? word : `<a href="${escapeHtml(cell.href)}">${word}</a>`
+}

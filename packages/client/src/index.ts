@@ -23,7 +23,7 @@ export type {
 } from './api/options.ts'
 export type { Change, ChangeCondition, Transacted } from './api/transaction.ts'
 export type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
-export { isWriteRefused } from './calls/failure-kinds.ts'
+export { isWriteRefused } from './calls/failures.ts'
 export { connect } from './connect/connect.ts'
 export type { CommandTrace, RetryTrace } from './observe/traces.ts'
 export type { PemSource, TlsOptions } from '@quorate/runtime'

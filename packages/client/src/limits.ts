@@ -9,7 +9,7 @@ export const OUTSTANDING_BYTES_MAX = 268_435_456
  * Keys and values of one batch that are under way to one shard at once, half a log entry. At a busy node more would have to wait until the
  * client tries again, and would travel up to three times: load that keeps the cluster from useful work.
  */
-export const LANE_BYTES_MAX = 524_288
+export const BATCH_BYTES_MAX = 524_288
 /**
  * An attempt waits for its operation's `timeout` divided by this. Then it stays open, and the next begins (docs/internals/sessions.md,
  * "Outcomes").
@@ -44,6 +44,8 @@ export const REACHED_TIMEOUT_MS = 10_000
  * that left under a forgotten session could not be repeated, and would end as `unknown`.
  */
 export const SESSION_UNUSED_MS_MAX: number = 0.9 * limits.sessionIdleMs
+/** How long a call waits for a session before it looks whether that still makes sense, ms. */
+export const SESSION_LOOK_MS = 500
 /** If this process had no chance to read from a connection for this long, it reads first before it sends more, ms. */
 export const UNREAD_MS_MAX = 1_000
 /** A connection is given up for silence only if nothing came for this long after a request left, ms: a shorter silence proves nothing. */

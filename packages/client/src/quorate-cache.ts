@@ -1,4 +1,4 @@
-// The cache over its dispatcher: keys and values in, results out.
+// The cache over its calls: keys and values in, results out.
 import {
   type Change as WireChange,
   type Condition,
@@ -43,10 +43,9 @@ import type { Seen, SeenKey } from './compound/seen.ts'
 import type { Spans } from './compound/span.ts'
 import type { UpdateQueue } from './compound/update-queue.ts'
 import { updateKey } from './compound/update.ts'
-import type { Dispatcher } from './dispatch/dispatcher.ts'
-import type { Operations } from './dispatch/operations.ts'
+import type { Calls } from './dispatch/calls.ts'
+import type { UserOperations } from './dispatch/user-operations.ts'
 import { quiet } from './dispatch/quiet.ts'
-import { closeClient } from './dispatch/shutdown.ts'
 import type { AnswerMap } from './dispatch/user-call.ts'
 import type { Waiters } from './fill/waiters.ts'
 import { getOrSet } from './fill/get-or-set.ts'
@@ -68,9 +67,9 @@ import { encodeUserValue, resolveCodec } from './values/value.ts'
 
 export interface QuorateCacheOptions {
   readonly runtime: ClientRuntime
-  readonly dispatcher: Dispatcher
+  readonly calls: Calls
   readonly topology: Topology
-  readonly operations: Operations
+  readonly operations: UserOperations
   readonly events: Events
   readonly spans: Spans
   readonly revalidations: Revalidations
@@ -88,7 +87,7 @@ const none = {} as const
 export class QuorateCache implements Cache {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
-  readonly #operations: Operations
+  readonly #operations: UserOperations
   readonly #codec: Codec
   readonly #shown: ShownAnswers
   #closing: Promise<void> | null = null
@@ -362,8 +361,8 @@ export class QuorateCache implements Cache {
 
   async status(options: OperationOptions = {}): Promise<readonly NodeReport[]> {
     if (this.#closing !== null) throw new QuorateError('CLOSED', 'not-done', 'the client was closed')
-    const { runtime, dispatcher, topology, timeoutMs } = this.#options
-    const ask: AskStatus = (address, answered) => dispatcher.link(address).ask({ type: 'status' }, answered)
+    const { runtime, calls, topology, timeoutMs } = this.#options
+    const ask: AskStatus = (address, answered) => calls.links.to(address).ask({ type: 'status' }, answered)
     return askEveryNode({ runtime, topology, timeoutMs, ask }, options)
   }
 
@@ -380,7 +379,7 @@ export class QuorateCache implements Cache {
     this.#operations.close()
     this.#options.spans.close()
     await this.#options.waiters.idle(CLOSE_LEASES_MS)
-    await closeClient(this.#options)
+    await this.#options.calls.close()
     this.#options.events.emit('close', { type: 'close' })
   }
 

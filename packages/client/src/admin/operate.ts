@@ -5,7 +5,7 @@ import type { AdminOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { checkedTimeout } from '../api/options.ts'
 import type { Span, Spans } from '../compound/span.ts'
-import type { Dispatcher } from '../dispatch/dispatcher.ts'
+import type { Links } from '../link/links.ts'
 import { ATTEMPTS_PER_DEADLINE, BACKOFF_MS_MAX, BACKOFF_MS_MIN, CONNECT_STAGGER_MS } from '../limits.ts'
 import type { NodeAnswer } from '../observe/status.ts'
 import type { Topology } from '../route/topology.ts'
@@ -14,7 +14,7 @@ import { type Refusal, errorOf, readAnswer } from './answer.ts'
 
 export interface AdminContext {
   readonly runtime: Pick<ClientRuntime, 'random' | 'timers'>
-  readonly dispatcher: Pick<Dispatcher, 'connected' | 'link'>
+  readonly links: Links
   readonly topology: Topology
   readonly spans: Spans
   readonly timeoutMs: number
@@ -79,10 +79,10 @@ export class Operator {
    * the failure that says most if none has a view.
    */
   async #look(span: Span, json: string): Promise<Answered> {
-    const { dispatcher, topology } = this.#context
+    const { links, topology } = this.#context
     const failures: Refusal[] = []
     let shown: Answered | null = null
-    for (const address of new Set([...dispatcher.connected, ...topology.everyAddress()])) {
+    for (const address of new Set([...links.connected, ...topology.everyAddress()])) {
       if (span.remainingMs <= 0) break
       // The others are asked only if this one has no view: the first node mostly has.
       const answer = await this.#ask(span, address, json, true)
@@ -118,8 +118,8 @@ export class Operator {
    * for long either; a change that has left waits for its answer until the deadline.
    */
   async #answerOf(span: Span, address: string, json: string, isHarmless: boolean): Promise<NodeAnswer> {
-    const { runtime, dispatcher, timeoutMs } = this.#context
-    const link = dispatcher.link(address)
+    const { runtime, links, timeoutMs } = this.#context
+    const link = links.to(address)
     const timers: Timer[] = []
     let withdraw = neverAsked
     const answer = new Promise<NodeAnswer>((resolve) => {

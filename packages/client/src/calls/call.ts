@@ -25,7 +25,7 @@ export abstract class Call implements DraftOwner {
   readonly op: UserBody['op'] | 'scan' | 'open'
   /** Monotonic ms. A long turn of the event loop moves the deadline, as long as no attempt has left. */
   deadlineAt: number
-  /** In which turn of the event loop it began, by the dispatcher's count. */
+  /** In which turn of the event loop it began, as `Deadlines` counts them. */
   turn = 0
   readonly timeoutMs: number
   /** Whether it is a write with a condition, which may not hold. */
@@ -45,7 +45,7 @@ export abstract class Call implements DraftOwner {
   /** The request with the newest attempt. Only the end of this attempt begins another one; older ones may still bring an answer. */
   request: Request | null = null
   /** When the newest attempt has waited long enough, or the deadline has come: monotonic, whole ms. */
-  patientUntil = 0
+  wakeAt = 0
   /** The call's alarm while it is in no request. */
   pause: Pause | null = null
   /** Requests with older attempts that are open; almost always null. */
@@ -110,14 +110,14 @@ export abstract class Call implements DraftOwner {
 }
 
 /** The wheel wakes all calls of a request together, or a single call that is in none. */
-export type Waiting = Request | Pause
+export type CallAlarm = Request | Pause
 
 /** The alarm of a call that is in no request, since it waits before a retry or for a session. */
-export class Pause implements Alarm<Waiting> {
+export class Pause implements Alarm<CallAlarm> {
   readonly call: Call
-  step: AlarmStep<Waiting> | null = null
-  before: Waiting | null = null
-  behind: Waiting | null = null
+  step: AlarmStep<CallAlarm> | null = null
+  before: CallAlarm | null = null
+  behind: CallAlarm | null = null
 
   constructor(call: Call) {
     this.call = call
@@ -141,10 +141,10 @@ export interface Destination {
  * Calls of one group that travel to one node in one section and are answered together. It is one attempt of each of them: call and request
  * together identify an attempt. It is also the one alarm for all its calls, as there are thousands of calls and dozens of requests.
  */
-export class Request implements Alarm<Waiting> {
-  step: AlarmStep<Waiting> | null = null
-  before: Waiting | null = null
-  behind: Waiting | null = null
+export class Request implements Alarm<CallAlarm> {
+  step: AlarmStep<CallAlarm> | null = null
+  before: CallAlarm | null = null
+  behind: CallAlarm | null = null
   /** When the first of the calls has waited long enough, monotonic ms. */
   alarmAt: number = Number.POSITIVE_INFINITY
   readonly destination: Destination
@@ -229,17 +229,16 @@ export class Request implements Alarm<Waiting> {
     return calls
   }
 
-  /**
-   * Lets go of a call that is over, or that goes on elsewhere before anything left. Returns true if no call waits for the request any more.
-   */
-  forget(call: Call): boolean {
+  /** Lets go of a call that is over, or that goes on elsewhere before anything left. Ends the request if no call waits for it any more. */
+  forget(call: Call): void {
     if (this.state === 'queued') {
       this.calls.splice(this.calls.indexOf(call), 1)
       this.draftBytes -= call.length
       this.commands -= call.commands
-      return this.calls.length === 0
+      if (this.calls.length === 0) this.destination.end(this)
+    } else {
+      this.#waiting -= 1
+      if (this.state === 'sent' && this.#waiting === 0) this.destination.end(this)
     }
-    this.#waiting -= 1
-    return this.state === 'sent' && this.#waiting === 0
   }
 }

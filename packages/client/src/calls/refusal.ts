@@ -1,5 +1,6 @@
 // Decides what follows a refusal: another attempt, where and when, or the end.
 import type { Answer, ErrorCode, GroupId, Result } from '@quorate/protocol'
+import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, CROWDED_ROUNDS_MAX } from '../limits.ts'
 import type { Call } from './call.ts'
 
 /**
@@ -60,6 +61,15 @@ export const isPromptly = (reaction: Reaction): boolean =>
 /** Whether an operation without an open attempt ends with this refusal: more attempts would only delay the same answer. */
 export function isFinal(code: ErrorCode): boolean {
   return reactionTo(code) === 'end' || code === 'DISK_FULL'
+}
+
+/**
+ * Returns how long a call waits before its next attempt. The time doubles with each of the `failedRounds` through all nodes, or with each
+ * further refusal for lack of room. `random` is from 0 to below 1.
+ */
+export function backoffMs({ crowded }: Call, failedRounds: number, random: number): number {
+  const rounds = Math.max(failedRounds, Math.min(crowded - 1, CROWDED_ROUNDS_MAX))
+  return (BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * random) * 2 ** rounds
 }
 
 /** Whether a result can be the answer to this call. Any other result comes from a confused node, and proves nothing. */

@@ -143,7 +143,7 @@ export class Spans {
     }
   }
 
-  /** Ends what waits for users' functions and pauses. Operations are ended by the dispatcher. */
+  /** Ends what waits for users' functions and pauses. Operations are ended by `Calls`. */
   close(): void {
     this.#isClosed = true
     for (const span of this.#spans) span.end('CLOSED', CLOSED)

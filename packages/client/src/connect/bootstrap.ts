@@ -1,15 +1,18 @@
 // Finds the cluster: one node that answers with a shard map is enough.
 import { QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import type { Dispatcher } from '../dispatch/dispatcher.ts'
+import type { Failure } from '../calls/outcome.ts'
+import type { Calls } from '../dispatch/calls.ts'
 import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, CONNECT_STAGGER_MS } from '../limits.ts'
+import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 
 export interface Bootstrap {
   readonly runtime: ClientRuntime
-  readonly dispatcher: Dispatcher
+  readonly calls: Calls
   readonly topology: Topology
+  readonly events: Events
   readonly timeoutMs: number
 }
 
@@ -19,7 +22,7 @@ export interface Bootstrap {
  * compute meanwhile.
  * @throws QuorateError `CANNOT_CONNECT` (or what a node refused with), `not-done`.
  */
-export function findCluster({ runtime, dispatcher, topology, timeoutMs }: Bootstrap): Promise<void> {
+export function findCluster({ runtime, calls, topology, events, timeoutMs }: Bootstrap): Promise<void> {
   return new Promise((resolve, reject) => {
     let finished = false
     let timer: Timer | null = null
@@ -29,16 +32,16 @@ export function findCluster({ runtime, dispatcher, topology, timeoutMs }: Bootst
       if (finished) return
       finished = true
       timer?.cancel()
-      dispatcher.onMap = null
+      stopListening()
       settle()
     }
     const tryNext = (): void => {
       if (finished) return
-      if (leftMs <= 0 || dispatcher.isUnwanted || dispatcher.isClosed)
-        return finish(() => reject(cannotConnect(dispatcher, topology)))
+      if (leftMs <= 0 || calls.links.isUnwanted || calls.isClosed)
+        return finish(() => reject(cannotConnect(calls.links.lastFailure, topology)))
       const address = topology.seeds[next % topology.seeds.length]
       next += 1
-      if (address !== undefined) dispatcher.link(address)
+      if (address !== undefined) calls.links.to(address)
       // A random pause follows each round through all endpoints, so that the clients of a restarted cluster do not come all at once.
       const jitter = BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * runtime.random.next()
       const roundMs = next % topology.seeds.length === 0 ? CONNECT_STAGGER_MS + jitter : CONNECT_STAGGER_MS
@@ -47,9 +50,9 @@ export function findCluster({ runtime, dispatcher, topology, timeoutMs }: Bootst
       leftMs -= pauseMs
       timer = runtime.timers.after(pauseMs, tryNext)
     }
-    dispatcher.onMap = () => {
+    const stopListening = events.on('topology', () => {
       if (isServing(topology)) finish(resolve)
-    }
+    })
     tryNext()
   })
 }
@@ -59,8 +62,7 @@ function isServing(topology: Topology): boolean {
   return topology.map?.slots.some((group) => group !== 0) === true
 }
 
-function cannotConnect(dispatcher: Dispatcher, topology: Topology): QuorateError {
-  const failure = dispatcher.lastLinkFailure
+function cannotConnect(failure: Failure | null, topology: Topology): QuorateError {
   if (topology.map !== null) {
     return new QuorateError('CANNOT_CONNECT', 'not-done', 'the cluster has not been formed yet', {
       hint: 'a cluster serves clients once all nodes named by --bootstrap have met',

@@ -6,10 +6,9 @@ import type { Cache } from '../api/cache.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
 import { Spans } from '../compound/span.ts'
 import { UpdateQueue } from '../compound/update-queue.ts'
-import { Dispatcher } from '../dispatch/dispatcher.ts'
+import { Calls } from '../dispatch/calls.ts'
 import { NearCache } from '../dispatch/near-cache.ts'
-import { Operations } from '../dispatch/operations.ts'
-import { closeClient } from '../dispatch/shutdown.ts'
+import { UserOperations } from '../dispatch/user-operations.ts'
 import { Waiters } from '../fill/waiters.ts'
 import { Revalidations } from '../fill/revalidate.ts'
 import { Events } from '../observe/events.ts'
@@ -21,7 +20,7 @@ import { checkedBytes } from '../values/buffers.ts'
 import { resolveCodec } from '../values/value.ts'
 import { findCluster } from './bootstrap.ts'
 import { createDefaultRuntime } from './default-runtime.ts'
-import { parseTarget, type Target } from './target.ts'
+import { parseTarget, type ConnectTarget } from './target.ts'
 
 /**
  * Connects to a cluster. `target` names some of its nodes, as `quorate://host:port,host:port` or as a list of `host:port`: one that
@@ -43,16 +42,16 @@ export async function connect(
   const { clock, random, network } = given
   const runtime = { clock, random, network, timers: patientTimers(given) }
   const events = new Events()
-  const dispatcher = new Dispatcher({ runtime, topology, events, timeoutMs })
-  const found = findCluster({ runtime, dispatcher, topology, timeoutMs })
+  const calls = new Calls(runtime, topology, events, timeoutMs)
+  const found = findCluster({ runtime, calls, topology, events, timeoutMs })
   if (options.lazy === true) found.catch(() => undefined)
   else
     await found.catch(async (error: unknown) => {
-      await closeClient({ runtime, dispatcher })
+      await calls.close()
       throw error
     })
-  const operations = new Operations({
-    dispatcher,
+  const operations = new UserOperations({
+    calls,
     topology,
     events,
     timeoutMs,
@@ -63,7 +62,7 @@ export async function connect(
   const waiters = new Waiters(runtime)
   return new QuorateCache({
     runtime,
-    dispatcher,
+    calls,
     topology,
     operations,
     events,
@@ -71,7 +70,7 @@ export async function connect(
     revalidations: new Revalidations(spans, events, waiters),
     waiters,
     queue: new UpdateQueue(),
-    admin: new ClusterAdmin({ runtime, dispatcher, topology, spans, timeoutMs }),
+    admin: new ClusterAdmin({ runtime, links: calls.links, topology, spans, timeoutMs }),
     codec,
     bytes,
     timeoutMs,
@@ -80,7 +79,7 @@ export async function connect(
 
 function runtimeFor(
   { runtime, tls, token }: ConnectOptions,
-  wanted: Omit<Target, 'addresses'>,
+  wanted: Omit<ConnectTarget, 'addresses'>,
   addresses: readonly string[],
 ): ClientRuntime {
   if (tls === false && wanted.isSecure) throw argumentInvalid('the endpoints want TLS, and tls is false')

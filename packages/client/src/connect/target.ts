@@ -5,7 +5,7 @@ import { argumentInvalid } from '../api/argument-invalid.ts'
 const SCHEME = /^quorate(?<secure>s?):\/\//i
 const ADDRESS = /^(?:\[[0-9A-Fa-f:.%]+\]|[^\s:/@?#,[\]]+):\d{1,5}$/
 
-export interface Target {
+export interface ConnectTarget {
   /** The client addresses, in the order given and without repetition. */
   readonly addresses: readonly string[]
   readonly isSecure: boolean
@@ -13,7 +13,7 @@ export interface Target {
 }
 
 /** No message shows what stands before an `@`: it may be a token. @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
-export function parseTarget(target: string | readonly string[]): Target {
+export function parseTarget(target: string | readonly string[]): ConnectTarget {
   const parts = (typeof target === 'string' ? [target] : target).map(split)
   const addresses = parts.flatMap((part) => part.addresses).map((address) => address.trim())
   if (addresses.length === 0) throw invalid('no endpoint was given')

@@ -1,15 +1,14 @@
 // Remembers shards that have answered nobody for some seconds. Operations for them fail at once, and one read goes on asking.
 import { type GroupId, keyOfDraft } from '@quorate/protocol'
-import type { Call } from '../calls/call.ts'
+import { Call } from '../calls/call.ts'
+import type { Deadlines } from '../calls/deadlines.ts'
 import type { Drafts } from '../calls/drafts.ts'
-import { isAbsence } from '../calls/failure-kinds.ts'
+import { isAbsence } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
-import { ProbeCall } from '../calls/probe-call.ts'
 import { isStaleRead } from '../calls/user-body.ts'
 import { OUTAGE_HURRY_MS, OUTAGE_MS_MIN } from '../limits.ts'
-import type { MapRefresh } from '../route/map-refresh.ts'
+import type { Links } from '../link/links.ts'
 import type { Topology } from '../route/topology.ts'
-import type { Links } from './links.ts'
 
 interface Outage {
   /** The shard was asked all the time since then, and answered nobody; monotonic ms. */
@@ -18,39 +17,40 @@ interface Outage {
   probe: ProbeCall
 }
 
-export interface OutagesParts {
-  readonly topology: Topology
-  readonly links: Pick<Links, 'connected'>
-  readonly refresh: Pick<MapRefresh, 'inVainSince'>
+/** The part of `Calls` that runs probes. */
+export interface OutagesOwner {
+  readonly links: Links
+  readonly deadlines: Deadlines
   readonly drafts: Drafts
-  /** Deadline of each probe, ms. Another one follows. */
-  readonly timeoutMs: number
   /** Monotonic ms. */
-  readonly now: () => number
-  readonly begin: (probe: ProbeCall, now: number) => void
-  /** Lets a probe that waits before its next attempt begin that now. */
-  readonly hurry: (probe: ProbeCall, now: number) => void
+  readonly now: number
+  start(call: Call, now: number): void
 }
 
 /**
  * An outage begins when an operation has waited for its whole deadline and the shard has answered nobody meanwhile. So no election and no
- * node that dies begins one. It ends with the next answer of the shard.
+ * node that dies begins one. It ends with the next answer of the shard. The probes also see to it that `Links.nobodySince` is no old news.
  */
 export class Outages {
-  readonly #parts: OutagesParts
+  readonly #topology: Topology
+  readonly #calls: OutagesOwner
+  /** Deadline of each probe, ms. Another one follows. */
+  readonly #timeoutMs: number
   readonly #outages = new Map<GroupId, Outage>()
   /** When a probe was last hurried, monotonic ms. */
   #hurriedAt = Number.NEGATIVE_INFINITY
 
-  constructor(parts: OutagesParts) {
-    this.#parts = parts
+  constructor(topology: Topology, calls: OutagesOwner, timeoutMs: number) {
+    this.#topology = topology
+    this.#calls = calls
+    this.#timeoutMs = timeoutMs
   }
 
   /** Notes that the deadline of a call for the group has passed without an answer. */
   unanswered(call: Call, group: GroupId, failure: Failure, now: number): void {
     const since = call.deadlineAt - call.timeoutMs
     if (isStaleRead(call.how) || !isAbsence(failure) || this.#outages.has(group)) return
-    if (this.#parts.topology.answeredAt(group) > since) return
+    if (this.#topology.answeredAt(group) > since) return
     const key = call.length === 0 ? ANY_KEY : keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
     this.#outages.set(group, { since, failure, probe: this.#probe(group, key, now) })
   }
@@ -63,7 +63,7 @@ export class Outages {
   /** Forgets outages of groups that the newest map no longer has; 0 is that of a client without a map. */
   remapped(): void {
     for (const group of this.#outages.keys())
-      if (this.#parts.topology.map?.groups.every((one) => one.group !== group || group === 0) === true)
+      if (this.#topology.map?.groups.every((one) => one.group !== group || group === 0) === true)
         this.#outages.delete(group)
   }
 
@@ -74,7 +74,7 @@ export class Outages {
   against(call: Call, group: GroupId, now: number): Failure | null {
     if (this.#outages.size === 0 || call.kind === 'open' || call instanceof ProbeCall) return null
     const own = isStaleRead(call.how) ? undefined : this.#outages.get(group)
-    const since = Math.min(own?.since ?? Infinity, this.#nobodySince())
+    const since = Math.min(own?.since ?? Infinity, this.#calls.links.nobodySince)
     if (now - since < Math.max(call.timeoutMs, OUTAGE_MS_MIN)) return null
     const [any] = this.#outages.values()
     const { code, message } = own?.failure ?? any?.failure ?? silence
@@ -86,34 +86,57 @@ export class Outages {
     }
   }
 
-  /** Is told that somebody wants the group, and fails in a moment unless it answers. */
+  /** Is told that somebody wants the group, and fails in a moment unless it answers. A probe that backs off asks now. */
   wanted(group: GroupId, now: number): void {
     if (now - this.#hurriedAt < OUTAGE_HURRY_MS) return
     const [any] = this.#outages.values()
     const probe = (this.#outages.get(group) ?? any)?.probe
     if (probe?.phase !== 'backoff') return
     this.#hurriedAt = now
-    this.#parts.hurry(probe, now)
+    this.#calls.deadlines.pause(probe, now)
   }
 
-  /** Returns since when no node at all answers; infinite if one may. The probes see to it that this is no old news. */
-  #nobodySince(): number {
-    const { links, refresh } = this.#parts
-    return links.connected.length > 0 ? Infinity : (refresh.inVainSince ?? Infinity)
+  /** Ends the outage if the probe has met the shard's leader. Else the next probe follows. */
+  probeEnded(probe: ProbeCall, failure: Failure | null): void {
+    const { group, key } = probe
+    this.#calls.drafts.release(probe)
+    const outage = this.#outages.get(group)
+    if (outage?.probe !== probe) return
+    if (failure === null || !isAbsence(failure)) this.#outages.delete(group)
+    else if (failure.code !== 'CLOSED') outage.probe = this.#probe(group, key, this.#calls.now)
   }
 
   #probe(group: GroupId, key: Uint8Array, now: number): ProbeCall {
-    const { drafts, timeoutMs, begin } = this.#parts
-    const probe = new ProbeCall(group, now, timeoutMs, (ended, failure) => {
-      drafts.release(ended)
-      const outage = this.#outages.get(group)
-      if (outage?.probe !== ended) return
-      if (failure === null || !isAbsence(failure)) this.#outages.delete(group)
-      else if (failure.code !== 'CLOSED') outage.probe = this.#probe(group, key, this.#parts.now())
-    })
-    drafts.write(probe, group, key, { op: 'get', how: null })
-    begin(probe, now)
+    const probe = new ProbeCall(group, key, now, this.#timeoutMs, this)
+    this.#calls.drafts.write(probe, group, key, { op: 'get', how: null })
+    this.#calls.start(probe, now)
     return probe
+  }
+}
+
+/** A read of the client's own that asks a shard which answers nobody. */
+class ProbeCall extends Call {
+  readonly group: GroupId
+  readonly key: Uint8Array
+  readonly #outages: Outages
+
+  constructor(group: GroupId, key: Uint8Array, now: number, timeoutMs: number, outages: Outages) {
+    super('get', now, timeoutMs)
+    this.group = group
+    this.key = key
+    this.#outages = outages
+  }
+
+  groupIn(): GroupId {
+    return this.group
+  }
+
+  applied(): void {
+    this.#outages.probeEnded(this, null)
+  }
+
+  failed(failure: Failure): void {
+    this.#outages.probeEnded(this, failure)
   }
 }
 

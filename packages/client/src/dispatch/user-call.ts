@@ -6,7 +6,7 @@ import { Call } from '../calls/call.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { UserBody } from '../calls/user-body.ts'
 import type { Topology } from '../route/topology.ts'
-import type { Lane } from './lane.ts'
+import type { BatchQueue } from './batch-queue.ts'
 
 /** Is told of a call's end before its promise settles. */
 export interface CallOwner {
@@ -25,8 +25,8 @@ export class UserCall extends Call {
   slot = 0
   /** Size of the key and value that are kept in memory for the call. */
   bytes = 0
-  /** The lane of a call in a batch; null for other calls. */
-  lane: Lane<UserCall> | null = null
+  /** The queue of a call in a batch; null for other calls. */
+  queue: BatchQueue<UserCall> | null = null
   readonly options: OperationOptions
   readonly promise: Promise<unknown>
   /** Removes the listener from the user's signal; null if there is none. */

@@ -3,7 +3,7 @@
 import { QuorateError } from '@quorate/protocol'
 import { isError, type Timer } from '@quorate/runtime'
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
-import { isAway, isUnkeepable } from '../calls/failure-kinds.ts'
+import { isAway, isUnkeepable } from '../calls/failures.ts'
 import type { Seen, SeenKey } from '../compound/seen.ts'
 import { FILL_LOAD_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'

@@ -2,7 +2,7 @@
 import { limits, QuorateError } from '@quorate/protocol'
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
 import { keyName } from '../api/key.ts'
-import { isUnkeepable } from '../calls/failure-kinds.ts'
+import { isUnkeepable } from '../calls/failures.ts'
 import type { Seen, SeenKey } from '../compound/seen.ts'
 import type { Span, Spans } from '../compound/span.ts'
 import { REVALIDATE_PAUSE_MS } from '../limits.ts'

@@ -8,7 +8,6 @@ import {
   type SessionGrant,
   type SessionId,
   type ShardMap,
-  type SlotHint,
   FEATURE_RELAXED_READS,
   FEATURE_SCANS,
   FEATURE_SLOT_MOVES,
@@ -21,6 +20,7 @@ import {
 } from '@quorate/protocol'
 import { type Connection, messageOf, type Timer } from '@quorate/runtime'
 import type { Call, Destination, Request } from '../calls/call.ts'
+import type { Deadlines } from '../calls/deadlines.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
 import { isStaleRead } from '../calls/user-body.ts'
 import { REACHED_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
@@ -36,32 +36,26 @@ import { frameOf, packFrames } from './pack.ts'
 import { type Question, Questions } from './questions.ts'
 import { faultOf } from './reply-fault.ts'
 
-/** The reports of a link to its owner. Each call that was enqueued is reported once, unless it ended or went elsewhere before. */
-export interface LinkEvents {
-  /** Returns what is known of the log clock of the request's group. */
-  timeOf(request: Request): LogTime | null
-  /** What was about to leave at the end of this turn leaves at the end of the next one. */
-  held(): void
-  /** What was held back leaves now. */
-  released(): void
-  /** The request is over. Comes before the reports on its calls. */
-  ended(request: Request): void
+/** The reports of a link on attempts. Each call that was enqueued is reported once, unless it ended or went elsewhere before. */
+export interface AttemptEvents {
   /** The leader answered. Comes before the answers. */
   heard(request: Request, time: LogTime): void
   /** Any replica answered stale reads. Comes before the answers. */
-  heardStale(link: NodeLink, roundTripMs: number): void
+  heardStale(address: string, roundTripMs: number): void
   /** One call was answered. `age` is given for stale reads only. */
   answered(call: Call, request: Request, answer: Answer, time: LogTime, age: Age): void
   /** One call was refused: this attempt has no effect. `time` is the log time that came with the refusal, or null. */
   refused(call: Call, request: Request, code: ErrorCode, leader: string | null, time: LogTime | null): void
   /** One call may still take effect: the node said so, or the connection closed after the frame had left. */
-  open(call: Call, request: Request, code: ErrorCode, leader: string | null): void
+  leftOpen(call: Call, request: Request, code: ErrorCode, leader: string | null): void
   /** One call did not leave before the connection ended: this attempt has no effect. */
   unsent(call: Call, request: Request, code: ErrorCode, reason: string): void
+}
+
+/** The reports of a link on itself and on the cluster. */
+export interface LinkEvents {
   /** The node sent its shard map. */
   map(map: ShardMap): void
-  /** The node told where slots went that it will now refuse. */
-  hints(hints: readonly SlotHint[]): void
   /** The node answered by a map of this epoch. */
   mapEpoch(epoch: number): void
   /** The node sent the grant of a session. Returns false if the answer that opens the session is still to come. */
@@ -74,13 +68,22 @@ export interface LinkEvents {
   closed(link: NodeLink, failure: Failure): void
 }
 
+export interface NodeLinkParts {
+  readonly runtime: ClientRuntime
+  readonly topology: Topology
+  readonly deadlines: Deadlines
+  readonly calls: AttemptEvents
+}
+
 const UNANSWERED = 'the node did not answer in time'
 
 export class NodeLink implements Destination {
   readonly address: string
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
-  readonly #events: LinkEvents
+  readonly #deadlines: Deadlines
+  readonly #calls: AttemptEvents
+  readonly #links: LinkEvents
   readonly #connection: Connection
   #welcomeTimer: Timer
   /** Requests that were sent and not answered, by id. */
@@ -113,11 +116,13 @@ export class NodeLink implements Destination {
   #closeCode: ErrorCode = 'CANNOT_CONNECT'
   #closeReason = ''
 
-  constructor(address: string, runtime: ClientRuntime, topology: Topology, events: LinkEvents) {
+  constructor(address: string, { runtime, topology, deadlines, calls }: NodeLinkParts, links: LinkEvents) {
     this.address = address
     this.#runtime = runtime
     this.#topology = topology
-    this.#events = events
+    this.#deadlines = deadlines
+    this.#calls = calls
+    this.#links = links
     this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#late())
     this.#connection = runtime.network.dial(address, {
       opened: () => this.#connection.send(encodeHello(topology.clusterId)),
@@ -175,7 +180,7 @@ export class NodeLink implements Destination {
   /** Ends a request that is over, or that no call waits for any more. Returns the calls that were in it. */
   end(request: Request): readonly Call[] {
     this.#pending.delete(request.id)
-    this.#events.ended(request)
+    this.#deadlines.cancel(request)
     return request.end()
   }
 
@@ -194,7 +199,7 @@ export class NodeLink implements Destination {
     this.#state = 'closing'
     this.#closeCode = code
     this.#closeReason = reason
-    this.#events.closed(this, { code, message: `${this.address}: ${reason}` })
+    this.#links.closed(this, { code, message: `${this.address}: ${reason}` })
     this.#connection.close()
   }
 
@@ -207,7 +212,7 @@ export class NodeLink implements Destination {
     const leftMs = REACHED_TIMEOUT_MS - WELCOME_TIMEOUT_MS
     this.#welcomeTimer = this.#runtime.timers.after(leftMs, () => this.#late())
     const message = `${this.address}: ${UNANSWERED}`
-    this.#events.late(this, { code: 'CANNOT_CONNECT', message })
+    this.#links.late(this, { code: 'CANNOT_CONNECT', message })
     this.#questions.closed('CANNOT_CONNECT', message)
     this.#reportUnsent(this.#endQueued(), 'CANNOT_CONNECT', UNANSWERED)
   }
@@ -240,17 +245,19 @@ export class NodeLink implements Destination {
         this.#scans = (frame.features & FEATURE_SCANS) !== 0
         this.knowsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
         this.#knowsTokens = (frame.features & FEATURE_TOKENS) !== 0
-        this.#events.map(frame.map)
+        this.#links.map(frame.map)
         return this.#welcomed(frame.features)
       case 'unwelcome':
         return this.close(frame.code, frame.message)
       case 'map':
-        return this.#events.map(frame.map)
+        return this.#links.map(frame.map)
       case 'hints':
-        return this.#events.hints(frame.hints)
+        // The node tells where slots went that it will now refuse.
+        for (const hint of frame.hints) this.#topology.follow(hint)
+        return
       case 'grants':
         // A node that hears of this client's token later grants sessions that are in use already.
-        return this.#grants.add(frame.grants.filter((grant) => !this.#events.granted(grant)))
+        return this.#grants.add(frame.grants.filter((grant) => !this.#links.granted(grant)))
       case 'status':
       case 'operated':
         return this.#questions.answered(frame.requestId, frame.json)
@@ -260,7 +267,7 @@ export class NodeLink implements Destination {
         return
       case 'replies':
         for (const reply of frame.replies) this.#reply(reply)
-        this.#events.mapEpoch(frame.mapEpoch)
+        this.#links.mapEpoch(frame.mapEpoch)
     }
   }
 
@@ -269,7 +276,7 @@ export class NodeLink implements Destination {
     this.#state = 'ready'
     this.isSilent = false
     this.#questions.welcomed(features)
-    this.#events.welcomed(this)
+    this.#links.welcomed(this)
     this.#armFlush()
   }
 
@@ -288,11 +295,11 @@ export class NodeLink implements Destination {
   readonly #endOfTurn = (): void => {
     const { clock, timers } = this.#runtime
     const now = clock.monotonicMs()
-    if (this.#hasWaited) this.#events.released()
+    if (this.#hasWaited) this.#deadlines.released()
     this.#hasWaited = !this.#hasWaited && this.#isUnread(now)
     this.#readAt = now
     if (this.#hasWaited) {
-      this.#events.held()
+      this.#deadlines.held()
       return timers.endOfTurn(this.#endOfTurn)
     }
     this.#flushArmed = false
@@ -319,7 +326,7 @@ export class NodeLink implements Destination {
         request.left(this.#lastRequestId, sentAt, mapEpoch)
         this.#pending.set(request.id, request)
       }
-      this.#connection.send(frameOf(requests, mapEpoch, (request) => this.#events.timeOf(request)))
+      this.#connection.send(frameOf(requests, mapEpoch, this.#topology))
     }
   }
 
@@ -328,7 +335,7 @@ export class NodeLink implements Destination {
     return wanted.filter((request) => {
       if (request.calls[0]?.op !== 'scan') return true
       for (const call of this.end(request))
-        this.#events.unsent(call, request, 'UNKNOWN_COMMAND', 'the node knows no scans')
+        this.#calls.unsent(call, request, 'UNKNOWN_COMMAND', 'the node knows no scans')
       return false
     })
   }
@@ -345,8 +352,8 @@ export class NodeLink implements Destination {
       const time = leaderTime === undefined ? null : { leaderTime, sentAt, receivedAt: this.#heardAt }
       for (const call of this.end(request)) {
         if (!call.awaits(request)) continue
-        if (reply.type === 'refused') this.#events.refused(call, request, reply.code, reply.leader, time)
-        else this.#events.open(call, request, reply.code, reply.leader)
+        if (reply.type === 'refused') this.#calls.refused(call, request, reply.code, reply.leader, time)
+        else this.#calls.leftOpen(call, request, reply.code, reply.leader)
       }
       return
     }
@@ -355,14 +362,14 @@ export class NodeLink implements Destination {
     if (fault !== null) throw new QuorateError('BAD_FRAME', 'unknown', fault)
     const calls = this.end(request)
     const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.#heardAt }
-    if (stale) this.#events.heardStale(this, this.#heardAt - sentAt)
-    else this.#events.heard(request, time)
+    if (stale) this.#calls.heardStale(this.address, this.#heardAt - sentAt)
+    else this.#calls.heard(request, time)
     let index = -1
     for (const call of calls) {
       index += call.commands
       const answer = reply.answers[index]
       if (answer !== undefined && call.awaits(request))
-        this.#events.answered(call, request, answer, time, reply.age)
+        this.#calls.answered(call, request, answer, time, reply.age)
     }
   }
 
@@ -377,7 +384,7 @@ export class NodeLink implements Destination {
     reason: string,
   ): void {
     for (const [request, calls] of queued)
-      for (const call of calls) if (call.awaits(request)) this.#events.unsent(call, request, code, reason)
+      for (const call of calls) if (call.awaits(request)) this.#calls.unsent(call, request, code, reason)
   }
 
   #closed(reason: string): void {
@@ -385,13 +392,13 @@ export class NodeLink implements Destination {
     this.#state = 'closed'
     this.#welcomeTimer.cancel()
     this.#closeReason ||= reason
-    this.#events.closed(this, { code: this.#closeCode, message: `${this.address}: ${this.#closeReason}` })
+    this.#links.closed(this, { code: this.#closeCode, message: `${this.address}: ${this.#closeReason}` })
     // All requests end before any is reported: a call that hears of its end may begin its next attempt at once.
     const sent = [...this.#pending.values()].map((request) => [request, this.end(request)] as const)
     const queued = this.#endQueued()
     for (const [request, calls] of sent)
       for (const call of calls)
-        if (call.awaits(request)) this.#events.open(call, request, this.#closeCode, null)
+        if (call.awaits(request)) this.#calls.leftOpen(call, request, this.#closeCode, null)
     this.#reportUnsent(queued, this.#closeCode, this.#closeReason)
     this.#questions.closed(this.#closeCode, `${this.address}: ${this.#closeReason}`)
     for (const answered of this.#closingSessions.values()) answered()

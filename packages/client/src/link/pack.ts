@@ -8,8 +8,9 @@ import {
 } from '@quorate/protocol'
 import type { Request } from '../calls/call.ts'
 import { FRAME_OVERHEAD_BYTES } from '../limits.ts'
+import type { Topology } from '../route/topology.ts'
 import { PageCall } from '../scan/page-call.ts'
-import { type LogTime, notAfterOf } from '../time/not-after.ts'
+import { notAfterOf } from '../time/not-after.ts'
 
 /** Groups the requests: each group becomes one frame. */
 export function packFrames(requests: readonly Request[]): Request[][] {
@@ -30,16 +31,12 @@ export function packFrames(requests: readonly Request[]): Request[][] {
   return frames
 }
 
-/** Encodes the requests as one frame. `timeOf` returns what is known of the log clock of a request's group. */
-export function frameOf(
-  requests: readonly Request[],
-  mapEpoch: number,
-  timeOf: (request: Request) => LogTime | null,
-): Uint8Array {
+/** Encodes the requests as one frame. */
+export function frameOf(requests: readonly Request[], mapEpoch: number, topology: Topology): Uint8Array {
   let bytes = 0
   for (const request of requests) bytes += bytesMaxOf(request)
   const frame = new RequestsWriter(mapEpoch, requests.length, bytes)
-  for (const request of requests) writeRequest(frame, request, timeOf(request))
+  for (const request of requests) writeRequest(frame, request, topology)
   return frame.finish()
 }
 
@@ -47,8 +44,9 @@ function bytesMaxOf({ calls, draftBytes }: Request): number {
   return calls[0]?.op === 'scan' ? SCAN_REQUEST_BYTES_MAX : REQUEST_HEAD_BYTES_MAX + draftBytes
 }
 
-function writeRequest(frame: RequestsWriter, request: Request, time: LogTime | null): void {
+function writeRequest(frame: RequestsWriter, request: Request, topology: Topology): void {
   const { id: requestId, group, session, how, calls, draftBytes, sentAt, isMarked } = request
+  const time = topology.timeOf(group) ?? session?.time ?? null
   // Only the command that opens the first session knows no log time yet. The leader refuses it as `LATE`, and says what time it is.
   const notAfter = ({ deadlineAt }: { readonly deadlineAt: number }): number =>
     time === null ? 0 : notAfterOf(time, sentAt, deadlineAt)

@@ -1,6 +1,6 @@
 // The channels of `node:diagnostics_channel` that tracers subscribe to. Without a subscriber an operation pays one check.
 import { channel, type Channel, tracingChannel, type TracingChannel } from 'node:diagnostics_channel'
-import { slotOf } from '@quorate/protocol'
+import { type ErrorCode, slotOf } from '@quorate/protocol'
 import type { OperationEvent, OperationOptions } from '../api/options.ts'
 import type { CommandTrace } from './traces.ts'
 
@@ -8,9 +8,17 @@ import type { CommandTrace } from './traces.ts'
 export const commandChannel: TracingChannel<string, CommandTrace> = tracingChannel('quorate:command')
 /** The events `ready` and `reconnecting`. */
 export const connectChannel: Channel = channel('quorate:connect')
-export const retryChannel: Channel = channel('quorate:retry')
+const retryChannel: Channel = channel('quorate:retry')
 export const topologyChannel: Channel = channel('quorate:topology')
 export const leaderChannel: Channel = channel('quorate:leader')
+
+/** Tells why another attempt of a call begins. */
+export function traceRetry(
+  call: { readonly op: string; readonly attempts: number },
+  code: ErrorCode | null,
+): void {
+  if (retryChannel.hasSubscribers) retryChannel.publish({ op: call.op, attempts: call.attempts, code })
+}
 
 /** Runs an operation and traces it. `key` must be a copy that nobody else changes. */
 export function traced<T, Options extends OperationOptions>(

@@ -6,6 +6,11 @@ import type { ClientRuntime } from '../runtime.ts'
 import { encodeHello } from './hello.ts'
 import type { Topology } from './topology.ts'
 
+export interface MapRefreshOwner {
+  /** Takes the map that a node sent. Throws if it is of another cluster. */
+  map(map: ShardMap): void
+}
+
 /**
  * A node sends its map when a client connects and when the map changes, never on request. So the refresh makes a connection only for the
  * map that comes with the welcome. It asks one node after the other, at most one each 100 ms however many replies say that the map is old,
@@ -14,7 +19,7 @@ import type { Topology } from './topology.ts'
 export class MapRefresh {
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
-  readonly #found: (map: ShardMap) => void
+  readonly #owner: MapRefreshOwner
   readonly #asked = new Set<Connection>()
   /** How many nodes this refresh may still ask. */
   #left = 0
@@ -28,10 +33,10 @@ export class MapRefresh {
   #pauseMs = MAP_REFRESH_MS_MIN
   #stopped = false
 
-  constructor(runtime: ClientRuntime, topology: Topology, found: (map: ShardMap) => void) {
+  constructor(runtime: ClientRuntime, topology: Topology, owner: MapRefreshOwner) {
     this.#runtime = runtime
     this.#topology = topology
-    this.#found = found
+    this.#owner = owner
   }
 
   get inVainSince(): number | null {
@@ -86,7 +91,7 @@ export class MapRefresh {
       if (frame.type === 'welcome') {
         this.#pauseMs = MAP_REFRESH_MS_MIN
         this.answered()
-        this.#found(frame.map)
+        this.#owner.map(frame.map)
         return this.#finish()
       }
     } catch {

@@ -9,7 +9,7 @@ const FORMER_GROUPS_MAX = 1_024
 interface Route {
   /** Client address of the leader that a node named or that answered as one; null if none is known: then the candidate is asked. */
   leader: string | null
-  /** The leader that `onLeader` was last called with. */
+  /** The leader that last answered as one. */
   announced: string | null
   /** Which replica is asked while no leader is known. All calls ask the same one, so that their order is kept. */
   candidate: number
@@ -20,8 +20,6 @@ interface Route {
 
 export class Topology {
   readonly seeds: readonly string[]
-  /** Is called when a group is led by another node than the client knew. */
-  onLeader: ((group: GroupId, address: string) => void) | null = null
   #map: ShardMap | null = null
   /** Client addresses of the hosts of each group, also of groups that the map no longer has: an open attempt is settled there. */
   #addresses = new Map<GroupId, readonly string[]>()
@@ -119,13 +117,13 @@ export class Topology {
     return this.#route(group).leader
   }
 
-  /** Notes that the node at `address` answered as the group's leader. */
-  leads(group: GroupId, address: string): void {
+  /** Notes that the node at `address` answered as the group's leader. Returns true if another one did so last, or none. */
+  leads(group: GroupId, address: string): boolean {
     const route = this.#route(group)
     route.leader = address
-    if (route.announced === address) return
+    if (route.announced === address) return false
     route.announced = address
-    this.onLeader?.(group, address)
+    return true
   }
 
   /** Notes that the node at `address` said that it does not lead. `hint` is the client address of the leader that it named, if any. */

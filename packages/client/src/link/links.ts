@@ -1,21 +1,34 @@
-// The connections to the nodes, one each.
-import { QuorateError, type SessionGrant } from '@quorate/protocol'
+// The connections to the nodes, one each, and what they tell beside answers: maps, grants, and whether any node can be reached.
+import { QuorateError, type SessionGrant, type ShardMap } from '@quorate/protocol'
+import type { Deadlines } from '../calls/deadlines.ts'
+import { clientClosed } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
-import { type LinkEvents, NodeLink } from '../link/node-link.ts'
-import { OUTAGE_ROUNDS_MAX, TOKEN_MS } from '../limits.ts'
+import type { SessionPools } from '../calls/session-pools.ts'
+import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_MS } from '../limits.ts'
 import type { Events } from '../observe/events.ts'
+import { MapRefresh } from '../route/map-refresh.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { type AttemptEvents, type LinkEvents, NodeLink } from './node-link.ts'
+
+/** The part of `Calls` that links report to. */
+export interface LinksOwner extends AttemptEvents {
+  readonly isClosed: boolean
+  /** The topology has taken a newer map. */
+  remapped(map: ShardMap): void
+}
 
 export interface LinksParts {
   readonly runtime: ClientRuntime
   readonly topology: Topology
   readonly events: Events
-  /** Gets the reports of all links. */
-  readonly owner: LinkEvents
+  readonly deadlines: Deadlines
+  readonly sessions: SessionPools
+  readonly calls: LinksOwner
 }
 
-export class Links {
+export class Links implements LinkEvents {
+  readonly refresh: MapRefresh
   /** Why the last connection that ended did so. */
   lastFailure: Failure | null = null
   readonly #parts: LinksParts
@@ -27,6 +40,7 @@ export class Links {
 
   constructor(parts: LinksParts) {
     this.#parts = parts
+    this.refresh = new MapRefresh(parts.runtime, parts.topology, this)
   }
 
   /** Client addresses of the nodes that take requests now. */
@@ -35,11 +49,16 @@ export class Links {
   }
 
   /** 0 while a node is ready; else how often each known one, on average, could not be reached since then: up to `OUTAGE_ROUNDS_MAX`. */
-  get outage(): number {
+  get failedRounds(): number {
     // The first to end may have been a good one.
     if (this.#failures < 2 || [...this.#links.values()].some(({ isReady }) => isReady)) return 0
     const rounds = Math.floor((this.#failures - 1) / this.#parts.topology.everyAddress().length)
     return Math.min(rounds, OUTAGE_ROUNDS_MAX)
+  }
+
+  /** Since when no node at all answers, monotonic ms; infinite if one may. */
+  get nobodySince(): number {
+    return this.connected.length > 0 ? Infinity : (this.refresh.inVainSince ?? Infinity)
   }
 
   /** Every known node refuses to let this client in. One that has not heard of a new token yet changes its mind a moment later. */
@@ -53,16 +72,9 @@ export class Links {
   to(address: string): NodeLink {
     const known = this.#links.get(address)
     if (known !== undefined) return known
-    const { runtime, topology, owner } = this.#parts
-    const link = new NodeLink(address, runtime, topology, owner)
+    const link = new NodeLink(address, this.#parts, this)
     this.#links.set(address, link)
     return link
-  }
-
-  /** Returns the link to a node that takes requests now; null if there is none. */
-  readyAt(address: string): NodeLink | null {
-    const link = this.#links.get(address)
-    return link?.isReady === true ? link : null
   }
 
   /** Shows grants to all nodes that take requests now. */
@@ -70,10 +82,69 @@ export class Links {
     for (const link of this.#links.values()) if (link.isReady) link.claim(grants)
   }
 
-  welcomed({ address }: NodeLink): void {
+  /**
+   * Closes the sessions, then the connections. Never rejects, and takes half a second at most: sessions whose end no node confirmed by then
+   * expire by themselves.
+   */
+  close(): Promise<void> {
+    this.refresh.stop()
+    return new Promise((resolve) => {
+      let finished = false
+      const finish = (): void => {
+        if (finished) return
+        finished = true
+        timer.cancel()
+        for (const link of this.#links.values()) link.close(clientClosed.code, clientClosed.message)
+        resolve()
+      }
+      const timer = this.#parts.runtime.timers.after(CLOSE_SESSIONS_MS, finish)
+      this.#closeSessions(finish)
+    })
+  }
+
+  /** Closes every session whose leader is connected. Calls `done` once these have answered. */
+  #closeSessions(done: () => void): void {
+    let waiting = 1
+    const finish = (): void => {
+      waiting -= 1
+      if (waiting === 0) done()
+    }
+    for (const { group, sessions } of this.#parts.sessions.pools) {
+      const address = this.#parts.topology.addressFor(group)
+      const link = address === null ? undefined : this.#links.get(address)
+      if (link?.isReady !== true) continue
+      for (const session of sessions) {
+        waiting += 1
+        link.closeSession(group, session.id, finish)
+      }
+    }
+    finish()
+  }
+
+  // Reports of single links (`LinkEvents`).
+
+  map(map: ShardMap): void {
+    if (this.#parts.topology.adopt(map)) this.#parts.calls.remapped(map)
+  }
+
+  mapEpoch(epoch: number): void {
+    if (epoch > this.#parts.topology.epoch && !this.#parts.calls.isClosed) this.refresh.request()
+  }
+
+  granted(grant: SessionGrant): boolean {
+    const session = this.#parts.sessions.find(grant.session)
+    if (session === null) return false
+    session.grant = grant
+    this.claim([grant])
+    return true
+  }
+
+  welcomed(link: NodeLink): void {
+    link.claim(this.#parts.sessions.grants)
     this.#failures = 0
     this.#refusedBy.clear()
-    this.#parts.events.emit('ready', { address })
+    this.#parts.events.emit('ready', { address: link.address })
+    this.refresh.answered()
   }
 
   /** Lets calls go to other nodes first, while the link stays and may still become ready. */
@@ -84,15 +155,15 @@ export class Links {
     this.#parts.events.emit('reconnecting', { address, ...failure })
   }
 
-  /** Forgets a link that has ended. With `isLast` set nobody is told of it. */
-  closed(link: NodeLink, failure: Failure, isLast: boolean): void {
+  /** Forgets a link that has ended. Once the client is closed nobody is told of it. */
+  closed(link: NodeLink, failure: Failure): void {
     this.lastFailure = failure
     this.#failures += 1
     if (failure.code === 'NOT_ALLOWED' && !this.#refusedBy.has(link.address))
       this.#refusedBy.set(link.address, this.#parts.runtime.clock.monotonicMs())
     if (this.#links.get(link.address) !== link) return
     this.#links.delete(link.address)
-    if (isLast) return
+    if (this.#parts.calls.isClosed) return
     const { topology, events } = this.#parts
     const { code, message } = failure
     if (link.isSilent) topology.avoidEverywhere(link.address)
@@ -105,9 +176,5 @@ export class Links {
       code === 'NOT_ALLOWED'
     )
       events.emit('error', { error: new QuorateError(code, 'not-done', message) })
-  }
-
-  close(): void {
-    for (const link of this.#links.values()) link.close('CLOSED', 'the client was closed')
   }
 }

@@ -3,6 +3,7 @@ import { type ErrorCode, type GroupId, type Outcome, keyOfDraft, slotOf } from '
 import { keyBytes, lentBytes } from '../api/key.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Drafts } from '../calls/drafts.ts'
+import { clientClosed } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import { isConditional, type UserBody, valueBytesOf } from '../calls/user-body.ts'
 import { OUTSTANDING_BYTES_MAX, OUTSTANDING_OPERATIONS_MAX } from '../limits.ts'
@@ -12,13 +13,13 @@ import type { Topology } from '../route/topology.ts'
 import { PageCall, type PageEnd, type PageWish } from '../scan/page-call.ts'
 import { pageIn, type ShownPage } from '../scan/scan.ts'
 import { onAbort } from '../time/abort-listeners.ts'
-import type { Dispatcher } from './dispatcher.ts'
-import { Lane } from './lane.ts'
+import { BatchQueue } from './batch-queue.ts'
+import type { Calls } from './calls.ts'
 import type { NearAnswer, NearCache } from './near-cache.ts'
 import { type AnswerMap, type CallOwner, UserCall, errorOf } from './user-call.ts'
 
-export interface OperationsOptions {
-  readonly dispatcher: Dispatcher
+export interface UserOperationsParts {
+  readonly calls: Calls
   readonly topology: Topology
   readonly events: Events
   readonly timeoutMs: number
@@ -31,11 +32,11 @@ export interface OperationsOptions {
 interface Batch {
   /** The moment from which the deadline of all writes counts, monotonic ms. */
   readonly beganAt: number
-  readonly lanes: Map<GroupId, Lane<UserCall>>
+  readonly queues: Map<GroupId, BatchQueue<UserCall>>
 }
 
-export class Operations implements CallOwner {
-  readonly #dispatcher: Dispatcher
+export class UserOperations implements CallOwner {
+  readonly #calls: Calls
   readonly #drafts: Drafts
   readonly #topology: Topology
   readonly #events: Events
@@ -53,15 +54,15 @@ export class Operations implements CallOwner {
   /** The batches that began in this turn. */
   #newBatches: Batch[] = []
 
-  constructor(options: OperationsOptions) {
-    this.#dispatcher = options.dispatcher
-    this.#drafts = options.dispatcher.drafts
+  constructor(options: UserOperationsParts) {
+    this.#calls = options.calls
+    this.#drafts = options.calls.drafts
     this.#topology = options.topology
     this.#events = options.events
     this.#timeoutMs = options.timeoutMs
     this.#near = options.near
     this.#observer = options.observer
-    options.dispatcher.onTurnEnd = (delayMs) => this.#endTurn(delayMs)
+    options.calls.deadlines.onTurnEnd = (delayMs) => this.#endTurn(delayMs)
   }
 
   close(): void {
@@ -80,13 +81,13 @@ export class Operations implements CallOwner {
 
   /** Runs `start`. What it starts before it returns is one batch: the writes leave as fast as their shards answer, under one deadline. */
   inBatch<T>(start: () => T): T {
-    const batch: Batch = { beganAt: this.#dispatcher.now, lanes: new Map() }
+    const batch: Batch = { beganAt: this.#calls.now, queues: new Map() }
     this.#batch = batch
     try {
       return start()
     } finally {
       this.#batch = null
-      if (batch.lanes.size > 0) this.#newBatches.push(batch)
+      if (batch.queues.size > 0) this.#newBatches.push(batch)
     }
   }
 
@@ -125,7 +126,7 @@ export class Operations implements CallOwner {
       return Promise.reject(errorOf(refusal, 'not-done'))
     }
     const batch = this.#batch
-    const now = batch === null ? this.#dispatcher.now : batch.beganAt
+    const now = batch === null ? this.#calls.now : batch.beganAt
     if (this.#near !== null && body.op === 'get') {
       const maxAge = body.how?.consistency === 'stale' ? body.how.maxAge : null
       const found = maxAge === null ? null : this.#near.find(key, now - maxAge)
@@ -142,19 +143,19 @@ export class Operations implements CallOwner {
     this.#drafts.write(call, group, key, body)
     this.#count += 1
     this.#bytes += bytes
-    if (batch === null) this.#dispatcher.start(call, now)
+    if (batch === null) this.#calls.start(call, now)
     else this.#enter(call, group, batch)
     if (signal !== undefined && !call.done)
-      call.stopListening = onAbort(signal, () => this.#dispatcher.giveUp(call, aborted(signal)))
+      call.stopListening = onAbort(signal, () => this.#calls.fail(call, aborted(signal)))
     // The promise settles with what `map` returns, which is a `T`.
     return call.promise as Promise<T>
   }
 
-  #enter(call: UserCall, group: GroupId, { lanes }: Batch): void {
-    const lane = lanes.get(group) ?? new Lane(this.#begin)
-    lanes.set(group, lane)
-    call.lane = lane
-    lane.enter(call)
+  #enter(call: UserCall, group: GroupId, { queues }: Batch): void {
+    const queue = queues.get(group) ?? new BatchQueue(this.#begin)
+    queues.set(group, queue)
+    call.queue = queue
+    queue.enter(call)
   }
 
   /** Gives the writes that wait in a batch as much more time as those that have begun. */
@@ -163,12 +164,12 @@ export class Operations implements CallOwner {
     const batches = this.#newBatches
     this.#newBatches = []
     if (delayMs > 0)
-      for (const { lanes } of batches) for (const lane of lanes.values()) lane.postpone(delayMs)
+      for (const { queues } of batches) for (const queue of queues.values()) queue.postpone(delayMs)
   }
 
   readonly #begin = (call: UserCall): void => {
-    if (this.#closed) this.#dispatcher.giveUp(call, closed)
-    else this.#dispatcher.start(call, this.#dispatcher.now)
+    if (this.#closed) this.#calls.fail(call, clientClosed)
+    else this.#calls.start(call, this.#calls.now)
   }
 
   /** Answers from the near cache, as if a replica had answered. */
@@ -211,7 +212,7 @@ export class Operations implements CallOwner {
       this.#tell(options, age === undefined ? event : { ...event, age })
     }
     this.#drafts.release(call)
-    call.lane?.leave(call)
+    call.queue?.leave(call)
   }
 
   failed(call: UserCall, { code }: Failure, outcome: Outcome): void {
@@ -223,7 +224,7 @@ export class Operations implements CallOwner {
       this.#tell(options, failedEvent(op, key, code, outcome, attempts))
     }
     this.#drafts.release(call)
-    call.lane?.leave(call)
+    call.queue?.leave(call)
   }
 
   /** Asks for one page of a scan. Ends as `run` does. */
@@ -234,7 +235,7 @@ export class Operations implements CallOwner {
 
   async #page(wish: PageWish, options: OperationOptions): Promise<ShownPage> {
     const { signal } = options
-    const { now } = this.#dispatcher
+    const { now } = this.#calls
     const call = new PageCall(wish, now, checkedTimeout(options.timeout, this.#timeoutMs))
     const refusal = signal?.aborted === true ? aborted(signal) : this.#refusal(0, false)
     const end =
@@ -266,8 +267,8 @@ export class Operations implements CallOwner {
   async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<PageEnd> {
     this.#count += 1
     const stop =
-      signal === undefined ? undefined : onAbort(signal, () => this.#dispatcher.giveUp(call, aborted(signal)))
-    this.#dispatcher.start(call, this.#dispatcher.now)
+      signal === undefined ? undefined : onAbort(signal, () => this.#calls.fail(call, aborted(signal)))
+    this.#calls.start(call, this.#calls.now)
     const end = await call.end
     stop?.()
     this.#left()
@@ -276,7 +277,7 @@ export class Operations implements CallOwner {
 
   /** Returns why an operation of this size cannot begin now; null if it can. */
   #refusal(bytes: number, isLast: boolean): Failure | null {
-    if (this.#closed && (!isLast || this.#dispatcher.isClosed)) return closed
+    if (this.#closed && (!isLast || this.#calls.isClosed)) return clientClosed
     if (this.#count >= OUTSTANDING_OPERATIONS_MAX || this.#bytes + bytes > OUTSTANDING_BYTES_MAX) {
       const message = `${this.#count} operations of ${this.#bytes} bytes are under way in this client`
       return { code: 'OVERLOADED', message }
@@ -299,8 +300,6 @@ export class Operations implements CallOwner {
     }
   }
 }
-
-const closed: Failure = { code: 'CLOSED', message: 'the client was closed' }
 
 function failedEvent(
   op: OperationEvent['op'],

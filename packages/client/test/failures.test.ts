@@ -1,7 +1,7 @@
 import { errorCodes, QuorateError } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { isWriteRefused } from '../src/index.ts'
-import { isAbsence } from '../src/calls/failure-kinds.ts'
+import { isAbsence } from '../src/calls/failures.ts'
 
 test('a write is refused for its value, its options, or a lack of room, and never by a cluster that is away', () => {
   const refused = errorCodes.filter((code) => isWriteRefused(new QuorateError(code, 'not-done', 'refused')))

@@ -1,6 +1,10 @@
-// Sorts failures by what their codes tell of the cluster.
-import { type ErrorCode, QuorateError } from '@quorate/protocol'
+// Sorts failures by what their codes tell of the cluster, and words them for the user.
+import { type ErrorCode, type Outcome, QuorateError } from '@quorate/protocol'
+import type { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
+
+export const timedOut: Failure = { code: 'TIMEOUT', message: 'the deadline passed' }
+export const clientClosed: Failure = { code: 'CLOSED', message: 'the client was closed' }
 
 const unserved = [
   'CANNOT_CONNECT',
@@ -47,3 +51,21 @@ export const isUnkeepable = (error: unknown): error is QuorateError =>
  */
 export const isWriteRefused = (error: unknown): boolean =>
   error instanceof QuorateError && refused.has(error.code)
+
+/**
+ * Returns what the user is told of a call that ends with `failure`; `last` is the failure of its last attempt. If the deadline passed and no
+ * attempt is open, the last refusal says more than a timeout.
+ */
+export function explain(failure: Failure, last: Failure | null, outcome: Outcome): Failure {
+  if (failure !== timedOut || last === null) return failure
+  if (outcome === 'unknown')
+    return { ...failure, message: `${failure.message}; last: ${last.message}`, cause: last.cause }
+  const message = last.elsewhere === undefined ? last.message : `${last.message}; ${last.elsewhere}`
+  return { ...last, message, code: last.code === 'NOT_LEADER' ? 'NO_LEADER' : last.code }
+}
+
+/** Says which right the caller lacks, if that is why it was refused. */
+export function missingRight({ kind }: Call, code: ErrorCode): string {
+  if (code !== 'NOT_ALLOWED') return ''
+  return `: the token does not give the right to ${kind === 'read' ? 'read' : 'write'} this`
+}

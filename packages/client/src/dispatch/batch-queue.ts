@@ -1,5 +1,5 @@
 // Lets the writes of one batch to one shard leave as fast as they are answered.
-import { LANE_BYTES_MAX } from '../limits.ts'
+import { BATCH_BYTES_MAX } from '../limits.ts'
 
 interface Timed {
   /** Size of the key and value. */
@@ -8,7 +8,7 @@ interface Timed {
   deadlineAt: number
 }
 
-export class Lane<Member extends Timed> {
+export class BatchQueue<Member extends Timed> {
   readonly #begin: (call: Member) => void
   readonly #waiting = new Set<Member>()
   /** Size of the keys and values of the calls under way. */
@@ -21,7 +21,7 @@ export class Lane<Member extends Timed> {
 
   /** Begins the call, now or when calls before it have been answered. */
   enter(call: Member): void {
-    if (this.#bytes < LANE_BYTES_MAX) this.#start(call)
+    if (this.#bytes < BATCH_BYTES_MAX) this.#start(call)
     else this.#waiting.add(call)
   }
 
@@ -32,7 +32,7 @@ export class Lane<Member extends Timed> {
     if (this.#isServing) return
     this.#isServing = true
     for (const next of this.#waiting) {
-      if (this.#bytes >= LANE_BYTES_MAX) break
+      if (this.#bytes >= BATCH_BYTES_MAX) break
       this.#waiting.delete(next)
       this.#start(next)
     }

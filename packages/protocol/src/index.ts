@@ -61,9 +61,14 @@ export { groupMessageBytesMax } from './peer/group-message-codec.ts'
 export { decodePeerFrame, encodePeerFrame, MESSAGES_HEADER_BYTES } from './peer/peer-frame-codec.ts'
 export { rowChecksum, snapshotRowBytesMax } from './peer/snapshot-codec.ts'
 export { CommandCursor, commandCondition, startsCommands } from './section/command-cursor.ts'
-export { hasTransaction } from './section/has-transaction.ts'
-export { commandKeys } from './section/command-keys.ts'
-export { decodeSection, decodeSections, validateSection, validateSections } from './section/decode-section.ts'
+export {
+  commandKeys,
+  decodeSection,
+  decodeSections,
+  hasTransaction,
+  validateSection,
+  validateSections,
+} from './section/decode-section.ts'
 export {
   commandDraftBytes,
   type Draft,

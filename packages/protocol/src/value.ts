@@ -68,7 +68,7 @@ export function readValue(reader: ByteReader, length: number, take: 'view' | 'co
   }
 }
 
-/** As `readValue`, without making an object: for the leader, which checks and copies. */
+/** As `readValue`, without making an object. */
 export function skipValue(reader: ByteReader, length: number): void {
   if (readTag(reader, length) === TAG_INTEGER) reader.integer()
   else reader.skip(length - 1)

@@ -1,4 +1,4 @@
-// The cursor over commands reads what the decoder reads, and refuses what the decoder refuses.
+// The cursor's fields say what its commands say, and only the bytes of the section count.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
@@ -36,18 +36,18 @@ function walked(payload: Uint8Array, offset: number): { section: Section; end: n
     while (cursor.next()) {
       const command = cursor.command()
       commands.push(command)
-      const { isSet, sequence, notAfter, ttl, ifVersion, keyAt, keyLength, valueAt, valueLength } = cursor
+      const { op, sequence, notAfter, ttl, ifVersion, keyAt, keyLength, valueAt, valueLength } = cursor
       const condition = 'condition' in command ? command.condition : { type: 'always' as const }
       expect(cursor.condition).toBe(commandCondition[condition.type])
       const key = payload.slice(keyAt, keyAt + keyLength)
-      const value = isSet ? decodeValue(payload.slice(valueAt, valueAt + valueLength)) : 0
+      const value = op === 'set' ? decodeValue(payload.slice(valueAt, valueAt + valueLength)) : 0
       expect(valueLength > 0).toBe(command.op === 'set' || command.op === 'transact')
       expect(comparable(cursor.changes)).toEqual(
         comparable(command.op === 'transact' ? command.changes : null),
       )
-      expect(comparable({ isSet, sequence, notAfter, ttl, ifVersion, key, value })).toEqual(
+      expect(comparable({ op, sequence, notAfter, ttl, ifVersion, key, value })).toEqual(
         comparable({
-          isSet: command.op === 'set',
+          op: command.op,
           sequence: command.sequence,
           notAfter: command.notAfter,
           ttl: 'ttl' in command ? command.ttl : 0,
@@ -65,7 +65,7 @@ function walked(payload: Uint8Array, offset: number): { section: Section; end: n
   }
 }
 
-test('a cursor gives what the decoder gives, wherever the section lies and whatever was damaged', () => {
+test('a cursor gives what was encoded, and its fields agree with its commands, wherever the section lies and whatever was damaged', () => {
   let [taken, refused] = [0, 0]
   fc.assert(
     fc.property(section, fc.nat(5), fc.integer(), fc.boolean(), (original, before, seed, isDamaged) => {
@@ -78,6 +78,9 @@ test('a cursor gives what the decoder gives, wherever the section lies and whate
       if (!startsCommands(payload, before)) return
       const expected = decoded(payload, before)
       expect(comparable(walked(payload, before))).toEqual(comparable(expected))
+      expect(comparable(walked(valid, 0)?.section ?? null)).toEqual(
+        comparable(original.kind === 'commands' ? original : null),
+      )
       // The payload ends with its last byte.
       const cut = payload.subarray(0, before + bytes.length)
       expect(comparable(walked(cut, before))).toEqual(comparable(decoded(cut, before)))

@@ -1,31 +1,27 @@
 /**
- * Walks through the commands of a section in place, without an object for any of them: the present command is in the cursor's fields. The
- * cursor refuses exactly what `decodeSection` refuses. Rare commands can be read as objects (`command`).
+ * The one parser of commands. It checks them and walks through them in place, without an object for any of them: the present command is in
+ * the cursor's fields. `command` makes an object of these fields. The format is in command-layout.ts.
  */
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
-import { isInteger, isNatural } from '../bytes/numbers.ts'
+import { isInteger, isNatural, U8_MAX } from '../bytes/numbers.ts'
 import type { Change, Command, Condition, SessionId } from '../command.ts'
 import type { GroupId } from '../identity.ts'
 import { limits } from '../limits.ts'
-import { INTEGER_LENGTH, TAG_INTEGER, VALUE_LENGTH_MAX } from '../value.ts'
+import { unreachable } from '../unreachable.ts'
+import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../value.ts'
 import {
   CONDITION_MASK,
+  conditionOf,
   FLOAT_BYTES,
   HAS_TTL,
   IF_ABSENT,
   IF_PRESENT,
   IF_VERSION,
-  OP_DEL,
-  OP_INCR,
-  OP_PERSIST,
-  OP_SET,
-  OP_TOUCH,
-  OP_TRANSACT,
   PINS,
   SETTLES,
 } from './command-flags.ts'
-import { FIXED_BYTES, readCommand } from './command-layout.ts'
+import { type CommandForm, commandForms, FIXED_BYTES } from './command-layout.ts'
 import { COMMANDS_HEADER_BYTES, SECTION_HEADER_BYTES, SECTION_VERSION, sectionKinds } from './section-kind.ts'
 import { readChanges } from './transaction.ts'
 
@@ -42,16 +38,24 @@ export function startsCommands(payload: Uint8Array, offset: number): boolean {
   return payload[offset] === sectionKinds.commands
 }
 
+/** The form for each value of a command's first byte; undefined where no op has that number. */
+const formsByCode: readonly (CommandForm | undefined)[] = Array.from({ length: U8_MAX + 1 }, (_, code) =>
+  Object.values(commandForms).find((form) => form.code === code),
+)
+
 const noBytes = new Uint8Array(0)
 const noView = new DataView(noBytes.buffer)
 
 export class CommandCursor {
   bytes: Uint8Array = noBytes
   view: DataView = noView
+  /** Offset of the next command. */
   #next = 0
+  /** How many commands of the section are still to come. */
   #left = 0
   #end = 0
   #firstSequence = 0
+  /** Offset of the present command or section, for errors. */
   #at = 0
 
   // Fields of the section.
@@ -61,17 +65,19 @@ export class CommandCursor {
   count = 0
 
   // Fields of the present command.
+  op: Command['op'] = 'set'
   sequence = 0
   notAfter = 0
   keyAt = 0
   keyLength = 0
-  isSet = false
   /** One of `commandCondition`; 0 for operations without a condition. */
   condition = 0
   /** The version in the condition; 0 if it has none. */
   ifVersion = 0
   /** The time to live; 0 = none. */
   ttl = 0
+  /** What an `incr` adds; 0 for every other command. */
+  by = 0
   /** For a set: the entry is never evicted. */
   pins = false
   /** The command is marked (`Command.settles`). */
@@ -119,6 +125,14 @@ export class CommandCursor {
     if (this.#end > view.byteLength) this.#fail('cut short')
   }
 
+  /** Goes before a command that begins the payload and has no section around it, as in a draft. */
+  beginDraft(): void {
+    this.#firstSequence = 0
+    this.#left = 1
+    this.#next = 0
+    this.#end = this.view.byteLength
+  }
+
   /**
    * Goes to the next command. Returns false if there is none; the section ends where `end` says.
    * @throws BadFrameError
@@ -133,26 +147,30 @@ export class CommandCursor {
     }
     this.#left -= 1
     if (at + FIXED_BYTES > this.#end) this.#fail('cut short')
-    const op = view.getUint8(at)
+    const form = formsByCode[view.getUint8(at)]
+    if (form === undefined) this.#fail('an unknown op')
+    const { op } = form
     const flags = view.getUint8(at + 1)
-    if (!areFlags(op, flags)) this.#fail('an unknown op or flag')
+    if ((flags & ~form.flags) !== 0) this.#fail('an unknown flag')
+    if (op === 'touch' && (flags & HAS_TTL) === 0) this.#fail('a touch without a ttl')
     this.keyLength = view.getUint16(at + 2, true)
     this.valueLength = view.getUint32(at + 4, true)
     this.sequence = this.#firstSequence + view.getUint32(at + 8, true)
     if (this.keyLength === 0 || this.keyLength > limits.keyBytes) this.#fail('a key length out of range')
+    if (this.valueLength !== 0 && op !== 'set' && op !== 'transact')
+      this.#fail('a value where the op has none')
     if (!Number.isSafeInteger(this.sequence)) this.#fail('a sequence that is no safe integer')
     this.notAfter = this.#natural(at + 12)
-    this.isSet = op === OP_SET
+    this.op = op
     this.condition = flags & CONDITION_MASK
     this.pins = (flags & PINS) !== 0
     this.settles = (flags & SETTLES) !== 0
-    this.keyAt = this.#readOptions(op, flags, at + FIXED_BYTES)
+    this.keyAt = this.#readOptions(flags, at + FIXED_BYTES)
     this.valueAt = this.keyAt + this.keyLength
     this.#next = this.valueAt + this.valueLength
     if (this.#next > this.#end) this.#fail('cut short')
-    this.changes = op === OP_TRANSACT ? this.#readChanges() : null
-    if (op === OP_SET) this.#checkValue()
-    else if (this.valueLength !== 0 && op !== OP_TRANSACT) this.#fail('a value where the op has none')
+    this.changes = op === 'transact' ? this.#readChanges() : null
+    if (op === 'set') this.#checkValue()
     return true
   }
 
@@ -163,17 +181,57 @@ export class CommandCursor {
 
   /** Returns the whole command; key and value are views of the payload. */
   command(): Command {
-    return readCommand(new ByteReader(this.bytes, this.#at), this.#firstSequence)
+    const command = this.#unmarked()
+    return this.settles ? { ...command, settles: true } : command
+  }
+
+  #unmarked(): Command {
+    const { op, sequence, notAfter, ttl } = this
+    const key = this.#viewOf(this.keyAt, this.keyLength)
+    switch (op) {
+      case 'set': {
+        const set = { op, sequence, notAfter, key, condition: this.#condition(), value: this.#value(), ttl }
+        return this.pins ? { ...set, evict: false } : set
+      }
+      case 'del':
+      case 'persist':
+        return { op, sequence, notAfter, key, condition: this.#condition() }
+      case 'touch':
+        return { op, sequence, notAfter, key, condition: this.#condition(), ttl }
+      case 'incr':
+        return { op, sequence, notAfter, key, by: this.by }
+      case 'transact':
+        return { op, sequence, notAfter, key, changes: this.changes ?? [] }
+      default:
+        return unreachable(op)
+    }
+  }
+
+  #condition(): Condition {
+    return conditionOf(this.condition, this.ifVersion)
+  }
+
+  #value(): Value {
+    const { valueAt, valueLength } = this
+    if (this.view.getUint8(valueAt) === TAG_INTEGER)
+      return { type: 'integer', integer: this.#float(valueAt + 1) }
+    return { type: 'bytes', bytes: this.#viewOf(valueAt + 1, valueLength - 1) }
+  }
+
+  /** Returns a plain `Uint8Array`, also if the payload is a `Buffer`, whose `slice` would not copy. */
+  #viewOf(at: number, length: number): Uint8Array {
+    return new Uint8Array(this.bytes.buffer, this.bytes.byteOffset + at, length)
   }
 
   /** Reads the optional fields; returns where the key begins. */
-  #readOptions(op: number, flags: number, at: number): number {
+  #readOptions(flags: number, at: number): number {
     this.ifVersion = 0
     this.ttl = 0
-    if (op !== OP_INCR && flags === 0) return at
+    this.by = 0
     let behind = at
-    if (op === OP_INCR) {
-      if (!isInteger(this.#float(behind))) this.#fail('not a safe integer')
+    if (this.op === 'incr') {
+      this.by = this.#float(behind)
+      if (!isInteger(this.by)) this.#fail('not a safe integer')
       behind += FLOAT_BYTES
     } else if (this.condition === IF_VERSION) {
       this.ifVersion = this.#natural(behind)
@@ -212,23 +270,5 @@ export class CommandCursor {
 
   #fail(what: string): never {
     throw new BadFrameError(`${what} at offset ${this.#at} of ${this.bytes.length}`)
-  }
-}
-
-function areFlags(op: number, all: number): boolean {
-  const flags = all & ~SETTLES
-  switch (op) {
-    case OP_SET:
-      return (flags & ~(CONDITION_MASK | HAS_TTL | PINS)) === 0
-    case OP_TOUCH:
-      return (flags & ~(CONDITION_MASK | HAS_TTL)) === 0 && (flags & HAS_TTL) !== 0
-    case OP_DEL:
-    case OP_PERSIST:
-      return (flags & ~CONDITION_MASK) === 0
-    case OP_INCR:
-    case OP_TRANSACT:
-      return flags === 0
-    default:
-      return false
   }
 }

@@ -1,6 +1,5 @@
 // What commands, and the changes of a transaction, have in common on the wire: ops, flags, and the fields that flags announce.
 import assert from 'node:assert/strict'
-import type { ByteReader } from '../bytes/byte-reader.ts'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
 import type { Change, Condition, KeyCommandBody } from '../command.ts'
 import { limits } from '../limits.ts'
@@ -64,10 +63,11 @@ export function writeOptions(writer: ByteWriter, command: KeyBody): void {
   writer.positive(command.ttl, 'ttl')
 }
 
-export function readCondition(reader: ByteReader, flags: number): Condition {
+/** Returns the condition that the flags name. `version` counts only for `IF_VERSION`. */
+export function conditionOf(flags: number, version: number): Condition {
   switch (flags & CONDITION_MASK) {
     case IF_VERSION:
-      return { type: 'ifVersion', version: reader.natural() }
+      return { type: 'ifVersion', version }
     case IF_ABSENT:
       return { type: 'ifAbsent' }
     case IF_PRESENT:
@@ -75,15 +75,4 @@ export function readCondition(reader: ByteReader, flags: number): Condition {
     default:
       return { type: 'always' }
   }
-}
-
-export function readKeyLength(reader: ByteReader): number {
-  const length = reader.u16()
-  if (length === 0 || length > limits.keyBytes) reader.fail('a key length out of range')
-  return length
-}
-
-export function readTtl(reader: ByteReader): number {
-  const ttl = reader.positive()
-  return ttl > limits.ttlMs ? reader.fail('a ttl above its limit') : ttl
 }

@@ -1,9 +1,9 @@
-// Reads sections from a payload, or checks them without making objects.
+// Reads sections from a payload, or checks them without an object for any command. `CommandCursor` parses the sections of commands.
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
-import type { Command, Section, SessionId, Victim } from '../command.ts'
+import type { Command, CommandSection, Section, SessionId, Victim } from '../command.ts'
 import { limits } from '../limits.ts'
-import { readCommand, type SeenCommands, skipCommand } from './command-layout.ts'
+import { CommandCursor, startsCommands } from './command-cursor.ts'
 import {
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
@@ -13,6 +13,17 @@ import {
 } from './section-kind.ts'
 import { readMove, readPurge, readStage } from './slot-sections.ts'
 import { unreachable } from '../unreachable.ts'
+
+type OtherSection = Exclude<Section, CommandSection>
+
+interface Decoded<Kind> {
+  readonly section: Kind
+  /** The offset behind the section. */
+  readonly end: number
+}
+
+/** Shared by the functions of this file. Each detaches it before it returns, so that it keeps no payload alive. */
+const cursor = new CommandCursor()
 
 const leadersOnly: ReadonlySet<Section['kind']> = new Set([
   'found',
@@ -30,13 +41,8 @@ const leadersOnly: ReadonlySet<Section['kind']> = new Set([
  * of `payload`: copy them before keeping them longer.
  * @throws BadFrameError
  */
-export function decodeSection(
-  payload: Uint8Array,
-  offset = 0,
-): { readonly section: Section; readonly end: number } {
-  const reader = new ByteReader(payload, offset)
-  const section = readSection(reader)
-  return { section, end: reader.offset }
+export function decodeSection(payload: Uint8Array, offset = 0): Decoded<Section> {
+  return startsCommands(payload, offset) ? decodeCommands(payload, offset) : decodeOther(payload, offset)
 }
 
 /**
@@ -44,9 +50,12 @@ export function decodeSection(
  * @throws BadFrameError
  */
 export function decodeSections(payload: Uint8Array): Section[] {
-  const reader = new ByteReader(payload)
   const sections: Section[] = []
-  while (reader.remaining > 0) sections.push(readSection(reader))
+  for (let at = 0; at < payload.length;) {
+    const { section, end } = decodeSection(payload, at)
+    sections.push(section)
+    at = end
+  }
   return sections
 }
 
@@ -59,9 +68,9 @@ export function validateSection(
   bytes: Uint8Array,
   options: { readonly origin: 'client' | 'log' },
 ): SectionHeader {
-  const reader = new ByteReader(bytes)
-  const header = skipSection(reader)
-  reader.end()
+  const header = headerAt(bytes, 0)
+  if (header.bytes !== bytes.length)
+    throw new BadFrameError(`trailing bytes behind offset ${header.bytes} of ${bytes.length}`)
   if (options.origin === 'client' && leadersOnly.has(header.kind)) {
     throw new BadFrameError(`a client must not send a ${header.kind} section`)
   }
@@ -73,30 +82,146 @@ export function validateSection(
  * @throws BadFrameError
  */
 export function validateSections(payload: Uint8Array): SectionHeader[] {
-  const reader = new ByteReader(payload)
   const headers: SectionHeader[] = []
-  while (reader.remaining > 0) headers.push(skipSection(reader))
+  for (let at = 0; at < payload.length;) {
+    const header = headerAt(payload, at)
+    headers.push(header)
+    at += header.bytes
+  }
   return headers
 }
 
-function readSection(reader: ByteReader): Section {
-  const start = readStart(reader)
-  const section = readBody(reader, start)
-  if (reader.offset !== start.end) reader.fail('a section that is not as long as it says')
-  return section
+/** Returns the keys of the commands in a validated section, in the order of their answers; none if it has other contents. */
+export function commandKeys(bytes: Uint8Array): readonly Uint8Array[] {
+  const { section } = decodeSection(bytes)
+  return section.kind === 'commands' ? section.commands.map(({ key }) => key) : []
 }
 
-function readBody(reader: ByteReader, start: SectionStart): Section {
-  const { kind, group, count } = start
-  switch (kind) {
-    case 'commands': {
-      const session = readSession(reader)
-      const ackedUpTo = reader.natural()
-      const firstSequence = reader.natural()
-      const commands: Command[] = []
-      for (let done = 0; done < count; done += 1) commands.push(readCommand(reader, firstSequence))
-      return { kind, group, session, ackedUpTo, commands }
+/**
+ * Returns true if a log entry's payload has a transaction. It makes no object for any command: a node of a cluster without transactions
+ * does this for each append.
+ */
+export function hasTransaction(payload: Uint8Array): boolean {
+  cursor.attach(payload)
+  const { view } = cursor
+  try {
+    for (let at = 0; at + SECTION_HEADER_BYTES <= payload.length;) {
+      if (startsCommands(payload, at)) {
+        cursor.begin(at)
+        while (cursor.next()) if (cursor.changes !== null) return true
+      }
+      // The length of the section. The step is never 0, so that damaged bytes come to their end, too.
+      at += Math.max(SECTION_HEADER_BYTES, view.getUint32(at + 6, true))
     }
+    return false
+  } catch (error) {
+    // Apply handles damaged entries, on all replicas in the same way.
+    if (error instanceof BadFrameError) return false
+    throw error
+  } finally {
+    cursor.attach()
+  }
+}
+
+function headerAt(payload: Uint8Array, offset: number): SectionHeader {
+  return startsCommands(payload, offset) ? headerOfCommands(payload, offset) : headerOfOther(payload, offset)
+}
+
+// Sections of commands.
+
+function decodeCommands(payload: Uint8Array, offset: number): Decoded<CommandSection> {
+  cursor.attach(payload)
+  try {
+    cursor.begin(offset)
+    const commands: Command[] = []
+    while (cursor.next()) commands.push(cursor.command())
+    const { group, session, ackedUpTo, end } = cursor
+    return { section: { kind: 'commands', group, session, ackedUpTo, commands }, end }
+  } finally {
+    cursor.attach()
+  }
+}
+
+function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
+  cursor.attach(payload)
+  try {
+    cursor.begin(offset)
+    const { group, count, session, end } = cursor
+    const header = plainHeader('commands', group, count, end - offset)
+    header.session = session
+    header.deletesOnly = true
+    while (cursor.next()) noteCommand(header)
+    return header
+  } finally {
+    cursor.attach()
+  }
+}
+
+/** Adds to the header what the leader needs to know of the cursor's present command. */
+function noteCommand(header: Writable<SectionHeader>): void {
+  if (cursor.notAfter > header.notAfterMax) header.notAfterMax = cursor.notAfter
+  if (cursor.op !== 'del') header.deletesOnly = false
+  if (cursor.pins) header.pins = true
+  if (cursor.settles) header.settles = true
+  if (cursor.changes === null) return
+  header.changes += cursor.changes.length
+  for (const change of cursor.changes) {
+    if (change.op !== 'set') continue
+    if (change.evict === false) header.pins = true
+    if (change.keeps === true) header.keeps = true
+  }
+}
+
+type Writable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] }
+
+/** Returns the header of a section in which nothing has been found yet. */
+function plainHeader(
+  kind: Section['kind'],
+  group: number,
+  count: number,
+  bytes: number,
+): Writable<SectionHeader> {
+  return {
+    kind,
+    group,
+    count,
+    bytes,
+    session: null,
+    deletesOnly: false,
+    pins: false,
+    keeps: false,
+    settles: false,
+    changes: 0,
+    notAfterMax: 0,
+  }
+}
+
+// All other sections.
+
+function headerOfOther(payload: Uint8Array, offset: number): SectionHeader {
+  const { section, end } = decodeOther(payload, offset)
+  const header = plainHeader(section.kind, section.group, 1, end - offset)
+  if (section.kind === 'openSession') header.notAfterMax = section.notAfter
+  if (section.kind === 'closeSession') header.session = section.session
+  return header
+}
+
+function decodeOther(payload: Uint8Array, offset: number): Decoded<OtherSection> {
+  const reader = new ByteReader(payload, offset)
+  const kind = readKind(reader)
+  if (reader.u8() !== SECTION_VERSION) reader.fail('an unknown section version')
+  const group = reader.u32()
+  const bytes = reader.u32()
+  if (bytes < SECTION_HEADER_BYTES || bytes > limits.sectionBytes)
+    reader.fail('a section length out of range')
+  if (reader.u16() !== 1) reader.fail('a section count out of range')
+  const section = readBody(reader, kind, group)
+  if (reader.offset !== offset + bytes) reader.fail('a section that is not as long as it says')
+  return { section, end: reader.offset }
+}
+
+function readBody(reader: ByteReader, kind: OtherSection['kind'], group: number): OtherSection {
+  switch (kind) {
     case 'openSession':
       return { kind, group, notAfter: reader.natural() }
     case 'closeSession':
@@ -122,67 +247,8 @@ function readBody(reader: ByteReader, start: SectionStart): Section {
   }
 }
 
-function skipSection(reader: ByteReader): SectionHeader {
-  const { kind, group, count, bytes, end } = readStart(reader)
-  let session: SessionId | null = null
-  const seen: SeenCommands = {
-    deletesOnly: false,
-    pins: false,
-    keeps: false,
-    settles: false,
-    changes: 0,
-    notAfterMax: 0,
-  }
-  if (kind === 'commands' || kind === 'closeSession') session = readSession(reader)
-  if (kind === 'commands') skipCommands(reader, count, seen)
-  else if (kind === 'openSession') seen.notAfterMax = reader.natural()
-  else if (kind === 'found') {
-    reader.natural()
-    reader.skip(SLOT_BITS_BYTES)
-  } else if (kind === 'sweep') readSweepLimit(reader)
-  else if (kind === 'evict') readVictims(reader)
-  else if (kind === 'move') readMove(reader)
-  else if (kind === 'stage') readStage(reader)
-  else if (kind === 'purge') readPurge(reader)
-  else if (kind === 'raise') reader.positive()
-  if (reader.offset !== end) reader.fail('a section that is not as long as it says')
-  return { kind, group, count, bytes, session, ...seen }
-}
-
-function skipCommands(reader: ByteReader, count: number, seen: SeenCommands): void {
-  reader.natural()
-  const firstSequence = reader.natural()
-  seen.deletesOnly = true
-  for (let done = 0; done < count; done += 1) skipCommand(reader, firstSequence, seen)
-}
-
-interface SectionStart {
-  readonly kind: Section['kind']
-  readonly group: number
-  readonly count: number
-  readonly bytes: number
-  /** The offset at which the section must end. */
-  readonly end: number
-}
-
-function readStart(reader: ByteReader): SectionStart {
-  const start = reader.offset
-  const kind = readKind(reader)
-  if (reader.u8() !== SECTION_VERSION) reader.fail('an unknown section version')
-  const group = reader.u32()
-  const bytes = reader.u32()
-  if (bytes < SECTION_HEADER_BYTES || bytes > limits.sectionBytes)
-    reader.fail('a section length out of range')
-  const count = reader.u16()
-  const countMax = kind === 'commands' ? limits.sectionCommands : 1
-  if (count === 0 || count > countMax) reader.fail('a section count out of range')
-  return { kind, group, count, bytes, end: start + bytes }
-}
-
-function readKind(reader: ByteReader): Section['kind'] {
+function readKind(reader: ByteReader): OtherSection['kind'] {
   switch (reader.u8()) {
-    case sectionKinds.commands:
-      return 'commands'
     case sectionKinds.openSession:
       return 'openSession'
     case sectionKinds.closeSession:

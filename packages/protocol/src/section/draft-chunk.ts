@@ -1,8 +1,8 @@
 // Commands and keys of reads, encoded before it is known when, to which node and under which name they will travel.
-import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { CommandBody } from '../command.ts'
-import { commandBytes, readCommand, writeCommand } from './command-layout.ts'
+import { CommandCursor } from './command-cursor.ts'
+import { commandBytes, writeCommand } from './command-layout.ts'
 
 /** The place of one draft: `[offset, offset + length)` of its chunk. */
 export interface Draft {
@@ -72,8 +72,16 @@ export function keyDraftBytes(key: Uint8Array): number {
   return KEY_LENGTH_BYTES + key.length
 }
 
+const cursor = new CommandCursor()
+
 /** Returns a copy of a draft's key. */
 export function keyOfDraft({ chunk, offset, length }: Draft, kind: 'write' | 'read'): Uint8Array {
   const bytes = chunk.writer.written(offset, offset + length)
-  return kind === 'read' ? bytes.slice(KEY_LENGTH_BYTES) : readCommand(new ByteReader(bytes), 0).key.slice()
+  if (kind === 'read') return bytes.slice(KEY_LENGTH_BYTES)
+  cursor.attach(bytes)
+  cursor.beginDraft()
+  cursor.next()
+  const key = bytes.slice(cursor.keyAt, cursor.keyAt + cursor.keyLength)
+  cursor.attach()
+  return key
 }

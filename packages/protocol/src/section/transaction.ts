@@ -9,8 +9,10 @@ import { slotOf } from '../slot.ts'
 import { readValue, valueLength, writeValue } from '../value.ts'
 import {
   CONDITION_MASK,
+  conditionOf,
   flagsOf,
   HAS_TTL,
+  IF_VERSION,
   KEEPS,
   OP_CHECK,
   OP_DEL,
@@ -19,9 +21,6 @@ import {
   OP_TOUCH,
   optionBytes,
   PINS,
-  readCondition,
-  readKeyLength,
-  readTtl,
   writeOptions,
 } from './command-flags.ts'
 
@@ -82,11 +81,13 @@ const isSame = (one: Uint8Array, other: Uint8Array): boolean => Buffer.compare(o
 function readChange(reader: ByteReader): Change {
   const op = reader.u8()
   const flags = readFlags(reader, op)
-  const keyBytes = readKeyLength(reader)
+  const keyBytes = reader.u16()
+  if (keyBytes === 0 || keyBytes > limits.keyBytes) reader.fail('a key length out of range')
   const valueBytes = reader.u32()
   if (op !== OP_SET && valueBytes !== 0) reader.fail('a value where the op has none')
-  const condition = readCondition(reader, flags)
-  const ttl = (flags & HAS_TTL) === 0 ? 0 : readTtl(reader)
+  const condition = conditionOf(flags, (flags & CONDITION_MASK) === IF_VERSION ? reader.natural() : 0)
+  const ttl = (flags & HAS_TTL) === 0 ? 0 : reader.positive()
+  if (ttl > limits.ttlMs) reader.fail('a ttl above its limit')
   const common = { key: reader.view(keyBytes), condition }
   switch (op) {
     case OP_DEL:

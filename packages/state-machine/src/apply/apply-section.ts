@@ -94,7 +94,7 @@ function applyCommand(
     return cursor.settles ? settle(sequence, epoch, session, context) : refused(context, 'MOVED', epoch)
   if (context.stamp > cursor.notAfter) return refused(context, 'LATE', epoch)
   if (sequence > session.ackedUpTo + limits.sessionWindow) return refused(context, 'SESSION_WINDOW', epoch)
-  if (cursor.isSet && applySet(cursor, hash, ref, slot, context)) {
+  if (cursor.op === 'set' && applySet(cursor, hash, ref, slot, context)) {
     const version = context.lastVersion
     context.sessions.storeWritten(session, sequence, epoch, version, context.clock)
     if (!context.isAnswered) return unheard

@@ -11,11 +11,11 @@ import { installPackages } from './process/debian-package.ts'
 import { startDev } from './process/dev-cluster.ts'
 import { desktop, DevTools, type OpenPage, type Screen } from './process/devtools.ts'
 import { runOnLoopbackOnly } from './process/loopback-only.ts'
-import { launcher } from './process/node-process.ts'
 import { foreignPagesSeeNothing, markupStaysText, nothingWithoutToken } from './process/page-checks.ts'
 import { readOptions } from './process/read-options.ts'
 import { printLine, runMain, skip } from './process/report.ts'
 import { makeWorkDirectory, removeWorkDirectory } from './process/work-directory.ts'
+import { launcher } from './store/quorate-serve.ts'
 
 /** Long enough for curves that one can see. */
 const CURVE_MS = 12_000

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { runBuilt } from './run-built.ts'
 
 it('of two processes that open a blank directory at the same moment one gets it, also from different containers', async () => {
-  const { code, output } = await runBuilt('main-open-race', '--rounds', '12')
+  const { code, output } = await runBuilt('main-harness', 'run', 'open-race', '--rounds', '12')
   expect(output).toContain('verdict: ok')
   // Outside of CI plain processes are enough: they find each other by the names of processes too.
   const isPlain = output.includes('no process namespaces')

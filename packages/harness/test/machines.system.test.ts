@@ -3,7 +3,7 @@ import { runBuilt } from './run-built.ts'
 import { skipIfLacking } from './skip.ts'
 
 test('of two nodes on each of three machines without labels, every shard is served when one machine dies', async (context) => {
-  const ended = await runBuilt('main-machines', '--shards', '3')
+  const ended = await runBuilt('main-harness', 'run', 'machines', '--shards', '3')
   skipIfLacking(context, ended)
   const { code, output } = ended
   expect(output).toMatch(/^3 of 3 shards are served$/m)

@@ -2,35 +2,34 @@
 import { type Cache, connect } from '@quorate/client'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { launcher } from '../src/process/node-process.ts'
-import { ProcessCluster } from '../src/process/process-cluster.ts'
 import { lastRelease, unpackRelease } from '../src/process/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../src/process/work-directory.ts'
+import { QuorateCluster } from '../src/store/quorate-cluster.ts'
+import { launcher } from '../src/store/quorate-serve.ts'
 
 const TIMEOUT_MS = 60_000
 const directory = makeWorkDirectory('mixed')
 const released = unpackRelease(lastRelease, path.join(directory, 'release')).launcher
-let cluster: ProcessCluster
+let cluster: QuorateCluster
 let cache: Cache
 
 /** Starts n3 again as this build. */
 async function restart(build: string, of = cluster): Promise<void> {
-  const node = of.node('n3')
+  const node = of.machine('n3')
   await node.stop()
-  node.useLauncher(build)
+  of.install(node, { launcher: build })
   node.start()
 }
 
 beforeAll(async () => {
-  cluster = await ProcessCluster.plan({ nodes: 3, shards: 2, directory })
-  cluster.node('n3').useLauncher(released)
-  cluster.startAll()
-  await cluster.waitUntilServed(TIMEOUT_MS)
+  cluster = await QuorateCluster.open({ nodes: 3, shards: 2, directory })
+  cluster.install(cluster.machine('n3'), { launcher: released })
+  await cluster.start(TIMEOUT_MS)
   cache = await connect(cluster.endpoints, { timeout: 30_000 })
 })
 afterAll(async () => {
   await cache.close()
-  await cluster.killAll()
+  await cluster.kill()
   removeWorkDirectory(directory)
 })
 
@@ -48,7 +47,7 @@ test('another limit of bytes waits until the last node is upgraded, and then kee
 
   await restart(released)
   await expect
-    .poll(() => cluster.node('n3').lastLog(50), { timeout: TIMEOUT_MS })
+    .poll(() => cluster.machine('n3').lastLog(50), { timeout: TIMEOUT_MS })
     .toContain('PROTOCOL_VERSION')
   await cache.set('while it is outside', 1)
   expect((await cache.admin.view()).maxBytes).toBe(1_073_741_824)
@@ -64,13 +63,12 @@ test('another limit of bytes waits until the last node is upgraded, and then kee
 test('a node of 507e88b that is upgraded beside others of it stays outside, and can go back', async () => {
   const place = path.join(directory, 'first')
   const first = unpackRelease('507e88b', path.join(place, 'release')).launcher
-  const older = await ProcessCluster.plan({ nodes: 3, shards: 1, directory: place, launcher: first })
+  const older = await QuorateCluster.open({ nodes: 3, shards: 1, directory: place, launcher: first })
   try {
-    older.startAll()
-    await older.waitUntilServed(TIMEOUT_MS)
+    await older.start(TIMEOUT_MS)
     await restart(launcher, older)
     await expect
-      .poll(() => older.node('n1').lastLog(50), { timeout: TIMEOUT_MS })
+      .poll(() => older.machine('n1').lastLog(50), { timeout: TIMEOUT_MS })
       .toContain('PROTOCOL_VERSION')
     await restart(first, older)
     await older.waitFor('it follows again', TIMEOUT_MS, (statuses) => {
@@ -78,6 +76,6 @@ test('a node of 507e88b that is upgraded beside others of it stays outside, and 
       return shards.length === 3 && new Set(shards.map(({ stateHash }) => stateHash)).size === 1
     })
   } finally {
-    await older.killAll()
+    await older.kill()
   }
 }, 180_000)

@@ -8,7 +8,7 @@ const TIMEOUT_MS = 180_000
 test(
   'each fault of the network does to a link what it says',
   async (context) => {
-    const ended = await runBuilt('main-network')
+    const ended = await runBuilt('main-harness', 'run', 'network')
     skipIfLacking(context, ended)
     const { code, output } = ended
     const effects = new Map(output.split('\n').map((line) => [line.split(':')[0], line]))

@@ -1,6 +1,6 @@
 // The pages of a run, a seed and a matrix: their figures, their words, and that foreign text stays text.
 import { expect, test } from 'vitest'
-import { repeatCommand } from '../src/command/repeat.ts'
+import { repeatCommand } from '../src/command/flags.ts'
 import { formatMatrix } from '../src/page/matrix-page.ts'
 import { formatLength, formatMoment } from '../src/page/numbers.ts'
 import { formatPage, reignsOf } from '../src/page/page.ts'

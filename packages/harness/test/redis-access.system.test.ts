@@ -10,32 +10,21 @@ import { type Cache, connect } from '@quorate/client'
 import { Redis } from 'ioredis'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { freePorts } from '../src/process/free-ports.ts'
-import { NodeProcess } from '../src/process/node-process.ts'
+import { QuorateCluster } from '../src/store/quorate-cluster.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-access-'))
 const inside = (name: string): string => path.join(directory, name)
 const authority = await createAuthority({ name: 'test', days: 2 })
-const [clientPort = 0, peerPort = 0, redisPort = 0] = await freePorts(3)
-const node = new NodeProcess({
-  name: 'n1',
-  clientAddress: `127.0.0.1:${clientPort}`,
-  peerAddress: `127.0.0.1:${peerPort}`,
-  logFile: inside('n1.log'),
-  serveArguments: Object.entries({
-    id: 'n1',
-    data: inside('n1'),
-    shards: '2',
-    listen: `127.0.0.1:${clientPort}`,
-    'peer-listen': `127.0.0.1:${peerPort}`,
-    bootstrap: `n1=127.0.0.1:${peerPort}`,
-    redis: `127.0.0.1:${redisPort}`,
-    'tls-cert': inside('n1.pem'),
-    'tls-key': inside('n1-key.pem'),
-    'tls-ca': inside('ca.pem'),
-  })
-    .flatMap(([name, value]) => [`--${name}`, value])
-    .concat('--tokens'),
-})
+const [redisPort = 0] = await freePorts(1)
+const flags = {
+  data: inside('n1'),
+  redis: `127.0.0.1:${redisPort}`,
+  'tls-cert': inside('n1.pem'),
+  'tls-key': inside('n1-key.pem'),
+  'tls-ca': inside('ca.pem'),
+  tokens: true,
+} as const
+const cluster = await QuorateCluster.open({ nodes: 1, shards: 2, directory: inside('lab'), flags })
 let admin: Cache
 
 interface Opening {
@@ -65,16 +54,16 @@ beforeAll(async () => {
   writeFileSync(inside('ca.pem'), authority.cert)
   writeFileSync(inside('n1.pem'), own.cert)
   writeFileSync(inside('n1-key.pem'), own.key)
-  node.start()
+  cluster.machine('n1').start()
   const open = async (): Promise<Cache> => {
     const token = readFileSync(inside('n1/admin-token'), 'utf8').trim()
-    return connect(node.plan.clientAddress, { tls: { ca: authority.cert }, token, timeout: 1_000 })
+    return connect(cluster.endpoints, { tls: { ca: authority.cert }, token, timeout: 1_000 })
   }
   admin = await vi.waitFor(open, { timeout: 20_000 })
 })
 afterAll(async () => {
   await admin.close()
-  await node.stop()
+  await cluster.stop()
   rmSync(directory, { recursive: true, force: true })
 })
 

@@ -1,7 +1,7 @@
 // Why a test is skipped on a system that lacks something. `npm test` ends with these reasons. CI has to be able to run every test.
 import type { TestContext } from 'vitest'
 import { lackOf } from '../src/command/programs.ts'
-import { EXIT_SKIPPED } from '../src/process/report.ts'
+import { EXIT_SKIPPED } from '../src/process/refusal.ts'
 import type { Ended } from './run-built.ts'
 
 /** For tests and hooks that may install packages: a busy machine takes two minutes for that. */

@@ -1,7 +1,14 @@
 // `quorate-harness controls`: whether the harness can see. A right store has to come out right, and each wrong one wrong.
+import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { nemeses } from '../nemesis/nemeses.ts'
+import { printLine } from '../process/report.ts'
+import { stores } from '../store/stores.ts'
 import type { Verdict } from '../trial/result.ts'
 import { childRun } from './child-run.ts'
+import { count, installFlag, text, type Values } from './flags.ts'
+import type { NamedRun } from './named-run.ts'
+import { needPrograms } from './programs.ts'
 
 interface Control {
   readonly system: string
@@ -10,7 +17,7 @@ interface Control {
   readonly expected: Verdict
 }
 
-const controls: readonly Control[] = [
+const expectations: readonly Control[] = [
   { system: 'etcd', workload: 'register', nemesis: 'crash,pause,partition', expected: 'ok' },
   { system: 'etcd', workload: 'cas', nemesis: 'crash,pause,partition', expected: 'ok' },
   { system: 'redis', workload: 'register', nemesis: 'crash', expected: 'illegal' },
@@ -22,33 +29,40 @@ const controls: readonly Control[] = [
 /** Chance draws the faults, and not every one shows what is wrong with a store. */
 const RUNS_MAX = 5
 
-export interface ControlsRequest {
-  /** Gets a directory with a page for each run. */
-  readonly out: string
-  /** How long clients work in each run, seconds. */
-  readonly time: number
-  readonly say: (line: string) => void
+const flags = {
+  out: text('gets a directory with a page for each run', path.join(tmpdir(), 'quorate-harness-controls')),
+  time: count('how long clients work in each run, seconds', 30, 5, 86_400),
+  install: installFlag,
 }
 
-/** Returns true if each store came out as expected. */
-export async function runControls({ say, ...request }: ControlsRequest): Promise<boolean> {
+export const controls: NamedRun = {
+  name: 'controls',
+  about: 'whether the harness can see: etcd has to come out right, and stores that are wrong, wrong',
+  flags,
+  run: runControls,
+}
+
+async function runControls(request: Values<typeof flags>): Promise<number> {
+  needPrograms([...stores, ...nemeses], request.install)
   const rows = [['system', 'workload', 'faults', 'expected', 'found', 'runs', 'page']]
   let isGood = true
-  for (const control of controls) {
+  for (const control of expectations) {
     const { system, workload, nemesis, expected } = control
     const { found, runs, page } = await runControl(control, request)
     isGood &&= found === expected
     rows.push([system, workload, nemesis, expected, found, String(runs), page])
   }
-  for (const line of formatTable(rows)) say(line)
-  say(isGood ? 'verdict: ok, the harness can see' : 'verdict: failed, not every store came out as expected')
-  return isGood
+  for (const line of formatTable(rows)) printLine(line)
+  printLine(
+    isGood ? 'verdict: ok, the harness can see' : 'verdict: failed, not every store came out as expected',
+  )
+  return isGood ? 0 : 1
 }
 
 /** Repeats the run of a wrong store, with other faults, until it shows. A right one has one run, which must not fail. */
 async function runControl(
   { expected, ...parts }: Control,
-  { out, time }: Omit<ControlsRequest, 'say'>,
+  { out, time }: Values<typeof flags>,
 ): Promise<{ readonly found: string; readonly runs: number; readonly page: string }> {
   const most = expected === 'ok' ? 1 : RUNS_MAX
   for (let seed = 1; ; seed += 1) {
@@ -65,7 +79,7 @@ function formatTable(rows: readonly (readonly string[])[]): string[] {
   const width = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0))
   return rows.map((row) =>
     row
-      .map((text, column) => text.padEnd(width(column)))
+      .map((cell, column) => cell.padEnd(width(column)))
       .join('  ')
       .trimEnd(),
   )

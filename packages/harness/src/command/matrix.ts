@@ -1,23 +1,46 @@
 // `quorate-harness matrix`: many runs, one after the other, each in a process and a directory of its own. It goes on where it stopped.
 import { writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { workloads } from '../workload/workloads.ts'
+import { nemeses } from '../nemesis/nemeses.ts'
 import { formatMatrix, type MatrixRow } from '../page/matrix-page.ts'
+import { UsageError } from '../process/refusal.ts'
+import { printLine } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
 import type { TrialResult } from '../trial/result.ts'
 import { readResult } from '../trial/write-result.ts'
-import type { Cell } from './cells.ts'
+import { type Cell, planCells } from './cells.ts'
 import { childRun } from './child-run.ts'
+import { count, installFlag, optional, text, type Values } from './flags.ts'
+import type { NamedRun } from './named-run.ts'
+import { needPrograms } from './programs.ts'
 
-export interface MatrixRequest {
-  readonly cells: readonly Cell[]
-  readonly out: string
-  /** How long clients work in each run, seconds. */
-  readonly time: number
-  readonly say: (line: string) => void
+const flags = {
+  out: text('where results are', path.join(tmpdir(), 'quorate-harness-matrix')),
+  time: count('how long clients work in each run, seconds', 30, 5, 86_400),
+  only: optional(text('runs whose workload or nemesis has this name')),
+  install: installFlag,
 }
 
+export const matrix: NamedRun = {
+  name: 'matrix',
+  about: 'each workload under two nemeses, and each nemesis with two workloads; goes on where it stopped',
+  flags,
+  run: async ({ out, time, only, install }: Values<typeof flags>) => {
+    const cells = planCells(names(workloads), names(nemeses)).filter(
+      ({ workload, nemesis }) => only === undefined || workload === only || nemesis === only,
+    )
+    if (cells.length === 0) throw new UsageError(`no workload and no nemesis is named ${only}`)
+    needPrograms(nemeses, install)
+    return (await runMatrix(cells, out, time)) ? 0 : 1
+  },
+}
+
+const names = (parts: readonly { readonly name: string }[]): string[] => parts.map(({ name }) => name)
+
 /** Returns true if all cells are `ok`. Cells that were `ok` before are not run again. */
-export async function runMatrix({ cells, out, time, say }: MatrixRequest): Promise<boolean> {
+async function runMatrix(cells: readonly Cell[], out: string, time: number): Promise<boolean> {
   const rows: MatrixRow[] = []
   for (const cell of cells) {
     const name = `${cell.workload}+${cell.nemesis}`.replaceAll(/[^\w+,.-]/g, '_')
@@ -25,16 +48,16 @@ export async function runMatrix({ cells, out, time, say }: MatrixRequest): Promi
     const before = readResult(directory)
     const result = before?.verdict === 'ok' ? before : await childRun(directory, { ...cell, time })
     rows.push({ ...cell, directory: name, result })
-    say(describeRow(cell, result, before === result))
+    printLine(describeRow(cell, result, before === result))
     writeFileSync(path.join(out, 'index.html'), formatMatrix(rows, cells.length))
   }
   const good = rows.filter(({ result }) => result?.verdict === 'ok').length
   const recoveries = rows.flatMap(({ result }) => recoveriesOf(result))
-  say(
+  printLine(
     `${rows.length} runs, ${good} ok; ${recoveries.length} recoveries, median ${percentile(recoveries, 0.5).toFixed(0)} ms, ` +
       `p99 ${percentile(recoveries, 0.99).toFixed(0)} ms`,
   )
-  say(path.join(out, 'index.html'))
+  printLine(path.join(out, 'index.html'))
   return good === rows.length
 }
 

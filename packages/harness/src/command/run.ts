@@ -1,57 +1,56 @@
-// `quorate-harness run`: one run, and what it leaves in its directory.
+// One trial: makes its lab, prints its result, and leaves the result and the page in a directory.
 import { createSeededRandom } from '@quorate/runtime'
-import { rmSync } from 'node:fs'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { RealLab } from '../lab/real-lab.ts'
-import { openLab } from '../lab/open-lab.ts'
-import type { Workload } from '../workload/workload.ts'
+import { openLab, openPlainLab } from '../lab/open-lab.ts'
 import type { Nemesis } from '../nemesis/nemesis.ts'
-import type { Store } from '../store/store.ts'
-import { runTrial, type TrialEnd } from '../trial/trial.ts'
-import type { TrialResult } from '../trial/result.ts'
-import { writeResult } from '../trial/write-result.ts'
 import { NotHereError, UsageError } from '../process/refusal.ts'
+import { printLine, progress } from '../process/report.ts'
+import { printResult } from '../trial/print-result.ts'
+import type { Verdict } from '../trial/result.ts'
+import { runTrial, type TrialEnd, type TrialPlan } from '../trial/trial.ts'
+import { writeResult } from '../trial/write-result.ts'
+import { report } from './report.ts'
 
-export interface RunRequest {
-  readonly store: Store
-  readonly workloads: readonly Workload[]
-  readonly nemeses: readonly Nemesis[]
+export const EXIT_CODES: Readonly<Record<Verdict, number>> = { ok: 0, illegal: 1, failed: 1, unknown: 3 }
+
+export interface RunRequest extends Omit<TrialPlan, 'lab' | 'random' | 'progress'> {
   readonly nodes: number
-  readonly clients: number
-  readonly lengthMs: number
-  readonly seed: number
-  /** The command that makes such a run again. */
-  readonly repeat: string
-  readonly recoveryMsMax: number
-  /** Gets the results; the logs, disks and images are in `lab` below it, and are removed after a run that is `ok`. */
-  readonly out: string
-  readonly progress: (text: string) => void
+  /** Gets the results; the logs, disks and images are in `lab` below it, and are removed after a run that is `ok`. Default: a new one. */
+  readonly out: string | undefined
 }
 
-export async function runOnce(request: RunRequest): Promise<TrialResult> {
-  const { store, workloads, nemeses, out } = request
+export async function runOnce(request: RunRequest): Promise<Verdict> {
+  const { store, workloads, nemeses, seed } = request
   for (const { name, needs = [] } of [...workloads, ...nemeses])
     for (const need of needs)
       if (!store.features.includes(need))
         throw new UsageError(`${store.name} has no ${need}, which ${name} needs`)
+  const out = request.out ?? mkdtempSync(path.join(tmpdir(), 'quorate-harness-'))
+  progress(`${store.name}, seed ${seed}, results in ${out}`)
   const directory = path.join(out, 'lab')
   // What an earlier run has left there would be taken for this run's data.
   rmSync(directory, { recursive: true, force: true })
-  const { result } = await runIn(directory, request)
-  if (result.verdict === 'ok') rmSync(directory, { recursive: true, force: true })
-  return result
+  const end = await runIn(directory, request)
+  writeResult(out, end)
+  if (end.result.verdict === 'ok') rmSync(directory, { recursive: true, force: true })
+  printResult(end)
+  printLine(report(out))
+  return end.result.verdict
 }
 
 async function runIn(directory: string, request: RunRequest): Promise<TrialEnd> {
-  const { store, nemeses, nodes, seed, out } = request
+  const { store, nemeses, script, nodes, seed } = request
+  const needs = { nodes, ports: store.ports, directory }
   const needsImages = nemeses.some((nemesis) => nemesis.needsImages === true)
   await store.prepare?.()
-  const lab = await openLab({ nodes, ports: store.ports, directory, needsImages })
+  // A script hurts only processes, and proxies between the machines would distort what it measures.
+  const lab = await (script === undefined ? openLab({ ...needs, needsImages }) : openPlainLab(needs))
   try {
     refuseObstacles(nemeses, lab)
-    const end = await runTrial({ ...request, lab, random: createSeededRandom(seed) })
-    writeResult(out, end)
-    return end
+    return await runTrial({ ...request, lab, random: createSeededRandom(seed), progress })
   } finally {
     await lab.dispose()
   }

@@ -1,6 +1,6 @@
 // Runs `quorate dev` on its default ports, for the programs that look at its page. They run in a network of their own.
 import path from 'node:path'
-import { launcher } from './node-process.ts'
+import { launcher } from '../store/quorate-serve.ts'
 import { NamespacedProcess } from './own-namespace.ts'
 
 export interface DevCluster {

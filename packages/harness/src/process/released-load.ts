@@ -1,5 +1,6 @@
-// Runs clients of another build of this repository on a cluster, in a process of their own.
+// Runs clients of any build of this repository on a cluster, in a process of their own.
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import { pathToFileURL } from 'node:url'
 import type { Operation } from '../workload/history.ts'
@@ -9,57 +10,66 @@ import type { ReleasedBuild } from './released-build.ts'
 /** The clocks of two processes can be compared only this exactly, so operations count as longer by this much at both ends. */
 const BLUR_MS = 0.1
 
-/**
- * Its clients work until its input ends; then it prints what they saw. Before that it answers each line with the number of
- * operations that have ended.
- */
+/** How often the process prints the operations that have ended. */
+const PRINT_MS = 50
+
+/** Its clients work until its input ends. It prints the offset of its clock, and then one operation a line. */
 const PROGRAM = `
-import { createInterface } from 'node:readline'
+import { once } from 'node:events'
 const [module, options] = process.argv.slice(1)
 const { LoadRun } = await import(module)
 const load = new LoadRun(JSON.parse(options))
 await load.start()
 console.log(clockAhead())
-for await (const _ of createInterface({ input: process.stdin })) console.log(load.completed)
+let printed = 0
+const print = () => {
+  while (printed < load.history.length) console.log(JSON.stringify(load.history[printed++]))
+}
+const timer = setInterval(print, ${PRINT_MS})
+await once(process.stdin.resume(), 'end')
 await load.stop()
-for (const operation of load.history) console.log(JSON.stringify(operation))
+clearInterval(timer)
+print()
 ${clockAhead.toString()}
 `
 
 export interface ReleasedLoad {
-  /** Resolves with the number of operations that have ended. */
-  completed(): Promise<number>
-  /** Waits for the operations under way. Resolves with all operations, in the time of this process. */
-  stop(): Promise<readonly Operation[]>
+  /** Returns the number of operations that have ended. */
+  completed(): number
+  /** Waits for the operations under way. Rejects if the process has failed. */
+  stop(): Promise<void>
 }
 
-/** Resolves once the clients are at work. */
+/** Resolves once the clients are at work. `record` gets each operation soon after its end, in the time of this process. */
 export async function startReleasedLoad(
   { loadRun, name }: ReleasedBuild,
-  options: Pick<LoadOptions, 'endpoints' | 'clients' | 'shape'>,
+  options: Omit<LoadOptions, 'name'>,
+  record: (operation: Operation) => void,
 ): Promise<ReleasedLoad> {
   const named = JSON.stringify({ ...options, name: `${name}-` })
   const args = ['--input-type=module', '-e', PROGRAM, pathToFileURL(loadRun).href, named]
   const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
   process.once('exit', () => child.kill('SIGKILL'))
+  const closed = once(child, 'close')
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
-  const readNumber = async (): Promise<number> => {
-    const { value } = await lines.next()
-    if (value === undefined) throw new Error('the clients of the release have ended')
-    return Number(value)
+  const first = await lines.next()
+  if (first.done === true) throw new Error(`the clients of ${name} have not started`)
+  const later = Number(first.value) - clockAhead()
+  let completed = 0
+  const read = async (): Promise<void> => {
+    for await (const line of lines) {
+      completed += 1
+      record(inTimeOf(later, JSON.parse(line) as Operation))
+    }
   }
-  const later = (await readNumber()) - clockAhead()
+  const reading = read()
   return {
-    completed: () => {
-      child.stdin.write('\n')
-      return readNumber()
-    },
+    completed: () => completed,
     stop: async () => {
       child.stdin.end()
-      const operations: Operation[] = []
-      for (let line = await lines.next(); line.done !== true; line = await lines.next())
-        operations.push(inTimeOf(later, JSON.parse(line.value) as Operation))
-      return operations
+      await reading
+      const [code] = await closed
+      if (code !== 0) throw new Error(`the clients of ${name} have ended with ${code}`)
     },
   }
 }

@@ -1,12 +1,16 @@
 import { printLine } from '../process/report.ts'
-import { isProved, type TrialResult } from './result.ts'
+import { countErrors } from '../workload/history.ts'
+import { isProved } from './result.ts'
+import type { TrialEnd } from './trial.ts'
 
 const FINDINGS_SHOWN = 10
 const OPERATIONS_SHOWN = 12
 
 /** Prints the result for people, the verdict in the last line. */
-export function printResult({ verdict, counts, rates, faults, findings }: TrialResult): void {
+export function printResult({ result, history }: TrialEnd): void {
+  const { verdict, counts, rates, faults, findings } = result
   printLine(`operations ok ${counts.ok}, failed ${counts.fail}, unknown ${counts.info}`)
+  for (const [error, count] of countErrors(history)) printLine(`  ${error} ${count}`)
   printLine(
     `operations/s before ${rates.before.toFixed(0)}, during ${rates.during.toFixed(0)}, after ${rates.after.toFixed(0)}`,
   )

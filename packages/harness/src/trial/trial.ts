@@ -14,6 +14,7 @@ import { checkGates, type Gates } from './gates.ts'
 import { LeaderWatch } from './leader-watch.ts'
 import { timeUntilServed } from './probe.ts'
 import type { Evidence, FaultRecord, Finding, TrialResult, Verdict } from './result.ts'
+import { type Script, type ScriptedLoad, Steps } from './script.ts'
 
 const SERVED_TIMEOUT_MS = 60_000
 const SETTLE_TIMEOUT_MS = 60_000
@@ -21,12 +22,15 @@ const SETTLE_TIMEOUT_MS = 60_000
 const CALM_SHARE = 0.12
 const CALM_MS_MIN = 2_000
 const CALM_MS_MAX = 5_000
+const FAILED_SHOWN_MAX = 5
 
 export interface TrialPlan {
   readonly store: Store
   readonly lab: RealLab
   readonly workloads: readonly Workload[]
   readonly nemeses: readonly Nemesis[]
+  /** Its steps come in the place of the rounds of nemeses, and its clients beside those of the workloads. */
+  readonly script?: Script
   /** Clients of each workload. */
   readonly clients: number
   /** From the first operation to the last. */
@@ -47,9 +51,9 @@ export interface TrialEnd {
 }
 
 export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
-  const { store, lab, workloads, clients, lengthMs, random, progress } = plan
+  const { store, lab, workloads, script, clients, lengthMs, random, progress } = plan
   const { machines } = lab
-  const startedAt = new Date().toISOString()
+  const about = describePlan(plan)
   const connect = async () => workloadClient(await store.connect(machines))
   let beganMs = performance.now()
   const now = (): number => performance.now() - beganMs
@@ -57,7 +61,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   const faults = new Faults({ ...plan, now, untilServed })
   for (const machine of machines) machine.install(store.command(machine, machines))
   faults.prepare()
-  for (const machine of machines) machine.start()
+  for (const machine of machines.slice(0, script?.founders)) machine.start()
   if ((await untilServed()) >= SERVED_TIMEOUT_MS) throw new Error(notServed(lab))
 
   const history: Operation[] = []
@@ -67,13 +71,16 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   const { context, check } = openContext({ store, machines, clients, random, connect, record })
   const loads: Load[] = []
   for (const workload of workloads) loads.push(await workload.start(context))
+  const scripted = await script?.start({ ...context, machines, record })
+  if (scripted !== undefined) loads.push(scripted)
   const rate = new RateMeter(() => history.length, now)
   const calmMs = calmOf(lengthMs)
   await sleep(calmMs)
   // A mistake in a workload shows in its first steps.
   check()
   const before = rate.take()
-  await faults.run(lengthMs - 2 * calmMs)
+  const steps = new Steps(script?.name ?? '', history, now)
+  await (scripted?.play(steps) ?? faults.run(lengthMs - 2 * calmMs))
   const during = rate.take()
   await sleep(calmMs)
   const after = rate.take()
@@ -88,29 +95,46 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   violations.push(...((await store.settle?.(machines, SETTLE_TIMEOUT_MS)) ?? []))
   const rates = { before, during, after }
   const counts = countHistory(history)
-  const seen = { faults: faults.records, leaders: await leaders.end() }
-  const lacking = [
-    ...gatesOf(plan, { rates, faults: faults.records, unknown: counts.info, waitMs }),
-    ...loads.flatMap((load) => load.lacks?.(seen) ?? []),
-  ]
+  const seen = { faults: [...faults.records, ...steps.records], leaders: await leaders.end() }
+  const gated =
+    scripted === undefined
+      ? gatesOf(plan, { rates, faults: faults.records, unknown: counts.info, waitMs })
+      : unexcused(history, scripted).map((violation) => found(violation, beganMs))
+  const lacking = [...gated, ...loads.flatMap((load) => load.lacks?.(seen) ?? [])]
   const result: TrialResult = {
     verdict: verdictOf(violations, lacking),
-    store: store.name,
-    workloads: names(workloads),
-    nemeses: names(plan.nemeses),
-    nodes: machines.length,
-    clients,
-    seed: plan.seed,
-    repeat: plan.repeat,
-    startedAt,
+    ...about,
     lengthMs: endedMs,
-    isolation: { network: lab.network.kind, disks: machines[0]?.disk.kind ?? 'folder' },
     counts,
     rates,
     ...seen,
     findings: [...violations.map((violation) => found(violation, beganMs)), ...lacking],
   }
   return { result, history: history.map((operation) => shifted(operation, beganMs)) }
+}
+
+/** Returns the part of the result that is known before the trial begins. */
+function describePlan({ store, lab, workloads, nemeses, script, clients, seed, repeat }: TrialPlan) {
+  const scripts = script === undefined ? [] : [script]
+  return {
+    store: store.name,
+    workloads: names([...workloads, ...scripts]),
+    nemeses: names([...nemeses, ...scripts]),
+    nodes: lab.machines.length,
+    clients,
+    seed,
+    repeat,
+    startedAt: new Date().toISOString(),
+    isolation: { network: lab.network.kind, disks: lab.machines[0]?.disk.kind ?? 'folder' },
+  }
+}
+
+/** The one gate of a script, whose steps prove themselves: no operation fails, or may have, while nodes change one at a time. */
+function unexcused(history: readonly Operation[], load: ScriptedLoad): Violation[] {
+  const failed = history.filter((operation) => operation.type !== 'ok' && load.excuses?.(operation) !== true)
+  if (failed.length === 0) return []
+  const message = `${failed.length} operations failed or have an unknown outcome, expected none`
+  return [{ checker: 'outcome', message, operations: failed.slice(0, FAILED_SHOWN_MAX) }]
 }
 
 const names = (parts: readonly { readonly name: string }[]): string[] => parts.map(({ name }) => name)

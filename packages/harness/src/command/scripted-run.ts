@@ -1,0 +1,87 @@
+// Named runs that are trials with a script (trial/script.ts). Their nodes run with a user's defaults, on plain loopback ports, as
+// these runs also measure what clients notice.
+import { StateHashes } from '../check/state-hashes.ts'
+import type { Violation } from '../check/violation.ts'
+import type { Machine } from '../lab/machine.ts'
+import { printLine } from '../process/report.ts'
+import { type ClusterOptions, QuorateCluster } from '../store/quorate-cluster.ts'
+import { isSettled } from '../store/quorate-copies.ts'
+import { serveCommand } from '../store/quorate-serve.ts'
+import { quorateStore } from '../store/quorate.ts'
+import type { ScriptContext, ScriptedLoad } from '../trial/script.ts'
+import { type FlagTable, repeatCommand, trialFlags, type Values } from './flags.ts'
+import type { NamedRun } from './named-run.ts'
+import { EXIT_CODES, runOnce } from './run.ts'
+
+/** A node reads its log first, perhaps on a machine that does much else. */
+export const SERVED_TIMEOUT_MS = 60_000
+
+export interface Scenario extends ClusterOptions {
+  /** Machines, with those that join later. */
+  readonly nodes: number
+  /** Machines that run after the last step. Default: all. */
+  readonly survivors?: number
+  readonly clients: number
+  /** Starts the clients, once all founders answer and every shard is served. */
+  start(context: ScriptContext, cluster: QuorateCluster): Promise<ScriptedLoad>
+}
+
+export interface Scripted<Given extends FlagTable> extends Omit<NamedRun<Given>, 'run'> {
+  scenario(values: Values<Given>): Scenario
+}
+
+export function scriptedRun<Given extends FlagTable>(scripted: Scripted<Given>): NamedRun {
+  const { name } = scripted
+  return {
+    ...scripted,
+    flags: { ...scripted.flags, ...trialFlags },
+    run: async (values: Values<Given> & Values<typeof trialFlags>) => {
+      const scenario = scripted.scenario(values)
+      const { nodes, clients, founders = nodes } = scenario
+      const verdict = await runOnce({
+        store: {
+          ...quorateStore(),
+          command: (machine, machines) => serveCommand(machine, machines.slice(0, founders), scenario),
+          settle: (machines, timeoutMs) => compareStates(machines, scenario, timeoutMs),
+        },
+        workloads: [],
+        nemeses: [],
+        script: {
+          name,
+          founders,
+          start: async (context) => {
+            const cluster = new QuorateCluster(context.machines, scenario)
+            await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
+            return scenario.start(context, cluster)
+          },
+        },
+        nodes,
+        clients,
+        // The script takes as long as its steps do, and each step has its own time limit.
+        lengthMs: 0,
+        recoveryMsMax: Infinity,
+        seed: values.seed,
+        repeat: repeatCommand(values, name),
+        out: values.out,
+      })
+      return EXIT_CODES[verdict]
+    },
+  }
+}
+
+/** Waits until the replicas of each group are at the same index, and returns where they differ. */
+async function compareStates(
+  machines: readonly Machine[],
+  scenario: Scenario,
+  timeoutMs: number,
+): Promise<readonly Violation[]> {
+  const cluster = new QuorateCluster(machines, scenario)
+  const hashes = new StateHashes()
+  await cluster.waitFor('all replicas are at the same index', timeoutMs, (statuses) => {
+    for (const status of statuses) hashes.observe(status)
+    return isSettled(statuses, scenario.survivors ?? scenario.nodes)
+  })
+  await cluster.close()
+  printLine(`state hashes compared ${hashes.compared}`)
+  return hashes.violations
+}

@@ -1,0 +1,125 @@
+// Runs that are trials: `quorate-harness run` with a workload and nemeses of one's choice, and the presets of it.
+import { runInside } from '../lab/enter-namespaces.ts'
+import { workloads } from '../workload/workloads.ts'
+import { nemeses } from '../nemesis/nemeses.ts'
+import type { Nemesis } from '../nemesis/nemesis.ts'
+import { UsageError } from '../process/refusal.ts'
+import { printLine } from '../process/report.ts'
+import { quorateStore } from '../store/quorate.ts'
+import type { Store } from '../store/store.ts'
+import { stores } from '../store/stores.ts'
+import type { Verdict } from '../trial/result.ts'
+import { findParts } from './find-part.ts'
+import {
+  count,
+  type FlagTable,
+  installFlag,
+  optional,
+  repeatCommand,
+  text,
+  trialFlags,
+  type Values,
+} from './flags.ts'
+import type { NamedRun } from './named-run.ts'
+import { needPrograms } from './programs.ts'
+import { EXIT_CODES, runOnce } from './run.ts'
+
+const NODES = 3
+/** Presets have more clients than `run`, which makes a recovery longer. */
+const PRESET_RECOVERY_SECONDS = 30
+
+const flags = {
+  workload: text('what clients do: names of `list`, or modules (./mine.mjs)', 'register'),
+  nemesis: text('what goes wrong in one run, also none or all', 'crash'),
+  system: text('the store', 'quorate'),
+  nodes: optional(count('machines (default: 3, or what the nemeses need)', NODES, 1, 9)),
+  clients: count('clients of each workload', 8, 1, 1_000),
+  time: count('how long clients work, seconds', 60, 5, 86_400),
+  recovery: count('the longest time from healing until all keys are served, seconds', 15, 1, 600),
+  ...trialFlags,
+  install: installFlag,
+}
+
+interface Trial {
+  /** Lists of names or modules, as the flags take them. */
+  readonly workload: string
+  readonly nemesis: string
+  /** Seconds. */
+  readonly time: number
+  readonly store: Store
+  /** A control is good if it ends like this: `illegal` where something has to be found. */
+  readonly expected?: Verdict
+}
+
+type Settings = Pick<Values<typeof flags>, 'nodes' | 'clients' | 'recovery' | 'seed' | 'out' | 'install'>
+
+/** `quorate-harness run` without a name. */
+export const anyTrial: NamedRun = {
+  name: 'run',
+  about: 'one run; 0: ok, 1: a wrong result or a run that proves nothing, 3: not decided',
+  flags,
+  run: async (values: Values<typeof flags>) => {
+    const [store, ...others] = await findParts('system', values.system, stores)
+    if (store === undefined || others.length > 0) throw new UsageError('--system takes one system')
+    return runWithNemeses({ ...values, store }, values, repeatCommand(values))
+  },
+}
+
+export interface Preset<Given extends FlagTable> extends Omit<NamedRun<Given>, 'run'> {
+  /** Other defaults than 3 nodes, 4 shards and 16 clients. */
+  readonly size?: { readonly nodes?: number; readonly shards?: number; readonly clients?: number }
+  /** The store is this build, unless the preset names another. */
+  trial(values: Values<Given>): Omit<Trial, 'store'> & Partial<Trial>
+}
+
+export function presetRun<Given extends FlagTable>(preset: Preset<Given>): NamedRun {
+  const { nodes = NODES, shards = 4, clients = 16 } = preset.size ?? {}
+  const shared = {
+    nodes: count('machines', nodes, 1, 9),
+    shards: count('shards of the cluster', shards),
+    clients: count('clients of each workload', clients),
+    ...trialFlags,
+    install: installFlag,
+  }
+  return {
+    ...preset,
+    flags: { ...preset.flags, ...shared },
+    run: (values: Values<Given> & Values<typeof shared>) => {
+      const trial = { store: quorateStore({ shards: values.shards }), ...preset.trial(values) }
+      const settings = { ...values, recovery: PRESET_RECOVERY_SECONDS }
+      return runWithNemeses(trial, settings, repeatCommand(values, preset.name))
+    },
+  }
+}
+
+/** Runs the trial, in namespaces of its own where that is possible. Resolves with the exit code. */
+async function runWithNemeses(trial: Trial, settings: Settings, repeat: string): Promise<number> {
+  const { store, expected } = trial
+  const { clients, seed, install } = settings
+  const loads = await findParts('workload', trial.workload, workloads)
+  const faults = await findNemeses(trial.nemesis)
+  needPrograms([store, ...faults], install)
+  const code = await runInside([], install)
+  if (code !== null) return code
+  const verdict = await runOnce({
+    store,
+    workloads: loads,
+    nemeses: faults,
+    nodes: settings.nodes ?? Math.max(NODES, ...faults.map(({ nodesMin = NODES }) => nodesMin)),
+    clients,
+    lengthMs: trial.time * 1_000,
+    seed,
+    repeat,
+    recoveryMsMax: settings.recovery * 1_000,
+    out: settings.out,
+  })
+  if (expected === undefined) return EXIT_CODES[verdict]
+  const isExpected = verdict === expected
+  printLine(`verdict of the control: ${isExpected ? `ok, it is ${expected}` : 'blind'}`)
+  return isExpected ? 0 : 1
+}
+
+async function findNemeses(list: string): Promise<readonly Nemesis[]> {
+  if (list === 'none') return []
+  return list === 'all' ? nemeses : findParts('nemesis', list, nemeses)
+}

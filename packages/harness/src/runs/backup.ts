@@ -1,0 +1,137 @@
+// What clients notice of a backup, how long it takes, and whether an empty cluster gets back what was there.
+import { connect } from '@quorate/client'
+import { slotOf } from '@quorate/protocol'
+import { statSync } from 'node:fs'
+import path from 'node:path'
+import { BackupCheck } from '../check/backup.ts'
+import type { Violation } from '../check/violation.ts'
+import { amount, count, optional, text, type Values } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
+import { runIn } from '../install/package.ts'
+import type { WorkloadContext } from '../workload/workload.ts'
+import { printLine, progress } from '../process/report.ts'
+import type { QuorateCluster } from '../store/quorate-cluster.ts'
+import { launcher } from '../store/quorate-serve.ts'
+import { percentile } from '../trial/percentile.ts'
+import type { ScriptedLoad, Steps } from '../trial/script.ts'
+import type { Operation } from '../workload/history.ts'
+
+const TIMEOUT_MS = 30_000
+/** So many keys are written, or read back, at once. */
+const TOGETHER = 1_000
+
+const flags = {
+  keys: count('keys in the cluster', 1_000_000),
+  shards: count('shards of the cluster', 8),
+  valueBytes: count('bytes of each value', 128),
+  clients: count('clients that read and write meanwhile', 32),
+  think: amount('mean ms between two operations of a client', 10),
+  calm: amount('seconds without a backup before each one, for comparison', 10),
+  runs: count('backups; the last one is restored', 3),
+  rate: optional(text('as `quorate backup --rate` (default: that of the command)')),
+  restoreRate: text('as `quorate restore --rate`', '0'),
+}
+
+type Given = Values<typeof flags>
+
+export const backup: NamedRun = scriptedRun({
+  name: 'backup',
+  about: 'what clients notice of backups of 1,000,000 keys, and whether an empty cluster gets them back',
+  flags,
+  scenario: (given) => ({
+    nodes: 3,
+    shards: given.shards,
+    clients: given.clients,
+    start: (context, cluster) => start(context, cluster, given),
+  }),
+})
+
+async function start(context: WorkloadContext, cluster: QuorateCluster, given: Given): Promise<ScriptedLoad> {
+  progress(`writing ${given.keys} keys`)
+  const cache = await connect(cluster.endpoints, { timeout: TIMEOUT_MS })
+  for (const keys of batchesOf(given))
+    await Promise.all(keys.map((key) => cache.set(key, padded(key, given))))
+  const { slots } = cache.shardMap()
+  await cache.close()
+  let writes = 0
+  const clients = await context.repeat(
+    'backup',
+    ({ run, random }) => {
+      const key = `k${Math.floor(random.next() * given.keys)}`
+      if (random.next() < 0.5) return run({ f: 'get', key, timeout: TIMEOUT_MS })
+      writes += 1
+      return run({ f: 'set', key, argument: padded(String(writes), given), timeout: TIMEOUT_MS })
+    },
+    { count: 1, workers: given.clients, thinkMs: given.think },
+  )
+  return {
+    play: (steps) => backUp(cluster, steps, given),
+    stop: () => clients.stop(),
+    judge: async () => {
+      await restore(cluster, given)
+      return compare(cluster, given, clients.history, slots)
+    },
+  }
+}
+
+async function backUp(cluster: QuorateCluster, steps: Steps, { runs, calm, rate }: Given): Promise<void> {
+  const file = fileOf(cluster)
+  const limit = rate === undefined ? [] : ['--rate', rate]
+  const [before, during]: [number[], number[]] = [[], []]
+  for (let run = 1; run <= runs; run += 1) {
+    before.push((await steps.calm(calm)).p99Ms)
+    const { p99Ms } = await steps.run(`backup ${run}`, [], () =>
+      quorate(cluster, 'backup', file, '--force', ...limit),
+    )
+    during.push(p99Ms)
+    printLine(`backup ${run}: ${(statSync(file).size / 1e6).toFixed(1)} MB`)
+  }
+  const ratio = percentile(during, 0.5) / percentile(before, 0.5)
+  printLine(`p99 of clients, medians: ${ratio.toFixed(2)} times as long during a backup`)
+}
+
+/** Starts an empty cluster on the same machines, and restores the last backup into it. The data of the first cluster stays beside it. */
+async function restore(cluster: QuorateCluster, { restoreRate }: Given): Promise<void> {
+  await cluster.stop()
+  for (const machine of cluster.machines)
+    cluster.install(machine, { flags: { data: path.join(machine.disk.directory, 'restored') } })
+  await cluster.start(SERVED_TIMEOUT_MS)
+  const startedMs = performance.now()
+  await quorate(cluster, 'restore', fileOf(cluster), '--rate', restoreRate)
+  printLine(`restore into an empty cluster: ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`)
+}
+
+/** `slots`: the shard of each slot in the cluster that was backed up. */
+async function compare(
+  { endpoints }: QuorateCluster,
+  given: Given,
+  history: readonly Operation[],
+  slots: ArrayLike<number>,
+): Promise<Violation[]> {
+  const check = new BackupCheck(history)
+  const copy = await connect(endpoints, { timeout: TIMEOUT_MS })
+  for (const keys of batchesOf(given)) {
+    const values = await copy.getMany(keys)
+    for (const key of keys) {
+      const shard = slots[slotOf(Buffer.from(key))] ?? 0
+      check.observe({ key, shard, first: padded(key, given), value: values.get(key) })
+    }
+  }
+  await copy.close()
+  return check.violations
+}
+
+function* batchesOf({ keys }: Given): Generator<string[]> {
+  for (let from = 0; from < keys; from += TOGETHER)
+    yield Array.from({ length: Math.min(TOGETHER, keys - from) }, (_, at) => `k${from + at}`)
+}
+
+/** Each value begins with a name of its own: the key for its first value, and later the number of the write. */
+const padded = (name: string, { valueBytes }: Given): string => `${name} `.padEnd(valueBytes, '.')
+
+const fileOf = (cluster: QuorateCluster): string =>
+  path.join(cluster.machine('n1').disk.directory, 'quorate.bak')
+
+const quorate = ({ endpoints }: QuorateCluster, ...given: readonly string[]): Promise<string> =>
+  runIn('.', process.execPath, launcher, ...given, '--endpoints', endpoints.join(','))

@@ -1,0 +1,62 @@
+// A web page in a real browser tries to reach a node on this machine, as any page may: over WebSocket, by reading
+// its metrics, and under a name of its own that leads to the node. Only a page that was allowed by name may succeed.
+import { connect } from '@quorate/client'
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { checkRun } from '../command/check-run.ts'
+import { optional, text } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { visit } from '../process/browser.ts'
+import { freePorts } from '../process/free-ports.ts'
+import { printLine } from '../process/report.ts'
+import { type Attempt, reboundHost, servePage } from '../process/web-page.ts'
+import { QuorateCluster } from '../store/quorate-cluster.ts'
+import { launcher as ownLauncher } from '../store/quorate-serve.ts'
+
+const SERVED_TIMEOUT_MS = 30_000
+
+export const browser: NamedRun = checkRun({
+  name: 'browser',
+  about: 'a web page in Chromium tries to reach a node; only a page whose origin is allowed may',
+  flags: { launcher: optional(text('bin/quorate.js of another build, which may not know allowed origins')) },
+  packages: { chromium: 'chromium', iproute2: 'ip' },
+  network: 'loopback',
+  check: async ({ launcher }, directory) => {
+    const [operatorPort, port = 0] = await freePorts(2)
+    const operators = `127.0.0.1:${operatorPort}`
+    const allowed = `http://localhost:${port}`
+    const flags = { http: operators, ...(launcher === undefined && { 'allow-origin': allowed }) }
+    const cluster = await QuorateCluster.open({ nodes: 1, shards: 1, directory, flags, launcher })
+    await cluster.start(SERVED_TIMEOUT_MS)
+    const clients = cluster.machine('n1').address('client').listen
+    const peers = cluster.machine('n1').address('peer').listen
+    await servesPrograms(clients, launcher ?? ownLauncher)
+    const server = await servePage(port, { clients, peers, operators })
+    const mayReach = new Map<string, readonly Attempt[]>([
+      [`http://127.0.0.1:${port}`, []],
+      [`http://${reboundHost}:${port}`, []],
+    ])
+    if (launcher === undefined) mayReach.set(allowed, ['clients', 'peers', 'metrics'])
+    const wrong: string[] = []
+    for (const [url, expected] of mayReach) {
+      const reached = listOf(await visit(url, directory, server.nextReport()))
+      printLine(`a page of ${url} reached: ${reached}`)
+      if (reached !== listOf(expected)) wrong.push(`a page of ${url} should reach ${listOf(expected)}`)
+    }
+    await cluster.stop()
+    return wrong
+  },
+})
+
+const listOf = (attempts: readonly Attempt[]): string => attempts.join(', ') || 'nothing'
+
+/** Checks that the node serves the client and the command line, which are no pages. */
+async function servesPrograms(address: string, launcher: string): Promise<void> {
+  const cache = await connect(address)
+  await cache.set('key', 'value')
+  await cache.close()
+  const typed = [launcher, 'get', 'key', '--endpoints', address]
+  const { stdout } = await promisify(execFile)(process.execPath, typed)
+  if (stdout !== 'value\n') throw new Error(`quorate get printed ${JSON.stringify(stdout)}`)
+  printLine('the client and quorate are served')
+}

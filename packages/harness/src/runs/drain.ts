@@ -1,0 +1,34 @@
+// Moves every shard off a node of a simulated cluster, and prints how many bytes of shard maps a busy client receives.
+import { checkRun } from '../command/check-run.ts'
+import { count } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { printLine } from '../process/report.ts'
+
+export const simulatedDrain: NamedRun = checkRun({
+  name: 'drain',
+  about: 'simulated: every shard moves off a node; how many bytes of shard maps a busy client receives',
+  flags: { shards: count('shards of the cluster', 256), seed: count('the seed of the simulation', 1, 0) },
+  check: async ({ shards, seed }) => {
+    // The simulator brings the whole node with it, which every other run would have to load, too.
+    const { Drain } = await import('../simulation/drain.ts')
+    const drain = new Drain(shards, seed)
+    await drain.start()
+    const cache = await drain.connect('c1')
+    await drain.world.time.until(drain.use(cache), 600_000)
+    const before = drain.mapsOf('c1')
+    let moved = false
+    const using = drain.use(cache, () => moved)
+    const tookMs = await drain.move()
+    moved = true
+    const { operations, slowestMs, failures } = await drain.world.time.until(using, 600_000)
+    const { welcomes, pushes, bytes } = drain.mapsOf('c1')
+    printLine(
+      `${shards} shards drained in ${(tookMs / 1_000).toFixed(1)} s: ${((bytes - before.bytes) / 1e6).toFixed(1)} MB of map that a client receives, ` +
+        `in ${pushes - before.pushes} pushes by 4 nodes and ${welcomes - before.welcomes} new connections`,
+    )
+    printLine(
+      `${operations} operations, ${failures.length} failed, the slowest took ${slowestMs.toFixed(0)} ms`,
+    )
+    return failures
+  },
+})

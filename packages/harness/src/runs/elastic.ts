@@ -1,0 +1,114 @@
+// Nodes come and go under load, and the cluster places its replicas by itself. After each step every shard has three live copies
+// again; no operation may fail, and no acknowledged write be lost.
+import { connect } from '@quorate/client'
+import type { NodeStatus } from '@quorate/node'
+import { judgeGroups, META_GROUP } from '@quorate/protocol'
+import { rmSync } from 'node:fs'
+import path from 'node:path'
+import { amount, count, text, toggle } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { scriptedRun } from '../command/scripted-run.ts'
+import type { Machine } from '../lab/machine.ts'
+import { startKeyed } from '../workload/keyed.ts'
+import type { QuorateCluster } from '../store/quorate-cluster.ts'
+import { steadyShape } from '../workload/plan.ts'
+import { RandomKills } from './random-kills.ts'
+
+const STEP_TIMEOUT_MS = 180_000
+/** An observer that asks more often takes a tenth of the CPU from the nodes that it watches. */
+const POLL_MS = 250
+const COPIES = 3
+
+interface Step {
+  readonly what: string
+  /** The machines that it changes. */
+  readonly machines: readonly string[]
+  readonly act: (machine: Machine, cluster: QuorateCluster, kills: RandomKills) => unknown
+  /** The nodes that share all replicas in the end. */
+  readonly hosts: readonly string[]
+}
+
+const growing: readonly Step[] = [
+  { what: 'one node becomes three', machines: ['n2', 'n3'], act: join, hosts: ['n1', 'n2', 'n3'] },
+]
+
+const comingAndGoing: readonly Step[] = [
+  { what: 'two nodes join', machines: ['n4', 'n5'], act: join, hosts: ['n1', 'n2', 'n3', 'n4', 'n5'] },
+  { what: 'a node is drained', machines: ['n1'], act: drain, hosts: ['n2', 'n3', 'n4', 'n5'] },
+  { what: 'a disk is lost', machines: ['n2'], act: loseDisk, hosts: ['n2', 'n3', 'n4', 'n5'] },
+  { what: 'a node dies for good', machines: ['n3'], act: bury, hosts: ['n2', 'n4', 'n5'] },
+]
+
+export const elastic: NamedRun = scriptedRun({
+  name: 'elastic',
+  about: 'nodes join, are drained, wiped and killed for good, and the cluster places its replicas',
+  flags: {
+    shards: count('shards of the cluster', 8),
+    clients: count('clients that work meanwhile', 64),
+    // On two cores 20 would leave no CPU for the start of more nodes.
+    think: amount('mean ms between two operations of a client', 60),
+    calm: amount('seconds of load before the first step, for comparison', 25),
+    replaceAfter: text('as `quorate serve --replace-after`', '10s'),
+    killEvery: amount('seconds between two kills of a random node, which starts again at once; 0 = none', 0),
+    grow: toggle('begin with a single node, which two others join'),
+  },
+  scenario: ({ shards, clients, think, calm, replaceAfter, killEvery, grow }) => ({
+    nodes: grow ? 3 : 5,
+    founders: grow ? 1 : 3,
+    survivors: grow ? 3 : 4,
+    shards,
+    clients,
+    flags: { 'replace-after': replaceAfter },
+    start: async (context, cluster) => ({
+      ...(await startKeyed(context, 'elastic', { ...steadyShape, thinkMsMean: think })),
+      play: async (steps) => {
+        await steps.calm(calm)
+        const kills = new RandomKills(cluster.machines, steps, context.random, killEvery * 1_000)
+        for (const { what, machines, act, hosts } of grow ? growing : comingAndGoing)
+          await steps.run(what, machines, async () => {
+            for (const name of machines) await act(cluster.machine(name), cluster, kills)
+            const wanted = `${what}: all copies are on ${hosts.join(' ')}`
+            await cluster.waitFor(wanted, STEP_TIMEOUT_MS, (seen) => isPlaced(seen, shards, hosts), POLL_MS)
+          })
+        await kills.stop()
+      },
+    }),
+  }),
+})
+
+function join(machine: Machine): void {
+  machine.start()
+}
+
+async function drain({ name }: Machine, { endpoints }: QuorateCluster): Promise<void> {
+  const cache = await connect(endpoints)
+  await cache.admin.drain(name)
+  await cache.close()
+}
+
+async function loseDisk(machine: Machine, _: QuorateCluster, kills: RandomKills): Promise<void> {
+  await kills.killNow(machine)
+  rmSync(path.join(machine.disk.directory, 'data'), { recursive: true })
+  machine.start()
+}
+
+function bury(machine: Machine, _: QuorateCluster, kills: RandomKills): Promise<void> {
+  return kills.killNow(machine)
+}
+
+/** Returns whether every shard has three voters and as many replicas, only on these nodes, each of which has its share. */
+function isPlaced(answers: readonly NodeStatus[], shards: number, hosts: readonly string[]): boolean {
+  // A node that was wiped answers for its old directory, too.
+  const statuses = [...new Map(answers.map((status) => [status.dirId, status])).values()]
+  if (statuses.some(({ changes }) => changes.length > 0)) return false
+  const groups = judgeGroups(statuses).filter(({ group }) => group !== META_GROUP)
+  const live = groups.flatMap(({ replicas }) => replicas.filter(({ state }) => state === 'live'))
+  if (live.length !== shards * COPIES || live.some(({ node }) => !hosts.includes(node))) return false
+  const share = Math.floor(live.length / hosts.length)
+  const whole = groups.filter(
+    ({ leader }) => leader?.voters.length === COPIES && leader.learners.length === 0,
+  )
+  return (
+    whole.length === shards && hosts.every((name) => live.filter(({ node }) => node === name).length >= share)
+  )
+}

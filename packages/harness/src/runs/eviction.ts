@@ -1,0 +1,211 @@
+// A small cluster takes many times what it may keep. No write may be refused, no replica may hold more than a quarter above its
+// limit, and reads should hit nearly as often as in a least-recently-used cache in one process.
+import { defaultShards } from '@quorate/protocol'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Violation } from '../check/violation.ts'
+import { amount, count, optional, type Values } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
+import { LongValues } from '../workload/long-values.ts'
+import type { WorkloadContext } from '../workload/workload.ts'
+import { printLine, progress } from '../process/report.ts'
+import type { SeededRandom } from '../simulation/seeded-random.ts'
+import type { QuorateCluster } from '../store/quorate-cluster.ts'
+import type { ScriptedLoad, Steps } from '../trial/script.ts'
+import type { PlannedOperation } from '../workload/plan.ts'
+import type { Worker } from '../workload/worker.ts'
+import { zipf } from '../workload/zipf.ts'
+import { ContentWatch, type Watched } from './content-watch.ts'
+import { LocalCaches } from './local-caches.ts'
+
+const POLL_MS = 100
+const PROGRESS_MS = 10_000
+const MIB = 1_048_576
+/** What a shard counts for an entry besides key and value: a constant (docs/internals/eviction.md), and the value's tag of one byte. */
+const ENTRY_OVERHEAD_BYTES = 64 + 1
+/** A replica may hold this multiple of its limit while evictions are under way. */
+const BYTES_ABOVE_LIMIT = 1.25
+const HITS_OF_LRU_MIN = 0.95
+const ERRORS_SHOWN_MAX = 5
+/** Longer than any follower waits before it campaigns. */
+const LEADER_AWAY_MS = 1_500
+/** All accesses count, but the history has only one in so many: millions of operations would not fit into memory. */
+const RECORDED_ONE_IN = 16
+
+const flags = {
+  maxMib: amount('MiB that the cluster may keep', 64),
+  writeMib: amount('MiB that the clients write', 1_024),
+  keys: count('keys from which the clients draw', 200_000),
+  value: count('bytes of a value', 1_024, 4, 1_000_000),
+  skew: amount("the exponent of the keys' Zipf distribution", 0.99),
+  updates: amount('the share of hits that are followed by a write of the key; every miss is', 0.5),
+  shards: optional(count('shards of the cluster (default: as `quorate dev` makes for such a limit)', 1)),
+  clients: count('accesses under way at once', 256),
+  moveLeaders: amount(
+    'seconds between two pauses of the node that leads most, until others lead; 0 = none',
+    0,
+  ),
+  minutes: amount('the load ends after this time; values that are not written by then are missing', 20),
+}
+
+type Given = Values<typeof flags>
+
+export const eviction: NamedRun = scriptedRun({
+  name: 'eviction',
+  about: '1 GiB of values into a cluster that may keep 64 MiB; hits beside those of lru-cache',
+  flags,
+  scenario: (given) => ({
+    nodes: 3,
+    shards: given.shards ?? defaultShards(given.maxMib * MIB),
+    clients: given.clients,
+    flags: { 'max-bytes': given.maxMib * MIB },
+    start: (context, cluster) => start(context, cluster, given),
+  }),
+})
+
+async function start(context: WorkloadContext, cluster: QuorateCluster, given: Given): Promise<ScriptedLoad> {
+  const watch = new ContentWatch(cluster)
+  const accesses = new Accesses(given, context.random)
+  const values = new LongValues(() => given.value)
+  const clients = await context.repeat('eviction', (worker) => accesses.next(worker), {
+    count: 1,
+    workers: given.clients,
+    thinkMs: 0,
+    wrap: (client) => values.wrap(client),
+  })
+  return {
+    play: async (steps) => {
+      const [, moves] = await Promise.all([
+        accesses.untilOver(),
+        moveLeaders(cluster, steps, given.moveLeaders * 1_000, accesses),
+      ])
+      printLine(`${accesses.describe()}; ${cluster.shards} shards, ${moves} times another leader`)
+    },
+    stop: () => clients.stop(),
+    judge: async () => {
+      const wrong = [...accesses.judge(), ...judgeContent(await watch.stop())]
+      return wrong.map((message): Violation => ({ checker: 'eviction', message, operations: [] }))
+    },
+  }
+}
+
+/** What the clients do, and how it went: they read keys, and write what they miss and some of what they hit. */
+class Accesses {
+  readonly #given: Given
+  readonly #random: SeededRandom
+  readonly #nextKey: () => number
+  readonly #local: LocalCaches
+  /** Values to be written. */
+  readonly #wanted: number
+  readonly #startedMs = performance.now()
+  #written = 0
+  #reads = 0
+  #hits = 0
+  #refused = 0
+
+  constructor(given: Given, random: SeededRandom) {
+    this.#given = given
+    this.#random = random
+    this.#nextKey = zipf(given.keys, given.skew, () => random.next())
+    this.#local = new LocalCaches(given.maxMib * MIB)
+    this.#wanted = Math.floor((given.writeMib * MIB) / given.value)
+  }
+
+  /** Enough is written, or time is up. */
+  get isOver(): boolean {
+    return this.#written >= this.#wanted || this.#seconds > this.#given.minutes * 60
+  }
+
+  get #seconds(): number {
+    return (performance.now() - this.#startedMs) / 1_000
+  }
+
+  async next({ run, client }: Worker): Promise<void> {
+    const isRecorded = this.#random.next() * RECORDED_ONE_IN < 1
+    const execute = (operation: PlannedOperation) => (isRecorded ? run(operation) : client.execute(operation))
+    const key = `key-${String(this.#nextKey()).padStart(8, '0')}`
+    this.#local.access(key, key.length + this.#given.value + ENTRY_OVERHEAD_BYTES)
+    const read = await execute({ f: 'get', key, argument: null, expectedVersion: null })
+    if (read.type !== 'ok') return this.#refuse(read.error)
+    const isHit = read.seen?.value !== null
+    this.#reads += 1
+    if (isHit) this.#hits += 1
+    if (isHit && this.#random.next() >= this.#given.updates) return
+    const write = await execute({ f: 'set', key, argument: 'v', expectedVersion: null })
+    if (write.type !== 'ok') return this.#refuse(write.error)
+    this.#written += 1
+  }
+
+  async untilOver(): Promise<void> {
+    const timer = setInterval(() => progress(`${this.#written} of ${this.#wanted} written`), PROGRESS_MS)
+    while (!this.isOver) await sleep(POLL_MS)
+    clearInterval(timer)
+  }
+
+  describe(): string {
+    return `${this.#written} of ${this.#wanted} values written in ${this.#seconds.toFixed(0)} s, ${this.#reads} keys read, ${this.#refused} refused`
+  }
+
+  /** Prints the hits, and returns what is wrong. */
+  judge(): string[] {
+    const ratio = this.#hits / this.#reads
+    const { lru, fifo } = this.#local.ratios()
+    printLine(
+      `hits ${percent(ratio)}; lru-cache ${percent(lru)}, first in first out ${percent(fifo)}: ${(ratio / lru).toFixed(3)} of lru-cache`,
+    )
+    const wrong: string[] = []
+    if (this.#written < this.#wanted)
+      wrong.push(`${this.#wanted - this.#written} values were not written in time`)
+    if (this.#refused > 0) wrong.push(`${this.#refused} operations were refused`)
+    if (ratio < HITS_OF_LRU_MIN * lru)
+      wrong.push(`reads hit less than ${HITS_OF_LRU_MIN} times as often as in lru-cache`)
+    return wrong
+  }
+
+  #refuse(error: string | null): void {
+    this.#refused += 1
+    if (this.#refused <= ERRORS_SHOWN_MAX) progress(`refused: ${error}`)
+  }
+}
+
+const percent = (part: number): string => `${(100 * part).toFixed(1)} %`
+
+/** Prints what the nodes held, and returns what is wrong. */
+function judgeContent({ share, looks, gapMs, residentMib, diskMib }: Watched): string[] {
+  printLine(
+    `highest share of a replica's limit ${share.toFixed(3)} in ${looks} looks, at most ${gapMs.toFixed(0)} ms apart`,
+  )
+  printLine(`at most, of one node: ${residentMib} MiB resident, ${diskMib} MiB on disk`)
+  return share > BYTES_ABOVE_LIMIT ? [`a replica held more than ${BYTES_ABOVE_LIMIT} times its limit`] : []
+}
+
+/**
+ * Pauses the node that leads the most groups, again and again. The groups get other leaders, which do not know which entries were used.
+ * Resolves with how often a group had to get another leader.
+ */
+async function moveLeaders(
+  cluster: QuorateCluster,
+  steps: Steps,
+  everyMs: number,
+  accesses: Accesses,
+): Promise<number> {
+  let moves = 0
+  if (everyMs === 0) return moves
+  while (!accesses.isOver) {
+    await sleep(everyMs)
+    const [busiest] = (await cluster.statuses())
+      .map(({ id, shards }) => ({ id, led: shards.filter(({ role }) => role === 'leader').length }))
+      .toSorted((left, right) => right.led - left.led)
+    if (busiest === undefined || busiest.led === 0) throw new Error('nobody leads anything')
+    const machine = cluster.machine(busiest.id)
+    await steps.hurt('pause', `${machine.name} stands still`, machine, async () => {
+      machine.signal('SIGSTOP')
+      await sleep(LEADER_AWAY_MS)
+      machine.signal('SIGCONT')
+      return `it led ${busiest.led} groups`
+    })
+    await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
+    moves += busiest.led
+  }
+  return moves
+}

@@ -1,0 +1,137 @@
+// Measures the time from an empty folder to the first answer, as a new user meets Quorate. The package is
+// installed with npm outside of this repository. Then a cluster, and a program with a node in it, are started, each without data.
+// The times in the README must be right within a factor.
+import { connect } from '@quorate/client'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { checkRun } from '../command/check-run.ts'
+import { toggle } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { checkout, installInto, packPackage } from '../install/package.ts'
+import { freePorts } from '../process/free-ports.ts'
+import { printLine, progress } from '../process/report.ts'
+
+/** The README misleads if its times are off by more than this factor. Machines differ, and so does their other load. */
+const FACTOR = 5
+/** The median of the runs counts. */
+const RUNS = 3
+const TIMEOUT_MS = 60_000
+
+/** Finds the sentence in README.md whose times are compared with the measured ones. */
+const PROMISE =
+  /the first `get` is answered (?<cluster>[\d.]+) s after `quorate dev` begins, and (?<embedded>[\d.]+) s after a program/
+
+const PROGRAM = `import { connect } from 'quorate'
+import { createNode } from 'quorate/node'
+const node = createNode({ name: 'n1', dataDirectory: process.argv[2] })
+await node.start()
+const cache = await connect(node.endpoint, { timeout: 60_000 })
+await cache.get('key')
+process.stdout.write('answered')
+await cache.close()
+await node.stop()
+`
+
+export const firstGet: NamedRun = checkRun({
+  name: 'first-get',
+  about: 'the package in an empty folder: how long until the first answer, beside what the README says',
+  flags: { git: toggle('install from git, not from a packed file') },
+  check: async ({ git }, directory) => {
+    const readme = readFileSync(path.join(checkout, 'README.md'), 'utf8').replaceAll(/\s+/g, ' ')
+    const promised = PROMISE.exec(readme)?.groups
+    if (promised === undefined) return ['README.md does not say how long it takes']
+    const project = path.join(directory, 'project')
+    await install(project, git ? `git+file://${checkout}` : await packed(directory))
+    writeFileSync(path.join(project, 'program.mjs'), PROGRAM)
+    return [
+      ...judge('quorate dev', Number(promised['cluster']), await repeated(() => firstOfCluster(project))),
+      ...judge(
+        'embedded',
+        Number(promised['embedded']),
+        await repeated((run) => firstOfProgram(project, run)),
+      ),
+    ]
+  },
+})
+
+function judge(what: string, promisedSeconds: number, runs: readonly number[]): string[] {
+  const middle = runs.toSorted((one, other) => one - other)[Math.floor(RUNS / 2)] ?? Infinity
+  printLine(
+    `${what}: the first get after ${runs.map(seconds).join(', ')} s; the README says ${promisedSeconds} s`,
+  )
+  const factor = middle / (promisedSeconds * 1_000)
+  return factor <= FACTOR && factor >= 1 / FACTOR ? [] : [`${what}: the README is not right`]
+}
+
+async function packed(directory: string): Promise<string> {
+  const file = await packPackage(directory)
+  printLine(`packed: ${megabytes(statSync(file).size)} MB`)
+  return file
+}
+
+async function install(project: string, spec: string): Promise<void> {
+  const startedMs = performance.now()
+  await installInto(project, spec)
+  const tookMs = performance.now() - startedMs
+  const files = readdirSync(path.join(project, 'node_modules'), { recursive: true, withFileTypes: true })
+  const bytes = files
+    .filter((file) => file.isFile())
+    .reduce((sum, { parentPath, name }) => sum + statSync(path.join(parentPath, name)).size, 0)
+  printLine(`installed in ${seconds(tookMs)} s, network included: ${megabytes(bytes)} MB with all it needs`)
+}
+
+async function repeated(measure: (run: number) => Promise<number>): Promise<number[]> {
+  const runs: number[] = []
+  for (let run = 0; run < RUNS; run += 1) {
+    runs.push(await measure(run))
+    progress(`${seconds(runs.at(-1) ?? 0)} s`)
+  }
+  return runs
+}
+
+async function firstOfCluster(project: string): Promise<number> {
+  const [port = 0] = await freePorts(1)
+  const startedMs = performance.now()
+  const dev = spawn('node_modules/.bin/quorate', ['dev', '--port', `${port}`, '--data', `dev-${port}`], {
+    cwd: project,
+    stdio: ['ignore', 'pipe', 'ignore'],
+  })
+  const exit = once(dev, 'exit')
+  dev.stdout.once('data', () => progress(`ready after ${seconds(performance.now() - startedMs)} s`))
+  try {
+    const cache = await connect(`quorate://127.0.0.1:${port}`, { timeout: TIMEOUT_MS })
+    await cache.get('key', { timeout: TIMEOUT_MS })
+    const tookMs = performance.now() - startedMs
+    await cache.close()
+    return tookMs
+  } finally {
+    dev.kill('SIGTERM')
+    await exit
+  }
+}
+
+async function firstOfProgram(project: string, run: number): Promise<number> {
+  const data = path.join(project, `embedded-${run}`)
+  mkdirSync(data)
+  const startedMs = performance.now()
+  const program = spawn(process.execPath, ['program.mjs', data], {
+    cwd: project,
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  const exit = once(program, 'exit')
+  const answered = await Promise.race([once(program.stdout, 'data').then(() => true), exit.then(() => false)])
+  const tookMs = performance.now() - startedMs
+  const [code] = await exit
+  if (!answered || code !== 0) throw new Error(`the program with a node in it has ended with ${code}`)
+  return tookMs
+}
+
+function seconds(milliseconds: number): string {
+  return (milliseconds / 1_000).toFixed(1)
+}
+
+function megabytes(bytes: number): string {
+  return (bytes / 1e6).toFixed(1)
+}

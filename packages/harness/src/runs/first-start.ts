@@ -1,0 +1,145 @@
+// Two nodes of one name are started at the same moment on one blank directory, each in a process namespace of
+// its own, like two containers on one new volume. One must serve, the other must be refused, and what the first one acknowledges
+// must be there after its restart.
+import { type Cache, connect } from '@quorate/client'
+import { spawn } from 'node:child_process'
+import { mkdirSync } from 'node:fs'
+import os from 'node:os'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { checkRun } from '../command/check-run.ts'
+import { count, text } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { freePorts } from '../process/free-ports.ts'
+import { hasNamespaces, NamespacedProcess } from '../process/own-namespace.ts'
+import { printLine, progress } from '../process/report.ts'
+import { removeWorkDirectory } from '../process/work-directory.ts'
+import { launcher as ownLauncher } from '../store/quorate-serve.ts'
+
+const DECIDED_WITHIN_MS = 60_000
+const PROGRESS_ROUNDS = 20
+const KEY = 'acknowledged'
+
+export const firstStart: NamedRun = checkRun({
+  name: 'first-start',
+  about: 'two nodes start on one blank volume at once: one must serve, the other must be refused',
+  flags: {
+    rounds: count('pairs of nodes', 200),
+    busy: count('cores that other work keeps busy meanwhile', 2, 0),
+    launcher: text('bin/quorate.js of another build, to see what that does', ownLauncher),
+  },
+  check: async ({ rounds, busy, launcher }, directory) => {
+    const isNamespaced = hasNamespaces()
+    if (!isNamespaced) progress('no process namespaces here (they need root): plain processes')
+    for (let core = 0; core < busy; core += 1) keepCoreBusy()
+    const wrong: string[] = []
+    for (let round = 1; round <= rounds; round += 1) {
+      const data = path.join(directory, `round-${round}`)
+      mkdirSync(data)
+      const faults = await startTwo({ data, launcher, isNamespaced })
+      if (faults.length === 0) removeWorkDirectory(data)
+      else wrong.push(`round ${round}: ${faults.join('; ')}`)
+      if (faults.length > 0) progress(wrong.at(-1) ?? '')
+      if (round % PROGRESS_ROUNDS === 0) progress(`${round} rounds, ${wrong.length} wrong`)
+    }
+    printLine(`${rounds} rounds of two first starts at the same moment, ${wrong.length} wrong`)
+    return wrong
+  },
+})
+
+interface Round {
+  /** The directory of both nodes. */
+  readonly data: string
+  readonly launcher: string
+  readonly isNamespaced: boolean
+}
+
+/** Starts a process that spins until this one ends. */
+function keepCoreBusy(): void {
+  const spinner = spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' })
+  // At the lowest priority a spinner takes only time that nothing else wants.
+  if (spinner.pid !== undefined) os.setPriority(spinner.pid, os.constants.priority.PRIORITY_LOW)
+  process.on('exit', () => spinner.kill('SIGKILL'))
+}
+
+/** Starts two nodes on one directory; returns what went wrong. */
+async function startTwo(round: Round): Promise<string[]> {
+  const ports = await freePorts(4)
+  const places = [ports.slice(0, 2), ports.slice(2)] as const
+  const [one, other] = places.map((place) => startNode(round, place)) as [
+    NamespacedProcess,
+    NamespacedProcess,
+  ]
+  try {
+    const first = await Promise.race([
+      one.ended.then((ended) => ({ ended, stayed: other, place: places[1] })),
+      other.ended.then((ended) => ({ ended, stayed: one, place: places[0] })),
+      sleep(DECIDED_WITHIN_MS, null, { ref: false }),
+    ])
+    if (first === null) return ['neither was refused']
+    const { ended, stayed, place } = first
+    const faults = /\(IN_USE\)/.test(ended.output) ? [] : [`one ended with ${lastLine(ended.output)}`]
+    return [...faults, ...(await expectKept(round, stayed, place))]
+  } finally {
+    await Promise.all([one.kill(), other.kill()])
+  }
+}
+
+/** Checks that the node that stayed takes a write, ends in order, and has the write when it is started again. */
+async function expectKept(
+  round: Round,
+  stayed: NamespacedProcess,
+  place: readonly number[],
+): Promise<string[]> {
+  const { data } = round
+  const written = await asked(stayed, place, (cache) => cache.set(KEY, data))
+  if (written instanceof Error) return [`the other does not serve: ${written.message}`]
+  const deleted = stayed.deletedFiles(data)
+  const faults = deleted.length === 0 ? [] : [`the other has lost ${deleted.length} open files`]
+  const { code, output } = await stayed.stop()
+  if (code !== 0) faults.push(`the other stopped with ${code}: ${lastLine(output)}`)
+  const restarted = startNode(round, place)
+  try {
+    const found = await asked(restarted, place, (cache) => cache.get(KEY))
+    if (found instanceof Error) faults.push(`it does not start again: ${found.message}`)
+    else if (found !== data) faults.push('THE ACKNOWLEDGED WRITE IS LOST')
+  } finally {
+    await restarted.kill()
+  }
+  return faults
+}
+
+/** Asks one node alone; returns its answer, or the error if the node ends or the client gives up. */
+async function asked<Result>(
+  node: NamespacedProcess,
+  [port]: readonly number[],
+  ask: (cache: Cache) => Promise<Result>,
+): Promise<Result | Error> {
+  const answer = async (): Promise<Result | Error> => {
+    try {
+      const cache = await connect(`127.0.0.1:${port}`, { timeout: DECIDED_WITHIN_MS })
+      try {
+        return await ask(cache)
+      } finally {
+        await cache.close()
+      }
+    } catch (error) {
+      return error instanceof Error ? error : new Error(String(error))
+    }
+  }
+  return Promise.race([answer(), node.ended.then(({ output }) => new Error(lastLine(output)))])
+}
+
+function startNode(
+  { data, launcher, isNamespaced }: Round,
+  [client, peer]: readonly number[],
+): NamespacedProcess {
+  const address = `127.0.0.1:${peer}`
+  const flags = ['--id', 'n1', '--data', data, '--shards', '1', '--bootstrap', `n1=${address}`]
+  const listen = ['--listen', `127.0.0.1:${client}`, '--peer-listen', address]
+  return new NamespacedProcess([process.execPath, launcher, 'serve', ...flags, ...listen], isNamespaced)
+}
+
+function lastLine(output: string): string {
+  return output.trimEnd().split('\n').at(-1) ?? ''
+}

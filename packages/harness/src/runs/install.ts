@@ -1,0 +1,131 @@
+// Tries the ways of installing and using the package `quorate` that need other packages of the
+// registry, or take long. package.system.test.ts tries what users do every day.
+import { mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { checkRun } from '../command/check-run.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { checkout, installInto, packPackage, runIn } from '../install/package.ts'
+import { writeTypeProjects } from '../install/type-projects.ts'
+import { UsageError } from '../process/refusal.ts'
+import { printLine } from '../process/report.ts'
+
+/** The commit that is checked out. */
+const FROM_GIT = `git+file://${checkout.replace(/\/$/, '')}`
+const PNPM = 'pnpm@12.21.0'
+/** From 6 on TypeScript does not look up types as Node 10 did, or only if `ignoreDeprecations` says so. */
+const COMPILERS = ['5.0', '5.2', '5.4', '5.9', '6.0', '7.0']
+
+const USE = `
+  const node = createNode({ name: 'n1', dataDirectory: 'data' })
+  await node.start()
+  const cache = await connect(node.endpoint, { timeout: 60_000 })
+  await cache.set('key', 'value')
+  const value = await cache.get('key')
+  await cache.close()
+  await node.stop()`
+
+/** Each way gets an empty folder and the packed file. A way that throws has failed. */
+const ways: Record<string, (folder: string, file: string) => Promise<void>> = {
+  'installed from git': async (folder) => {
+    await installInto(folder, FROM_GIT)
+    await use(folder)
+  },
+  'run from git, without a project': async (folder) => {
+    mkdirSync(folder)
+    expectText(
+      await runIn(folder, 'npx', '--yes', FROM_GIT, '--version'),
+      /^\d+\.\d+\.\d+-dev\+[\da-f]{7}\n$/,
+    )
+  },
+  'installed without the install scripts of what it needs': async (folder, file) => {
+    await installInto(folder, '--ignore-scripts', file)
+    await use(folder)
+  },
+  'installed by pnpm': async (folder, file) => {
+    mkdirSync(folder)
+    writeFileSync(path.join(folder, 'package.json'), '{}')
+    await runIn(folder, 'npx', '--yes', PNPM, 'add', '--ignore-scripts', file)
+    await use(folder)
+  },
+  'installed beside other versions of what it has adapters for': (folder, file) =>
+    installInto(folder, file, 'keyv@4', 'express-session@1.17', 'unstorage@1.10'),
+  'used in a test of Jest': async (folder, file) => {
+    await installInto(folder, file, 'jest@30')
+    const text = `const { connect } = require('quorate')
+      const { createNode } = require('quorate/node')
+      test('it', async () => {${USE}
+        expect(value).toBe('value')
+      }, 60_000)`
+    writeFileSync(path.join(folder, 'it.test.js'), text)
+    await runIn(folder, 'npx', 'jest')
+  },
+  'used in a test of Vitest': async (folder, file) => {
+    await installInto(folder, file, 'vitest@4')
+    const text = `import { connect } from 'quorate'
+      import { createNode } from 'quorate/node'
+      import { expect, test } from 'vitest'
+      test('it', async () => {${USE}
+        expect(value).toBe('value')
+      }, 60_000)`
+    writeFileSync(path.join(folder, 'it.test.js'), text)
+    await runIn(folder, 'npx', 'vitest', 'run')
+  },
+  'typed, with and without the types of Node': async (folder, file) => {
+    const compilers = COMPILERS.map((version) => `typescript-${version}@npm:typescript@${version}`)
+    await installInto(folder, file, '@types/node@20', ...compilers)
+    for (const version of COMPILERS) {
+      const projects = writeTypeProjects(path.join(folder, version), { types: [], skipDefaultLibCheck: true })
+      const known = Number(version) < 6 ? projects : projects.filter((name) => !name.endsWith('node10'))
+      // Checking the types of Node takes longer than all else, so only one project does it.
+      const beside = { types: ['node'], skipDefaultLibCheck: true }
+      const last = writeTypeProjects(path.join(folder, `${version}-node`), beside).slice(-1)
+      const compiler = path.join(folder, `node_modules/typescript-${version}/bin/tsc`)
+      await runIn(folder, process.execPath, compiler, '-b', ...known, ...last)
+    }
+  },
+}
+
+export const install: NamedRun = checkRun({
+  name: 'install',
+  about: 'the package from git, by pnpm, under Jest, Vitest and TypeScript 5.0 to 7; needs the registry',
+  flags: {},
+  operand: ['[part]', 'tries only the ways whose name contains this text'],
+  check: async (_, directory, [part = '']) => {
+    const chosen = Object.entries(ways).filter(([name]) => name.includes(part))
+    if (chosen.length === 0) throw new UsageError(`there are only: ${Object.keys(ways).join('; ')}`)
+    const file = await packPackage(directory)
+    const failures: string[] = []
+    for (const [name, way] of chosen) {
+      const startedMs = performance.now()
+      const failure = await way(path.join(directory, name.replaceAll(/\W+/g, '-')), file).then(
+        () => null,
+        textOf,
+      )
+      const took = `${((performance.now() - startedMs) / 1_000).toFixed(1)} s`
+      printLine(`${failure === null ? 'ok    ' : 'FAILED'} ${name} (${took})`)
+      if (failure !== null) failures.push(`${name}: ${failure}`)
+    }
+    return failures
+  },
+})
+
+async function use(folder: string): Promise<void> {
+  const text = `import { connect } from 'quorate'
+    import { createNode } from 'quorate/node'
+    ${USE}
+    console.log(value)`
+  writeFileSync(path.join(folder, 'program.mjs'), text)
+  expectText(await runIn(folder, process.execPath, 'program.mjs'), /^value\n$/)
+}
+
+function expectText(text: string, pattern: RegExp): void {
+  if (!pattern.test(text)) throw new Error(`${JSON.stringify(text)} is not as expected`)
+}
+
+/**
+ * Returns the message and the standard output of a failed command: tools explain failures there, and the message has only standard error.
+ */
+function textOf(error: unknown): string {
+  const message = error instanceof Error ? error.message : String(error)
+  return error instanceof Error && 'stdout' in error ? `${message}\n${String(error.stdout)}` : message
+}

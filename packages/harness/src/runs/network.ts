@@ -1,0 +1,85 @@
+// Hurts the link between this process and an echo on a machine in each way, and prints what that did to a connection.
+import { once } from 'node:events'
+import { connect } from 'node:net'
+import { checkRun } from '../command/check-run.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import type { RealLab } from '../lab/real-lab.ts'
+import { CLIENTS, type Impairment } from '../lab/network.ts'
+import { bothWays } from '../lab/network-links.ts'
+import { openLab } from '../lab/open-lab.ts'
+import { printLine } from '../process/report.ts'
+
+/** What is sent there and back. */
+const BYTES = 100_000
+const ANSWER_MS_MAX = 5_000
+const CUT_ANSWER_MS_MAX = 300
+const ECHO = `require('node:net').createServer((socket) => socket.on('error', () => {}).pipe(socket))`
+
+const impairments: Readonly<Record<string, Impairment>> = {
+  nothing: {},
+  drop: { cut: 'drop' },
+  reject: { cut: 'reject' },
+  loss: { loss: 0.05 },
+  resets: { resets: 1 },
+  delay: { delayMs: 100, jitterMs: 20 },
+  bandwidth: { bytesPerSecond: 200_000 },
+  healed: {},
+}
+
+export const networkFaults: NamedRun = checkRun({
+  name: 'network',
+  about: 'one connection through each fault of the network, with its time and what the fault has met',
+  flags: {},
+  packages: { nftables: 'nft', socat: 'socat' },
+  network: 'machines',
+  check: async (_, directory) => {
+    const lab = await openLab({ nodes: 1, ports: ['echo'], directory, needsImages: false })
+    try {
+      await hurt(lab)
+    } finally {
+      await lab.dispose()
+    }
+    return []
+  },
+})
+
+async function hurt({ machines, network }: RealLab): Promise<void> {
+  const [machine] = machines
+  if (machine === undefined) return
+  const [host = '', port = ''] = machine.address('echo').listen.split(':')
+  const program = `${ECHO}.listen(${port}, '${host}')`
+  machine.install({ program: process.execPath, arguments: ['-e', program] })
+  machine.start()
+  while ((await exchange(host, Number(port), ANSWER_MS_MAX)) === 'ECONNREFUSED');
+  for (const [name, impairment] of Object.entries(impairments)) {
+    const impaired = await network.impair(bothWays([{ from: CLIENTS, to: machine.name }]), impairment)
+    const timeoutMs = impairment.cut === 'drop' ? CUT_ANSWER_MS_MAX : ANSWER_MS_MAX
+    let seen = await exchange(host, Number(port), timeoutMs)
+    let met = await impaired.met()
+    // Chance may have spared the few packets of one exchange.
+    while (met === null && Object.keys(impairment).length > 0) {
+      seen = await exchange(host, Number(port), timeoutMs)
+      met = await impaired.met()
+    }
+    printLine(`${name}: ${seen} (${met ?? 'nothing met'})`)
+    await impaired.end()
+  }
+}
+
+/** Resolves with how long the bytes took there and back, or with why they did not come. */
+async function exchange(host: string, port: number, timeoutMs: number): Promise<string> {
+  const fromMs = performance.now()
+  const socket = connect(port, host).setTimeout(timeoutMs, () => socket.destroy(new Error('no answer')))
+  let received = 0
+  socket.on('data', ({ length }) => {
+    received += length
+    if (received === BYTES) socket.end()
+  })
+  socket.write(Buffer.alloc(BYTES))
+  try {
+    await once(socket, 'close')
+    return `${(performance.now() - fromMs).toFixed(0)} ms`
+  } catch (error) {
+    return error instanceof Error && 'code' in error ? String(error.code) : 'no answer'
+  }
+}

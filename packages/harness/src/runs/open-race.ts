@@ -1,0 +1,106 @@
+// Two processes open one blank data directory at the same moment, again and again, each in a process namespace
+// of its own. This is much faster than with whole nodes (first-start.ts), and the two opens are closer together. One process
+// must get the directory, the other must be refused and change nothing. What the first has synced must be there when the other
+// opens the directory after it.
+import { createHash } from 'node:crypto'
+import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { checkRun } from '../command/check-run.ts'
+import { count } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { hasNamespaces, NamespacedProcess } from '../process/own-namespace.ts'
+import { printLine, progress } from '../process/report.ts'
+import { removeWorkDirectory } from '../process/work-directory.ts'
+
+const ANSWER_WITHIN_MS = 60_000
+/** The moment is so far ahead that both processes have read the command by then, and wait for it without a timer. */
+const AHEAD_MS = 20
+const OPENER = fileURLToPath(new URL('open-race-opener.js', import.meta.url))
+
+export const openRace: NamedRun = checkRun({
+  name: 'open-race',
+  about: 'as first-start, for storage alone and ten times as fast; the refused one must change nothing',
+  flags: { rounds: count('directories', 200) },
+  check: async ({ rounds }, directory) => {
+    const isNamespaced = hasNamespaces()
+    if (!isNamespaced) progress('no process namespaces here (they need root): plain processes')
+    const openers = [0, 1].map(
+      () => new Opener(new NamespacedProcess([process.execPath, OPENER], isNamespaced)),
+    )
+    const wrong: string[] = []
+    for (let round = 1; round <= rounds; round += 1) {
+      const data = path.join(directory, `round-${round}`)
+      mkdirSync(data)
+      const faults = await race(data, openers)
+      if (faults.length === 0) removeWorkDirectory(data)
+      else wrong.push(`round ${round}: ${faults.join('; ')}`)
+    }
+    printLine(`${rounds} directories opened by two at the same moment, ${wrong.length} wrong`)
+    return wrong
+  },
+})
+
+/** Lets both open one directory; returns what went wrong. */
+async function race(data: string, openers: readonly Opener[]): Promise<string[]> {
+  const moment = Date.now() + AHEAD_MS
+  const answers = await Promise.all(openers.map((opener) => opener.ask(`open ${moment} ${data}`)))
+  const winner = openers[answers.indexOf('open 0')]
+  const loser = openers[answers.indexOf('IN_USE')]
+  const faults: string[] = []
+  if (winner === undefined || loser === undefined) faults.push(`both answered: ${answers.join(', ')}`)
+  else {
+    const deleted = winner.process.deletedFiles(data)
+    if (deleted.length > 0) faults.push(`open files were deleted: ${deleted.join(', ')}`)
+    const written = await winner.ask('write')
+    const before = contentOf(data)
+    const refused = await loser.ask(`open 0 ${data}`)
+    const after = contentOf(data)
+    const changed = [...before, ...after].filter((file) => !(before.includes(file) && after.includes(file)))
+    if (refused !== 'IN_USE') faults.push(`a later start was answered ${refused}`)
+    if (changed.length > 0) faults.push(`a refused start changed ${changed.join(', ')}`)
+    await winner.ask('close')
+    const found = await loser.ask(`open 0 ${data}`)
+    if (written !== 'written' || found !== 'open 7') faults.push(`${written}, and then there was: ${found}`)
+  }
+  await Promise.all(openers.map((opener) => opener.ask('close')))
+  return faults
+}
+
+/** Returns every file with its inode and a hash of its content. Leaves out the log, to which the holder may be writing. */
+function contentOf(directory: string): string[] {
+  const names = readdirSync(directory, { recursive: true, encoding: 'utf8' })
+  return names
+    .filter((name) => !name.startsWith('log'))
+    .map((name) => {
+      const file = path.join(directory, name)
+      const stats = statSync(file)
+      const hash = stats.isFile() ? createHash('sha256').update(readFileSync(file)).digest('hex') : ''
+      return `${name} ${stats.ino} ${hash}`
+    })
+}
+
+class Opener {
+  readonly process: NamespacedProcess
+  #heard = 0
+
+  constructor(opener: NamespacedProcess) {
+    this.process = opener
+  }
+
+  /** Sends a line and returns the line that answers it. */
+  async ask(line: string): Promise<string> {
+    this.process.write(line)
+    for (;;) {
+      const lines = this.process.output.split('\n')
+      const answer = lines.length > this.#heard + 1 ? lines[this.#heard] : undefined
+      if (answer !== undefined) {
+        this.#heard += 1
+        return answer
+      }
+      const isLate = await Promise.race([this.process.wrote(), sleep(ANSWER_WITHIN_MS, true, { ref: false })])
+      if (isLate === true) throw new Error(`no answer to "${line}": ${this.process.output}`)
+    }
+  }
+}

@@ -1,0 +1,26 @@
+// Sends the commands of packages/redis/suite/answers.txt to redis-server and writes down what it answers.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { checkRun } from '../command/check-run.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { redisPackage, startRedisServer } from '../answers/redis-server.ts'
+import { answersFile, replay } from '../answers/transcript.ts'
+import { printLine } from '../process/report.ts'
+
+export const redisAnswers: NamedRun = checkRun({
+  name: 'redis-answers',
+  about: 'writes down what redis-server answers to the commands of packages/redis/suite/answers.txt',
+  flags: {},
+  packages: redisPackage,
+  check: async () => {
+    const server = await startRedisServer()
+    try {
+      const before = readFileSync(answersFile, 'utf8')
+      const table = await replay(before, server.port, 'redis')
+      writeFileSync(answersFile, table)
+      printLine(table === before ? 'redis-server answers as the table says' : `written: ${answersFile}`)
+    } finally {
+      server.stop()
+    }
+    return []
+  },
+})

@@ -1,0 +1,79 @@
+// Runs the tests that Redis has for its own server against a node, but for those that packages/redis/suite/skip.txt names.
+import { spawn } from 'node:child_process'
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { stripVTControlCharacters } from 'node:util'
+import { checkRun } from '../command/check-run.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { freePorts } from '../process/free-ports.ts'
+import { UsageError } from '../process/refusal.ts'
+import { printLine } from '../process/report.ts'
+import { QuorateCluster } from '../store/quorate-cluster.ts'
+
+const FILES = ['type/string', 'type/incr', 'expire', 'keyspace', 'protocol', 'scan', 'quit', 'multi']
+/** What needs a switch of Redis's own, a replica, or its files. */
+const TAGS = '-needs:debug -slow -needs:repl -needs:save -needs:config-maxmemory'
+const SERVED_TIMEOUT_MS = 30_000
+/** A test that hangs keeps the others from being counted. */
+const FILE_TIMEOUT_MS = 120_000
+const skipFile = fileURLToPath(new URL('../../../redis/suite/skip.txt', import.meta.url))
+
+interface Counts {
+  passed: number
+  readonly failed: string[]
+}
+
+export const redisSuite: NamedRun = checkRun({
+  name: 'redis-suite',
+  about: 'the tests that Redis has for its own server, against a node',
+  flags: {},
+  operand: ['[dir]', 'the source of Redis 7.0.15, as `apt-get source redis` brings it (default: .)'],
+  check: async (_, directory, [given = '.']) => {
+    const source = path.resolve(given)
+    if (!existsSync(path.join(source, 'runtest')))
+      throw new UsageError(`${source} has no runtest: give the source of Redis 7.0.15`)
+    const [port = 0] = await freePorts(1)
+    const cluster = await QuorateCluster.open({
+      nodes: 1,
+      shards: 1,
+      directory,
+      flags: { redis: `127.0.0.1:${port}` },
+    })
+    await cluster.start(SERVED_TIMEOUT_MS)
+    const all: Counts = { passed: 0, failed: [] }
+    for (const file of FILES) {
+      // One file after the other: the tests of two files would meet in one database.
+      const { passed, failed } = await runFile(source, `unit/${file}`, port)
+      printLine(`${file}: ${passed} passed, ${failed.length} failed`)
+      all.passed += passed
+      all.failed.push(...failed)
+    }
+    await cluster.stop()
+    printLine(`${all.passed} passed, ${all.failed.length} failed`)
+    return all.failed
+  },
+})
+
+function runFile(source: string, file: string, port: number): Promise<Counts> {
+  const options = ['--host', '127.0.0.1', '--port', String(port), '--clients', '1', '--durable']
+  const limits = ['--ignore-encoding', '--ignore-digest', '--tags', TAGS, '--skipfile', skipFile]
+  const child = spawn(path.join(source, 'runtest'), [...options, '--single', file, ...limits], {
+    cwd: source,
+    stdio: ['ignore', 'pipe', 'inherit'],
+    timeout: FILE_TIMEOUT_MS,
+  })
+  let output = ''
+  child.stdout.on('data', (text: Buffer) => (output += text.toString()))
+  return new Promise((resolve) => {
+    child.on('close', (code) => {
+      const text = stripVTControlCharacters(output)
+      const passed = text.match(/^\[ok\]:/gm)?.length ?? 0
+      const failed = [...text.matchAll(/^\[(?:err|exception)\]: (.*)/gm)].map(([, what = '']) => what)
+      // A file that did not come to its end has proved nothing.
+      if ((code !== 0 || passed === 0) && failed.length === 0)
+        failed.push(`${file} ended with ${code ?? 'a signal'}`)
+      resolve({ passed, failed })
+    })
+  })
+}

@@ -1,0 +1,37 @@
+// The runs that have a name: `quorate-harness run NAME`.
+import type { NamedRun } from '../command/named-run.ts'
+import { backup } from './backup.ts'
+import { browser } from './browser.ts'
+import { simulatedDrain } from './drain.ts'
+import { elastic } from './elastic.ts'
+import { eviction } from './eviction.ts'
+import { firstGet } from './first-get.ts'
+import { firstStart } from './first-start.ts'
+import { install } from './install.ts'
+import { sharedMachines } from './machines.ts'
+import { networkFaults } from './network.ts'
+import { openRace } from './open-race.ts'
+import { presets } from './presets.ts'
+import { redisAnswers } from './redis-answers.ts'
+import { redisSuite } from './redis-suite.ts'
+import { shardChanges } from './shards.ts'
+import { upgrade } from './upgrade.ts'
+
+/** Trials whose steps a script gives. */
+const scripted = [elastic, shardChanges, upgrade, eviction, backup]
+
+/** Runs that are no trial. */
+const checks = [
+  firstStart,
+  openRace,
+  networkFaults,
+  sharedMachines,
+  browser,
+  install,
+  firstGet,
+  redisAnswers,
+  redisSuite,
+  simulatedDrain,
+]
+
+export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks]

@@ -1,0 +1,50 @@
+// Changes the shards of a cluster under load, and waits until that is done.
+import { type Cache, QuorateError } from '@quorate/client'
+import type { ShardChange, SlotsView } from '@quorate/protocol'
+import { setTimeout as sleep } from 'node:timers/promises'
+
+const STEP_TIMEOUT_MS = 300_000
+const LOOK_MS = 250
+
+/** Orders a change, and resolves when no slot is left to move. */
+export async function settleShards(cache: Cache, change: ShardChange): Promise<void> {
+  const endMs = performance.now() + STEP_TIMEOUT_MS
+  await order(cache, change, endMs)
+  for (;;) {
+    const slots = await cache.admin.view().then((view) => view.slots, ifKilled)
+    if (slots != null && isSettled(slots)) return
+    if (performance.now() > endMs)
+      throw new Error(`slots still move after ${STEP_TIMEOUT_MS} ms: ${JSON.stringify(slots)}`)
+    await sleep(LOOK_MS)
+  }
+}
+
+/** Orders a change once, whatever happens to the nodes that are asked: if an order was carried out, its basis is stale. */
+async function order(cache: Cache, change: ShardChange, endMs: number): Promise<void> {
+  const view = await cache.admin.view().catch(ifKilled)
+  if (view === null) return again()
+  for (let isRepeated = false; ; isRepeated = true) {
+    try {
+      await cache.admin.apply({ shards: change }, { basis: view.basis })
+      return
+    } catch (error) {
+      if (!(error instanceof QuorateError)) throw error
+      if (error.code === 'STALE') return isRepeated ? undefined : again()
+      if (performance.now() > endMs) throw error
+      await sleep(LOOK_MS)
+    }
+  }
+  async function again(): Promise<void> {
+    await sleep(LOOK_MS)
+    return order(cache, change, endMs)
+  }
+}
+
+/** A node that is killed answers nothing, and the next one is asked in a moment. */
+export function ifKilled(error: unknown): null {
+  if (error instanceof QuorateError) return null
+  throw error
+}
+
+const isSettled = ({ left, underWay, shards }: SlotsView): boolean =>
+  left === 0 && underWay.length === 0 && shards.every(({ state }) => state !== 'planned')

@@ -1,0 +1,99 @@
+// Shards come and go under load, and slots move between them. No operation may fail, and no acknowledged write be lost.
+import { type Cache, connect } from '@quorate/client'
+import { META_GROUP, type ShardChange } from '@quorate/protocol'
+import { readFileSync } from 'node:fs'
+import { amount, count } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { scriptedRun } from '../command/scripted-run.ts'
+import { startKeyed } from '../workload/keyed.ts'
+import { printLine } from '../process/report.ts'
+import type { QuorateCluster } from '../store/quorate-cluster.ts'
+import { steadyShape } from '../workload/plan.ts'
+import { RandomKills, type Victim, type Victims } from './random-kills.ts'
+import { ifKilled, settleShards } from './settle-shards.ts'
+
+const VIEW_TIMEOUT_MS = 1_000
+
+export const shardChanges: NamedRun = scriptedRun({
+  name: 'shards',
+  about: 'shards come and go under load, and slots move',
+  flags: {
+    shards: count('shards with which the cluster is founded', 8),
+    clients: count('clients that work meanwhile', 64),
+    calm: amount('seconds of load before the first step, for comparison', 10),
+    killEvery: amount(
+      'seconds between two kills, of the leaders of a source, a target and the meta group in turn; 0 = none',
+      0,
+    ),
+  },
+  scenario: ({ shards, clients, calm, killEvery }) => ({
+    nodes: 3,
+    shards,
+    clients,
+    start: async (context, cluster) => ({
+      ...(await startKeyed(context, 'shards', steadyShape)),
+      play: async (steps) => {
+        const admin = await connect(cluster.endpoints)
+        await steps.calm(calm)
+        const movers = new Movers(cluster, admin)
+        const kills = new RandomKills(cluster.machines, steps, context.random, killEvery * 1_000, movers)
+        for (const [what, changes] of plan(shards))
+          await steps.run(what, [], async () => {
+            for (const change of changes) await settleShards(admin, change)
+          })
+        await kills.stop()
+        await admin.close()
+        printLine(`a slot stood still for up to ${longestPauseMs(cluster)} ms`)
+      },
+    }),
+  }),
+})
+
+/** Ids go on where the cluster was founded. */
+const plan = (founded: number): readonly (readonly [string, readonly ShardChange[]])[] => [
+  ['four shards come', [{ do: 'add', count: 4 }]],
+  [
+    'two go',
+    [
+      { do: 'remove', shard: 1 },
+      { do: 'remove', shard: founded + 2 },
+    ],
+  ],
+  ['one is split', [{ do: 'split', shard: 2 }]],
+  ['two become one', [{ do: 'merge', shard: 3, into: 4 }]],
+]
+
+/** Reads from the nodes' logs how long slots stood still while they moved. */
+function longestPauseMs({ machines }: QuorateCluster): number {
+  const logs = machines.map(({ logFile }) => readFileSync(logFile, 'utf8')).join('\n')
+  return Math.max(0, ...[...logs.matchAll(/"slots_moved".*"pauseMs":(\d+)/g)].map(([, ms]) => Number(ms)))
+}
+
+const parts = ['source', 'target', 'meta'] as const
+
+/** The nodes that take part while slots move, each in its turn: those that lead the source, the target and the meta group. */
+class Movers implements Victims {
+  readonly #cluster: QuorateCluster
+  readonly #admin: Cache
+  #turn = 0
+
+  constructor(cluster: QuorateCluster, admin: Cache) {
+    this.#cluster = cluster
+    this.#admin = admin
+  }
+
+  /** Resolves with null while no slot moves or nobody leads the group. */
+  async next(): Promise<Victim | null> {
+    const view = await this.#admin.admin.view({ timeout: VIEW_TIMEOUT_MS }).catch(ifKilled)
+    const [move] = view?.slots?.underWay ?? []
+    if (move === undefined) return null
+    const part = parts[this.#turn % parts.length] ?? 'meta'
+    const group = { source: move.from, target: move.to, meta: META_GROUP }[part]
+    const leader = (await this.#cluster.statuses()).find(({ shards }) =>
+      shards.some((one) => one.group === group && one.role === 'leader'),
+    )
+    if (leader === undefined) return null
+    this.#turn += 1
+    return { node: leader.id, part }
+  }
+}

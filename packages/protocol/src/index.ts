@@ -40,6 +40,7 @@ export {
   areServed,
   type HealthCheck,
   healthCheck,
+  type GroupHealth,
   judgeGroups,
   replicaCheck,
   type ReplicaStanding,

@@ -1,6 +1,7 @@
 // The nodes of Quorate on the machines of a lab, and what an observer outside can ask of them.
 import type { ConnectOptions } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
+import { areServed } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import { openPlainLab } from '../lab/open-lab.ts'
@@ -129,13 +130,8 @@ export class QuorateCluster {
   }
 
   #isServed(statuses: readonly NodeStatus[]): boolean {
-    if (statuses.length < this.founders.length) return false
-    const led = new Set(
-      statuses.flatMap(({ shards }) =>
-        shards.filter(({ role, servesReads }) => role === 'leader' && servesReads).map(({ group }) => group),
-      ),
-    )
-    return Array.from({ length: this.shards + 1 }, (_, group) => group).every((group) => led.has(group))
+    const groups = Array.from({ length: this.shards + 1 }, (_, group) => group)
+    return statuses.length >= this.founders.length && areServed(statuses, groups)
   }
 
   /** Describes each founder that does not run. */

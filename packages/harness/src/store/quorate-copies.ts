@@ -1,15 +1,12 @@
 // What the statuses of a Quorate cluster say of its copies.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
-
-const replicasOf = (statuses: readonly NodeStatus[]): ShardStatus[] =>
-  statuses.flatMap(({ shards }) => shards)
+import { type GroupHealth, judgeGroups } from '@quorate/protocol'
 
 /** Returns whether all nodes answer, and all replicas of each group are at the same index. */
 export function isSettled(statuses: readonly NodeStatus[], nodes: number): boolean {
-  const indexes = new Map<number, Set<number>>()
-  for (const { group, appliedIndex } of replicasOf(statuses))
-    indexes.set(group, (indexes.get(group) ?? new Set()).add(appliedIndex))
-  return statuses.length === nodes && [...indexes.values()].every(({ size }) => size === 1)
+  const isLevel = ({ replicas }: GroupHealth<ShardStatus>): boolean =>
+    new Set(replicas.map(({ appliedIndex }) => appliedIndex)).size === 1
+  return statuses.length === nodes && judgeGroups(statuses).every(isLevel)
 }
 
 /** Watches until each replica has what was committed at the first look, while more is written. */
@@ -19,15 +16,11 @@ export class CatchingUp {
 
   /** Returns true once all nodes answer, and every group has its members, all live, with what is wanted of them. */
   isDone(statuses: readonly NodeStatus[], nodes: number): boolean {
-    const replicas = replicasOf(statuses)
-    const groups = new Set(replicas.map(({ group }) => group))
-    return statuses.length === nodes && [...groups].every((group) => this.#isWhole(group, replicas))
+    return statuses.length === nodes && judgeGroups(statuses).every((group) => this.#isWhole(group))
   }
 
-  #isWhole(group: number, all: readonly ShardStatus[]): boolean {
-    const replicas = all.filter((one) => one.group === group)
-    const leader = replicas.find(({ role, servesReads }) => role === 'leader' && servesReads)
-    if (leader === undefined) return false
+  #isWhole({ group, leader, replicas }: GroupHealth<ShardStatus>): boolean {
+    if (leader === null) return false
     const wanted = this.#wanted.get(group) ?? leader.commitIndex
     this.#wanted.set(group, wanted)
     const live = replicas.filter(({ state, appliedIndex }) => state === 'live' && appliedIndex >= wanted)

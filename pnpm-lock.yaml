@@ -195,6 +195,9 @@ importers:
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
+      '@quorate/harness':
+        specifier: workspace:*
+        version: link:../harness
       ioredis:
         specifier: 'catalog:'
         version: 6.2.0(supports-color@7.2.0)

@@ -2,12 +2,18 @@
 import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { loadKinds, type SystemName, systemNames, type Work } from './measurement.ts'
+import { type Build, buildIn } from './quorate/build.ts'
 
 /** One Quorate is enough: the idle servers of others would take a little from all. */
-const usual = systemNames.filter((name) => !name.startsWith('quorate-'))
+const usual: readonly string[] = systemNames.filter((name) => !name.startsWith('quorate-'))
+const USUAL_LINES = 'write-1,write-256,write-1024,read-1,lease-1,read-256'
+/** Two builds are compared under full load, where the CPU time is that of operations and not that of waiting. */
+const BASELINE_LINES = 'write-256,read-256'
 
 export interface BenchOptions {
   readonly systems: readonly SystemName[]
+  /** The build that is measured in turns with this one, as the system `baseline`. */
+  readonly against: Build | undefined
   readonly works: readonly Work[]
   readonly runs: number
   readonly measuredMs: number
@@ -44,8 +50,9 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      systems: { type: 'string', default: usual.join(',') },
-      lines: { type: 'string', default: 'write-1,write-256,write-1024,read-1,lease-1,read-256' },
+      systems: { type: 'string' },
+      against: { type: 'string' },
+      lines: { type: 'string' },
       runs: { type: 'string', default: '5' },
       seconds: { type: 'string', default: '4' },
       warm: { type: 'string', default: '1' },
@@ -54,7 +61,7 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
       value: { type: 'string', default: '128' },
       shards: { type: 'string', default: '8' },
       seed: { type: 'string', default: '1' },
-      kills: { type: 'string', default: '6' },
+      kills: { type: 'string' },
       json: { type: 'string' },
       directory: { type: 'string' },
       profile: { type: 'string' },
@@ -68,9 +75,13 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
       'move-keys': { type: 'string', default: '1000000' },
     },
   })
+  const { against } = values
+  if (against !== undefined && (values.systems !== undefined || values.scale))
+    throw new Error('--against compares two builds of Quorate, and goes with neither --systems nor --scale')
   return {
-    systems: list(values.systems).map(systemNamed),
-    works: list(values.lines).map(workNamed),
+    systems: against === undefined ? systemsNamed(values.systems) : ['quorate', 'baseline'],
+    against: against === undefined ? undefined : buildIn(against),
+    works: list(values.lines ?? (against === undefined ? USUAL_LINES : BASELINE_LINES)).map(workNamed),
     runs: whole('runs', values.runs, 1),
     measuredMs: milliseconds('seconds', values.seconds),
     warmMs: milliseconds('warm', values.warm),
@@ -79,7 +90,7 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
     valueBytes: whole('value', values.value, 1),
     shards: whole('shards', values.shards, 1),
     seed: whole('seed', values.seed, 0),
-    kills: whole('kills', values.kills, 0),
+    kills: whole('kills', values.kills ?? (against === undefined ? '6' : '0'), 0),
     json: values.json,
     directory: values.directory,
     profile: values.profile,
@@ -98,10 +109,11 @@ function list(text: string): string[] {
   return text.split(',').filter((item) => item !== '')
 }
 
-function systemNamed(name: string): SystemName {
-  const known = systemNames.find((one) => one === name)
-  if (known === undefined) throw new Error(`--systems knows ${systemNames.join(', ')}, not ${name}`)
-  return known
+function systemsNamed(text: string | undefined): SystemName[] {
+  const names = text === undefined ? usual : list(text)
+  const unknown = names.find((name) => !systemNames.some((known) => known === name))
+  if (unknown !== undefined) throw new Error(`--systems knows ${systemNames.join(', ')}, not ${unknown}`)
+  return systemNames.filter((known) => names.includes(known))
 }
 
 function workNamed(name: string): Work {

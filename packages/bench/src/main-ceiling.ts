@@ -1,9 +1,8 @@
 // `main-ceiling` is one server of the ceiling: a ruler that shows what this machine allows without consensus, and no store. The
 // leader passes batches of the client's operations to two followers. Each server makes one synced write per batch, and the client
 // has its answer when a majority has done so. The state is a `Map`. There are no terms, no elections, no recovery and no
-// confirmed reads. Arguments: a file, then for the leader the followers' ports.
+// confirmed reads. Arguments: its own address, then for the leader those of the followers.
 import { once } from 'node:events'
-import type { AddressInfo } from 'node:net'
 import process from 'node:process'
 import { WebSocket, WebSocketServer } from 'ws'
 import { openSyncedFile } from './ceiling/synced-file.ts'
@@ -25,8 +24,8 @@ interface Asked {
   readonly operation: CeilingOperation
 }
 
-const [file = '', ...followerPorts] = process.argv.slice(2)
-const append = openSyncedFile(file)
+const [ownAddress, ...followerAddresses] = process.argv.slice(2)
+const append = openSyncedFile('log')
 const state = new Map<string, Uint8Array | undefined>()
 
 function follow(socket: WebSocket, data: Uint8Array): void {
@@ -37,8 +36,8 @@ function follow(socket: WebSocket, data: Uint8Array): void {
   })
 }
 
-async function lead(ports: readonly string[]): Promise<(socket: WebSocket, data: Uint8Array) => void> {
-  const followers = ports.map((port) => new WebSocket(`ws://127.0.0.1:${port}`, socketOptions))
+async function lead(addresses: readonly string[]): Promise<(socket: WebSocket, data: Uint8Array) => void> {
+  const followers = addresses.map((address) => new WebSocket(`ws://${address}`, socketOptions))
   await Promise.all(followers.map((follower) => once(follower, 'open')))
   const inFlight = new Map<number, { copies: number; readonly asked: readonly Asked[] }>()
   let waiting: Asked[] = []
@@ -88,9 +87,7 @@ function answer(asked: readonly Asked[]): void {
   for (const [socket, ids] of bySocket) socket.send(pack(ids))
 }
 
-const serve = followerPorts.length === 0 ? follow : await lead(followerPorts)
-const server = new WebSocketServer({ host: '127.0.0.1', port: 0, ...socketOptions })
+const serve = followerAddresses.length === 0 ? follow : await lead(followerAddresses)
+const { hostname, port } = new URL(`ws://${ownAddress}`)
+const server = new WebSocketServer({ host: hostname, port: Number(port), ...socketOptions })
 server.on('connection', (socket) => socket.on('message', (data: Uint8Array) => serve(socket, data)))
-await once(server, 'listening')
-process.on('disconnect', () => process.exit(0))
-process.send?.((server.address() as AddressInfo).port)

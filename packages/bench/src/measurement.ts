@@ -10,7 +10,8 @@ export const systemNames = [
   'redis',
   'redis-benchmark',
 ] as const
-export type SystemName = (typeof systemNames)[number]
+/** `baseline` is the build that `--against` names. */
+export type SystemName = (typeof systemNames)[number] | 'baseline'
 
 /**
  * A `read` is linearizable, except at the ceiling, which confirms nothing. A `lease` read is one that Quorate's leader answers by its lease;
@@ -25,6 +26,17 @@ export interface Work {
   readonly outstanding: number
 }
 
+export interface LoadTask extends Work {
+  /** The number of the run, from 1; 0 for a load whose result is thrown away. */
+  readonly run: number
+  readonly keys: number
+  readonly valueBytes: number
+  /** How long the load runs before the measured time. */
+  readonly warmMs: number
+  readonly measuredMs: number
+  readonly seed: number
+}
+
 export interface LoadResult {
   readonly perSecond: number
   readonly p50Ms: number
@@ -33,11 +45,15 @@ export interface LoadResult {
   readonly failed: number
 }
 
-/**
- * Figures from inside Quorate's servers. What they wrote counts over the whole load, and all else over the measured time. Lists
- * have one number per server.
- */
-export interface ServerFigures {
+/** Figures from inside Quorate's servers and its client. */
+export interface ServerFigures extends WrittenFigures, BusyFigures {
+  /** CPU time of the client's process per operation, in microseconds. */
+  readonly clientCpuUs: number
+  readonly clientLoopUtilization: number
+}
+
+/** What the servers wrote, over the whole load. */
+export interface WrittenFigures {
   /** Operations of the whole cluster per sync of one node (mean of the nodes); null for reads. */
   readonly operationsPerSync: number | null
   readonly operationsPerEntry: number | null
@@ -50,22 +66,21 @@ export interface ServerFigures {
    * own. Null for reads, and where nobody tells.
    */
   readonly diskBytesPerUserByte: number | null
+}
+
+/** How busy the servers were, over the measured time. Lists have one number per server. */
+export interface BusyFigures {
   readonly eventLoopUtilization: readonly number[]
   /** Shares of one core. */
   readonly cpu: readonly number[]
-  /** CPU time of the client's process per operation, in microseconds. */
-  readonly clientCpuUs: number
-  readonly clientLoopUtilization: number
   readonly gcShare: readonly number[]
   readonly gcMaxMs: number
   readonly residentMiB: readonly number[]
 }
 
-/** The figures that a system itself gives of one run. */
-export interface SystemRun extends LoadResult {
+/** One run of a load on a system. */
+export interface Measurement extends Work, LoadResult {
   readonly system: SystemName
-  readonly kind: LoadKind
-  readonly outstanding: number
   /** The number of the run, from 1. */
   readonly run: number
   /** How many shards each server leads. For etcd and the ceiling it is the one group that they have. */
@@ -73,9 +88,6 @@ export interface SystemRun extends LoadResult {
   readonly shards: number
   readonly keys: number
   readonly servers: ServerFigures | null
-}
-
-export interface Measurement extends SystemRun {
   /** Share of all CPUs in use just before the run, while every system was idle; null where there is no /proc. */
   readonly foreignCpu: number | null
   /**
@@ -94,16 +106,9 @@ export interface ScalarMeasurement {
   readonly [figure: string]: number | string | readonly number[]
 }
 
+/** Returns the middle number, or the mean of the two in the middle. NaN if there are no numbers. */
 export function median(numbers: readonly number[]): number {
-  return quantile(numbers, 0.5)
-}
-
-/** Returns the number of the nearest rank; a median between two numbers is their mean. NaN if there are no numbers. */
-export function quantile(numbers: readonly number[], share: number): number {
   const sorted = numbers.toSorted((left, right) => left - right)
-  if (share === 0.5 && sorted.length > 0 && sorted.length % 2 === 0) {
-    const half = sorted.length / 2
-    return ((sorted[half - 1] ?? Number.NaN) + (sorted[half] ?? Number.NaN)) / 2
-  }
-  return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? Number.NaN
+  const middle = (sorted.length - 1) / 2
+  return ((sorted[Math.floor(middle)] ?? Number.NaN) + (sorted[Math.ceil(middle)] ?? Number.NaN)) / 2
 }

@@ -1,30 +1,79 @@
-// A system under measurement, as the benchmark sees it: three servers, and something that loads them.
-import type { ChildProcess } from 'node:child_process'
-import type { SystemName, SystemRun, Work } from './measurement.ts'
-
-export interface LoadSettings {
-  readonly keys: number
-  readonly valueBytes: number
-  readonly warmMs: number
-  readonly measuredMs: number
-  readonly seed: number
-}
+// A system under measurement: its servers on the machines of a lab, and a client that loads them. Every system is measured in the
+// same way, by the functions here.
+import type { Machine } from '@quorate/harness'
+import type { BenchOptions } from './arguments.ts'
+import { cpuMsOf, foreignCpu } from './host.ts'
+import type { LoadResult, LoadTask, Measurement, ServerFigures, SystemName, Work } from './measurement.ts'
 
 export interface System {
   readonly name: SystemName
   /** The version of the software, for the report. */
   readonly version: string
-  serverPids(): number[]
-  measure(work: Work, run: number): Promise<SystemRun>
+  readonly machines: readonly Machine[]
+  /** Loads the servers, which are at rest before and afterwards. */
+  load(task: LoadTask): Promise<Loaded>
   stop(): Promise<void>
 }
 
-/** Returns the ids of child processes, by which their CPU time can be read. */
-export function pidsOf(children: readonly ChildProcess[]): number[] {
-  return children.flatMap(({ pid }) => pid ?? [])
+export interface Loaded {
+  readonly result: LoadResult
+  /** How many operations succeeded in all, also before and after the measured time. */
+  readonly operations: number
+  readonly leaders: readonly number[]
+  /** Default: 1. */
+  readonly shards?: number
+  /** Only Quorate has them. */
+  readonly servers?: ServerFigures
 }
 
-/** Returns the seed of a run. Every run draws other keys, which are the same for every system. */
-export function seedOf(settings: LoadSettings, run: number): number {
-  return settings.seed + run
+/** Loads that pass all code that the measured loads pass. */
+const SETTLING: readonly Work[] = [
+  { kind: 'write', outstanding: 1_024 },
+  { kind: 'read', outstanding: 256 },
+  { kind: 'write', outstanding: 256 },
+]
+
+/**
+ * Loads a system for `settleMs`, and then until the current load ends. A server is not restarted before each request, so what a
+ * start costs is not part of its speed.
+ */
+export async function settle(system: System, options: BenchOptions): Promise<void> {
+  const untilMs = performance.now() + options.settleMs
+  for (;;)
+    for (const work of SETTLING) {
+      if (performance.now() >= untilMs) return
+      await system.load(taskOf(work, 0, options))
+    }
+}
+
+/** Measures one run of a load, with the figures that can be seen from outside. */
+export async function measure(
+  system: System,
+  work: Work,
+  run: number,
+  options: BenchOptions,
+): Promise<Measurement> {
+  const cpuMs = (): number => system.machines.reduce((sum, { pid }) => sum + cpuMsOf(pid), 0)
+  const foreign = await foreignCpu()
+  const beforeMs = cpuMs()
+  const { result, operations, leaders, shards = 1, servers } = await system.load(taskOf(work, run, options))
+  const usedMs = cpuMs() - beforeMs
+  return {
+    system: system.name,
+    ...work,
+    run,
+    ...result,
+    leaders,
+    shards,
+    keys: options.keys,
+    servers: servers ?? null,
+    foreignCpu: foreign,
+    serverCpuUs: Number.isNaN(usedMs) ? null : (usedMs * 1_000) / operations,
+  }
+}
+
+/** Returns the task of a run. Every run draws other keys, which are the same for every system. */
+export function taskOf(work: Work, run: number, options: BenchOptions): LoadTask {
+  const { keys, valueBytes, warmMs, measuredMs, seed } = options
+  return { ...work, run, keys, valueBytes, warmMs, measuredMs, seed: seed + run }
 }

@@ -1,6 +1,6 @@
 // The benchmark runs and says what it should. No test asks how fast anything is.
 import { spawn } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
@@ -48,6 +48,23 @@ function runBench(
   })
 }
 
+/** Makes a checkout whose launcher and client are those of this build. Each of them adds its name to `used` when it is loaded. */
+function makeCheckout(checkout: string, used: string): void {
+  const own = (file: string): string => JSON.stringify(path.resolve(import.meta.dirname, '../..', file))
+  const tell = (name: string): string => `appendFileSync(${JSON.stringify(used)}, '${name} ')`
+  const files = {
+    'packages/cli/bin/quorate.js': `require('node:fs').${tell('node')}; require(${own('cli/bin/quorate.js')})`,
+    'packages/client/package.json': '{ "type": "module" }',
+    'packages/client/dist/index.js': `import fs from 'node:fs'; fs.${tell('client')}; export * from ${own('client/dist/index.js')}`,
+    'dist/cli.js': '',
+    'node_modules/.keep': '',
+  }
+  for (const [file, text] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(checkout, file)), { recursive: true })
+    writeFileSync(path.join(checkout, file), text)
+  }
+}
+
 const positive: unknown = expect.toSatisfy((value: unknown) => typeof value === 'number' && value > 0)
 
 describe('the benchmark', () => {
@@ -71,6 +88,13 @@ describe('the benchmark', () => {
         failed: 0,
         seed: 1,
       })
+    for (const { p50Ms, p99Ms, maxMs, perSecond } of loads) {
+      expect(p50Ms).toBeLessThanOrEqual(Number(p99Ms))
+      expect(p99Ms).toBeLessThanOrEqual(Number(maxMs))
+      // With 16 in flight the mean latency is 16 / rate (Little's law). Bounds a hundred times as wide still hold the unit.
+      expect(p50Ms).toBeLessThan((100 * 16_000) / Number(perSecond))
+      expect(maxMs).toBeGreaterThan(16_000 / Number(perSecond) / 100)
+    }
     expect(loads[0]?.['servers']).toMatchObject({
       operationsPerSync: positive,
       operationsPerEntry: positive,
@@ -82,6 +106,18 @@ describe('the benchmark', () => {
     expect(gaps).toEqual(expect.arrayContaining([positive]))
     expect(output).toMatch(/gap of a shard .* (?:not )?met/)
     expect(output).toMatch(/against etcd .* not measured/)
+  }, 180_000)
+
+  it('measures another build in turns with this one, with the nodes and the client of that build', async () => {
+    const [checkout, used] = [path.join(directory, 'checkout'), path.join(directory, 'used')]
+    makeCheckout(checkout, used)
+    const load = ['--lines', 'write-16', '--runs', '2', '--shards', '1']
+    const { code, output, lines } = await runBench('against', '--against', checkout, ...load)
+    expect(output).not.toContain('FAILED')
+    expect(code).toBe(0)
+    expect(lines.map(({ system }) => system)).toEqual(['quorate', 'baseline', 'baseline', 'quorate'])
+    expect(readFileSync(used, 'utf8')).toBe('node node node client ')
+    expect(output).toMatch(/client, CPU us\/op .* \d+\.\d{3} to \d+\.\d{3}/)
   }, 180_000)
 
   it('measures Quorate against itself at other sizes, idle shards, a restart and moves of slots', async () => {

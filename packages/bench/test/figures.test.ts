@@ -1,11 +1,11 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import {
-  Histogram,
   type Measurement,
   Results,
+  baselineTable,
   everyKeyOnce,
   formatNumber,
   formatTable,
@@ -13,7 +13,6 @@ import {
   median,
   pairedRatio,
   parseBenchOptions,
-  quantile,
   randomKeys,
   summarise,
   targets,
@@ -39,27 +38,6 @@ function measured(system: Measurement['system'], run: number, perSecond: number,
   }
 }
 
-test('a histogram names each quantile within two percent and the maximum exactly', () => {
-  const histogram = new Histogram()
-  for (let us = 1; us <= 10_000; us++) histogram.record(us / 1_000)
-  for (const share of [0.5, 0.99]) {
-    expect(histogram.quantileMs(share)).toBeGreaterThan(share * 10 * 0.98)
-    expect(histogram.quantileMs(share)).toBeLessThan(share * 10 * 1.02)
-  }
-  expect(histogram.maxMs).toBe(10)
-  expect(histogram.count).toBe(10_000)
-})
-
-test('a histogram never says more than the maximum, takes what is out of range, and forgets when cleared', () => {
-  const histogram = new Histogram()
-  for (const ms of [0, 1e9]) histogram.record(ms)
-  expect(histogram.quantileMs(1)).toBeLessThanOrEqual(1e9)
-  histogram.clear()
-  histogram.record(5)
-  expect(histogram.quantileMs(0.5)).toBeLessThanOrEqual(5)
-  expect(histogram.count).toBe(1)
-})
-
 test('filling names every key once', () => {
   const next = everyKeyOnce(3)
   expect([next(), next(), next(), next()]).toEqual(['key-00000000', 'key-00000001', 'key-00000002', null])
@@ -75,8 +53,7 @@ test('one seed draws one sequence of keys, and all keys of the range come', () =
   expect(new Set(draw(0)).size).toBe(10)
 })
 
-test('quantiles are of the nearest rank, a median of two lies between them, and nothing has none', () => {
-  expect(quantile([3, 1, 2], 0.99)).toBe(3)
+test('a median of two lies between them, and nothing has none', () => {
   expect(median([4, 1])).toBe(2.5)
   expect(median([9, 1, 2])).toBe(2)
   expect(median([])).toBeNaN()
@@ -87,6 +64,18 @@ test('a ratio is the median over runs that were made together, not the ratio of 
   const etcd = [measured('etcd', 1, 10), measured('etcd', 2, 2), measured('etcd', 3, 30)]
   expect(pairedRatio(quorate, etcd, ({ perSecond }) => perSecond)).toBe(10)
   expect(pairedRatio(quorate, [], ({ perSecond }) => perSecond)).toBeNull()
+})
+
+test('two builds are compared run by run, with the median, the middle half and the range of the ratios', () => {
+  const results = new Results(undefined, {})
+  for (const [index, ratio] of [1.2, 0.9, 1, 1.5, 1.1].entries()) {
+    const run = index + 1
+    results.addLoad({ ...measured('quorate', run, 100), serverCpuUs: 10 * run * ratio })
+    results.addLoad({ ...measured('baseline', run, 200), serverCpuUs: 10 * run })
+  }
+  const table = baselineTable(results, [{ kind: 'write', outstanding: 256 }])
+  expect(table).toMatch(/servers, CPU us\/op +30 +30 +1\.100 +1\.000 to 1\.200 +0\.900 to 1\.500\n/)
+  expect(table).toMatch(/operations\/s +100 +200 +0\.500 /)
 })
 
 test('a target is met, not met, or said to be not measured', () => {
@@ -145,9 +134,21 @@ test('flags that have no sense are refused by name', () => {
     ['--systems', 'other'],
     ['--seconds', '0'],
     ['--runs', '1.5'],
+    ['--against', '.', '--scale'],
+    ['--against', '.', '--systems', 'etcd'],
   ])
     expect(() => parseBenchOptions(flags)).toThrow(flags[0])
   expect(() => parseBenchOptions(['--unknown'])).toThrow('--unknown')
+})
+
+test('--against says whether a directory is no checkout, or one that is not built', () => {
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-checkout-'))
+  onTestFinished(() => rmSync(directory, { recursive: true }))
+  const parse = () => parseBenchOptions(['--against', directory])
+  expect(parse).toThrow(`${directory} is no checkout of Quorate`)
+  mkdirSync(path.join(directory, 'packages/cli/bin'), { recursive: true })
+  writeFileSync(path.join(directory, 'packages/cli/bin/quorate.js'), '')
+  expect(parse).toThrow(`${directory} is not built`)
 })
 
 test('a function that calls itself is counted once in what is inclusive', () => {

@@ -21,8 +21,8 @@ const allowed: Record<string, readonly string[]> = {
   page: [],
   // The command composes a process of real parts, so it names each of them. It plans moves as the cluster would.
   cli: ['certificates', 'client', 'node', 'page', 'protocol', 'redis', 'runtime', 'storage', 'transport'],
-  // The launcher starts its servers as processes, so that it measures what a user runs.
-  bench: ['client'],
+  // It starts its servers as processes on the harness's machines, so that it measures what a user runs.
+  bench: ['client', 'harness'],
   // The checker is of use to anyone who has a history, so it knows nothing of ours.
   linearizability: [],
   redis: ['client', 'protocol'],
@@ -105,7 +105,7 @@ test.each(names)('a deep import in a test of %s is a conformance suite', (name) 
   expect(deep).toEqual([])
 })
 
-test('nothing imports the harness', () => {
+test('nothing but the benchmarks imports the harness', () => {
   const importers = names
     .filter((name) => name !== 'harness')
     .filter((name) =>
@@ -113,5 +113,5 @@ test('nothing imports the harness', () => {
         from.startsWith('@quorate/harness'),
       ),
     )
-  expect(importers).toEqual([])
+  expect(importers).toEqual(['bench'])
 })

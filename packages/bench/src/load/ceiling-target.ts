@@ -6,42 +6,19 @@ import { type Target, type TargetWork, valueOf } from './target.ts'
 
 const CONNECTIONS_MAX = 8
 
-export function connectCeiling([address]: readonly string[]): Target {
-  const open: WebSocket[] = []
-  return {
-    run(work: TargetWork) {
-      const state = { running: true }
-      const ended = runAll(`ws://${address}`, work, state, open)
-      return { ended, stop: () => (state.running = false) }
-    },
-    close: async () => {
-      for (const socket of open.splice(0)) socket.terminate()
-    },
+export async function connectCeiling(address: string): Promise<Target> {
+  const sockets = Array.from(
+    { length: CONNECTIONS_MAX },
+    () => new WebSocket(`ws://${address}`, socketOptions),
+  )
+  await Promise.all(sockets.map((socket) => once(socket, 'open')))
+  return async (work) => {
+    const used = sockets.slice(0, work.outstanding)
+    await Promise.all(used.map((socket) => runBatches(socket, work, work.outstanding / used.length)))
   }
 }
 
-async function runAll(
-  url: string,
-  work: TargetWork,
-  state: { readonly running: boolean },
-  open: WebSocket[],
-): Promise<void> {
-  const connections = Math.min(CONNECTIONS_MAX, work.outstanding)
-  while (open.length < connections) {
-    const socket = new WebSocket(url, socketOptions)
-    open.push(socket)
-    await once(socket, 'open')
-  }
-  const sockets = open.slice(0, connections)
-  await Promise.all(sockets.map((socket) => runOne(socket, work, state, work.outstanding / connections)))
-}
-
-function runOne(
-  socket: WebSocket,
-  work: TargetWork,
-  state: { readonly running: boolean },
-  outstanding: number,
-): Promise<void> {
+function runBatches(socket: WebSocket, work: TargetWork, outstanding: number): Promise<void> {
   const value = valueOf(work.valueBytes)
   /** When each operation in flight began, by its identity on this connection. */
   const begunMs = new Map<number, number>()
@@ -65,7 +42,7 @@ function runOne(
       resolve()
     }
     const proceed = (count: number): void => {
-      const batch = state.running ? operations(count) : []
+      const batch = operations(count)
       if (batch.length > 0) socket.send(pack(batch))
       else if (begunMs.size === 0) end()
     }

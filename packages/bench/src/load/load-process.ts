@@ -1,117 +1,77 @@
-// The benchmark's side of a load process, which runs `main-load`.
+// The benchmark's side of a load process, which runs `main-load`. Each order is a call of its `Loader`, and is answered once.
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { fileURLToPath } from 'node:url'
-import process from 'node:process'
-import { killAtExit } from '../children.ts'
-import type { Access } from '../quorate/secured.ts'
-import type { LoadResult } from '../measurement.ts'
-import {
-  ACCESS_VARIABLE,
-  type ClientFigures,
-  type LoadOrder,
-  type LoadReport,
-  type LoadTask,
-} from './messages.ts'
+import type { LoadResult, LoadTask } from '../measurement.ts'
+import type { Destination, Loader, Measured } from './loader.ts'
 
 const program = fileURLToPath(new URL('../main-load.js', import.meta.url))
 
-/** The longest time without a report. It is far above what any order takes. */
+/** The longest time without an answer, beyond what an order is told to take. It is far above what any needs. */
 const SILENCE_MS_MAX = 60_000
 
-export interface Loaded {
-  readonly result: LoadResult
-  readonly client: ClientFigures
-  /**
-   * How many operations succeeded in all, also before and after the measured time. The system is at rest before the first and
-   * after the last.
-   */
-  readonly succeeded: number
+export interface Order {
+  readonly method: keyof Loader
+  readonly given: readonly unknown[]
 }
-
-/** Is told when the measured time begins and when it has ended, to measure other things over the same time. */
-export interface Window {
-  begins(): Promise<void>
-  ended(): Promise<void>
-}
+export type Answer = { readonly value?: unknown; readonly error?: string }
 
 export class LoadProcess {
-  readonly #child: ChildProcess
-  /** Reports that nobody has taken yet. */
-  readonly #heard: LoadReport[] = []
-  #wake: () => void = () => {}
+  /** It ends when its channel closes, so it never outlives the benchmark. */
+  readonly #child: ChildProcess = fork(program)
+  readonly #exited = once(this.#child, 'exit')
 
-  private constructor(child: ChildProcess) {
-    this.#child = child
-    child.on('message', (report: LoadReport) => {
-      this.#heard.push(report)
-      this.#wake()
-    })
-    child.on('exit', () => this.#wake())
-  }
-
+  /** Resolves when the process is connected and has written all keys. */
   static async start(
-    system: 'quorate' | 'ceiling' | 'redis',
-    endpoints: readonly string[],
-    access: Access = {},
+    destination: Destination,
+    { keys, valueBytes }: Pick<LoadTask, 'keys' | 'valueBytes'>,
   ): Promise<LoadProcess> {
-    const child = fork(program, [system, ...endpoints], {
-      env: { ...process.env, [ACCESS_VARIABLE]: JSON.stringify(access) },
-    })
-    killAtExit(child)
-    const load = new LoadProcess(child)
-    await load.#hear('ready', SILENCE_MS_MAX)
-    return load
+    const client = new LoadProcess()
+    await client.#call(0, 'connect', destination)
+    // Each key gets a millisecond, as many keys take their time.
+    await client.#call(keys, 'fill', keys, valueBytes)
+    return client
   }
 
-  async fill(keys: number, valueBytes: number): Promise<void> {
-    this.#tell({ type: 'fill', keys, valueBytes })
-    // Each key gets a millisecond more, as many keys take their time.
-    await this.#hear('filled', SILENCE_MS_MAX + keys)
+  /** Does the three steps of a load, for a system of which nothing else is measured between them. */
+  async load(task: LoadTask): Promise<{ result: LoadResult; operations: number }> {
+    await this.warm(task)
+    const { result } = await this.measure(task, null)
+    return { result, operations: await this.drain() }
   }
 
-  async measure(task: LoadTask, window: Window): Promise<Loaded> {
-    this.#tell({ type: 'load', task })
-    await this.#hear('warm', SILENCE_MS_MAX)
-    await window.begins()
-    this.#tell({ type: 'begin' })
-    const { result, client } = await this.#hear('measured', SILENCE_MS_MAX + task.measuredMs)
-    await window.ended()
-    const { succeeded } = await this.#hear('drained', SILENCE_MS_MAX)
-    return { result, client, succeeded }
+  warm(task: LoadTask): Promise<void> {
+    return this.#call(task.warmMs, 'warm', task)
+  }
+
+  measure({ measuredMs }: LoadTask, profile: string | null): Promise<Measured> {
+    return this.#call(measuredMs, 'measure', measuredMs, profile)
+  }
+
+  drain(): Promise<number> {
+    return this.#call(0, 'drain')
   }
 
   async close(): Promise<void> {
-    if (this.#child.exitCode !== null) return
-    const gone = once(this.#child, 'exit')
-    this.#tell({ type: 'close' })
-    await gone
+    this.#child.kill('SIGKILL')
+    await this.#exited
   }
 
-  #tell(order: LoadOrder): void {
-    this.#child.send(order)
-  }
-
-  async #hear<Type extends LoadReport['type']>(
-    type: Type,
-    silenceMs: number,
-  ): Promise<Extract<LoadReport, { type: Type }>> {
-    if (this.#heard.length === 0) await this.#somethingHappened(silenceMs)
-    const report = this.#heard.shift()
-    if (report === undefined)
-      throw new Error(`the load process is silent, its exit code ${this.#child.exitCode}`)
-    if (report.type === 'failed') throw new Error(`the load process failed: ${report.message}`)
-    if (report.type !== type) throw new Error(`the load process said ${report.type} instead of ${type}`)
-    return report as Extract<LoadReport, { type: Type }>
-  }
-
-  #somethingHappened(silenceMs: number): Promise<void> {
-    return new Promise((resolve) => {
-      const timer = setTimeout(resolve, silenceMs)
-      this.#wake = () => {
-        clearTimeout(timer)
-        resolve()
-      }
-    })
+  async #call<Method extends keyof Loader>(
+    takesMs: number,
+    method: Method,
+    ...given: Parameters<Loader[Method]>
+  ): Promise<Awaited<ReturnType<Loader[Method]>>> {
+    this.#child.send({ method, given } satisfies Order)
+    const signal = AbortSignal.timeout(takesMs + SILENCE_MS_MAX)
+    const { value, error } = await Promise.race<Answer>([
+      once(this.#child, 'message', { signal }).then(
+        ([answer]) => answer as Answer,
+        () => ({ error: 'it is silent' }),
+      ),
+      this.#exited.then(([code, killedBy]) => ({ error: `it has ended with ${code ?? killedBy}` })),
+    ])
+    if (error !== undefined) throw new Error(`the load process failed to ${method}: ${error}`)
+    return value as Awaited<ReturnType<Loader[Method]>>
   }
 }

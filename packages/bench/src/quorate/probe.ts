@@ -1,8 +1,10 @@
-// The probe, which `node --import` loads into a server before its own code. It tells the parent process what only the server's
-// process knows of its event loop, its memory and its garbage collector. The server's code knows nothing of it.
+// The probe, which `node --import probe.js?listen=HOST:PORT` loads into a server before its own code. It answers over HTTP what only
+// the server's process knows of its event loop, its memory and its garbage collector. The server's code knows nothing of it.
+import { createServer } from 'node:http'
+import type { Profiler } from 'node:inspector'
 import { PerformanceObserver, performance } from 'node:perf_hooks'
 import process from 'node:process'
-import { recordProfile } from '../profile/recorder.ts'
+import { beginProfile, endProfile } from '../profile/recorder.ts'
 
 /** Sums since the start of the process. Only `gcMaxMs` is since the last sample, and `residentBytes` is of this moment. */
 export interface ProbeSample {
@@ -12,6 +14,13 @@ export interface ProbeSample {
   readonly gcMs: number
   readonly gcMaxMs: number
   readonly residentBytes: number
+}
+
+/** The answer to each question. A question is the path of a request. */
+export interface ProbeAnswers {
+  readonly sample: ProbeSample
+  readonly beginProfile: null
+  readonly endProfile: Profiler.Profile
 }
 
 let gcMs = 0
@@ -24,14 +33,6 @@ new PerformanceObserver((list) => {
   }
 }).observe({ entryTypes: ['gc'] })
 
-/** The orders of the parent process. Each is answered once, `sample` with a sample and the others with `done`. */
-export type ProbeOrder =
-  | { readonly type: 'sample' }
-  | { readonly type: 'beginProfile'; readonly file: string }
-  | { readonly type: 'endProfile' }
-
-let endProfile: () => Promise<void> = async () => {}
-
 function sample(): ProbeSample {
   const { user, system } = process.cpuUsage()
   const { active } = performance.eventLoopUtilization()
@@ -42,25 +43,23 @@ function sample(): ProbeSample {
   return { ...answer, gcMs, gcMaxMs: longestMs, residentBytes }
 }
 
-async function obey(order: ProbeOrder): Promise<ProbeSample | 'done'> {
-  switch (order.type) {
-    case 'sample':
-      return sample()
-    case 'beginProfile':
-      endProfile = await recordProfile(order.file)
-      return 'done'
-    case 'endProfile':
-      await endProfile()
-      return 'done'
-  }
+async function answerTo(url: string | undefined): Promise<unknown> {
+  if (url === '/beginProfile') return beginProfile()
+  return url === '/endProfile' ? endProfile() : sample()
 }
 
-process.on('message', (order: ProbeOrder) => {
-  // The parent process waits for an answer with a deadline, so a failure shows there and in the log.
-  obey(order).then(
-    (answer) => process.send?.(answer),
-    (error: unknown) => process.stderr.write(`the probe failed: ${String(error)}\n`),
+const { hostname, port } = new URL(`http://${new URL(import.meta.url).searchParams.get('listen')}`)
+createServer((request, response) => {
+  // A connection that stayed open would have timers in the server under measurement.
+  response.setHeader('connection', 'close')
+  answerTo(request.url).then(
+    (answer) => response.end(JSON.stringify(answer ?? null)),
+    (error: unknown) => {
+      process.stderr.write(`the probe failed: ${String(error)}\n`)
+      response.destroy()
+    },
   )
 })
-// The channel must not keep a server alive that has ended.
-process.channel?.unref()
+  .listen(Number(port), hostname)
+  // The probe must not keep a server alive that has ended.
+  .unref()

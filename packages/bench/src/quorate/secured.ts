@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { connect, type ConnectOptions } from '@quorate/client'
-import { launcher } from './server-process.ts'
+import { dataDirectoryOf, type Flags, launcher, type Machine } from '@quorate/harness'
 
 export type Access = Pick<ConnectOptions, 'tls' | 'token'>
 
@@ -13,35 +13,41 @@ export class Secured {
   readonly #certificates: string
   readonly #secret = randomBytes(32).toString('base64url')
 
-  constructor(directory: string, names: readonly string[]) {
+  constructor(directory: string) {
     this.#certificates = path.join(directory, 'certs')
-    const make = (...args: string[]): Buffer =>
-      execFileSync(process.execPath, [launcher, 'certificate', ...args, '--dir', this.#certificates])
-    make('authority')
-    for (const name of names) {
-      make('node', name)
-      // Nodes keep a token that is there. With the same one for all, it does not matter which node answers.
-      mkdirSync(path.join(directory, name))
-      writeFileSync(path.join(directory, name, 'admin-token'), this.#secret)
-    }
+    this.#certify('authority')
   }
 
-  /** For whoever waits until the cluster serves. */
-  get access(): Access {
+  /** The access of an operator. */
+  get admin(): Access {
     return { tls: { ca: this.#file('ca') }, token: this.#secret }
   }
 
-  flagsOf(name: string): string[] {
-    const files = { cert: this.#file(name), key: this.#file(`${name}-key`), ca: this.#file('ca') }
-    return [...Object.entries(files).map(([kind, file]) => `--tls-${kind}=${file}`), '--tokens']
+  /** Gives a machine its certificate and the operator's token. Returns the flags with which its node uses them. */
+  enrol(machine: Machine): Flags {
+    const { name } = machine
+    this.#certify('node', name)
+    // Nodes keep a token that is there. With the same one for all, it does not matter which node answers.
+    mkdirSync(dataDirectoryOf(machine))
+    writeFileSync(path.join(dataDirectoryOf(machine), 'admin-token'), this.#secret)
+    return {
+      'tls-cert': this.#file(name),
+      'tls-key': this.#file(`${name}-key`),
+      'tls-ca': this.#file('ca'),
+      tokens: true,
+    }
   }
 
-  /** Resolves with what clients under measurement have: a token that reads and writes. */
-  async open(endpoints: readonly string[]): Promise<Access> {
-    const cache = await connect(endpoints, this.access)
+  /** Resolves with the access of the client under measurement: a token that reads and writes. */
+  async admitClient(endpoints: readonly string[]): Promise<Access> {
+    const cache = await connect(endpoints, this.admin)
     const token = await cache.admin.createToken('bench', { rights: ['read', 'write'] })
     await cache.close()
-    return { ...this.access, token }
+    return { ...this.admin, token }
+  }
+
+  #certify(...what: readonly string[]): void {
+    execFileSync(process.execPath, [launcher, 'certificate', ...what, '--dir', this.#certificates])
   }
 
   #file(name: string): string {

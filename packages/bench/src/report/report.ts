@@ -1,6 +1,7 @@
 // The tables that a benchmark prints when it is done.
+import { percentile } from '@quorate/harness'
 import { type Measurement, type ServerFigures, type SystemName, type Work, median } from '../measurement.ts'
-import { type Results, type Size, pairedRatio } from './results.ts'
+import { type Results, type Size, pairedRatio, pairedRatios } from './results.ts'
 import { formatNumber, formatTable } from './table.ts'
 import { judge, targets } from './targets.ts'
 
@@ -24,6 +25,27 @@ export function throughputTable(
   )
   const header = ['line', 'system', '/s', 'p50 ms', 'p99 ms', 'max ms', 'quorate is x', 'CPU us/op']
   return formatTable([...header, 'leaders', 'failed'], rows)
+}
+
+const comparedFigures: Readonly<Record<string, (measurement: Measurement) => number>> = {
+  'servers, CPU us/op': ({ serverCpuUs }) => serverCpuUs ?? Number.NaN,
+  'client, CPU us/op': ({ servers }) => servers?.clientCpuUs ?? Number.NaN,
+  'operations/s': ({ perSecond }) => perSecond,
+}
+
+/** Compares this build with the baseline: the medians of both, and the median and the spread of their ratios, run by run. */
+export function baselineTable(results: Results, works: readonly Work[]): string {
+  const rows = works.flatMap((work) =>
+    Object.entries(comparedFigures).map(([figure, read]) => {
+      const [ours, theirs] = [results.of('quorate', work), results.of('baseline', work)]
+      const ratios = pairedRatios(ours, theirs, read)
+      const between = (...shares: number[]): string =>
+        shares.map((share) => percentile(ratios, share).toFixed(3)).join(' to ')
+      const medians = [ours, theirs].map((runs) => formatNumber(median(runs.map(read))))
+      return [nameOf(work), figure, ...medians, median(ratios).toFixed(3), between(0.25, 0.75), between(0, 1)]
+    }),
+  )
+  return formatTable(['line', 'figure', 'this build', 'baseline', 'ratio', 'middle half', 'all runs'], rows)
 }
 
 /** Compares Quorate at several sizes under the same load, each with the first size. */

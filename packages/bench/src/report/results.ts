@@ -27,12 +27,12 @@ export class Results {
     if (file !== undefined) writeFileSync(file, '')
   }
 
-  readonly addLoad = (measurement: Measurement): void => {
+  addLoad(measurement: Measurement): void {
     this.loads.push(measurement)
     this.#write(measurement)
   }
 
-  readonly addScalar = (measurement: ScalarMeasurement): void => {
+  addScalar(measurement: ScalarMeasurement): void {
     this.scalars.push(measurement)
     this.#write(measurement)
   }
@@ -67,18 +67,20 @@ function rounded(_: string, value: unknown): unknown {
   return typeof value === 'number' && !Number.isInteger(value) ? Number(value.toPrecision(4)) : value
 }
 
-/**
- * Returns the median of the ratios of runs with the same number. Such runs were made one after the other, so what else the
- * machine did is in both. Null without a pair.
- */
-export function pairedRatio(
+/** Returns the ratios of runs with the same number. Such runs were made one after the other, so what else the computer did is in both. */
+export function pairedRatios(
   over: readonly Measurement[],
   under: readonly Measurement[],
   read: (measurement: Measurement) => number,
-): number | null {
-  const ratios = over.flatMap((one) => {
+): number[] {
+  return over.flatMap((one) => {
     const other = under.find(({ run }) => run === one.run)
     return other === undefined ? [] : [read(one) / read(other)]
   })
+}
+
+/** Returns the median of `pairedRatios`; null without a pair. */
+export function pairedRatio(...pairs: Parameters<typeof pairedRatios>): number | null {
+  const ratios = pairedRatios(...pairs)
   return ratios.length === 0 ? null : median(ratios)
 }

@@ -1,5 +1,6 @@
 // The targets, and whether the measurements meet them (docs/contributing/performance.md).
-import { type Measurement, type Work, median, quantile } from '../measurement.ts'
+import { percentile } from '@quorate/harness'
+import { type Measurement, type Work, median } from '../measurement.ts'
 import { type Results, type Size, pairedRatio } from './results.ts'
 
 export interface Goal {
@@ -30,9 +31,11 @@ function sizes(large: Size, small: Size) {
     pairedRatio(results.of('quorate', scaleWork, large), results.of('quorate', scaleWork, small), perSecond)
 }
 
-function gap(share: number) {
-  return (results: Results): number | null =>
-    orNull(quantile(results.numbers('gap', 'gapsMs'), share) / 1_000)
+function gap(summary: (gapsMs: readonly number[]) => number) {
+  return (results: Results): number | null => {
+    const gapsMs = results.numbers('gap', 'gapsMs')
+    return gapsMs.length === 0 ? null : summary(gapsMs) / 1_000
+  }
 }
 
 function scalar(kind: 'idle' | 'restart', name: string) {
@@ -92,8 +95,8 @@ export const targets: readonly Target[] = [
     what: 'gap of a shard after kill -9 of its leader: first the median, then the p99',
     unit: 's',
     better: 'lower',
-    first: { bound: 1, figure: gap(0.5) },
-    later: { bound: 1, figure: gap(0.99) },
+    first: { bound: 1, figure: gap(median) },
+    later: { bound: 1, figure: gap((gapsMs) => percentile(gapsMs, 0.99)) },
   },
   ratio('writes with 256 shards against 8', 0.6, 0.8, sizes({ shards: 256 }, { shards: 8, keys: 10_000 })),
   lower('CPU of a node with 1,000 idle shards', '% of a core', 3, 1, scalar('idle', 'cpuPercent')),

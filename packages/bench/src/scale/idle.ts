@@ -1,13 +1,12 @@
 // Measures what shards cost that nobody uses: CPU and memory of a node with many of them.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import { cpuMsOf } from '../machine.ts'
-import { Cluster, leadersOf } from '../quorate/cluster.ts'
-import { printLine } from '../report/print.ts'
+import { cpuMsOf } from '../host.ts'
+import { residentBytesMax, shardsLed, startCluster } from '../quorate/cluster.ts'
 import type { Results } from '../report/results.ts'
 import { formatNumber } from '../report/table.ts'
 
-const SERVED_MS_MAX = 180_000
 /** Leaders may come together for this many times `settleMs`: for a thousand that takes three minutes. */
 const TOGETHER_FACTOR = 10
 const POLL_MS = 1_000
@@ -24,7 +23,7 @@ const KIB = 1_024
 export async function measureIdle(options: BenchOptions, directory: string, results: Results): Promise<void> {
   const base = await idleCluster(options, `${directory}-base`, BASE_SHARDS)
   const many = await idleCluster(options, directory, options.idleShards)
-  const cpuPercent = many.cpuShares.map((share) => share * 100)
+  const { cpuPercent } = many
   const bytesPerShard = (many.residentBytes - base.residentBytes) / (options.idleShards - BASE_SHARDS)
   results.addScalar({
     system: 'quorate',
@@ -33,12 +32,12 @@ export async function measureIdle(options: BenchOptions, directory: string, resu
     shards: options.idleShards,
     keys: 0,
     cpuPercent,
-    basePercent: base.cpuShares.map((share) => share * 100),
+    basePercent: base.cpuPercent,
     residentBytesPerShard: bytesPerShard,
   })
   printLine(
     `${options.idleShards} idle shards: ${cpuPercent.map(formatNumber).join(' / ')} % of a core per node ` +
-      `(${BASE_SHARDS}: ${base.cpuShares.map((share) => formatNumber(share * 100)).join(' / ')} %), ` +
+      `(${BASE_SHARDS}: ${base.cpuPercent.map(formatNumber).join(' / ')} %), ` +
       `${formatNumber(bytesPerShard / KIB)} KiB of memory per shard and node`,
   )
 }
@@ -47,32 +46,28 @@ async function idleCluster(
   { warmMs, measuredMs, settleMs }: BenchOptions,
   directory: string,
   shards: number,
-): Promise<{ readonly cpuShares: readonly number[]; readonly residentBytes: number }> {
+): Promise<{ readonly cpuPercent: readonly number[]; readonly residentBytes: number }> {
   const watchedMs = measuredMs * WATCHED_FACTOR
-  const cluster = await Cluster.plan({ directory, shards })
+  const cluster = await startCluster({ directory, shards })
   try {
-    await cluster.start(SERVED_MS_MAX)
     await untilTogether(cluster, settleMs * TOGETHER_FACTOR)
     await sleep(warmMs * SETTLE_FACTOR)
     // The CPU time is read from outside, as a question to the servers would make them work.
-    const before = cluster.servers.map(({ pid }) => cpuMsOf(pid))
+    const beforeMs = cluster.machines.map(({ pid }) => cpuMsOf(pid))
     await sleep(watchedMs)
-    const cpuShares = cluster.servers.flatMap(({ pid }, index) => {
-      const [from, to] = [before[index], cpuMsOf(pid)]
-      return typeof from === 'number' && to !== null ? [(to - from) / watchedMs] : []
-    })
-    const samples = await Promise.all(cluster.servers.map((server) => server.sample()))
-    return { cpuShares, residentBytes: Math.max(...samples.map(({ residentBytes }) => residentBytes)) }
+    const usedMs = cluster.machines.map(({ pid }, index) => cpuMsOf(pid) - (beforeMs[index] ?? Number.NaN))
+    const cpuPercent = usedMs.filter((ms) => !Number.isNaN(ms)).map((ms) => (100 * ms) / watchedMs)
+    return { cpuPercent, residentBytes: await residentBytesMax(cluster) }
   } finally {
-    await cluster.stop()
+    await cluster.kill()
   }
 }
 
 /** Waits until one server leads all shards, or for `longestMs`: each transfer is work. */
-async function untilTogether(cluster: Cluster, longestMs: number): Promise<void> {
+async function untilTogether(cluster: QuorateCluster, longestMs: number): Promise<void> {
   const deadlineMs = performance.now() + longestMs
   while (performance.now() < deadlineMs) {
-    if (leadersOf(await cluster.statuses()).filter((leads) => leads > 0).length === 1) return
+    if ((await shardsLed(cluster)).filter((groups) => groups.length > 0).length === 1) return
     await sleep(POLL_MS)
   }
 }

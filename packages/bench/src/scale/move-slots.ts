@@ -1,16 +1,16 @@
 // Measures how fast slots move to new shards, beside a plain copy of as many bytes to three files.
 import { type ClusterView, connect } from '@quorate/client'
+import { printLine, type QuorateCluster } from '@quorate/harness'
 import { open } from 'node:fs/promises'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { BenchOptions } from '../arguments.ts'
-import { loadSettings } from '../compare.ts'
 import { KEY_BYTES } from '../load/keys.ts'
-import type { Cluster } from '../quorate/cluster.ts'
-import { startQuorate } from '../quorate/quorate.ts'
-import { printLine } from '../report/print.ts'
+import { residentBytesMax } from '../quorate/cluster.ts'
+import { readLedger } from '../quorate/server-figures.ts'
 import type { Results } from '../report/results.ts'
 import { formatNumber } from '../report/table.ts'
+import { QuorateSystem } from '../systems/quorate.ts'
 
 const LOOK_MS = 200
 const MOVED_MS_MAX = 1_800_000
@@ -25,12 +25,12 @@ export async function measureMoves(
   results: Results,
 ): Promise<void> {
   const { shards, moveKeys: keys, valueBytes } = options
-  const system = await startQuorate({ directory, shards, load: loadSettings(options, keys) })
+  const system = await QuorateSystem.start(directory, { ...options, keys })
   const megabytes = (keys / 2) * ((KEY_BYTES + valueBytes) / MEGABYTE)
   try {
-    const logBefore = await logBytes(system.cluster)
+    const before = await readLedger(system.cluster)
     const moved = await moveHalf(system.cluster, shards)
-    const logMegabytes = ((await logBytes(system.cluster)) - logBefore) / MEGABYTE
+    const logMegabytes = ((await readLedger(system.cluster)).logBytes - before.logBytes) / MEGABYTE
     const copySeconds = await copy(directory, megabytes * MEGABYTE)
     const figures = { ...moved, logMegabytes, megabytes, copySeconds }
     results.addScalar({ system: 'quorate', kind: 'moves', run: 1, shards, keys, ...figures })
@@ -46,17 +46,14 @@ export async function measureMoves(
 }
 
 async function moveHalf(
-  cluster: Cluster,
+  cluster: QuorateCluster,
   count: number,
 ): Promise<{
   readonly seconds: number
   readonly residentBefore: number
   readonly residentMegabytes: number
 }> {
-  const resident = async (): Promise<number> => {
-    const samples = await Promise.all(cluster.servers.map((server) => server.sample()))
-    return Math.max(...samples.map(({ residentBytes }) => residentBytes)) / MEGABYTE
-  }
+  const resident = async (): Promise<number> => (await residentBytesMax(cluster)) / MEGABYTE
   const cache = await connect(cluster.endpoints)
   try {
     const residentBefore = await resident()
@@ -78,9 +75,6 @@ async function moveHalf(
 
 const isSettled = ({ left, underWay, shards }: NonNullable<ClusterView['slots']>): boolean =>
   left === 0 && underWay.length === 0 && shards.every(({ state }) => state === 'open')
-
-const logBytes = async (cluster: Cluster): Promise<number> =>
-  (await cluster.statuses()).reduce((sum, { log }) => sum + log.bytesWritten, 0)
 
 /** Writes so many bytes to three files, each piece synced before the next. Returns the seconds. */
 async function copy(directory: string, bytes: number): Promise<number> {

@@ -1,15 +1,15 @@
 // Measures how long a cluster with many keys takes to serve again after all servers were killed at once: at rest, and right after
 // a load of writes.
 import { setTimeout as sleep } from 'node:timers/promises'
+import { connect } from '@quorate/client'
+import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import { loadSettings } from '../compare.ts'
-import type { Cluster } from '../quorate/cluster.ts'
-import { startQuorate } from '../quorate/quorate.ts'
-import { printLine } from '../report/print.ts'
+import { SERVED_MS_MAX } from '../quorate/cluster.ts'
 import type { Results } from '../report/results.ts'
 import { formatNumber } from '../report/table.ts'
+import { taskOf } from '../system.ts'
+import { ANSWER_MS_MAX, QuorateSystem } from '../systems/quorate.ts'
 
-const SERVED_MS_MAX = 180_000
 /**
  * The cluster rests for this many times `warmMs`. That is longer than any two checkpoints are apart, so that nothing has to be replayed.
  */
@@ -21,13 +21,14 @@ export async function measureRestart(
   results: Results,
 ): Promise<void> {
   const { shards, restartKeys: keys } = options
-  const system = await startQuorate({ directory, shards, load: loadSettings(options, keys) })
+  const sized = { ...options, keys }
+  const system = await QuorateSystem.start(directory, sized)
   const { cluster } = system
   try {
     for (let run = 1; run <= options.runs; run++) {
       await sleep(options.warmMs * REST_FACTOR)
       const restedSeconds = await restart(cluster)
-      await system.measure({ kind: 'write', outstanding: 1_024 }, 0)
+      await system.load(taskOf({ kind: 'write', outstanding: 1_024 }, 0, sized))
       const writtenSeconds = await restart(cluster)
       const figures = { restedSeconds, writtenSeconds }
       results.addScalar({ system: 'quorate', kind: 'restart', run, shards, keys, ...figures })
@@ -43,10 +44,28 @@ export async function measureRestart(
 }
 
 /** Kills all servers. Returns the seconds from their new start until every shard has answered. */
-async function restart(cluster: Cluster): Promise<number> {
-  await Promise.all(cluster.servers.map((server) => server.end('SIGKILL')))
+async function restart(cluster: QuorateCluster): Promise<number> {
+  await Promise.all(cluster.machines.map((machine) => machine.kill()))
   const begunMs = performance.now()
   await cluster.start(SERVED_MS_MAX)
-  await cluster.waitUntilAnswered()
+  await untilAnswered(cluster)
   return (performance.now() - begunMs) / 1_000
+}
+
+/**
+ * Resolves when every shard has answered a linearizable read. Before that, a leader that says that it serves may still have to
+ * apply what was written before it was started.
+ */
+async function untilAnswered({ endpoints, shards }: QuorateCluster): Promise<void> {
+  const cache = await connect(endpoints, { timeout: ANSWER_MS_MAX })
+  try {
+    const answered = new Set<number | null>()
+    const observer = ({ group }: { readonly group: number | null }): void => void answered.add(group)
+    for (let number = 0; answered.size < shards; number += shards) {
+      const keys = Array.from({ length: shards }, (_, at) => `absent-${number + at}`)
+      await Promise.all(keys.map((key) => cache.get(key, { observer })))
+    }
+  } finally {
+    await cache.close()
+  }
 }

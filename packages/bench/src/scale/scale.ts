@@ -1,14 +1,12 @@
 // `--scale` measures what more shards, more keys, idle shards, a restart and moves of slots cost. One cluster runs at a time, and the sizes take turns.
 import path from 'node:path'
+import { printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import { loadSettings } from '../compare.ts'
 import type { Work } from '../measurement.ts'
-import { startQuorate } from '../quorate/quorate.ts'
-import { printLine, progress } from '../report/print.ts'
 import { nameOf, sizeTable } from '../report/report.ts'
 import type { Results, Size } from '../report/results.ts'
-import { runSystem } from '../run-system.ts'
-import { settle } from '../settle.ts'
+import { measure, settle } from '../system.ts'
+import { QuorateSystem } from '../systems/quorate.ts'
 import { measureIdle } from './idle.ts'
 import { measureMoves } from './move-slots.ts'
 import { measureRestart } from './restart.ts'
@@ -28,13 +26,8 @@ export async function scale(options: BenchOptions, directory: string, results: R
     for (const size of distinct([...byShards, ...byKeys])) {
       // Ten million keys take minutes to write, so they are measured only once.
       if (run > 1 && size.keys > KEYS_REPEATED_MAX) continue
-      await measureSize(
-        options,
-        path.join(directory, `${size.shards}-${size.keys}-${run}`),
-        size,
-        run,
-        results,
-      )
+      const place = path.join(directory, `${size.shards}-${size.keys}-${run}`)
+      await measureSize({ ...options, ...size, profile: undefined }, place, run, results)
     }
   // A single size has nothing to be compared with.
   for (const work of works) {
@@ -51,16 +44,15 @@ const KEYS_REPEATED_MAX = 1_000_000
 async function measureSize(
   options: BenchOptions,
   directory: string,
-  { shards, keys }: Required<Size>,
   run: number,
   results: Results,
 ): Promise<void> {
-  const load = loadSettings(options, keys)
-  const system = await startQuorate({ directory, shards, load })
+  const { shards, keys } = options
+  const system = await QuorateSystem.start(directory, options)
   try {
-    await settle(system, options.settleMs)
+    await settle(system, options)
     for (const work of works) {
-      const measured = await runSystem(system, work, run, load)
+      const measured = await measure(system, work, run, options)
       results.addLoad(measured)
       progress(`${shards} shards, ${keys} keys, ${nameOf(work)}, run ${run}: ${measured.perSecond}/s`)
     }

@@ -31,7 +31,7 @@ export function lackOf(packages: Readonly<Record<string, string>>): string | nul
   return missing.length === 0 ? null : `not installed: ${missing.join(', ')}`
 }
 
-function missingPackages(parts: readonly Needing[]): string[] {
+export function missingPackages(parts: readonly Needing[]): string[] {
   const needed = new Map(parts.flatMap(({ packages = {} }) => Object.entries(packages)))
   return [...needed].filter(([, program]) => !isFound(program)).map(([name]) => name)
 }

@@ -1,7 +1,8 @@
-// A program that runs as a child process, and can be killed, paused and started again. It ends with the process that started it.
-import { type ChildProcess, spawn } from 'node:child_process'
+// Programs that run as child processes, to their end or to be killed, paused and started again. They end with this process.
+import { type ChildProcess, execFile, type ExecFileOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync } from 'node:fs'
+import { promisify } from 'node:util'
 
 export interface Launch {
   readonly program: string
@@ -15,6 +16,22 @@ const running = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
+
+function killAtExit(child: ChildProcess): void {
+  running.add(child)
+  child.once('exit', () => running.delete(child))
+}
+
+/** Runs a program to its end, and resolves with its output. Rejects with what it wrote to stderr if it fails. */
+export async function outputOf(
+  program: string,
+  given: readonly string[],
+  options: Pick<ExecFileOptions, 'env' | 'timeout'> = {},
+): Promise<string> {
+  const run = promisify(execFile)(program, given, { ...options, encoding: 'utf8' })
+  killAtExit(run.child)
+  return (await run).stdout
+}
 
 export abstract class Restartable {
   readonly name: string
@@ -85,8 +102,7 @@ export abstract class Restartable {
       env: { ...process.env, ...environment },
     })
     closeSync(log)
-    running.add(child)
-    child.once('exit', () => running.delete(child))
+    killAtExit(child)
     return child
   }
 

@@ -21,6 +21,8 @@ export interface ServeOptions {
   readonly nodeArguments?: readonly string[]
 }
 
+export const dataDirectoryOf = (machine: Machine): string => path.resolve(machine.disk.directory, 'data')
+
 /**
  * Returns `quorate serve` with a user's defaults, for a machine with the ports `client` and `peer`. A machine that is not among
  * the founders joins through them.
@@ -34,7 +36,7 @@ export function serveCommand(machine: Machine, founders: readonly Machine[], opt
     : { join: founders.map(peerOf).join() }
   const serveArguments = flagsOf({
     id: machine.name,
-    data: path.resolve(machine.disk.directory, 'data'),
+    data: dataDirectoryOf(machine),
     listen: machine.address('client').listen,
     'peer-listen': peer.listen,
     ...(peer.advertise === peer.listen ? {} : { 'peer-advertise': peer.advertise }),

@@ -3,6 +3,8 @@
 import { Redis } from 'ioredis'
 import type { Machine } from '../lab/machine.ts'
 import type { StoreClient } from './client.ts'
+import { type Flags, flagsOf } from './flags.ts'
+import type { Server } from './servers.ts'
 import type { Leading, Store } from './store.ts'
 
 const SENTINEL_TIMEOUT_MS = 500
@@ -46,6 +48,15 @@ export const callsOf = (
   set: async (key, text) => (await clientNow()).set(key, text),
   del: async (key) => (await clientNow()).del(key),
   incr: async (key, step) => (await clientNow()).incrby(key, step),
+})
+
+/** Returns one server without replicas, which stores nothing on its disk unless the flags say so. */
+export const singleRedis = (flags: Flags = {}): Server => ({
+  ports: ['client'],
+  command: (machine) => {
+    const { host, port } = portOf(machine, 'client')
+    return { program: 'redis-server', arguments: flagsOf({ bind: host, port, save: '', ...flags }) }
+  },
 })
 
 export const redis: Store = {

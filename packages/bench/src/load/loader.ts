@@ -1,0 +1,117 @@
+// The client under measurement, in a process of its own. A load has three steps: `warm`, `measure`, `drain`. Between them the
+// benchmark looks at the servers.
+import { writeFileSync } from 'node:fs'
+import { createHistogram } from 'node:perf_hooks'
+import process from 'node:process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { LoadResult, LoadTask } from '../measurement.ts'
+import { beginProfile, endProfile } from '../profile/recorder.ts'
+import { connectCeiling } from './ceiling-target.ts'
+import { eachOnce, everyKeyOnce, randomKeys } from './keys.ts'
+import { connectQuorate, connectRedis, type QuorateDestination, type Target } from './target.ts'
+
+const FILL_OUTSTANDING = 512
+/** Some writes fail on a crowded computer, where leaders change and deadlines pass. */
+const FILL_ATTEMPTS_MAX = 10
+const POLL_MS = 20
+const NS_PER_MS = 1_000_000
+
+export type Destination =
+  | ({ readonly to: 'quorate' } & QuorateDestination)
+  | { readonly to: 'ceiling' | 'redis'; readonly address: string }
+
+export interface Measured {
+  readonly result: LoadResult
+  /** The share of one core that this process took. */
+  readonly cpu: number
+  readonly loopUtilization: number
+}
+
+export class Loader {
+  #target: Target = () => Promise.reject(new Error('`connect` comes first'))
+  /** In ns. Its memory and the cost of a record stay the same for any number of operations. */
+  readonly #latencies = createHistogram()
+  #failed = 0
+  /** Counts from `warm` on; the other figures count only in the measured time. */
+  #succeeded = 0
+  #isLoading = false
+  #drained: Promise<void> = Promise.resolve()
+
+  async connect(destination: Destination): Promise<void> {
+    if (destination.to === 'quorate') this.#target = await connectQuorate(destination)
+    else if (destination.to === 'redis') this.#target = await connectRedis(destination.address)
+    else this.#target = await connectCeiling(destination.address)
+  }
+
+  /** Writes every key once. All have to be there, as reads of missing keys are cheaper than others. */
+  async fill(keys: number, valueBytes: number): Promise<void> {
+    let nextKey = everyKeyOnce(keys)
+    for (let attempt = 1; ; attempt++) {
+      const missed: string[] = []
+      let last: unknown = null
+      const failed = (error: unknown, key: string): void => {
+        last = error
+        missed.push(key)
+      }
+      const work = { kind: 'write', outstanding: FILL_OUTSTANDING, valueBytes } as const
+      await this.#target({ ...work, nextKey, completed: () => {}, failed })
+      if (missed.length === 0) return
+      if (attempt === FILL_ATTEMPTS_MAX)
+        throw new Error(`${missed.length} keys could not be written: ${String(last)}`)
+      nextKey = eachOnce(missed)
+    }
+  }
+
+  /** Begins the load, and resolves after the warm-up. The load goes on. */
+  async warm(task: LoadTask): Promise<void> {
+    const randomKey = randomKeys(task.keys, task.seed)
+    this.#succeeded = 0
+    this.#isLoading = true
+    this.#drained = this.#target({
+      ...task,
+      nextKey: () => (this.#isLoading ? randomKey() : null),
+      completed: (ms) => {
+        this.#succeeded += 1
+        this.#latencies.record(Math.max(1, Math.round(ms * NS_PER_MS)))
+      },
+      failed: () => {
+        this.#failed += 1
+      },
+    })
+    await sleep(task.warmMs)
+  }
+
+  /** Measures the load that is under way, and begins no operation afterwards. `profile` names a file for a CPU profile. */
+  async measure(measuredMs: number, profile: string | null): Promise<Measured> {
+    const latencies = this.#latencies
+    if (profile !== null) await beginProfile()
+    latencies.reset()
+    this.#failed = 0
+    const [beginMs, cpu, loop] = [performance.now(), process.cpuUsage(), performance.eventLoopUtilization()]
+    await sleep(measuredMs)
+    // There is no latency before an operation has ended, so the measured time goes on until one has.
+    while (latencies.count + this.#failed === 0) await sleep(POLL_MS)
+    this.#isLoading = false
+    const elapsedMs = performance.now() - beginMs
+    const { user, system } = process.cpuUsage(cpu)
+    const measured = {
+      result: {
+        perSecond: Math.round((latencies.count * 1_000) / elapsedMs),
+        p50Ms: latencies.percentile(50) / NS_PER_MS,
+        p99Ms: latencies.percentile(99) / NS_PER_MS,
+        maxMs: latencies.max / NS_PER_MS,
+        failed: this.#failed,
+      },
+      cpu: (user + system) / 1_000 / elapsedMs,
+      loopUtilization: performance.eventLoopUtilization(loop).utilization,
+    }
+    if (profile !== null) writeFileSync(profile, JSON.stringify(await endProfile()))
+    return measured
+  }
+
+  /** Resolves when nothing is in flight any more, with the number of operations that succeeded in the whole load. */
+  async drain(): Promise<number> {
+    await this.#drained
+    return this.#succeeded
+  }
+}

@@ -1,0 +1,57 @@
+// Runs the servers of any store on plain loopback ports, to measure them or to compare with them.
+import { connect } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Machine } from '../lab/machine.ts'
+import { openPlainLab } from '../lab/open-lab.ts'
+import type { Store } from './store.ts'
+
+const START_MS_MAX = 60_000
+const POLL_MS = 20
+
+/** The part of a store that starts it. It has a port `client`. */
+export type Server = Pick<Store, 'ports' | 'command'>
+
+export interface Servers {
+  readonly machines: readonly Machine[]
+  /** The port for clients of each machine, as host:port. */
+  readonly endpoints: readonly string[]
+  kill(): Promise<void>
+}
+
+/** Starts one server after the other, each when the one before takes connections. Throws with its log if one ends or stays deaf. */
+export async function startServers(server: Server, nodes: number, directory: string): Promise<Servers> {
+  const lab = await openPlainLab({ nodes, ports: server.ports, directory })
+  const { machines } = lab
+  try {
+    for (const machine of machines) {
+      machine.install(server.command(machine, machines))
+      machine.start()
+      await untilListening(machine)
+    }
+  } catch (error) {
+    await lab.dispose()
+    throw error
+  }
+  const endpoints = machines.map((machine) => machine.address('client').listen)
+  return { machines, endpoints, kill: () => lab.dispose() }
+}
+
+async function untilListening(machine: Machine): Promise<void> {
+  const deadlineMs = performance.now() + START_MS_MAX
+  while (!(await isListening(machine.address('client').listen))) {
+    if (!machine.running || performance.now() > deadlineMs)
+      throw new Error(`${machine.name} does not listen; its log ends with:\n${machine.lastLog()}`)
+    await sleep(POLL_MS)
+  }
+}
+
+function isListening(address: string): Promise<boolean> {
+  const { hostname, port } = new URL(`tcp://${address}`)
+  return new Promise((resolve) => {
+    const socket = connect(Number(port), hostname, () => {
+      socket.destroy()
+      resolve(true)
+    })
+    socket.once('error', () => resolve(false))
+  })
+}

@@ -1,4 +1,5 @@
-// Linearizable reads of one group. Each waits for its round, then until its index is applied (docs/internals/shards.md, "Read rounds").
+// Reads of one group that wait: linearizable ones for their round and then for apply (docs/internals/shards.md, "Read rounds"), others for
+// apply or the log clock alone.
 import type { Answer, ErrorCode, ScanSection } from '@quorate/protocol'
 
 export interface QueuedRead {
@@ -10,7 +11,7 @@ export interface QueuedRead {
   readonly refused: (code: ErrorCode) => void
 }
 
-interface Waiting {
+interface RoundReads {
   readonly round: number
   readonly reads: readonly QueuedRead[]
   /** Null until the round is confirmed. */
@@ -23,7 +24,7 @@ interface Waiting {
  */
 export class ReadQueue {
   #arrived: QueuedRead[] = []
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, RoundReads>()
   #tag = 0
   #count = 0
 
@@ -94,5 +95,37 @@ export class ReadQueue {
       if (round !== null) released.push(round)
     }
     return released
+  }
+}
+
+interface TimedRead {
+  readonly read: QueuedRead
+  /** The log time at which the read is evaluated, however long it waits. */
+  readonly t: number
+  readonly until: number
+}
+
+/** Reads that have their time already, and wait until one number of the state has come far enough: its applied index, or its log clock. */
+export class TimedReads {
+  #waiting: TimedRead[] = []
+
+  get count(): number {
+    return this.#waiting.length
+  }
+
+  wait(read: QueuedRead, t: number, until: number): void {
+    this.#waiting.push({ read, t, until })
+  }
+
+  /** Takes the reads that waited for `reached` or less. */
+  ready(reached: number): readonly TimedRead[] {
+    if (this.#waiting.length === 0) return []
+    const ready = this.#waiting.filter(({ until }) => until <= reached)
+    if (ready.length > 0) this.#waiting = this.#waiting.filter(({ until }) => until > reached)
+    return ready
+  }
+
+  refuseAll(code: ErrorCode): void {
+    for (const { read } of this.#waiting.splice(0)) read.refused(code)
   }
 }

@@ -3,6 +3,7 @@
 import {
   commandKeys,
   encodeSection,
+  type ErrorCode,
   type LimitForecast,
   limits,
   type RelaxedRead,
@@ -17,11 +18,10 @@ import { Evictor } from './evictor.ts'
 import { followRead, type ReadEnd } from './follow-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../group/host.ts'
-import { holdsLease, LeaseWaits } from './lease-reads.ts'
 import type { Requester } from '../group/proposals.ts'
 import type { MovingShard } from './moving-shard.ts'
 import { relief } from './relieve-answers.ts'
-import { ReadQueue, type QueuedRead } from './read-queue.ts'
+import { type QueuedRead, ReadQueue, TimedReads } from './read-queue.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReplicaBehaviour } from '../group/replica-parts.ts'
 import { ScanQueue } from './scan-queue.ts'
@@ -29,7 +29,6 @@ import { readStale } from './stale-read.ts'
 import type { StateHashes } from '../group/state-hashes.ts'
 import { forecast } from './shrinking.ts'
 import { Sweeper } from './sweeper.ts'
-import { TickWaits } from './tick-waits.ts'
 
 /** 16 MiB: encoded commands of one group that may wait in memory for the next log entry. */
 const QUEUED_BYTES = 16_777_216
@@ -49,10 +48,14 @@ export class Shard implements ReplicaBehaviour {
   readonly moving: MovingShard
   readonly #host: ReplicaHost
   readonly #reads = new ReadQueue()
-  readonly #leases = new LeaseWaits()
+  /** Lease reads that wait until the commit index of their arrival is applied. */
+  readonly #leases = new TimedReads()
+  /** Reads of entries that expire between the log clock and the time of the read. Only a leader has them (docs/internals/time.md). */
+  readonly #ticks = new TimedReads()
+  /** A tick for these reads is queued or in the log. They share it. */
+  #isTicking = false
   readonly #scans = new ScanQueue()
   readonly #hashes: StateHashes
-  readonly #ticks: TickWaits
   readonly #sweeper: Sweeper
   readonly #evictor: Evictor
   #founding = false
@@ -64,7 +67,6 @@ export class Shard implements ReplicaBehaviour {
     this.replica = replica
     this.moving = new HostedShard(host, replica, this.#propose, () => this.#foundingOf(host.map.map) !== null)
     this.#hashes = hashes
-    this.#ticks = new TickWaits(host, replica, this.#propose)
     this.#sweeper = new Sweeper(host, replica, this.#propose)
     this.#evictor = new Evictor(host, replica, this.#propose)
   }
@@ -153,9 +155,10 @@ export class Shard implements ReplicaBehaviour {
     const { replica } = this
     if (!holdsLease(this.#host, replica)) return this.read(read)
     const { commitIndex } = replica.raft
+    // The lease proves nothing about a later time, at which another node may lead. A read needs it only when it arrives.
     const t = replica.leaderTime()
     if (commitIndex <= this.state.appliedIndex) return this.#begin(read, t)
-    this.#leases.wait(read, commitIndex, t)
+    this.#leases.wait(read, t, commitIndex)
   }
 
   #admits(read: QueuedRead): boolean {
@@ -273,7 +276,10 @@ export class Shard implements ReplicaBehaviour {
 
   #evaluate(): void {
     if (this.replica.condition !== 'live') return
-    for (const { read, t } of this.#ticks.ready(this.state.clock)) this.#begin(read, t)
+    const ticked = this.#ticks.ready(this.state.clock)
+    // The reads that are left came after the tick had its stamp, and need another one.
+    if (this.#ticks.count > 0) this.#proposeTick()
+    for (const { read, t } of ticked) this.#begin(read, t)
     for (const { read, t } of this.#leases.ready(this.state.appliedIndex)) this.#begin(read, t)
     const confirmed = this.#reads.ready(this.state.appliedIndex)
     if (confirmed.length === 0) return
@@ -289,7 +295,8 @@ export class Shard implements ReplicaBehaviour {
       tick: (at) => {
         // Leadership may have been lost while rows were fetched; then nobody would commit the tick.
         if (!this.replica.isLeader) return refused('NOT_LEADER')
-        this.#ticks.wait(read, at)
+        this.#ticks.wait(read, at, at)
+        this.#proposeTick()
       },
     }
     if (scan === undefined) return followRead(this.#host, this.replica, { keys, t }, end)
@@ -297,6 +304,27 @@ export class Shard implements ReplicaBehaviour {
       if (this.replica.condition !== 'live') return whole.refused('REPLICA_STOPPED')
       followRead(this.#host, this.replica, { keys, scan, t }, whole)
     })
+  }
+
+  /** Proposes a tick. Its stamp is L when it is appended, so that it reaches the time of every read that waits by then. */
+  #proposeTick(): void {
+    if (this.#isTicking) return
+    this.#isTicking = true
+    const failed = (code: ErrorCode): void => {
+      this.#isTicking = false
+      this.#ticks.refuseAll(code)
+    }
+    this.replica.proposals.enqueue({
+      bytes: encodeSection({ kind: 'tick', group: this.replica.group }),
+      requester: {
+        answers: () => {
+          this.#isTicking = false
+        },
+        refused: failed,
+        open: () => failed('NOT_LEADER'),
+      },
+    })
+    this.#host.turn.at('propose', this.#propose)
   }
 
   /**
@@ -308,6 +336,21 @@ export class Shard implements ReplicaBehaviour {
     this.#ticks.refuseAll(code)
     this.#leases.refuseAll(code)
   }
+}
+
+/**
+ * Returns true if a leader may answer reads by its lease now (docs/correctness.md, rule 7; D5, D6). Then nobody else can have been elected
+ * yet, so its commit index covers all that was ever acknowledged. The core knows of terms, transfers and voters, the node of stalls and
+ * clocks.
+ */
+function holdsLease(host: ReplicaHost, replica: Replica<ShardState>): boolean {
+  // A quiet leader has not been stepped with the newest confirmations yet (decision 12).
+  replica.catchUp()
+  if (!replica.isLeader) return false
+  const now = host.now()
+  const { raft } = replica
+  const sentAt = raft.confirmedSentAt(now)
+  return sentAt !== null && sentAt > host.quiet.leaseVoidedAt() && now < raft.leaseUntil(now)
 }
 
 /** Returns the keys of a client's commands; none if one of them is marked, as the log has to say then what has become of it. */

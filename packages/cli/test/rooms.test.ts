@@ -5,7 +5,18 @@ import { expect, test } from 'vitest'
 import { importsOf, packages } from './imports-of.ts'
 
 /** The loose files that every room may import: types, settings, the turn and small tools, which know no room. */
-const ground = ['context', 'settings', 'event', 'status', 'node', 'turn', 'journal', 'waits', 'asker']
+const ground = [
+  'context',
+  'settings',
+  'event',
+  'status',
+  'node',
+  'requests',
+  'turn',
+  'journal',
+  'waits',
+  'asker',
+]
 
 /** The rooms from the ground floor up. docs/internals/node.md says what each room is for. */
 const rooms: Readonly<Record<string, readonly string[]>> = {

@@ -1,6 +1,7 @@
 import { limits } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { Proposals, type Requester } from '../src/group/proposals.ts'
+import { Proposals } from '../src/group/proposals.ts'
+import type { Requester } from '../src/requests.ts'
 
 function requester(): Requester & { readonly heard: string[] } {
   const heard: string[] = []

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { ReadRounds } from '../src/heartbeat/read-rounds.ts'
-import { type QueuedRead, ReadQueue } from '../src/shard/read-queue.ts'
+import { ReadQueue } from '../src/shard/read-queue.ts'
+import type { ReadRequest } from '../src/requests.ts'
 
-function read(): QueuedRead & { readonly heard: string[] } {
+function read(): ReadRequest & { readonly heard: string[] } {
   const heard: string[] = []
   return {
     keys: [],

@@ -3,7 +3,7 @@ import type { Answer, ErrorCode } from '@quorate/protocol'
 import type { ReadStep, ShardState } from '@quorate/state-machine'
 import { describe, expect, it } from 'vitest'
 import type { ReplicaHost } from '../src/group/host.ts'
-import type { QueuedRead } from '../src/shard/read-queue.ts'
+import type { ReadRequest } from '../src/requests.ts'
 import type { Replica } from '../src/group/replica.ts'
 import { Shard } from '../src/shard/shard.ts'
 import type { StateHashes } from '../src/group/state-hashes.ts'
@@ -106,7 +106,7 @@ function shardOf(world: World): Shard {
   )
 }
 
-interface Heard extends QueuedRead {
+interface Heard extends ReadRequest {
   readonly heard: (ErrorCode | { readonly age: number | null | undefined })[]
 }
 

@@ -1,16 +1,15 @@
 // The interface between a node and its doors for clients. Each door speaks one protocol; everything behind this interface is the same for
 // all.
 import type {
-  Answer,
   BegunCopy,
   CopiedEntry,
   ErrorCode,
   GroupId,
   RelaxedRead,
-  ScanSection,
   SectionHeader,
   ShardMap,
 } from '@quorate/protocol'
+import type { ReadRequest, Requester } from '../requests.ts'
 
 export interface Service {
   identity(): { readonly name: string; readonly boot: number; readonly clusterId: string | null }
@@ -68,24 +67,8 @@ export interface ServedShard {
   /** The log clock of the replica here, which may be far behind L. */
   readonly clock: number
   /** Proposes a section that was validated, with the header that the validation returned. The shard keeps the bytes. */
-  write(section: Uint8Array, header: SectionHeader, requester: WriteRequester): void
+  write(section: Uint8Array, header: SectionHeader, requester: Requester): void
   /** Answers a linearizable read. */
   read(read: ReadRequest): void
   relaxedRead(read: ReadRequest, how: RelaxedRead): void
-}
-
-export interface WriteRequester {
-  answers(answers: readonly Answer[]): void
-  refused(code: ErrorCode): void
-  /** The outcome is unknown: the write may still take effect. */
-  open(code: ErrorCode): void
-}
-
-export interface ReadRequest {
-  readonly keys: readonly Uint8Array[]
-  /** A page of a scan to read, in place of keys. */
-  readonly scan?: ScanSection | undefined
-  /** `age`, for stale reads only: ms, null if unknown. */
-  readonly answers: (answers: readonly Answer[], age?: number | null) => void
-  readonly refused: (code: ErrorCode) => void
 }

@@ -1,14 +1,7 @@
 // Commands between their arrival and their answers: queued for the next log entry, then in the log until an entry is applied at their
 // index.
 import { type Answer, type ErrorCode, limits } from '@quorate/protocol'
-
-/** Gets the outcome of a section; exactly one method is called, once. */
-export interface Requester {
-  answers(answers: readonly Answer[]): void
-  refused(code: ErrorCode): void
-  /** The outcome is unknown: the commands may still be applied. */
-  open(code: ErrorCode): void
-}
+import type { Requester } from '../requests.ts'
 
 export interface QueuedSection {
   readonly bytes: Uint8Array

@@ -4,7 +4,7 @@ import { asError } from '@quorate/runtime'
 import type { Answer, ErrorCode } from '@quorate/protocol'
 import type { ReadStep, ScanStep, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
-import type { QueuedRead } from './read-queue.ts'
+import type { ReadRequest } from '../requests.ts'
 import type { Replica } from '../group/replica.ts'
 
 export interface ReadEnd {
@@ -20,7 +20,7 @@ type Fetch = Extract<ReadStep | ScanStep, { type: 'fetch' }>
 export function followRead(
   host: ReplicaHost,
   replica: Replica<ShardState>,
-  { keys, scan, t }: Pick<QueuedRead, 'keys' | 'scan'> & { readonly t: number },
+  { keys, scan, t }: Pick<ReadRequest, 'keys' | 'scan'> & { readonly t: number },
   end: ReadEnd,
 ): void {
   const state = replica.state

@@ -1,19 +1,11 @@
 // Reads of one group that wait: linearizable ones for their round and then for apply (docs/internals/shards.md, "Read rounds"), others for
 // apply or the log clock alone.
-import type { Answer, ErrorCode, ScanSection } from '@quorate/protocol'
-
-export interface QueuedRead {
-  readonly keys: readonly Uint8Array[]
-  /** A page of a scan to read, in place of keys. */
-  readonly scan?: ScanSection | undefined
-  /** `age`, for stale reads only: ms, null if unknown. */
-  readonly answers: (answers: readonly Answer[], age?: number | null) => void
-  readonly refused: (code: ErrorCode) => void
-}
+import type { ErrorCode } from '@quorate/protocol'
+import type { ReadRequest } from '../requests.ts'
 
 interface RoundReads {
   readonly round: number
-  readonly reads: readonly QueuedRead[]
+  readonly reads: readonly ReadRequest[]
   /** Null until the round is confirmed. */
   index: number | null
 }
@@ -23,7 +15,7 @@ interface RoundReads {
  * is never open.
  */
 export class ReadQueue {
-  #arrived: QueuedRead[] = []
+  #arrived: ReadRequest[] = []
   readonly #waiting = new Map<number, RoundReads>()
   #tag = 0
   #count = 0
@@ -33,7 +25,7 @@ export class ReadQueue {
     return this.#count
   }
 
-  arrive(read: QueuedRead): void {
+  arrive(read: ReadRequest): void {
     this.#arrived.push(read)
     this.#count += 1
   }
@@ -57,8 +49,8 @@ export class ReadQueue {
   }
 
   /** Takes the reads whose index is applied. */
-  ready(appliedIndex: number): QueuedRead[] {
-    const ready: QueuedRead[] = []
+  ready(appliedIndex: number): ReadRequest[] {
+    const ready: ReadRequest[] = []
     for (const [tag, waiting] of this.#waiting) {
       if (waiting.index === null || waiting.index > appliedIndex) continue
       this.#waiting.delete(tag)
@@ -99,7 +91,7 @@ export class ReadQueue {
 }
 
 interface TimedRead {
-  readonly read: QueuedRead
+  readonly read: ReadRequest
   /** The log time at which the read is evaluated, however long it waits. */
   readonly t: number
   readonly until: number
@@ -113,7 +105,7 @@ export class TimedReads {
     return this.#waiting.length
   }
 
-  wait(read: QueuedRead, t: number, until: number): void {
+  wait(read: ReadRequest, t: number, until: number): void {
     this.#waiting.push({ read, t, until })
   }
 

@@ -18,10 +18,10 @@ import { Evictor } from './evictor.ts'
 import { followRead, type ReadEnd } from './follow-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../group/host.ts'
-import type { Requester } from '../group/proposals.ts'
+import type { ReadRequest, Requester } from '../requests.ts'
 import type { MovingShard } from './moving-shard.ts'
 import { relief } from './relieve-answers.ts'
-import { type QueuedRead, ReadQueue, TimedReads } from './read-queue.ts'
+import { ReadQueue, TimedReads } from './read-queue.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReplicaBehaviour } from '../group/replica-parts.ts'
 import { ScanQueue } from './scan-queue.ts'
@@ -129,14 +129,14 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /** Answers a linearizable read, once, after a round that began after this call has confirmed the leader. */
-  read(read: QueuedRead): void {
+  read(read: ReadRequest): void {
     if (!this.#admits(read)) return
     this.#reads.arrive(read)
     this.#host.turn.at('propose', this.#beginReads)
   }
 
   /** Answers a lease read or a stale read, which need no round. If this leader cannot, it treats the read as linearizable. */
-  relaxedRead(read: QueuedRead, how: RelaxedRead): void {
+  relaxedRead(read: ReadRequest, how: RelaxedRead): void {
     if (how.consistency === 'lease') return this.#leaseRead(read)
     const { replica } = this
     if (replica.condition !== 'live') return read.refused('REPLICA_STOPPED')
@@ -150,7 +150,7 @@ export class Shard implements ReplicaBehaviour {
    * Answers a read by the lease. Such a read is linearizable, too: the lease proves that this leader knows all that was acknowledged before
    * the read arrived, and the read is evaluated at that point or later.
    */
-  #leaseRead(read: QueuedRead): void {
+  #leaseRead(read: ReadRequest): void {
     if (!this.#admits(read)) return
     const { replica } = this
     if (!holdsLease(this.#host, replica)) return this.read(read)
@@ -161,7 +161,7 @@ export class Shard implements ReplicaBehaviour {
     this.#leases.wait(read, t, commitIndex)
   }
 
-  #admits(read: QueuedRead): boolean {
+  #admits(read: ReadRequest): boolean {
     const { replica } = this
     const waiting = this.#reads.count + this.#ticks.count + this.#leases.count + this.#scans.count
     if (replica.condition !== 'live') read.refused('REPLICA_STOPPED')
@@ -287,7 +287,7 @@ export class Shard implements ReplicaBehaviour {
     for (const read of confirmed) this.#begin(read, t)
   }
 
-  #begin(read: QueuedRead, t: number): void {
+  #begin(read: ReadRequest, t: number): void {
     const { keys, scan, answers, refused } = read
     const end: ReadEnd = {
       answers,

@@ -3,7 +3,7 @@
 import type { ShardState } from '@quorate/state-machine'
 import { followRead } from './follow-read.ts'
 import type { ReplicaHost } from '../group/host.ts'
-import type { QueuedRead } from './read-queue.ts'
+import type { ReadRequest } from '../requests.ts'
 import type { Replica } from '../group/replica.ts'
 
 /**
@@ -16,7 +16,7 @@ import type { Replica } from '../group/replica.ts'
 export function readStale(
   host: ReplicaHost,
   replica: Replica<ShardState>,
-  { read, maxAge }: { readonly read: QueuedRead; readonly maxAge: number | null },
+  { read, maxAge }: { readonly read: ReadRequest; readonly maxAge: number | null },
   tooOld: () => void,
 ): void {
   const ageNow = (): number | null => host.quiet.staleAge(replica, replica.state.appliedIndex)

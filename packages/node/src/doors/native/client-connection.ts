@@ -49,7 +49,7 @@ import { MembershipRefusedError } from '../../members/membership-request.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { Turn } from '../../turn.ts'
 import { OwnSessions } from './own-sessions.ts'
-import { beginRead, ownCopyOf, type ReadRequest, timeOf } from './read-request.ts'
+import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
 import { SlotHints } from './slot-hints.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
@@ -301,7 +301,7 @@ export class ClientConnection {
       .then((answer) => this.#send({ type: 'copied', requestId, answer }))
   }
 
-  #read(request: ReadRequest, caller: Caller, shard: ServedShard, { denied, ...replies }: End): void {
+  #read(request: ClientRead, caller: Caller, shard: ServedShard, { denied, ...replies }: End): void {
     const keys = request.type === 'read' ? request.section.keys : [request.section.prefix]
     if (!mayRead(caller, keys)) return denied()
     const { counts } = this.#parts.hot

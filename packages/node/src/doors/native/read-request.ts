@@ -2,10 +2,10 @@
 import type { Answer, ClientReply, ClientRequest, ErrorCode } from '@quorate/protocol'
 import type { ServedShard } from '../service.ts'
 
-export type ReadRequest = Exclude<ClientRequest, { type: 'write' }>
+export type ClientRead = Exclude<ClientRequest, { type: 'write' }>
 
 /** Copies the bytes of a read: those of the frame belong to the connection again at the end of this turn. */
-export function ownCopyOf(request: ReadRequest): ReadRequest {
+export function ownCopyOf(request: ClientRead): ClientRead {
   if (request.type === 'read')
     return {
       ...request,
@@ -21,7 +21,7 @@ export function ownCopyOf(request: ReadRequest): ReadRequest {
 /** Hands the read to its shard. `request` has memory of its own. */
 export function beginRead(
   shard: ServedShard,
-  request: ReadRequest,
+  request: ClientRead,
   end: {
     readonly reply: (reply: ClientReply) => void
     readonly refused: (code: ErrorCode) => void

@@ -1,17 +1,10 @@
 // Looks at entries of the shards that this node leads, from a random slot on. Keys are spread over slots by their hashes, so that the first
 // thousands of entries are like all others.
-import {
-  type Answer,
-  type ErrorCode,
-  type GroupId,
-  limits,
-  type ScannedEntry,
-  type ScanPlace,
-  type ScanSection,
-} from '@quorate/protocol'
+import { type Answer, type GroupId, limits, type ScannedEntry, type ScanPlace } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
 import type { NodeContext } from '../../context.ts'
+import type { ReadRequest } from '../../requests.ts'
 import { FrequentItems, type WeighedItem } from './frequent-items.ts'
 import { nameOf, prefixesOf } from './key-name.ts'
 
@@ -27,12 +20,7 @@ export interface SampledShard {
   readonly group: GroupId
   readonly shard: {
     /** Answers once, with a page of entries or a refusal. */
-    read(read: {
-      readonly keys: readonly Uint8Array[]
-      readonly scan: ScanSection
-      readonly answers: (answers: readonly Answer[]) => void
-      readonly refused: (code: ErrorCode) => void
-    }): void
+    read(read: ReadRequest): void
   }
   /** The slots that it owns. */
   readonly slots: readonly number[]

@@ -1,0 +1,19 @@
+// The requests of clients as a door hands them to a shard. Each is answered exactly once (rule 19).
+import type { Answer, ErrorCode, ScanSection } from '@quorate/protocol'
+
+/** Gets the outcome of a proposed section; exactly one method is called, once. */
+export interface Requester {
+  answers(answers: readonly Answer[]): void
+  refused(code: ErrorCode): void
+  /** The outcome is unknown: the commands may still be applied. */
+  open(code: ErrorCode): void
+}
+
+export interface ReadRequest {
+  readonly keys: readonly Uint8Array[]
+  /** A page of a scan to read, in place of keys. */
+  readonly scan?: ScanSection | undefined
+  /** `age`, for stale reads only: ms, null if unknown. */
+  readonly answers: (answers: readonly Answer[], age?: number | null) => void
+  readonly refused: (code: ErrorCode) => void
+}

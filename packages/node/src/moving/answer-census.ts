@@ -9,12 +9,12 @@ import {
 } from '@quorate/protocol'
 import { isDoubtful } from '@quorate/state-machine'
 import type { NodeEvent } from '../event.ts'
-import type { MovingShard } from '../shard/moving-shard.ts'
+import { moveSection, type MovingShard } from '../shard/moving-shard.ts'
 import { VERSIONS_PER_MS } from '../shard/version-raises.ts'
-import { deleteRows } from './delete-rows.ts'
+import { deleteRows, isLeft } from './delete-rows.ts'
+import { refused } from './source.ts'
 
 type Own = Extract<CensusQuestion, { type: 'own' }>
-type Code = Extract<SlotAnswer, { type: 'refused' }>['code']
 
 const allSlots: readonly number[] = Array.from({ length: limits.slots }, (_, slot) => slot)
 
@@ -78,11 +78,6 @@ async function own(
   return { type: 'holds', slots, seals: [], lastVersion: 0, clock: 0 }
 }
 
-function isLeft({ state }: MovingShard, slot: number, move: number): boolean {
-  const owner = state.slotOwner(slot)
-  return owner.state === 'gone' && owner.move === move
-}
-
 /** Deletes some rows of these slots. Resolves with true if none is left. */
 async function purged(shard: MovingShard, move: number, slots: readonly number[]): Promise<boolean> {
   if (slots.length === 0) return true
@@ -97,8 +92,8 @@ async function propose(
 ): Promise<boolean> {
   const lastVersion =
     step === 'own' ? Math.min(limits.moveMax, Math.floor(shard.leaderTime()) * VERSIONS_PER_MS) : 0
-  const section = { kind: 'move', group: shard.group, step, move, slots, seals: [], lastVersion, clock: 0 }
-  return (await shard.propose(section as Parameters<MovingShard['propose']>[0]))?.type === 'applied'
+  const answer = await shard.propose({ ...moveSection(shard, step, move, slots), lastVersion })
+  return answer?.type === 'applied'
 }
 
 /** Returns ascending slots as `3-9, 12`. */
@@ -111,5 +106,3 @@ function rangesOf(slots: readonly number[]): string {
   }
   return ranges.map(([first, last]) => (first === last ? `${first}` : `${first}-${last}`)).join(', ')
 }
-
-const refused = (code: Code): SlotAnswer => ({ type: 'refused', code, leader: null })

@@ -24,12 +24,8 @@ export async function deleteRows(
   slots: readonly number[],
 ): Promise<readonly number[] | null> {
   const { group, state } = shard
-  const isLeft = (slot: number): boolean => {
-    const owner = state.slotOwner(slot)
-    return owner.state === 'gone' && owner.move === move
-  }
   if (!shard.mayDelete) return null
-  const left = slots.filter(isLeft)
+  const left = slots.filter((slot) => isLeft(shard, slot, move))
   const limit = Math.min(DELETED_ROWS, limits.movedRows)
   const before = reached.get(state)
   const behind = before?.move === move ? rangeFrom(left, before.next) : null
@@ -42,5 +38,11 @@ export async function deleteRows(
   const answer = await shard.propose({ kind: 'purge', group, move, slots, keys })
   if (answer?.type !== 'applied') return null
   if (page?.next != null) reached.set(state, { move, next: page.next })
-  return slots.filter((slot) => !isLeft(slot))
+  return slots.filter((slot) => !isLeft(shard, slot, move))
+}
+
+/** Returns true if the slot has gone from the shard by this move, and its rows are still to be deleted. */
+export function isLeft({ state }: MovingShard, slot: number, move: number): boolean {
+  const owner = state.slotOwner(slot)
+  return owner.state === 'gone' && owner.move === move
 }

@@ -11,7 +11,7 @@ import {
   stagedEntryBytes,
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import { type MovingShard, noKey } from '../shard/moving-shard.ts'
+import { moveSection, type MovingShard, noKey } from '../shard/moving-shard.ts'
 import type { Waits } from '../waits.ts'
 import { type CopyParts, copySlots } from './copy-slots.ts'
 import { deleteRows } from './delete-rows.ts'
@@ -361,8 +361,8 @@ export class MoveRun {
     const { seals, copied } = this.#progress
     const known = slots.flatMap((slot) => seals.get(slot) ?? [])
     if (known.length !== slots.length) return 'again'
-    const section = { kind: 'move', group: target.group, step: 'accept', move, slots, seals: known } as const
-    const answer = await this.#inTime(target.propose({ ...section, ...this.#source }))
+    const section = { ...moveSection(target, 'accept', move, slots), seals: known, ...this.#source }
+    const answer = await this.#inTime(target.propose(section))
     if (answer?.type !== 'applied') return 'again'
     const unfit = slots.filter((slot) => this.#isArriving(slot, move))
     const { slots: before, pauseMs } = this.#came
@@ -431,17 +431,7 @@ export class MoveRun {
   /** Does a step to the slots in the target's log. Resolves with the number of slots for which it holds; null if that is none, or unknown. */
   async #propose(step: MoveStep, move: number, slots: readonly number[]): Promise<number | null> {
     const target = this.#target
-    const section = {
-      kind: 'move',
-      group: target.group,
-      step,
-      move,
-      slots,
-      seals: [],
-      lastVersion: 0,
-      clock: 0,
-    } as const
-    const answer = await this.#inTime(target.propose(section))
+    const answer = await this.#inTime(target.propose(moveSection(target, step, move, slots)))
     if (answer?.type !== 'applied' || answer.result.type !== 'slots') return null
     return answer.result.holds.length === 0 ? null : answer.result.holds.length
   }

@@ -17,7 +17,7 @@ import { answerCensus, doubtOf } from './answer-census.ts'
 import { CensusRun, type MetaAccess } from './census-run.ts'
 import { MoveRun, type MoveRunParts } from './move-run.ts'
 import { Questions, type QuestionsParts } from './questions.ts'
-import { answerTarget } from './source.ts'
+import { answerTarget, refused } from './source.ts'
 
 /** Questions of other nodes that are answered at a time. Each may hold a page with a large value. */
 const ANSWERING_MAX = 32
@@ -83,7 +83,7 @@ export class SlotMover {
     const { requestId, group, question } = frame
     const answer = (given: SlotAnswer): void =>
       this.#parts.pairs.send(from, { type: 'slotAnswer', requestId, answer: given })
-    if (this.#answering >= ANSWERING_MAX) return answer({ type: 'refused', code: 'OVERLOADED', leader: null })
+    if (this.#answering >= ANSWERING_MAX) return answer(refused('OVERLOADED'))
     this.#answering += 1
     this.#answer(group, question)
       .then(answer)
@@ -101,7 +101,7 @@ export class SlotMover {
     const shard = this.#shard(group)
     const answer: SlotAnswer =
       shard === null
-        ? { type: 'refused', code: 'NOT_LEADER', leader: null }
+        ? refused('NOT_LEADER')
         : question.type === 'fence' || question.type === 'own'
           ? await answerCensus(shard, question, this.#parts.event)
           : await answerTarget(shard, question)

@@ -7,7 +7,7 @@ import {
   type StagedEntry,
   stagedEntryBytes,
 } from '@quorate/protocol'
-import { type MovingShard, PAGE_BYTES } from '../shard/moving-shard.ts'
+import { moveSection, type MovingShard, PAGE_BYTES } from '../shard/moving-shard.ts'
 import { deleteRows } from './delete-rows.ts'
 
 type Rows = Extract<SlotQuestion, { readonly isFrozen: boolean }>
@@ -79,18 +79,7 @@ async function step(
   move: number,
   slots: readonly number[],
 ): Promise<SlotAnswer> {
-  const { group } = shard
-  const section = {
-    kind: 'move',
-    group,
-    step: name,
-    move,
-    slots,
-    seals: [],
-    lastVersion: 0,
-    clock: 0,
-  } as const
-  const answer = shard.leads ? await shard.propose(section) : null
+  const answer = shard.leads ? await shard.propose(moveSection(shard, name, move, slots)) : null
   if (answer?.type !== 'applied' || answer.result.type !== 'slots') return refused('NOT_LEADER')
   const { position, result } = answer
   return {
@@ -102,7 +91,7 @@ async function step(
   }
 }
 
-const refused = (code: Extract<SlotAnswer, { type: 'refused' }>['code']): SlotAnswer => ({
+export const refused = (code: Extract<SlotAnswer, { type: 'refused' }>['code']): SlotAnswer => ({
   type: 'refused',
   code,
   leader: null,

@@ -1,5 +1,5 @@
 // A shard as the moves of its slots see it, at either side.
-import type { Answer, GroupId, Section, StagedEntry } from '@quorate/protocol'
+import type { Answer, GroupId, MoveSection, MoveStep, Section, StagedEntry } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 
 /** Which rows to read: those of `slots`, ascending, in the first one only those behind the key `after`. */
@@ -46,6 +46,16 @@ export interface MovingShard {
   /** Reads rows, whatever the state of their slots. Resolves with null if the replica has ended, or took another state meanwhile. */
   versions(range: RowRange): Promise<RowPage<RowVersion> | null>
   entries(range: RowRange): Promise<RowPage<StagedEntry> | null>
+}
+
+/** Returns the section for a step of a move. Only `accept` and `own` need more than that: seals, a version or a clock. */
+export function moveSection(
+  { group }: Pick<MovingShard, 'group'>,
+  step: MoveStep,
+  move: number,
+  slots: readonly number[],
+): MoveSection {
+  return { kind: 'move', group, step, move, slots, seals: [], lastVersion: 0, clock: 0 }
 }
 
 export const noKey: Uint8Array = new Uint8Array(0)

@@ -3,7 +3,7 @@ import type { GroupId } from '@quorate/protocol'
 import type { LogEntry, LogPosition, LogRecord, WriteAheadLog } from '@quorate/storage'
 import type { Turn } from './turn.ts'
 
-interface Wait {
+interface SyncWait {
   readonly ticket: number
   readonly resolve: () => void
   readonly reject: (error: Error) => void
@@ -12,7 +12,7 @@ interface Wait {
 export class Journal {
   readonly #log: WriteAheadLog
   readonly #turn: Turn
-  #waits: Wait[] = []
+  #waits: SyncWait[] = []
   /** Ticket of the newest record. */
   #ticket = 0
   #synced = 0

@@ -15,7 +15,7 @@ import { dropRows } from './drop-rows.ts'
 import type { Replica } from '../group/replica.ts'
 
 type SnapshotChunk = Extract<SnapshotFrame, { readonly type: 'snapshotChunk' }>
-type Outcome = Extract<SnapshotFrame, { readonly type: 'snapshotAnswer' }>['outcome']
+type ChunkOutcome = Extract<SnapshotFrame, { readonly type: 'snapshotAnswer' }>['outcome']
 
 interface IncomingSnapshot {
   readonly id: string
@@ -139,7 +139,7 @@ export class SnapshotReceiver {
     if (incoming.generation !== 0 && !incoming.installed) this.#drop(incoming.generation)
   }
 
-  async #store(incoming: IncomingSnapshot, chunk: SnapshotChunk): Promise<Outcome> {
+  async #store(incoming: IncomingSnapshot, chunk: SnapshotChunk): Promise<ChunkOutcome> {
     const { store } = this.#host
     for (const row of chunk.rows) if (rowChecksum(row) !== row.checksum) return 'refused'
     incoming.bytes += chunk.rows.reduce((sum, { key, value }) => sum + key.byteLength + value.byteLength, 0)
@@ -237,7 +237,7 @@ export class SnapshotReceiver {
     return this.#host.journal.whenSynced(this.#host.journal.append(record))
   }
 
-  #answer(chunk: SnapshotChunk, outcome: Outcome, nextChunk = 0): void {
+  #answer(chunk: SnapshotChunk, outcome: ChunkOutcome, nextChunk = 0): void {
     // A condemned or removed replica says nothing (rule 10), not even about a snapshot that it took before.
     const { condition } = this.#replica
     if (condition === 'condemned' || condition === 'removed') return

@@ -95,9 +95,9 @@ async function applyOne(state: ReplicatedState, entry: LogEntry, source: RowSour
   return thrownBy(() => state.apply(entry, rows)).broken
 }
 
-type Outcome<Result> = { readonly broken: null; readonly result: Result } | { readonly broken: string }
+type ResultOrBreak<Result> = { readonly broken: null; readonly result: Result } | { readonly broken: string }
 
-function thrownBy<Result>(run: () => Result): Outcome<Result> {
+function thrownBy<Result>(run: () => Result): ResultOrBreak<Result> {
   try {
     return { broken: null, result: run() }
   } catch (error) {

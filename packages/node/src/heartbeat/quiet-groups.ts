@@ -1,7 +1,7 @@
 // Lets groups in which nothing happens cost nothing: decides which replicas heartbeats, answers and ticks step at once, and which later.
 import type { DirId, GroupId } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import { Attention, type Ticked } from './attention.ts'
+import { ReplicaTicks, type Ticked } from './replica-ticks.ts'
 import type { ClockWatch } from './clock-watch.ts'
 import type { Seat } from './fewest-peers.ts'
 import { HeartbeatReceiver } from './heartbeat-receiver.ts'
@@ -37,7 +37,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   readonly heartbeats: PairHeartbeats
   readonly #parts: QuietParts<Replica>
   readonly #led: LedGroups
-  readonly #attention: Attention<Replica>
+  readonly #ticks: ReplicaTicks<Replica>
   /** Leaders in which reads wait for a confirmation. */
   readonly #reading = new Set<Replica>()
 
@@ -47,7 +47,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
     const replicaOf = this.#replicaOf
     const attend = (group: GroupId): void => {
       const replica = replicaOf(group)
-      if (replica !== undefined) this.#attention.attend(replica)
+      if (replica !== undefined) this.#ticks.attend(replica)
     }
     this.heartbeats = new PairHeartbeats({
       now,
@@ -62,7 +62,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
       sentAt: (peer, boot, sequence) => (boot === parts.boot ? this.heartbeats.sentAt(peer, sequence) : null),
     })
     this.#led = new LedGroups({ heartbeats: this.heartbeats, replicaOf, map, self })
-    this.#attention = new Attention({
+    this.#ticks = new ReplicaTicks({
       now,
       hosts: (replica) => replicaOf(replica.group) === replica,
       hushed: ({ raft, group }) =>
@@ -74,7 +74,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
 
   /** Number of replicas that the next tick looks at. */
   get attended(): number {
-    return this.#attention.size
+    return this.#ticks.size
   }
 
   missed(group: GroupId): readonly Missed[] {
@@ -84,7 +84,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
 
   stepped(replica: Replica): void {
     this.#parts.idleness.disturb()
-    this.#attention.attend(replica)
+    this.#ticks.attend(replica)
     // A replica that ceases to lead is noted by `changed`.
     if (replica.raft.role === 'leader') this.#led.note(replica.group)
     if (replica.raft.readsWaiting > 0) this.#reading.add(replica)
@@ -101,7 +101,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   mapChanged(): void {
     for (const { replica } of this.#parts.replicas.all()) {
       this.#led.note(replica.group)
-      this.#attention.attend(replica)
+      this.#ticks.attend(replica)
     }
   }
 
@@ -145,7 +145,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   tick(): void {
     this.receiver.noticeSilence()
     this.heartbeats.noticeSilence()
-    this.#attention.tick()
+    this.#ticks.tick()
   }
 
   /**

@@ -31,7 +31,7 @@ export interface HostReplicaParts {
 }
 
 /** What a replica goes on from: what recovery found, or nothing. */
-export interface Found {
+export interface ReplicaStart {
   readonly group: GroupId
   readonly incarnation: number
   readonly recovered: Recovered
@@ -43,11 +43,11 @@ export interface Found {
 
 export async function hostReplica(
   parts: HostReplicaParts,
-  found: Found,
+  start: ReplicaStart,
   newSnapshotId: () => string,
 ): Promise<Hosted> {
   const { host, storage, checkpointer, joining, startedAt } = parts
-  const { group, incarnation, head, recovered } = found
+  const { group, incarnation, head, recovered } = start
   const draw = host.draw()
   // The core gets the same random number. All that others can learn of it is the time at which this replica campaigns.
   const options = { keySeed: keySeedOf(draw), hotBytesMax: host.memory.shardEntryBytes }
@@ -57,7 +57,7 @@ export async function hostReplica(
   const generation = head?.generation ?? (await storage.store.nextGeneration())
   const raft = createRaft({ self: incarnation, recovered, startedAt, draw })
   const firstIndex = recovered.compacted.index + 1
-  const replica = new Replica(host, { ...found, raft, state, generation, firstIndex })
+  const replica = new Replica(host, { ...start, raft, state, generation, firstIndex })
   const hashes = new StateHashes(host, replica)
   const shard = group === META_GROUP ? null : new Shard(host, replica as Replica<ShardState>, hashes)
   if (shard !== null) replica.behaviour = shard

@@ -16,7 +16,7 @@ import { BadStateError } from '@quorate/state-machine'
 import { DamagedRowError, DamageError, type RecoveredReplica, type ReplicaHead } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
 import { faultOfMessage, faultOfSnapshot, PeerFault } from '../heartbeat/peer-fault.ts'
-import { type Found, type Hosted, hostReplica, type HostReplicaParts } from './host-replica.ts'
+import { type ReplicaStart, type Hosted, hostReplica, type HostReplicaParts } from './host-replica.ts'
 import { recoverReplica } from './recover.ts'
 import { MemoryShares } from './memory-shares.ts'
 import { isMember, provesExclusion, removeReplica } from './removal.ts'
@@ -343,16 +343,16 @@ export class Replicas {
     this.#parts.host.event({ code: 'replica_condemned', group: log.group, reason: log.reason ?? 'damaged' })
   }
 
-  async #host(found: Found): Promise<void> {
-    const { group } = found
-    const hosted = await hostReplica(this.#parts, found, this.#newSnapshotId)
+  async #host(start: ReplicaStart): Promise<void> {
+    const { group } = start
+    const hosted = await hostReplica(this.#parts, start, this.#newSnapshotId)
     const { replica } = hosted
     replica.waitsForDisk = () => this.#waiting.add(replica)
     this.#hosted.set(group, hosted)
     this.#shares.changed()
     if (group === META_GROUP) this.#parts.meta.hosted(replica)
     this.#parts.host.quiet.stepped(replica)
-    replica.apply.advance(found.recovered.commitIndex)
+    replica.apply.advance(start.recovered.commitIndex)
     this.#parts.host.leadershipChanged(group)
   }
 }

@@ -5,7 +5,7 @@ import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { Pairs } from '../links/pairs.ts'
-import type { Caller } from '../links/peer-acceptor.ts'
+import type { PeerCaller } from '../links/peer-acceptor.ts'
 import type { Founding } from '../members/controller.ts'
 import type { MapHolder } from '../members/map-holder.ts'
 import { Bootstrap, type BootstrapParts } from './bootstrap.ts'
@@ -37,7 +37,7 @@ export class Joining {
   #bootstrap: Bootstrap | null = null
   #isAdopting = false
   /** A map that came before this node was ready to join. It is kept, as a peer sends its map only once. */
-  #early: { readonly caller: Caller; readonly map: ShardMap } | null = null
+  #early: { readonly caller: PeerCaller; readonly map: ShardMap } | null = null
 
   constructor(parts: JoiningParts, start: JoiningStart) {
     this.#parts = parts
@@ -58,17 +58,17 @@ export class Joining {
   /** Called when the node has recovered, and may speak from now on. Returns null if that is done at once. */
   begin(): Promise<void> | null {
     if (this.#parts.storage.identity.clusterId !== null) this.#goOn()
-    else if (this.#founding !== null) return this.#found(this.#founding)
+    else if (this.#founding !== null) return this.#finishForming(this.#founding)
     else this.#seek()
     return null
   }
 
-  arrived(caller: Caller): void {
+  arrived(caller: PeerCaller): void {
     this.#bootstrap?.arrived(caller.hello)
   }
 
   /** Handles a map from a peer. A blank node belongs to a cluster from the first map on that names its directory. */
-  mapOffered(caller: Caller, map: ShardMap): void {
+  mapOffered(caller: PeerCaller, map: ShardMap): void {
     const parts = this.#parts
     const { storage, event, halt } = parts
     const { clusterId, dirId } = storage.identity
@@ -127,7 +127,7 @@ export class Joining {
     this.#founding = founding
     writeFounding(storage, founding)
       // If the node was stopped meanwhile, its next start goes on from the note.
-      .then(() => (isRunning() ? this.#found(founding) : undefined))
+      .then(() => (isRunning() ? this.#finishForming(founding) : undefined))
       .catch((error: unknown) => halt(asError(error)))
   }
 
@@ -135,7 +135,7 @@ export class Joining {
    * Forms the cluster, once the note is durable: creates the meta group's first replica, then makes the directory belong to the cluster.
    * After a crash at any point the next start goes on here.
    */
-  async #found({ clusterId, shards, bytesMax }: Founding): Promise<void> {
+  async #finishForming({ clusterId, shards, bytesMax }: Founding): Promise<void> {
     const { storage, replicas, event } = this.#parts
     if (!replicas.knows(META_GROUP, FIRST_INCARNATION))
       await replicas.create(META_GROUP, FIRST_INCARNATION, {

@@ -249,7 +249,7 @@ export class NodeParts implements NodeContext {
   /** Called at each tick for each replica that waits for something; `skip` keeps the tick from its core. */
   look(replica: NodeReplica): 'tick' | 'skip' {
     const hosted = this.replicas.get(replica.group)
-    if (this.map.map !== null) hosted?.shard?.found(this.map.map)
+    if (this.map.map !== null) hosted?.shard?.claimFirstSlots(this.map.map)
     return this.fitness.look(replica, hosted?.sender)
   }
 

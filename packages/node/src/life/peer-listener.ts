@@ -7,7 +7,7 @@ import type { NodeContext } from '../context.ts'
 import { PeerFault } from '../heartbeat/peer-fault.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { Pairs, PairsListener } from '../links/pairs.ts'
-import type { Caller } from '../links/peer-acceptor.ts'
+import type { PeerCaller } from '../links/peer-acceptor.ts'
 import type { LeaderBalancer } from '../members/leader-balancer.ts'
 import type { MapHolder } from '../members/map-holder.ts'
 import type { MetaGroup } from '../members/meta-group.ts'
@@ -43,7 +43,7 @@ export class PeerListener implements PairsListener {
   }
 
   /** Each case says who may send the frame. The frame of anybody else is ignored. */
-  received(caller: Caller, frame: PeerFrame): void {
+  received(caller: PeerCaller, frame: PeerFrame): void {
     const parts = this.#parts
     const { map } = parts
     const peer = caller.hello.dirId
@@ -102,7 +102,7 @@ export class PeerListener implements PairsListener {
     }
   }
 
-  arrived(caller: Caller): void {
+  arrived(caller: PeerCaller): void {
     const { joining, planBroadcast } = this.#parts
     raiseFormat(this.#parts)
     joining.arrived(caller)

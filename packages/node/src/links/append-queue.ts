@@ -1,7 +1,7 @@
 // Appends that wait for the receiver's credit. Groups take turns, and if the queue is full, the group with most in it gives something up.
 import { type GroupId, groupMessageBytesMax, type GroupMessage } from '@quorate/protocol'
 
-interface Waiting {
+interface GroupAppends {
   readonly messages: GroupMessage[]
   bytes: number
   /** Number of the turn since which the group has waited: the lower, the longer. */
@@ -16,7 +16,7 @@ interface Waiting {
 export class AppendQueue {
   readonly #bytesMax: number
   /** In the order of their turns. */
-  readonly #groups = new Map<GroupId, Waiting>()
+  readonly #groups = new Map<GroupId, GroupAppends>()
   /** Groups of which everything was dropped, with the turn since which they have waited. */
   readonly #owed = new Map<GroupId, number>()
   #turns = 0
@@ -84,7 +84,7 @@ export class AppendQueue {
   }
 
   /** Adds a group as the last in turn. One of which everything was dropped keeps the time that it has waited. */
-  #enter(group: GroupId, messages: GroupMessage[], bytes = 0): Waiting {
+  #enter(group: GroupId, messages: GroupMessage[], bytes = 0): GroupAppends {
     this.#turns += 1
     const waiting = { messages, bytes, since: this.#owed.get(group) ?? this.#turns }
     this.#groups.set(group, waiting)
@@ -92,7 +92,7 @@ export class AppendQueue {
   }
 
   #giveUp(): void {
-    let chosen: readonly [GroupId, Waiting] | null = null
+    let chosen: readonly [GroupId, GroupAppends] | null = null
     for (const candidate of this.#groups)
       if (chosen === null || isSooner(candidate[1], chosen[1])) chosen = candidate
     if (chosen === null) return
@@ -104,14 +104,14 @@ export class AppendQueue {
     this.#owed.set(group, waiting.since)
   }
 
-  #count(waiting: Waiting, bytes: number): void {
+  #count(waiting: GroupAppends, bytes: number): void {
     waiting.bytes += bytes
     this.#bytes += bytes
   }
 }
 
 /** Returns true if `left` has to drop a message rather than `right`. */
-function isSooner(left: Waiting, right: Waiting): boolean {
+function isSooner(left: GroupAppends, right: GroupAppends): boolean {
   const [leftMany, rightMany] = [left.messages.length > 1, right.messages.length > 1]
   if (leftMany !== rightMany) return leftMany
   return leftMany ? left.bytes > right.bytes : left.since > right.since

@@ -18,7 +18,7 @@ export const PROGRESS_MS = 200
 const PROGRESS_DONE_BYTES = 4_194_304
 
 /** The sender of a frame: one boot of one directory. */
-export interface Caller {
+export interface PeerCaller {
   readonly hello: PeerHello
 }
 
@@ -45,7 +45,7 @@ interface Inbound {
 }
 
 export class InboundLink {
-  readonly caller: Caller
+  readonly caller: PeerCaller
   readonly number: number
   readonly #parts: InboundLinkParts
   readonly #inbound = new Map<Channel, Inbound>()

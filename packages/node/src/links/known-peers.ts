@@ -1,6 +1,6 @@
 // Remembers the directories that called this node, so that an old copy of one is recognised (docs/internals/storage.md).
 import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
-import type { Caller, InboundLink } from './inbound-link.ts'
+import type { PeerCaller, InboundLink } from './inbound-link.ts'
 import { MetLives, type MetLivesParts } from './met-lives.ts'
 
 /** Directories outside the shard map of which something is remembered, because they called. */
@@ -20,7 +20,7 @@ export interface KnownPeer {
   link: InboundLink | null
   linkNumber: number
   /** The caller, from the time that a link of this boot had all connections until one ends without a newer one in its place. */
-  caller: Caller | null
+  caller: PeerCaller | null
 }
 
 /**

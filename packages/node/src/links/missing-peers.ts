@@ -67,7 +67,7 @@ export class MissingPeers {
       network: peerNetwork,
       hello: () => greeting.hello(dirId),
       next: () => this.#elsewhere(peer),
-      welcomed: (address, welcome) => peer.found(address, welcome),
+      welcomed: (address, welcome) => peer.answeredAt(address, welcome),
       failed: (address, reason) => peer.places.failed(address, reason),
       refused: (code, message) => listener.refused(code, message),
     })

@@ -9,7 +9,7 @@ import type {
   PeerRefusal,
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import type { Ticked } from '../heartbeat/attention.ts'
+import type { Ticked } from '../heartbeat/replica-ticks.ts'
 import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 import type { QuietGroups } from '../heartbeat/quiet-groups.ts'
 import type { QuietReplica } from '../heartbeat/quiet-replica.ts'
@@ -19,14 +19,14 @@ import { MissingPeers, type MissingPeersParts } from './missing-peers.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
 import { Rest } from './rest.ts'
-import { type AcceptorParts, type Caller, PeerAcceptor } from './peer-acceptor.ts'
+import { type AcceptorParts, type PeerCaller, PeerAcceptor } from './peer-acceptor.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 
 /** Calls from the links to the node. */
 export interface PairsListener {
-  arrived(caller: Caller): void
+  arrived(caller: PeerCaller): void
   /** Called for every frame that is not about heartbeats. */
-  received(caller: Caller, frame: PeerFrame): void
+  received(caller: PeerCaller, frame: PeerFrame): void
   /** Called when a link to the peer has opened, to send there what the peer must know. */
   linked(peer: DirId, mapEpoch: number): void
   /** Called when a peer refuses this node, for example because its directory is an old copy. */
@@ -216,13 +216,13 @@ export class Pairs {
     })
   }
 
-  #received(caller: Caller, frame: PeerFrame): void {
+  #received(caller: PeerCaller, frame: PeerFrame): void {
     if (frame.type === 'heartbeat') this.#heartbeat(caller, frame)
     else if (frame.type === 'heartbeatAnswer') this.#answer(caller.hello.dirId, frame)
     else this.#parts.listener.received(caller, frame)
   }
 
-  #heartbeat(caller: Caller, heartbeat: PairHeartbeat): void {
+  #heartbeat(caller: PeerCaller, heartbeat: PairHeartbeat): void {
     const { dirId, boot, features } = caller.hello
     const { quiet, clock, fitness, heard } = this.#parts
     heard.heardClock(dirId, heartbeat.wallMs, this.#sentAt(dirId, heartbeat.answersBoot, heartbeat.answers))

@@ -19,7 +19,7 @@ import { Audit } from '../access/audit.ts'
 import type { NodeContext } from '../context.ts'
 import type { Journal } from '../journal.ts'
 import { fixed } from '../settings.ts'
-import { type Caller, InboundLink } from './inbound-link.ts'
+import { type PeerCaller, InboundLink } from './inbound-link.ts'
 import { type KnownPeer, KnownPeers, type KnownPeersParts } from './known-peers.ts'
 import { PeerFault } from '../heartbeat/peer-fault.ts'
 import { unprovedName } from './proof.ts'
@@ -27,7 +27,7 @@ import { unprovedName } from './proof.ts'
 /** Connections of peers that have not said hello. The oldest makes room for the next. */
 export const GREETINGS_MAX = 1_024
 
-export type { Caller } from './inbound-link.ts'
+export type { PeerCaller } from './inbound-link.ts'
 
 /** This node's identity at the time of a hello. */
 export interface OwnIdentity {
@@ -51,10 +51,10 @@ export interface AcceptorParts extends KnownPeersParts, Pick<NodeContext, 'now' 
 
 export interface AcceptorListener {
   /** Called with each frame of a caller that was welcomed. */
-  received(from: Caller, frame: PeerFrame): void
-  arrived(caller: Caller): void
+  received(from: PeerCaller, frame: PeerFrame): void
+  arrived(caller: PeerCaller): void
   /** Called when the caller's link ended and no newer one took its place. */
-  left(caller: Caller): void
+  left(caller: PeerCaller): void
 }
 
 /** The number of connections is bounded: `GREETINGS_MAX` that have not said hello, and three for each known directory. */
@@ -105,7 +105,7 @@ export class PeerAcceptor {
   }
 
   /** Returns all callers that are connected now. */
-  callers(): Caller[] {
+  callers(): PeerCaller[] {
     return [...this.#known.all()].flatMap(({ caller, link }) =>
       caller === null || !link?.bound ? [] : [caller],
     )

@@ -75,7 +75,7 @@ export class Peer {
   }
 
   /** Called when a node answered for the peer at an unknown address. */
-  found(address: string, welcome: Welcome): void {
+  answeredAt(address: string, welcome: Welcome): void {
     const mistake = this.#mistaken(welcome)
     if (mistake !== null) return this.places.failed(address, mistake)
     if (this.link.ready) return

@@ -210,7 +210,7 @@ export class MetaController implements ReplicaBehaviour {
     )
   }
 
-  #propose(command: MetaCommand, outcome: Outcome = nobody): void {
+  #propose(command: MetaCommand, callbacks: CommandCallbacks = nobody): void {
     this.#proposing = true
     const ended = (how: () => void) => (): void => {
       this.#proposing = false
@@ -220,26 +220,26 @@ export class MetaController implements ReplicaBehaviour {
       bytes: encodeMetaCommand(command),
       requester: {
         answers: ended(() => {
-          outcome.applied()
+          callbacks.applied()
           this.#parts.turn.at('propose', this.#next)
         }),
         // A leader that hands over refuses everything for a while. What is next is tried again at the next tick.
-        refused: ended(outcome.refused),
-        open: ended(outcome.open),
+        refused: ended(callbacks.refused),
+        open: ended(callbacks.open),
       },
     })
     this.#parts.turn.at('propose', () => this.#replica.proposeQueued())
   }
 }
 
-interface Outcome {
+interface CommandCallbacks {
   /** Called while the state is still as the command left it. */
   readonly applied: () => void
   readonly refused: () => void
   readonly open: () => void
 }
 
-const nobody: Outcome = { applied: () => {}, refused: () => {}, open: () => {} }
+const nobody: CommandCallbacks = { applied: () => {}, refused: () => {}, open: () => {} }
 
 /** Returns true if the command names no nodes. It is let through, as apply refuses it with a better reason. */
 const unnamed = (command: Extract<MembershipCommand, { type: 'assign' }>): boolean =>

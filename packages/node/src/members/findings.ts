@@ -1,7 +1,7 @@
 // What members tell the leader of the meta group: replicas that are condemned, and members that they do not hear.
 import type { DirId, GroupId, PeerFrame } from '@quorate/protocol'
 
-type Found = Extract<PeerFrame, { type: 'findings' }>
+type FindingsFrame = Extract<PeerFrame, { type: 'findings' }>
 
 /** Ticks between two tellings of the same, and for how long one counts. */
 export const TELL_TICKS = 20
@@ -9,19 +9,19 @@ export const COUNTS_TICKS: number = 3 * TELL_TICKS
 
 export class Findings {
   #ticks = 0
-  readonly #found = new Map<DirId, { readonly at: number; readonly found: Found }>()
+  readonly #told = new Map<DirId, { readonly at: number; readonly frame: FindingsFrame }>()
   /** The members that miss a node, by node. */
   readonly #missedBy = new Map<DirId, Set<DirId>>()
 
   tick(): void {
     this.#ticks += 1
-    for (const [member, { at }] of this.#found) if (this.#ticks - at > COUNTS_TICKS) this.#forget(member)
+    for (const [member, { at }] of this.#told) if (this.#ticks - at > COUNTS_TICKS) this.#forget(member)
   }
 
-  received(from: DirId, found: Found): void {
+  received(from: DirId, frame: FindingsFrame): void {
     this.#forget(from)
-    this.#found.set(from, { at: this.#ticks, found })
-    for (const node of found.silent) {
+    this.#told.set(from, { at: this.#ticks, frame })
+    for (const node of frame.silent) {
       const missing = this.#missedBy.get(node) ?? new Set()
       this.#missedBy.set(node, missing.add(from))
     }
@@ -29,15 +29,15 @@ export class Findings {
 
   /** The members of the group have changed: what was told before is about replicas that are gone. Nodes repeat what still holds. */
   membersChanged(group: GroupId): void {
-    for (const [member, { at, found }] of this.#found)
-      if (found.condemned.includes(group)) {
-        const condemned = found.condemned.filter((one) => one !== group)
-        this.#found.set(member, { at, found: { ...found, condemned } })
+    for (const [member, { at, frame }] of this.#told)
+      if (frame.condemned.includes(group)) {
+        const condemned = frame.condemned.filter((one) => one !== group)
+        this.#told.set(member, { at, frame: { ...frame, condemned } })
       }
   }
 
   isCondemned(group: GroupId, node: DirId): boolean {
-    return this.#found.get(node)?.found.condemned.includes(group) === true
+    return this.#told.get(node)?.frame.condemned.includes(group) === true
   }
 
   /**
@@ -52,16 +52,16 @@ export class Findings {
   }
 
   clear(): void {
-    this.#found.clear()
+    this.#told.clear()
     this.#missedBy.clear()
   }
 
   #forget(member: DirId): void {
-    for (const node of this.#found.get(member)?.found.silent ?? []) {
+    for (const node of this.#told.get(member)?.frame.silent ?? []) {
       const missing = this.#missedBy.get(node)
       missing?.delete(member)
       if (missing?.size === 0) this.#missedBy.delete(node)
     }
-    this.#found.delete(member)
+    this.#told.delete(member)
   }
 }

@@ -1,4 +1,5 @@
-// Decides what moves next, while this node leads the meta group (docs/internals/shards.md, "Members of a group").
+// Decides which replica moves to another node next, while this node leads the meta group (docs/internals/shards.md, "Members of a group").
+// A move in this file is one of a replica; slot-placement.ts has those of slots.
 import {
   type BegunMove,
   clusterView,

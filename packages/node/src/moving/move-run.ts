@@ -40,7 +40,7 @@ interface MoveStart {
 }
 
 type Held = Extract<SlotAnswer, { type: 'holds' }>
-type Outcome = 'done' | 'again'
+type TaskResult = 'done' | 'again'
 
 export class MoveRun {
   readonly #parts: MoveRunParts
@@ -177,7 +177,7 @@ export class MoveRun {
     return state === 'arriving' && move === id
   }
 
-  async #carryOut(task: MoveTask, view: MoveView): Promise<Outcome> {
+  async #carryOut(task: MoveTask, view: MoveView): Promise<TaskResult> {
     const { move } = view
     switch (task.do) {
       case 'look':
@@ -220,7 +220,7 @@ export class MoveRun {
     return view !== null && nextTask(view, this.#progress).do === 'end'
   }
 
-  async #look({ id: move }: SlotMove, slots: readonly number[]): Promise<Outcome> {
+  async #look({ id: move }: SlotMove, slots: readonly number[]): Promise<TaskResult> {
     const askedAt = this.#target.leaderTime()
     const answer = await this.#ask({ type: 'sizes', move, slots })
     if (answer?.type !== 'sizes' || answer.bytes.length !== slots.length) return 'again'
@@ -233,12 +233,12 @@ export class MoveRun {
     return 'done'
   }
 
-  async #expect(move: SlotMove, slots: readonly number[]): Promise<Outcome> {
+  async #expect(move: SlotMove, slots: readonly number[]): Promise<TaskResult> {
     if (!this.#target.mayStage) return 'again'
     return (await this.#propose('expect', move.id, slots)) === null ? 'again' : 'done'
   }
 
-  async #freeze({ id: move }: SlotMove, slots: readonly number[]): Promise<Outcome> {
+  async #freeze({ id: move }: SlotMove, slots: readonly number[]): Promise<TaskResult> {
     const { now } = this.#parts
     const target = this.#target
     this.#progress.frozenAt ??= now()
@@ -280,7 +280,7 @@ export class MoveRun {
     this.#source = { lastVersion: Math.max(version, lastVersion), clock: Math.max(time, clock) }
   }
 
-  async #copy({ id: move }: SlotMove, slots: readonly number[], isFrozen: boolean): Promise<Outcome> {
+  async #copy({ id: move }: SlotMove, slots: readonly number[], isFrozen: boolean): Promise<TaskResult> {
     const { copied, halfCopied } = this.#progress
     await this.#lastStaged
     this.#lastStaged = Promise.resolve(true)
@@ -355,7 +355,7 @@ export class MoveRun {
     return true
   }
 
-  async #accept({ id: move }: SlotMove, slots: readonly number[]): Promise<Outcome> {
+  async #accept({ id: move }: SlotMove, slots: readonly number[]): Promise<TaskResult> {
     const { now } = this.#parts
     const target = this.#target
     const { seals, copied } = this.#progress
@@ -377,7 +377,7 @@ export class MoveRun {
     return 'done'
   }
 
-  async #drop({ move, now }: MoveView, slots: readonly number[]): Promise<Outcome> {
+  async #drop({ move, now }: MoveView, slots: readonly number[]): Promise<TaskResult> {
     const { frozenAt, misfits } = this.#progress
     const standsStill = frozenAt !== null && now - frozenAt >= move.maxPauseMs
     const why = move.back
@@ -420,7 +420,11 @@ export class MoveRun {
     this.#progress.misfits = 0
   }
 
-  async #askFor(type: 'thaw' | 'purge', { id: move }: SlotMove, slots: readonly number[]): Promise<Outcome> {
+  async #askFor(
+    type: 'thaw' | 'purge',
+    { id: move }: SlotMove,
+    slots: readonly number[],
+  ): Promise<TaskResult> {
     const answer = await this.#ask({ type, move, slots })
     if (answer?.type !== 'holds') return 'again'
     const { thawed, purged } = this.#progress

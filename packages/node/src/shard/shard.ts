@@ -231,7 +231,7 @@ export class Shard implements ReplicaBehaviour {
    * Proposes the slots that the map gave this shard when it was founded, if this leader's shard has none yet. Apply takes the proposal
    * once.
    */
-  found(map: ShardMap): void {
+  claimFirstSlots(map: ShardMap): void {
     const { replica } = this
     if (this.#founding || !replica.isLeader || !replica.raft.servesReads) return
     if (replica.condition !== 'live' || replica.state.appliedIndex < replica.raft.commitIndex) return

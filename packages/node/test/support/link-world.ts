@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import { type Connection, createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
-import { type Caller, type AcceptorParts, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
+import { type PeerCaller, type AcceptorParts, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
 import { PeerLink } from '../../src/links/peer-link.ts'
 import { Turn } from '../../src/turn.ts'
 import { VirtualProcess } from './virtual-process.ts'
@@ -86,8 +86,8 @@ export class LinkWorld {
   readonly members = new Set<DirId>()
   readonly removed = new Set<DirId>()
   readonly received: PeerFrame[] = []
-  readonly arrived: Caller[] = []
-  readonly left: Caller[] = []
+  readonly arrived: PeerCaller[] = []
+  readonly left: PeerCaller[] = []
   readonly welcomed: number[] = []
   readonly lost: { readonly atMs: number; readonly reason: string }[] = []
   readonly refused: string[] = []

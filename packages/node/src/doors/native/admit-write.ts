@@ -19,7 +19,7 @@ export type Admission =
   /** The client learns L from the refusal. */
   | { readonly type: 'late'; readonly leaderTime: number }
 
-export interface Desk {
+export interface WriteContext {
   readonly group: GroupId
   readonly caller: Caller
   /** L; null if another replica leads, which looks at the time itself. */
@@ -27,13 +27,13 @@ export interface Desk {
   readonly service: Pick<Service, 'levelRefusal'>
 }
 
-export function admitWrite(section: Uint8Array, desk: Desk): Admission {
+export function admitWrite(section: Uint8Array, context: WriteContext): Admission {
   const header = headerOf(section)
-  if (header === null || header.group !== desk.group) return { type: 'refused', code: 'BAD_FRAME' }
-  if (!mayPropose(desk.caller, section)) return { type: 'denied' }
-  const notYet = header.changes === 0 ? null : desk.service.levelRefusal(levels.transactions)
+  if (header === null || header.group !== context.group) return { type: 'refused', code: 'BAD_FRAME' }
+  if (!mayPropose(context.caller, section)) return { type: 'denied' }
+  const notYet = header.changes === 0 ? null : context.service.levelRefusal(levels.transactions)
   if (notYet !== null) return { type: 'refused', code: notYet }
-  const { leaderTime } = desk
+  const { leaderTime } = context
   if (leaderTime !== null && !mayStillBe(header, leaderTime)) return { type: 'late', leaderTime }
   return { type: 'admitted', header }
 }

@@ -7,7 +7,7 @@ export interface Ticked extends Pick<QuietReplica, 'group' | 'raft' | 'condition
   step(input: { readonly type: 'tick' }): void
 }
 
-export interface AttentionParts<Replica extends Ticked> {
+export interface ReplicaTicksParts<Replica extends Ticked> {
   /** Monotonic ms. */
   readonly now: () => number
   /** True if this node still hosts the replica. */
@@ -21,11 +21,11 @@ export interface AttentionParts<Replica extends Ticked> {
 }
 
 /** A replica is attended from each of its steps on, until a tick finds that it waits for nothing. */
-export class Attention<Replica extends Ticked> {
-  readonly #parts: AttentionParts<Replica>
+export class ReplicaTicks<Replica extends Ticked> {
+  readonly #parts: ReplicaTicksParts<Replica>
   readonly #attended = new Set<Replica>()
 
-  constructor(parts: AttentionParts<Replica>) {
+  constructor(parts: ReplicaTicksParts<Replica>) {
     this.#parts = parts
   }
 

@@ -1,12 +1,14 @@
 // The connections and heartbeats between this node and each of its peers: links out, callers in, and the heartbeat of each pair.
-import type {
-  DirId,
-  MapNode,
-  NodeFitness,
-  PairAnswer,
-  PairHeartbeat,
-  PeerFrame,
-  PeerRefusal,
+import {
+  type DirId,
+  levelIn,
+  levels,
+  type MapNode,
+  type NodeFitness,
+  type PairAnswer,
+  type PairHeartbeat,
+  type PeerFrame,
+  type PeerRefusal,
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Ticked } from '../heartbeat/replica-ticks.ts'
@@ -14,7 +16,6 @@ import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 import type { QuietGroups } from '../heartbeat/quiet-groups.ts'
 import type { QuietReplica } from '../heartbeat/quiet-replica.ts'
 import type { Journal } from '../journal.ts'
-import { fitnessFor } from './fitness-for.ts'
 import { MissingPeers, type MissingPeersParts } from './missing-peers.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
@@ -298,3 +299,7 @@ const hasTime = (heartbeat: PairHeartbeat, answer: PairAnswer): boolean =>
   answer.setNumber === heartbeat.setNumber &&
   answer.exceptions.length === 0 &&
   answer.fitness === 'fit'
+
+/** Returns the fitness as a peer with these features knows it. Older versions know no `stopping`: a node that stops does its part until it has. */
+export const fitnessFor = (features: number, fitness: NodeFitness): NodeFitness =>
+  fitness === 'stopping' && levelIn(features) < levels.stoppingNodes ? 'fit' : fitness

@@ -1,4 +1,5 @@
 // The settings of `quorate serve`.
+import type { NodeSettings } from '@quorate/node'
 import { type Command, Option } from 'commander'
 import {
   integerBetween,
@@ -20,7 +21,7 @@ import { parseHostNames } from './host-guard.ts'
 import { logFormats, logLevels } from './log-options.ts'
 import { type TlsFlags, tlsSettings } from './tls-options.ts'
 
-export interface ServeFlags extends TlsFlags {
+export interface ServeFlags extends TlsFlags, TuningFlags {
   readonly id: string
   readonly data: string
   readonly listen: string
@@ -47,15 +48,6 @@ export interface ServeFlags extends TlsFlags {
   readonly logFormat: (typeof logFormats)[number]
   readonly logLevel: (typeof logLevels)[number]
   readonly stopOnStdinEnd?: true
-  readonly segmentBytes?: number
-  readonly retainBytes?: number
-  readonly checkpointLogBytes?: number
-  readonly checkpointMsMin?: number
-  readonly checkpointMsMax?: number
-  readonly snapshotChunkBytes?: number
-  readonly stateHashEvery?: number
-  readonly balanceLeadersMs?: number
-  readonly scrubMs?: number
   readonly allowTestAdmin?: true
 }
 
@@ -73,6 +65,8 @@ export const settingNames = [
   'balanceLeadersMs',
   'scrubMs',
 ] as const
+
+type TuningFlags = Partial<Pick<NodeSettings, (typeof settingNames)[number]>>
 
 export const logSettings: readonly Setting[] = [
   {

@@ -1,0 +1,48 @@
+// Questions to other nodes: which answer counts, and when a question ends without one.
+import type { DirId, PeerFrame } from '@quorate/protocol'
+import { VirtualTime } from '@quorate/runtime'
+import { expect, it } from 'vitest'
+import { Asker } from '../src/asker.ts'
+import { Waits } from '../src/waits.ts'
+
+const PATIENCE_MS = 100
+const frameOf = (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: '' })
+
+/** Makes an asker whose first question has the id 8. */
+function start() {
+  const time = new VirtualTime()
+  const waits = new Waits(time.timers)
+  const sent: [DirId, PeerFrame][] = []
+  const asker = new Asker<string>({ send: (node, frame) => void sent.push([node, frame]) }, waits, 7)
+  return { time, waits, sent, asker }
+}
+
+it('takes the first answer of a node that was asked this question', async () => {
+  const { asker, sent } = start()
+  const reply = asker.ask(['a', 'b'], PATIENCE_MS, frameOf)
+  expect(sent).toEqual([
+    ['a', frameOf(8)],
+    ['b', frameOf(8)],
+  ])
+  asker.answered('c', 8, 'not asked')
+  asker.answered('a', 9, 'to another question')
+  asker.answered('b', 8, 'first')
+  asker.answered('a', 8, 'second')
+  expect(await reply).toEqual({ from: 'b', answer: 'first' })
+})
+
+it('ends a question in time, and does not take its late answer for that of the next one', async () => {
+  const { asker, time } = start()
+  expect(await time.until(asker.ask(['a'], PATIENCE_MS, frameOf))).toBe(null)
+  expect(time.nowMs).toBe(PATIENCE_MS)
+  const next = asker.ask(['a'], PATIENCE_MS, frameOf)
+  asker.answered('a', 8, 'late')
+  expect(await time.until(next)).toBe(null)
+})
+
+it('ends all questions at once when the node stops', async () => {
+  const { asker, waits } = start()
+  const replies = ['a', 'b'].map((node) => asker.ask([node], PATIENCE_MS, frameOf))
+  waits.close()
+  expect(await Promise.all(replies)).toEqual([null, null])
+})

@@ -3,8 +3,7 @@ import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { SeededRandom } from '../src/simulation/seeded-random.ts'
 import { ClientGroup, type ClientsOptions, type ClientWorld } from '../src/workload/clients.ts'
-import { unanswered } from '../src/workload/history.ts'
-import type { Step, WorkloadClient } from '../src/workload/worker.ts'
+import { type Step, unanswered, type WorkloadClient } from '../src/workload/worker.ts'
 
 const ANSWER_MS = 100
 const get: Step = ({ run }) => run({ f: 'get', key: 'a' })

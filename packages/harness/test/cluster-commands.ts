@@ -4,9 +4,9 @@ import { SimulatedCluster } from '../src/simulation/simulated-cluster.ts'
 import { createSimulatedClient, type SimulatedClient } from '../src/simulation/simulated-client.ts'
 import { Trace } from '../src/simulation/trace.ts'
 import { World } from '../src/simulation/world.ts'
-import { type Operation, unanswered } from '../src/workload/history.ts'
+import type { Operation } from '../src/workload/history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
-import type { WorkloadClient } from '../src/workload/worker.ts'
+import { unanswered, type WorkloadClient } from '../src/workload/worker.ts'
 import type { Answered, ClusterModel } from './cluster-model.ts'
 
 export const KEYS = ['key-0', 'key-1', 'counter-0'] as const

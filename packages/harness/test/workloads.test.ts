@@ -1,9 +1,10 @@
 // Each workload passes a right store, and finds one that breaks exactly what the workload is for.
 import { createSeededRandom } from '@quorate/runtime'
+import { readFileSync } from 'node:fs'
 import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { openContext } from '../src/workload/context.ts'
-import type { Surroundings } from '../src/workload/workload.ts'
+import type { Surroundings, Workload } from '../src/workload/workload.ts'
 import { workloads } from '../src/workload/workloads.ts'
 import type { Operation } from '../src/workload/history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
@@ -114,16 +115,20 @@ const broken: readonly (readonly [workload: string, what: string, Flaws])[] = [
   ['combined', 'shows what was replaced', sometimes('get', past())],
 ]
 
-async function findings(name: string, flaws: Flaws): Promise<readonly string[]> {
+function named(name: string): Workload {
   const workload = workloads.find((one) => one.name === name)
   if (workload === undefined) throw new Error(`there is no workload ${name}`)
+  return workload
+}
+
+async function findings(workload: Workload, flaws: Flaws): Promise<readonly string[]> {
   const store = new MemoryStore(flaws)
   const history: Operation[] = []
   const { context, check } = openContext({
     store: {},
     machines: [],
     // Overload multiplies them.
-    clients: name === 'overload' ? 1 : CLIENTS,
+    clients: workload.name === 'overload' ? 1 : CLIENTS,
     random: createSeededRandom(1),
     connect: async () => store.connect(),
     record: (operation) => void history.push(operation),
@@ -145,9 +150,19 @@ it('each workload has a store that it finds', () => {
 it.each(workloads.map(({ name }) => name))('%s passes a right store', async (name) => {
   // A store that refuses nothing was not overloaded.
   const flaws = name === 'overload' ? sometimes('set', refuse) : {}
-  expect(await findings(name, flaws)).toEqual([])
+  expect(await findings(named(name), flaws)).toEqual([])
 })
 
 it.each(broken)('%s finds a store that %s', async (name, _, flaws) => {
-  expect(await findings(name, flaws)).not.toEqual([])
+  expect(await findings(named(name), flaws)).not.toEqual([])
+})
+
+it('the workload that the guide shows passes a right store, and finds one that forgets', async () => {
+  const guide = readFileSync(new URL('../../../docs/contributing/harness.md', import.meta.url), 'utf8')
+  const [, code = ''] = /```js\n(export const workload.*?)```/s.exec(guide) ?? []
+  const { workload } = (await import(`data:text/javascript,${encodeURIComponent(code)}`)) as {
+    workload: Workload
+  }
+  expect(await findings(workload, {})).toEqual([])
+  expect(await findings(workload, sometimes('set', forget))).not.toEqual([])
 })

@@ -6,10 +6,12 @@
  * not. Sweeps need no record, since they remove only entries that every later answer must find gone anyway. Evictions need one
  * (evictions.ts).
  */
-import type { Operation } from '../workload/history.ts'
-import { checkRealTime, isPositioned, type Positioned } from './positioned.ts'
+import { groupBy, type Operation } from '../workload/history.ts'
+import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import { checkStaleness } from './staleness.ts'
-import type { Violation } from './violation.ts'
+import { type Violation, violationsOf } from './violation.ts'
+
+const violation = violationsOf('expiry')
 
 /** The state that the writes so far left; `deadline` null = never, `value` undefined = not known. */
 interface State {
@@ -20,29 +22,13 @@ interface State {
 
 /** Checks the operations of one key. */
 export function checkExpiry(operations: readonly Operation[]): Violation[] {
-  const ordered: Positioned[] = []
-  for (const operation of operations) {
-    if (operation.type !== 'ok') continue
-    if (!isPositioned(operation)) return [violation('an answer carries no position', operation)]
-    ordered.push(operation)
-  }
-  ordered.sort(byPosition(writersOf(ordered)))
+  const unplaced = checkPositioned('expiry', operations)
+  if (unplaced.length > 0) return unplaced
+  const answers = answersOf(operations)
+  const writers = writersOf(answers)
+  const ordered = sortByPosition(answers, (answer) => writers.has(answer))
   const unknown = operations.filter(({ type }) => type === 'info')
   return [...checkRealTime(ordered), ...checkStaleness(ordered), ...checkStates(ordered, unknown)]
-}
-
-function byPosition(writers: ReadonlySet<Positioned>): (left: Positioned, right: Positioned) => number {
-  return (left, right) =>
-    left.position.epoch - right.position.epoch ||
-    left.position.version - right.position.version ||
-    rank(left, writers) - rank(right, writers) ||
-    left.callMs - right.callMs
-}
-
-/** Orders answers at one version: first its write, then those that found its entry, then those that found it gone. */
-function rank(operation: Positioned, writers: ReadonlySet<Positioned>): number {
-  if (writers.has(operation)) return 0
-  return operation.seen === null || operation.seen.version === null ? 2 : 1
 }
 
 /**
@@ -51,12 +37,7 @@ function rank(operation: Positioned, writers: ReadonlySet<Positioned>): number {
  * the version before it was called.
  */
 function writersOf(operations: readonly Positioned[]): Set<Positioned> {
-  const byVersion = new Map<string, Positioned[]>()
-  for (const operation of operations) {
-    const { epoch, version } = operation.position
-    const name = `${epoch}.${version}`
-    byVersion.set(name, [...(byVersion.get(name) ?? []), operation])
-  }
+  const byVersion = groupBy(operations, ({ position }) => `${position.epoch}.${position.version}`)
   const writers = new Set<Positioned>()
   for (const group of byVersion.values()) {
     const sets = group.filter(({ f }) => f === 'set' || f === 'evict')
@@ -128,8 +109,4 @@ function followGet(
     return `shows the deadline ${String(deadline)}, not ${String(state.deadline)}`
   if (state.value !== undefined && state.value !== seen?.value) return 'shows another value'
   return shown
-}
-
-function violation(message: string, ...operations: Operation[]): Violation {
-  return { checker: 'expiry', message, operations }
 }

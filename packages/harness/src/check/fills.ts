@@ -6,10 +6,12 @@
  */
 import { type FillOperation, LEASE } from '../workload/fill-call.ts'
 import { operationsByKey } from './judge.ts'
-import { checkRealTime, isPositioned } from './positioned.ts'
-import type { Violation } from './violation.ts'
+import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
+import { type Violation, violationsOf } from './violation.ts'
 
-type Positioned = FillOperation & { readonly position: NonNullable<FillOperation['position']> }
+const violation = violationsOf('fills')
+
+type Answer = Positioned<FillOperation>
 
 /** The entry at the key; `deadline` null = none, undefined = not known. */
 interface State {
@@ -39,13 +41,10 @@ export function checkFills(operations: readonly FillOperation[]): Violation[] {
 }
 
 function checkKey(operations: readonly FillOperation[]): Violation[] {
-  const answered = operations.filter(({ type }) => type === 'ok')
-  const without = answered.find((operation) => !isPositioned(operation))
-  if (without !== undefined) return [violation('an answer carries no position', without)]
-  const ordered = answered.filter((one): one is Positioned => isPositioned(one)).toSorted(byPosition)
+  const ordered = sortByPosition(answersOf(operations))
   const unknown = operations.filter(({ type }) => type === 'info')
-  const early = checkRealTime(ordered)
-  if (early.length > 0) return early
+  const misplaced = [...checkPositioned('fills', operations), ...checkRealTime(ordered)]
+  if (misplaced.length > 0) return misplaced
   const doubled = checkVersions(ordered)
   if (doubled !== null) return [doubled]
   const losses: Losses = { explained: 0 }
@@ -61,9 +60,9 @@ function checkKey(operations: readonly FillOperation[]): Violation[] {
 }
 
 /** Checks that a version belongs to one write, and a value to one version: no client writes a value twice. */
-function checkVersions(ordered: readonly Positioned[]): Violation | null {
-  const writes = new Map<number, Positioned>()
-  const values = new Map<number, readonly [version: number, operation: Positioned]>()
+function checkVersions(ordered: readonly Answer[]): Violation | null {
+  const writes = new Map<number, Answer>()
+  const values = new Map<number, readonly [version: number, operation: Answer]>()
   for (const operation of ordered) {
     const { applied, argument, seen, position } = operation
     const { version } = position
@@ -81,24 +80,9 @@ function checkVersions(ordered: readonly Positioned[]): Violation | null {
   return null
 }
 
-/** Orders answers at one version: first its write, then those that found its entry, then those that found it gone. */
-function byPosition(left: Positioned, right: Positioned): number {
-  return (
-    left.position.epoch - right.position.epoch ||
-    left.position.version - right.position.version ||
-    rank(left) - rank(right) ||
-    left.callMs - right.callMs
-  )
-}
-
-function rank({ applied, seen }: Positioned): number {
-  if (applied) return 0
-  return seen === null || seen.version === null ? 2 : 1
-}
-
 /** Returns the state after the operation, or what is wrong with its answer. */
 function follow(
-  operation: Positioned,
+  operation: Answer,
   state: State | null,
   may: readonly FillOperation[],
   losses: Losses,
@@ -124,7 +108,7 @@ function follow(
 }
 
 /** Returns what the operation tells of the entry; null if it tells nothing. */
-function metBy({ f, applied, seen, expectedVersion, expiresAt }: Positioned): Met | null {
+function metBy({ f, applied, seen, expectedVersion, expiresAt }: Answer): Met | null {
   if (applied) return expectedVersion === null ? null : { version: expectedVersion }
   if (seen === null) return null
   if (seen.version === null) return { version: 0 }
@@ -176,8 +160,4 @@ function explainsLoss({ version }: State, may: readonly FillOperation[], losses:
   if (may.some(({ expectedVersion }) => expectedVersion === version)) return true
   losses.explained += 1
   return may.filter(({ expectedVersion }) => expectedVersion === null).length >= losses.explained
-}
-
-function violation(message: string, ...operations: FillOperation[]): Violation {
-  return { checker: 'fills', message, operations }
 }

@@ -1,5 +1,5 @@
 // Judges a whole history of clients, each key by the checks of its kind.
-import type { Operation } from '../workload/history.ts'
+import { groupBy, type Operation } from '../workload/history.ts'
 import { isBrief } from '../workload/plan.ts'
 import { checkEpochs, withoutPageEpochs } from './epochs.ts'
 import { checkExpiry } from './expiry.ts'
@@ -28,11 +28,5 @@ export function judgeHistory(history: readonly Operation[]): Violation[] {
 }
 
 export function operationsByKey(history: readonly Operation[]): Map<string, Operation[]> {
-  const keys = new Map<string, Operation[]>()
-  for (const operation of history) {
-    const operations = keys.get(operation.key)
-    if (operations === undefined) keys.set(operation.key, [operation])
-    else operations.push(operation)
-  }
-  return keys
+  return groupBy(history, ({ key }) => key)
 }

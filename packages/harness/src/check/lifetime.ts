@@ -2,8 +2,11 @@
 import { limits } from '@quorate/protocol'
 import type { Operation } from '../workload/history.ts'
 import { isBrief } from '../workload/plan.ts'
-import { isPositioned, type Positioned } from './positioned.ts'
-import type { Violation } from './violation.ts'
+import { operationsByKey } from './judge.ts'
+import { answersOf, type Positioned } from './positioned.ts'
+import { type Violation, violationsOf } from './violation.ts'
+
+const violation = violationsOf('lifetime')
 
 /** The tolerated skew, and one more, as the log clock counts whole milliseconds. */
 const EARLY_MS_MAX = limits.clockSkewMs + 1
@@ -12,14 +15,13 @@ const LATE_MS_MAX = 60_000
 
 /** Checks that no key is gone more than the tolerated skew before its time, nor there so long after it. */
 export function checkLifetimes(history: readonly Operation[], lateMsMax: number = LATE_MS_MAX): Violation[] {
-  const byKey = new Map<string, Operation[]>()
-  for (const operation of history)
-    if (isBrief(operation.key)) byKey.set(operation.key, [...(byKey.get(operation.key) ?? []), operation])
-  return [...byKey.values()].flatMap((operations) => checkKey(operations, lateMsMax))
+  return [...operationsByKey(history)].flatMap(([key, operations]) =>
+    isBrief(key) ? checkKey(operations, lateMsMax) : [],
+  )
 }
 
 function checkKey(operations: readonly Operation[], lateMsMax: number): Violation[] {
-  const known = operations.filter((one) => one.type === 'ok').filter(isPositioned)
+  const known = answersOf(operations)
   const dated = known
     .filter(({ f, seen }) => f !== 'get' && seen?.version != null)
     .toSorted((left, right) => left.position.version - right.position.version)
@@ -56,8 +58,4 @@ function judge(read: Positioned, { callMs, returnMs, ttl }: Positioned, lateMsMa
   const lateMs = read.callMs - ((returnMs ?? Infinity) + ttl)
   if (isThere && lateMs > lateMsMax) return [violation(`there ${Math.ceil(lateMs)} ms after its time`, read)]
   return []
-}
-
-function violation(message: string, read: Positioned): Violation {
-  return { checker: 'lifetime', message, operations: [read] }
 }

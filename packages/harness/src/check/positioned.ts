@@ -2,10 +2,39 @@
 import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
-export type Positioned = Operation & { readonly position: NonNullable<Operation['position']> }
+export type Positioned<One extends Operation = Operation> = One & {
+  readonly position: NonNullable<Operation['position']>
+}
 
-export function isPositioned(operation: Operation): operation is Positioned {
+export function isPositioned<One extends Operation>(operation: One): operation is Positioned<One> {
   return operation.position !== null
+}
+
+/** Checks that every answer has a position. The checks that go by positions would not see one that has none. */
+export function checkPositioned(checker: string, operations: readonly Operation[]): Violation[] {
+  const without = operations.find(({ type, position }) => type === 'ok' && position === null)
+  return without === undefined
+    ? []
+    : [{ checker, message: 'an answer carries no position', operations: [without] }]
+}
+
+export function answersOf<One extends Operation>(operations: readonly One[]): Positioned<One>[] {
+  return operations.filter(isPositioned).filter(({ type }) => type === 'ok')
+}
+
+/** Sorts the answers of one key. At one version its write comes first, then those that found its entry, then those that found it gone. */
+export function sortByPosition<One extends Positioned>(
+  answers: readonly One[],
+  isWriter: (answer: One) => boolean = ({ applied }) => applied,
+): One[] {
+  const rank = (answer: One): number => (isWriter(answer) ? 0 : answer.seen?.version == null ? 2 : 1)
+  return answers.toSorted(
+    (left, right) =>
+      left.position.epoch - right.position.epoch ||
+      left.position.version - right.position.version ||
+      rank(left) - rank(right) ||
+      left.callMs - right.callMs,
+  )
 }
 
 /** Checks that no operation stands behind one that was called only after it had returned. Stale reads may (staleness.ts). */

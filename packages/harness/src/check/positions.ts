@@ -1,15 +1,17 @@
 // Checks of positions and versions that linearizable.ts does not make: it checks that they are an order that explains the history.
 import { isWrite, type Operation } from '../workload/history.ts'
-import { isPositioned, type Positioned } from './positioned.ts'
-import type { Violation } from './violation.ts'
+import { answersOf, checkPositioned, type Positioned } from './positioned.ts'
+import { type Violation, violationsOf } from './violation.ts'
+
+const violation = violationsOf('positions')
 
 /** Checks one key that does not expire; returns the first violation only. */
 export function checkPositions(operations: readonly Operation[]): Violation[] {
-  const answered = operations.filter(({ type }) => type === 'ok')
-  const without = answered.find((operation) => !isPositioned(operation))
-  if (without !== undefined) return [violation('an answer carries no position', without)]
+  const unplaced = checkPositioned('positions', operations)
+  if (unplaced.length > 0) return unplaced
+  const answered = answersOf(operations)
   const writes = new Map<string, Positioned>()
-  for (const operation of answered.filter(isPositioned)) {
+  for (const operation of answered) {
     const { f, applied, seen, expectedVersion, position } = operation
     if (f === 'cas' && !applied && seen !== null && (seen.version ?? 0) === expectedVersion)
       return [violation('a conditional set lost although its condition held', operation)]
@@ -43,8 +45,4 @@ function checkShown(answered: readonly Operation[], writes: readonly Positioned[
       return [violation('an answer shows a value under another version than it has', own, operation)]
   }
   return []
-}
-
-function violation(message: string, ...operations: Operation[]): Violation {
-  return { checker: 'positions', message, operations }
 }

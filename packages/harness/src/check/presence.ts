@@ -2,7 +2,9 @@
 // reports every missing write, while a judge of histories stops at the first contradiction.
 import { isWrite, type Operation, type Seen } from '../workload/history.ts'
 import { isBrief } from '../workload/plan.ts'
-import type { Violation } from './violation.ts'
+import { type Violation, violationsOf } from './violation.ts'
+
+const violation = violationsOf('presence')
 
 /** `finalReads`: what linearizable reads showed after all operations had ended, by key. */
 export function checkPresence(
@@ -20,7 +22,7 @@ export function checkPresence(
   const hasUnknown = new Set(history.filter(({ type }) => type === 'info').map(({ key }) => key))
   return [...newest].flatMap(([key, operation]) => {
     const seen = finalReads.get(key)
-    if (seen === undefined) return [missing(`${key} could not be read at the end`, operation)]
+    if (seen === undefined) return [violation(`${key} could not be read at the end`, operation)]
     const version = operation.position?.version ?? 0
     const removes = operation.f === 'del' || operation.f === 'evict'
     if (removes && seen.version === null) return []
@@ -29,10 +31,6 @@ export function checkPresence(
     if (operation.f === 'evict' && seen.version === operation.expectedVersion) return []
     // A write of unknown outcome may have deleted the key, or written it after the deletion.
     if (hasUnknown.has(key) && (seen.version === null || seen.version > version)) return []
-    return [missing(`${key} is ${String(seen.value)}#${seen.version ?? '-'} at the end`, operation)]
+    return [violation(`${key} is ${String(seen.value)}#${seen.version ?? '-'} at the end`, operation)]
   })
-}
-
-function missing(message: string, operation: Operation): Violation {
-  return { checker: 'presence', message, operations: [operation] }
 }

@@ -3,22 +3,17 @@
  * had ended must not get a lower counter, also at another key. So the first answer of a deposed leader gives it away (D3, D4),
  * long before two clients meet at a key.
  */
-import type { Operation } from '../workload/history.ts'
+import { groupBy, type Operation } from '../workload/history.ts'
 import { isPositioned, type Positioned } from './positioned.ts'
 import type { Violation } from './violation.ts'
 
 /** Checks the operations of all clients; returns at most one violation for each shard. */
 export function checkShardOrder(operations: readonly Operation[]): Violation[] {
-  const shards = new Map<number, Positioned[]>()
-  for (const operation of operations) {
-    const { shard, how, f } = operation
-    // Stale reads may be behind; the system's own evictions have no call.
-    if (shard === null || how === 'stale' || f === 'evict' || !isPositioned(operation)) continue
-    const others = shards.get(shard)
-    if (others === undefined) shards.set(shard, [operation])
-    else others.push(operation)
-  }
-  return [...shards.values()].flatMap(checkShard)
+  // Stale reads may be behind; the system's own evictions have no call.
+  const current = operations
+    .filter(isPositioned)
+    .filter(({ shard, how, f }) => shard !== null && how !== 'stale' && f !== 'evict')
+  return [...groupBy(current, ({ shard }) => shard).values()].flatMap(checkShard)
 }
 
 function checkShard(operations: readonly Positioned[]): Violation[] {

@@ -1,7 +1,9 @@
 // Checks the age of stale reads. A stale read may miss operations that ended before it was called, but none that ended longer ago
 // than its age.
-import type { Violation } from './violation.ts'
+import { type Violation, violationsOf } from './violation.ts'
 import type { Positioned } from './positioned.ts'
+
+const violation = violationsOf('staleness')
 
 /** Clocks that measure ages may run at half the right speed, so a read may be twice as old as it says. */
 const SLOWEST_CLOCK = 0.5
@@ -34,8 +36,4 @@ export function checkStaleness(operations: readonly Positioned[]): Violation[] {
 
 function isBelow({ position: own }: Positioned, { position: other }: Positioned): boolean {
   return own.epoch === other.epoch ? own.version < other.version : own.epoch < other.epoch
-}
-
-function violation(message: string, ...operations: Positioned[]): Violation {
-  return { checker: 'staleness', message, operations }
 }

@@ -11,6 +11,11 @@ export interface Violation {
   readonly isUndecided?: true
 }
 
+/** Returns the function with which a checker makes its violations. */
+export function violationsOf(checker: string): (message: string, ...operations: Operation[]) => Violation {
+  return (message, ...operations) => ({ checker, message, operations })
+}
+
 /** Formats an operation as one line of a message. */
 export function describeOperation(operation: Operation): string {
   const { process, type, f, key, argument, seen, position, callMs, returnMs } = operation

@@ -5,7 +5,7 @@
  */
 import type { Operation } from '../workload/history.ts'
 import { operationsByKey } from './judge.ts'
-import { checkRealTime, isPositioned, type Positioned } from './positioned.ts'
+import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import type { Violation } from './violation.ts'
 
 /** `end` null: no answer has told it yet. */
@@ -20,12 +20,9 @@ export function checkWindows(operations: readonly Operation[], ttl: number): Vio
 }
 
 function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
-  const answered = operations.filter(({ type }) => type === 'ok')
-  const without = answered.find((operation) => !isPositioned(operation))
-  if (without !== undefined) return [violation('an answer carries no position', without)]
-  const ordered = answered.filter(isPositioned).toSorted(byPosition)
-  const early = checkRealTime(ordered)
-  if (early.length > 0) return early
+  const ordered = sortByPosition(answersOf(operations))
+  const misplaced = [...checkPositioned('windows', operations), ...checkRealTime(ordered)]
+  if (misplaced.length > 0) return misplaced
   const unknown = operations.filter(({ type, f }) => type === 'info' && f === 'incr')
   let window: Window | null = null
   let explained = 0
@@ -42,18 +39,6 @@ function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
   }
   return []
 }
-
-/** Orders answers at one version: first its write, then those that found its entry, then those that found it gone. */
-function byPosition(left: Positioned, right: Positioned): number {
-  return (
-    left.position.epoch - right.position.epoch ||
-    left.position.version - right.position.version ||
-    rank(left) - rank(right) ||
-    left.callMs - right.callMs
-  )
-}
-
-const rank = ({ applied, seen }: Positioned): number => (applied ? 0 : seen?.version == null ? 2 : 1)
 
 /** Returns the window after the operation, and how many increments without an answer it must include; or what is wrong with the answer. */
 function follow(

@@ -1,9 +1,16 @@
 // The one driver of load: a group of clients, each of which repeats a step until the workload ends. A world, real or simulated,
 // supplies the processes in which they run.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
-import { type Operation, unanswered } from './history.ts'
+import type { Operation } from './history.ts'
 import type { PlannedOperation } from './plan.ts'
-import type { ShortPlan, Step, Worker, WorkerClock, WorkloadClient } from './worker.ts'
+import {
+  type ShortPlan,
+  type Step,
+  unanswered,
+  type Worker,
+  type WorkerClock,
+  type WorkloadClient,
+} from './worker.ts'
 
 const THINK_MS = 10
 

@@ -6,7 +6,7 @@
 import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, type Result } from '@quorate/protocol'
 import type { FillPlan, LoaderPlan } from './fill-plan.ts'
-import type { Operation, Seen } from './history.ts'
+import { noEntry, type Operation, type Seen } from './history.ts'
 import type { WorkerClock } from './worker.ts'
 
 /** The value that a history shows for a key that is being loaded. */
@@ -239,11 +239,10 @@ function intentsOf(plan: FillPlan): Intent[] {
 
 /** Returns the entry that an answer shows, with version null if there was none. Returns null if the answer shows nothing. */
 function foundIn(result: Result): Seen | null {
-  const nothing = { value: null, version: null }
-  if (result.type === 'absent') return nothing
-  if (result.type === 'deleted') return result.existed ? null : nothing
+  if (result.type === 'absent') return noEntry
+  if (result.type === 'deleted') return result.existed ? null : noEntry
   if (result.type !== 'entry' && result.type !== 'lost') return null
   const { value, version } = result
-  if (value === null) return nothing
+  if (value === null) return noEntry
   return { value: value.type === 'integer' ? value.integer : LEASE, version }
 }

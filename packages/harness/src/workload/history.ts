@@ -11,6 +11,8 @@ export interface Seen {
   readonly version: number | null
 }
 
+export const noEntry: Seen = { value: null, version: null }
+
 /** `(slot epoch, version, t)`: an applied write has its own version, any other operation the counter at which it was evaluated. */
 export interface OperationPosition {
   readonly epoch: number
@@ -60,14 +62,6 @@ export interface Operation {
   readonly error: string | null
 }
 
-/** Returns the outcome of an operation that got no answer. */
-export function unanswered(
-  type: 'fail' | 'info',
-  error: string,
-): Pick<Operation, 'type' | 'applied' | 'seen' | 'position' | 'shard' | 'error'> {
-  return { type, applied: false, seen: null, position: null, shard: null, error }
-}
-
 export interface HistoryCounts {
   readonly ok: number
   readonly fail: number
@@ -111,4 +105,18 @@ export function countErrors(history: readonly Operation[]): Map<string, number> 
 
 export function isWrite(operation: Operation): boolean {
   return operation.f !== 'get' && operation.applied
+}
+
+export function groupBy<One extends Operation, Name>(
+  operations: readonly One[],
+  nameOf: (operation: One) => Name,
+): Map<Name, One[]> {
+  const groups = new Map<Name, One[]>()
+  for (const operation of operations) {
+    const name = nameOf(operation)
+    const group = groups.get(name)
+    if (group === undefined) groups.set(name, [operation])
+    else group.push(operation)
+  }
+  return groups
 }

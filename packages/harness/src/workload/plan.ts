@@ -1,18 +1,12 @@
 // Plans what a client does next: gets, sets of unique values, conditional sets, deletes on a few keys, increments on counters.
-import type { ClientOperationKind, Seen } from './history.ts'
+import type { ClientOperationKind, Operation, Seen } from './history.ts'
 
 /** An operation before it was tried. */
-export interface PlannedOperation {
+export interface PlannedOperation extends Pick<
+  Operation,
+  'key' | 'argument' | 'expectedVersion' | 'ttl' | 'how' | 'maxAge'
+> {
   readonly f: ClientOperationKind
-  readonly key: string
-  readonly argument: string | number | null
-  readonly expectedVersion: number | null
-  /** set, touch, incr: ms. */
-  readonly ttl?: number
-  /** get: missing = linearizable. */
-  readonly how?: 'lease' | 'stale'
-  /** Stale get: ms; missing = of any age. */
-  readonly maxAge?: number
   /** ms; missing = the client's own. */
   readonly timeout?: number
 }

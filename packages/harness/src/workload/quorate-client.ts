@@ -1,11 +1,9 @@
 // Runs the operations of a workload on a Quorate client. Each call becomes one outcome, with the position that the client's observer got.
 import { type Cache, connect, type ConnectOptions, type OperationEvent } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
-import { type Seen, unanswered } from './history.ts'
+import { noEntry } from './history.ts'
 import type { PlannedOperation } from './plan.ts'
-import type { Outcome, WorkloadClient } from './worker.ts'
-
-const nothing: Seen = { value: null, version: null }
+import { type Outcome, unanswered, type WorkloadClient } from './worker.ts'
 
 export interface QuorateWorkload extends WorkloadClient {
   readonly cache: Cache
@@ -22,20 +20,10 @@ export async function connectQuorate(
 
 async function execute(cache: Cache, operation: PlannedOperation): Promise<Outcome> {
   const events: OperationEvent[] = []
-  const observer = (event: OperationEvent): void => void events.push(event)
   try {
-    const { seen, applied, expiresAt } = await call(cache, operation, observer)
-    const [event] = events
-    return {
-      type: 'ok',
-      applied,
-      seen,
-      position: event?.position ?? null,
-      shard: event?.group ?? null,
-      error: null,
-      ...(expiresAt === undefined ? {} : { expiresAt }),
-      ...(event?.age === undefined ? {} : { age: event.age }),
-    }
+    const answer = await call(cache, operation, events)
+    const { position = null, group: shard = null, age } = events[0] ?? {}
+    return { type: 'ok', ...answer, position, shard, error: null, ...(age === undefined ? {} : { age }) }
   } catch (error) {
     // Any other error is a bug of the client, not an outcome: it must not pass for "did not happen".
     if (!(error instanceof QuorateError)) throw error
@@ -43,24 +31,23 @@ async function execute(cache: Cache, operation: PlannedOperation): Promise<Outco
   }
 }
 
+/** Adds what the client's observer hears to `events`. */
 async function call(
   cache: Cache,
   { f, key, argument, expectedVersion, ttl, how, maxAge, timeout }: PlannedOperation,
-  observer: (event: OperationEvent) => void,
-): Promise<{
-  readonly seen: Seen | null
-  readonly applied: boolean
-  readonly expiresAt?: number | undefined
-}> {
+  events: OperationEvent[],
+): Promise<Pick<Outcome, 'seen' | 'applied' | 'expiresAt'>> {
+  const observer = (event: OperationEvent): void => void events.push(event)
   const common = timeout === undefined ? { observer } : { observer, timeout }
   switch (f) {
     case 'get': {
       const entry = await cache.getEntry(key, { ...common, consistency: how, maxAge })
-      if (entry === undefined) return { seen: nothing, applied: false }
+      if (entry === undefined) return { seen: noEntry, applied: false }
+      const { value, version, expiresAt } = entry
       return {
-        seen: { value: plain(entry.value), version: entry.version },
+        seen: { value: plain(value), version },
         applied: false,
-        expiresAt: entry.expiresAt,
+        ...(expiresAt === undefined ? {} : { expiresAt }),
       }
     }
     case 'set': {
@@ -71,43 +58,32 @@ async function call(
       const condition = expectedVersion === 0 ? { ifAbsent: true } : { ifVersion: expectedVersion ?? 0 }
       const result = await cache.set<string | number | null>(key, argument, { ...common, ...condition })
       if (result.applied) return { seen: { value: argument, version: result.version }, applied: true }
-      if (result.version === 0) return { seen: nothing, applied: false }
+      if (result.version === 0) return { seen: noEntry, applied: false }
       // A repeated answer may come without the value. Only the version was seen then, which proves less.
       if (result.valueOmitted === true) return { seen: null, applied: false }
       return { seen: { value: plain(result.value), version: result.version }, applied: false }
     }
     case 'del': {
       const existed = await cache.del(key, common)
-      return { seen: nothing, applied: existed }
+      return { seen: noEntry, applied: existed }
     }
     case 'touch':
     case 'persist': {
-      let version = 0
-      const options = {
-        ...common,
-        observer: (event: OperationEvent) => {
-          observer(event)
-          if (event.result?.type === 'touched') ({ version } = event.result)
-        },
-      }
-      const found = f === 'touch' ? cache.touch(key, ttl ?? 0, options) : cache.persist(key, options)
-      return (await found)
-        ? { seen: { value: null, version }, applied: true }
-        : { seen: nothing, applied: false }
+      const applied = await (f === 'touch' ? cache.touch(key, ttl ?? 0, common) : cache.persist(key, common))
+      return { seen: applied ? { value: null, version: versionIn(events) } : noEntry, applied }
     }
     case 'incr': {
-      let version: number | null = null
-      const sum = await cache.incr(key, Number(argument), {
-        ttl,
-        ...common,
-        observer: (event) => {
-          observer(event)
-          if (event.result?.type === 'counted') version = event.result.version
-        },
-      })
-      return { seen: { value: sum, version }, applied: true }
+      const sum = await cache.incr(key, Number(argument), { ...common, ttl })
+      return { seen: { value: sum, version: versionIn(events) }, applied: true }
     }
   }
+}
+
+/** Returns the version that `touch`, `persist` or `incr` left. Only their observer hears it. */
+function versionIn(events: readonly OperationEvent[]): number | null {
+  for (const { result } of events)
+    if (result?.type === 'touched' || result?.type === 'counted') return result.version
+  return null
 }
 
 /** Checks that a value is one that this workload writes: a string or an integer. */

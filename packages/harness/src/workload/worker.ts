@@ -1,21 +1,17 @@
 // One client of a workload, as its steps see it.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
-import type { Operation, OperationPosition, Seen } from './history.ts'
+import type { Operation, Seen } from './history.ts'
 import { type Chance, type PlannedOperation, Planner, type WorkloadShape } from './plan.ts'
 
-/** How an operation ended, as the client reported it. */
-export interface Outcome {
-  readonly type: 'ok' | 'fail' | 'info'
-  readonly applied: boolean
-  readonly seen: Seen | null
-  readonly position: OperationPosition | null
-  /** get: the entry's deadline; missing = none. */
-  readonly expiresAt?: number
-  /** Stale get: the age that it came with. */
-  readonly age?: number | null
-  /** The shard that answered. */
-  readonly shard: number | null
-  readonly error: string | null
+/** How an operation ended, as its client reported it. */
+export type Outcome = Pick<
+  Operation,
+  'type' | 'applied' | 'seen' | 'position' | 'expiresAt' | 'age' | 'shard' | 'error'
+>
+
+/** Returns the outcome of an operation that got no answer. */
+export function unanswered(type: 'fail' | 'info', error: string): Outcome {
+  return { type, applied: false, seen: null, position: null, shard: null, error }
 }
 
 /** The system under test as the workload sees it. Never rejects: a failure is an outcome. */

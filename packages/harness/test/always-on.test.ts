@@ -205,9 +205,12 @@ describe('an acknowledged write', () => {
   })
 
   it('of a loyal client is looked for, too; a value that names no writer is not', () => {
-    const loyal = { ...write, argument: 'c8-at-n1.5' }
-    expect(judge(loyal, ['n1', 'c8-at-n1.5'], ['n2', 'c8-at-n1.5'])).toEqual({ judged: 1, violations: [] })
-    expect(judge(loyal, ['n1', 'c8-at-n1.5']).violations).toHaveLength(1)
+    const loyal = { ...write, argument: 'c8-at-n1.2.5' }
+    expect(judge(loyal, ['n1', 'c8-at-n1.2.5'], ['n2', 'c8-at-n1.2.5'])).toEqual({
+      judged: 1,
+      violations: [],
+    })
+    expect(judge(loyal, ['n1', 'c8-at-n1.2.5']).violations).toHaveLength(1)
     expect(judge({ ...write, argument: 'c1' }).judged).toBe(0)
   })
 

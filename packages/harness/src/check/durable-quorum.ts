@@ -3,8 +3,8 @@
 import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
-/** Finds values that name their writer and count its writes: `c7.23`, `c8-at-n1.5`. Other values of workloads are not looked for. */
-const VALUE = /c\d+(?:-at-n\d+)?\.\d+/g
+/** Finds values that name their writer and count its writes: `c7.23`, `c8-at-n1.2.5`. Other values of workloads are not looked for. */
+const VALUE = /c\d+(?:-at-n\d+)?(?:\.\d+)+/g
 
 export class DurableQuorum {
   readonly violations: Violation[] = []

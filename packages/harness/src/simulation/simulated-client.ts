@@ -16,12 +16,12 @@ export const SLOWDOWN = 40
 
 /** The timeout of a loyal client. An election is over by then, so that the winner first hears the operations that waited for it. */
 const LOYAL_TIMEOUT_MS = 300
-const LOYAL_PAUSE_MS_MEAN = 150
+const LOYAL_PAUSE_MS_MEAN = 200
 /**
  * The share of its turns that a loyal client uses while nobody is cut off. There is little to find then, and every answer that
  * another node leads costs a dozen events.
  */
-const LOYAL_CALM_SHARE = 0.07
+const LOYAL_CALM_SHARE = 0.08
 
 export interface SimulatedClient extends Required<ClientProcess> {
   connect(): Promise<QuorateWorkload | null>

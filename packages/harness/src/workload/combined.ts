@@ -1,10 +1,10 @@
 // Everything that clients do with single keys, on the same few keys. Each run draws how they read, whether some values are long,
 // and whether others scan. Every seed of the simulator has this workload.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
-import { startKeyed } from './keyed.ts'
+import type { Clients } from './clients.ts'
+import { type KeyedLoad, startKeyed } from './keyed.ts'
 import { LongValues } from './long-values.ts'
 import { type ReadMix, registerShape } from './plan.ts'
-import { joinReaders } from './readers.ts'
 import { joinScanners } from './scan.ts'
 import type { Step } from './worker.ts'
 import type { Workload } from './workload.ts'
@@ -21,8 +21,10 @@ const LONG_LENGTH = 140_000
 
 const SCANS_SHARE = 0.5
 
-/** A loyal writer and a loyal reader for each of the first three nodes. */
+/** One for each of the first three nodes. */
 const LOYAL_CLIENTS = 3
+/** Several, so that a leader that was cut off is still read from while writes to it hang. */
+const LOYAL_WORKERS = 3
 /** Few, so that somebody reads what somebody else has just written. */
 const LOYAL_KEYS = 3
 
@@ -39,19 +41,20 @@ export const combined: Workload = {
     const hasScans = random.chance(SCANS_SHARE)
     const values = LongValues.amongShortOnes(hasLongValues ? LONG_LENGTH : 0)
     const load = await startKeyed(context, 'combined', shape, { values })
-    let written = 0
-    const write: Step = (worker) => {
-      written += 1
-      const key = worker.random.pick(load.keys().slice(0, LOYAL_KEYS))
-      return worker.run({ f: 'set', key, argument: `${worker.name}.${written}` })
-    }
-    await Promise.all([
-      load.join('combined-writer', write, { count: LOYAL_CLIENTS, isLoyal: true }),
-      joinReaders(load, LOYAL_CLIENTS, LOYAL_KEYS),
-      hasScans && joinScanners(load),
-    ])
+    await Promise.all([joinLoyalClients(load), hasScans && joinScanners(load)])
     return load
   },
+}
+
+function joinLoyalClients(load: KeyedLoad): Promise<Clients> {
+  let written = 0
+  const step: Step = ({ name, run, random }) => {
+    const key = random.pick(load.keys().slice(0, LOYAL_KEYS))
+    if (random.chance(0.5)) return run({ f: 'get', key })
+    written += 1
+    return run({ f: 'set', key, argument: `${name}.${written}` })
+  }
+  return load.join('combined-loyal', step, { count: LOYAL_CLIENTS, workers: LOYAL_WORKERS, isLoyal: true })
 }
 
 function drawReadMix(random: SeededRandom): ReadMix {

@@ -1,6 +1,5 @@
 // Clients that only read stay with the leader that answers them. A leader that was replaced, and does not know it, shows them the past.
-import type { Clients } from './clients.ts'
-import { type KeyedLoad, partOfCombined, startKeyed } from './keyed.ts'
+import { partOfCombined, startKeyed } from './keyed.ts'
 import type { WorkloadShape } from './plan.ts'
 import type { Step } from './worker.ts'
 import type { Workload } from './workload.ts'
@@ -14,13 +13,8 @@ export const readers: Workload = {
   simulated: partOfCombined,
   start: async (context) => {
     const load = await startKeyed(context, 'readers', shape, { isLoyal: true })
-    await joinReaders(load, context.clients, shape.registerKeys)
+    const read: Step = ({ run, random }) => run({ f: 'get', key: random.pick(load.keys()) })
+    await load.join('readers-only', read, { isLoyal: true })
     return load
   },
-}
-
-/** Starts loyal clients that read the first `keys` keys of the load. */
-export function joinReaders(load: KeyedLoad, count: number, keys: number): Promise<Clients> {
-  const read: Step = ({ run, random }) => run({ f: 'get', key: random.pick(load.keys().slice(0, keys)) })
-  return load.join(`${load.name}-reader`, read, { count, isLoyal: true })
 }

@@ -5,7 +5,6 @@ import path from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { runCheck } from '../src/command/run-check.ts'
 import { evenScale, trueScale } from '../src/report/lane-scale.ts'
-import { formatRecord } from '../src/proof/generate.ts'
 import { done, open, record, type Told } from './support/histories.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-report-'))
@@ -28,7 +27,7 @@ function file(name: string, lines: readonly string[]): string {
 function historyFile(story: readonly Told[]): string {
   return file(
     'history.jsonl',
-    story.map((told, at) => formatRecord(record(told, at + 1))),
+    story.map((told, at) => JSON.stringify(record(told, at + 1))),
   )
 }
 

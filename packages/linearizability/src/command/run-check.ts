@@ -1,8 +1,8 @@
 // `quorate-check`: from arguments to an exit code.
 import { writeFileSync } from 'node:fs'
-import { type Fault, readFaults } from '../history/fault.ts'
+import { readFaults } from '../history/fault.ts'
 import { HistoryError } from '../history/history-error.ts'
-import { type History, readHistory } from '../index.ts'
+import { readHistory } from '../history/read-history.ts'
 import { formatHtml } from '../report/html.ts'
 import { formatJson } from '../report/json.ts'
 import { formatText } from '../report/text.ts'
@@ -34,9 +34,8 @@ export function runCheck(args: readonly string[], output: Output): number {
 }
 
 function check(parsed: CheckArguments, output: Output): number {
-  const faults: Fault[] =
-    parsed.faults === null ? [] : read(parsed.faults, () => readFaults(parsed.faults ?? ''))
-  const history: History = read(parsed.history, () => readHistory(parsed.history, parsed.model))
+  const faults = parsed.faults === null ? [] : read(parsed.faults, readFaults)
+  const history = read(parsed.history, (path) => readHistory(path, parsed.model))
   if (history.counts.ok === 0) {
     // Perhaps the client never got through, or nobody wrote to the file: any system would pass.
     output.error(`${parsed.history}: nothing in it was answered, so that it proves nothing`)
@@ -50,9 +49,9 @@ function check(parsed: CheckArguments, output: Output): number {
 }
 
 /** Puts the name of the file in front of the line number in an error. */
-function read<T>(path: string, readFile: () => T): T {
+function read<T>(path: string, readFile: (path: string) => T): T {
   try {
-    return readFile()
+    return readFile(path)
   } catch (error) {
     if (error instanceof HistoryError) error.message = `${path}: ${error.message}`
     throw error

@@ -6,8 +6,8 @@ import { placeRejecting } from './place-rejecting.ts'
 import { type Finding, problemOf } from './problem.ts'
 import { mergeUnobserved, reduce, withoutRejecting } from './reduce.ts'
 import { search } from './search.ts'
-import type { Conflict } from './unique-finding.ts'
 import { checkUniqueValues } from './unique-values.ts'
+import type { Conflict } from './value-blocks.ts'
 import { asProblem, type ValueOperation, type ValueProblem, valueProblemOf } from './value-problem.ts'
 
 export type Engine = 'witness' | 'unique-values' | 'search'
@@ -34,9 +34,9 @@ export function decide(subject: Subject, budget: Budget): Decision {
 export function decideValues(problem: ValueProblem, budget: Budget): Decision {
   const rest = reduce(withoutRejecting(problem))
   const unique = checkUniqueValues(rest)
-  if (unique.kind === 'conflict')
+  if (unique?.kind === 'conflict')
     return { kind: 'illegal', engine: 'unique-values', conflict: explain(problem, rest, unique.conflict) }
-  if (unique.kind === 'order') {
+  if (unique?.kind === 'order') {
     const order = Array.from(unique.order, (at) => rest.operations[at] as ValueOperation)
     const rejecting = problem.operations.filter(({ rejects, leadsTo }) => rejects >= 0 && leadsTo < 0)
     const all = rejecting.length === 0 ? order : placeRejecting(order, rejecting)

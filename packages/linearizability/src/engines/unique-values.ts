@@ -8,12 +8,12 @@
 // left end is the smaller one.
 import { isOpen } from './problem.ts'
 import { countWriters, type ValueOperation, type ValueProblem } from './value-problem.ts'
-import type { UniqueFinding } from './unique-finding.ts'
 import { chainBlocks } from './value-blocks.ts'
-import { orderBlocks } from './zones.ts'
+import { orderBlocks, type UniqueFinding } from './zones.ts'
 
-export function checkUniqueValues(problem: ValueProblem): UniqueFinding {
-  if (!isApplicable(problem)) return { kind: 'inapplicable' }
+/** Returns null if the engine does not apply: a value is written twice, or an operation is open or rejects a value. */
+export function checkUniqueValues(problem: ValueProblem): UniqueFinding | null {
+  if (!isApplicable(problem)) return null
   const blocks = chainBlocks(problem)
   if ('conflict' in blocks) return { kind: 'conflict', conflict: blocks.conflict }
   return orderBlocks(problem, blocks)

@@ -1,7 +1,11 @@
 // Clusters (a value with the operations that wrote or saw it) and blocks (clusters that compare-and-sets join).
 import { UNKNOWN } from '../models/model.ts'
-import type { Conflict } from './unique-finding.ts'
 import type { ValueProblem } from './value-problem.ts'
+
+/** A part of the problem that has no order by itself. `loose`: the conflict does not depend on what this operation needs. */
+export interface Conflict {
+  readonly operations: readonly { readonly at: number; readonly loose: boolean }[]
+}
 
 /** Columns by value; -1 means none. */
 export interface Blocks {

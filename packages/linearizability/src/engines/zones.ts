@@ -1,7 +1,10 @@
 // Turns blocks into zones on the line of time, and orders the blocks by them.
-import type { Conflict, UniqueFinding } from './unique-finding.ts'
-import { type Blocks, callOf, chainBetween, endOf, joined, valuesOf } from './value-blocks.ts'
+import { type Blocks, callOf, chainBetween, type Conflict, endOf, joined, valuesOf } from './value-blocks.ts'
 import type { ValueProblem } from './value-problem.ts'
+
+export type UniqueFinding =
+  | { readonly kind: 'order'; readonly order: Int32Array }
+  | { readonly kind: 'conflict'; readonly conflict: Conflict }
 
 interface Zone {
   readonly head: number

@@ -103,8 +103,3 @@ function carryOut(
 function asked({ f, value, ttl }: Request, key: string): Pick<HistoryRecord, 'f' | 'key' | 'value' | 'ttl'> {
   return { f, key, value, ttl }
 }
-
-/** Formats a record as a line of a file. */
-export function formatRecord(entry: HistoryRecord): string {
-  return JSON.stringify(entry)
-}

@@ -13,7 +13,7 @@ import { modelNamed } from '../models/models.ts'
 import { bruteForce } from '../verdict/brute-force.ts'
 import { checkHistory } from '../verdict/check.ts'
 import { flipRead } from './damage.ts'
-import { formatRecord, generateHistory, type HistoryShape } from './generate.ts'
+import { generateHistory, type HistoryShape } from './generate.ts'
 import { Random } from './random.ts'
 import { randomHistory } from './random-history.ts'
 
@@ -122,7 +122,7 @@ function writeHistory(target: string, records: readonly HistoryRecord[]): void {
       file,
       records
         .slice(from, from + lines)
-        .map((record) => `${formatRecord(record)}\n`)
+        .map((record) => `${JSON.stringify(record)}\n`)
         .join(''),
     )
   closeSync(file)

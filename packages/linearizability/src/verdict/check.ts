@@ -4,9 +4,9 @@ import { Budget, type BudgetOptions } from '../engines/budget.ts'
 import { type Decision, decide } from '../engines/decide.ts'
 import { followWitness } from '../engines/witness.ts'
 import type { History } from '../history/history.ts'
-import { type Subject, subjectOf } from '../history/subject.ts'
+import { subjectOf } from '../history/subject.ts'
 import { gatherEvidence } from './evidence.ts'
-import type { HistoryVerdict, KeyVerdict, WitnessNote } from './verdict.ts'
+import type { HistoryVerdict, KeyVerdict } from './verdict.ts'
 import { verifyOrder } from './verify-order.ts'
 
 export interface CheckOptions extends BudgetOptions {
@@ -23,40 +23,25 @@ export function checkHistory(history: History, options: CheckOptions = {}): Hist
 
 function checkKey(history: History, rows: Int32Array, options: CheckOptions): KeyVerdict {
   const subject = subjectOf(history, rows)
-  const refuted: { note: WitnessNote | null } = { note: null }
-  const decision =
-    (options.witness === false ? null : tryWitness(history, subject, refuted)) ??
-    decideFully(subject, options)
+  const witness = options.witness === false ? null : followWitness(history, subject)
+  const decision: Decision =
+    witness?.kind === 'order' ? { ...witness, engine: 'witness' } : decide(subject, new Budget(options))
+  const rowOf = (index: number): number => subject.operations[index]?.row ?? -1
   const key = {
     key: history.row(rows[0] ?? 0).key,
     operations: rows.length,
     engine: decision.engine,
-    refutedWitness: refuted.note,
+    refutedWitness:
+      witness?.kind === 'refuted' ? { row: rowOf(witness.index), reason: witness.reason } : null,
   }
   if (decision.kind === 'unknown') return { ...key, verdict: 'unknown', reason: decision.reason }
   if (decision.kind === 'illegal') {
     const now = options.now ?? (() => performance.now())
     return { ...key, verdict: 'illegal', evidence: gatherEvidence(subject, decision, now) }
   }
-  const order = decision.order.map((index) => subject.operations[index]?.row ?? -1)
+  const order = decision.order.map(rowOf)
   const problem = verifyOrder(history, rows, order)
   if (problem !== null)
     throw new Error(`a defect of the checker: ${decision.engine} found an order in which ${problem}`)
   return { ...key, verdict: 'ok', order }
-}
-
-function tryWitness(
-  history: History,
-  subject: Subject,
-  refuted: { note: WitnessNote | null },
-): Decision | null {
-  const finding = followWitness(history, subject)
-  if (finding.kind === 'order') return { ...finding, engine: 'witness' }
-  if (finding.kind === 'refuted')
-    refuted.note = { row: subject.operations[finding.index]?.row ?? -1, reason: finding.reason }
-  return null
-}
-
-function decideFully(subject: Subject, options: CheckOptions): Decision {
-  return decide(subject, new Budget(options))
 }

@@ -1,11 +1,13 @@
 // Goes from "illegal" to a small history that shows it, and to the operation to blame.
-import type { Decision } from '../engines/decide.ts'
-import type { Subject } from '../history/subject.ts'
-import { CONFIRM_STEPS } from '../limits.ts'
+import { Budget } from '../engines/budget.ts'
+import { decide, type Decision } from '../engines/decide.ts'
+import { isOpen } from '../engines/problem.ts'
+import { OPEN, type Operation, type Subject } from '../history/subject.ts'
+import { CONFIRM_STEPS, SUSPECTS_TRIED_MAX } from '../limits.ts'
+import { UNKNOWN } from '../models/model.ts'
 import { bruteForce } from './brute-force.ts'
 import { Effort, shortestBeginning, shrink } from './minimise.ts'
 import { type Part, Parts } from './parts.ts'
-import { findSuspects } from './suspects.ts'
 import type { Evidence } from './verdict.ts'
 
 export function gatherEvidence(subject: Subject, decision: Decision, now: () => number): Evidence {
@@ -18,30 +20,47 @@ export function gatherEvidence(subject: Subject, decision: Decision, now: () => 
   if (confirmation === 'ok')
     throw new Error('a defect of the checker: brute force finds an order where an engine found none')
   const blame = new Effort(now)
-  const suspects = findSuspects(
-    subject,
-    minimised.map(({ index }) => index),
-    blame,
-  )
+  const suspects = findSuspects(parts, minimised, blame)
   return {
     parts: minimised.map((part) => ({ row: parts.operation(part).row, loose: part.loose, cut: part.cut })),
     confirmed: confirmation === 'illegal',
-    suspects: suspects.map((index) => parts.operation({ index, loose: false, cut: false }).row),
-    firstIllegal: firstIllegal(parts, minimised, suspects, blame),
+    suspects: suspects.map((part) => parts.operation(part).row),
+    firstIllegal: suspects.length > 0 ? null : firstIllegal(parts, minimised, blame),
   }
 }
 
 /**
- * Returns the operation at whose end the history first was illegal. Looks for it only if no single operation is to blame, as that
- * takes a check per doubling of the history.
+ * Returns the operations to blame: without any one of them the whole history is legal. Tries operations without effect first; if
+ * none of them is to blame, writes whose acknowledgement may have been wrong.
  */
-function firstIllegal(
-  parts: Parts,
-  minimised: readonly Part[],
-  suspects: readonly number[],
-  effort: Effort,
-): number | null {
-  if (suspects.length > 0 || effort.seconds <= 0) return null
+function findSuspects(parts: Parts, minimised: readonly Part[], effort: Effort): Part[] {
+  const latestFirst = minimised
+    .filter((part) => !isOpen(parts.operation(part)))
+    .toSorted((a, b) => parts.operation(b).return - parts.operation(a).return)
+  for (const changes of [false, true]) {
+    const suspects = latestFirst
+      .filter((part) => parts.operation(part).changes === changes)
+      .slice(0, SUSPECTS_TRIED_MAX)
+      .filter(({ index }) => effort.seconds > 0 && isLegalWithout(parts.subject, index, effort.seconds))
+    if (suspects.length > 0) return suspects
+  }
+  return []
+}
+
+function isLegalWithout(subject: Subject, index: number, seconds: number): boolean {
+  const operations = subject.operations.flatMap((operation, at): Operation[] => {
+    if (at !== index) return [operation]
+    return operation.changes ? [{ ...operation, result: UNKNOWN, clock: UNKNOWN, return: OPEN }] : []
+  })
+  return decide({ ...subject, operations }, new Budget({ seconds })).kind === 'order'
+}
+
+/**
+ * Returns the operation at whose end the history first was illegal. That takes a check per doubling of the history, so it is looked
+ * for only if no single operation is to blame.
+ */
+function firstIllegal(parts: Parts, minimised: readonly Part[], effort: Effort): number | null {
+  if (effort.seconds <= 0) return null
   const last = shortestBeginning(parts, minimised, effort)
     .filter(({ cut }) => !cut)
     .map((part) => parts.operation(part))

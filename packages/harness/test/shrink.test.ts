@@ -5,10 +5,9 @@ import path from 'node:path'
 import { describe, expect, it } from 'vitest'
 import type { Violation } from '../src/check/violation.ts'
 import { parseSchedule } from '../src/schedule/schedule.ts'
-import { parseSimArguments } from '../src/sim-command/arguments.ts'
+import { parseSimArguments, replayCommand } from '../src/sim-command/arguments.ts'
 import type { SeedOrder } from '../src/sim-command/run-order.ts'
-import { shrinkSeed } from '../src/sim-command/shrink-seed.ts'
-import { shrinkFaults } from '../src/sim-command/shrink.ts'
+import { shrinkFaults, shrinkSeed } from '../src/sim-command/shrink.ts'
 import type { SeedResult } from '../src/simulation/run-seed.ts'
 
 const RUNS_MAX = 1_000
@@ -120,6 +119,12 @@ describe('a failing seed', () => {
 })
 
 describe('the flags of the simulator', () => {
+  it('all stand in the command that replays a seed', () => {
+    const flags = '--shards 2 --cache --moves --plans --slot-moves --workload a,b --seed 7'
+    const { common } = parseSimArguments(flags.split(' '))
+    expect(replayCommand({ ...common, seed: 7 })).toBe(`node packages/harness/dist/main-sim.js ${flags}`)
+  })
+
   it.each([
     ['--seed 7 --shrink 7', 'give one of'],
     ['', 'give one of'],

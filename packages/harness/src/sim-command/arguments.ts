@@ -1,25 +1,18 @@
 // The flags of the simulator's command line.
 import { parseArgs } from 'node:util'
+import type { CommonOrder, SeedOrder } from './run-order.ts'
 
 export interface SimArguments {
+  /** Run many seeds and sum them up; or, with one seed: print it event by event, print its faults, or shrink them. */
+  readonly mode: 'summary' | 'events' | 'print-schedule' | 'shrink'
   readonly seeds: readonly number[]
-  /** What to do with a single seed: print it event by event, print its faults, or shrink them. */
-  readonly single: 'tell' | 'print-schedule' | 'shrink' | null
+  readonly common: CommonOrder
   /** A file with the faults of a single seed; undefined: the seed draws them. */
   readonly scheduleFile: string | undefined
-  /** Directory for the files that shrinking writes. */
+  /** Directory for the files that a failing seed leaves. */
   readonly out: string
   readonly jobs: number
   readonly twice: boolean
-  /** Shards of every run; undefined: each seed draws its own number. */
-  readonly shards: number | undefined
-  readonly cache: boolean
-  readonly relocations: boolean
-  readonly plans: boolean
-  readonly slotMoves: boolean
-  readonly workload: string | undefined
-  /** This process serves seeds to a parent. */
-  readonly worker: boolean
 }
 
 export const usage = `usage: main-sim --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
@@ -57,49 +50,44 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       workload: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       twice: { type: 'boolean', default: false },
-      worker: { type: 'boolean', default: false },
     },
   })
-  const {
-    worker,
-    twice,
-    cache,
-    moves: relocations,
-    plans,
-    seed,
-    seeds,
-    shrink,
-    out,
-    workload,
-    schedule: scheduleFile,
-  } = values
-  const jobs = positive('--jobs', values.jobs)
-  const shards = values.shards === undefined ? undefined : positive('--shards', values.shards)
-  const slotMoves = values['slot-moves']
-  const common = {
-    scheduleFile,
-    out,
-    jobs,
-    twice,
-    shards,
-    cache,
-    relocations,
-    plans,
-    slotMoves,
-    workload,
-    worker,
-  }
-  if (worker) return { ...common, seeds: [], single: null }
+  const { seed, seeds, shrink, schedule: scheduleFile, out, twice } = values
+  const printsSchedule = values['print-schedule']
   if ([seed, seeds, shrink].filter((one) => one !== undefined).length !== 1)
     throw new Error('give one of --seed, --seeds and --shrink')
-  const print = values['print-schedule']
   if (scheduleFile !== undefined && seeds !== undefined)
     throw new Error('--schedule goes with --seed or --shrink')
-  if (print && (seed === undefined || twice)) throw new Error('--print-schedule goes with --seed alone')
-  if (shrink !== undefined) return { ...common, seeds: [positive('--shrink', shrink)], single: 'shrink' }
-  if (seed === undefined) return { ...common, seeds: parseSeeds(seeds ?? ''), single: null }
-  const single = twice ? null : print ? 'print-schedule' : 'tell'
-  return { ...common, seeds: [positive('--seed', seed)], single }
+  if (printsSchedule && (seed === undefined || twice))
+    throw new Error('--print-schedule goes with --seed alone')
+  const common = {
+    shards: values.shards === undefined ? undefined : positive('--shards', values.shards),
+    cache: values.cache,
+    relocations: values.moves,
+    plans: values.plans,
+    slotMoves: values['slot-moves'],
+    workload: values.workload,
+  }
+  const always = { common, scheduleFile, out, jobs: positive('--jobs', values.jobs), twice }
+  if (shrink !== undefined) return { ...always, mode: 'shrink', seeds: [positive('--shrink', shrink)] }
+  if (seed === undefined) return { ...always, mode: 'summary', seeds: parseSeeds(seeds ?? '') }
+  const mode = twice ? 'summary' : printsSchedule ? 'print-schedule' : 'events'
+  return { ...always, mode, seeds: [positive('--seed', seed)] }
+}
+
+/** Returns the command that runs the seed again. */
+export function replayCommand(order: SeedOrder): string {
+  const flags = [
+    order.shards !== undefined && `--shards ${order.shards}`,
+    order.cache && '--cache',
+    order.relocations && '--moves',
+    order.plans && '--plans',
+    order.slotMoves && '--slot-moves',
+    order.workload !== undefined && `--workload ${order.workload}`,
+  ]
+  return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${order.seed}`].join(
+    ' ',
+  )
 }
 
 /** Parses `1..300`, which includes both ends. */

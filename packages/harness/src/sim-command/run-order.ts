@@ -39,12 +39,3 @@ export async function findWorkloads(list = ''): Promise<Workload[]> {
     throw new Error(`${overloading.name} needs real processes: work takes no time on a simulated node`)
   return found
 }
-
-/** Reads a message of this program's own parent, so it checks only that the message is an order at all. */
-export function asOrder(message: unknown): SeedOrder {
-  if (typeof message !== 'object' || message === null || !('seed' in message))
-    throw new Error('a parent sent something else than an order')
-  const { seed, shards, cache, relocations, plans, slotMoves, workload, schedule } =
-    message as Partial<SeedOrder>
-  return { seed: Number(seed), shards, cache, relocations, plans, slotMoves, workload, schedule }
-}

@@ -1,18 +1,71 @@
-// Shrinks a failing run: leaves out faults, in halves and then one by one, as long as the run still fails (delta debugging,
-// Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input", TSE 2002).
+// Shrinks a failing seed to a short schedule that still fails, and writes the schedule and the page of that run.
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { formatSeedPage } from '../page/seed-page.ts'
+import { formatSchedule, type ScheduledFault } from '../schedule/schedule.ts'
+import type { SeedResult } from '../simulation/run-seed.ts'
+import type { TraceLine } from '../simulation/trace.ts'
+import type { ObservedMessage } from '../simulation/observed-message.ts'
+import { replayCommand } from './arguments.ts'
+import type { SeedOrder, Watchers } from './run-order.ts'
 
-export interface Shrunk<Part> {
-  /** The faults that are left, in the order given. */
-  readonly faults: readonly Part[]
-  readonly runs: number
+/** How many runs one seed may take. */
+const RUNS_MAX = 24
+
+export interface ShrinkOptions {
+  readonly order: SeedOrder
+  /** Directory for the files. */
+  readonly out: string
+  readonly print: (line: string) => void
+  /** Runs an order in a process of its own; null if that gave no result. */
+  readonly run: (order: SeedOrder) => Promise<SeedResult | null>
+  /** Runs an order in this process, and reports what happens. */
+  readonly watch: (order: SeedOrder, watchers: Watchers) => Promise<SeedResult>
 }
 
-/** `fails` runs the seed with only these faults. It is called at most `runsMax` times; a fault that could not be tried stays. */
+/** Shrinks the faults of `result`, which the order gave: a run with violations. */
+export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Promise<void> {
+  const { order, out, print, run, watch } = options
+  const { seed } = order
+  const checkers = new Set(result.violations.map(({ checker }) => checker))
+  const orderOf = (faults: readonly ScheduledFault[]): SeedOrder => ({
+    ...order,
+    schedule: formatSchedule(faults),
+  })
+  // A run that fails by another checker has another bug.
+  const fails = async (faults: readonly ScheduledFault[]): Promise<boolean> =>
+    (await run(orderOf(faults)))?.violations.some(({ checker }) => checkers.has(checker)) === true
+  const { faults, runs } = await shrinkFaults(result.schedule, fails, RUNS_MAX)
+  const file = path.join(out, `seed-${seed}.schedule`)
+  const replay = `${replayCommand(order)} --schedule ${file}`
+  print(
+    `seed ${seed} still fails with ${faults.length} of its ${result.schedule.length} faults (${runs} runs):`,
+  )
+  if (faults.length > 0) print(formatSchedule(faults).trimEnd().replaceAll(/^/gm, '  '))
+  writeFileSync(file, `# ${replay}\n${formatSchedule(faults)}`)
+  const lines: TraceLine[] = []
+  const messages: ObservedMessage[] = []
+  const last = await watch(orderOf(faults), {
+    sink: (line) => lines.push(line),
+    message: (message) => messages.push(message),
+  })
+  const page = path.join(out, `seed-${seed}.html`)
+  writeFileSync(page, formatSeedPage({ ...last, lines, messages }, replay))
+  print(`  written: ${file}, ${page}`)
+  print(`  ${replay}`)
+}
+
+/**
+ * Leaves out faults, in halves and then one by one, as long as the run still fails (delta debugging: Zeller and Hildebrandt,
+ * "Simplifying and isolating failure-inducing input", TSE 2002). Returns those that are left, in the order given.
+ *
+ * `fails` runs the seed with only these faults. It is called at most `runsMax` times; a fault that could not be tried stays.
+ */
 export async function shrinkFaults<Part>(
   faults: readonly Part[],
   fails: (only: readonly Part[]) => Promise<boolean>,
   runsMax: number,
-): Promise<Shrunk<Part>> {
+): Promise<{ faults: Part[]; runs: number }> {
   let left = [...faults]
   let runs = 0
   for (let chunk = left.length; left.length > 0; chunk = Math.ceil(chunk / 2)) {

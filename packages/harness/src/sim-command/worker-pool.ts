@@ -1,10 +1,13 @@
 // Worker processes that run seeds: a simulation shares its process neither with a test runner nor with runs in another time zone.
 import { type ChildProcess, fork } from 'node:child_process'
 import type { SeedResult } from '../simulation/run-seed.ts'
-import type { SeedOrder } from './run-order.ts'
+import { runOrder, type SeedOrder } from './run-order.ts'
 
 /** A run takes a few seconds of a core, or ten minutes on a busy machine. One that takes this long computes for ever. */
 const SEED_TIMEOUT_MS = 1_800_000
+
+/** A program that is started with this flag calls `serveParent`. */
+export const WORKER_FLAG = '--worker'
 
 /** Surroundings that must not change a run. */
 export interface Surroundings {
@@ -59,7 +62,7 @@ export async function runSeeds(
 }
 
 function startWorker(program: string, { environment, nodeFlags }: Surroundings): ChildProcess {
-  return fork(program, ['--worker'], {
+  return fork(program, [WORKER_FLAG], {
     execArgv: [...nodeFlags],
     env: { ...process.env, ...environment },
     serialization: 'json',
@@ -75,7 +78,7 @@ function runOne(worker: ChildProcess, order: SeedOrder): Promise<SeedReport> {
       worker.off('exit', onExit)
       resolve(report)
     }
-    const onMessage = (result: unknown): void => finish({ seed, result: asResult(result) })
+    const onMessage = (result: SeedResult): void => finish({ seed, result })
     const onExit = (code: number | null, signal: string | null): void =>
       finish({ seed, error: `its process ended: ${signal ?? `exit code ${code}`}` })
     const timer = setTimeout(
@@ -88,9 +91,9 @@ function runOne(worker: ChildProcess, order: SeedOrder): Promise<SeedReport> {
   })
 }
 
-/** Reads a message of this program's own worker, so it checks only that the message is a result at all. */
-function asResult(message: unknown): SeedResult {
-  if (typeof message !== 'object' || message === null || !('traceHash' in message))
-    throw new Error('a worker sent something else than a result')
-  return message as SeedResult
+/** Makes this process a worker: it answers each order of its parent with the result. */
+export function serveParent(): void {
+  // A worker ends with its parent, as nobody else wants its results.
+  process.on('disconnect', () => process.exit(1))
+  process.on('message', (order: SeedOrder) => void runOrder(order).then((result) => process.send?.(result)))
 }

@@ -40,10 +40,13 @@ test('the page kills a node and starts it again, and no operation of its load fa
 
     expect(await order(`kill?node=${victim}`)).toBe(200)
     const dead = await see('the node does not die', (seen) =>
-      seen.nodes.some(({ name, state }) => name === victim && state === 'unreachable'),
+      seen.nodes.some(({ name, state }) => name === victim && state === 'stopped'),
     )
     expect(dead.findings[0]).toMatchObject({ level: 'wrong' })
     expect(dead.demo?.processes.find(({ name }) => name === victim)?.order).toBe('start')
+    expect(await (await fetch(`${url}/page/events`)).text()).toContain(
+      `"node":"${victim}","code":"killed_from_page"`,
+    )
     const before = dead.demo?.load.done ?? 0
     await see('the others do not go on', ({ demo }) => demo !== undefined && demo.load.done > before + 20)
 

@@ -160,18 +160,25 @@ describe('at a node', () => {
 
 describe('at quorate dev', () => {
   let orders: string[]
+  let stopped: string[]
+  const kills = [{ level: 'warn', time: '2026-12-22T12:00:00.000Z', node: 'n2', code: 'killed_from_page' }]
   beforeEach(async () => {
     orders = []
+    stopped = []
     port = await openDevPage({
       address: '127.0.0.1:0',
       allowHosts: [],
       token: null,
       nodes: {
-        pictures: () => names.map((name) => ({ name, order: 'kill' })),
+        pictures: () => names.map((name) => ({ name, order: stopped.includes(name) ? 'start' : 'kill' })),
+        kills,
         kill: async (name) => (orders.push(`kill ${name}`), null),
         start: (name) => (orders.push(`start ${name}`), name === 'n1' ? 'n1 runs already' : null),
       },
-      askNodes: async (path) => [{ node: 'n1', events: [path] }],
+      askNodes: async (path) => {
+        if (stopped.length === names.length) throw new Error('no node answers')
+        return [{ node: 'n1', events: [path] }]
+      },
       connect: async () => cache,
     })
   })
@@ -210,6 +217,9 @@ describe('at quorate dev', () => {
     await vi.waitFor(async () => expect((await look()).demo?.load.failed).toBeGreaterThan(0))
     await order('/page/load?on=false', headers)
     expect((await look()).demo?.load.isOn).toBe(false)
+    cache.failure = null
+    await order('/page/load?on=true', headers)
+    expect((await look()).demo?.load).toMatchObject({ isOn: true, failed: 0 })
   })
 
   test('it asks the nodes while the browser still loads the page', async () => {
@@ -218,9 +228,24 @@ describe('at quorate dev', () => {
     await vi.waitFor(() => expect(status).toHaveBeenCalledTimes(1))
   })
 
-  test('it tells what all nodes report', async () => {
-    const reports: unknown = await (await ask('/page/events?since=x')).json()
-    expect(reports).toEqual([{ node: 'n1', events: ['/events?since=x'] }])
+  test('it tells what all nodes report, and whom it has killed, also when no node is left', async () => {
+    const events = async (): Promise<unknown> => (await ask('/page/events?since=x')).json()
+    expect(await events()).toEqual([
+      { node: 'n1', events: ['/events?since=x'] },
+      { node: 'dev', events: kills },
+    ])
+    stopped = names
+    expect(await events()).toEqual([{ node: 'dev', events: kills }])
+  })
+
+  test('it says that a node is stopped where it knows so, in the place of guesses', async () => {
+    cache.reports = [...cache.reports.slice(0, 2), unanswered('n3')]
+    // The last look has still seen n2.
+    stopped = ['n2', 'n3']
+    const { nodes, findings } = await look()
+    expect(nodes.map(({ state }) => state)).toEqual(['serving', 'stopped', 'stopped'])
+    expect(findings[0]).toMatchObject({ what: 'n2, n3 are stopped', do: 'press start below n2 or n3' })
+    expect(findings.map(({ what }) => what)).not.toContain('n3 does not answer')
   })
 
   test('it shows the nodes also when none answers', async () => {

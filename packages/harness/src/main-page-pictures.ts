@@ -79,7 +79,7 @@ async function realNodes(browser: DevTools, url: string): Promise<void> {
   const { nodes } = await pictureOf(url)
   const victim = nodes.toSorted((one, other) => other.leads - one.leads)[0]?.name ?? ''
   await page.click(`[aria-label="kill -9 ${victim}"]`)
-  await page.reads(new RegExp(`${victim} (is silent|does not answer)`))
+  await page.reads(new RegExp(`every shard is served[^]*${victim} is stopped`))
   await sleep(CURVE_MS / 2)
   await page.reads(/\b0 failed/)
   await take(page, 'killed')

@@ -45,18 +45,19 @@ export function chooseEvents(
 const sentences: Readonly<Record<string, (facts: LoggedEvent) => string>> = {
   listening: () => 'has started',
   http_listening: () => 'has opened its port for operators',
-  redis_listening: () => 'has opened a port for Redis clients',
+  redis_listening: ({ address }) => `serves Redis clients at ${String(address)}`,
   cluster_formed: () => 'has formed the cluster',
   cluster_joined: () => 'belongs to the cluster now',
   peer_lost: ({ name }) => `has lost a connection to ${String(name)}`,
   peer_silent: ({ name }) => `hears nothing from ${String(name)}`,
   peers_not_found: ({ nodes }) => `does not reach ${String(nodes)}`,
+  killed_from_page: () => 'was killed from this page',
   stopping: () => 'stops',
   leads: ({ group }) => `leads ${shard(group)} now`,
   leads_no_more: ({ group }) => `leads ${shard(group)} no more`,
   stepped_down: ({ group }) => `gave up the lead of ${shard(group)}`,
-  replica_created: ({ group }) => `hosts ${shard(group)} now`,
-  replica_removed: ({ group }) => `hosts ${shard(group)} no more`,
+  replica_created: ({ group }) => `has a copy of ${shard(group)} now`,
+  replica_removed: ({ group }) => `has no copy of ${shard(group)} any more`,
 }
 
 /** Tells an event as a person would; one that is rare by its code and its facts, as the log does. */

@@ -3,6 +3,7 @@ import { render } from 'preact'
 import { type Moment, remember } from './curves.ts'
 import { askedSince, mergeEvents } from './events.ts'
 import { html, type Markup } from './html.ts'
+import type { Picture } from './picture.ts'
 import type { LoggedEvent } from './reports.ts'
 import { askEvents, askPicture, type Answer, keepToken, order } from './server.ts'
 import { Charts, Load } from './views/charts.ts'
@@ -11,7 +12,8 @@ import { Hot } from './views/hot.ts'
 import { Keys } from './views/keys.ts'
 import { Nodes } from './views/nodes.ts'
 import { SignIn } from './views/sign-in.ts'
-import { Well } from './views/well.ts'
+import { Findings, Verdict } from './views/well.ts'
+import { faultOf } from './words.ts'
 
 /** After an answer without a picture. */
 const RETRY_MS = 2000
@@ -65,23 +67,43 @@ function draw(): void {
 
 function Page(): Markup {
   if (answer?.kind === 'token') return html`<${SignIn} isWrong=${answer.isWrong} onToken=${signIn} />`
-  const picture = moments.at(-1)?.picture
+  const last = moments.at(-1)
+  const fault = answer?.kind === 'fault' ? answer.reason : null
   return html`
-    ${answer?.kind === 'fault' && html`<p class="wrong banner" role="alert">${answer.reason}</p>`}
+    ${fault !== null && html`<p class="wrong banner" role="alert">${faultOf(fault, last)}</p>`}
     ${refusal !== null && html`<p class="wrong banner" role="alert">${refusal}</p>`}
-    ${picture !== undefined && html`<${Well} picture=${picture} /><${Nodes} picture=${picture} onOrder=${give} />`}
     ${
-      // The first frame has only the verdict and the nodes. The other views follow with the events, a moment later.
-      picture !== undefined &&
-      events !== null &&
-      html`<${Load} moments=${moments} onOrder=${give} />
-        <${Charts} moments=${moments} />
-        <${Events} events=${events} />
-        <${Hot} />
-        ${picture.showsKeys && html`<${Keys} />`}`
+      last !== undefined &&
+      html`<div class=${fault === null ? '' : 'outdated'}>
+        <${Overview} picture=${last.picture} />
+        ${
+          // The first frame has only the overview. The other views follow with the events, a moment later.
+          events !== null && html`<${Details} picture=${last.picture} />`
+        }
+      </div>`
     }
   `
 }
+
+function Overview({ picture }: { readonly picture: Picture }): Markup {
+  const { servedBy, demo } = picture
+  const findings = html`<${Findings} picture=${picture} />`
+  const nodes = html`<${Nodes} picture=${picture} onOrder=${give} />`
+  // In `quorate dev` the table has buttons. Findings above the table would move them away under the pointer.
+  return html`
+    ${servedBy !== undefined && html`<p class="note">The cluster as ${servedBy} sees it. Events and hot keys are those of ${servedBy} alone.</p>`}
+    <${Verdict} picture=${picture} />
+    ${demo === undefined ? [findings, nodes] : [nodes, findings]}
+  `
+}
+
+const Details = ({ picture }: { readonly picture: Picture }): Markup => html`
+  <${Load} moments=${moments} onOrder=${give} />
+  <${Charts} moments=${moments} />
+  <${Events} events=${events} />
+  <${Hot} />
+  ${picture.showsKeys && html`<${Keys} />`}
+`
 
 function signIn(token: string): void {
   keepToken(token)

@@ -14,6 +14,8 @@ export interface Picture {
   readonly nodes: readonly NodePicture[]
   /** Whether the server shows keys and their values to this viewer. */
   readonly showsKeys: boolean
+  /** The name of the node that serves the page; absent from `quorate dev`. */
+  readonly servedBy?: string
   /** Only from `quorate dev`, which starts and kills nodes for the page. */
   readonly demo?: DemoPicture
 }
@@ -55,11 +57,13 @@ export interface ProcessPicture {
   readonly order: 'kill' | 'start' | null
 }
 
-/** The small load that the page can switch on. The counts grow from the start of `quorate dev`. */
+/** The small load that the page can switch on. The counts begin at 0 each time it is switched on. */
 export interface LoadPicture {
   readonly isOn: boolean
   readonly done: number
   readonly failed: number
+  /** For how long the oldest operation that is under way has waited. */
+  readonly waitingMs: number
 }
 
 /** The answer to a search for keys that begin with a text. */

@@ -1,4 +1,5 @@
-// Numbers as people read them, the command in a sentence, and the verdict.
+// Numbers as people read them, the command in a sentence, and the first lines of the page.
+import type { Moment } from './curves.ts'
 import type { Picture } from './picture.ts'
 
 /** Formats a rate or a count: `0.5`, `950`, `12.3k`, `4.5M`. */
@@ -58,4 +59,12 @@ export function verdictOf({ findings, checks, shards, servedShards }: Picture): 
   return servedShards === shards
     ? `${trouble}, but every shard is served`
     : `${trouble}, and ${servedShards} of ${counted(shards, 'shard')} ${servedShards === 1 ? 'is' : 'are'} served`
+}
+
+/** Says why there is no new picture, and that the one on the screen is old. */
+export function faultOf(reason: string, last: Moment | undefined): string {
+  if (last === undefined) return reason
+  const { servedBy } = last.picture
+  const old = `${reason.trim()}. Below is how it was at ${new Date(last.at * 1000).toLocaleTimeString()}.`
+  return servedBy === undefined ? old : `${old} This page comes from ${servedBy}: try that of another node.`
 }

@@ -39,7 +39,7 @@ test('the load is told per second, and failures have a line of their own', () =>
     [3, 5, 0],
   ].map(([at = 0, done = 0, failed = 0]) => ({
     at,
-    picture: picture([], { demo: { processes: [], load: { isOn: true, done, failed } } }),
+    picture: picture([], { demo: { processes: [], load: { isOn: true, done, failed, waitingMs: 0 } } }),
   }))
   // The counts begin again when `quorate dev` does.
   expect(loadLines(moments)).toEqual([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { adviceOf, bytes, milliseconds, short, span, verdictOf } from '../src/words.ts'
+import { adviceOf, bytes, milliseconds, short, span, faultOf, verdictOf } from '../src/words.ts'
 import type { Picture } from '../src/picture.ts'
 import { picture } from './made-up.ts'
 
@@ -62,4 +62,11 @@ test('the verdict says whether programs can notice what is wrong', () => {
     '2 things are wrong, and 5 of 8 shards are served',
   )
   expect(verdict({ findings: [finding], shards: 0, servedShards: 0 })).toBe('1 thing is wrong')
+})
+
+test('a page whose server is gone says that it shows the past', () => {
+  expect(faultOf('host:7600 does not answer', undefined)).toBe('host:7600 does not answer')
+  expect(faultOf('host:7600 does not answer', { at: 0, picture: picture([], { servedBy: 'n2' }) })).toMatch(
+    /^host:7600 does not answer\. Below is how it was at .+\. This page comes from n2/,
+  )
 })

@@ -1,10 +1,15 @@
 // The processes of all nodes of `quorate dev`. The page may kill one and start it again; `dev` ends when all have ended otherwise.
-import type { ProcessPicture } from '@quorate/page'
+import type { LoggedEvent, ProcessPicture } from '@quorate/page'
 import { type NodeProcess, startNode } from './child.ts'
 import type { PlannedNode } from './plan.ts'
 import { runningNodes } from './running.ts'
 
+/** The page remembers what it was told once, so few are enough. */
+const KILLS_MAX = 20
+
 export class DevNodes {
+  /** The last kills that the page has ordered, in the form of a node's events. */
+  readonly kills: LoggedEvent[] = []
   /** Resolves when every node has ended and the page is not to start one again. */
   readonly allEnded: Promise<void>
   readonly #plan: readonly PlannedNode[]
@@ -51,6 +56,8 @@ export class DevNodes {
     const process = this.#processes.get(id)
     if (process === undefined || process.ended !== null) return `no process of this "quorate dev" runs ${id}`
     this.#killed.add(id)
+    this.kills.push({ level: 'warn', time: new Date().toISOString(), node: id, code: 'killed_from_page' })
+    if (this.kills.length > KILLS_MAX) this.kills.shift()
     process.signal('SIGKILL')
     await process.end
     return null

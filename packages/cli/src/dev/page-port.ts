@@ -10,6 +10,7 @@ import { pictureOfSilence } from '../page/picture.ts'
 import { Watch } from '../page/watch.ts'
 import { HostGuard } from '../serve/host-guard.ts'
 import { type HttpPort, openHttpPort, type Reply } from '../serve/http-port.ts'
+import { withProcesses } from './demo-picture.ts'
 import type { DevNodes } from './nodes.ts'
 import { SmallLoad } from './small-load.ts'
 
@@ -17,7 +18,7 @@ export interface DevPageParts {
   /** `127.0.0.1:port`. */
   readonly address: string
   readonly allowHosts: readonly string[]
-  readonly nodes: Pick<DevNodes, 'pictures' | 'kill' | 'start'>
+  readonly nodes: Pick<DevNodes, 'pictures' | 'kills' | 'kill' | 'start'>
   readonly connect: () => Promise<Cache>
   /** Resolves with what the nodes that answer tell at this path of their ports for operators. */
   readonly askNodes: (path: string) => Promise<readonly unknown[]>
@@ -64,8 +65,8 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
   if (known.token !== null && !isSame(bearerOf(headers), known.token)) return line(401, 'this needs a token')
   if (!isOrder) {
     if (path === '/page/picture') return picture(known)
-    if (path === '/page/events' || path === '/page/hot')
-      return json(await known.askNodes(`${path.slice('/page'.length)}?${query}`))
+    if (path === '/page/events') return events(query, known)
+    if (path === '/page/hot') return json(await known.askNodes(`/hot?${query}`))
     const keys = await keyAnswer(path, new URLSearchParams(query), known.watch)
     return keys ?? line(404, 'there is only a page at /')
   }
@@ -79,7 +80,13 @@ async function picture({ watch, nodes, load }: Known): Promise<Reply> {
   const processes = nodes.pictures()
   const names = processes.map(({ name }) => name)
   const seen = await watch.look().catch((error: unknown) => pictureOfSilence(names, messageOf(error)))
-  return json({ ...seen, showsKeys: true, demo: { processes, load: load.picture } })
+  return json({ ...withProcesses(seen, processes), showsKeys: true, demo: { processes, load: load.picture } })
+}
+
+/** A node cannot log that it was killed, so `dev` adds its own events. They are all that there is while no node answers. */
+async function events(query: string, { askNodes, nodes }: Known): Promise<Reply> {
+  const reports = await askNodes(`/events?${query}`).catch(() => [])
+  return json([...reports, { node: 'dev', events: nodes.kills }])
 }
 
 /** Returns why the order was not carried out; null if it was. */

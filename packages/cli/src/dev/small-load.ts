@@ -18,6 +18,8 @@ export class SmallLoad {
   #off: AbortController | null = null
   #done = 0
   #failed = 0
+  /** When each operation began that is under way. */
+  readonly #underWay = new Set<{ readonly startMs: number }>()
 
   constructor(connect: () => Promise<Cache>, isWatched: () => boolean) {
     this.#connect = connect
@@ -25,13 +27,17 @@ export class SmallLoad {
   }
 
   get picture(): LoadPicture {
-    return { isOn: this.#off !== null, done: this.#done, failed: this.#failed }
+    const [oldest] = this.#underWay
+    const waitingMs = oldest === undefined ? 0 : performance.now() - oldest.startMs
+    return { isOn: this.#off !== null, done: this.#done, failed: this.#failed, waitingMs }
   }
 
   async switchOn(): Promise<void> {
     if (this.#off !== null) return
     const off = new AbortController()
     this.#off = off
+    this.#done = 0
+    this.#failed = 0
     try {
       const cache = await this.#connect()
       const workers = Array.from({ length: WORKERS }, (_, index) => this.#work(cache, index, off.signal))
@@ -62,6 +68,8 @@ export class SmallLoad {
   }
 
   async #count(signal: AbortSignal, operation: () => Promise<void>): Promise<void> {
+    const underWay = { startMs: performance.now() }
+    this.#underWay.add(underWay)
     try {
       await operation()
       this.#done += 1
@@ -69,5 +77,6 @@ export class SmallLoad {
       // Switching off cuts operations short, which is no failure.
       if (!signal.aborted) this.#failed += 1
     }
+    this.#underWay.delete(underWay)
   }
 }

@@ -12,7 +12,7 @@ const ASK_AGAIN_MS = 1000
 const ASK_AGAIN_MS_PER_NODE = 10
 
 /** What is the same for all who look. */
-export type ClusterPicture = Omit<Picture, 'showsKeys' | 'demo'>
+export type ClusterPicture = Omit<Picture, 'showsKeys' | 'servedBy' | 'demo'>
 
 /**
  * `before` is what an earlier picture was made of; null for the first one, which has no rates. `tellsOfPlan`: whether it is a finding that the
@@ -24,7 +24,10 @@ export function pictureOf(
   now: Sample,
   tellsOfPlan: boolean,
 ): ClusterPicture {
-  const found = examine(facts).filter(({ check }) => tellsOfPlan || check !== 'plan is seen')
+  // Without a leader of the meta group nobody can see the plan. Another finding says so, and advice about the plan would mislead.
+  const missesPlan =
+    tellsOfPlan && facts.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
+  const found = examine(facts).filter(({ check }) => missesPlan || check !== 'plan is seen')
   const rates = new Map(ratesBetween(before, now).nodes.map((node) => [node.id, node]))
   const shards = facts.shards.filter(({ group }) => group !== META_GROUP)
   return {
@@ -83,26 +86,19 @@ export function pictureOfSilence(names: readonly string[], reason: string): Clus
     means: reason,
     do: 'start the nodes; what they have acknowledged is on their disks',
   }
-  const unknown = {
-    readsPerSecond: null,
-    writesPerSecond: null,
-    requestMs: null,
-    diskMs: null,
-    memoryBytes: null,
-  }
-  return {
-    askAgainMs: ASK_AGAIN_MS,
-    findings: [finding],
-    checks: 0,
-    shards: 0,
-    servedShards: 0,
-    nodes: names.map((name) => ({
-      name,
-      state: 'unreachable',
-      leads: 0,
-      ...unknown,
-      isDiskFull: false,
-      memoryBytesMax: null,
-    })),
-  }
+  const nodes = names.map(unreachableNode)
+  return { askAgainMs: ASK_AGAIN_MS, findings: [finding], checks: 0, shards: 0, servedShards: 0, nodes }
 }
+
+export const unreachableNode = (name: string): NodePicture => ({
+  name,
+  state: 'unreachable',
+  leads: 0,
+  readsPerSecond: null,
+  writesPerSecond: null,
+  requestMs: null,
+  diskMs: null,
+  isDiskFull: false,
+  memoryBytes: null,
+  memoryBytesMax: null,
+})

@@ -16,11 +16,17 @@ const TOKENS_MAX = 8
 const questions: ReadonlySet<string> = new Set(['/page/picture', '/page/keys', '/page/key'])
 
 export class NodePage {
+  readonly #name: string
   readonly #node: Pick<QuorateNode, 'admits'>
   readonly #connect: (token: string | null) => Promise<Cache>
   readonly #watches = new Map<string | null, Watch>()
 
-  constructor(node: Pick<QuorateNode, 'admits'>, connect: (token: string | null) => Promise<Cache>) {
+  constructor(
+    name: string,
+    node: Pick<QuorateNode, 'admits'>,
+    connect: (token: string | null) => Promise<Cache>,
+  ) {
+    this.#name = name
     this.#node = node
     this.#connect = connect
   }
@@ -40,7 +46,7 @@ export class NodePage {
     const showsKeys = !this.#node.admits(undefined) || isFromHere(request)
     if (path === '/page/picture')
       return watch.look().then(
-        (picture) => json({ ...picture, showsKeys }),
+        (picture) => json({ ...picture, showsKeys, servedBy: this.#name }),
         (error: unknown) => line(503, `the cluster cannot be seen from here: ${messageOf(error)}`),
       )
     return showsKeys ? keyAnswer(path, new URLSearchParams(query), watch) : null

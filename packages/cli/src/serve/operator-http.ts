@@ -37,7 +37,7 @@ export async function openOperatorHttp(parts: OperatorParts): Promise<HttpPort> 
   const { address, name, node, log, tls } = parts
   const metrics = createMetrics(node, name)
   const hot = new HotReports()
-  const page = new NodePage(node, parts.connect)
+  const page = new NodePage(name, node, parts.connect)
   let halted = false
   void node.halted.then(() => {
     halted = true

@@ -76,7 +76,7 @@ export async function nothingWithoutToken(browser: DevTools, { pageUrl, data }: 
   const page = await browser.page(pageUrl, desktop)
   const signIn = async (token: string): Promise<void> => {
     assert(
-      (await page.value('document.querySelector("section")')) === null,
+      (await page.value('document.querySelector("section, #well")')) === null,
       'the page shows a view without a token',
     )
     await page.type('input[type=password]', token)

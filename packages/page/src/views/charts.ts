@@ -35,6 +35,9 @@ export function Charts({ moments }: { readonly moments: readonly Moment[] }): Ma
   </section>`
 }
 
+/** Some operation is always under way; one that waits for so long is worth telling. */
+const WAITING_SHOWN_MS = 1000
+
 export interface LoadProps {
   readonly moments: readonly Moment[]
   readonly onOrder: (path: string) => void
@@ -44,12 +47,13 @@ export interface LoadProps {
 export function Load({ moments, onOrder }: LoadProps): Markup | null {
   const load = moments.at(-1)?.picture.demo?.load
   if (load === undefined) return null
-  const { isOn, done, failed } = load
+  const { isOn, done, failed, waitingMs } = load
   const times = moments.map(({ at }) => at)
   return html`<section aria-labelledby="load">
     <h2 id="load">A small load</h2>
     <p class="note">
-      Switch the load on, then kill the node that leads the most shards: no operation should fail.
+      Switch the load on, then kill one node, even the one that leads the shards. Operations wait for a
+      moment, and none fails. They fail only when a shard loses most of its copies.
     </p>
     <p class="search">
       <label>
@@ -61,9 +65,10 @@ export function Load({ moments, onOrder }: LoadProps): Markup | null {
         />
         write and read a few keys all the time
       </label>
-      <output
-        >${short(done)} operations, <b class=${failed > 0 ? 'wrong' : 'right'}>${failed} failed</b></output
-      >
+      <output>
+        ${short(done)} succeeded, <b class=${failed > 0 ? 'wrong' : 'right'}>${failed} failed</b>
+        ${waitingMs >= WAITING_SHOWN_MS && `; one has been waiting for ${Math.floor(waitingMs / 1000)} s`}
+      </output>
     </p>
     <${Chart} title="operations per second" times=${times} lines=${loadLines(moments)} textOf=${short} />
   </section>`

@@ -39,13 +39,13 @@ function Counted({ seen }: { readonly seen: HotPicture }): Markup {
   const { nodes, shards } = seen
   if (shards === 0)
     return html`<p role="status">
-      Nothing was counted: only the leader of a shard counts its keys, and this page has asked no leader. Open
-      the page of a node that leads shards, or type <code>quorate hot</code>.
+      Nothing was counted: only the leader of a shard counts its keys, and no leader was asked. The table
+      above shows which nodes lead. The command <code>quorate hot</code> asks all nodes.
     </p>`
   const where = `${counted(shards, 'shard')} that ${nodes.join(', ')} ${nodes.length === 1 ? 'leads' : 'lead'}`
   const rate = `${short(seen.operationsPerSecond)} operations per second over ${seen.seconds.toFixed(0)} seconds`
   return html`<p role="status">
-      ${`${rate}, in the ${where}. Sizes are of ${Math.floor(seen.seen * 100)} % of their entries.`}
+      ${`${rate}, in the ${where}. ${Math.floor(seen.seen * 100)} % of their entries were measured; an entry takes its key, its value and 64 bytes.`}
     </p>
     <div class="lists">
       <${List} title="busiest keys" rows=${seen.busiestKeys} textOf=${perSecond} />

@@ -69,11 +69,12 @@ function Found({ search, onOpen, onMore }: FoundProps): Markup {
       ? `in ${Math.floor((nextSlot / SLOTS) * 100)} % of the cluster`
       : hasMore
         ? 'and there are more: type more of the name'
-        : 'and no others'
+        : 'in the whole cluster'
   return html`<p role="status">
       ${keys.length} ${keys.length === 1 ? 'key' : 'keys'}, ${rest}
       ${' '}${nextSlot !== null && html`<button type="button" onClick=${onMore}>search on</button>`}
     </p>
+    ${keys.length === 0 && search.prefix.endsWith('*') && html`<p>A star is no wildcard here. Type only how the keys begin.</p>`}
     ${
       keys.length > 0 &&
       html`<div class="scroll" tabindex="0" role="region" aria-label="keys">

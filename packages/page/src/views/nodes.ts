@@ -77,7 +77,7 @@ export function Nodes({ picture, onOrder }: NodesProps): Markup {
 /** Explains the zeros in the table, which new users take for a fault (decision 29). */
 const aboutShards = (shards: number): string =>
   `The keys are spread over ${counted(shards, 'shard')}. The node that leads a shard answers its reads and writes, and other nodes ` +
-  'keep copies. By default one node leads all shards until it gets busy, as that takes less CPU.'
+  'keep copies. By default the leaders gather on one node until that node gets busy, as this takes less CPU.'
 
 interface OrderProps {
   readonly process: ProcessPicture | undefined

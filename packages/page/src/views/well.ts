@@ -3,16 +3,17 @@ import { html, type Markup } from '../html.ts'
 import type { FindingPicture, Picture } from '../picture.ts'
 import { adviceOf, verdictOf } from '../words.ts'
 
-export function Well({ picture }: { readonly picture: Picture }): Markup {
-  const { findings } = picture
-  const isWrong = findings.some(({ level }) => level === 'wrong')
-  return html`<section aria-labelledby="well">
-    <div role="status"><h2 id="well" class=${isWrong ? 'wrong' : 'right'}>${verdictOf(picture)}</h2></div>
-    <ul class="findings">
-      ${findings.map((finding) => html`<${Finding} key=${finding.what} finding=${finding} />`)}
-    </ul>
-  </section>`
+export function Verdict({ picture }: { readonly picture: Picture }): Markup {
+  const isWrong = picture.findings.some(({ level }) => level === 'wrong')
+  return html`<div role="status">
+    <h2 id="well" class=${isWrong ? 'wrong' : 'right'}>${verdictOf(picture)}</h2>
+  </div>`
 }
+
+export const Findings = ({ picture }: { readonly picture: Picture }): Markup =>
+  html`<ul class="findings" aria-labelledby="well">
+    ${picture.findings.map((finding) => html`<${Finding} key=${finding.what} finding=${finding} />`)}
+  </ul>`
 
 function Finding({ finding }: { readonly finding: FindingPicture }): Markup {
   const { level, what, means } = finding

@@ -1,0 +1,24 @@
+// Adds to the picture of a cluster what only `quorate dev` knows: which nodes do not run. `quorate doctor` has to guess why a node is silent.
+import type { FindingPicture, NodePicture, ProcessPicture } from '@quorate/page'
+import { type ClusterPicture, unreachableNode } from '../page/picture.ts'
+
+export function withProcesses(picture: ClusterPicture, processes: readonly ProcessPicture[]): ClusterPicture {
+  const stopped = processes.filter(({ order }) => order === 'start').map(({ name }) => name)
+  if (stopped.length === 0) return picture
+  const finding: FindingPicture = {
+    level: 'wrong',
+    what: `${stopped.join(', ')} ${stopped.length === 1 ? 'is' : 'are'} stopped`,
+    means:
+      'a shard is served while most of its copies run, for example two of three; with fewer it refuses requests rather than answer wrongly, and loses nothing',
+    do: `press start below ${stopped.join(' or ')}`,
+  }
+  const isAboutStopped = ({ what }: FindingPicture): boolean =>
+    stopped.length === processes.length || stopped.some((name) => what.startsWith(`${name} `))
+  return {
+    ...picture,
+    findings: [finding, ...picture.findings.filter((other) => !isAboutStopped(other))],
+    nodes: picture.nodes.map((node) => (stopped.includes(node.name) ? stoppedNode(node.name) : node)),
+  }
+}
+
+const stoppedNode = (name: string): NodePicture => ({ ...unreachableNode(name), state: 'stopped' })

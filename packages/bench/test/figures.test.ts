@@ -8,7 +8,6 @@ import {
   baselineTable,
   everyKeyOnce,
   formatNumber,
-  formatTable,
   judge,
   median,
   pairedRatio,
@@ -122,10 +121,6 @@ test('numbers keep three digits, thousands get commas, and nothing is a dash', (
     '-',
     '-',
   ])
-})
-
-test('a table is as wide as its widest cells', () => {
-  expect(formatTable(['a', 'b'], [['long', '1']])).toBe('a     b\n----  -\nlong  1')
 })
 
 test('flags that have no sense are refused by name', () => {

@@ -8,10 +8,11 @@ export { type RunOptions, runSeed, type SeedResult } from './simulation/run-seed
 export type { Operation, OperationKind, OperationPosition, Seen } from './workload/history.ts'
 
 // What the benchmarks start their servers with.
-export { missingPackages, needPrograms } from './command/programs.ts'
+export { missingPackages, needPrograms } from './process/debian-package.ts'
 export type { Machine } from './lab/machine.ts'
 export { printLine, progress, runMain } from './process/report.ts'
 export { outputOf } from './process/restartable.ts'
+export { formatTable } from './process/table.ts'
 export { makeWorkDirectory, removeWorkDirectory } from './process/work-directory.ts'
 export { etcd } from './store/etcd.ts'
 export { type Flags, flagsOf } from './store/flags.ts'

@@ -25,7 +25,7 @@ it(
     try {
       expect(await replay(table, server.port, 'redis')).toBe(table)
     } finally {
-      server.stop()
+      await server.stop()
     }
   },
   INSTALL_MS_MAX,

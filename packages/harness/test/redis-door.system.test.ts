@@ -8,7 +8,7 @@ import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { RedisStore } from 'rate-limit-redis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { redisPackage, type RedisServer, startRedisServer } from '../src/answers/redis-server.ts'
-import { lackOf } from '../src/command/programs.ts'
+import { lackOf } from '../src/process/debian-package.ts'
 import { type OpenDoor, startDoor } from './open-redis-door.ts'
 import { INSTALL_MS_MAX, skipWithout } from './skip.ts'
 
@@ -43,7 +43,7 @@ afterAll(async () => {
   ours?.disconnect()
   await cache.close()
   await door.close()
-  original?.stop()
+  await original?.stop()
 })
 
 const key = fc.constantFrom('a', 'b', '{a}c')

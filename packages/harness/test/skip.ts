@@ -1,6 +1,6 @@
 // Why a test is skipped on a system that lacks something. `npm test` ends with these reasons. CI has to be able to run every test.
 import type { TestContext } from 'vitest'
-import { lackOf } from '../src/command/programs.ts'
+import { lackOf } from '../src/process/debian-package.ts'
 import { EXIT_SKIPPED } from '../src/process/refusal.ts'
 import type { Ended } from './run-built.ts'
 

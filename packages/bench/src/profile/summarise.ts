@@ -1,7 +1,7 @@
 // Shows a CPU profile as two lists: the functions in which time was spent, and those on whose behalf.
 import { readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
-import { formatTable } from '../report/table.ts'
+import { formatTable } from '@quorate/harness'
 import { PROFILE_ENDING } from './recorder.ts'
 
 /** The part of V8's format (.cpuprofile) that is read here. */

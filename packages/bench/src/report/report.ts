@@ -1,8 +1,7 @@
 // The tables that a benchmark prints when it is done.
-import { percentile } from '@quorate/harness'
+import { formatTable, percentile } from '@quorate/harness'
 import { type Measurement, type ServerFigures, type SystemName, type Work, median } from '../measurement.ts'
 import { type Results, type Size, pairedRatio, pairedRatios } from './results.ts'
-import { formatNumber, formatTable } from './table.ts'
 import { judge, targets } from './targets.ts'
 
 /** Shows rates, latencies and ratios, with one row for each load and system. */
@@ -113,6 +112,14 @@ export function targetTable(results: Results): string {
 
 export function nameOf({ kind, outstanding }: Work): string {
   return `${kind === 'lease' ? 'lease read' : kind}s, ${formatNumber(outstanding)} outstanding`
+}
+
+/** Shows three significant digits, or every digit before the point, with commas for thousands; `-` where there is no number. */
+export function formatNumber(number: number | null | undefined): string {
+  if (number === null || number === undefined || Number.isNaN(number)) return '-'
+  if (!Number.isFinite(number)) return String(number)
+  if (Math.abs(number) >= 100) return Math.round(number).toLocaleString('en-US')
+  return String(Number(number.toPrecision(3)))
 }
 
 function speed(runs: readonly Measurement[]): string[] {

@@ -4,8 +4,8 @@ import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
 import { cpuMsOf } from '../host.ts'
 import { residentBytesMax, shardsLed, startCluster } from '../quorate/cluster.ts'
+import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
-import { formatNumber } from '../report/table.ts'
 
 /** Leaders may come together for this many times `settleMs`: for a thousand that takes three minutes. */
 const TOGETHER_FACTOR = 10

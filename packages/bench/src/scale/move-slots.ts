@@ -8,8 +8,8 @@ import type { BenchOptions } from '../arguments.ts'
 import { KEY_BYTES } from '../load/keys.ts'
 import { residentBytesMax } from '../quorate/cluster.ts'
 import { readLedger } from '../quorate/server-figures.ts'
+import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
-import { formatNumber } from '../report/table.ts'
 import { QuorateSystem } from '../systems/quorate.ts'
 
 const LOOK_MS = 200

@@ -7,7 +7,7 @@ import { printLine, progress } from '../process/report.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../process/work-directory.ts'
 import { type FlagTable, installFlag, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { needPrograms } from './programs.ts'
+import { needPrograms } from '../process/debian-package.ts'
 
 /** Set in the environment of a run that has only loopback. */
 const ON_LOOPBACK = 'QUORATE_HARNESS_ON_LOOPBACK'

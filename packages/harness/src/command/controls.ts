@@ -3,12 +3,13 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { nemeses } from '../nemesis/nemeses.ts'
 import { printLine } from '../process/report.ts'
+import { formatTable } from '../process/table.ts'
 import { stores } from '../store/stores.ts'
 import type { Verdict } from '../trial/result.ts'
 import { childRun } from './child-run.ts'
 import { count, installFlag, text, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { needPrograms } from './programs.ts'
+import { needPrograms } from '../process/debian-package.ts'
 
 interface Control {
   readonly system: string
@@ -44,7 +45,7 @@ export const controls: NamedRun = {
 
 async function runControls(request: Values<typeof flags>): Promise<number> {
   needPrograms([...stores, ...nemeses], request.install)
-  const rows = [['system', 'workload', 'faults', 'expected', 'found', 'runs', 'page']]
+  const rows: string[][] = []
   let isGood = true
   for (const control of expectations) {
     const { system, workload, nemesis, expected } = control
@@ -52,7 +53,7 @@ async function runControls(request: Values<typeof flags>): Promise<number> {
     isGood &&= found === expected
     rows.push([system, workload, nemesis, expected, found, String(runs), page])
   }
-  for (const line of formatTable(rows)) printLine(line)
+  printLine(formatTable(['system', 'workload', 'faults', 'expected', 'found', 'runs', 'page'], rows))
   printLine(
     isGood ? 'verdict: ok, the harness can see' : 'verdict: failed, not every store came out as expected',
   )
@@ -73,14 +74,4 @@ async function runControl(
     if (found === expected || seed === most)
       return { found, runs: seed, page: path.join(directory, 'index.html') }
   }
-}
-
-function formatTable(rows: readonly (readonly string[])[]): string[] {
-  const width = (column: number): number => Math.max(...rows.map((row) => row[column]?.length ?? 0))
-  return rows.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(width(column)))
-      .join('  ')
-      .trimEnd(),
-  )
 }

@@ -14,7 +14,7 @@ import { type Cell, planCells } from './cells.ts'
 import { childRun } from './child-run.ts'
 import { count, installFlag, optional, text, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { needPrograms } from './programs.ts'
+import { needPrograms } from '../process/debian-package.ts'
 
 const flags = {
   out: text('where results are', path.join(tmpdir(), 'quorate-harness-matrix')),

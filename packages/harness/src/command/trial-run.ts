@@ -21,7 +21,7 @@ import {
   type Values,
 } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { needPrograms } from './programs.ts'
+import { needPrograms } from '../process/debian-package.ts'
 import { EXIT_CODES, runOnce } from './run.ts'
 
 const NODES = 3

@@ -1,7 +1,7 @@
 // Runs this command again in namespaces of its own (network, mounts, processes), which the kernel removes with its last process.
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { needPrograms } from '../command/programs.ts'
+import { needPrograms } from '../process/debian-package.ts'
 
 /** Set in the environment of the command that runs inside. */
 const INSIDE = 'QUORATE_HARNESS_INSIDE'

@@ -19,7 +19,7 @@ export const redisAnswers: NamedRun = checkRun({
       writeFileSync(answersFile, table)
       printLine(table === before ? 'redis-server answers as the table says' : `written: ${answersFile}`)
     } finally {
-      server.stop()
+      await server.stop()
     }
     return []
   },

@@ -5,7 +5,6 @@ import { areServed } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import { openPlainLab } from '../lab/open-lab.ts'
-import { describeStatus } from '../process/describe-status.ts'
 import { StatusReader } from '../process/status-reader.ts'
 import { serveCommand, type ServeOptions } from './quorate-serve.ts'
 
@@ -140,4 +139,13 @@ export class QuorateCluster {
       .filter(({ running }) => !running)
       .map((machine) => `${machine.name} does not run; its log ends with:\n${machine.lastLog()}`)
   }
+}
+
+/** Returns the node and the place of each of its replicas in one line, for the message of a wait that was in vain. */
+function describeStatus({ id, state, shards }: NodeStatus): string {
+  const replicas = shards.map(
+    ({ group, role, term, appliedIndex, commitIndex }) =>
+      `${group}:${role}@${term} ${appliedIndex}/${commitIndex}`,
+  )
+  return `${id} ${state} ${replicas.join(', ')}`
 }

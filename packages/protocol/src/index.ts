@@ -1,6 +1,53 @@
-export { decodeAnswer, encodeAnswer } from './answer.ts'
+/**
+ * What two processes of Quorate must agree on, byte for byte: the types of all that travels between clients and nodes or lies in a log, and
+ * their encoders and decoders. The package is pure: it has no I/O, clock or randomness.
+ *
+ * A decoder takes untrusted bytes, and throws `BadFrameError` unless they are exactly one well-formed encoding. An encoder asserts that its
+ * input fits the format. Some decoders return views of their input: packages/protocol/README.md says which, and specifies the wire format.
+ */
+
+// Names, limits and errors, which all other parts use.
+export { type ClusterId, type DirId, type GroupId, META_GROUP } from './identity.ts'
+export { limits } from './limits.ts'
+export { type ErrorCode, errorCodes, type Outcome, QuorateError } from './errors.ts'
 export { BadFrameError } from './bad-frame-error.ts'
-export { ownBytes, ownCopy, passingCopy } from './bytes/own-bytes.ts'
+
+// Keys, the slots that they belong to, and values.
+export { assertKey, borrowKey, encodeKey } from './key.ts'
+export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
+export { decodeValue, encodeValue, type Value } from './value.ts'
+export { VACANT } from './vacant.ts'
+
+// Writes: commands, the sections in which they travel and lie in the log, and their answers.
+export type * from './command.ts'
+export type { SectionHeader } from './section/section-kind.ts'
+export { encodeSection, sectionBytes } from './section/encode-section.ts'
+export {
+  commandKeys,
+  decodeSection,
+  decodeSections,
+  hasTransaction,
+  validateSection,
+  validateSections,
+} from './section/decode-section.ts'
+export { CommandCursor, commandCondition, startsCommands } from './section/command-cursor.ts'
+export {
+  commandDraftBytes,
+  type Draft,
+  DraftChunk,
+  keyDraftBytes,
+  keyOfDraft,
+} from './section/draft-chunk.ts'
+export { stagedEntryBytes } from './section/slot-sections.ts'
+export { decodeAnswer, encodeAnswer } from './answer.ts'
+
+// Reads of many keys: pages of a scan, and copies of a shard.
+export type * from './scan.ts'
+export { scannedEntryBytes, startsWith } from './scan-codec.ts'
+export type * from './copy.ts'
+export { copiedEntryBytes } from './client/copy-codec.ts'
+
+// Frames between a client and a node.
 export type * from './client-frame.ts'
 export {
   clientRequestBytes,
@@ -20,11 +67,25 @@ export {
   encodeServerFrame,
   REPLIES_HEADER_BYTES,
 } from './client/server-frame-codec.ts'
-export { copiedEntryBytes } from './client/copy-codec.ts'
-export type * from './command.ts'
-export type * from './copy.ts'
+export { GRANTS_MAX } from './client/grants-codec.ts'
+
+// Frames between nodes, and the channels that carry them.
+export type * from './peer-frame.ts'
+export { peerFrameTypes } from './frame-types.ts'
+export { decodePeerFrame, encodePeerFrame, MESSAGES_HEADER_BYTES } from './peer/peer-frame-codec.ts'
+export { groupMessageBytesMax } from './peer/group-message-codec.ts'
+export { rowChecksum, snapshotRowBytesMax } from './peer/snapshot-codec.ts'
+export { channelOf, channels, travelsOn } from './peer/channel.ts'
+export type * from './slot-question.ts'
 export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
-export { type ErrorCode, errorCodes, type Outcome, QuorateError } from './errors.ts'
+
+// The shard map: which group has a slot, and which nodes host a group.
+export type * from './shard-map.ts'
+export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotForm } from './map/shard-map-codec.ts'
+export { faultOfShardMap } from './map/check-shard-map.ts'
+export { defaultShards, faultOfMaxBytes } from './shard-count.ts'
+
+// What operators ask for, and what the meta group keeps of it: the plan, tokens, moves of slots.
 export type * from './operator/operation.ts'
 export * from './operator/cluster-plan.ts'
 export { type AccessToken, type Right, rights, tokenHash } from './operator/access-token.ts'
@@ -36,6 +97,8 @@ export {
   encodeSlots,
   type SlotMove,
 } from './operator/slot-move.ts'
+
+// Health: whether groups are served, by what the nodes report.
 export {
   areServed,
   type HealthCheck,
@@ -48,46 +111,8 @@ export {
   servingLeader,
   unservedGroups,
 } from './health.ts'
-export { type ClusterId, type DirId, type GroupId, META_GROUP } from './identity.ts'
-export { peerFrameTypes } from './frame-types.ts'
-export { assertKey, borrowKey, encodeKey } from './key.ts'
-export { LEVEL, LEVEL_MIN, levelIn, levels, peerFeatures } from './levels.ts'
-export { limits } from './limits.ts'
-export { faultOfShardMap } from './map/check-shard-map.ts'
-export { GRANTS_MAX } from './client/grants-codec.ts'
-export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotForm } from './map/shard-map-codec.ts'
-export type * from './peer-frame.ts'
-export { channelOf, channels, travelsOn } from './peer/channel.ts'
-export { groupMessageBytesMax } from './peer/group-message-codec.ts'
-export { decodePeerFrame, encodePeerFrame, MESSAGES_HEADER_BYTES } from './peer/peer-frame-codec.ts'
-export { rowChecksum, snapshotRowBytesMax } from './peer/snapshot-codec.ts'
-export { CommandCursor, commandCondition, startsCommands } from './section/command-cursor.ts'
-export {
-  commandKeys,
-  decodeSection,
-  decodeSections,
-  hasTransaction,
-  validateSection,
-  validateSections,
-} from './section/decode-section.ts'
-export {
-  commandDraftBytes,
-  type Draft,
-  DraftChunk,
-  keyDraftBytes,
-  keyOfDraft,
-} from './section/draft-chunk.ts'
-export { encodeSection, sectionBytes } from './section/encode-section.ts'
-export { stagedEntryBytes } from './section/slot-sections.ts'
-export type { SectionHeader } from './section/section-kind.ts'
-export type * from './scan.ts'
-export { scannedEntryBytes, startsWith } from './scan-codec.ts'
-export { defaultShards, faultOfMaxBytes } from './shard-count.ts'
-export type * from './shard-map.ts'
-export type * from './slot-question.ts'
-export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
-export { VACANT } from './vacant.ts'
-export { decodeValue, encodeValue, type Value } from './value.ts'
+
+// Versions, feature bits and levels, with which releases work beside each other.
 export {
   agreeProtocol,
   FEATURE_CLUSTER_PLAN,
@@ -103,3 +128,7 @@ export {
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
 } from './version.ts'
+export { LEVEL, LEVEL_MIN, levelIn, levels, peerFeatures } from './levels.ts'
+
+// Copies of decoded bytes, for those who keep them.
+export { ownBytes, ownCopy, passingCopy } from './bytes/own-bytes.ts'

@@ -15,7 +15,7 @@ import {
   MetaState,
   nextStep,
   sameMembers,
-  type Step,
+  type MembersStep,
   isOver,
 } from '../src/index.ts'
 
@@ -227,7 +227,7 @@ interface Model {
   settled: readonly number[] | null
 }
 
-function take(model: Model, step: Step): void {
+function take(model: Model, step: MembersStep): void {
   if (step.type === 'settle') model.settled = step.voters
   if (step.type !== 'configure') return
   const { voters } = model.configuration

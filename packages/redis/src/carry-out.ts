@@ -18,7 +18,7 @@ import { sentinelCommands } from './commands/sentinel.ts'
 import { severalKeysCommands } from './commands/several.ts'
 import { textCommands } from './commands/texts.ts'
 import { type Carrier, transactionCommands } from './commands/transactions.ts'
-import { Draft } from './draft.ts'
+import { PendingTransaction } from './pending-transaction.ts'
 import { failureOf } from './failure-of.ts'
 import { COMMAND_BYTES_MAX } from './protocol/command-reader.ts'
 import { Failure, Missing, NO_REPLY, type Reply, Status } from './protocol/reply.ts'
@@ -142,7 +142,7 @@ async function runCommand(command: readonly Buffer[], context: Context): Promise
   } catch (error) {
     if (error instanceof Refused) return error.failure
     // A failed read ends the whole transaction.
-    if (!(error instanceof QuorateError) || context.cache instanceof Draft) throw error
+    if (!(error instanceof QuorateError) || context.cache instanceof PendingTransaction) throw error
     return failureOf(error)
   }
 }

@@ -2,7 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Change, Entry, OperationOptions, Transacted } from '@quorate/client'
 import { type Context, keyOf } from './context.ts'
-import { Draft } from './draft.ts'
+import { PendingTransaction } from './pending-transaction.ts'
 import { look } from './look.ts'
 import { Failure } from './protocol/reply.ts'
 import { whileThereIsRoom } from './room.ts'
@@ -38,8 +38,8 @@ export function change<Result>(
   decide: (held: Held | null) => Decision<Result>,
 ): Promise<Result | Failure> {
   const key = keyOf(context, name)
-  // Nobody else changes a draft, and the transaction that it belongs to may have the turn of this key.
-  if (context.cache instanceof Draft) return changeNow(context, key, decide)
+  // Nobody else changes a pending transaction, and that transaction may have the turn of this key.
+  if (context.cache instanceof PendingTransaction) return changeNow(context, key, decide)
   return context.turns.take(key, () => changeNow(context, key, decide))
 }
 

@@ -1,4 +1,4 @@
-// The interface that commands work with: a client of Quorate, or the draft of a transaction.
+// The interface that commands work with: a client of Quorate, or a pending transaction.
 import type { Cache, ConditionalResult, Entry, OperationOptions } from '@quorate/client'
 
 export interface StoreOptions {

@@ -4,7 +4,7 @@ import { slotOf } from '@quorate/protocol'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Refused } from './commands/read-argument.ts'
 import type { Context } from './context.ts'
-import { Draft } from './draft.ts'
+import { PendingTransaction } from './pending-transaction.ts'
 import { lookAtOnce, type Looks } from './look.ts'
 import { Failure } from './protocol/reply.ts'
 import { whileThereIsRoom } from './room.ts'
@@ -33,20 +33,20 @@ export async function together<Result>(
   watched: Watched = nobody,
 ): Promise<Result | Failure | null> {
   const { cache, now } = context
-  if (cache instanceof Draft) return run(context)
+  if (cache instanceof PendingTransaction) return run(context)
   const endsAt = now() + TIMEOUT_MS
   let looks = nothing
   for (let pauseMs = 1; now() < endsAt; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-    const draft = new Draft(cache, now, looks)
-    const result = await run({ ...context, cache: draft })
-    const changes = draft.changes(watched)
+    const pending = new PendingTransaction(cache, now, looks)
+    const result = await run({ ...context, cache: pending })
+    const changes = pending.changes(watched)
     if (changes === null) return null
     if (changes.length === 0) return result
     checkSlots(changes.map(({ key }) => key as Buffer))
     const needed = changes.filter(isConditional).map(({ key }) => key as Buffer)
     if (changes.every(({ op }) => op === 'check')) {
       // Reads alone go without the log, so that a token without the right to write can have them.
-      if (draft.sawOneMoment(needed)) return result
+      if (pending.sawOneMoment(needed)) return result
     } else {
       const write = (options?: OperationOptions): Promise<Transacted> => cache.transact(changes, options)
       const locked = changes.find((one) => one.op === 'set' && one.evict === false)

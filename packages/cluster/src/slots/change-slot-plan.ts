@@ -18,7 +18,7 @@ import { SlotDraft } from './slot-draft.ts'
 const WEIGHT_MIN = 0.001
 const WEIGHT_MAX = 1_000
 
-interface Draft {
+interface SlotPlanDraft {
   readonly slots: SlotDraft
   readonly leaving: Set<GroupId>
   lastShard: GroupId
@@ -72,7 +72,10 @@ export const areOrdersDone = ({ map, slots: { moves } }: SlotFields, { orders }:
   orders.every(({ to, slots }) => slots.every((slot) => map.slots[slot] === to))
 
 const takers: {
-  readonly [Name in ShardChange['do']]: (change: Extract<ShardChange, { do: Name }>, draft: Draft) => void
+  readonly [Name in ShardChange['do']]: (
+    change: Extract<ShardChange, { do: Name }>,
+    draft: SlotPlanDraft,
+  ) => void
 } = {
   add: ({ count = 1, weight = 1 }, draft) => {
     const first = draft.lastShard + 1
@@ -114,7 +117,7 @@ const takers: {
 }
 
 /** Begins from where slots are to be by the plan so far: a change takes nothing back that was asked before. */
-function draftOf(map: ShardMap, lastGroup: GroupId, plan: SlotPlan): Draft {
+function draftOf(map: ShardMap, lastGroup: GroupId, plan: SlotPlan): SlotPlanDraft {
   const lastShard = Math.max(lastGroup, plan.lastShard)
   // One that is still to be opened leaves too: it would else come back with the next change.
   const isToOpen = (shard: GroupId): boolean => shard > lastGroup && shard <= plan.lastShard
@@ -142,7 +145,7 @@ export function plannedOwners(map: ShardMap, { orders }: SlotPlan): Uint32Array 
   return owners
 }
 
-function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard }: Draft): SlotPlan {
+function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard }: SlotPlanDraft): SlotPlan {
   const {
     map,
     slots: { moves },
@@ -173,7 +176,7 @@ function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard 
 }
 
 /** Returns the shard if it is there, or will be, and may have slots. */
-function known(shard: unknown, { slots, leaving }: Draft): GroupId {
+function known(shard: unknown, { slots, leaving }: SlotPlanDraft): GroupId {
   if (typeof shard === 'number' && slots.weights.has(shard)) return shard
   if (leaving.has(shard as GroupId)) return bad(`shard ${said(shard)} is being removed`)
   throw new Refused('UNKNOWN_SHARD', `there is no shard ${said(shard)}`)

@@ -1,6 +1,6 @@
 // Carries out the open changes of members in the groups that this node leads: one step at a time, each decided from committed state alone
 // (docs/internals/shards.md).
-import { CatchUp, nextStep, type Step } from '@quorate/cluster'
+import { CatchUp, nextStep, type MembersStep } from '@quorate/cluster'
 import { limits, type MapChange } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import { transferTo } from '../fitness/hand-over.ts'
@@ -93,7 +93,7 @@ export class MembershipDriver {
     }
   }
 
-  #carryOut(replica: Replica, driven: Driven, step: Step): void {
+  #carryOut(replica: Replica, driven: Driven, step: MembersStep): void {
     const { group } = replica
     switch (step.type) {
       case 'wait':

@@ -3,7 +3,7 @@ import { QuorateError } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { inBatches } from '../batches.ts'
 import { type Commands, type Context, keyOf, prefixOf } from '../context.ts'
-import { Draft } from '../draft.ts'
+import { PendingTransaction } from '../pending-transaction.ts'
 import { failureOfSome } from '../failure-of.ts'
 import { OK, type Reply } from '../protocol/reply.ts'
 import { checkSlots, together } from '../together.ts'
@@ -45,7 +45,7 @@ async function mset(given: readonly Buffer[], context: Context): Promise<Reply> 
   const failed: QuorateError[] = []
   const writeOr = (pairs: readonly Pair[]): Promise<Reply> =>
     write(pairs).catch((error: unknown) => {
-      if (!(error instanceof QuorateError) || context.cache instanceof Draft) throw error
+      if (!(error instanceof QuorateError) || context.cache instanceof PendingTransaction) throw error
       failed.push(error)
       return OK
     })

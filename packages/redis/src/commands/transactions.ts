@@ -65,9 +65,9 @@ async function unmark(cache: Store, key: Buffer, ifVersion: number): Promise<voi
 type Where = number | 'several' | 'nowhere'
 
 /** The places of commands that are carried out at one time, those of one slot together; or that of a command which is about more. */
-type Step = readonly (readonly number[])[] | number
+type ExecStep = readonly (readonly number[])[] | number
 
-function stepsOf(places: readonly Where[]): Step[] {
+function stepsOf(places: readonly Where[]): ExecStep[] {
   const steps: (Map<number, number[]> | number)[] = []
   for (const [at, where] of places.entries()) {
     if (where === 'several') {

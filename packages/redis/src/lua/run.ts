@@ -1,7 +1,7 @@
 // Carries a script out with the values of Lua: a text has a character for each byte, and what Redis does not find is false.
 import { Refused } from '../commands/read-argument.ts'
 import { Failure, NO_LIST, type Reply, Status } from '../protocol/reply.ts'
-import type { Block, Callable, Expression, Script, Step } from './syntax.ts'
+import type { Block, Callable, Expression, Script, Statement } from './syntax.ts'
 
 type Value = string | number | boolean | null | Status | List
 interface List {
@@ -58,7 +58,7 @@ class Machine {
     if (this.#steps > STEPS_MAX) fail(`it takes more than ${STEPS_MAX} steps`)
   }
 
-  async #do(step: Step): Promise<Value | undefined> {
+  async #do(step: Statement): Promise<Value | undefined> {
     switch (step.type) {
       case 'return':
         return this.#value(step.value)
@@ -87,7 +87,7 @@ class Machine {
   }
 
   async #repeat(
-    { at, one, body }: Step & { type: 'each' },
+    { at, one, body }: Statement & { type: 'each' },
     parts: readonly Value[],
   ): Promise<Value | undefined> {
     for (const [index, part] of parts.entries()) {
@@ -100,7 +100,7 @@ class Machine {
   }
 
   async #count(
-    { slot, body }: Step & { type: 'count' },
+    { slot, body }: Statement & { type: 'count' },
     from: number,
     to: number,
   ): Promise<Value | undefined> {

@@ -14,7 +14,7 @@ export type Expression =
 
 export type Callable = 'redis.call' | 'redis.pcall' | 'tonumber' | 'tostring'
 
-export type Step =
+export type Statement =
   | { readonly type: 'set'; readonly slots: readonly number[]; readonly values: readonly Expression[] }
   | { readonly type: 'call'; readonly call: Expression }
   | {
@@ -41,7 +41,7 @@ export type Step =
   | { readonly type: 'block'; readonly body: Block }
   | { readonly type: 'return'; readonly value: Expression }
 
-export type Block = readonly Step[]
+export type Block = readonly Statement[]
 
 /** A script that is understood. */
 export interface Script {
@@ -131,22 +131,22 @@ class Reader {
     return slot
   }
 
-  /** Reads steps up to a word that ends a block, with variables that are known only there. */
+  /** Reads statements up to a word that ends a block, with variables that are known only there. */
   #block(declare: () => void = () => undefined): Block {
     return this.#within(() => {
       const outer = this.#variables
       this.#variables = [...outer]
       declare()
-      const steps: Step[] = []
+      const statements: Statement[] = []
       while (!this.#endsBlock) {
-        const step = this.#step()
-        steps.push(step)
+        const statement = this.#statement()
+        statements.push(statement)
         this.#takes(';')
         // Nothing follows a return.
-        if (step.type === 'return' && !this.#endsBlock) this.#refuse()
+        if (statement.type === 'return' && !this.#endsBlock) this.#refuse()
       }
       this.#variables = outer
-      return steps
+      return statements
     })
   }
 
@@ -155,7 +155,7 @@ class Reader {
     return type === 'end' || (type === 'sign' && ['end', 'else', 'elseif'].includes(text))
   }
 
-  #step(): Step {
+  #statement(): Statement {
     if (this.#takes('local')) return this.#local()
     if (this.#takes('if')) return this.#if()
     if (this.#takes('for')) return this.#for()
@@ -173,7 +173,7 @@ class Reader {
     return { type: 'set', slots: [begin.slot], values: [this.#expression()] }
   }
 
-  #local(): Step {
+  #local(): Statement {
     const names = [this.#name()]
     while (this.#takes(',')) names.push(this.#name())
     const values = this.#takes('=') ? this.#expressions() : []
@@ -182,7 +182,7 @@ class Reader {
     return { type: 'set', slots: names.map((name) => this.#declare(name)), values }
   }
 
-  #if(): Step {
+  #if(): Statement {
     const condition = this.#expression()
     this.#needs('then')
     const whenTrue = this.#block()
@@ -193,7 +193,7 @@ class Reader {
     return { type: 'if', condition, whenTrue, otherwise }
   }
 
-  #for(): Step {
+  #for(): Statement {
     const name = this.#name()
     let [at, one] = [0, 0]
     if (this.#takes('=')) {

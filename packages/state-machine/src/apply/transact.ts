@@ -5,7 +5,7 @@ import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type KeyPlace, knownEntry, putEntry } from './apply-context.ts'
 import { execute, holds } from './execute.ts'
 
-interface Found {
+interface LookedUpChange {
   readonly change: Change
   readonly place: KeyPlace
   readonly before: Known
@@ -20,7 +20,7 @@ export function transact(
   context: ApplyContext,
 ): StoredResult {
   const { clock } = context
-  const found = changes.map((change): Found => {
+  const found = changes.map((change): LookedUpChange => {
     const place = { key: change.key, hash: context.known.hash(change.key), slot }
     const before = knownEntry(place, context)
     return { change, place, before, seen: before !== null && isExpired(before, clock) ? null : before }

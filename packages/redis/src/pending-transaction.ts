@@ -23,7 +23,7 @@ interface Held {
   readonly value: unknown
   /** The value is that which was read. */
   readonly isKept: boolean
-  /** The draft's own value is to stay when memory runs short. */
+  /** The transaction's own value is to stay when memory runs short. */
   readonly evict?: false | undefined
   readonly life: Life
 }
@@ -37,19 +37,19 @@ interface Place {
   /** The entry that was read. Its value and its life stay as they are in the cluster until others stand here. */
   readonly read: Held | null
   held: Held | null
-  /** The version of `seen`, or one of the draft's own. */
+  /** The version of `seen`, or one of the transaction's own. */
   version: number
   /** Somebody wants it gone, also if nothing but a load was seen there, which then ends for nothing. */
   isDeleted: boolean
 }
 
-export class Draft implements Store {
+export class PendingTransaction implements Store {
   readonly #store: Store
   readonly #now: () => number
   readonly #places = new Map<string, Place>()
   /** The newest looks at the cluster. */
   readonly #looks: Map<string, Look>
-  /** Versions that the draft gives: the cluster gives none below 1. */
+  /** Versions that the transaction gives: the cluster gives none below 1. */
   #lastVersion = 0
 
   /** `looks`: what is known already, and not asked for again. */
@@ -59,7 +59,7 @@ export class Draft implements Store {
     this.#looks = new Map(looks)
   }
 
-  /** Returns the changes that make the cluster what the draft is; null if a watched key has changed. */
+  /** Returns the changes that make the cluster what the transaction has; null if a watched key has changed. */
   changes(watched: Watched): Change[] | null {
     const changes: Change[] = []
     for (const [name, { key, version }] of watched) {
@@ -152,7 +152,7 @@ export class Draft implements Store {
     throw new Refused('ERR this command is about all keys, and no part of a transaction here')
   }
 
-  /** Nobody else changes the draft: what a command has just read is still so. */
+  /** Nobody else changes the transaction: what a command has just read is still so. */
   async transact(changes: Iterable<Change>): Promise<Transacted> {
     for (const change of changes) {
       const place = await this.#look(change.key as Buffer)

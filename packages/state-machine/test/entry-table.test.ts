@@ -1,9 +1,8 @@
 // Tables of records, compared with a map of entries: keys, values and bytes are the same after any puts, freezes, releases and evictions.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { byteSource } from '../src/entries/byte-source.ts'
 import { type Entry, type Known, makeEntry } from '../src/entries/entry.ts'
-import { EntryTable } from '../src/entries/entry-table.ts'
+import { byteSource, EntryTable } from '../src/entries/entry-table.ts'
 import { KnownEntries } from '../src/entries/known-entries.ts'
 import { keyHash } from '../src/entries/key-hash.ts'
 

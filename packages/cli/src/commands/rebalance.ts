@@ -1,9 +1,12 @@
 // `quorate rebalance plan|apply|status|pause|resume|cancel|set`
+import { readFileSync } from 'node:fs'
 import type { MoveView, PlanChange } from '@quorate/client'
 import { leaderRules } from '@quorate/protocol'
+import { messageOf } from '@quorate/runtime'
 import { type Command, Option } from 'commander'
 import { integerBetween, parseBytes, parseCopies, parseRate } from '../arguments.ts'
 import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
+import { decodeText } from '../config/file-text.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
@@ -19,7 +22,6 @@ import {
 import { waitForMoves } from '../operator/follow.ts'
 import { leftToMove, type Look, lookAt } from '../operator/look.ts'
 import { nodeNamed, parseMove } from '../operator/names.ts'
-import { readPlan } from '../operator/plan-file.ts'
 import { counted } from '../operator/sizes.ts'
 import { explainSlots } from '../operator/slots.ts'
 import { suggestedMoves } from '../operator/suggest.ts'
@@ -250,4 +252,37 @@ function showStatus(
     })
     return end?.code ?? exitCodes.done
   })
+}
+
+interface PlanFile {
+  readonly change: PlanChange
+  readonly basis: string
+}
+
+const planFileHint = 'quorate rebalance plan -o json > plan.json makes one'
+
+/**
+ * Reads the plan that `rebalance plan -o json` has printed, from a file or with `-` from standard input. The cluster checks the change
+ * itself.
+ * @throws UsageError
+ */
+function readPlan(name: string): PlanFile {
+  const { change, basis } = fieldsOf(name)
+  if (typeof change === 'object' && change !== null && typeof basis === 'string') return { change, basis }
+  throw new UsageError(`${name} is no plan`, planFileHint)
+}
+
+function fieldsOf(name: string): Readonly<Record<string, unknown>> {
+  let text: string
+  try {
+    text = decodeText(readFileSync(name === '-' ? 0 : name))
+  } catch (error) {
+    throw new UsageError(`the plan cannot be read: ${messageOf(error)}`, planFileHint)
+  }
+  try {
+    const value: unknown = JSON.parse(text)
+    return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
+  } catch (error) {
+    throw new UsageError(`${name} is not JSON: ${messageOf(error)}`, planFileHint)
+  }
 }

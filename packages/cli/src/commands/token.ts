@@ -9,7 +9,6 @@ import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, refusalOf, refuseLooker } from '../operator/confirm.ts'
 import { readableTime } from '../operator/sizes.ts'
-import { type TokenUse, useOf } from '../operator/token-uses.ts'
 import { printList, printOne } from '../output.ts'
 import { formatTable } from '../table.ts'
 import { visibleLine } from '../visible.ts'
@@ -144,4 +143,25 @@ function parseRights(text: string): Right[] {
     if (right === undefined) throw new InvalidArgumentError(`The rights are ${rights.join(', ')}.`)
     return right
   })
+}
+
+interface TokenUse {
+  /** Null if no node has seen the token. */
+  readonly usedMsAgo: number | null
+  /** For how long all nodes have been noting uses; null if one of them does not tell. */
+  readonly knownMs: number | null
+}
+
+/**
+ * Puts together what the nodes know of the use of a token. Each notes it since its start, and only those with the right `admin` are
+ * told.
+ */
+function useOf(name: string, nodes: readonly ListedNode[]): TokenUse {
+  const told = nodes.map((node) => ('tokens' in node ? node.tokens : undefined))
+  const uses = told.flatMap((one) => one?.used.filter((use) => use.name === name) ?? [])
+  const known = told.map((one) => one?.knownMs ?? Number.NaN)
+  return {
+    usedMsAgo: uses.length === 0 ? null : Math.min(...uses.map(({ usedMsAgo }) => usedMsAgo)),
+    knownMs: known.length === 0 || known.some(Number.isNaN) ? null : Math.min(...known),
+  }
 }

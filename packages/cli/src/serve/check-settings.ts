@@ -1,7 +1,7 @@
 // Checks the settings of `quorate serve` against each other, before anything is opened.
+import { isLoopback } from '@quorate/transport'
 import { type Effective, refuseBoth } from '../config/effective.ts'
 import { UsageError } from '../exit-code.ts'
-import { refuseOpenAddresses, refuseSameAddresses } from './open-addresses.ts'
 import type { ServeFlags } from './options.ts'
 import { checkTlsSettings } from './tls-options.ts'
 
@@ -30,4 +30,34 @@ export function checkServeSettings(effective: Effective): void {
   refuseSameAddresses({ '--advertise': advertise, '--peer-advertise': peerAdvertise })
   const isProtected = tlsCert !== undefined && tlsOptional !== true && tokens === true
   refuseOpenAddresses(addresses, insecureNetwork === true || isProtected)
+}
+
+/**
+ * Refuses addresses that other machines may reach, unless `isAllowed`: the node asks everybody for a token over TLS, or the user consents.
+ * Addresses are keyed by flag: `--listen`.
+ * @throws UsageError
+ */
+function refuseOpenAddresses(
+  addresses: Readonly<Record<string, string | undefined>>,
+  isAllowed: boolean,
+): void {
+  if (isAllowed) return
+  for (const [flag, address] of Object.entries(addresses))
+    if (address !== undefined && !isLoopback(address))
+      throw new UsageError(
+        `${flag} ${address} is not a loopback address, and whoever reaches it may read and write everything`,
+        'close the node with TLS and tokens (docs/operations/security.md), or on a network that you trust add --insecure-network (QUORATE_INSECURE_NETWORK=true, or insecureNetwork: true in the file); else listen on 127.0.0.1',
+      )
+}
+
+/** @throws UsageError if two addresses are the same; port 0 is a different port each time. */
+function refuseSameAddresses(addresses: Readonly<Record<string, string | undefined>>): void {
+  const seen = new Map<string, string>()
+  for (const [flag, address] of Object.entries(addresses)) {
+    if (address === undefined || address.endsWith(':0')) continue
+    const other = seen.get(address)
+    if (other !== undefined)
+      throw new UsageError(`${other} and ${flag} are both ${address}`, 'give each of them a port of its own')
+    seen.set(address, flag)
+  }
 }

@@ -53,8 +53,8 @@ export const isWriteRefused = (error: unknown): boolean =>
   error instanceof QuorateError && refused.has(error.code)
 
 /**
- * Returns what the user is told of a call that ends with `failure`; `last` is the failure of its last attempt. If the deadline passed and no
- * attempt is open, the last refusal says more than a timeout.
+ * Returns what the user is told of a call that ends with `failure`; `last` is the failure of its last attempt. If the deadline passed and
+ * no attempt is open, the last refusal says more than a timeout.
  */
 export function explain(failure: Failure, last: Failure | null, outcome: Outcome): Failure {
   if (failure !== timedOut || last === null) return failure

@@ -1,5 +1,5 @@
 // Decides what follows a refusal: another attempt, where and when, or the end.
-import type { Answer, ErrorCode, GroupId, Result } from '@quorate/protocol'
+import type { ErrorCode } from '@quorate/protocol'
 import { BACKOFF_MS_MAX, BACKOFF_MS_MIN, CROWDED_ROUNDS_MAX } from '../limits.ts'
 import type { Call } from './call.ts'
 
@@ -70,38 +70,4 @@ export function isFinal(code: ErrorCode): boolean {
 export function backoffMs({ crowded }: Call, failedRounds: number, random: number): number {
   const rounds = Math.max(failedRounds, Math.min(crowded - 1, CROWDED_ROUNDS_MAX))
   return (BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * random) * 2 ** rounds
-}
-
-/** Whether a result can be the answer to this call. Any other result comes from a confused node, and proves nothing. */
-export function answers({ op, isConditional }: Call, result: Result, group: GroupId): boolean {
-  switch (result.type) {
-    case 'written':
-      return op === 'set' || op === 'transact'
-    case 'lost':
-      return isConditional
-    case 'deleted':
-      return op === 'del'
-    case 'touched':
-      return op === 'touch' || op === 'persist'
-    case 'counted':
-    case 'notANumber':
-    case 'overflow':
-      return op === 'incr'
-    case 'entry':
-    case 'absent':
-      return op === 'get'
-    case 'page':
-      return op === 'scan'
-    case 'sessionOpened':
-      return op === 'open' && result.session.group === group
-    case 'done':
-    case 'slots':
-      return false
-  }
-}
-
-/** Whether both commands of a `BoundedCount` were executed, or neither: a correct shard never executes one alone. */
-export function isBegun(begin: Answer | undefined, count: Answer | undefined): boolean {
-  if (begin?.type !== 'applied') return begin?.type === count?.type
-  return count?.type === 'applied' && (begin.result.type === 'written' || begin.result.type === 'lost')
 }

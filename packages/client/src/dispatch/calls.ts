@@ -185,7 +185,8 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
 
   openEnded(pool: SessionPool, failure: Failure | null): void {
     pool.opening = null
-    // After a final refusal, opening again at once would be a hot loop. The waiting calls have no names yet, so no attempt of theirs is open.
+    // After a final refusal, opening again at once would be a hot loop. The waiting calls have no names yet, so no attempt of theirs is
+    // open.
     if (failure !== null && isFinal(failure.code))
       for (const call of pool.takeWaiting()) this.fail(call, failure)
     else if (failure !== null) for (const call of pool.waiting) call.lastFailure = failure
@@ -237,8 +238,8 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   }
 
   /**
-   * Ends all attempts of a call but this one: the shard has recorded that it never executes anything under the call's name. So the operation
-   * has not happened, and may take a new name.
+   * Ends all attempts of a call but this one: the shard has recorded that it never executes anything under the call's name. So the
+   * operation has not happened, and may take a new name.
    */
   #settle(call: Call, request: Request): void {
     for (const other of [call.request, ...(call.older ?? [])]) if (other !== request) other?.forget(call)
@@ -367,7 +368,10 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     return this.#topology.isAwaited(group) && call.groupIn(this.#topology) === group
   }
 
-  /** Looks where the slot is that this shard does not serve. Returns whether the next attempt may begin at once, as it has better chances. */
+  /**
+   * Looks where the slot is that this shard does not serve. Returns whether the next attempt may begin at once, as it has better
+   * chances.
+   */
   #remap(call: Call, { destination, group, mapEpoch, settles }: Request, isRepeated: boolean): boolean {
     const isKnown = mapEpoch < this.#topology.epoch || call.groupIn(this.#topology) !== group
     // A node that tells where slots went, and did not, will know it in a moment: that spares thousands of clients a new map each.

@@ -1,7 +1,6 @@
 // Judges whether answers can belong to the request that they name.
-import type { ClientReply } from '@quorate/protocol'
-import type { Request } from '../calls/call.ts'
-import { answers, isBegun } from '../calls/refusal.ts'
+import type { Answer, ClientReply, GroupId, Result } from '@quorate/protocol'
+import type { Call, Request } from '../calls/call.ts'
 
 /** Returns why these answers cannot belong to that request, or null. If one does not fit, none of them is believed. */
 export function faultOf(
@@ -21,4 +20,38 @@ export function faultOf(
       return `${answer.result.type} is no answer to ${call.op}`
   }
   return null
+}
+
+/** Whether a result can be the answer to this call. Any other result comes from a confused node, and proves nothing. */
+function answers({ op, isConditional }: Call, result: Result, group: GroupId): boolean {
+  switch (result.type) {
+    case 'written':
+      return op === 'set' || op === 'transact'
+    case 'lost':
+      return isConditional
+    case 'deleted':
+      return op === 'del'
+    case 'touched':
+      return op === 'touch' || op === 'persist'
+    case 'counted':
+    case 'notANumber':
+    case 'overflow':
+      return op === 'incr'
+    case 'entry':
+    case 'absent':
+      return op === 'get'
+    case 'page':
+      return op === 'scan'
+    case 'sessionOpened':
+      return op === 'open' && result.session.group === group
+    case 'done':
+    case 'slots':
+      return false
+  }
+}
+
+/** Whether both commands of a `BoundedCount` were executed, or neither: a correct shard never executes one alone. */
+function isBegun(begin: Answer | undefined, count: Answer | undefined): boolean {
+  if (begin?.type !== 'applied') return begin?.type === count?.type
+  return count?.type === 'applied' && (begin.result.type === 'written' || begin.result.type === 'lost')
 }

@@ -1,14 +1,32 @@
 // Turns a user's value into what travels, and back.
 import { messageOf } from '@quorate/runtime'
 import { QuorateError, VACANT, type Value, limits } from '@quorate/protocol'
-import type { Codec } from './codec.ts'
-import { jsonCodec } from './json.ts'
+import { type Codec, valueInvalid } from './codec.ts'
 import { createMsgpackCodec } from './msgpack.ts'
 import { isPlaceholder, placeholder } from './placeholder.ts'
-import { rawCodec } from './raw.ts'
+import { plainData } from './plain-data.ts'
 import { isBytes } from './realm.ts'
 
 export type CodecName = 'msgpack' | 'json' | 'raw'
+
+const jsonCarries = { bytes: false, nonFinite: false, bigInt: false } as const
+const encoder = new TextEncoder()
+const decoder = new TextDecoder('utf-8', { fatal: true })
+
+/** JSON in UTF-8, for values that other languages read too. */
+const jsonCodec: Codec = {
+  encode: (value) => encoder.encode(JSON.stringify(plainData(value, jsonCarries))),
+  decode: (bytes) => JSON.parse(decoder.decode(bytes)) as unknown,
+}
+
+/** Bytes as they are. */
+const rawCodec: Codec = {
+  encode: (value) => {
+    if (!isBytes(value)) throw valueInvalid('with the raw codec anything but bytes and safe integers')
+    return value
+  },
+  decode: (bytes) => bytes,
+}
 
 /**
  * Returns a codec by its name, so that a codec of your own can build on it. Default `msgpack`.

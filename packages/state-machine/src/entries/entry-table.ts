@@ -4,7 +4,6 @@
  * everything read out of a record is a copy.
  */
 import { ownCopy } from '@quorate/protocol'
-import { byteSource, type ByteSource } from './byte-source.ts'
 import { type Entry, type Known, PIN_HASHED } from './entry.ts'
 import { copyAndHashInto, finishHash, hashNumberInto, hashRangeInto, type Lanes, laneSeeds } from '../hash.ts'
 import { RecordArena } from './record-arena.ts'
@@ -200,4 +199,15 @@ export class EntryTable {
     this.#appendedBytes += counted
     return ref
   }
+}
+
+/** Bytes that are read in place, at any offset: a payload, or a single value. */
+export interface ByteSource {
+  readonly bytes: Uint8Array
+  /** The same bytes. */
+  readonly view: DataView
+}
+
+export function byteSource(bytes: Uint8Array): ByteSource {
+  return { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength) }
 }

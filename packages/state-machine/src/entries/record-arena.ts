@@ -9,7 +9,36 @@
  */
 import { assert } from '../assert.ts'
 import { ENTRY_OVERHEAD_BYTES } from './entry.ts'
-import { noChunk, type RecordChunk, recordChunk, UNIT_BYTES } from './record-chunk.ts'
+
+/** Records begin at multiples of this. */
+const UNIT_BYTES = 8
+
+/** A piece of memory with records of an entry table, one behind the other. */
+export interface RecordChunk {
+  readonly bytes: Uint8Array
+  /** The same memory, as one number per unit. */
+  readonly floats: Float64Array
+  /** The same memory, as two numbers per unit. They have the machine's own byte order, as they never leave the process. */
+  readonly words: Int32Array
+  /** The same memory, for values, which are always little endian. */
+  readonly view: DataView
+  /** Units from the beginning that records take. */
+  used: number
+}
+
+function recordChunk(units: number): RecordChunk {
+  const buffer = new ArrayBuffer(units * UNIT_BYTES)
+  return {
+    bytes: new Uint8Array(buffer),
+    floats: new Float64Array(buffer),
+    words: new Int32Array(buffer),
+    view: new DataView(buffer),
+    used: 0,
+  }
+}
+
+/** Stands in the place of a freed chunk. */
+const noChunk: RecordChunk = recordChunk(0)
 
 /** 1 MiB. */
 const CHUNK_UNITS = 131_072

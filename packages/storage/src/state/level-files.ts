@@ -3,7 +3,6 @@ import { open, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate } from 'node:timers'
 import { StorageRefusedError } from '../failure.ts'
-import { LevelFileMemory } from './level-file-memory.ts'
 import { type LiveTable, liveTables } from './level-manifest.ts'
 import { tableDamage } from './level-table.ts'
 
@@ -77,4 +76,27 @@ export async function refuseDamaged(directory: string): Promise<void> {
 
 export function errorCode(error: unknown): unknown {
   return typeof error === 'object' && error !== null && 'code' in error ? error.code : undefined
+}
+
+/** Memory into which files are read one after another: new memory for each would cost more than the reading. */
+class LevelFileMemory {
+  #memory: Buffer = Buffer.alloc(0)
+
+  /** Reads the whole file. The result is a view of this memory: valid until the next file is read. */
+  async read(path: string): Promise<Buffer> {
+    const file = await open(path)
+    try {
+      const { size } = await file.stat()
+      if (size > this.#memory.length) this.#memory = Buffer.allocUnsafeSlow(size)
+      let filled = 0
+      while (filled < size) {
+        const { bytesRead } = await file.read(this.#memory, filled, size - filled, filled)
+        if (bytesRead === 0) break
+        filled += bytesRead
+      }
+      return this.#memory.subarray(0, filled)
+    } finally {
+      await file.close()
+    }
+  }
 }

@@ -1,8 +1,8 @@
 // The state store of a real node: the checked rows over LevelDB.
-import { readdir } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { copyFile, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import path from 'node:path'
 import { openCheckedStateStore } from './checked-state-store.ts'
-import { openCopyOf } from './level-copy.ts'
 import { databaseRefusal, deleteDatabase } from './level-database.ts'
 import { type LevelEngineOptions, openLevelEngine } from './level-engine.ts'
 import { present, syncDirectory } from './level-files.ts'
@@ -58,5 +58,44 @@ async function deleteRemains(directory: string): Promise<void> {
     await syncDirectory(path.dirname(directory))
   } catch (error) {
     throw databaseRefusal(`what a first start has left in ${directory} cannot be deleted`, error)
+  }
+}
+
+/** LevelDB never changes a table. It locks the file that a link leads to, so that a node which runs is found, also in another container. */
+const LINKED = /^LOCK$|\.(?:ldb|sst)$/
+/** LevelDB's text log. */
+const LEFT_OUT = /^LOG(?:\.old)?$/
+
+/**
+ * Opens a LevelDB without a change in its directory: in a temporary one, which has links to the tables and copies of the rest. Calls
+ * `openAt` with the path of the copy, which is deleted when what it resolves with is closed.
+ */
+async function openCopyOf<Opened extends { close(): Promise<void> }>(
+  directory: string,
+  openAt: (copy: string) => Promise<Opened>,
+): Promise<Opened> {
+  const copy = await mkdtemp(path.join(tmpdir(), 'quorate-look-'))
+  const remove = (): Promise<void> => rm(copy, { recursive: true, force: true })
+  try {
+    for (const entry of (await present(readdir(directory, { withFileTypes: true }))) ?? []) {
+      const { name } = entry
+      const [from, to] = [path.resolve(directory, name), path.join(copy, name)]
+      if (LINKED.test(name)) await symlink(from, to)
+      else if (entry.isFile() && !LEFT_OUT.test(name)) await copyFile(from, to)
+    }
+    const opened = await openAt(copy)
+    const close = opened.close.bind(opened)
+    return Object.assign(opened, {
+      close: async () => {
+        try {
+          await close()
+        } finally {
+          await remove()
+        }
+      },
+    })
+  } catch (error) {
+    await remove()
+    throw error
   }
 }

@@ -1,5 +1,6 @@
 // What a property may do to a small simulated cluster: operations of clients, some at the same time, and faults between them.
 import fc from 'fast-check'
+import { across, bothWays, type Impaired } from '../src/lab/network.ts'
 import { SimulatedCluster } from '../src/simulation/simulated-cluster.ts'
 import { createSimulatedClient, type SimulatedClient } from '../src/simulation/simulated-client.ts'
 import { Trace } from '../src/simulation/trace.ts'
@@ -25,6 +26,8 @@ export class Cluster {
   readonly world: World
   readonly nodes: SimulatedCluster
   readonly history: Operation[] = []
+  /** The partitions that are not healed yet. */
+  readonly cuts: Impaired[] = []
   readonly #clients: readonly SimulatedClient[]
   readonly #connections = new Map<SimulatedClient, WorkloadClient>()
   /** The newest version that each client saw of each key. */
@@ -129,18 +132,13 @@ const intent = fc.record({
 const intents = fc.uniqueArray(intent, { minLength: 1, maxLength: CLIENTS, selector: (one) => one.client })
 
 /** Severs every link between the node and the others. A client beside a node is cut off with it (client-home.ts). */
-function isolate({ world, nodes }: Cluster, name: string): void {
-  for (const { name: other } of nodes.machines)
-    if (other !== name) {
-      world.weather.sever(name, other)
-      world.weather.sever(other, name)
-    }
-  world.applyWeather()
+function isolate({ world, nodes, cuts }: Cluster, name: string): void {
+  const others = nodes.machines.map((machine) => machine.name).filter((other) => other !== name)
+  cuts.push(world.impair(bothWays(across([name], others)), { cut: 'drop' }))
 }
 
-export function heal({ world, nodes }: Cluster): void {
-  world.weather.clear()
-  world.applyWeather()
+export function heal({ nodes, cuts }: Cluster): void {
+  for (const cut of cuts.splice(0)) void cut.end()
   for (const { name } of nodes.machines) nodes.restartNode(name)
 }
 

@@ -2,7 +2,7 @@
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import type { RealLab } from '../src/lab/real-lab.ts'
-import type { Nemesis } from '../src/nemesis/nemesis.ts'
+import type { Nemesis } from '../src/nemesis/fault.ts'
 import type { Store } from '../src/store/store.ts'
 import { Faults } from '../src/trial/faults.ts'
 

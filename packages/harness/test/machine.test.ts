@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type Command, Machine } from '../src/lab/machine.ts'
-import { isStopped } from '../src/nemesis/process-state.ts'
+import { isStopped } from '../src/lab/real-lab.ts'
 
 const lasting: Command = {
   program: process.execPath,

@@ -1,10 +1,9 @@
 import type { Cache } from '@quorate/client'
-import { QuorateError } from '@quorate/protocol'
-import { createSeededRandom } from '@quorate/runtime'
+import { type PlanChange, QuorateError } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import type { RealLab } from '../src/lab/real-lab.ts'
-import { members } from '../src/nemesis/members.ts'
-import type { RealContext } from '../src/nemesis/nemesis.ts'
+import { RealOperator } from '../src/lab/real-operator.ts'
+import type { FaultContext } from '../src/nemesis/fault.ts'
+import { drain } from '../src/nemesis/members.ts'
 import type { Store } from '../src/store/store.ts'
 
 /** A cluster whose drained nodes lose a replica each time that somebody looks. */
@@ -18,19 +17,17 @@ class FakeCluster {
   /** Thrown by the next changes, one each. */
   readonly refusals: QuorateError[] = []
 
-  readonly context: RealContext = {
-    lab: { machines: [] as RealLab['machines'] } as RealLab,
-    store: { connect: async () => this.#connect() } as unknown as Store,
-    random: createSeededRandom(1),
-    claim: () => null,
-    whole: async () => {},
-  }
+  readonly operator = new RealOperator({ connect: async () => this.#connect() } as unknown as Store, [])
+  readonly context = {
+    lab: { nowMs: () => 0, sleep: async () => {} },
+    operator: this.operator,
+  } as unknown as FaultContext
 
   #connect(): object {
     this.connections += 1
-    const change = (drained: string | null) => async () => {
+    const apply = async (change: PlanChange) => {
       const refusal = this.refusals.shift()
-      if (refusal?.outcome !== 'not-done') this.drained = drained
+      if (refusal?.outcome !== 'not-done') this.drained = change.drain?.[0] ?? null
       if (refusal !== undefined) throw refusal
       return {}
     }
@@ -40,8 +37,7 @@ class FakeCluster {
         if (this.drained !== null) this.replicas.set(this.drained, Math.max(0, left - 1))
         return { nodes: [...this.replicas].map(([name, replicas]) => ({ name, replicas, drained: false })) }
       },
-      drain: (name: string) => change(name)(),
-      undrain: () => change(null)(),
+      apply,
     }
     const close = async (): Promise<void> => {
       this.connections -= 1
@@ -55,19 +51,20 @@ const refusal = (outcome: 'not-done' | 'unknown'): QuorateError =>
 
 it('a node that hosts replicas is emptied, and let in again', async () => {
   const cluster = new FakeCluster()
-  const fault = await members.strike(cluster.context)
+  expect(await drain.strike(cluster.context, { node: 'n2' })).toBeNull()
+  const fault = await drain.strike(cluster.context, { node: 'n1' })
   expect(fault?.machines).toEqual(['n1'])
   expect(await fault?.proof()).toBe('1 of 3 replicas moved')
   cluster.refusals.push(refusal('not-done'), refusal('unknown'))
   await fault?.heal()
+  await cluster.operator.close()
   expect(cluster).toMatchObject({ drained: null, connections: 0 })
 })
 
 it('a refused change is no fault, and one whose answer was lost may be', async () => {
   const cluster = new FakeCluster()
   cluster.refusals.push(refusal('not-done'))
-  expect(await members.strike(cluster.context)).toBeNull()
-  expect(cluster.connections).toBe(0)
+  expect(await drain.strike(cluster.context, { node: 'n1' })).toBeNull()
   cluster.refusals.push(refusal('unknown'))
-  expect(await members.strike(cluster.context)).not.toBeNull()
+  expect(await drain.strike(cluster.context, { node: 'n1' })).not.toBeNull()
 })

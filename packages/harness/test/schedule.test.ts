@@ -1,8 +1,8 @@
 // The language of fault schedules: a printed schedule is read back, and one that cannot be followed is refused with a reason.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { faultNamed, faults as table, virtualObstacleOf } from '../src/nemesis/faults.ts'
 import { flag, offset, rate, whole } from '../src/schedule/argument.ts'
-import { faultShapes } from '../src/schedule/fault-shapes.ts'
 import {
   durationOf,
   familyOf,
@@ -12,7 +12,6 @@ import {
   ScheduleError,
   type ScheduledFault,
 } from '../src/schedule/schedule.ts'
-import { type FaultKind, faultKinds, rareFaultKinds } from '../src/simulation/swarm.ts'
 
 /** The arguments that a fault of any kind may have. They are written out here too, so that a changed shape is noticed. */
 const name = fc.stringMatching(/^[nc][1-9][0-9]{0,2}$/)
@@ -29,8 +28,8 @@ const operations = fc.oneof(
   fc.record({ do: fc.constant('change'), change: fc.record({ drain: names, paused: yesNo }) }),
   fc.record({ do: fc.constant('remove'), node: name }),
 )
-const allKinds = [...faultKinds, ...rareFaultKinds]
-const faultArguments: Record<FaultKind, fc.Arbitrary<object>> = {
+const manner = { for: count, reject: yesNo, flap: fc.array(count, { maxLength: 6 }) }
+const faultArguments: Record<string, fc.Arbitrary<object>> = {
   crash,
   'crash-all': crash,
   'power-loss': crash,
@@ -46,11 +45,17 @@ const faultArguments: Record<FaultKind, fc.Arbitrary<object>> = {
   move: fc.record({ ...ofNodes, to: names }),
   plan: fc.record({ ...ofNode, operation: operations }),
   slots: fc.record({ ...ofNode, operation: operations }),
+  'slots-and-back': fc.record({ from: count, to: count, for: count }),
+  drain: fc.record(ofNode),
   pause: fc.record(ofNode),
-  'partition-one': fc.record(ofNode),
-  'partition-halves': fc.record(ofNodes),
-  'partition-bridge': fc.record({ ...ofNode, nodes: names }),
-  'partition-one-way': fc.record(ofNode),
+  'partition-one': fc.record({ node: name, ...manner }),
+  'partition-halves': fc.record({ nodes: names, ...manner }),
+  'partition-bridge': fc.record({ node: name, nodes: names, ...manner }),
+  'partition-one-way': fc.record({ node: name, ...manner }),
+  'partition-deaf': fc.record({ node: name, ...manner }),
+  'partition-ring': fc.record({ nodes: names, ...manner }),
+  delay: fc.record({ ...ofNodes, extra: count }),
+  loss: fc.record({ ...ofNodes, share }),
   cut: fc.record({ nodes: names }),
   'slow-link': fc.record({ from: name, to: name, for: count, extra: count }),
   'black-hole': fc.record({
@@ -74,6 +79,7 @@ const faultArguments: Record<FaultKind, fc.Arbitrary<object>> = {
     store: yesNo,
     nth: count,
   }),
+  'disks-full': fc.record({ ...ofNodes, restart: yesNo }),
   'disk-full': fc.record({ ...ofNode, free: count }),
   'bit-rot': fc.record({ ...ofNode, power: yesNo, store: yesNo, flips: count, chance: count, back: count }),
   wipe: fc.record({ ...ofNode, power: yesNo, back: count }),
@@ -81,9 +87,10 @@ const faultArguments: Record<FaultKind, fc.Arbitrary<object>> = {
   storm: fc.record({ for: count, delay: share, loss: share, duplication: share, overtaking: share }),
 }
 
+const allKinds = Object.keys(faultArguments)
 const fault = fc
-  .constantFrom(...allKinds)
-  .chain((kind) => fc.record({ kind: fc.constant(kind), arguments: faultArguments[kind], pause: count }))
+  .constantFrom(...Object.entries(faultArguments))
+  .chain(([kind, given]) => fc.record({ kind: fc.constant(kind), arguments: given, pause: count }))
 
 /** Schedules that a nemesis could have made: in the order of time, and no fault before the last one of its family is over. */
 const schedules = fc.array(fault, { maxLength: 20 }).map((drawn) => {
@@ -118,11 +125,22 @@ describe('a schedule', () => {
     )
   })
 
+  it('keeps its kinds, as the simulator can have each of them', () => {
+    const simulated = table.filter((one) => virtualObstacleOf(one) === null)
+    expect(simulated.map((one) => one.name)).toEqual(expect.arrayContaining(allKinds))
+  })
+
+  it('may leave out an argument that has a default, and is printed without it', () => {
+    const text = '1.000 partition-one node=n1 for=5\n'
+    expect(parseSchedule(text)[0]?.arguments).toEqual({ node: 'n1', for: 5, reject: false, flap: [] })
+    expect(formatSchedule(parseSchedule(text))).toBe(text)
+  })
+
   it('never fails with anything but a ScheduleError, whatever the text', () => {
     const word = fc.oneof(
       fc.constantFrom(
         ...allKinds,
-        ...Object.keys(faultShapes.clock),
+        ...Object.keys(faultNamed('clock').arguments ?? {}),
         '=',
         '\n',
         '#',
@@ -154,6 +172,7 @@ describe('a schedule', () => {
     ['1.2345 pause node=n1 for=5', 'BAD_TIME'],
     ['1 toString', 'UNKNOWN_KIND'],
     ['1', 'UNKNOWN_KIND'],
+    ['1 bandwidth nodes=n1 for=5 bytes=9', 'NOT_SIMULATED'],
     ['1 pause node=n1 for=5 power=yes', 'UNKNOWN_ARGUMENT'],
     ['1 pause node=n1 for=5 for=6', 'REPEATED_ARGUMENT'],
     ['1 pause node=n1', 'MISSING_ARGUMENT'],

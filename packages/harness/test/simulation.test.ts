@@ -1,5 +1,6 @@
 import { VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
+import { across, bothWays } from '../src/lab/network.ts'
 import { SeededRandom } from '../src/simulation/seeded-random.ts'
 import { SimulatedProcess } from '../src/simulation/simulated-process.ts'
 import { Trace } from '../src/simulation/trace.ts'
@@ -134,15 +135,38 @@ describe('a simulated network', () => {
 
   it('holds frames while the direction is severed and delivers them when it heals', async () => {
     const { world, send, received } = await connected()
-    world.weather.sever('n1', 'n2')
-    world.applyWeather()
+    const cut = world.impair([{ from: 'n1', to: 'n2' }], { cut: 'drop' })
     send('hello')
     await world.pass(500)
     expect(received).toEqual([])
-    world.weather.clear()
-    world.applyWeather()
+    expect(await cut.met()).not.toBeNull()
+    await cut.end()
     await world.pass(100)
     expect(received).toEqual(['hello'])
+  })
+
+  it('keeps a link severed until the last fault that cuts it has ended', async () => {
+    const { world, send, received } = await connected()
+    const [first, second] = [1, 2].map(() => world.impair([{ from: 'n1', to: 'n2' }], { cut: 'drop' }))
+    send('hello')
+    await first?.end()
+    await world.pass(100)
+    expect(received).toEqual([])
+    await second?.end()
+    await world.pass(100)
+    expect(received).toEqual(['hello'])
+  })
+
+  it('delays frames on a slow link, and proves nothing of a link that carried none', async () => {
+    const { world, send, received } = await connected()
+    const slow = world.impair([{ from: 'n1', to: 'n2' }], { delayMs: 300 })
+    const back = world.impair([{ from: 'n2', to: 'n1' }], { delayMs: 300 })
+    for (const text of ['hello', 'late']) send(text)
+    await world.pass(290)
+    expect(received).toEqual(['hello'])
+    await world.pass(100)
+    expect(received).toEqual(['hello', 'late'])
+    expect([await slow.met(), await back.met()]).toEqual(['frames and connections met it 1 times', null])
   })
 
   it('loses and repeats frames between nodes in a storm, but never the one that opens a connection', async () => {
@@ -179,11 +203,9 @@ describe('seeded chance', () => {
 
 describe('a node that is cut off', () => {
   it('takes every other client along; the others, and who knows a single node, see what they saw', () => {
-    const { weather } = new World(1, new Trace(), (host) => host.startsWith('n'))
-    for (const node of ['n2', 'n3']) {
-      weather.sever('n1', node)
-      weather.sever(node, 'n1')
-    }
+    const world = new World(1, new Trace(), (host) => host.startsWith('n'))
+    const { weather } = world
+    world.impair(bothWays(across(['n1'], ['n2', 'n3'])), { cut: 'drop' })
     const severed = (client: string): string[] =>
       ['n1', 'n2', 'n3'].filter((node) => weather.isSevered(client, node))
     expect(severed('c1')).toEqual(['n2', 'n3'])

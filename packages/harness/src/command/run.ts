@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { RealLab } from '../lab/real-lab.ts'
 import { openLab, openPlainLab } from '../lab/open-lab.ts'
-import type { Nemesis } from '../nemesis/nemesis.ts'
+import { type Nemesis, obstacleOf } from '../nemesis/fault.ts'
 import { NotHereError, UsageError } from '../process/refusal.ts'
 import { printLine, progress } from '../process/report.ts'
 import { printResult } from '../trial/print-result.ts'
@@ -44,7 +44,7 @@ export async function runOnce(request: RunRequest): Promise<Verdict> {
 async function runIn(directory: string, request: RunRequest): Promise<TrialEnd> {
   const { store, nemeses, script, nodes, seed } = request
   const needs = { nodes, ports: store.ports, directory }
-  const needsImages = nemeses.some((nemesis) => nemesis.needsImages === true)
+  const needsImages = nemeses.some(({ abilities }) => abilities?.includes('own-disks'))
   await store.prepare?.()
   // A script hurts only processes, and proxies between the machines would distort what it measures.
   const lab = await (script === undefined ? openLab({ ...needs, needsImages }) : openPlainLab(needs))
@@ -58,7 +58,9 @@ async function runIn(directory: string, request: RunRequest): Promise<TrialEnd> 
 
 function refuseObstacles(nemeses: readonly Nemesis[], lab: RealLab): void {
   for (const nemesis of nemeses) {
-    const obstacle = nemesis.obstacle?.(lab) ?? null
+    const { nodesMin = 1 } = nemesis
+    const obstacle =
+      lab.machines.length < nodesMin ? `it needs ${nodesMin} machines` : obstacleOf(nemesis, lab)
     if (obstacle !== null) throw new NotHereError(`${nemesis.name} is not possible here: ${obstacle}`)
   }
 }

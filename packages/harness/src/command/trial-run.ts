@@ -1,8 +1,8 @@
 // Runs that are trials: `quorate-harness run` with a workload and nemeses of one's choice, and the presets of it.
 import { runInside } from '../lab/enter-namespaces.ts'
 import { workloads } from '../workload/workloads.ts'
-import { nemeses } from '../nemesis/nemeses.ts'
-import type { Nemesis } from '../nemesis/nemesis.ts'
+import { nemeses, nemesesAndFaults } from '../nemesis/nemeses.ts'
+import type { Nemesis } from '../nemesis/fault.ts'
 import { UsageError } from '../process/refusal.ts'
 import { printLine } from '../process/report.ts'
 import { quorateStore } from '../store/quorate.ts'
@@ -121,5 +121,5 @@ async function runWithNemeses(trial: Trial, settings: Settings, repeat: string):
 
 async function findNemeses(list: string): Promise<readonly Nemesis[]> {
   if (list === 'none') return []
-  return list === 'all' ? nemeses : findParts('nemesis', list, nemeses)
+  return list === 'all' ? nemeses : findParts('nemesis', list, nemesesAndFaults)
 }

@@ -66,6 +66,11 @@ export class Machine extends Restartable {
     super.start()
   }
 
+  /** Returns the finding that the node has ended though no fault made it. */
+  endedByItself(): Error {
+    return new Error(`${this.name} had ended by itself:\n${this.lastLog()}`)
+  }
+
   protected launches(): readonly Launch[] {
     const command = this.#command
     if (command === null) throw new Error(`nothing is installed on ${this.name}`)
@@ -75,4 +80,10 @@ export class Machine extends Restartable {
       return { program, arguments: rest, environment, directory: this.disk.directory }
     })
   }
+}
+
+export function machineNamed(machines: readonly Machine[], name: string): Machine {
+  const found = machines.find((machine) => machine.name === name)
+  if (found === undefined) throw new Error(`no machine ${name}`)
+  return found
 }

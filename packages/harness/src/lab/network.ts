@@ -8,6 +8,19 @@ export interface Link {
   readonly to: string
 }
 
+export const across = (from: readonly string[], to: readonly string[]): Link[] =>
+  from.flatMap((one) => to.map((other) => ({ from: one, to: other })))
+
+export const bothWays = (links: readonly Link[]): Link[] =>
+  links.flatMap(({ from, to }) => [
+    { from, to },
+    { from: to, to: from },
+  ])
+
+/** Returns the links from each to each of the others. */
+export const among = (names: readonly string[]): Link[] =>
+  across(names, names).filter(({ from, to }) => from !== to)
+
 export interface Impairment {
   /** `drop`: packets vanish. `reject`: the sender's connection is reset. Default: all pass. */
   readonly cut?: 'drop' | 'reject'
@@ -25,10 +38,11 @@ export interface Impairment {
 export const isSlow = ({ delayMs, jitterMs, bytesPerSecond }: Impairment): boolean =>
   delayMs !== undefined || jitterMs !== undefined || bytesPerSecond !== undefined
 
+/** Links, a process, a disk or a clock while they are hurt. */
 export interface Impaired {
   /** Returns how much the fault has met so far, for its proof: "1,204 packets dropped"; null if nothing. */
-  met(): Promise<string | null>
-  end(): Promise<void>
+  met(): string | null | Promise<string | null>
+  end(): void | Promise<void>
 }
 
 export interface Network {

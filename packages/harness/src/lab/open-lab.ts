@@ -3,7 +3,7 @@ import { freePorts } from '../process/free-ports.ts'
 import { openDisk } from './disk.ts'
 import { endWithThis, isInside } from './enter-namespaces.ts'
 import type { Address } from './machine.ts'
-import { buildLab, type RealLab, type LabPlan, namesOf, type Place } from './real-lab.ts'
+import { type LabPlan, namesOf, type Place, RealLab } from './real-lab.ts'
 import { Namespaces } from './namespaces.ts'
 import { NamespacesNetwork } from './namespaces-network.ts'
 import { CLIENTS, noNetwork } from './network.ts'
@@ -38,7 +38,7 @@ async function namespacesLab(plan: LabPlan): Promise<RealLab> {
     })
     return [name, { addresses: Object.fromEntries(addresses), prefix: star.prefix(name) }]
   })
-  return buildLab(plan, new NamespacesNetwork(star), new Map(places))
+  return new RealLab(plan, new NamespacesNetwork(star), new Map(places))
 }
 
 /** Builds a lab of loopback ports, for every user. The proxies of `network` stand before the ports by which machines reach each other. */
@@ -59,7 +59,7 @@ async function loopbackLab(plan: LabPlan, network: ProxiesNetwork | null): Promi
     }
     places.set(name, { addresses, prefix })
   }
-  const lab = buildLab(plan, network ?? noNetwork, places)
+  const lab = new RealLab(plan, network ?? noNetwork, places)
   network?.attach(lab.machines)
   return lab
 }

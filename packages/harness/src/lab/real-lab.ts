@@ -1,16 +1,17 @@
-// The machines of a test, and what lies between them.
-import { mkdirSync } from 'node:fs'
+// The lab of real processes: machines on this system, and the network between them.
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { abilities, type Ability } from './abilities.ts'
 import type { Disk } from './disk.ts'
-import { type Address, Machine } from './machine.ts'
-import type { Network } from './network.ts'
+import type { ClockSkew, Lab } from './lab.ts'
+import { type Address, Machine, machineNamed } from './machine.ts'
+import type { Impaired, Network } from './network.ts'
+import { skewClock } from './real-clock.ts'
+import { losePower, RealDisks } from './real-disks.ts'
 
-export interface RealLab {
-  readonly machines: readonly Machine[]
-  readonly network: Network
-  /** Removes everything that the lab has made outside of its directory. */
-  dispose(): Promise<void>
-}
+const STOPPED_POLL_MS = 5
 
 export interface LabPlan {
   readonly nodes: number
@@ -31,21 +32,87 @@ export interface Place {
 
 export const namesOf = (nodes: number): string[] => Array.from({ length: nodes }, (_, at) => `n${at + 1}`)
 
-/** Puts a machine with a disk of its own at each place of the network. */
-export function buildLab(plan: LabPlan, network: Network, places: ReadonlyMap<string, Place>): RealLab {
-  const { directory, openDisk } = plan
-  mkdirSync(directory, { recursive: true })
-  const machines = [...places].map(([name, place]) => {
-    const logFile = path.join(directory, `${name}.log`)
-    return new Machine({ name, disk: openDisk(path.join(directory, name)), logFile, ...place })
-  })
-  return {
-    machines,
-    network,
-    dispose: async () => {
-      await Promise.all(machines.map((machine) => machine.kill()))
-      for (const { disk } of machines) disk.dispose()
-      await network.dispose()
-    },
+export class RealLab implements Lab {
+  readonly kind = 'real'
+  readonly machines: readonly Machine[]
+  readonly network: Network
+  readonly disks: RealDisks
+  readonly #clientPort: string
+
+  /** Puts a machine with a disk of its own at each place of the network. */
+  constructor({ directory, openDisk, ports }: LabPlan, network: Network, places: ReadonlyMap<string, Place>) {
+    mkdirSync(directory, { recursive: true })
+    this.machines = [...places].map(([name, place]) => {
+      const logFile = path.join(directory, `${name}.log`)
+      return new Machine({ name, disk: openDisk(path.join(directory, name)), logFile, ...place })
+    })
+    this.network = network
+    this.disks = new RealDisks(this.machines)
+    this.#clientPort = ports[0] ?? ''
+  }
+
+  lacks(ability: Ability): string | null {
+    const disks = this.machines.map(({ disk }) => disk)
+    return abilities[ability].real(this.network, disks)
+  }
+
+  nowMs(): number {
+    return performance.now()
+  }
+
+  sleep(ms: number): Promise<void> {
+    return sleep(ms)
+  }
+
+  start(node: string): void {
+    const machine = machineNamed(this.machines, node)
+    if (!machine.running) machine.start()
+  }
+
+  async kill(node: string, how?: { readonly power: boolean }): Promise<Impaired> {
+    const machine = machineNamed(this.machines, node)
+    const { pid } = machine
+    if (!(await machine.kill())) throw machine.endedByItself()
+    const isGone = (): string | null => (machine.running ? null : `process ${pid} is gone`)
+    return { met: how?.power === true ? await losePower(machine) : isGone, end: () => this.start(node) }
+  }
+
+  async pause(node: string): Promise<Impaired> {
+    const machine = machineNamed(this.machines, node)
+    const { pid } = machine
+    machine.signal('SIGSTOP')
+    while (!isStopped(pid) && machine.running) await sleep(STOPPED_POLL_MS)
+    const sinceMs = performance.now()
+    return {
+      met: () =>
+        machine.pid === pid && isStopped(pid)
+          ? `was stopped for ${((performance.now() - sinceMs) / 1_000).toFixed(1)} s`
+          : null,
+      end: () => machine.signal('SIGCONT'),
+    }
+  }
+
+  skewClock(node: string, skew: ClockSkew): Impaired {
+    return skewClock(machineNamed(this.machines, node), this.#clientPort, skew)
+  }
+
+  /** Removes everything that the lab has made outside of its directory. */
+  async dispose(): Promise<void> {
+    await Promise.all(this.machines.map((machine) => machine.kill()))
+    for (const { disk } of this.machines) disk.dispose()
+    await this.network.dispose()
+  }
+}
+
+/** Returns true while the process is stopped by a signal. */
+export function isStopped(pid: number | null): boolean {
+  if (pid === null) return false
+  if (process.platform !== 'linux')
+    return spawnSync('ps', ['-o', 'state=', '-p', String(pid)], { encoding: 'utf8' }).stdout.startsWith('T')
+  try {
+    // The name of the program may have spaces and brackets, and ends with the last bracket (proc_pid_stat(5)).
+    return readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ').at(-1)?.startsWith('T') === true
+  } catch {
+    return false
   }
 }

@@ -1,13 +1,11 @@
 // A node is away for so long that the others delete the log that it needs: it can come back by a snapshot only.
 import type { NodeStatus } from '@quorate/node'
-import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
+import { type RealOperator, unlessRefused } from '../lab/real-operator.ts'
+import { waitFor } from '../lab/wait-for.ts'
 import { StatusReader } from '../process/status-reader.ts'
-import { connectCache, unlessRefused } from './cluster-admin.ts'
-import type { RealContext, Nemesis } from './nemesis.ts'
-import { waitFor } from './wait-for.ts'
+import type { Nemesis } from './fault.ts'
 
-const POLL_MS = 100
 const COMPACTION_TIMEOUT_MS = 60_000
 const ANSWERED_MS_MAX = 5_000
 /** Written while the node is away: workloads alone may take a minute to fill what the others keep of their log. */
@@ -16,12 +14,13 @@ const FILLING = { keys: 16, value: 'x'.repeat(4_096) }
 export const away: Nemesis = {
   name: 'away',
   about: 'a node is away until the others have deleted the log that it needs',
+  abilities: ['kernel'],
   sparesMajority: true,
   needs: ['quorate'],
   lastsMs: [0, 0],
-  strike: async (context) => {
-    const { machines } = context.lab
-    const [machine] = context.claim(1) ?? []
+  proofMsMax: COMPACTION_TIMEOUT_MS,
+  strike: async ({ lab: { machines }, operator, claim }) => {
+    const [machine] = claim(1) ?? []
     if (machine === undefined) return null
     // Without it nobody could tell later what the node needs. Other faults may keep it from answering for a while.
     const before = await waitFor(
@@ -34,13 +33,9 @@ export const away: Nemesis = {
       what: `${machine.name} is away`,
       machines: [machine.name],
       proof: async () => {
-        const deadlineMs = performance.now() + COMPACTION_TIMEOUT_MS
-        while (performance.now() < deadlineMs) {
-          const missed = groupsMissed(before, await statusesOf(machines))
-          if (missed > 0) return `the log that it needs is deleted in ${missed} groups`
-          await fillLogs(context)
-          await sleep(POLL_MS)
-        }
+        const missed = groupsMissed(before, await statusesOf(machines))
+        if (missed > 0) return `the log that it needs is deleted in ${missed} groups`
+        await fillLogs(operator)
         return null
       },
       heal: async () => machine.start(),
@@ -49,12 +44,11 @@ export const away: Nemesis = {
 }
 
 /** Writes to all shards. Some may refuse it while other faults go on. */
-async function fillLogs(context: RealContext): Promise<void> {
-  const cache = await connectCache(context)
+async function fillLogs(operator: RealOperator): Promise<void> {
+  const cache = await operator.cache()
   if (cache === null) return
   const keys = Array.from({ length: FILLING.keys }, (_, at) => `away-${at}`)
   await Promise.all(keys.map((key) => cache.set(key, FILLING.value).catch(unlessRefused)))
-  await cache.close()
 }
 
 /** Returns in how many groups no node has the entry behind the last one that this node had. */

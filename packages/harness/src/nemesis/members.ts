@@ -1,83 +1,135 @@
-// Nodes are emptied and filled again: the members of every shard change, and leaders move, while other faults go on.
-import type { Cache, NodeView } from '@quorate/client'
-import { QuorateError } from '@quorate/protocol'
-import { connectCache, unlessRefused } from './cluster-admin.ts'
-import type { RealContext, Nemesis } from './nemesis.ts'
-import { waitFor } from './wait-for.ts'
+// Members and leaders of groups change under load.
+import { listOf, ofNode, ofNodes, whole, wholeOrNever } from '../schedule/argument.ts'
+import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
+import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
+import { CARRIED_OUT_MS_MAX, insist, order } from './orders.ts'
+import { claimAll, names } from './victims.ts'
 
-/** With three copies of everything, one more node is needed that a copy can move to. */
-const NODES_MIN = 4
-/** Copies that other faults have destroyed are replaced first, one after the other, and each may have to begin anew. */
-const MOVED_TIMEOUT_MS = 180_000
+const ASK_AGAIN_MS = 200
+/** The copies of a group that changes. There are never fewer, so that with one damaged machine a majority stays whole. */
+const MEMBERS = 3
+const MEMBERS_MAX = 5
 
-export const members: Nemesis = {
-  name: 'members',
+export const drain: Fault = fault({
+  name: 'drain',
+  nemesis: 'members',
   about: 'a node is emptied, and filled again: replicas and leaders move',
   needs: ['quorate'],
-  nodesMin: NODES_MIN,
-  lastsMs: [3_000, 10_000],
-  obstacle: ({ machines }) => (machines.length < NODES_MIN ? `it needs ${NODES_MIN} machines` : null),
-  strike: async (context) => {
-    const cache = await connectCache(context)
-    const node = cache === null ? null : await drainOne(cache, context)
-    if (cache === null || node === null) {
-      await cache?.close()
-      return null
-    }
-    const { name, replicas } = node
+  // With three copies of everything, one more node is needed that a copy can move to.
+  nodesMin: MEMBERS + 1,
+  isOnRequest: true,
+  proofMsMax: CARRIED_OUT_MS_MAX,
+  arguments: ofNode,
+  draw: (context) => ({
+    node: context.random.pick(names(context)),
+    for: context.random.wholeBetween(1_000, 8_000),
+  }),
+  strike: async (context, { node }) => {
+    const { operator } = context
+    const nodes = (await operator.view())?.nodes ?? []
+    const replicas = nodes.find(({ name }) => name === node)?.replicas ?? 0
+    // An earlier drain may still be on its way.
+    if (replicas === 0 || nodes.some(({ drained }) => drained)) return null
+    if (!(await order(context, { drain: [node] }))) return null
     return {
-      what: `${name} is emptied`,
-      machines: [name],
-      proof: () =>
-        waitFor(async () => {
-          const left = (await nodesOf(cache)).find((one) => one.name === name)?.replicas ?? replicas
-          return left < replicas ? `${replicas - left} of ${replicas} replicas moved` : null
-        }, MOVED_TIMEOUT_MS),
-      heal: async () => {
-        const undrained = await waitFor(
-          () => cache.admin.undrain(name).catch(unlessRefused),
-          MOVED_TIMEOUT_MS,
-        )
-        await cache.close()
-        if (undrained === null) throw new Error(`${name} could not be let in again`)
+      what: `${node} is emptied`,
+      machines: [node],
+      proof: async () => {
+        const left = (await operator.view())?.nodes.find(({ name }) => name === node)?.replicas ?? replicas
+        return left < replicas ? `${replicas - left} of ${replicas} replicas moved` : null
+      },
+      heal: () => insist(context, { undrain: [node] }, `${node} is let in again`),
+    }
+  },
+})
+
+/** Asks the leader of the meta group directly, past the plan. */
+export const members: Fault = virtualFault({
+  name: 'members',
+  about: 'a group, perhaps the meta group, moves to other nodes; often its leader is not among them',
+  // `withdraw`: the change is taken back this many ms after it was accepted.
+  arguments: { group: whole, ...ofNodes, withdraw: wholeOrNever },
+  draw: (context) => {
+    const { cluster, random } = context
+    const groups = cluster.leaders()
+    if (groups.length === 0) return null
+    const { group, leader } = random.pick(groups)
+    const nodes = drawMembers(context, leader)
+    if (nodes === null) return null
+    const withdraw = random.chance(0.15) ? random.wholeBetween(0, 400) : null
+    return { group, nodes, withdraw, for: random.wholeBetween(1_000, 6_000) }
+  },
+  strike: ({ world, cluster }, { group, nodes, withdraw }) => {
+    // With fewer copies, or one on a directory that loses what it holds, a majority would not be whole.
+    if (nodes.length < MEMBERS || !nodes.every((name) => cluster.machine(name).sound)) return null
+    let change: number | null = null
+    let healed = false
+    const ask = (): void => {
+      if (change !== null || healed) return
+      cluster.metaLeader()?.changeMembership(group, nodes, (id) => {
+        change ??= id
+        if (withdraw !== null)
+          world.process.schedule(withdraw, 'withdraw', () => {
+            cluster.metaLeader()?.cancelMembershipChange(group, id)
+          })
+      })
+      world.process.schedule(ASK_AGAIN_MS, 'ask', ask)
+    }
+    ask()
+    return {
+      // It is decided one way or the other by now, or still under way.
+      proof: () => (change === null ? null : `change ${change} was accepted`),
+      heal: () => {
+        healed = true
       },
     }
   },
+})
+
+/** Draws nodes that run, half of the time without the leader. Returns null if there are too few of them. */
+function drawMembers(context: VirtualContext, leader: string): string[] | null {
+  const { cluster, random } = context
+  const drawn = random.shuffle((claimAll(context) ?? []).filter((name) => cluster.machine(name).sound))
+  const count = drawn.length >= MEMBERS_MAX && random.chance(0.2) ? MEMBERS_MAX : MEMBERS
+  const without = random.chance(0.5) ? drawn.filter((name) => name !== leader) : drawn
+  const chosen = (without.length >= count ? without : drawn).slice(0, count)
+  return chosen.length < count ? null : chosen
 }
 
-/** Resolves with the node as it was before; null if nothing was changed. */
-async function drainOne(cache: Cache, { random }: RealContext): Promise<NodeView | null> {
-  const nodes = await nodesOf(cache)
-  // An earlier one may still be on its way.
-  if (nodes.some(({ drained }) => drained)) return null
-  const hosts = nodes.filter(({ replicas }) => replicas > 0)
-  const node = hosts[Math.floor(random.next() * hosts.length)]
-  if (node === undefined) return null
-  const isOrdered = await order(() => cache.admin.drain(node.name), MOVED_TIMEOUT_MS)
-  return isOrdered ? node : null
-}
-
-/**
- * Resolves with true once the order is taken, with false if it certainly changed nothing. If its outcome is unknown, it is given again: the
- * order itself may be lost with the node that heard it, and the proof would wait for nothing.
- */
-export async function order(give: () => Promise<unknown>, timeoutMs: number): Promise<boolean> {
-  let mayBeTaken = false
-  const isTaken = await waitFor(async () => {
-    try {
-      await give()
-      return true
-    } catch (error) {
-      unlessRefused(error)
-      mayBeTaken ||= !(error instanceof QuorateError && error.outcome === 'not-done')
-      return mayBeTaken ? null : false
+export const transfer: Fault = virtualFault({
+  name: 'transfer',
+  about: 'a node hands one group that it leads, or all, to other voters',
+  arguments: { ...ofNode, groups: listOf(whole) },
+  draw: ({ cluster, random }) => {
+    const led = ledGroups(cluster)
+    if (led.length === 0) return null
+    const one = random.pick(led)
+    const handed = random.chance(0.3) ? led.filter(({ node }) => node === one.node) : [one]
+    return { node: one.node, groups: handed.map(({ group }) => group), for: random.wholeBetween(200, 1_500) }
+  },
+  strike: ({ cluster }, { node, groups }) => {
+    const handed = ledGroups(cluster).filter((one) => one.node === node && groups.includes(one.group))
+    if (handed.length === 0) return null
+    cluster.machine(node).transferLeadership(groups)
+    return {
+      proof: () => {
+        const successor = ledGroups(cluster).find(
+          (now) =>
+            now.node !== node && handed.some(({ group, term }) => group === now.group && term < now.term),
+        )
+        return successor === undefined ? null : `${successor.node} leads group ${successor.group}`
+      },
+      heal: () => {},
     }
-  }, timeoutMs)
-  return isTaken ?? true
-}
+  },
+})
 
-const nodesOf = (cache: Cache): Promise<readonly NodeView[]> =>
-  cache.admin.view().then(
-    ({ nodes }) => nodes,
-    (error: unknown) => unlessRefused(error) ?? [],
-  )
+function ledGroups(
+  cluster: SimulatedCluster,
+): { readonly node: string; readonly group: number; readonly term: number }[] {
+  return cluster
+    .statuses()
+    .flatMap(({ id, shards }) =>
+      shards.filter(({ role }) => role === 'leader').map(({ group, term }) => ({ node: id, group, term })),
+    )
+}

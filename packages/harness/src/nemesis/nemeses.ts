@@ -1,40 +1,63 @@
-// The nemeses that have a name.
-import { away } from './away.ts'
-import { bandwidth } from './bandwidth.ts'
-import { bitRot } from './bit-rot.ts'
-import { clock } from './clock.ts'
-import { crash } from './crash.ts'
-import { delay } from './delay.ts'
-import { fullDisk } from './full-disk.ts'
-import { loss } from './loss.ts'
-import { members } from './members.ts'
-import type { Nemesis } from './nemesis.ts'
-import { outage } from './outage.ts'
-import { partition } from './partition.ts'
-import { pause } from './pause.ts'
-import { powerLoss } from './power-loss.ts'
-import { resets } from './resets.ts'
-import { slots } from './slots.ts'
-import { failingSync, slowSync } from './sync.ts'
-import { wipe } from './wipe.ts'
+// What `--nemesis` can name, made from the table of faults.
+import { abilities } from '../lab/abilities.ts'
+import type { Arguments } from '../schedule/argument.ts'
+import { type Fault, type Nemesis, obstacleOf } from './fault.ts'
+import { faults } from './faults.ts'
 
-export const nemeses: readonly Nemesis[] = [
-  crash,
-  outage,
-  away,
-  pause,
-  partition,
-  loss,
-  resets,
-  delay,
-  bandwidth,
-  powerLoss,
-  fullDisk,
-  failingSync,
-  slowSync,
-  bitRot,
-  clock,
-  members,
-  slots,
-  wipe,
+const nemesisOf = (fault: Fault): string => fault.nemesis ?? fault.name
+const forRealLab = faults.filter((fault) => fault.abilities?.includes('simulation') !== true)
+
+/** What `--nemesis all` and the matrix run. Each fault that real processes can have belongs to one of them. */
+export const nemeses: readonly Nemesis[] = [...new Set(forRealLab.map(nemesisOf))].map((name) =>
+  anyOf(
+    name,
+    forRealLab.filter((fault) => nemesisOf(fault) === name),
+  ),
+)
+
+/** The nemeses, and each fault by its own name if no nemesis has that. A run refuses those that need the simulator. */
+export const nemesesAndFaults: readonly Nemesis[] = [
+  ...nemeses,
+  ...faults
+    .filter(({ name }) => !nemeses.some((nemesis) => nemesis.name === name))
+    .map((fault) => anyOf(fault.name, [fault])),
 ]
+
+/** The fault that a nemesis has drawn, with its arguments. */
+type Drawn = Arguments & { readonly drawn: Fault }
+
+/** Returns a nemesis that draws one of these faults each time. The first of them says for all what a run has to offer and to expect. */
+function anyOf(name: string, members: readonly Fault[]): Nemesis {
+  const [first] = members
+  if (first === undefined) throw new Error(`the nemesis ${name} has no fault`)
+  const { arguments: _, ...described } = first
+  let last: Fault | null = null
+  const nemesis: Fault<Drawn> = {
+    ...described,
+    name,
+    about: members.length === 1 ? first.about : `one of ${members.map((fault) => fault.name).join(', ')}`,
+    get packages() {
+      const needed = (first.abilities ?? []).map((ability) => abilities[ability].packages?.())
+      return Object.assign({}, first.packages, ...needed) as Record<string, string>
+    },
+    prepare: (context) => {
+      last = null
+      for (const fault of members) fault.prepare?.(context)
+    },
+    draw: async (context) => {
+      const possible = members.filter((fault) => obstacleOf(fault, context.lab) === null)
+      const due = possible.filter((fault) => fault.isEverySecond === true && fault !== last)
+      const others = possible.filter((fault) => fault.isEverySecond !== true || members.length === 1)
+      for (const fault of [...due, ...context.random.shuffle(others)]) {
+        const given = fault.draw === undefined ? {} : await fault.draw(context)
+        if (given !== null) return { ...given, drawn: fault }
+      }
+      return null
+    },
+    strike: (context, { drawn, ...given }) => {
+      last = drawn
+      return drawn.strike(context, given)
+    },
+  }
+  return nemesis
+}

@@ -1,30 +1,20 @@
-// A node stands still (SIGSTOP) for longer than elections and reads take, and goes on with what it believed.
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { Nemesis } from './nemesis.ts'
-import { isStopped } from './process-state.ts'
+// A node, often the leader, stands still, and goes on with what it believed.
+import { ofNode } from '../schedule/argument.ts'
+import { effectOf, type Fault, fault } from './fault.ts'
+import { claimOne, oftenLeader } from './victims.ts'
 
-const POLL_MS = 5
+/** The longest is longer than every timeout of elections, reads and clients. A real run has too few faults to spend one on a short stall. */
+const STALL_MS = { virtual: [100, 10_000], real: [1_000, 8_000] } as const
 
-export const pause: Nemesis = {
+export const pause: Fault = fault({
   name: 'pause',
   about: 'a node stands still, and goes on with what it believed',
   sparesMajority: true,
-  lastsMs: [2_000, 8_000],
-  strike: async ({ claim }) => {
-    const [machine] = claim(1) ?? []
-    if (machine === undefined) return null
-    const { pid } = machine
-    machine.signal('SIGSTOP')
-    while (!isStopped(pid) && machine.running) await sleep(POLL_MS)
-    const since = performance.now()
-    return {
-      what: `${machine.name} stands still`,
-      machines: [machine.name],
-      proof: async () =>
-        machine.pid === pid && isStopped(pid)
-          ? `was stopped for ${((performance.now() - since) / 1_000).toFixed(1)} s`
-          : null,
-      heal: async () => machine.signal('SIGCONT'),
-    }
+  arguments: ofNode,
+  draw: async (context) => {
+    const node = claimOne(context, await oftenLeader(context))
+    const [leastMs, mostMs] = STALL_MS[context.lab.kind]
+    return node === null ? null : { node, for: context.random.wholeOfAnyScale(leastMs, mostMs) }
   },
-}
+  strike: async ({ lab }, { node }) => effectOf(`${node} stands still`, [node], await lab.pause(node)),
+})

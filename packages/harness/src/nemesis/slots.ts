@@ -1,70 +1,92 @@
-// Slots move from one shard to another and back, while other faults go on.
-import type { Cache } from '@quorate/client'
-import { connectCache, unlessRefused } from './cluster-admin.ts'
-import type { RealContext, Nemesis } from './nemesis.ts'
-import { waitFor } from './wait-for.ts'
+// Slots move between shards, and shards come and go, while other faults go on.
+import { META_GROUP, type PlanChange, type ShardChange } from '@quorate/protocol'
+import { milliseconds, ofNode, operation, whole } from '../schedule/argument.ts'
+import { slotsOf } from '../workload/key-slots.ts'
+import { keysOf, registerShape } from '../workload/plan.ts'
+import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
+import { CARRIED_OUT_MS_MAX, insist, order } from './orders.ts'
+import { keepAsking } from './plan.ts'
+import { claimOne } from './victims.ts'
 
-/** Under other faults a move may have to begin anew several times. */
-const MOVED_TIMEOUT_MS = 180_000
 /** With the default, a second, a busy machine would undo each move, and the next one waits ever longer. */
 const PAUSE_MS_MAX = 10_000
 
-interface Move {
-  readonly from: number
-  readonly to: number
-  /** Half of what the first shard had, ascending. */
-  readonly slots: readonly number[]
-}
-
-export const slots: Nemesis = {
-  name: 'slots',
+export const slotsAndBack: Fault = fault({
+  name: 'slots-and-back',
+  nemesis: 'slots',
   about: 'half of the slots of a shard move to another one, and back',
   needs: ['quorate'],
-  lastsMs: [3_000, 10_000],
-  strike: async (context) => {
-    const cache = await connectCache(context)
-    const move = cache === null ? null : await begin(cache, context)
-    if (cache === null || move === null) {
-      await cache?.close()
-      return null
-    }
-    const { from, to, slots: moved } = move
+  isOnRequest: true,
+  proofMsMax: CARRIED_OUT_MS_MAX,
+  arguments: { from: whole, to: whole, for: milliseconds },
+  draw: async ({ operator, random }) => {
+    const shards = [...new Set(await operator.slotOwners())].filter((shard) => shard !== META_GROUP)
+    const [from = 0, to] = random.shuffle(shards)
+    return to === undefined ? null : { from, to, for: random.wholeBetween(1_000, 8_000) }
+  },
+  strike: async (context, { from, to }) => {
+    const { operator } = context
+    const owned = (await operator.slotOwners()).flatMap((shard, slot) => (shard === from ? [slot] : []))
+    const half = owned.slice(0, owned.length / 2)
+    const moveTo = (shard: number): PlanChange => ({
+      shards: { do: 'move', to: shard, slots: half },
+      maxPauseMs: PAUSE_MS_MAX,
+    })
+    if (half.length === 0 || !(await order(context, moveTo(to)))) return null
     return {
-      what: `${moved.length} slots move from shard ${from} to shard ${to}`,
-      machines: [],
-      proof: () =>
-        waitFor(async () => {
-          // A client that asks for nothing hears nothing either, once all its nodes were killed.
-          await cache.health()
-          const arrived = moved.filter((slot) => cache.shardMap().slots[slot] === to).length
-          return arrived > 0 ? `${arrived} of ${moved.length} slots moved` : null
-        }, MOVED_TIMEOUT_MS),
-      heal: async () => {
-        const ordered = await waitFor(
-          () => order(cache, { from: to, to: from, slots: moved }),
-          MOVED_TIMEOUT_MS,
-        )
-        await cache.close()
-        if (ordered === null) throw new Error('the slots could not be ordered back')
+      what: `${half.length} slots move from shard ${from} to shard ${to}`,
+      proof: async () => {
+        const owners = await operator.slotOwners()
+        const arrived = half.filter((slot) => owners[slot] === to).length
+        return arrived > 0 ? `${arrived} of ${half.length} slots moved` : null
       },
+      heal: () => insist(context, moveTo(from), 'the slots move back'),
     }
   },
-}
+})
 
-async function begin(cache: Cache, { random }: RealContext): Promise<Move | null> {
-  const map = cache.shardMap()
-  const shards = map.groups.map(({ group }) => group).filter((group) => group > 0)
-  const from = shards[Math.floor(random.next() * shards.length)] ?? 0
-  const others = shards.filter((shard) => shard !== from)
-  const to = others[Math.floor(random.next() * others.length)]
-  const owned = [...map.slots.keys()].filter((slot) => map.slots[slot] === from)
-  if (to === undefined || owned.length < 2) return null
-  const move = { from, to, slots: owned.slice(0, owned.length / 2) }
-  return (await order(cache, move)) === null ? null : move
-}
+/** An operator moves so many slots: half of a shard, or a few. */
+const SLOTS = [1, 4_000] as const
+const PAUSES_MS = [300, 1_000, 3_000] as const
+/** How often an operator wants everything to stay where it is. */
+const CANCELS = 0.2
+/** How often somebody names the slots that shall move: those that clients write to. */
+const NAMED = 0.6
+/** How often a change is about shards and not about slots alone. */
+const SHARDS = 0.3
+/** A run opens no more shards than this beyond those that it began with, or its nodes would have little time for anything else. */
+const OPENED_MAX = 4
+const written = slotsOf(keysOf(registerShape))
 
-/** Resolves with null if the cluster refused the order, or cannot take it now. */
-const order = (cache: Cache, { to, slots: moved }: Move): Promise<object | null> =>
-  cache.admin
-    .apply({ shards: { do: 'move', to, slots: moved }, maxPauseMs: PAUSE_MS_MAX })
-    .catch(unlessRefused)
+export const slots: Fault = virtualFault({
+  name: 'slots',
+  about: 'an operator asks a node to open or retire a shard, to move slots, or to leave all as it is',
+  isOnRequest: true,
+  arguments: { ...ofNode, operation },
+  draw: (context) => {
+    const { random } = context
+    const node = claimOne(context)
+    if (node === null) return null
+    const change = { ...changeOf(context), maxPauseMs: random.pick(PAUSES_MS) }
+    return { node, operation: { do: 'change' as const, change }, for: random.wholeBetween(500, 4_000) }
+  },
+  strike: (context, given) => keepAsking(context, given.node, given.operation),
+})
+
+function changeOf({ random, cluster }: VirtualContext): PlanChange {
+  const led = cluster.leaders().flatMap(({ group }) => (group === META_GROUP ? [] : [group]))
+  const [from = 1, to = 2] = random.shuffle(led)
+  if (random.chance(CANCELS)) return { moves: [] }
+  if (random.chance(SHARDS)) {
+    const changes: ShardChange[] = [{ do: 'weight', shard: from, weight: random.pick([0.5, 1, 2]) }]
+    if (led.length < cluster.shardsAtFirst + OPENED_MAX)
+      changes.push({ do: 'add' }, { do: 'add' }, { do: 'split', shard: from })
+    if (led.length > 2) changes.push({ do: 'remove', shard: from }, { do: 'merge', shard: from, into: to })
+    return { shards: random.pick(changes) }
+  }
+  if (random.chance(NAMED)) {
+    const named = written.filter(() => random.chance(0.5))
+    if (named.length > 0) return { shards: { do: 'move', to, slots: named } }
+  }
+  return { shards: { do: 'move', from, to, slots: random.wholeBetween(...SLOTS) } }
+}

@@ -1,12 +1,49 @@
-import type { Machine } from '../lab/machine.ts'
-import type { RealContext } from './nemesis.ts'
+// Whom a fault hits.
+import type { FaultContext } from './fault.ts'
 
-/** Takes all machines if that is wanted and possible, else a minority. Returns null if there is none. */
-export function drawVictims(
-  { lab, random, claim }: RealContext,
-  wantsAll: boolean,
-): readonly Machine[] | null {
-  const all = lab.machines.length
-  const minority = 1 + Math.floor(random.next() * Math.floor((all - 1) / 2))
-  return (wantsAll ? claim(all) : null) ?? claim(minority)
+const LEADER_SHARE = 0.5
+
+export const names = ({ lab }: FaultContext): string[] => lab.machines.map(({ name }) => name)
+
+export function claimOne({ claim }: FaultContext, preferred: string | null = null): string | null {
+  return claim(1, preferred)?.[0]?.name ?? null
+}
+
+/** Claims one machine or more, but fewer than half if there are more than two. */
+export function claimMinority({ lab, random, claim }: FaultContext): string[] | null {
+  const count = 1 + random.below(Math.floor((lab.machines.length - 1) / 2))
+  return claim(count)?.map(({ name }) => name) ?? null
+}
+
+export function claimAll({ lab, claim }: FaultContext): string[] | null {
+  return claim(lab.machines.length)?.map(({ name }) => name) ?? null
+}
+
+/** Resolves with the node that leads the most groups at this moment. */
+export async function busiestLeader({ operator }: FaultContext): Promise<string | null> {
+  const leaders = await operator.leaders()
+  const led = (node: string): number => leaders.filter((leader) => leader === node).length
+  return leaders.toSorted((left, right) => led(right) - led(left))[0] ?? null
+}
+
+/** Resolves with the busiest leader half of the time, and else with null. */
+export async function oftenLeader(context: FaultContext): Promise<string | null> {
+  return context.random.chance(LEADER_SHARE) ? busiestLeader(context) : null
+}
+
+/** Resolves with all nodes in an order drawn by chance, often with the busiest leader first. Links need no claim. */
+export async function shuffledNodes(context: FaultContext): Promise<string[]> {
+  const shuffled = context.random.shuffle(names(context))
+  const leader = await oftenLeader(context)
+  return leader === null ? shuffled : [leader, ...shuffled.filter((node) => node !== leader)]
+}
+
+/** Returns the machines with the preferred one first, if it is among them. */
+export function preferring<Named extends { readonly name: string }>(
+  preferred: string | null | undefined,
+  machines: readonly Named[],
+): Named[] {
+  return machines.toSorted(
+    (left, right) => Number(right.name === preferred) - Number(left.name === preferred),
+  )
 }

@@ -7,7 +7,15 @@ export interface ArgumentType<Value> {
   /** Returns undefined if the text is no such value. */
   parse(text: string): Value | undefined
   format(value: Value): string
+  /** The value of an argument that is not written. Without one, it has to be. */
+  readonly absent?: Value
 }
+
+/** The arguments of a fault, by name. */
+export type Arguments = Readonly<Record<string, unknown>>
+
+/** The type of each argument. */
+export type Shape<Given> = { readonly [Name in keyof Given]: ArgumentType<Given[Name]> }
 
 /** A name must not contain what separates parts of a list, arguments or lines. */
 const NAME = /^[a-z][a-z0-9-]*$/
@@ -108,4 +116,15 @@ export function listOf<Value>(part: ArgumentType<Value>): ArgumentType<readonly 
     },
     format: (values) => values.map((value) => part.format(value)).join(','),
   }
+}
+
+export function optional<Value>(type: ArgumentType<Value>, absent: Value): ArgumentType<Value> {
+  return { ...type, absent }
+}
+
+/** Whom most faults hit, and for how long. */
+export const ofNode: Shape<{ node: string; for: number }> = { node: processName, for: milliseconds }
+export const ofNodes: Shape<{ nodes: readonly string[]; for: number }> = {
+  nodes: listOf(processName),
+  for: milliseconds,
 }

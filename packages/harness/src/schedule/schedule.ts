@@ -1,22 +1,24 @@
 /**
  * A schedule of faults as text: one fault a line, `time kind name=value ...`, the time in seconds since the load began. Lines
- * that begin with `#` and empty lines are ignored. Every argument of a kind has to be written, once, in any order.
+ * that begin with `#` and empty lines are ignored. Every argument of a kind is written once, in any order; a few may be left out.
  */
-import type { FaultKind } from '../simulation/swarm.ts'
-import type { ArgumentType } from './argument.ts'
-import { type FaultArguments, faultShapes } from './fault-shapes.ts'
+import type { Fault } from '../nemesis/fault.ts'
+import { faultNamed, faults as knownFaults, virtualObstacleOf } from '../nemesis/faults.ts'
+import type { Arguments } from './argument.ts'
 
-export interface ScheduledFault<Kind extends FaultKind = FaultKind> {
+export interface ScheduledFault {
   /** Whole milliseconds since the load began. */
   readonly atMs: number
-  readonly kind: Kind
-  readonly arguments: FaultArguments[Kind]
+  /** The name of the fault. */
+  readonly kind: string
+  readonly arguments: Arguments
 }
 
 export type ScheduleErrorCode =
   | 'BAD_TIME'
   | 'NOT_ASCENDING'
   | 'UNKNOWN_KIND'
+  | 'NOT_SIMULATED'
   | 'UNKNOWN_ARGUMENT'
   | 'BAD_ARGUMENT'
   | 'REPEATED_ARGUMENT'
@@ -45,9 +47,10 @@ export function formatSchedule(faults: readonly ScheduledFault[]): string {
 
 /** Formats the kind and the arguments of a fault. */
 export function formatFault({ kind, arguments: given }: Omit<ScheduledFault, 'atMs'>): string {
-  const shape: Readonly<Record<string, ArgumentType<unknown>>> = faultShapes[kind]
-  const values = new Map<string, unknown>(Object.entries(given))
-  const words = Object.entries(shape).map(([name, type]) => `${name}=${type.format(values.get(name))}`)
+  const words = Object.entries(faultNamed(kind).arguments ?? {}).flatMap(([name, type]) => {
+    const text = type.format(given[name])
+    return 'absent' in type && text === type.format(type.absent) ? [] : [`${name}=${text}`]
+  })
   return [kind, ...words].join(' ')
 }
 
@@ -72,36 +75,30 @@ export function parseSchedule(text: string): ScheduledFault[] {
 
 /** Returns how long the fault lasts, ms; 0 if it is over as soon as it has happened. */
 export function durationOf({ arguments: given }: ScheduledFault): number {
-  return 'for' in given ? given.for : 0
+  return Number(given['for'] ?? 0)
 }
 
-/**
- * Returns the family of a kind. Two faults of one family would undo each other: all crashes are one, all partitions another, all
- * clocks a third.
- */
-export function familyOf(kind: FaultKind): string {
-  if (kind.startsWith('crash') || kind.startsWith('power')) return 'crash'
-  if (kind === 'bit-rot' || kind === 'wipe' || kind === 'old-copy' || kind === 'move') return 'crash'
-  if (kind.endsWith('clock')) return 'clock'
-  if (kind.startsWith('partition') || kind === 'slow-link' || kind === 'swizzle') return 'partition'
-  return kind
-}
+export const familyOf = (kind: string): string => faultNamed(kind).family ?? kind
 
 function parseFault([time = '', kind = '', ...words]: readonly string[], line: number): ScheduledFault {
   const [, seconds, decimals] = TIME.exec(time) ?? []
   if (seconds === undefined)
     throw new ScheduleError('BAD_TIME', line, `${time} is no time: write seconds, as in 12.345`)
-  if (!isKind(kind)) throw new ScheduleError('UNKNOWN_KIND', line, `no fault is called ${kind}`)
+  const fault = knownFaults.find(({ name }) => name === kind)
+  if (fault === undefined) throw new ScheduleError('UNKNOWN_KIND', line, `no fault is called ${kind}`)
+  const obstacle = virtualObstacleOf(fault)
+  if (obstacle !== null)
+    throw new ScheduleError('NOT_SIMULATED', line, `${kind} is not possible in the simulator: ${obstacle}`)
   const atMs = Number(seconds) * 1000 + Number((decimals ?? '').padEnd(3, '0'))
-  return { atMs, kind, arguments: parseArguments(kind, words, line) }
+  return { atMs, kind, arguments: parseArguments(fault, words, line) }
 }
 
-function parseArguments<Kind extends FaultKind>(
-  kind: Kind,
+function parseArguments(
+  { name: kind, arguments: types = {} }: Fault,
   words: readonly string[],
   line: number,
-): FaultArguments[Kind] {
-  const shape = new Map<string, ArgumentType<unknown>>(Object.entries(faultShapes[kind]))
+): Arguments {
+  const shape = new Map(Object.entries(types))
   const given = new Map<string, unknown>()
   for (const word of words) {
     const [name = '', ...rest] = word.split('=')
@@ -118,13 +115,9 @@ function parseArguments<Kind extends FaultKind>(
       throw new ScheduleError('BAD_ARGUMENT', line, `${word}: ${name} is ${type.description}`)
     given.set(name, value)
   }
+  for (const [name, type] of shape) if ('absent' in type && !given.has(name)) given.set(name, type.absent)
   const missing = [...shape.keys()].filter((name) => !given.has(name))
   if (missing.length > 0)
     throw new ScheduleError('MISSING_ARGUMENT', line, `${kind} needs ${missing.join(', ')} as well`)
-  // The code above has checked that every argument of the shape is there with a value of its type, and no other.
-  return Object.fromEntries(given) as unknown as FaultArguments[Kind]
-}
-
-function isKind(text: string): text is FaultKind {
-  return Object.hasOwn(faultShapes, text)
+  return Object.fromEntries(given)
 }

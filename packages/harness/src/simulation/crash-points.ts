@@ -1,6 +1,5 @@
 // Counts who died at which step of a move of slots, whatever ended the process.
-import { type MoveRole, moveRoles, type MoveStep, moveSteps } from '../schedule/move-steps.ts'
-import { movesUnderWay } from './moves-under-way.ts'
+import { type MoveRole, moveRoles, type MoveStep, moveSteps, movesUnderWay } from './moves-under-way.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 /** How many leaders died, by step and role: `frozen source`. */

@@ -1,10 +1,25 @@
 // How far the open moves of slots are, by the logs of both shards: the points at which one of their leaders may die.
 import { META_GROUP, type SlotMove } from '@quorate/protocol'
 import type { SlotOwner } from '@quorate/node'
-import type { MoveRole, MoveStep } from '../schedule/move-steps.ts'
 import { slotsOf } from '../workload/key-slots.ts'
 import { keysOf, registerShape } from '../workload/plan.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
+
+/** In the order in which a move takes them; the last two are those of one that is given up. */
+export const moveSteps = [
+  'recorded',
+  'expected',
+  'frozen',
+  'accepted',
+  'purged',
+  'dropped',
+  'thawed',
+] as const
+export type MoveStep = (typeof moveSteps)[number]
+
+/** Whom a move needs: the leaders of both shards and of the meta group. */
+export const moveRoles = ['source', 'target', 'meta'] as const
+export type MoveRole = (typeof moveRoles)[number]
 
 export interface MoveUnderWay {
   /** The machines that lead at this moment, as far as there is one. */

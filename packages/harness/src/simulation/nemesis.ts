@@ -1,11 +1,15 @@
 // The nemesis injects faults, one or two at a time, of the kinds that the seed enables, or exactly those of a schedule. When it
 // is told to stop, it heals everything.
 import { UNTOLD } from '@quorate/runtime'
+import type { Effect, VirtualContext } from '../nemesis/fault.ts'
+import { faultNamed } from '../nemesis/faults.ts'
+import { preferring } from '../nemesis/victims.ts'
 import { durationOf, familyOf, formatFault, type ScheduledFault } from '../schedule/schedule.ts'
-import type { FaultContext, FaultEffect } from './fault.ts'
-import { drawFault, injectFault } from './faults.ts'
 import { SeededRandom } from './seeded-random.ts'
-import type { FaultKind, RunPlan } from './swarm.ts'
+import type { SimulatedMachine } from './simulated-machine.ts'
+import type { RunPlan } from './swarm.ts'
+import { VirtualLab } from './virtual-lab.ts'
+import { VirtualOperator } from './virtual-operator.ts'
 
 /** With more faults at once the cluster would only stand still. */
 const ACTIVE_MAX = 2
@@ -13,36 +17,43 @@ const ACTIVE_MAX = 2
 /** Mean time between two attempts to kill a leader at some step of a move. */
 const STEP_PAUSE_MS_MEAN = 5_000
 
+/** Faults that are told to end have healed within this time. Most do at once; some have steps left, or have to ask the cluster. */
+const HEALING_BUDGET_MS = 60_000
+
 /** A moment at which a fault of this kind may be injected. Whom it hits is drawn at that moment. */
 interface Attempt {
   readonly atMs: number
-  readonly kind: FaultKind
+  readonly kind: string
 }
 
-interface ActiveFault extends FaultEffect {
-  readonly kind: FaultKind
-  readonly text: string
+/** A fault from the beginning of its strike until it is healed. */
+interface ActiveFault {
+  readonly kind: string
+  /** Says that its time is over. */
+  end: () => void
 }
+
+type Run = Pick<VirtualContext, 'world' | 'cluster' | 'clients'>
 
 export class Nemesis {
   /** Every fault that came up. Another run of the seed that is given this schedule is the same. */
   readonly schedule: ScheduledFault[] = []
-  readonly #context: FaultContext
+  readonly #context: Omit<VirtualContext, 'random' | 'claim'>
   readonly #plan: RunPlan
   readonly #given: readonly ScheduledFault[] | undefined
   readonly #active = new Set<ActiveFault>()
-  readonly #counts = new Map<FaultKind, number>()
+  readonly #counts = new Map<string, number>()
   #stopped = false
 
   /** `given`: these faults replace those that the seed draws. */
-  constructor(context: FaultContext, plan: RunPlan, given?: readonly ScheduledFault[]) {
-    this.#context = context
+  constructor(run: Run, plan: RunPlan, given?: readonly ScheduledFault[]) {
+    this.#context = { ...run, lab: new VirtualLab(run.cluster), operator: new VirtualOperator(run.cluster) }
     this.#plan = plan
     this.#given = given
   }
 
   /** How many faults took effect, by kind. */
-  get counts(): ReadonlyMap<FaultKind, number> {
+  get counts(): ReadonlyMap<string, number> {
     return this.#counts
   }
 
@@ -55,9 +66,9 @@ export class Nemesis {
     const { world } = this.#context
     // All are scheduled at once, and the trace does not show those that come to nothing. So the order of everything else depends
     // on the faults alone.
-    const at = (atMs: number, run: () => void): void =>
+    const at = (atMs: number, inject: () => Promise<void>): void =>
       void world.process.schedule(atMs, UNTOLD, () => {
-        if (!this.#stopped) run()
+        if (!this.#stopped) inject().catch((error: unknown) => world.failWith('a fault broke off', error))
       })
     if (this.#given !== undefined) for (const fault of this.#given) at(fault.atMs, () => this.#inject(fault))
     else
@@ -65,10 +76,13 @@ export class Nemesis {
         at(attempt.atMs, () => this.#attempt(attempt, index + 1))
   }
 
-  /** Injects no more faults, and undoes those that are active. */
-  stop(): void {
+  /** Injects no more faults, and resolves once those that are active are undone. */
+  async stop(): Promise<void> {
+    const { world } = this.#context
     this.#stopped = true
-    for (const fault of this.#active) this.#heal(fault)
+    for (const fault of this.#active) fault.end()
+    if (!(await world.until(() => this.#active.size === 0, HEALING_BUDGET_MS)))
+      world.fail(`not healed: ${[...this.#active].map(({ kind }) => kind).join(', ')}`)
   }
 
   /** Operators have a stream of chance of their own, so that all other faults are the same with and without them. */
@@ -85,7 +99,7 @@ export class Nemesis {
     return attempts
   }
 
-  #drawAttempts(stream: string, kinds: readonly FaultKind[], pauseMsMean: number): Attempt[] {
+  #drawAttempts(stream: string, kinds: readonly string[], pauseMsMean: number): Attempt[] {
     const random = new SeededRandom(this.#context.world.seed, stream)
     const attempts: Attempt[] = []
     for (let atMs = 0; ;) {
@@ -95,39 +109,57 @@ export class Nemesis {
     }
   }
 
-  #attempt({ atMs, kind }: Attempt, number: number): void {
+  async #attempt({ atMs, kind }: Attempt, number: number): Promise<void> {
     const faults = [...this.#active].filter((other) => !areOperators(other.kind))
     if (!areOperators(kind) && faults.length >= ACTIVE_MAX) return
     // Two faults of one family would undo each other.
     if ([...this.#active].some((other) => familyOf(other.kind) === familyOf(kind))) return
-    const random = new SeededRandom(this.#context.world.seed, `fault/${number}`)
-    const fault = drawFault(kind, atMs, { ...this.#context, random })
-    if (fault !== null) this.#inject(fault)
+    const fault = faultNamed(kind)
+    const given = fault.draw === undefined ? {} : await fault.draw(this.#contextOf(`fault/${number}`))
+    if (given !== null) await this.#inject({ atMs, kind, arguments: given })
   }
 
-  #inject(fault: ScheduledFault): void {
+  async #inject(fault: ScheduledFault): Promise<void> {
     const { world } = this.#context
+    const { atMs, kind } = fault
     const text = formatFault(fault)
     world.note('world', `fault ${text}`)
     this.schedule.push(fault)
-    const effect = injectFault(fault, this.#context)
-    if (effect === null) {
-      world.note('world', `nobody to hit: ${text}`)
-      return
-    }
-    const active = { ...effect, kind: fault.kind, text }
+    const active = { kind, end: (): void => {} }
+    const over = new Promise<void>((resolve) => (active.end = resolve))
+    world.process.schedule(durationOf(fault), 'heal', active.end)
     this.#active.add(active)
-    world.process.schedule(durationOf(fault), 'heal', () => this.#heal(active))
+    try {
+      // The chance of a strike depends on its line alone, so that the run is the same under its own schedule.
+      const effect = await faultNamed(kind).strike(this.#contextOf(`strike/${atMs}`), fault.arguments)
+      if (effect === null) return world.note('world', `nobody to hit: ${text}`)
+      await over
+      await this.#heal(kind, text, effect)
+    } finally {
+      this.#active.delete(active)
+    }
   }
 
-  #heal(fault: ActiveFault): void {
-    if (!this.#active.delete(fault)) return
-    fault.heal()
-    const bit = fault.bit()
-    this.#context.world.note('world', `healed ${fault.text}${bit ? '' : ' (no effect)'}`)
-    if (bit) this.#counts.set(fault.kind, (this.#counts.get(fault.kind) ?? 0) + 1)
+  async #heal(kind: string, text: string, effect: Effect): Promise<void> {
+    const isProved = (await effect.proof()) !== null
+    await effect.heal()
+    this.#context.world.note('world', `healed ${text}${isProved ? '' : ' (no effect)'}`)
+    if (isProved) this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
+  }
+
+  /** Returns what a fault has, with a stream of chance of its own. */
+  #contextOf(stream: string): VirtualContext {
+    const { world, cluster } = this.#context
+    const random = new SeededRandom(world.seed, stream)
+    const claim = (count: number, preferred?: string | null): SimulatedMachine[] | null => {
+      const running = cluster.machines.filter((machine) => machine.running)
+      // "All" are all that run.
+      if (count === cluster.machines.length) return running.length > 0 ? running : null
+      return running.length < count ? null : preferring(preferred, random.shuffle(running)).slice(0, count)
+    }
+    return { ...this.#context, random, claim }
   }
 }
 
 /** Operators come beside all faults, and count as none. */
-const areOperators = (kind: FaultKind): boolean => kind === 'plan' || kind === 'slots'
+const areOperators = (kind: string): boolean => kind === 'plan' || kind === 'slots'

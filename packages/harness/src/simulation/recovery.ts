@@ -1,6 +1,5 @@
 // What has to become of a simulated cluster once the faults are over, and within which time. Each function fails the run otherwise.
 import { limits } from '@quorate/protocol'
-import { withdrawChanges } from './membership-faults.ts'
 import { PlanWatch } from './plan-watch.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 import { SlotWatch } from './slot-watch.ts'
@@ -14,13 +13,13 @@ const PLAN_BUDGET_MS_PER_SHARD = 2_000
 /** Within this time all slots have moved where the last operator wants them. */
 const SLOTS_BUDGET_MS = 120_000
 const CONVERGENCE_BUDGET_MS = 20_000
+/** How often open changes of members are looked for and withdrawn. */
+const WITHDRAW_AGAIN_MS = 500
 
 /** Mends the network, starts all nodes, and waits until every shard is served. */
 export async function heal(cluster: SimulatedCluster, plan: RunPlan): Promise<void> {
   const { world, machines } = cluster
-  world.weather.clear()
   world.weather.climate = { ...plan.climate, loss: 0, duplication: 0, overtakingMs: 0 }
-  world.applyWeather()
   for (const { name, refused } of machines) if (!refused) cluster.restartNode(name)
   world.note('world', 'healed for good')
   // Where replicas are placed by a plan, it has to find the way out of changes that cannot end.
@@ -29,6 +28,15 @@ export async function heal(cluster: SimulatedCluster, plan: RunPlan): Promise<vo
     cluster.machines.every(({ running, refused }) => running || refused) && cluster.served()
   if (!(await world.until(isServed, RECOVERY_BUDGET_MS)))
     world.fail(`not served ${RECOVERY_BUDGET_MS} ms after healing: ${cluster.describe()}`)
+}
+
+/** Withdraws every open change, again and again until there is none: some wait for a node that never comes back. */
+function withdrawChanges(cluster: SimulatedCluster): void {
+  const open = new Map(cluster.statuses().flatMap(({ changes }) => changes.map((one) => [one.group, one])))
+  for (const { group, id, cancelled } of open.values())
+    if (!cancelled) cluster.metaLeader()?.cancelMembershipChange(group, id)
+  if (open.size > 0 || cluster.metaLeader() === null)
+    cluster.world.process.schedule(WITHDRAW_AGAIN_MS, 'withdraw', () => withdrawChanges(cluster))
 }
 
 /** Waits until replicas are where operators want them. */

@@ -140,7 +140,7 @@ class SeedRun {
     clients.start(drawWorkloads(world.seed, plan, this.#options), evictions)
     this.#nemesis.start()
     await world.pass(plan.durationMs)
-    this.#nemesis.stop()
+    await this.#nemesis.stop()
     await heal(cluster, plan)
     await world.pass(HEALED_LOAD_MS)
     await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())

@@ -36,6 +36,11 @@ export class SeededRandom implements Random {
     return Math.round(this.between(from, to))
   }
 
+  /** Whole number from `from` to `to`, both above 0, of which each order of magnitude is as likely as any other. */
+  wholeOfAnyScale(from: number, to: number): number {
+    return Math.round(from * (to / from) ** this.next())
+  }
+
   chance(probability: number): boolean {
     return this.next() < probability
   }

@@ -7,18 +7,12 @@ import {
   VIRTUAL_EPOCH_MS,
   type VirtualTime,
 } from '@quorate/runtime'
+import type { ClockSkew } from '../lab/lab.ts'
 import type { SeededRandom } from './seeded-random.ts'
 
 /** Returns what a correct wall clock shows at a moment of virtual time. */
 export function wallMsAt(nowMs: number): number {
   return VIRTUAL_EPOCH_MS + nowMs
-}
-
-/** How a machine's clocks differ from virtual time. */
-export interface ClockFault {
-  /** Speed of both clocks, 1 = right. */
-  readonly rate: number
-  readonly wallOffsetMs: number
 }
 
 export class SimulatedProcess implements EventOwner {
@@ -133,7 +127,7 @@ export class SimulatedProcess implements EventOwner {
     for (const event of ordered) this.#time.release(event)
   }
 
-  skew(fault: ClockFault): void {
+  skew(fault: ClockSkew): void {
     this.#localAnchorMs = this.#localMs()
     this.#anchorMs = this.#time.nowMs
     this.#rate = fault.rate

@@ -1,47 +1,13 @@
 // Swarm testing: each seed enables its own random subset of faults, workloads and sizes, so that rare combinations are
 // reached (Groce et al., "Swarm testing", ISSTA 2012).
 import type { NodeSettings } from '@quorate/node'
+import { swarmFaults } from '../nemesis/faults.ts'
 import { combined } from '../workload/combined.ts'
 import { fills } from '../workload/fills.ts'
 import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { type Climate, fairClimate } from './weather.ts'
-
-export const faultKinds = [
-  'crash',
-  'crash-all',
-  'crash-at-boundary',
-  'power-loss',
-  'power-loss-all',
-  'crash-then-power-loss',
-  'pause',
-  'partition-one',
-  'partition-halves',
-  'partition-bridge',
-  'partition-one-way',
-  'cut',
-  'slow-link',
-  'black-hole',
-  'swizzle',
-  'clock',
-  'leader-clock',
-  'transfer',
-  'members',
-  'client-crash',
-  'disk-slow',
-  'disk-error',
-  'disk-full',
-  'bit-rot',
-  'wipe',
-  'old-copy',
-  'storm',
-] as const
-
-/** Runs have these faults only if somebody asks for them, so that what a seed draws stays the same. */
-export const rareFaultKinds = ['move', 'plan', 'slots', 'crash-at-step'] as const
-
-export type FaultKind = (typeof faultKinds | typeof rareFaultKinds)[number]
 
 export interface RunPlan {
   readonly nodes: number
@@ -51,7 +17,7 @@ export interface RunPlan {
   /** Clients of the workload `combined`. */
   readonly clients: number
   readonly settings: Partial<NodeSettings>
-  readonly faults: readonly FaultKind[]
+  readonly faults: readonly string[]
   readonly faultPauseMsMean: number
   readonly climate: Climate
   readonly durationMs: number
@@ -139,7 +105,7 @@ const judgesEvictions = ({ simulated }: Workload): boolean => simulated?.judgesE
 
 function drawPlan(random: SeededRandom, wishes: RunWishes): RunPlan {
   const { cache = false, relocations = false, plans = false, workloads: wished = [] } = wishes
-  const enabled = faultKinds.filter(() => random.chance(0.5))
+  const enabled = swarmFaults.filter(() => random.chance(0.5))
   const tiny = random.chance(TINY_SHARE)
   const nodes = random.chance(0.25) ? 5 : 3
   const spares = 1 + random.below(SPARES_MAX)
@@ -159,10 +125,7 @@ function drawPlan(random: SeededRandom, wishes: RunWishes): RunPlan {
       snapshotChunkBytes: tiny ? 4_096 : 16_384,
       stateHashEvery: tiny ? 8 : 64,
     },
-    faults: [
-      ...(enabled.length > 0 ? enabled : (['crash'] as const)),
-      ...(relocations ? (['move'] as const) : []),
-    ],
+    faults: [...(enabled.length > 0 ? enabled : ['crash']), ...(relocations ? ['move'] : [])],
     faultPauseMsMean: random.between(800, 3_000),
     climate: random.chance(0.5) ? fairClimate : poorClimate(random),
     durationMs: DURATION_MS,

@@ -1,4 +1,5 @@
-// What the network does to frames: delay, loss, duplication, overtaking; and which directions are severed.
+// What the network does to frames: delay, loss, duplication, overtaking; and which links faults have hurt.
+import type { Impairment, Link } from '../lab/network.ts'
 import { homeOf } from './client-home.ts'
 import type { SeededRandom } from './seeded-random.ts'
 
@@ -21,24 +22,53 @@ export const fairClimate: Climate = { delayMsMean: 0.5, loss: 0, duplication: 0,
 /** The share of frames that get the extra delay of an overtaking climate. */
 const HELD_BACK_SHARE = 0.1
 
-export interface WeatherCounts {
-  frames: number
-  lost: number
-  duplicated: number
-  severed: number
+/** Links that one fault has impaired. Several may hurt one link at a time. */
+export class Hurt {
+  readonly links: readonly Link[]
+  readonly impairment: Impairment
+  /** How often it has held, delayed or lost a frame, or stopped a connection. */
+  hits = 0
+  readonly #keys: ReadonlySet<string>
+  /** Links that it severed while frames could be lost for good. Nothing can be relied on afterwards on such a connection. */
+  readonly #broken = new Set<string>()
+
+  constructor(links: readonly Link[], impairment: Impairment) {
+    this.links = links
+    this.impairment = impairment
+    this.#keys = new Set(links.map(({ from, to }) => link(from, to)))
+  }
+
+  has(from: string, to: string): boolean {
+    return this.#keys.has(link(from, to))
+  }
+
+  /** Is asked for each frame or dial that is about to pass, and counts those that do not. A cut takes along the clients beside a node. */
+  severs(from: string, to: string): boolean {
+    const isSevered = this.impairment.cut !== undefined && this.has(homeOf(from), homeOf(to))
+    if (isSevered) this.hits += 1
+    return isSevered
+  }
+
+  breakIfLossy(weather: Weather): void {
+    if (this.impairment.cut === undefined) return
+    for (const { from, to } of this.links) if (weather.isLossy(from, to)) this.#broken.add(link(from, to))
+  }
+
+  /** Returns whether a connection in this direction lost frames to the cut, which never happens to a stream that stays open. */
+  hasBroken(from: string, to: string): boolean {
+    return this.#broken.has(link(from, to))
+  }
 }
 
 export class Weather {
-  readonly counts: WeatherCounts = { frames: 0, lost: 0, duplicated: 0, severed: 0 }
+  /** How many frames the climate has lost or repeated. */
+  mishaps = 0
+  /** Whether a fault silences single connections. */
+  holed = false
   readonly #random: SeededRandom
   readonly #isNode: (host: string) => boolean
   #climate: Climate = fairClimate
-  readonly #severed = new Set<string>()
-  /** Links that were severed while frames could be lost for good. Nothing can be relied on afterwards on such a connection. */
-  readonly #broken = new Set<string>()
-  readonly #slow = new Map<string, number>()
-  /** Whether a fault silences single connections. */
-  holed = false
+  #hurts: readonly Hurt[] = []
   /** The first frames of connections, which are never lost: without them there is no stream. */
   readonly #handshakes = new WeakSet<Uint8Array>()
 
@@ -53,18 +83,25 @@ export class Weather {
 
   set climate(climate: Climate) {
     this.#climate = climate
-    for (const severed of this.#severed) this.#breakIfLossy(severed)
+    for (const hurt of this.#hurts) hurt.breakIfLossy(this)
   }
 
-  /** Returns whether a connection in this direction lost frames to a partition, which never happens to a stream that stays open. */
-  isBroken(from: string, to: string): boolean {
-    return this.#broken.has(link(from, to))
+  add(hurt: Hurt): void {
+    this.#hurts = [...this.#hurts, hurt]
+    for (const one of this.#hurts) one.breakIfLossy(this)
+  }
+
+  remove(hurt: Hurt): void {
+    this.#hurts = this.#hurts.filter((one) => one !== hurt)
   }
 
   /** Returns whether frames between the two may be lost, doubled or overtaken, as none of a stream are. */
   isLossy(from: string, to: string): boolean {
     const { loss, duplication, overtakingMs } = this.climate
-    return loss + duplication + overtakingMs > 0 && this.#isNode(from) && this.#isNode(to)
+    const isPoor =
+      loss + duplication + overtakingMs > 0 ||
+      this.#hurts.some((hurt) => hurt.impairment.loss !== undefined && hurt.has(from, to))
+    return isPoor && this.#isNode(from) && this.#isNode(to)
   }
 
   markHandshake(frame: Uint8Array): void {
@@ -73,57 +110,49 @@ export class Weather {
 
   /** Returns after how many ms each delivery of the frame happens. */
   delays(from: string, to: string, frame: Uint8Array): number[] {
-    this.counts.frames += 1
-    if (this.isSevered(from, to)) this.counts.severed += 1
     // Nothing may overtake the frame that opens a stream.
     if (this.#handshakes.has(frame)) return [0]
     if (!this.isLossy(from, to)) return [this.#delay(from, to)]
+    if (this.#isLostToFault(from, to)) return []
     if (this.#random.chance(this.climate.loss)) {
-      this.counts.lost += 1
+      this.mishaps += 1
       return []
     }
     const first = this.#delay(from, to) + this.#holdBack()
     if (!this.#random.chance(this.climate.duplication)) return [first]
-    this.counts.duplicated += 1
+    this.mishaps += 1
     return [first, this.#delay(from, to) + this.#holdBack()]
   }
 
   /** Whether everybody can reach everybody, perhaps with losses. */
   get calm(): boolean {
-    return this.#severed.size === 0 && !this.holed
+    return this.#hurts.every(({ impairment }) => impairment.cut === undefined) && !this.holed
   }
 
   isSevered(from: string, to: string): boolean {
     // The first test is the quick one, as this is called several times for each frame.
-    return this.#severed.size > 0 && this.#severed.has(link(homeOf(from), homeOf(to)))
+    return this.#hurts.length > 0 && this.#hurts.filter((hurt) => hurt.severs(from, to)).length > 0
   }
 
-  sever(from: string, to: string): void {
-    this.#severed.add(link(from, to))
-    this.#breakIfLossy(link(from, to))
-  }
-
-  /** Makes frames between the two take `extraMs` longer. */
-  slow(from: string, to: string, extraMs: number): void {
-    if (extraMs === 0) this.#slow.delete(link(from, to))
-    else this.#slow.set(link(from, to), extraMs)
-  }
-
-  /** Removes all that is severed or slow; the climate stays. */
-  clear(): void {
-    this.#severed.clear()
-    this.#broken.clear()
-    this.#slow.clear()
-  }
-
-  #breakIfLossy(severed: string): void {
-    const [from = '', to = ''] = severed.split('>')
-    if (this.isLossy(from, to)) this.#broken.add(severed)
+  #isLostToFault(from: string, to: string): boolean {
+    for (const hurt of this.#hurts) {
+      const { loss } = hurt.impairment
+      if (loss === undefined || !hurt.has(from, to) || !this.#random.chance(loss)) continue
+      hurt.hits += 1
+      return true
+    }
+    return false
   }
 
   #delay(from: string, to: string): number {
-    const extraMs = this.#slow.size === 0 ? 0 : (this.#slow.get(link(from, to)) ?? 0)
-    return this.#random.exponential(this.climate.delayMsMean) + extraMs
+    let ms = this.#random.exponential(this.climate.delayMsMean)
+    for (const hurt of this.#hurts) {
+      const { delayMs, jitterMs = 0 } = hurt.impairment
+      if (delayMs === undefined || !hurt.has(from, to)) continue
+      hurt.hits += 1
+      ms += this.#random.between(delayMs, delayMs + jitterMs)
+    }
+    return ms
   }
 
   #holdBack(): number {

@@ -2,10 +2,11 @@
 import { VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
 import type { Violation } from '../check/violation.ts'
+import type { Impaired, Impairment, Link } from '../lab/network.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { Trace } from './trace.ts'
-import { Weather } from './weather.ts'
+import { Hurt, Weather } from './weather.ts'
 
 /** A dial into a partition hangs this long. */
 const DIAL_TIMEOUT_MS = 2_000
@@ -47,17 +48,30 @@ export class World {
       // The networks of the processes overwrite frames themselves.
       scribble: false,
     })
-    this.applyWeather()
+    this.hub.setFault(
+      (from, to, frame) => this.weather.delays(from, to, frame),
+      (from, to) => this.weather.isLossy(from, to),
+    )
   }
 
-  /** Makes the hub ask again who can reach whom, so that frames that waited go on. */
-  applyWeather(): void {
-    const { weather } = this
-    this.hub.setFault(
-      (from, to, frame) => weather.delays(from, to, frame),
-      (from, to) => weather.isLossy(from, to),
-    )
-    this.hub.partition((from, to) => weather.isSevered(from, to))
+  /** Hurts the links between nodes until `end`: cuts them, or makes them slow or lossy. */
+  impair(links: readonly Link[], impairment: Impairment): Impaired {
+    const { weather, hub } = this
+    const hurt = new Hurt(links, impairment)
+    // Makes the hub ask again who can reach whom, so that frames that waited go on.
+    const tellHub = (): void => hub.partition((from, to) => weather.isSevered(from, to))
+    weather.add(hurt)
+    tellHub()
+    if (impairment.cut === 'reject') hub.cut((from, to) => hurt.severs(from, to))
+    return {
+      met: () => (hurt.hits > 0 ? `frames and connections met it ${hurt.hits} times` : null),
+      end: () => {
+        // Nothing is sent again on a link that loses frames. So the connection breaks, like TCP after a long silence.
+        hub.cut((from, to) => hurt.hasBroken(from, to))
+        weather.remove(hurt)
+        tellHub()
+      },
+    }
   }
 
   note(process: string, text: string): void {

@@ -1,15 +1,27 @@
 // Lets nemeses strike in rounds. Those of one round strike together, so that their faults meet; behind it the store is whole again.
 import { messageOf, type Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { RealLab } from '../lab/real-lab.ts'
 import type { Machine } from '../lab/machine.ts'
-import type { Fault, RealContext, Nemesis } from '../nemesis/nemesis.ts'
+import { prepareClocks } from '../lab/real-clock.ts'
+import type { RealLab } from '../lab/real-lab.ts'
+import { RealOperator } from '../lab/real-operator.ts'
+import { waitFor } from '../lab/wait-for.ts'
+import type { Effect, Nemesis, RealContext } from '../nemesis/fault.ts'
+import type { Arguments } from '../schedule/argument.ts'
+import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { Store } from '../store/store.ts'
 import { Claims } from './claims.ts'
 import type { FaultRecord } from './result.ts'
 import { Rounds } from './rounds.ts'
 
 const LASTS_MS = [2_000, 6_000] as const
+/**
+ * A fault lasts so much longer than its `for`: a run has time for few, so each should outlast an election. Crashes do not, as a node that is
+ * back at once is a case of its own.
+ */
+const LONGER_MS = 2_000
+/** Some faults meet a packet or a sync by chance only, and the last fault of a run may have been there only for a moment. */
+const PROOF_MS_MAX = 15_000
 /** From the start of a round until a nemesis strikes. */
 const WAITS_MS = [0, 2_000] as const
 /** A nemesis that found no machines for so long, or was refused, leaves the round, and is one of the next. */
@@ -31,13 +43,16 @@ export interface FaultOptions {
 }
 
 interface Struck {
-  readonly fault: Fault
+  readonly effect: Effect
+  readonly given: Arguments
   readonly fromMs: number
 }
 
 export class Faults {
   readonly records: FaultRecord[] = []
   readonly #options: FaultOptions
+  readonly #random: SeededRandom
+  readonly #operator: RealOperator
   readonly #claims: Claims
   readonly #rounds: Rounds
   #open = 0
@@ -45,23 +60,31 @@ export class Faults {
 
   constructor(options: FaultOptions) {
     this.#options = options
-    this.#claims = new Claims(options.lab.machines, options.random)
+    this.#random = new SeededRandom(Math.floor(options.random.next() * CHANCE_MAX), 'faults')
+    this.#operator = new RealOperator(options.store, options.lab.machines)
+    this.#claims = new Claims(options.lab.machines, this.#random)
     this.#rounds = new Rounds(options.nemeses, options.random)
   }
 
   /** Called before the nodes start. */
   prepare(): void {
-    for (const nemesis of this.#options.nemeses) nemesis.prepare?.(this.#context([]))
+    const { lab, nemeses } = this.#options
+    if (nemeses.some(({ abilities }) => abilities?.includes('clocks'))) prepareClocks(lab.machines)
+    for (const nemesis of nemeses) nemesis.prepare?.(this.#context([]))
   }
 
   /** Strikes for so long, and until each nemesis has struck. Resolves once all faults are healed; rejects if one could not be made. */
   async run(lengthMs: number): Promise<void> {
     const endMs = performance.now() + lengthMs
     if (this.#options.nemeses.length === 0) await sleep(lengthMs)
-    while (performance.now() < endMs) await this.#round()
-    // On a slow machine each fault takes long, so that some may have had no turn yet.
-    for (let more = 2 * this.#rounds.missing; more > 0 && this.#rounds.missing > 0; more -= 1)
-      await this.#round()
+    try {
+      while (performance.now() < endMs) await this.#round()
+      // On a slow machine each fault takes long, so that some may have had no turn yet.
+      for (let more = 2 * this.#rounds.missing; more > 0 && this.#rounds.missing > 0; more -= 1)
+        await this.#round()
+    } finally {
+      await this.#operator.close()
+    }
   }
 
   async #round(): Promise<void> {
@@ -70,7 +93,7 @@ export class Faults {
   }
 
   async #strikeOnce(nemesis: Nemesis): Promise<void> {
-    await this.#pause(WAITS_MS)
+    await sleep(this.#random.between(...WAITS_MS))
     const taken: Machine[] = []
     const struck = await this.#strike(nemesis, taken)
     if (struck === null) return
@@ -85,19 +108,22 @@ export class Faults {
   async #strike(nemesis: Nemesis, taken: Machine[]): Promise<Struck | null> {
     const latest = performance.now() + TURN_MS_MAX
     while (performance.now() < latest) {
+      const context = this.#context(taken)
+      const given = nemesis.draw === undefined ? {} : await nemesis.draw(context)
       // The store may feel the fault before `strike` resolves.
       const fromMs = this.#options.now()
-      const fault = await nemesis.strike(this.#context(taken))
-      if (fault !== null) return { fault, fromMs }
+      const effect = given === null ? null : await nemesis.strike(context, given)
+      if (given !== null && effect !== null) return { effect, given, fromMs }
       this.#claims.free(taken.splice(0))
       await sleep(RETRY_MS)
     }
     return null
   }
 
-  async #endure(nemesis: Nemesis, { fault, fromMs }: Struck): Promise<void> {
+  async #endure(nemesis: Nemesis, struck: Struck): Promise<void> {
     const { now, untilServed, progress } = this.#options
-    const { what, machines } = fault
+    const { effect, fromMs } = struck
+    const { what = nemesis.name, machines = [] } = effect
     this.#open += 1
     this.#struck += 1
     progress(`${nemesis.name}: ${what}`)
@@ -105,17 +131,21 @@ export class Faults {
     let problem: string | null = null
     // What clients have seen so far counts, whatever becomes of this fault.
     const noted = (error: unknown): void => void (problem ??= messageOf(error))
-    await this.#pause(nemesis.lastsMs ?? LASTS_MS)
+    await sleep(this.#remainingMs(nemesis, struck))
     try {
-      proof = await fault.proof()
+      proof = await waitFor(() => effect.proof(), nemesis.proofMsMax ?? PROOF_MS_MAX)
     } catch (error) {
       noted(error)
     }
-    await fault.heal().catch(noted)
+    try {
+      await effect.heal()
+    } catch (error) {
+      noted(error)
+    }
     this.#open -= 1
     const toMs = now()
-    const struck = this.#struck
-    const isAlone = (): boolean => this.#open === 0 && this.#struck === struck
+    const strikes = this.#struck
+    const isAlone = (): boolean => this.#open === 0 && this.#struck === strikes
     const servedMs = isAlone() ? await untilServed() : null
     // Another fault that began meanwhile may have made it long.
     const recoveryMs = isAlone() ? servedMs : null
@@ -131,13 +161,14 @@ export class Faults {
   }
 
   #context(taken: Machine[]): RealContext {
-    const { lab, store, random } = this.#options
+    const { lab, store } = this.#options
     return {
       lab,
       store,
-      random,
-      claim: (count) => {
-        const machines = this.#claims.take(count)
+      operator: this.#operator,
+      random: this.#random,
+      claim: (count, preferred) => {
+        const machines = this.#claims.take(count, preferred)
         if (machines !== null) taken.push(...machines)
         return machines
       },
@@ -145,8 +176,10 @@ export class Faults {
     }
   }
 
-  /** Waits for a time between the two. */
-  async #pause([least, most]: readonly [number, number]): Promise<void> {
-    await sleep(least + this.#options.random.next() * (most - least))
+  /** Returns for how long a fault that has just struck goes on. */
+  #remainingMs({ family, lastsMs = LASTS_MS }: Nemesis, { given, fromMs }: Struck): number {
+    const forMs = given['for']
+    if (typeof forMs !== 'number') return this.#random.between(...lastsMs)
+    return Math.max(0, fromMs + forMs + (family === 'crash' ? 0 : LONGER_MS) - this.#options.now())
   }
 }

@@ -1,6 +1,6 @@
 // Draws the nemeses of each round: those that struck least often, so that each has its turn however many there are.
 import type { Random } from '@quorate/runtime'
-import type { Nemesis } from '../nemesis/nemesis.ts'
+import type { Nemesis } from '../nemesis/fault.ts'
 
 /** With more at once no machine is ever free and no copy ever complete, so that faults which need one or the other never strike. */
 export const TOGETHER_MAX = 4

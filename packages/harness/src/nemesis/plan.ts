@@ -1,7 +1,8 @@
 // Operators who change the plan of a cluster under load: they drain nodes, change copies and labels, order moves, pause and go on.
 import type { Operation, PlanChange } from '@quorate/protocol'
-import type { FaultArguments } from '../schedule/fault-shapes.ts'
-import { type DrawContext, type Fault, names, pickRunning } from './fault.ts'
+import { ofNode, operation as anOperation } from '../schedule/argument.ts'
+import { type Effect, type Fault, type VirtualContext, virtualFault } from './fault.ts'
+import { claimOne, names } from './victims.ts'
 
 const ASK_AGAIN_MS = 500
 /** An ordered move leaves a group never fewer copies, so that with one damaged machine a majority stays whole. */
@@ -10,12 +11,15 @@ const ORDERED_MAX = 5
 /** How often an operator removes a node, if one hosts nothing. */
 const REMOVALS = 0.15
 
-/** Asks a node, again and again until something is done or refused for good. */
-export const operate: Fault<FaultArguments['plan']> = {
+export const plan: Fault = virtualFault({
+  name: 'plan',
+  about: 'an operator asks a node for a change of the plan, or to remove an empty node',
+  isOnRequest: true,
+  arguments: { ...ofNode, operation: anOperation },
   draw: (context) => {
     const { random } = context
-    const [node] = pickRunning(context, 1)
-    if (node === undefined) return null
+    const node = claimOne(context)
+    if (node === null) return null
     const empty = emptyNodes(context)
     const operation: Operation =
       empty.length > 0 && random.chance(REMOVALS)
@@ -23,27 +27,34 @@ export const operate: Fault<FaultArguments['plan']> = {
         : { do: 'change', change: random.pick(weighted)(context) }
     return { node, operation, for: random.wholeBetween(500, 4_000) }
   },
-  inject: ({ world, cluster }, { node, operation }) => {
-    if (!isSafe(operation)) return null
-    let isDone = false
-    let isOver = false
-    const ask = (): void => {
-      if (isOver) return
-      cluster.machine(node).operate(operation, (answer) => {
-        isDone ||= answer.ok
-        if (!answer.ok) world.note('world', `operator at ${node}: ${answer.code} ${answer.message}`)
-        isOver ||= answer.ok || !passing.has(answer.code)
-      })
-      world.process.schedule(ASK_AGAIN_MS, 'ask', ask)
-    }
-    ask()
-    return {
-      heal: () => {
-        isOver = true
-      },
-      bit: () => isDone,
-    }
-  },
+  strike: (context, { node, operation }) => keepAsking(context, node, operation),
+})
+
+/** Asks the node again and again, until the operation is done or refused for good. */
+export function keepAsking(
+  { world, cluster }: VirtualContext,
+  node: string,
+  operation: Operation,
+): Effect | null {
+  if (!isSafe(operation)) return null
+  let isDone = false
+  let isOver = false
+  const ask = (): void => {
+    if (isOver) return
+    cluster.machine(node).operate(operation, (answer) => {
+      isDone ||= answer.ok
+      if (!answer.ok) world.note('world', `operator at ${node}: ${answer.code} ${answer.message}`)
+      isOver ||= answer.ok || !passing.has(answer.code)
+    })
+    world.process.schedule(ASK_AGAIN_MS, 'ask', ask)
+  }
+  ask()
+  return {
+    proof: () => (isDone ? 'the operation is done' : null),
+    heal: () => {
+      isOver = true
+    },
+  }
 }
 
 /** Refusals after which the same may be done a moment later. */
@@ -57,12 +68,12 @@ function isSafe(operation: Operation): boolean {
 }
 
 /** Returns nodes that host no shard. */
-const emptyNodes = ({ cluster }: DrawContext): string[] =>
+const emptyNodes = ({ cluster }: VirtualContext): string[] =>
   cluster.statuses().flatMap(({ id, shards }) => (shards.some(({ group }) => group !== 0) ? [] : [id]))
 
-type Draw = (context: DrawContext) => PlanChange
+type Draw = (context: VirtualContext) => PlanChange
 
-const someNodes = (context: DrawContext): string[] =>
+const someNodes = (context: VirtualContext): string[] =>
   context.random.shuffle(names(context)).slice(0, context.random.chance(0.7) ? 1 : 2)
 
 const drain: Draw = (context) => ({ drain: someNodes(context) })

@@ -1,22 +1,26 @@
 // Kills a leader at a chosen step of a move of slots: most steps last for milliseconds, and chance alone would hardly find them.
-import type { FaultArguments } from '../schedule/fault-shapes.ts'
-import { moveRoles, type MoveStep, moveSteps } from '../schedule/move-steps.ts'
-import type { Fault } from './fault.ts'
-import { movesUnderWay } from './moves-under-way.ts'
+import { flag, milliseconds, oneOf } from '../schedule/argument.ts'
+import { moveRoles, type MoveStep, moveSteps, movesUnderWay } from '../simulation/moves-under-way.ts'
+import { type Fault, virtualFault } from './fault.ts'
 
 /** Slots stand still for longer than that. */
 const LOOK_MS = 4
 /** Steps of a move that is given up. Few are, unless an operator wants it. */
 const givenUp: ReadonlySet<MoveStep> = new Set(['dropped', 'thawed'])
 
-export const crashAtStep: Fault<FaultArguments['crash-at-step']> = {
+export const crashAtStep: Fault = virtualFault({
+  name: 'crash-at-step',
+  about: 'the leader that has this role for a move of slots dies as soon as one is at this step',
+  family: 'crash',
+  isOnRequest: true,
+  arguments: { step: oneOf(moveSteps), role: oneOf(moveRoles), power: flag, for: milliseconds },
   draw: ({ random }) => ({
     step: random.pick(moveSteps),
     role: random.pick(moveRoles),
     power: random.chance(0.5),
     for: random.wholeBetween(1_000, 5_000),
   }),
-  inject: ({ world, cluster }, { step, role, power }) => {
+  strike: ({ world, cluster }, { step, role, power }) => {
     let victim: string | undefined
     let isOver = false
     let isWanted = !givenUp.has(step)
@@ -30,15 +34,15 @@ export const crashAtStep: Fault<FaultArguments['crash-at-step']> = {
         cluster.machine(begun.leaders.meta).operate({ do: 'change', change: { moves: [] } }, () => {})
       }
       if (victim === undefined) world.process.schedule(LOOK_MS, 'look', look)
-      else cluster.crashNode(victim, { powerLoss: power })
+      else cluster.machine(victim).crash(power)
     }
     look()
     return {
+      proof: () => (victim === undefined ? null : `${victim} has died`),
       heal: () => {
         isOver = true
         if (victim !== undefined) cluster.restartNode(victim)
       },
-      bit: () => victim !== undefined,
     }
   },
-}
+})

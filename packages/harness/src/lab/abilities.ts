@@ -1,0 +1,56 @@
+// What a fault may need of a lab, and why a lab may not have it.
+import { fakeTime, findLibrary } from '../process/preload-library.ts'
+import { type Disk, imageObstacle } from './disk.ts'
+import { isInside, networkPackages } from './enter-namespaces.ts'
+import type { Network } from './network.ts'
+
+/** Every lab can kill and pause nodes, wipe their disks and flip bits on them. */
+export type Ability =
+  | 'simulation'
+  | 'kernel'
+  | 'links'
+  | 'slow-links'
+  | 'lossy-links'
+  | 'client-links'
+  | 'own-disks'
+  | 'syncs'
+  | 'clocks'
+
+interface Conditions {
+  /** Why the virtual lab lacks the ability; missing if it has it. */
+  readonly virtual?: string
+  /** Returns why a real lab of these parts lacks it; null if it has it. */
+  real(network: Network, disks: readonly Disk[]): string | null
+  /** Returns the Debian packages that the real lab needs for it, with a program or file of each. */
+  packages?(): Readonly<Record<string, string>>
+}
+
+export const abilities: Readonly<Record<Ability, Conditions>> = {
+  simulation: { real: () => 'it reaches into nodes, disks or frames as only the simulator can' },
+  kernel: { virtual: 'it needs real processes and their TCP connections', real: () => null },
+  links: { real: (network) => network.obstacle({ cut: 'drop' }), packages: () => networkPackages() },
+  'slow-links': {
+    real: (network) => network.obstacle({ delayMs: 1 }),
+    packages: () => networkPackages(true),
+  },
+  'lossy-links': { real: (network) => network.obstacle({ loss: 1 }), packages: () => networkPackages() },
+  'client-links': {
+    virtual: 'a simulated client is cut off only together with the node beside it',
+    real: ({ hasClients }) => (hasClients ? null : 'links of clients can be hurt only by root on Linux'),
+    packages: () => networkPackages(),
+  },
+  /** A file system for each machine, which can lose power and fill up. Without the need, real machines get folders, which are faster. */
+  'own-disks': { real: (_, disks) => imageObstacle(disks) },
+  syncs: {
+    real: () =>
+      process.platform === 'linux' && process.getuid?.() === 0 ? null : 'strace needs root on Linux',
+    packages: () => ({ strace: 'strace' }),
+  },
+  clocks: {
+    // libfaketime leaves shared memory behind when a process is killed.
+    real: () => (isInside ? null : 'it needs root on Linux, and namespaces'),
+    packages: () => ({ libfaketime: findLibrary(fakeTime, false) ?? fakeTime.places[0] ?? '' }),
+  },
+}
+
+export const virtualLabLacks = (ability: Ability): string | null => abilities[ability].virtual ?? null

@@ -1,0 +1,59 @@
+// The wall clock of a real machine, which libfaketime makes wrong. Its monotonic clock stays right: no kernel lets that one jump.
+import { spawnSync } from 'node:child_process'
+import { writeFileSync } from 'node:fs'
+import { fakeTime, findLibrary } from '../process/preload-library.ts'
+import type { ClockSkew } from './lab.ts'
+import type { Machine } from './machine.ts'
+import type { Impaired } from './network.ts'
+
+const RIGHT: ClockSkew = { rate: 1, wallOffsetMs: 0 }
+/** HTTP tells the time in whole seconds. */
+const WRONG_S_MIN = 2
+const ANSWER_MS_MAX = 2_000
+
+/** Lets `skewClock` reach the nodes of these machines. To be called before they start. */
+export function prepareClocks(machines: readonly Machine[]): void {
+  const { status, stderr } = spawnSync('mount', ['-t', 'tmpfs', 'none', '/dev/shm'], { encoding: 'utf8' })
+  if (status !== 0) throw new Error(`no memory for libfaketime: ${stderr}`)
+  const library = findLibrary(fakeTime, false)
+  if (library === null) throw new Error('libfaketime is not installed')
+  for (const machine of machines) {
+    setClock(machine, RIGHT)
+    machine.environment.set('LD_PRELOAD', library)
+    machine.environment.set('FAKETIME_TIMESTAMP_FILE', fileOf(machine))
+    // Seconds until the file is read again.
+    machine.environment.set('FAKETIME_CACHE_DURATION', '1')
+    machine.environment.set('FAKETIME_DONT_FAKE_MONOTONIC', '1')
+  }
+}
+
+/** The skew is met once the node itself tells a wrong time on this port. */
+export function skewClock(machine: Machine, port: string, skew: ClockSkew): Impaired {
+  setClock(machine, skew)
+  return {
+    met: async () => {
+      const aheadS = await secondsAhead(machine.address(port).listen)
+      if (aheadS === null || Math.abs(aheadS) < WRONG_S_MIN) return null
+      return `the node told a time ${Math.abs(aheadS)} s ${aheadS > 0 ? 'ahead' : 'behind'}`
+    },
+    end: () => setClock(machine, RIGHT),
+  }
+}
+
+const fileOf = ({ logFile }: Machine): string => `${logFile}.clock`
+
+function setClock(machine: Machine, { rate, wallOffsetMs }: ClockSkew): void {
+  // An offset always comes with a rate: without one, libfaketime keeps the last.
+  writeFileSync(fileOf(machine), `${wallOffsetMs < 0 ? '' : '+'}${wallOffsetMs / 1_000}s x${rate}\n`)
+}
+
+/** Returns how far ahead the time is which the node itself gives in the answer to an HTTP request, whatever else that says; null without one. */
+async function secondsAhead(address: string): Promise<number | null> {
+  const signal = AbortSignal.timeout(ANSWER_MS_MAX)
+  const response = await fetch(`http://${address}/`, { signal }).catch(() => null)
+  if (response === null) return null
+  await response.body?.cancel()
+  const shown = response.headers.get('date')
+  if (shown === null) throw new Error(`${address} does not tell the time`)
+  return Math.round((Date.parse(shown) - Date.now()) / 1_000)
+}

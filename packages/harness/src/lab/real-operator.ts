@@ -1,0 +1,68 @@
+// The operator of a real cluster: a client of its own, which connects when it is first needed.
+import type { Cache } from '@quorate/client'
+import { type ClusterView, type PlanChange, QuorateError } from '@quorate/protocol'
+import type { Store } from '../store/store.ts'
+import { isQuorate } from '../workload/cache-of.ts'
+import type { Operator } from './lab.ts'
+import type { Machine } from './machine.ts'
+
+export class RealOperator implements Operator {
+  readonly #store: Store
+  readonly #machines: readonly Machine[]
+  #connected: Promise<Cache | null> | null = null
+
+  constructor(store: Store, machines: readonly Machine[]) {
+    this.#store = store
+    this.#machines = machines
+  }
+
+  async leaders(): Promise<string[]> {
+    const leading = await this.#store.leaders?.(this.#machines).catch(() => [])
+    return (leading ?? []).map(({ machine }) => machine)
+  }
+
+  async slotOwners(): Promise<number[]> {
+    const cache = await this.cache()
+    // A client that asks for nothing hears nothing either, once all its nodes were killed.
+    await cache?.health()
+    return [...(cache?.shardMap().slots ?? [])]
+  }
+
+  async view(): Promise<ClusterView | null> {
+    const cache = await this.cache()
+    return cache === null ? null : cache.admin.view().catch(unlessRefused)
+  }
+
+  async change(change: PlanChange): Promise<'done' | 'not-done' | 'unknown'> {
+    const cache = await this.cache()
+    if (cache === null) return 'not-done'
+    try {
+      await cache.admin.apply(change)
+      return 'done'
+    } catch (error) {
+      if (!(error instanceof QuorateError)) throw error
+      return error.outcome === 'not-done' ? 'not-done' : 'unknown'
+    }
+  }
+
+  /** Resolves with the operator's client; null while there is nobody to connect to. */
+  async cache(): Promise<Cache | null> {
+    this.#connected ??= this.#store
+      .connect(this.#machines)
+      .then((client) => (isQuorate(client) ? client.cache : null), unlessRefused)
+    const cache = await this.#connected
+    if (cache === null) this.#connected = null
+    return cache
+  }
+
+  async close(): Promise<void> {
+    await (await this.#connected)?.close()
+    this.#connected = null
+  }
+}
+
+/** What the cluster cannot do under faults it may do a moment later. */
+export function unlessRefused(error: unknown): null {
+  if (error instanceof QuorateError) return null
+  throw error
+}

@@ -1,0 +1,21 @@
+// A client dies with its operation under way, and another one takes its place.
+import { milliseconds, processName } from '../schedule/argument.ts'
+import { type Fault, virtualFault } from './fault.ts'
+
+export const clientCrash: Fault = virtualFault({
+  name: 'client-crash',
+  about: 'a client dies, so that the outcome of its operation is unknown',
+  arguments: { client: processName, for: milliseconds },
+  draw: ({ clients, random }) => {
+    const client = clients.pickVictim(random)
+    return client === null ? null : { client, for: random.wholeBetween(50, 1_000) }
+  },
+  strike: ({ clients }, { client }) => {
+    const crashed = clients.crash(client)
+    if (crashed === null) return null
+    return {
+      proof: () => (crashed.hadWork ? 'an operation was under way' : null),
+      heal: () => clients.startOne(),
+    }
+  },
+})

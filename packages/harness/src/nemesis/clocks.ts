@@ -1,0 +1,55 @@
+// Clocks that jump, or run too fast or too slowly.
+import { asRate, offset, ofNode, rate } from '../schedule/argument.ts'
+import { type Effect, effectOf, type Fault, fault, type FaultContext } from './fault.ts'
+import { busiestLeader, claimOne } from './victims.ts'
+
+const HOUR_MS = 3_600_000
+/** A real node tells its time in whole seconds, so that only a coarse error can be proved. */
+const COARSE = [
+  ...[HOUR_MS, -HOUR_MS, 10_000, -10_000].map((wall) => ({ rate: 1, wall })),
+  { rate: 3, wall: 0 },
+  { rate: 0.2, wall: 0 },
+]
+/** Other faults may keep the node from telling its time for a while. */
+const SHOWN_MS_MAX = 60_000
+
+export const clock: Fault = fault({
+  name: 'clock',
+  about: 'the clock of a node jumps, or runs too fast or too slowly',
+  abilities: ['clocks'],
+  family: 'clock',
+  proofMsMax: SHOWN_MS_MAX,
+  arguments: { ...ofNode, rate, wall: offset },
+  draw: (context) => {
+    const { lab, random } = context
+    const node = claimOne(context)
+    if (node === null) return null
+    if (lab.kind === 'real') return { node, ...random.pick(COARSE), for: random.wholeBetween(2_000, 6_000) }
+    const wall = random.chance(0.3) ? HOUR_MS : random.wholeBetween(-5_000, 5_000)
+    return { node, rate: asRate(random.between(0.5, 2)), wall, for: random.wholeBetween(500, 5_000) }
+  },
+  strike: (context, given) => skew(context, given.node, given.rate, given.wall),
+})
+
+export const leaderClock: Fault = fault({
+  name: 'leader-clock',
+  nemesis: 'clock',
+  about: 'the wall clock of the busiest leader is an hour ahead, rarely behind, for a short time',
+  abilities: ['clocks'],
+  family: 'clock',
+  proofMsMax: SHOWN_MS_MAX,
+  arguments: { ...ofNode, wall: offset },
+  draw: async (context) => {
+    const { random } = context
+    const node = await busiestLeader(context)
+    if (node === null || claimOne(context, node) !== node) return null
+    return { node, wall: random.chance(0.8) ? HOUR_MS : -HOUR_MS, for: random.wholeBetween(500, 1_500) }
+  },
+  strike: (context, { node, wall }) => skew(context, node, 1, wall),
+})
+
+function skew({ lab }: FaultContext, node: string, speed: number, wallOffsetMs: number): Effect | null {
+  const jump = `is ${Math.abs(wallOffsetMs) / 1_000} s ${wallOffsetMs < 0 ? 'behind' : 'ahead'}`
+  const what = `the clock of ${node} ${speed === 1 ? jump : `runs at ${speed} times its speed`}`
+  return effectOf(what, [node], lab.skewClock(node, { rate: speed, wallOffsetMs }))
+}

@@ -1,0 +1,137 @@
+// Faults that end processes: kills and losses of power, also at any boundary of the disk, and one after the other.
+import type { BoundaryHook } from '@quorate/runtime'
+import { flag, listOf, milliseconds, ofNode, ofNodes, whole } from '../schedule/argument.ts'
+import { effectOf, type Fault, fault, type FaultContext, virtualFault } from './fault.ts'
+import { claimAll, claimMinority, claimOne } from './victims.ts'
+
+/** A crash at a boundary happens at one of so many next boundaries. */
+const BOUNDARIES_MAX = 40
+/** From a start until the power is lost. A real process needs some of it before it reads anything. */
+const RECOVERING_MS_MAX = { virtual: 400, real: 1_500 }
+
+/** The page cache survives a kill, so that it does not test durability. */
+export const crash: Fault = killing({
+  name: 'crash',
+  about: 'kill -9 of a node, which starts again',
+  sparesMajority: true,
+  victims: ({ claim }) => claim(1)?.map(({ name }) => name) ?? null,
+  power: false,
+})
+
+/** Whatever was acknowledged has to be in the directories. */
+export const crashAll: Fault = killing({
+  name: 'crash-all',
+  nemesis: 'outage',
+  about: 'kill -9 of all nodes at once',
+  victims: claimAll,
+  power: false,
+})
+
+export const powerLoss: Fault = killing({
+  name: 'power-loss',
+  about: 'a minority of the machines loses power, and what was not synced',
+  victims: claimMinority,
+  power: true,
+})
+
+export const powerLossAll: Fault = killing({
+  name: 'power-loss-all',
+  nemesis: 'power-loss',
+  about: 'all machines lose power at once',
+  // A majority that keeps its data hides what the others lost.
+  isEverySecond: true,
+  victims: claimAll,
+  power: true,
+})
+
+interface Killing extends Pick<Fault, 'name' | 'nemesis' | 'about' | 'sparesMajority' | 'isEverySecond'> {
+  readonly victims: (context: FaultContext) => string[] | null
+  readonly power: boolean
+}
+
+function killing({ victims, power, ...described }: Killing): Fault {
+  return fault({
+    ...described,
+    abilities: power ? ['own-disks'] : [],
+    family: 'crash',
+    // `back`: when each of the nodes is started again, in ms behind the end of the fault. Those that come first may elect without the rest.
+    arguments: { ...ofNodes, back: listOf(milliseconds) },
+    draw: (context) => {
+      const { random } = context
+      const nodes = victims(context)
+      if (nodes === null) return null
+      const forMs = random.wholeBetween(50, 3_000)
+      return { nodes, for: forMs, back: nodes.map(() => random.wholeBetween(0, 300)) }
+    },
+    strike: async ({ lab }, { nodes, back }) => {
+      const killed = await Promise.all(nodes.map((node) => lab.kill(node, { power })))
+      const effect = effectOf(`${power ? 'power loss' : 'kill -9'} of ${nodes.join(', ')}`, nodes, ...killed)
+      const comeBack = async (node: string, at: number): Promise<void> => {
+        await lab.sleep(back[at] ?? 0)
+        lab.start(node)
+      }
+      return effect && { ...effect, heal: async () => void (await Promise.all(nodes.map(comeBack))) }
+    },
+  })
+}
+
+/** The page cache survives the crash, so recovery reads data that is nowhere else. The node must sync it before it relies on it. */
+export const crashThenPowerLoss: Fault = fault({
+  name: 'crash-then-power-loss',
+  nemesis: 'power-loss',
+  about: 'nodes are killed, start again at `back`, and lose power at `dark`',
+  abilities: ['own-disks'],
+  family: 'crash',
+  arguments: { ...ofNodes, back: milliseconds, dark: milliseconds },
+  draw: (context) => {
+    const { lab, random } = context
+    const nodes = random.chance(0.5) ? claimAll(context) : claimMinority(context)
+    if (nodes === null) return null
+    const back = random.wholeBetween(20, 500)
+    const dark = back + random.wholeBetween(0, RECOVERING_MS_MAX[lab.kind])
+    return { nodes, back, dark, for: dark + random.wholeBetween(50, 1_000) }
+  },
+  strike: async ({ lab }, { nodes, back, dark }) => {
+    await Promise.all(nodes.map((node) => lab.kill(node)))
+    await lab.sleep(back)
+    for (const node of nodes) lab.start(node)
+    await lab.sleep(Math.max(0, dark - back))
+    const killed = await Promise.all(nodes.map((node) => lab.kill(node, { power: true })))
+    return effectOf(`power loss of ${nodes.join(', ')}, right after a crash`, nodes, ...killed)
+  },
+})
+
+export const crashAtBoundary: Fault = virtualFault({
+  name: 'crash-at-boundary',
+  about: 'a node dies in the middle of its turn, just before its nth next write, sync or rename takes effect',
+  family: 'crash',
+  arguments: { ...ofNode, nth: whole, power: flag },
+  draw: (context) => {
+    const { random } = context
+    const node = claimOne(context)
+    if (node === null) return null
+    const power = random.chance(0.5)
+    return { node, power, nth: 1 + random.below(BOUNDARIES_MAX), for: random.wholeBetween(200, 3_000) }
+  },
+  strike: ({ lab, world, cluster }, { node, nth, power }) => {
+    const machine = cluster.machine(node)
+    const { process } = machine
+    if (!machine.running) return null
+    let left = nth
+    const hook: BoundaryHook = (operation, path) => {
+      left -= 1
+      if (left > 0) return
+      machine.hooks.delete(hook)
+      world.note(node, `dies at ${operation} ${path}`)
+      machine.crash(power)
+    }
+    machine.hooks.add(hook)
+    return {
+      proof: () => (process.alive ? null : `${node} has died`),
+      heal: () => {
+        machine.hooks.delete(hook)
+        lab.start(node)
+      },
+    }
+  },
+})

@@ -1,0 +1,167 @@
+// Faults of a data directory while its node is down: bits flip, it is emptied, or it is put back as it was some time ago.
+import { flag, milliseconds, ofNode, whole } from '../schedule/argument.ts'
+import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
+import type { SimulatedMachine } from '../simulation/simulated-machine.ts'
+import {
+  type Effect,
+  effectOf,
+  type Fault,
+  fault,
+  type FaultContext,
+  type VirtualContext,
+  virtualFault,
+} from './fault.ts'
+import { claimOne } from './victims.ts'
+
+const FLIPS_MAX = 3
+/** A start takes long on a busy machine. */
+const FOUND_MS_MAX = 60_000
+/** Within this time a peer that knows better must make an old copy halt. It is enough for several redials, greetings and heartbeats. */
+const REFUSAL_BUDGET_MS = 4_000
+const SETTLE_POLL_MS = 50
+/** Lives of the node between the copy and its return. */
+const LIVES_MAX = 2
+
+/** The damage must be found, by a refused start or a condemned replica, and is never served. */
+export const bitRot: Fault = fault({
+  name: 'bit-rot',
+  about: 'bits flip in the files of a node, which has to find them',
+  family: 'crash',
+  destroysData: true,
+  proofMsMax: FOUND_MS_MAX,
+  // `chance` is the seed for the places where bits flip. The node starts again at `back`.
+  arguments: { ...ofNode, power: flag, store: flag, flips: whole, chance: whole, back: milliseconds },
+  draw: (context) => {
+    const { lab, random } = context
+    const { damaged } = lab.disks
+    const node = claimOne(context, damaged)
+    if (node === null || (damaged !== null && node !== damaged)) return null
+    const power = drawPower(context)
+    const flips = 1 + random.below(FLIPS_MAX)
+    const store = random.chance(0.5)
+    const back = random.wholeBetween(50, 1_000)
+    const chance = random.below(CHANCE_MAX)
+    return { node, power, store, flips, chance, back, for: back + random.wholeBetween(1_000, 4_000) }
+  },
+  strike: async ({ lab }, { node, power, store, flips, chance, back }) => {
+    if (!lab.disks.bearsLossOf(node)) return null
+    await lab.kill(node, { power })
+    const rotten = lab.disks.flipBits(node, { store, flips, random: new SeededRandom(chance, 'flips') })
+    await lab.sleep(back)
+    lab.start(node)
+    return effectOf(`bits flip in the files of ${node}`, [node], rotten)
+  },
+})
+
+/** The node comes back under the same flags as a blank node, which is not the former member. */
+export const wipe: Fault = fault({
+  name: 'wipe',
+  about: 'the data of a node is deleted, and it starts empty at `back`',
+  family: 'crash',
+  destroysData: true,
+  arguments: { ...ofNode, power: flag, back: milliseconds },
+  draw: (context) => {
+    const { lab, random } = context
+    const node = lab.disks.damaged === null ? claimOne(context) : null
+    if (node === null) return null
+    const power = drawPower(context)
+    const back = random.wholeBetween(50, 2_000)
+    return { node, power, back, for: back + random.wholeBetween(500, 3_000) }
+  },
+  strike: async ({ lab }, { node, power, back }) => {
+    if (lab.disks.damaged !== null || !lab.disks.bearsLossOf(node)) return null
+    await lab.kill(node, { power })
+    const gone = lab.disks.wipe(node)
+    await lab.sleep(back)
+    lab.start(node)
+    return {
+      what: `the data of ${node} is deleted`,
+      machines: [node],
+      proof: () => gone,
+      heal: () => lab.start(node),
+    }
+  },
+})
+
+/** Draws whether the node goes down by a loss of power, if its disk can have one. */
+const drawPower = ({ lab, random }: FaultContext): boolean =>
+  random.chance(0.5) && lab.lacks('own-disks') === null
+
+/**
+ * The node does not know what it acknowledged after the copy was made, so it must halt before anybody believes it. Peers recognise the copy
+ * by what they remember of the node: they all run and have met its newest life, as the product asks for.
+ */
+export const oldCopy: Fault = virtualFault({
+  name: 'old-copy',
+  about: 'the directory of a node is copied, and some lives later the node starts from the copy',
+  family: 'crash',
+  // `chance` is the seed for how long each life lasts.
+  arguments: { ...ofNode, lives: whole, chance: whole },
+  draw: (context) => {
+    const { lab, random } = context
+    const node = lab.disks.damaged === null ? claimOne(context) : null
+    if (node === null) return null
+    const lives = 1 + random.below(LIVES_MAX)
+    return { node, lives, chance: random.below(CHANCE_MAX), for: random.wholeBetween(8_000, 12_000) }
+  },
+  strike: (context, { node, lives, chance }) => {
+    const { lab, cluster } = context
+    if (lab.disks.damaged !== null || !lab.disks.bearsLossOf(node)) return null
+    return liveOn(context, cluster.machine(node), lives, new SeededRandom(chance, 'lives'))
+  },
+})
+
+function liveOn(
+  context: VirtualContext,
+  machine: SimulatedMachine,
+  lives: number,
+  random: SeededRandom,
+): Effect {
+  const { world, cluster } = context
+  const { name } = machine
+  machine.crash(random.chance(0.5))
+  machine.damaged = true
+  const copy = machine.copyDirectory()
+  let left = lives
+  let healed = false
+  let putBack = false
+  const live = (): void => {
+    left -= 1
+    cluster.restartNode(name)
+    world.process.schedule(random.between(500, 1_500), 'crash', last)
+  }
+  const last = (): void => {
+    if (healed || !machine.running) return
+    // Waits until every peer has met the newest life. A peer that restarted may have forgotten it, and then nobody could
+    // recognise the copy.
+    if (!world.weather.calm || !cluster.machines.every((other) => other === machine || other.hears(name)))
+      return void world.process.schedule(SETTLE_POLL_MS, 'crash', last)
+    machine.crash(random.chance(0.5))
+    if (left > 0) return void world.process.schedule(random.between(20, 200), 'restart', live)
+    machine.restoreDirectory(copy)
+    putBack = true
+    world.note(name, 'starts from an old copy of its directory')
+    cluster.restartNode(name)
+    expectRefusal(context, machine, 0)
+  }
+  world.process.schedule(random.between(20, 200), 'restart', live)
+  return {
+    proof: () => (putBack && machine.refused ? 'the node has halted' : null),
+    heal: () => {
+      healed = true
+      cluster.restartNode(name)
+    },
+  }
+}
+
+/** Fails the run if the node goes on. Counts only the time in which it ran and could reach everybody. */
+function expectRefusal(context: VirtualContext, machine: SimulatedMachine, seenMs: number): void {
+  const { world, cluster } = context
+  world.process.schedule(SETTLE_POLL_MS, 'must-refuse', () => {
+    if (machine.refused) return
+    if (seenMs > REFUSAL_BUDGET_MS)
+      return world.fail(`${machine.name} runs from an old copy of its directory`)
+    const reachable = world.weather.calm && cluster.machines.every((other) => other.status() !== null)
+    expectRefusal(context, machine, reachable ? seenMs + SETTLE_POLL_MS : 0)
+  })
+}

@@ -1,0 +1,107 @@
+// Disks that are slow, fail or are full under a node that runs.
+import type { Lab } from '../lab/lab.ts'
+import { flag, milliseconds, ofNode, ofNodes, oneOf, whole } from '../schedule/argument.ts'
+import { effectOf, type Fault, fault } from './fault.ts'
+import { claimAll, claimMinority, claimOne } from './victims.ts'
+
+/** The slowest sync. A real run has too few faults to spend one on a disk that is hardly slower than usual. */
+const SYNC_MS = { virtual: [10, 3_000], real: [500, 500] } as const
+const OPERATIONS = ['write', 'sync', 'syncDirectory'] as const
+/** A failing disk fails at one of this many next operations. */
+const OPERATIONS_MAX = 40
+/** Free bytes on a full disk: none, or room for a few more batches. */
+const FREE_BYTES_MAX = 262_144
+
+export const diskSlow: Fault = fault({
+  name: 'disk-slow',
+  nemesis: 'slow-sync',
+  about: 'each sync of a node takes long',
+  abilities: ['syncs'],
+  arguments: { ...ofNode, 'up-to': milliseconds },
+  draw: (context) => {
+    const { lab, random } = context
+    const node = claimOne(context)
+    if (node === null) return null
+    const [leastMs, mostMs] = SYNC_MS[lab.kind]
+    return { node, 'up-to': random.wholeOfAnyScale(leastMs, mostMs), for: random.wholeBetween(500, 6_000) }
+  },
+  strike: async ({ lab }, { node, 'up-to': msMax }) =>
+    effectOf(`syncs of ${node} take ${msMax} ms`, [node], await lab.disks.slow(node, msMax)),
+})
+
+export const diskError: Fault = fault({
+  name: 'disk-error',
+  nemesis: 'failing-sync',
+  about: 'the disk of a node fails with EIO, after which the node must not go on',
+  abilities: ['syncs'],
+  arguments: { ...ofNode, operation: oneOf(OPERATIONS), store: flag, nth: whole },
+  draw: (context) => {
+    const { random } = context
+    const node = claimOne(context)
+    if (node === null) return null
+    const operation = random.pick(OPERATIONS)
+    const store = random.chance(0.3)
+    const nth = 1 + random.below(OPERATIONS_MAX)
+    return { node, operation, store, nth, for: random.wholeBetween(2_000, 5_000) }
+  },
+  strike: async ({ lab }, { node, ...failure }) =>
+    effectOf(`the disk of ${node} fails`, [node], await lab.disks.fail(node, failure)),
+})
+
+/** The node refuses writes or hands its groups over, and halts if it needs room all the same. */
+export const diskFull: Fault = fault({
+  name: 'disk-full',
+  nemesis: 'full-disk',
+  about: 'the disk of a node has no room any more, or nearly none',
+  abilities: ['own-disks'],
+  arguments: { ...ofNode, free: whole },
+  draw: (context) => {
+    const { random } = context
+    const node = claimOne(context)
+    if (node === null) return null
+    const free = random.chance(0.3) ? 0 : random.below(FREE_BYTES_MAX)
+    return { node, free, for: random.wholeBetween(2_000, 6_000) }
+  },
+  strike: async ({ lab }, { node, free }) =>
+    effectOf(`no space on ${node}`, [node], await lab.disks.fill(node, free)),
+})
+
+export const disksFull: Fault = fault({
+  name: 'disks-full',
+  nemesis: 'full-disk',
+  about: 'a minority of the disks or all have no room, and their nodes may start again on them',
+  abilities: ['own-disks'],
+  isEverySecond: true,
+  // If all peers of an old copy start again, none remembers the node's newest life, and `old-copy` would fail a run for no reason.
+  isOnRequest: true,
+  arguments: { ...ofNodes, restart: flag },
+  draw: (context) => {
+    const { random } = context
+    const nodes = (random.chance(1 / 3) ? claimAll(context) : null) ?? claimMinority(context)
+    return nodes === null
+      ? null
+      : { nodes, restart: random.chance(1 / 3), for: random.wholeBetween(1_000, 6_000) }
+  },
+  strike: async ({ lab }, { nodes, restart }) => {
+    const filled = await Promise.all(nodes.map((node) => lab.disks.fill(node, 0)))
+    const what = `no space on ${nodes.join(', ')}${restart ? ', where the node starts again' : ''}`
+    const effect = effectOf(what, nodes, ...filled)
+    if (effect === null || !restart) return effect
+    await restartAll(lab, nodes)
+    return {
+      ...effect,
+      heal: async () => {
+        await effect.heal()
+        // A node may be about to end, as its start found no space.
+        await restartAll(lab, nodes)
+      },
+    }
+  },
+})
+
+/** Some of the nodes may have ended already, as one of their writes has failed. */
+async function restartAll(lab: Lab, nodes: readonly string[]): Promise<void> {
+  const running = lab.machines.filter((machine) => machine.running && nodes.includes(machine.name))
+  await Promise.all(running.map(({ name }) => lab.kill(name)))
+  for (const node of nodes) lab.start(node)
+}

@@ -1,0 +1,78 @@
+// The table of all faults. Schedules, the seeds of the simulator and `--nemesis` know a fault by its line here.
+import { virtualLabLacks } from '../lab/abilities.ts'
+import { away } from './away.ts'
+import { clientCrash } from './client-crash.ts'
+import { clock, leaderClock } from './clocks.ts'
+import { crashAtStep } from './crash-at-step.ts'
+import { crash, crashAll, crashAtBoundary, crashThenPowerLoss, powerLoss, powerLossAll } from './crashes.ts'
+import { bitRot, oldCopy, wipe } from './directories.ts'
+import { diskError, diskFull, disksFull, diskSlow } from './disks.ts'
+import { type Fault, obstacleOf } from './fault.ts'
+import { bandwidth, blackHole, cut, delay, loss, resets, slowLink, storm } from './links.ts'
+import { drain, members, transfer } from './members.ts'
+import * as partitions from './partitions.ts'
+import { pause } from './pause.ts'
+import { plan } from './plan.ts'
+import { relocate } from './relocate.ts'
+import { slots, slotsAndBack } from './slots.ts'
+
+/** A seed draws its faults in this order: a new one that is not `isOnRequest` changes what each seed means. */
+export const faults: readonly Fault[] = [
+  crash,
+  crashAll,
+  crashAtBoundary,
+  powerLoss,
+  powerLossAll,
+  crashThenPowerLoss,
+  crashAtStep,
+  relocate,
+  away,
+  pause,
+  partitions.partitionOne,
+  partitions.partitionHalves,
+  partitions.partitionBridge,
+  partitions.partitionOneWay,
+  partitions.partitionDeaf,
+  partitions.partitionRing,
+  partitions.partitionClients,
+  cut,
+  loss,
+  resets,
+  delay,
+  bandwidth,
+  slowLink,
+  blackHole,
+  partitions.swizzle,
+  clock,
+  leaderClock,
+  transfer,
+  members,
+  drain,
+  plan,
+  slots,
+  slotsAndBack,
+  clientCrash,
+  diskSlow,
+  diskError,
+  diskFull,
+  disksFull,
+  bitRot,
+  wipe,
+  oldCopy,
+  storm,
+]
+
+/** Returns why the simulator cannot have the fault; null if it can. */
+export const virtualObstacleOf = (fault: Fault): string | null =>
+  obstacleOf(fault, { lacks: virtualLabLacks })
+
+/** The names of the faults of which each seed enables some. */
+export const swarmFaults: readonly string[] = faults
+  .filter((fault) => fault.isOnRequest !== true && virtualObstacleOf(fault) === null)
+  .map(({ name }) => name)
+
+export function faultNamed(name: string): Fault {
+  const found = faults.find((fault) => fault.name === name)
+  if (found === undefined) throw new Error(`no fault is called ${name}`)
+  return found
+}

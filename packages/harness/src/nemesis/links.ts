@@ -1,0 +1,223 @@
+// Links that pass, but badly: slow, narrow, lossy, breaking, or silent on one of the three connections of a pair.
+import { type Channel, channels, decodePeerFrame } from '@quorate/protocol'
+import { across, among, bothWays, CLIENTS, type Impairment } from '../lab/network.ts'
+import {
+  asRate,
+  flag,
+  listOf,
+  milliseconds,
+  ofNodes,
+  oneOf,
+  processName,
+  rate,
+  whole,
+} from '../schedule/argument.ts'
+import { type Effect, effectOf, type Fault, fault, type FaultContext, virtualFault } from './fault.ts'
+import { names, shuffledNodes } from './victims.ts'
+
+const ONE_MACHINE_SHARE = 0.5
+const ofLink = { from: processName, to: processName, for: milliseconds }
+
+/** As between continents: leases, elections and timeouts have to bear it. */
+export const delay: Fault = fault({
+  name: 'delay',
+  about: 'packets take 10 to 150 ms longer, and not all the same',
+  abilities: ['slow-links'],
+  isOnRequest: true,
+  arguments: { ...ofNodes, extra: milliseconds },
+  draw: async (context) => ({ ...(await drawLinks(context)), extra: context.random.wholeBetween(10, 150) }),
+  strike: (context, { nodes, extra }) => {
+    const jitterMs = Math.round(extra / 2)
+    return impair(context, nodes, `packets take ${extra} to ${extra + jitterMs} ms longer`, {
+      delayMs: extra,
+      jitterMs,
+    })
+  },
+})
+
+/** More than a few percent stall a stream for seconds, as TCP waits twice as long after each loss. */
+export const loss: Fault = fault({
+  name: 'loss',
+  about: '1 to 5 % of all packets vanish',
+  abilities: ['lossy-links'],
+  isOnRequest: true,
+  arguments: { ...ofNodes, share: rate },
+  draw: async (context) => ({
+    ...(await drawLinks(context)),
+    share: asRate(context.random.between(0.01, 0.05)),
+  }),
+  strike: (context, { nodes, share }) =>
+    impair(context, nodes, `${percent(share)} of the packets are lost`, { loss: share }),
+})
+
+/** Connections end in the midst of requests, whose outcome nobody knows then. */
+export const resets: Fault = fault({
+  name: 'resets',
+  about: 'connections are reset under way',
+  abilities: ['links', 'kernel'],
+  arguments: { ...ofNodes, share: rate },
+  draw: async (context) => ({
+    ...(await drawLinks(context)),
+    share: asRate(context.random.between(0.002, 0.01)),
+  }),
+  strike: (context, { nodes, share }) =>
+    impair(context, nodes, `${percent(share)} of the packets reset their connection`, { resets: share }),
+})
+
+export const bandwidth: Fault = fault({
+  name: 'bandwidth',
+  about: 'links are so narrow that heartbeats wait behind data',
+  abilities: ['slow-links', 'kernel'],
+  arguments: { ...ofNodes, bytes: whole },
+  draw: async (context) => ({
+    ...(await drawLinks(context)),
+    bytes: context.random.wholeBetween(20_000, 200_000),
+  }),
+  strike: (context, { nodes, bytes }) =>
+    impair(context, nodes, `links pass ${bytes} bytes/s`, { bytesPerSecond: bytes }),
+})
+
+/** Draws the machines whose links are hurt: one, or all. */
+async function drawLinks(context: FaultContext): Promise<{ nodes: string[]; for: number }> {
+  const { random } = context
+  const nodes = random.chance(ONE_MACHINE_SHARE) ? (await shuffledNodes(context)).slice(0, 1) : names(context)
+  return { nodes, for: random.wholeBetween(200, 4_000) }
+}
+
+/** Hurts all links to and from these machines, also those of clients if the lab can. */
+async function impair(
+  context: FaultContext,
+  nodes: readonly string[],
+  what: string,
+  impairment: Impairment,
+): Promise<Effect | null> {
+  const { network } = context.lab
+  const others = [
+    ...names(context).filter((name) => !nodes.includes(name)),
+    ...(network.hasClients ? [CLIENTS] : []),
+  ]
+  const links = [...among(nodes), ...bothWays(across(nodes, others))]
+  if (links.length === 0) return null
+  return effectOf(`${what}, to and from ${nodes.join(', ')}`, nodes, await network.impair(links, impairment))
+}
+
+const percent = (share: number): string => `${(share * 100).toFixed(1)} %`
+
+export const slowLink: Fault = fault({
+  name: 'slow-link',
+  nemesis: 'delay',
+  about: 'one direction between two machines takes up to 800 ms longer',
+  abilities: ['slow-links'],
+  family: 'partition',
+  arguments: { ...ofLink, extra: milliseconds },
+  draw: (context) => {
+    const { random } = context
+    const [from = '', to] = random.shuffle(names(context))
+    if (to === undefined) return null
+    return { from, to, extra: random.wholeBetween(20, 800), for: random.wholeBetween(500, 4_000) }
+  },
+  strike: async ({ lab }, { from, to, extra }) => {
+    const impaired = await lab.network.impair([{ from, to }], { delayMs: extra })
+    return effectOf(`packets from ${from} to ${to} take ${extra} ms longer`, [from, to], impaired)
+  },
+})
+
+export const cut: Fault = virtualFault({
+  name: 'cut',
+  about: 'the connections between two nodes break, and the nodes may connect again at once',
+  arguments: { nodes: listOf(processName) },
+  draw: (context) => ({ nodes: context.random.shuffle(names(context)).slice(0, 2) }),
+  strike: ({ world }, { nodes }) => {
+    world.hub.cut((from, to) => nodes.includes(from) && nodes.includes(to))
+    return { proof: () => 'the connections broke', heal: () => {} }
+  },
+})
+
+export const storm: Fault = virtualFault({
+  name: 'storm',
+  about: 'all frames between nodes are late, and some are lost, repeated or overtaken',
+  // `delay` and `overtaking` are means, ms.
+  arguments: { for: milliseconds, delay: rate, loss: rate, duplication: rate, overtaking: rate },
+  draw: ({ random }) => ({
+    delay: asRate(random.between(1, 15)),
+    loss: asRate(random.between(0.02, 0.3)),
+    duplication: asRate(random.between(0, 0.5)),
+    overtaking: asRate(random.between(0, 60)),
+    for: random.wholeBetween(500, 4_000),
+  }),
+  strike: ({ world: { weather } }, given) => {
+    const { climate, mishaps } = weather
+    weather.climate = {
+      delayMsMean: given.delay,
+      loss: given.loss,
+      duplication: given.duplication,
+      overtakingMs: given.overtaking,
+    }
+    return {
+      proof: () =>
+        weather.mishaps > mishaps ? `${weather.mishaps - mishaps} frames were lost or repeated` : null,
+      heal: () => {
+        weather.climate = climate
+      },
+    }
+  },
+})
+
+export const blackHole: Fault = virtualFault({
+  name: 'black-hole',
+  about: 'one of the three connections that a node keeps to another is silent, in one direction or both',
+  // `once` silences only the connection of this moment: a new one gets through.
+  arguments: { ...ofLink, channel: oneOf(channels), ways: oneOf(['out', 'back', 'both']), once: flag },
+  draw: (context) => {
+    const { random } = context
+    const [from = '', to = ''] = random.shuffle(names(context))
+    const channel = random.pick(channels)
+    const ways = random.pick(['out', 'back', 'both'] as const)
+    return { from, to, channel, ways, once: random.chance(0.5), for: random.wholeBetween(300, 6_000) }
+  },
+  strike: ({ world }, { from: dialler, to: acceptor, channel, ways, once }) => {
+    const openings = new WeakMap<Uint8Array, Opening | null>()
+    let present: number | null = null
+    let held = 0
+    world.weather.holed = true
+    world.hub.blackHole((connection, from) => {
+      if (connection.dialler !== dialler || connection.acceptor !== acceptor) return false
+      if (ways !== 'both' && (ways === 'out') !== (from === dialler)) return false
+      const { opening } = connection
+      if (opening === null) return false
+      if (!openings.has(opening)) openings.set(opening, readOpening(opening))
+      const read = openings.get(opening) ?? null
+      if (read === null || read.channel !== channel) return false
+      present ??= read.link
+      if (once && read.link !== present) return false
+      held += 1
+      return true
+    })
+    return {
+      proof: () => (held > 0 ? 'frames were held' : null),
+      heal: () => {
+        // Nobody sends again what a lossy link has lost, so its connections have to break.
+        const isPair = (from: string, to: string): boolean => from === dialler && to === acceptor
+        if (world.weather.isLossy(dialler, acceptor)) world.hub.cut(isPair)
+        world.hub.blackHole(null)
+        world.weather.holed = false
+      },
+    }
+  },
+})
+
+interface Opening {
+  readonly channel: Channel
+  /** Number of the link that the connection belongs to. */
+  readonly link: number
+}
+
+/** Reads the hello of a node to a node; null for a connection of a client, which opens otherwise. */
+function readOpening(opening: Uint8Array): Opening | null {
+  try {
+    const frame = decodePeerFrame(opening)
+    return frame.type === 'hello' ? { channel: frame.channel, link: frame.link } : null
+  } catch {
+    return null
+  }
+}

@@ -1,0 +1,244 @@
+// Machines do not reach each other. Each shape of a partition is the set of links that it cuts.
+import type { Lab } from '../lab/lab.ts'
+import { across, among, bothWays, CLIENTS, type Impaired, type Link } from '../lab/network.ts'
+import { waitFor } from '../lab/wait-for.ts'
+import {
+  type Arguments,
+  flag,
+  listOf,
+  milliseconds,
+  ofNodes,
+  optional,
+  processName,
+  type Shape,
+} from '../schedule/argument.ts'
+import type { SeededRandom } from '../simulation/seeded-random.ts'
+import { effectOf, type Fault, fault } from './fault.ts'
+import { names, shuffledNodes } from './victims.ts'
+
+const REJECT_SHARE = 0.25
+const FLAPPING_SHARE = 0.2
+const FLAP_MS = [100, 1_000] as const
+const FLAPS = 6
+/** Some links are quiet: a cut of a flapping partition stays for up to so long, until it has met something. */
+const MET_MS_MAX = { virtual: 1_000, real: 15_000 }
+
+const node = processName
+const nodes = listOf(processName)
+const without = (all: readonly string[], some: readonly string[]): string[] =>
+  all.filter((one) => !some.includes(one))
+const between = (some: readonly string[], all: readonly string[]): Link[] =>
+  bothWays(across(some, without(all, some)))
+
+export const partitionOne: Fault = partition({
+  name: 'partition-one',
+  about: 'one machine is alone',
+  arguments: { node },
+  draw: ([first = '']) => ({ node: first }),
+  cut: (given, all) => ({ what: `${given.node} is alone`, links: between([given.node], all) }),
+})
+
+export const partitionHalves: Fault = partition({
+  name: 'partition-halves',
+  about: 'up to half of the machines are cut off from the others',
+  arguments: { nodes },
+  draw: (all, random) => {
+    const half = Math.floor(all.length / 2)
+    return { nodes: all.slice(0, random.wholeBetween(Math.min(2, half), half)) }
+  },
+  cut: (given, all) => ({
+    what: `the links between ${given.nodes.join(', ')} and the others are cut`,
+    links: between(given.nodes, all),
+  }),
+})
+
+export const partitionBridge: Fault = partition({
+  name: 'partition-bridge',
+  about: '`nodes` and the other machines meet in `node` alone',
+  arguments: { node, nodes },
+  draw: ([first = '', ...others]) => ({ node: first, nodes: others.slice(0, Math.floor(others.length / 2)) }),
+  cut: (given, all) => ({
+    what: `${given.nodes.join(', ')} and the others meet in ${given.node} alone`,
+    links: between(without(given.nodes, [given.node]), without(all, [given.node])),
+  }),
+})
+
+/** Its elections must not disturb the others for ever. */
+export const partitionOneWay: Fault = partition({
+  name: 'partition-one-way',
+  about: 'nothing that a machine sends arrives',
+  arguments: { node },
+  draw: ([first = '']) => ({ node: first }),
+  cut: (given, all) => ({
+    what: `${given.node} hears, but is not heard`,
+    links: across([given.node], without(all, [given.node])),
+  }),
+})
+
+/** A leader that hears nobody must not go on leading. */
+export const partitionDeaf: Fault = partition({
+  name: 'partition-deaf',
+  about: 'nothing that is sent to a machine arrives',
+  isOnRequest: true,
+  arguments: { node },
+  draw: ([first = '']) => ({ node: first }),
+  cut: (given, all) => ({
+    what: `${given.node} is heard, but hears nobody`,
+    links: across(without(all, [given.node]), [given.node]),
+  }),
+})
+
+export const partitionRing: Fault = partition({
+  name: 'partition-ring',
+  about: 'each machine reaches a majority, and no two the same one',
+  nodesMin: 4,
+  isOnRequest: true,
+  arguments: { nodes },
+  draw: (all) => ({ nodes: all }),
+  cut: ({ nodes: ring }) => {
+    const reach = Math.ceil(Math.floor(ring.length / 2) / 2)
+    const links = among(ring).filter(({ from, to }) => {
+      const steps = Math.abs(ring.indexOf(from) - ring.indexOf(to))
+      return Math.min(steps, ring.length - steps) > reach
+    })
+    return { what: `each reaches only its neighbours in the ring ${ring.join(', ')}`, links }
+  },
+})
+
+/** The other machines reach it, so nobody takes over from it. */
+export const partitionClients: Fault = partition({
+  name: 'partition-clients',
+  about: 'clients do not reach one machine',
+  abilities: ['client-links'],
+  arguments: { node },
+  draw: ([first = '']) => ({ node: first }),
+  cut: (given) => ({
+    what: `clients do not reach ${given.node}`,
+    links: bothWays(across([CLIENTS], [given.node])),
+  }),
+})
+
+interface PartitionShape<Given> extends Pick<
+  Fault,
+  'name' | 'about' | 'abilities' | 'isOnRequest' | 'nodesMin'
+> {
+  readonly arguments: Shape<Given>
+  /** The order of `all` machines says who gets which part. */
+  draw(all: readonly string[], random: SeededRandom): NoInfer<Given>
+  /** There are no links to cut if the machines are too few for the shape. */
+  cut(
+    given: NoInfer<Given>,
+    all: readonly string[],
+  ): { readonly what: string; readonly links: readonly Link[] }
+}
+
+/** What partitions of all shapes have. */
+type Manner = {
+  readonly for: number
+  /** Connections are reset. Otherwise packets vanish. */
+  readonly reject: boolean
+  /** For how long the links are cut, open, cut and so on, again and again, ms. Empty: they stay cut. */
+  readonly flap: readonly number[]
+}
+
+function partition<Given extends Arguments>(shape: PartitionShape<Given>): Fault {
+  const manner: Shape<Manner> = {
+    for: milliseconds,
+    reject: optional(flag, false),
+    flap: optional(listOf(milliseconds), []),
+  }
+  return fault<Given & Manner>({
+    abilities: ['links'],
+    ...shape,
+    nemesis: 'partition',
+    family: 'partition',
+    arguments: { ...shape.arguments, ...manner } as Shape<Given & Manner>,
+    draw: async (context) => {
+      const { random } = context
+      const given = shape.draw(await shuffledNodes(context), random)
+      if (shape.cut(given, names(context)).links.length === 0) return null
+      const flaps = random.chance(FLAPPING_SHARE) ? FLAPS : 0
+      const flap = Array.from({ length: flaps }, () => random.wholeBetween(...FLAP_MS))
+      return { ...given, for: random.wholeBetween(200, 5_000), reject: random.chance(REJECT_SHARE), flap }
+    },
+    strike: async (context, given) => {
+      const { lab } = context
+      const { what, links } = shape.cut(given, names(context))
+      const machines = names(context).filter((name) =>
+        links.some(({ from, to }) => from === name || to === name),
+      )
+      const cut = (): Promise<Impaired> =>
+        lab.network.impair(links, { cut: given.reject ? 'reject' : 'drop' })
+      if (given.flap.length === 0) return effectOf(what, machines, await cut())
+      return effectOf(`${what}, again and again`, machines, flapping(lab, cut, given.flap))
+    },
+  })
+}
+
+/** Cuts links and lets them be, in turn. Its proof ends it, and waits for the cut that is there, so that even the shortest fault has one. */
+function flapping(lab: Lab, cut: () => Promise<Impaired>, periodsMs: readonly number[]): Impaired {
+  let isOver = false
+  const wait = (period: number): Promise<void> => lab.sleep(periodsMs[period % periodsMs.length] ?? 0)
+  const flap = async (): Promise<string | null> => {
+    for (let cuts = 1; ; cuts++) {
+      const impaired = await cut()
+      await wait(2 * cuts - 2)
+      const met = await waitFor(() => impaired.met(), MET_MS_MAX[lab.kind], lab)
+      await impaired.end()
+      // A cut without effect stays the last one, so that the fault has no proof.
+      if (met === null) return null
+      if (!isOver) await wait(2 * cuts - 1)
+      if (isOver) return `${cuts} cuts, in the last ${met}`
+    }
+  }
+  const done = flap()
+  // `met` and `end` throw it.
+  done.catch(() => {})
+  const end = (): Promise<string | null> => {
+    isOver = true
+    return done
+  }
+  return { met: end, end: async () => void (await end()) }
+}
+
+/** As in the simulator of FoundationDB. A link between two victims opens only when the second of them comes back. */
+export const swizzle: Fault = fault({
+  name: 'swizzle',
+  nemesis: 'partition',
+  about:
+    'some machines lose all their links one after another, at `clog`, and get them back in another order, at `unclog`',
+  abilities: ['links'],
+  family: 'partition',
+  arguments: { ...ofNodes, clog: listOf(milliseconds), unclog: listOf(milliseconds) },
+  draw: (context) => {
+    const { random } = context
+    const all = names(context)
+    if (all.length < 2) return null
+    const victims = random.shuffle(all).slice(0, 1 + random.below(all.length))
+    const halfMs = random.wholeBetween(300, 2_500)
+    const clog = victims.map(() => random.wholeBetween(0, halfMs))
+    const unclog = victims.map(() => random.wholeBetween(halfMs, 2 * halfMs))
+    return { nodes: victims, clog, unclog, for: 2 * halfMs }
+  },
+  strike: (context, { nodes: victims, clog, unclog }) => {
+    const { lab } = context
+    const clogOne = async (victim: string, at: number): Promise<string | null> => {
+      const [fromMs = 0, toMs = 0] = [clog[at], unclog[at]]
+      await lab.sleep(fromMs)
+      const impaired = await lab.network.impair(between([victim], names(context)), { cut: 'drop' })
+      await lab.sleep(Math.max(0, toMs - fromMs))
+      const met = await impaired.met()
+      await impaired.end()
+      return met
+    }
+    const clogged = Promise.all(victims.map(clogOne))
+    // `proof` throws it.
+    clogged.catch(() => {})
+    return {
+      what: `${victims.join(', ')} lose their links one after another`,
+      machines: victims,
+      proof: async () => (await clogged).find((met) => met !== null) ?? null,
+      heal: () => {},
+    }
+  },
+})

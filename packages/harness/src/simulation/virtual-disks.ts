@@ -1,0 +1,110 @@
+// What goes wrong with the disks of simulated machines, and how the lab sees that it did.
+import { type BoundaryHook, DiskError } from '@quorate/runtime'
+import type { BitRot, DiskFailure, Disks } from '../lab/lab.ts'
+import type { Impaired } from '../lab/network.ts'
+import type { SimulatedCluster } from './simulated-cluster.ts'
+
+/** A process whose disk failed must have ended within this time, once syncs that are under way have ended. */
+const HALT_BUDGET_MS = 1_000
+const SPACE_POLL_MS = 100
+
+export class VirtualDisks implements Disks {
+  readonly #cluster: SimulatedCluster
+
+  constructor(cluster: SimulatedCluster) {
+    this.#cluster = cluster
+  }
+
+  /** Slows every batch of the state store down, too. */
+  async slow(node: string, msMax: number): Promise<Impaired> {
+    const machine = this.#cluster.machine(node)
+    machine.setDiskLatency(msMax / 4, msMax)
+    const before = machine.syncs
+    return {
+      met: () => (machine.syncs > before ? `${machine.syncs - before} syncs were slow` : null),
+      end: () => machine.setDiskLatency(),
+    }
+  }
+
+  /** The machine's supervisor starts the node again. */
+  async fail(node: string, { operation, store, nth }: DiskFailure): Promise<Impaired | null> {
+    const { world } = this.#cluster
+    const machine = this.#cluster.machine(node)
+    const { process } = machine
+    if (!process.alive) return null
+    let left = nth
+    const hook: BoundaryHook = (happening, path) => {
+      if (happening !== operation || machine.process !== process) return
+      left -= 1
+      if (left > 0) return
+      machine.hooks.delete(hook)
+      world.note(node, `EIO at ${operation} ${path}`)
+      world.process.schedule(HALT_BUDGET_MS + machine.slowestSyncMs, 'must-have-halted', () => {
+        if (process.alive && !process.paused) world.fail(`${node} goes on after EIO at ${operation} ${path}`)
+      })
+      throw new DiskError('EIO', `${operation} ${path}: injected EIO`)
+    }
+    if (store) machine.failStoreWrite(nth)
+    else machine.hooks.add(hook)
+    return {
+      met: () => (machine.haltsByDisk.has(process) ? 'the node has halted' : null),
+      end: () => {
+        machine.hooks.delete(hook)
+        machine.failStoreWrite(0)
+      },
+    }
+  }
+
+  async fill(node: string, freeBytes: number): Promise<Impaired> {
+    const machine = this.#cluster.machine(node)
+    const { process, disk } = machine
+    disk.capacityBytes = disk.usedBytes + freeBytes
+    let isOver = false
+    let isNoticed = false
+    const look = (): void => {
+      if (isOver) return
+      isNoticed ||= machine.status()?.lowOnSpace === true || machine.haltsByDisk.has(process)
+      this.#cluster.world.process.schedule(SPACE_POLL_MS, 'space', look)
+    }
+    look()
+    return {
+      met: () => (isNoticed ? 'the node was short of space' : null),
+      end: () => {
+        isOver = true
+        disk.capacityBytes = Number.MAX_SAFE_INTEGER
+      },
+    }
+  }
+
+  get damaged(): string | null {
+    return this.#cluster.machines.find(({ damaged }) => damaged)?.name ?? null
+  }
+
+  /** At most one machine of a run is damaged, so that a majority of every group stays whole. */
+  bearsLossOf(node: string): boolean {
+    const isOnly = (this.damaged ?? node) === node
+    return isOnly && this.#cluster.machine(node).running && this.#cluster.bearsLossOf(node)
+  }
+
+  wipe(node: string): string {
+    const machine = this.#cluster.machine(node)
+    machine.damaged = true
+    machine.wipe()
+    return 'the directory is gone'
+  }
+
+  flipBits(node: string, { store, flips, random }: BitRot): Impaired {
+    const machine = this.#cluster.machine(node)
+    machine.damaged = true
+    for (let flip = 0; flip < flips; flip++)
+      this.#cluster.world.note(node, store ? machine.rotStore() : machine.rotLog(random))
+    return {
+      met: () => {
+        if (machine.refused) return 'the node refuses to start'
+        const isCondemned = machine.status()?.shards.some(({ state }) => state === 'condemned')
+        return isCondemned === true ? 'a replica is condemned' : null
+      },
+      end: () => this.#cluster.restartNode(node),
+    }
+  }
+}

@@ -1,0 +1,67 @@
+// The lab of the simulator: what a fault asks for is done to simulated processes, and to the memory network between them.
+import { virtualLabLacks, type Ability } from '../lab/abilities.ts'
+import type { ClockSkew, Lab } from '../lab/lab.ts'
+import type { Impaired } from '../lab/network.ts'
+import { SeededRandom } from './seeded-random.ts'
+import type { SimulatedCluster } from './simulated-cluster.ts'
+import { VirtualDisks } from './virtual-disks.ts'
+
+export class VirtualLab implements Lab {
+  readonly kind = 'virtual'
+  readonly machines: Lab['machines']
+  readonly network: Lab['network']
+  readonly disks: VirtualDisks
+  readonly #cluster: SimulatedCluster
+
+  constructor(cluster: SimulatedCluster) {
+    this.#cluster = cluster
+    this.machines = cluster.machines
+    this.network = {
+      hasClients: false,
+      impair: async (links, impairment) => cluster.world.impair(links, impairment),
+    }
+    this.disks = new VirtualDisks(cluster)
+  }
+
+  lacks(ability: Ability): string | null {
+    return virtualLabLacks(ability)
+  }
+
+  nowMs(): number {
+    return this.#cluster.world.time.nowMs
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#cluster.world.process.schedule(ms, 'fault', resolve))
+  }
+
+  start(node: string): void {
+    this.#cluster.restartNode(node)
+  }
+
+  async kill(node: string, how?: { readonly power: boolean }): Promise<Impaired | null> {
+    const machine = this.#cluster.machine(node)
+    if (!machine.running) return null
+    machine.crash(how?.power === true)
+    return { met: () => `${node} has died`, end: () => this.start(node) }
+  }
+
+  async pause(node: string): Promise<Impaired | null> {
+    const { process } = this.#cluster.machine(node)
+    if (!process.alive) return null
+    process.pause()
+    const random = new SeededRandom(this.#cluster.world.seed, `${node} goes on after ${this.nowMs()}`)
+    return {
+      met: () => (process.deferredSinceStart > 0 ? `${process.deferredSinceStart} events waited` : null),
+      end: () => process.resume(random),
+    }
+  }
+
+  skewClock(node: string, skew: ClockSkew): Impaired | null {
+    const { process } = this.#cluster.machine(node)
+    // At rate 0 no timer would ever end.
+    if (!process.alive || skew.rate === 0) return null
+    process.skew(skew)
+    return { met: () => 'the clock was wrong', end: () => process.skew({ rate: 1, wallOffsetMs: 0 }) }
+  }
+}

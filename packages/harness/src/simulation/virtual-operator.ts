@@ -1,0 +1,57 @@
+// The operator of a simulated cluster, who asks nodes directly.
+import {
+  type ClusterView,
+  limits,
+  type Operation,
+  type OperationAnswer,
+  type PlanChange,
+} from '@quorate/protocol'
+import type { Operator } from '../lab/lab.ts'
+import type { SimulatedCluster } from './simulated-cluster.ts'
+
+/** A node that dies or stands still does not answer. */
+const ANSWER_MS_MAX = 2_000
+
+export class VirtualOperator implements Operator {
+  readonly #cluster: SimulatedCluster
+
+  constructor(cluster: SimulatedCluster) {
+    this.#cluster = cluster
+  }
+
+  async leaders(): Promise<string[]> {
+    return this.#cluster
+      .statuses()
+      .flatMap(({ id, shards }) => shards.filter(({ role }) => role === 'leader').map(() => id))
+  }
+
+  async slotOwners(): Promise<number[]> {
+    const led = this.#cluster.leaders()
+    const ownerOf = (slot: number): number | undefined =>
+      led.find(({ group, leader }) => this.#cluster.machine(leader).slotOwner(group, slot)?.state === 'owned')
+        ?.group
+    return Array.from({ length: limits.slots }, (_, slot) => ownerOf(slot) ?? 0)
+  }
+
+  async view(): Promise<ClusterView | null> {
+    const answer = await this.#ask({ do: 'view' })
+    return answer.ok ? answer.view : null
+  }
+
+  async change(change: PlanChange): Promise<'done' | 'not-done' | 'unknown'> {
+    const answer = await this.#ask({ do: 'change', change })
+    if (answer.ok) return 'done'
+    return answer.code === 'UNKNOWN' ? 'unknown' : 'not-done'
+  }
+
+  #ask(operation: Operation): Promise<OperationAnswer> {
+    return new Promise((resolve) => {
+      const leader = this.#cluster.metaLeader()
+      if (leader === null) return resolve({ ok: false, code: 'NO_LEADER', message: 'nobody to ask' })
+      leader.operate(operation, resolve)
+      this.#cluster.world.process.schedule(ANSWER_MS_MAX, 'no-answer', () =>
+        resolve({ ok: false, code: 'UNKNOWN', message: 'no answer' }),
+      )
+    })
+  }
+}

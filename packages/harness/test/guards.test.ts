@@ -4,9 +4,12 @@ import nodeTimers from 'node:timers'
 import timersPromises from 'node:timers/promises'
 import { VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
+import { checkLinearizable } from '../src/check/linearizable.ts'
 import { guarded, installGuards } from '../src/simulation/guards.ts'
 import { SimulatedProcess } from '../src/simulation/simulated-process.ts'
 import { Trace } from '../src/simulation/trace.ts'
+import type { Operation } from '../src/workload/history.ts'
+import { unanswered } from '../src/workload/worker.ts'
 
 const soon = (): void => {}
 const buffer = new Uint8Array(4)
@@ -95,4 +98,30 @@ describe('during a simulation', () => {
       remove()
     }
   })
+})
+
+it('a history that needs a search is judged while the guards are installed', () => {
+  const call = {
+    process: 'c1',
+    f: 'get',
+    key: 'key-0',
+    argument: null,
+    expectedVersion: null,
+    callMs: 0,
+    returnMs: 1,
+  } as const
+  const read: Operation = {
+    ...call,
+    ...unanswered('fail', ''),
+    type: 'ok',
+    seen: { value: 'unwritten', version: 1 },
+  }
+  const removeGuards = installGuards()
+  try {
+    expect(checkLinearizable(new Map([['key-0', [read]]]))).toMatchObject([
+      { message: 'key-0 is not linearizable' },
+    ])
+  } finally {
+    removeGuards()
+  }
 })

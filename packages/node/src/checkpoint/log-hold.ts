@@ -1,21 +1,13 @@
 // Decides how long a leader keeps its log for the receiver of a snapshot: until that has also caught up with what was written meanwhile.
+import type { Storage } from '@quorate/storage'
+import type { ReplicaHost } from '../group/host.ts'
+import type { Replica } from '../group/replica.ts'
 import { fixed } from '../settings.ts'
 
 /** The log behind a snapshot is kept for its receiver for at most this long (docs/internals/storage.md). */
 export const SNAPSHOT_HOLD_MS = 600_000
 /** 1 GiB of that log is kept in any case, more if there is room. */
 export const SNAPSHOT_HOLD_BYTES = 1_073_741_824
-
-export interface LogHoldParts {
-  /** Monotonic ms. */
-  readonly now: () => number
-  /** Bytes written to the log in this boot. */
-  readonly logBytes: () => number
-  /** Returns false if `bytes` are more than a third of the space that was free for them. */
-  readonly hasRoomBeside: (bytes: number) => boolean
-  /** Returns what the peer has acknowledged; null if it is no peer of this leader. */
-  readonly matchIndexOf: (peer: number) => number | null
-}
 
 /** When a snapshot began, and how much had been written to the log by then. */
 export interface HoldStart {
@@ -35,15 +27,19 @@ interface Follower {
  * (snapshot loop).
  */
 export class LogHold {
-  readonly #parts: LogHoldParts
+  readonly #host: ReplicaHost
+  readonly #replica: Replica
+  readonly #storage: Pick<Storage, 'hasRoomBeside'>
   readonly #followers = new Map<number, Follower>()
 
-  constructor(parts: LogHoldParts) {
-    this.#parts = parts
+  constructor(host: ReplicaHost, replica: Replica, storage: Pick<Storage, 'hasRoomBeside'>) {
+    this.#host = host
+    this.#replica = replica
+    this.#storage = storage
   }
 
   begin(): HoldStart {
-    return { at: this.#parts.now(), logBytes: this.#parts.logBytes() }
+    return { at: this.#host.now(), logBytes: this.#host.journal.bytesWritten }
   }
 
   /**
@@ -52,15 +48,14 @@ export class LogHold {
    * `SNAPSHOT_HOLD_MS`.
    */
   isTooLong(began: HoldStart): boolean {
-    const { now, logBytes, hasRoomBeside } = this.#parts
-    if (now() - began.at >= SNAPSHOT_HOLD_MS) return true
-    const held = logBytes() - began.logBytes
-    return held >= SNAPSHOT_HOLD_BYTES && !hasRoomBeside(held)
+    if (this.#host.now() - began.at >= SNAPSHOT_HOLD_MS) return true
+    const held = this.#host.journal.bytesWritten - began.logBytes
+    return held >= SNAPSHOT_HOLD_BYTES && !this.#storage.hasRoomBeside(held)
   }
 
   /** Notes that the peer has installed a snapshot up to `index`, and needs the log after it. */
   installed(peer: number, began: HoldStart, index: number): void {
-    this.#followers.set(peer, { began, matchIndex: index, advancedAt: this.#parts.now() })
+    this.#followers.set(peer, { began, matchIndex: index, advancedAt: this.#host.now() })
   }
 
   forget(peer: number): void {
@@ -81,13 +76,12 @@ export class LogHold {
   }
 
   #isOver(peer: number, follower: Follower): boolean {
-    const { now, matchIndexOf } = this.#parts
-    const matchIndex = matchIndexOf(peer)
+    const matchIndex = this.#replica.raft.matchIndexOf(peer)
     if (matchIndex === null || this.isTooLong(follower.began)) return true
     if (matchIndex > follower.matchIndex) {
       follower.matchIndex = matchIndex
-      follower.advancedAt = now()
+      follower.advancedAt = this.#host.now()
     }
-    return now() - follower.advancedAt > fixed.snapshotSilentMs
+    return this.#host.now() - follower.advancedAt > fixed.snapshotSilentMs
   }
 }

@@ -9,8 +9,9 @@ import {
   type SnapshotIdentity,
 } from '@quorate/protocol'
 import type { ReplicatedState, RowChange } from '@quorate/state-machine'
-import type { LogRecord, ReplicaHead } from '@quorate/storage'
+import type { LogRecord, ReplicaHead, Storage } from '@quorate/storage'
 import type { ReplicaHost } from '../group/host.ts'
+import type { Checkpointer } from './checkpointer.ts'
 import { dropRows } from './drop-rows.ts'
 import type { Replica } from '../group/replica.ts'
 
@@ -33,14 +34,13 @@ interface IncomingSnapshot {
   installed: boolean
 }
 
-export interface InstallParts {
-  /** Builds the state from the rows of a generation that is not visible yet. */
-  readonly restore: (identity: SnapshotIdentity, generation: number) => Promise<ReplicatedState>
-  /** Returns false if a snapshot that has brought so many bytes would leave too little space on the disk. */
-  readonly hasRoomBeside: (bytes: number) => boolean
-  /** Tells the checkpointer of the new head. */
-  readonly adopt: (head: ReplicaHead, checkpoint: number) => void
+interface ReceiverParts {
+  readonly storage: Pick<Storage, 'lowOnSpace' | 'hasRoomBeside'>
+  readonly checkpointer: Pick<Checkpointer, 'adopt'>
 }
+
+/** Builds the state from the rows of a generation that is not visible yet. */
+type Restore = (identity: SnapshotIdentity, generation: number) => Promise<ReplicatedState>
 
 /** Number of ended snapshots that are remembered, so that a late chunk of one is recognised. */
 const OVER_MAX = 16
@@ -49,15 +49,17 @@ const OVER_MAX = 16
 export class SnapshotReceiver {
   readonly #host: ReplicaHost
   readonly #replica: Replica
-  readonly #parts: InstallParts
+  readonly #parts: ReceiverParts
+  readonly #restoreState: Restore
   #incoming: IncomingSnapshot | null = null
   /** How the last snapshots ended, by id, oldest first. */
   readonly #over = new Map<string, 'installed' | 'refused'>()
 
-  constructor(host: ReplicaHost, replica: Replica, parts: InstallParts) {
+  constructor(host: ReplicaHost, replica: Replica, parts: ReceiverParts, restoreState: Restore) {
     this.#host = host
     this.#replica = replica
     this.#parts = parts
+    this.#restoreState = restoreState
   }
 
   receive(chunk: SnapshotChunk): void {
@@ -144,7 +146,8 @@ export class SnapshotReceiver {
     for (const row of chunk.rows) if (rowChecksum(row) !== row.checksum) return 'refused'
     incoming.bytes += chunk.rows.reduce((sum, { key, value }) => sum + key.byteLength + value.byteLength, 0)
     // The new rows take space beside the old ones until they replace them. If they filled the disk, every replica of the node would suffer.
-    if (!this.#parts.hasRoomBeside(incoming.bytes)) return 'refused'
+    const { storage } = this.#parts
+    if (storage.lowOnSpace && !storage.hasRoomBeside(incoming.bytes)) return 'refused'
     if (incoming.generation === 0) incoming.generation = await store.nextGeneration()
     if (chunk.rows.length > 0) await store.stage(this.#replica.group, incoming.generation, chunk.rows)
     incoming.rows += chunk.rows.length
@@ -198,7 +201,7 @@ export class SnapshotReceiver {
         configuration: encodeConfiguration(identity.configuration),
         configurationIndex: identity.configurationIndex,
       })
-      this.#parts.adopt(head, checkpoint)
+      this.#parts.checkpointer.adopt(head, checkpoint)
       replica.installed(state, generation, identity)
       replica.step({
         type: 'snapshotInstalled',
@@ -220,7 +223,7 @@ export class SnapshotReceiver {
   /** Builds the new state. Returns null if the rows are none: the snapshot is refused, and this replica stays as it was. */
   async #restore(identity: SnapshotIdentity, generation: number): Promise<ReplicatedState | null> {
     try {
-      return await this.#parts.restore(identity, generation)
+      return await this.#restoreState(identity, generation)
     } catch (error) {
       this.#host.event({ code: 'snapshot_refused', group: this.#replica.group, reason: String(error) })
       return null

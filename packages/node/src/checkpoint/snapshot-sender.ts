@@ -7,10 +7,11 @@ import {
   type SnapshotRow,
   snapshotRowBytesMax,
 } from '@quorate/protocol'
-import { DamagedRowError, type ReplicaHead, type StateSnapshot, StoreFailedError } from '@quorate/storage'
+import { DamagedRowError, type StateSnapshot, type Storage, StoreFailedError } from '@quorate/storage'
 import type { Timer } from '@quorate/runtime'
 import { fixed } from '../settings.ts'
 import type { ReplicaHost } from '../group/host.ts'
+import type { Checkpointer } from './checkpointer.ts'
 import { type HoldStart, LogHold } from './log-hold.ts'
 import type { Replica } from '../group/replica.ts'
 
@@ -51,6 +52,11 @@ interface OutgoingSnapshot {
   ended: boolean
 }
 
+interface SenderParts {
+  readonly storage: Pick<Storage, 'hasRoomBeside'>
+  readonly checkpointer: Pick<Checkpointer, 'durableHead'>
+}
+
 /** The snapshots that a group's leader is sending, at most one per peer. The core hears once how each ended. */
 export class SnapshotSender {
   readonly #host: ReplicaHost
@@ -58,25 +64,19 @@ export class SnapshotSender {
   readonly #outgoing = new Map<number, OutgoingSnapshot>()
   readonly #hold: LogHold
   readonly #newId: () => string
-  readonly #durableHead: () => ReplicaHead | null
+  readonly #checkpointer: SenderParts['checkpointer']
 
   constructor(
     host: ReplicaHost,
     replica: Replica,
+    { storage, checkpointer }: SenderParts,
     newId: () => string,
-    durableHead: () => ReplicaHead | null,
-    hasRoomBeside: (bytes: number) => boolean,
   ) {
     this.#host = host
     this.#replica = replica
     this.#newId = newId
-    this.#durableHead = durableHead
-    this.#hold = new LogHold({
-      now: () => host.now(),
-      logBytes: () => host.journal.bytesWritten,
-      hasRoomBeside,
-      matchIndexOf: (peer) => replica.raft.matchIndexOf(peer),
-    })
+    this.#checkpointer = checkpointer
+    this.#hold = new LogHold(host, replica, storage)
     replica.snapshotWanted = (peer) => this.#start(peer)
   }
 
@@ -166,7 +166,7 @@ export class SnapshotSender {
   async #open(outgoing: OutgoingSnapshot): Promise<void> {
     await this.#host.checkpoints.now(this.#replica.group)
     await this.#host.checkpoints.exclusively(async () => {
-      const head = this.#durableHead()
+      const head = this.#checkpointer.durableHead(this.#replica.group)
       if (head === null) throw new Error('no checkpoint to send')
       const view = this.#host.store.openSnapshot(head.group, head.generation)
       outgoing.view = view

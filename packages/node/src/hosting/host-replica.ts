@@ -46,7 +46,7 @@ export async function hostReplica(
   start: ReplicaStart,
   newSnapshotId: () => string,
 ): Promise<Hosted> {
-  const { host, storage, checkpointer, joining, startedAt } = parts
+  const { host, storage, joining, startedAt } = parts
   const { group, incarnation, head, recovered } = start
   const draw = host.draw()
   // The core gets the same random number. All that others can learn of it is the time at which this replica campaigns.
@@ -61,14 +61,9 @@ export async function hostReplica(
   const hashes = new StateHashes(host, replica)
   const shard = group === META_GROUP ? null : new Shard(host, replica as Replica<ShardState>, hashes)
   if (shard !== null) replica.behaviour = shard
-  const hasRoomBeside = (bytes: number): boolean => storage.hasRoomBeside(bytes)
-  const durableHead = (): ReplicaHead | null => checkpointer.durableHead(group)
-  const sender = new SnapshotSender(host, replica, newSnapshotId, durableHead, hasRoomBeside)
-  const receiver = new SnapshotReceiver(host, replica, {
-    restore: (identity, fresh) =>
-      restore({ ...identity, appliedIndex: identity.index, appliedTerm: identity.term, generation: fresh }),
-    hasRoomBeside: (bytes) => !storage.lowOnSpace || hasRoomBeside(bytes),
-    adopt: (installed, checkpoint) => checkpointer.adopt(installed, checkpoint),
-  })
+  const sender = new SnapshotSender(host, replica, parts, newSnapshotId)
+  const receiver = new SnapshotReceiver(host, replica, parts, (identity, fresh) =>
+    restore({ ...identity, appliedIndex: identity.index, appliedTerm: identity.term, generation: fresh }),
+  )
   return { replica, shard, sender, receiver, hashes }
 }

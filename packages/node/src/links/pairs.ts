@@ -63,21 +63,9 @@ export class Pairs {
 
   constructor(parts: PairsParts) {
     this.#parts = parts
-    const { self, now, timers, listener, quiet } = parts
+    const { now, listener, quiet } = parts
     this.#rest = new Rest(now)
-    const canAsk = (peer: DirId): boolean =>
-      this.#peers.get(peer)?.link.ready === true && !quiet.heartbeats.lags(peer)
-    this.#readQuorum = new ReadQuorum({
-      timers,
-      now,
-      self,
-      peers: () => [...this.#peers.keys()].filter((peer) => canAsk(peer)),
-      canAsk,
-      seats: () => quiet.seats,
-      delayOf: (peer) => quiet.heartbeats.delayOf(peer),
-      isAwaited: () => parts.rounds.awaited !== null,
-      askAll: () => this.beat(),
-    })
+    this.#readQuorum = new ReadQuorum(parts, this.#peers, () => this.beat())
     this.acceptor = new PeerAcceptor(parts, {
       arrived: (caller) => {
         this.#peers.get(caller.hello.dirId)?.called(caller.hello)
@@ -198,22 +186,11 @@ export class Pairs {
   }
 
   #peer(node: MapNode): Peer {
-    const { dirId } = node
-    const { peerNetwork, timers, random, turn, greeting, quiet, listener, event } = this.#parts
-    return new Peer(node, {
-      network: peerNetwork,
-      timers,
-      random,
-      turn,
-      hello: () => greeting.hello(dirId),
-      metBoot: () => this.acceptor.bootOf(dirId),
-      welcomed: ({ mapEpoch }) => {
-        this.#rest.end()
-        quiet.heartbeats.reconnected(dirId)
-        listener.linked(dirId, mapEpoch)
-      },
-      refused: (code, message) => listener.refused(code, message),
-      event,
+    const { quiet, listener } = this.#parts
+    return new Peer(node, this.#parts, this.acceptor, ({ mapEpoch }) => {
+      this.#rest.end()
+      quiet.heartbeats.reconnected(node.dirId)
+      listener.linked(node.dirId, mapEpoch)
     })
   }
 

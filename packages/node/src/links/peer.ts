@@ -1,25 +1,16 @@
 // Another member of the cluster: its addresses, and the link to it.
 import type { MapNode, PairAnswer, PeerHello, PeerRefusal } from '@quorate/protocol'
-import type { Network, Random, Timers } from '@quorate/runtime'
-import type { NodeEvent } from '../event.ts'
-import type { Turn } from '../turn.ts'
+import type { NodeContext } from '../context.ts'
+import type { Greeting } from './greeting.ts'
 import type { Welcome } from './outbound-channel.ts'
+import type { PeerAcceptor } from './peer-acceptor.ts'
 import { PeerLink } from './peer-link.ts'
 import { PeerPlaces } from './peer-places.ts'
 import { unprovedName } from './proof.ts'
 
-export interface PeerParts {
-  readonly network: Network
-  readonly timers: Timers
-  readonly random: Random
-  readonly turn: Turn
-  /** Makes a hello that names this peer. */
-  readonly hello: () => PeerHello
-  /** Returns the newest boot of the peer that was met; 0 if none was. */
-  readonly metBoot: () => number
-  readonly welcomed: (welcome: Welcome) => void
-  readonly refused: (code: PeerRefusal, message: string) => void
-  readonly event: (event: NodeEvent) => void
+export interface PeerParts extends Pick<NodeContext, 'peerNetwork' | 'timers' | 'random' | 'turn' | 'event'> {
+  readonly greeting: Pick<Greeting, 'hello'>
+  readonly listener: { refused(code: PeerRefusal, message: string): void }
 }
 
 /** Different refusals that are reported before the peer is reached. */
@@ -35,18 +26,28 @@ export class Peer {
   /** An answer that waits for the next heartbeat to the peer. */
   owed: PairAnswer | null = null
   readonly #parts: PeerParts
+  readonly #acceptor: PeerAcceptor
   #node: MapNode
   readonly #refusals = new Set<string>()
 
-  constructor(node: MapNode, parts: PeerParts) {
+  constructor(node: MapNode, parts: PeerParts, acceptor: PeerAcceptor, welcomed: (welcome: Welcome) => void) {
+    const { peerNetwork, timers, random, turn, greeting } = parts
     this.#node = node
     this.#parts = parts
+    this.#acceptor = acceptor
     this.places = new PeerPlaces(node.peerAddress)
     this.link = new PeerLink({
-      ...parts,
+      network: peerNetwork,
+      timers,
+      random,
+      turn,
+      hello: () => greeting.hello(node.dirId),
       address: () => this.places.next(),
       mistaken: (welcome, proved) => this.#unproved(proved) ?? this.#mistaken(welcome),
-      welcomed: (welcome) => this.#welcomed(welcome),
+      welcomed: (welcome) => {
+        this.#welcomed()
+        welcomed(welcome)
+      },
       refused: (code, message) => this.#refused(code, message),
       unreached: (reason) => this.places.failed(this.link.address, reason),
       lost: (reason) => parts.event({ code: 'peer_lost', peer: node.dirId, reason }),
@@ -91,7 +92,7 @@ export class Peer {
    */
   #mistaken({ dirId, boot }: Welcome): string | null {
     if (dirId !== this.#node.dirId) return `${dirId} answered`
-    return boot < this.#parts.metBoot() ? `an earlier life answered, of boot ${boot}` : null
+    return boot < this.#acceptor.bootOf(dirId) ? `an earlier life answered, of boot ${boot}` : null
   }
 
   #unproved(proved: readonly string[] | undefined): string | null {
@@ -100,12 +101,11 @@ export class Peer {
     return unproved === null ? null : `its certificate does not speak for ${unproved}`
   }
 
-  #welcomed(welcome: Welcome): void {
+  #welcomed(): void {
     this.hasBeaten = false
     this.mayRest = false
     this.#refusals.clear()
     this.places.reached(this.link.address)
-    this.#parts.welcomed(welcome)
   }
 
   /** Reports each refusal once, as the peer is dialled again and again. */
@@ -117,6 +117,6 @@ export class Peer {
       this.#refusals.add(refusal)
       this.#parts.event({ code: 'peer_refused', peer, address, reason: code, message })
     }
-    this.#parts.refused(code, message)
+    this.#parts.listener.refused(code, message)
   }
 }

@@ -1,31 +1,29 @@
 // Lets a read round ask no more peers than its quorums need, and all of them if no answer comes soon.
 import { type DirId, limits } from '@quorate/protocol'
-import type { Timer, Timers } from '@quorate/runtime'
+import type { Timer } from '@quorate/runtime'
+import type { NodeContext } from '../context.ts'
 import { fewestPeers, type Seat } from '../heartbeat/fewest-peers.ts'
+import type { PairHeartbeats } from '../heartbeat/pair-heartbeats.ts'
+import type { ReadRounds } from '../heartbeat/read-rounds.ts'
+import type { Peer } from './peer.ts'
 
 /** All peers are asked when an answer takes this much more than twice as long as the last one, ms. */
 const PATIENCE_MS = 2
 
-export interface ReadQuorumParts {
-  readonly timers: Pick<Timers, 'after'>
-  /** Monotonic ms. */
-  readonly now: () => number
-  readonly self: DirId
-  /** The peers that can be asked now. */
-  readonly peers: () => readonly DirId[]
-  readonly canAsk: (peer: DirId) => boolean
-  /** The quorums of the groups led here: the same list as long as they are the same. */
-  readonly seats: () => readonly Seat[]
-  /** How long the peer takes to answer, ms. */
-  readonly delayOf: (peer: DirId) => number
-  /** Returns true if reads wait for the round in flight. */
-  readonly isAwaited: () => boolean
-  readonly askAll: () => void
+export interface ReadQuorumParts extends Pick<NodeContext, 'self' | 'now' | 'timers'> {
+  readonly rounds: Pick<ReadRounds, 'awaited'>
+  readonly quiet: {
+    readonly heartbeats: Pick<PairHeartbeats, 'lags' | 'delayOf'>
+    /** The quorums of the groups led here: the same list as long as they are the same. */
+    readonly seats: readonly Seat[]
+  }
 }
 
 /** A peer more costs each read two wake-ups and a quarter more time where nodes share CPUs, and brings nothing unless the others are slow. */
 export class ReadQuorum {
   readonly #parts: ReadQuorumParts
+  readonly #peers: ReadonlyMap<DirId, Peer>
+  readonly #askAll: () => void
   #chosen: ReadonlySet<DirId> = new Set()
   #seats: readonly Seat[] | null = null
   #patienceMs = 0
@@ -34,8 +32,10 @@ export class ReadQuorum {
   #begunAt = 0
   #timer: Timer | null = null
 
-  constructor(parts: ReadQuorumParts) {
+  constructor(parts: ReadQuorumParts, peers: ReadonlyMap<DirId, Peer>, askAll: () => void) {
     this.#parts = parts
+    this.#peers = peers
+    this.#askAll = askAll
   }
 
   get isPartial(): boolean {
@@ -55,8 +55,8 @@ export class ReadQuorum {
 
   /** Begins a round for reads. */
   begin(): void {
-    const { seats, canAsk, now } = this.#parts
-    if (this.#seats !== seats() || ![...this.#chosen].every((peer) => canAsk(peer))) this.#choose()
+    const { quiet, now } = this.#parts
+    if (this.#seats !== quiet.seats || ![...this.#chosen].every((peer) => this.#canAsk(peer))) this.#choose()
     this.#begunAt = now()
     if (this.#isPartial) this.#hurryIn(this.#patienceMs)
   }
@@ -66,13 +66,18 @@ export class ReadQuorum {
     this.#timer = null
   }
 
+  #canAsk(peer: DirId): boolean {
+    return this.#peers.get(peer)?.link.ready === true && !this.#parts.quiet.heartbeats.lags(peer)
+  }
+
   #choose(): void {
-    const { peers, seats, self, delayOf } = this.#parts
-    const delays = new Map(peers().map((peer) => [peer, delayOf(peer)]))
+    const { quiet, self } = this.#parts
+    const peers = [...this.#peers.keys()].filter((peer) => this.#canAsk(peer))
+    const delays = new Map(peers.map((peer) => [peer, quiet.heartbeats.delayOf(peer)]))
     const ranked = [...delays.keys()].toSorted(
       (one, other) => (delays.get(one) ?? 0) - (delays.get(other) ?? 0),
     )
-    this.#seats = seats()
+    this.#seats = quiet.seats
     this.#chosen = fewestPeers(ranked, this.#seats, self)
     this.#isPartial = this.#chosen.size < ranked.length
     const slowest = Math.max(0, ...[...this.#chosen].map((peer) => delays.get(peer) ?? 0))
@@ -84,10 +89,10 @@ export class ReadQuorum {
   #hurryIn(ms: number): void {
     this.#timer ??= this.#parts.timers.after(ms, () => {
       this.#timer = null
-      if (!this.#isPartial || !this.#parts.isAwaited()) return
+      if (!this.#isPartial || this.#parts.rounds.awaited === null) return
       const left = this.#begunAt + this.#patienceMs - this.#parts.now()
       if (left > 0) this.#hurryIn(left)
-      else this.#parts.askAll()
+      else this.#askAll()
     })
   }
 }

@@ -195,18 +195,22 @@ export class SnapshotWorld {
     this.sender = new SnapshotSender(
       this.leader.host(this.traffic),
       this.leader.replica,
+      {
+        storage: { hasRoomBeside: (bytes) => bytes <= this.roomBytes },
+        checkpointer: {
+          durableHead: (): ReplicaHead => ({
+            group: GROUP,
+            incarnation: LEADER,
+            generation: 1,
+            appliedIndex: this.index,
+            appliedTerm: 2,
+            configuration,
+            configurationIndex: 0,
+            machine,
+          }),
+        },
+      },
       () => `snapshot-${(this.#ids += 1)}`,
-      (): ReplicaHead => ({
-        group: GROUP,
-        incarnation: LEADER,
-        generation: 1,
-        appliedIndex: this.index,
-        appliedTerm: 2,
-        configuration,
-        configurationIndex: 0,
-        machine,
-      }),
-      (bytes) => bytes <= this.roomBytes,
     )
     this.follower = this.#newFollower()
     this.receiver = this.#newReceiver()
@@ -249,11 +253,12 @@ export class SnapshotWorld {
 
   #newReceiver(): SnapshotReceiver {
     const { follower } = this
-    return new SnapshotReceiver(follower.host(new SnapshotTraffic()), follower.replica, {
-      restore: async () => ({ clock: 0 }) as ReplicatedState,
-      hasRoomBeside: () => true,
-      adopt: () => {},
-    })
+    const parts = {
+      storage: { lowOnSpace: false, hasRoomBeside: () => true },
+      checkpointer: { adopt: () => {} },
+    }
+    const restore = async (): Promise<ReplicatedState> => ({ clock: 0 }) as ReplicatedState
+    return new SnapshotReceiver(follower.host(new SnapshotTraffic()), follower.replica, parts, restore)
   }
 
   #carry(frame: SnapshotFrame): void {

@@ -254,7 +254,7 @@ test('the page of a seed has the faults of the whole run, and the messages befor
         message(59_000, 1, 'append 1..2 t<3>'),
         message(63_000, 1, 'late'),
       ],
-      violations: [{ checker: 'durable', message: 'on the disks of <nobody>', operations: [] }],
+      violations: [{ checker: 'durable', message: 'on the disks of <nobody>\nat <a>\nat b', operations: [] }],
     },
     'main-sim --seed <7>',
   )
@@ -262,7 +262,7 @@ test('the page of a seed has the faults of the whole run, and the messages befor
     'fault pause',
     'VIOLATION &lt;script&gt;',
     '→ n2: g1 append 1..2 t&lt;3&gt;',
-    '&lt;nobody&gt;',
+    '&lt;nobody&gt;</h2>\n<pre>at &lt;a&gt;<br>at b</pre>',
   ])
     expect(page).toContain(shown)
   for (const hidden of ['long ago', 'much later', 'early', 'late<', '<script', '<7>'])

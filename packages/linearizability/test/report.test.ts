@@ -108,6 +108,16 @@ test('the page marks the operation, draws the faults, escapes everything and nee
   expect(page).toContain("default-src 'none'")
 })
 
+test('an operation that returns at the end of time does not stretch the drawing', () => {
+  const report = path.join(directory, 'endless.html')
+  const story = [
+    done('set', 'a', undefined, 0, 8_000_000),
+    done('get', undefined, 'a', 0, Number.MAX_SAFE_INTEGER),
+  ]
+  run(historyFile(story), '--model', 'register', '--report', report)
+  expect(readFileSync(report, 'utf8')).toContain('>+1 ms<')
+})
+
 test('a fault that ends before it begins is refused with its line', () => {
   const faults = file('faults.jsonl', [JSON.stringify({ from: 2, to: 1, label: 'x' })])
   const { code, error } = run(historyFile(stale), '--model', 'register', '--faults', faults)

@@ -29,9 +29,11 @@ export function findingBlocks(
         operation.isSuspect === true ? { text: 'has no place', mark: 'suspect' } : '',
       ]),
     ])
+  const [headline, ...stack] = first.message.split('\n')
   const cut = others.length > FINDINGS_MAX ? `, the first ${FINDINGS_MAX} of them` : ''
   return [
-    { kind: 'heading', text: `${first.by}: ${first.message}` },
+    { kind: 'heading', text: `${first.by}: ${headline}` },
+    ...(stack.length === 0 ? [] : [{ kind: 'code', text: stack.join('\n') } as const]),
     ...evidenceBlocks(first.evidence ?? [], history, faults),
     {
       kind: 'table',

@@ -27,7 +27,7 @@ export function formatPage(result: TrialResult, history: readonly Operation[]): 
   return renderPage(verdict, title, [
     { kind: 'paragraph', text: meaningOf(result) },
     { kind: 'facts', facts: factsOf(result) },
-    ...(repeat === undefined ? [] : [{ kind: 'command', text: repeat } as const]),
+    ...(repeat === undefined ? [] : [{ kind: 'code', text: repeat } as const]),
     ...findingBlocks(findings, history, faults),
     { kind: 'heading', text: 'Leaders and faults' },
     {

@@ -34,7 +34,7 @@ export function formatSeedPage(run: WatchedSeed, replay: string): string {
   const verdict =
     violations.length === 0 ? 'ok' : violations.every((one) => one.isUndecided) ? 'unknown' : 'illegal'
   return renderPage(verdict, `seed ${seed}`, [
-    { kind: 'command', text: replay },
+    { kind: 'code', text: replay },
     ...findingBlocks(findings, history, bandsOf(run)),
     { kind: 'heading', text: 'Faults and messages' },
     {

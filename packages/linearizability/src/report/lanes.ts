@@ -41,7 +41,10 @@ export function drawLanes(
   { isEven = false }: LaneOptions = {},
 ): string {
   if (operations.length === 0) return ''
-  const moments = operations.flatMap(({ call, return: end }) => (end === null ? [call] : [call, end]))
+  // A return at the end of time says that any moment will do. It is drawn up to the edge, or it would squeeze all others into a line.
+  const moments = operations.flatMap(({ call, return: end }) =>
+    end === null || end >= Number.MAX_SAFE_INTEGER ? [call] : [call, end],
+  )
   const from = moments.reduce((least, moment) => Math.min(least, moment))
   const last = moments.reduce((most, moment) => Math.max(most, moment))
   // Open operations reach to the edge, a little behind the last moment.

@@ -11,7 +11,7 @@ export type Cell = string | { readonly text: string; readonly mark: string; read
 
 export type Block =
   | { readonly kind: 'heading'; readonly text: string; readonly verdict?: string }
-  | { readonly kind: 'paragraph' | 'command'; readonly text: string }
+  | { readonly kind: 'paragraph' | 'code'; readonly text: string }
   | { readonly kind: 'facts'; readonly facts: Readonly<Record<string, string>> }
   /** Left out if it has no rows. */
   | {
@@ -64,8 +64,8 @@ function renderBlock(block: Block): string {
       return `<h2>${renderTitle(block.text, block.verdict)}</h2>`
     case 'paragraph':
       return `<p>${escapeHtml(block.text)}</p>`
-    case 'command':
-      return `<pre>${escapeHtml(block.text)}</pre>`
+    case 'code':
+      return `<pre>${renderLines(block.text)}</pre>`
     case 'facts': {
       const facts = Object.entries(block.facts).map(
         ([name, value]) => `<div><dt>${escapeHtml(name)}</dt><dd>${escapeHtml(value)}</dd></div>`,
@@ -131,7 +131,9 @@ function renderTitle(text: string, verdict: string | undefined): string {
 }
 
 function renderCell(cell: Cell): string {
-  if (typeof cell === 'string') return escapeHtml(cell)
+  if (typeof cell === 'string') return renderLines(cell)
   const word = `<span class="mark ${escapeHtml(cell.mark)}">${escapeHtml(cell.text)}</span>`
   return cell.href === undefined ? word : `<a href="${escapeHtml(cell.href)}">${word}</a>`
 }
+
+const renderLines = (text: string): string => text.split('\n').map(escapeHtml).join('<br>')

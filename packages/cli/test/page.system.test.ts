@@ -38,6 +38,8 @@ test('the page kills a node and starts it again, and no operation of its load fa
     expect(await order('load?on=true')).toBe(200)
     await see('there is no load', ({ demo }) => demo !== undefined && demo.load.done > 10)
 
+    await see('no event loop is busy', (seen) => seen.nodes.some(({ busy }) => busy !== null && busy > 0))
+
     expect(await order(`kill?node=${victim}`)).toBe(200)
     const dead = await see('the node does not die', (seen) =>
       seen.nodes.some(({ name, state }) => name === victim && state === 'stopped'),

@@ -260,7 +260,12 @@ describe('at quorate dev', () => {
     const [first] = cache.reports
     const report = (boot: number, reads: number) => {
       const durations = { read: { counts: [reads, 0], sumMs: reads * 2 }, boundsMs: [] }
-      const status = { ...first?.status, boot, clients: { connections: 1, reads, writes: 0, durations } }
+      const status = {
+        ...first?.status,
+        boot,
+        busyMs: reads * 5,
+        clients: { connections: 1, reads, writes: 0, durations },
+      }
       return first === undefined ? [] : [{ ...first, status }]
     }
     vi.useFakeTimers({ toFake: ['performance'] })
@@ -268,12 +273,12 @@ describe('at quorate dev', () => {
       vi.advanceTimersByTime(milliseconds)
       cache.reports = report(boot, reads)
       const [node] = (await look()).nodes
-      return [node?.readsPerSecond, node?.requestMs]
+      return [node?.readsPerSecond, node?.requestMs, node?.busy]
     }
-    expect(await lookAfter(0, 1, 100)).toEqual([null, null])
-    expect(await lookAfter(2000, 1, 300)).toEqual([100, 2])
-    expect(await lookAfter(2000, 1, 300)).toEqual([0, null])
-    expect(await lookAfter(2000, 2, 900)).toEqual([null, null])
+    expect(await lookAfter(0, 1, 100)).toEqual([null, null, null])
+    expect(await lookAfter(2000, 1, 300)).toEqual([100, 2, 0.5])
+    expect(await lookAfter(2000, 1, 300)).toEqual([0, null, 0])
+    expect(await lookAfter(2000, 2, 900)).toEqual([null, null, null])
     vi.useRealTimers()
   })
 

@@ -20,7 +20,7 @@ import { launcher } from './store/quorate-serve.ts'
 /** Long enough for curves that one can see. */
 const CURVE_MS = 12_000
 /** What docs/operations/page.png shows of the page. */
-const guide = { width: 720, height: 800, scale: 0.75 }
+const guide = { width: 800, height: 960, scale: 0.75 }
 const phone: Screen = { width: 390, height: 844, colors: 'dark', isPhone: true }
 
 const values = readOptions({

@@ -28,6 +28,8 @@ export interface NodeStatus {
   }
   /** Absent from nodes of older versions. */
   readonly memory?: MemoryStatus
+  /** For how long the event loop of the process has had work since its start; absent from nodes of older versions. */
+  readonly busyMs?: number
   /**
    * By how much the wall clock of the node is ahead of a majority of the nodes, ms; negative if it is behind. Null while no majority is heard;
    * absent from nodes of older versions.

@@ -38,6 +38,8 @@ export interface NodePicture {
   readonly writesPerSecond: number | null
   /** How long reads and writes of clients took there on average since the last picture: the wait for the event loop is in it. */
   readonly requestMs: number | null
+  /** The share of the time since the last picture in which its event loop had work, 0 to 1. */
+  readonly busy: number | null
   /** How long a write to the disk took lately, with its sync. */
   readonly diskMs: number | null
   readonly isDiskFull: boolean

@@ -16,6 +16,9 @@ export const counted = (count: number, noun: string): string => `${count} ${noun
 
 export const milliseconds = (value: number | null): string => (value === null ? '–' : `${short(value)} ms`)
 
+export const percent = (share: number | null): string =>
+  share === null ? '–' : `${Math.round(share * 100)} %`
+
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
 export function bytes(value: number | null): string {

@@ -7,6 +7,7 @@ export const node = (name: string, fields: Partial<NodePicture> = {}): NodePictu
   readsPerSecond: 0,
   writesPerSecond: 0,
   requestMs: 1,
+  busy: 0,
   diskMs: 1,
   isDiskFull: false,
   memoryBytes: 1,

@@ -2,7 +2,6 @@
 import type { NodeStatus } from '@quorate/node'
 import type { FindingPicture, NodePicture, Picture } from '@quorate/page'
 import { META_GROUP } from '@quorate/protocol'
-import type { ListedNode } from '../cluster-status.ts'
 import { checks, examine } from '../doctor/examine.ts'
 import type { Facts } from '../doctor/finding.ts'
 import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
@@ -36,23 +35,34 @@ export function pictureOf(
     checks: Object.keys(checks).length,
     shards: shards.length,
     servedShards: shards.filter(({ leader }) => leader !== null).length,
-    nodes: facts.nodes.map((node) => ({
-      ...nodePicture(node, rates.get(node.id)),
-      requestMs: requestMs(
-        before?.nodes.find(({ id }) => id === node.id),
-        node,
-      ),
-    })),
+    nodes: facts.nodes.map((node) => {
+      if (node.state === 'unreachable') return unreachableNode(node.id)
+      const earlier = before?.nodes.find(({ id }) => id === node.id)
+      // The counters of a node begin at 0 when it starts, so only two looks at the same life are compared.
+      const isSameLife =
+        earlier !== undefined && earlier.state !== 'unreachable' && earlier.boot === node.boot
+      return {
+        ...nodePicture(node, rates.get(node.id)),
+        requestMs: isSameLife ? requestMs(earlier, node) : null,
+        busy: isSameLife && before !== null ? busyShare(earlier, node, now.atMs - before.atMs) : null,
+      }
+    }),
   }
 }
 
-/** Returns null if there was no request, or another life of the node. */
-function requestMs(before: ListedNode | undefined, now: ListedNode): number | null {
-  if (before === undefined || before.state === 'unreachable' || now.state === 'unreachable') return null
+/** Returns null if there was no request. */
+function requestMs(before: NodeStatus, now: NodeStatus): number | null {
   const [from, to] = [requestsOf(before), requestsOf(now)]
   const count = to.count - from.count
-  return before.boot !== now.boot || count <= 0 ? null : (to.sumMs - from.sumMs) / count
+  return count <= 0 ? null : (to.sumMs - from.sumMs) / count
 }
+
+/** Returns null for a node of an older version. */
+const busyShare = (
+  { busyMs: from }: NodeStatus,
+  { busyMs: to }: NodeStatus,
+  passedMs: number,
+): number | null => (from === undefined || to === undefined ? null : Math.min(1, (to - from) / passedMs))
 
 function requestsOf({ clients }: NodeStatus): { readonly count: number; readonly sumMs: number } {
   const { read, write } = clients?.durations ?? {}
@@ -63,18 +73,20 @@ function requestsOf({ clients }: NodeStatus): { readonly count: number; readonly
   }
 }
 
-function nodePicture(node: ListedNode, rates: NodeRates | undefined): Omit<NodePicture, 'requestMs'> {
-  const told = node.state === 'unreachable' ? null : node
+function nodePicture(
+  node: NodeStatus,
+  rates: NodeRates | undefined,
+): Omit<NodePicture, 'requestMs' | 'busy'> {
   return {
     name: node.id,
     state: node.state,
-    leads: told?.shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length ?? 0,
+    leads: node.shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length,
     readsPerSecond: rates?.readsPerSecond ?? null,
     writesPerSecond: rates?.writesPerSecond ?? null,
-    diskMs: told?.log.meanWriteMs ?? null,
-    isDiskFull: told?.lowOnSpace ?? false,
-    memoryBytes: told?.memory?.usedBytes ?? null,
-    memoryBytesMax: told?.memory?.limitBytes ?? null,
+    diskMs: node.log.meanWriteMs ?? null,
+    isDiskFull: node.lowOnSpace,
+    memoryBytes: node.memory?.usedBytes ?? null,
+    memoryBytesMax: node.memory?.limitBytes ?? null,
   }
 }
 
@@ -97,6 +109,7 @@ export const unreachableNode = (name: string): NodePicture => ({
   readsPerSecond: null,
   writesPerSecond: null,
   requestMs: null,
+  busy: null,
   diskMs: null,
   isDiskFull: false,
   memoryBytes: null,

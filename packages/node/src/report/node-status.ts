@@ -141,6 +141,7 @@ export function nodeStatus(parts: NodeParts, facts: NodeFacts): NodeStatus {
     lowOnSpace: storage.lowOnSpace,
     log: logStatus(storage.log.stats, parts.fitness.meanWriteMs),
     memory: memoryStatus(parts),
+    ...(parts.effort !== undefined && { busyMs: Math.round(parts.effort.busyMs()) }),
     clockAheadMs: parts.heard.clockAheadMs(),
     ...(facts.certificates.length > 0 && { certificates: facts.certificates }),
     clients: clientsStatus(facts.clients),

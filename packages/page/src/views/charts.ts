@@ -2,7 +2,7 @@
 import { linesOf, loadLines, type Moment } from '../curves.ts'
 import { html, type Markup } from '../html.ts'
 import type { NodePicture } from '../picture.ts'
-import { bytes, milliseconds, short } from '../words.ts'
+import { bytes, milliseconds, percent, short } from '../words.ts'
 import { Chart } from './chart.ts'
 
 interface Measure {
@@ -15,6 +15,7 @@ const measures: readonly Measure[] = [
   { title: 'reads per second', valueOf: ({ readsPerSecond }) => readsPerSecond, textOf: short },
   { title: 'writes per second', valueOf: ({ writesPerSecond }) => writesPerSecond, textOf: short },
   { title: 'a request takes', valueOf: ({ requestMs }) => requestMs, textOf: milliseconds },
+  { title: 'the event loop is busy', valueOf: ({ busy }) => busy, textOf: percent },
   { title: 'a write to the disk takes', valueOf: ({ diskMs }) => diskMs, textOf: milliseconds },
   { title: 'memory', valueOf: ({ memoryBytes }) => memoryBytes, textOf: bytes },
 ]

@@ -3,13 +3,14 @@ import { useState } from 'preact/hooks'
 import { chooseColumns, COLUMNS_MAX } from '../columns.ts'
 import { html, type Markup } from '../html.ts'
 import type { NodePicture, Picture, ProcessPicture } from '../picture.ts'
-import { bytes, counted, milliseconds, short } from '../words.ts'
+import { bytes, counted, milliseconds, percent, short } from '../words.ts'
 
 const FULL = 'full'
 const rows: readonly (readonly [string, (node: NodePicture) => string])[] = [
   ['reads/s', ({ readsPerSecond }) => short(readsPerSecond)],
   ['writes/s', ({ writesPerSecond }) => short(writesPerSecond)],
   ['a request takes', ({ requestMs }) => milliseconds(requestMs)],
+  ['event loop busy', ({ busy }) => percent(busy)],
   ['a disk write takes', ({ diskMs, isDiskFull }) => (isDiskFull ? FULL : milliseconds(diskMs))],
   ['memory', ({ memoryBytes }) => bytes(memoryBytes)],
   ['shards it leads', ({ leads }) => String(leads)],

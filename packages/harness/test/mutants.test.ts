@@ -70,7 +70,7 @@ describe('files of mutants', () => {
     ['without a change', text.slice(0, text.lastIndexOf('<<<'))],
     ['without what it breaks', text.replace('breaks: A3\n', '')],
     ['with an unknown field', text.replace('breaks: A3', 'breaks: A3\nby: somebody')],
-    ['with a field twice', text.replace('breaks: A3', 'breaks: A3\nbreaks: A4')],
+    ['with a field twice', text.replace('breaks: A3', 'breaks: A3\nbreaks: more')],
     ['that changes nothing', text.replace('cut(2)', 'cut(1)')],
   ])('a mutant %s is refused with its place', (_what, broken) => {
     expect(() => parseMutants('here.txt', broken)).toThrow('here.txt')

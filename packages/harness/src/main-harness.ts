@@ -8,8 +8,8 @@ import { report } from './command/report.ts'
 import { anyTrial } from './command/trial-run.ts'
 import { workloads } from './workload/workloads.ts'
 import { nemeses } from './nemesis/nemeses.ts'
-import { EXIT_SKIPPED, EXIT_USAGE, NotHereError, UsageError } from './process/refusal.ts'
-import { printLine, progress } from './process/report.ts'
+import { EXIT_USAGE, UsageError } from './process/refusal.ts'
+import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
 import { stores } from './store/stores.ts'
 
@@ -49,15 +49,10 @@ program
 addCommand(program, matrix)
 addCommand(program, controls)
 
-// A signal alone would end the process without the `exit` event, on which the children are killed.
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
-try {
+await runMain(async () => {
   await program.parseAsync()
-} catch (error) {
-  process.exitCode = explain(error)
-}
-// Nodes that a failure left behind would keep this process alive; the `exit` event kills them.
-process.exit()
+  return Number(process.exitCode ?? 0)
+})
 
 function addCommand(parent: Command, named: NamedRun): Command {
   const command = parent.command(named.name).description(named.about)
@@ -66,18 +61,4 @@ function addCommand(parent: Command, named: NamedRun): Command {
   return command.action(async () => {
     process.exitCode = await named.run(command.opts<Values<FlagTable>>(), command.args)
   })
-}
-
-/** Prints why a command has ended early; returns the exit code. */
-function explain(error: unknown): number {
-  if (error instanceof UsageError) {
-    progress(error.message)
-    return EXIT_USAGE
-  }
-  if (error instanceof NotHereError) {
-    progress(`SKIPPED: ${error.message}`)
-    return EXIT_SKIPPED
-  }
-  progress(`FAILED ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`)
-  return 1
 }

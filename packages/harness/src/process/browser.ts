@@ -1,15 +1,13 @@
 // Runs Chromium without a window.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { reboundHost } from './web-page.ts'
 
 const chromium = '/usr/bin/chromium'
-export const browserPackages = ['chromium', 'iproute2'] as const
-
-export const hasBrowser = (): boolean => existsSync(chromium)
+/** With a program of each. The runs that use a browser set up a network of their own with `ip`. */
+export const browserPackages: Readonly<Record<string, string>> = { chromium, iproute2: 'ip' }
 
 const running = new Set<ChildProcess>()
 process.on('exit', () => {

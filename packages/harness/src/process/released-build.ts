@@ -2,15 +2,13 @@
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
-import { fileURLToPath } from 'node:url'
 import { brotliDecompressSync } from 'node:zlib'
+import { checkout as root } from '../install/package.ts'
 
 /** The releases whose builds are packed. */
 export const packedReleases = ['507e88b', '02fa112'] as const
 export type PackedRelease = (typeof packedReleases)[number]
 export const lastRelease: PackedRelease = '02fa112'
-
-const root = fileURLToPath(new URL('../../../..', import.meta.url))
 
 export interface ReleasedBuild {
   readonly name: string

@@ -1,9 +1,7 @@
 // Installs and builds a commit of this repository in a directory of its own.
 import { execFileSync } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
-import { fileURLToPath } from 'node:url'
-
-const repository = fileURLToPath(new URL('../../../..', import.meta.url))
+import { checkout as repository } from '../install/package.ts'
 
 /** Returns false in a clone without that part of the history, and outside of a repository. */
 export function hasCommit(commit: string): boolean {

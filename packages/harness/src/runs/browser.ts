@@ -6,7 +6,7 @@ import { promisify } from 'node:util'
 import { checkRun } from '../command/check-run.ts'
 import { optional, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
-import { visit } from '../process/browser.ts'
+import { browserPackages, visit } from '../process/browser.ts'
 import { freePorts } from '../process/free-ports.ts'
 import { printLine } from '../process/report.ts'
 import { type Attempt, reboundHost, servePage } from '../process/web-page.ts'
@@ -19,7 +19,7 @@ export const browser: NamedRun = checkRun({
   name: 'browser',
   about: 'a web page in Chromium tries to reach a node; only a page whose origin is allowed may',
   flags: { launcher: optional(text('bin/quorate.js of another build, which may not know allowed origins')) },
-  packages: { chromium: 'chromium', iproute2: 'ip' },
+  packages: browserPackages,
   network: 'loopback',
   check: async ({ launcher }, directory) => {
     const [operatorPort, port = 0] = await freePorts(2)

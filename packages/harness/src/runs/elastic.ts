@@ -4,13 +4,13 @@ import { connect } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { judgeGroups, META_GROUP } from '@quorate/protocol'
 import { rmSync } from 'node:fs'
-import path from 'node:path'
 import { amount, count, text, toggle } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun } from '../command/scripted-run.ts'
 import type { Machine } from '../lab/machine.ts'
 import { startKeyed } from '../workload/keyed.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
+import { dataDirectoryOf } from '../store/quorate-serve.ts'
 import { steadyShape } from '../workload/plan.ts'
 import { RandomKills } from './random-kills.ts'
 
@@ -88,7 +88,7 @@ async function drain({ name }: Machine, { endpoints }: QuorateCluster): Promise<
 
 async function loseDisk(machine: Machine, _: QuorateCluster, kills: RandomKills): Promise<void> {
   await kills.killNow(machine)
-  rmSync(path.join(machine.disk.directory, 'data'), { recursive: true })
+  rmSync(dataDirectoryOf(machine), { recursive: true })
   machine.start()
 }
 

@@ -11,6 +11,8 @@ import { install } from './install.ts'
 import { sharedMachines } from './machines.ts'
 import { networkFaults } from './network.ts'
 import { openRace } from './open-race.ts'
+import { pageCost } from './page-cost.ts'
+import { pagePictures } from './page-pictures.ts'
 import { presets } from './presets.ts'
 import { redisAnswers } from './redis-answers.ts'
 import { redisSuite } from './redis-suite.ts'
@@ -27,6 +29,8 @@ const checks = [
   networkFaults,
   sharedMachines,
   browser,
+  pagePictures,
+  pageCost,
   install,
   firstGet,
   redisAnswers,

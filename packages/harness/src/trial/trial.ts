@@ -2,6 +2,7 @@
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeOperation, type Violation } from '../check/violation.ts'
+import type { Machine } from '../lab/machine.ts'
 import type { RealLab } from '../lab/real-lab.ts'
 import { openContext } from '../workload/context.ts'
 import type { Load, Workload } from '../workload/workload.ts'
@@ -61,8 +62,9 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   const faults = new Faults({ ...plan, now, untilServed })
   for (const machine of machines) machine.install(store.command(machine, machines))
   faults.prepare()
-  for (const machine of machines.slice(0, script?.founders)) machine.start()
-  if ((await untilServed()) >= SERVED_TIMEOUT_MS) throw new Error(notServed(lab))
+  const founders = machines.slice(0, script?.founders)
+  for (const machine of founders) machine.start()
+  if ((await untilServed()) >= SERVED_TIMEOUT_MS) throw new Error(notServed(founders))
 
   const history: Operation[] = []
   const record = (operation: Operation): void => void history.push(operation)
@@ -199,7 +201,7 @@ function shifted(operation: Operation, beganMs: number): Operation {
   }
 }
 
-function notServed({ machines }: RealLab): string {
+function notServed(machines: readonly Machine[]): string {
   const logs = machines.map((machine) => `${machine.name}:\n${machine.lastLog()}`)
   return `the store does not serve after ${SERVED_TIMEOUT_MS} ms\n${logs.join('\n')}`
 }

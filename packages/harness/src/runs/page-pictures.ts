@@ -1,4 +1,4 @@
-// `main-page-pictures`: takes pictures of the page that `quorate dev` serves, in Chromium, and checks what it says of real nodes: all
+// Takes pictures of the page that `quorate dev` serves, in Chromium, and checks what it says of real nodes: all
 // well, one killed and started again from the page, one drained. A full disk and 300 nodes are made up. Then it runs `page-checks.ts`.
 import type { NodePicture, Picture } from '@quorate/page'
 import { execFile } from 'node:child_process'
@@ -6,16 +6,15 @@ import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
-import { browserPackages, hasBrowser } from './process/browser.ts'
-import { installPackages } from './process/debian-package.ts'
-import { startDev } from './process/dev-cluster.ts'
-import { desktop, DevTools, type OpenPage, type Screen } from './process/devtools.ts'
-import { runOnLoopbackOnly } from './process/loopback-only.ts'
-import { foreignPagesSeeNothing, markupStaysText, nothingWithoutToken } from './process/page-checks.ts'
-import { readOptions } from './process/read-options.ts'
-import { printLine, runMain, skip } from './process/report.ts'
-import { makeWorkDirectory, removeWorkDirectory } from './process/work-directory.ts'
-import { launcher } from './store/quorate-serve.ts'
+import { checkRun } from '../command/check-run.ts'
+import { text } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { browserPackages } from '../process/browser.ts'
+import { startDev } from '../process/dev-cluster.ts'
+import { desktop, DevTools, type OpenPage, type Screen } from '../process/devtools.ts'
+import { foreignPagesSeeNothing, markupStaysText, nothingWithoutToken } from '../process/page-checks.ts'
+import { printLine } from '../process/report.ts'
+import { launcher } from '../store/quorate-serve.ts'
 
 /** Long enough for curves that one can see. */
 const CURVE_MS = 12_000
@@ -23,47 +22,33 @@ const CURVE_MS = 12_000
 const guide = { width: 800, height: 960, scale: 0.75 }
 const phone: Screen = { width: 390, height: 844, colors: 'dark', isPhone: true }
 
-const values = readOptions({
-  system: { type: 'boolean', default: false },
-  /** Where the pictures go. */
-  out: { type: 'string', default: 'page-pictures' },
-  /** This program sets it when it starts itself again. */
-  inside: { type: 'boolean', default: false },
+export const pagePictures: NamedRun = checkRun({
+  name: 'page-pictures',
+  about: 'pictures of the page of `quorate dev` in Chromium, and whether it says what is so',
+  flags: { out: text('where the pictures go', 'page-pictures') },
+  packages: browserPackages,
+  network: 'loopback',
+  check: async ({ out }, directory) => {
+    const dev = await startDev(directory, ['--nodes', '4', '--shards', '8'])
+    mkdirSync(out, { recursive: true })
+    const browser = await DevTools.open(directory)
+    await realNodes(browser, dev.pageUrl, out)
+    await madeUp(browser, dev.pageUrl, out)
+    await markupStaysText(browser, dev)
+    // The checks below are refused, of which the browser complains rightly.
+    const complaints = [...browser.complaints]
+    await foreignPagesSeeNothing(browser, dev)
+    await dev.stop()
+    const secured = await startDev(path.join(directory, 'secured'), ['--nodes', '1', '--tls'])
+    await nothingWithoutToken(browser, secured)
+    await secured.stop()
+    await browser.close()
+    printLine(`the pictures are in ${path.resolve(out)}`)
+    return complaints.map((complaint) => `the browser complains: ${complaint}`)
+  },
 })
 
-async function main(): Promise<number> {
-  if (values.inside) return takeAll()
-  if (!hasBrowser()) {
-    if (!values.system) return skip('chromium is not installed (give --system to install it)')
-    installPackages(...browserPackages)
-  }
-  return runOnLoopbackOnly()
-}
-
-async function takeAll(): Promise<number> {
-  const directory = makeWorkDirectory('page')
-  const dev = await startDev(directory, ['--nodes', '4', '--shards', '8'])
-  mkdirSync(values.out, { recursive: true })
-  const browser = await DevTools.open(directory)
-  await realNodes(browser, dev.pageUrl)
-  await madeUp(browser, dev.pageUrl)
-  await markupStaysText(browser, dev)
-  // The checks below are refused, of which the browser complains rightly.
-  const complaints = [...browser.complaints]
-  await foreignPagesSeeNothing(browser, dev)
-  await dev.stop()
-  const secured = await startDev(path.join(directory, 'secured'), ['--nodes', '1', '--tls'])
-  await nothingWithoutToken(browser, secured)
-  await secured.stop()
-  await browser.close()
-  for (const complaint of complaints) printLine(`the browser complains: ${complaint}`)
-  printLine(`the pictures are in ${path.resolve(values.out)}`)
-  if (complaints.length > 0) return 1
-  removeWorkDirectory(directory)
-  return 0
-}
-
-async function realNodes(browser: DevTools, url: string): Promise<void> {
+async function realNodes(browser: DevTools, url: string, out: string): Promise<void> {
   const page = await browser.page(url, desktop)
   await page.reads(/All is well/)
   await page.reads(/A small load/)
@@ -74,7 +59,7 @@ async function realNodes(browser: DevTools, url: string): Promise<void> {
   await page.type('section[aria-labelledby=keys] input', 'page-load:')
   await page.click('section[aria-labelledby=keys] form button')
   await page.reads(/\d keys?, /)
-  await take(page, 'well')
+  await take(page, out, 'well')
 
   const { nodes } = await pictureOf(url)
   const victim = nodes.toSorted((one, other) => other.leads - one.leads)[0]?.name ?? ''
@@ -82,12 +67,12 @@ async function realNodes(browser: DevTools, url: string): Promise<void> {
   await page.reads(new RegExp(`every shard is served[^]*${victim} is stopped`))
   await sleep(CURVE_MS / 2)
   await page.reads(/\b0 failed/)
-  await take(page, 'killed')
-  await page.take(path.join(values.out, 'guide.png'), guide)
+  await take(page, out, 'killed')
+  await page.take(path.join(out, 'guide.png'), guide)
   const small = await browser.page(url, phone)
   await small.reads(/wrong/)
   await sleep(CURVE_MS / 2)
-  await take(small, 'phone')
+  await take(small, out, 'phone')
   await small.close()
   await page.click(`[aria-label="start ${victim}"]`)
   await page.reads(/All is well/)
@@ -96,7 +81,7 @@ async function realNodes(browser: DevTools, url: string): Promise<void> {
   await promisify(execFile)(process.execPath, [launcher, ...drain])
   await page.reads(/n4 is drained/)
   await page.reads(/\b0 failed/)
-  await take(page, 'drained')
+  await take(page, out, 'drained')
   await page.close()
 }
 
@@ -104,7 +89,7 @@ const pictureOf = async (url: string): Promise<Picture> =>
   (await (await fetch(`${url}page/picture`)).json()) as Picture
 
 /** Shows what cannot be had on one machine: the page is the real one, and gets other answers. */
-async function madeUp(browser: DevTools, url: string): Promise<void> {
+async function madeUp(browser: DevTools, url: string, out: string): Promise<void> {
   const real = await pictureOf(url)
   const [first] = real.nodes
   if (first === undefined) throw new Error('no node')
@@ -120,7 +105,7 @@ async function madeUp(browser: DevTools, url: string): Promise<void> {
       },
     ],
   }
-  await takeMadeUp(browser, url, 'full-disk', [full], /the disk of n2 is full/)
+  await takeMadeUp(browser, url, out, 'full-disk', [full], /the disk of n2 is full/)
   const turns = Array.from({ length: 60 }, (_, turn) => ({
     askAgainMs: 100,
     findings: [
@@ -137,7 +122,7 @@ async function madeUp(browser: DevTools, url: string): Promise<void> {
     showsKeys: false,
     nodes: manyNodes(first, turn),
   }))
-  await takeMadeUp(browser, url, 'many', turns, /<i>n5<\/i>/)
+  await takeMadeUp(browser, url, out, 'many', turns, /<i>n5<\/i>/)
 }
 
 const manyNodes = (like: NodePicture, turn: number): NodePicture[] =>
@@ -155,9 +140,10 @@ const manyNodes = (like: NodePicture, turn: number): NodePicture[] =>
 async function takeMadeUp(
   browser: DevTools,
   url: string,
+  out: string,
   name: string,
   pictures: readonly Picture[],
-  text: RegExp,
+  expected: RegExp,
 ): Promise<void> {
   const script = `{
     const pictures = ${JSON.stringify(pictures)}
@@ -166,15 +152,13 @@ async function takeMadeUp(
       Response.json(path.startsWith('/page/picture') ? pictures[turn++ % pictures.length] : [])
   }`
   const page = await browser.page(url, desktop, script)
-  await page.reads(text)
+  await page.reads(expected)
   await sleep(CURVE_MS / 2)
-  await take(page, name)
+  await take(page, out, name)
   await page.close()
 }
 
-async function take(page: OpenPage, name: string): Promise<void> {
-  await page.take(path.join(values.out, `${name}.png`))
+async function take(page: OpenPage, out: string, name: string): Promise<void> {
+  await page.take(path.join(out, `${name}.png`))
   printLine(`${name}.png`)
 }
-
-await runMain(main)

@@ -1,19 +1,18 @@
-// `main-page-cost`: measures what the page costs. Its viewers pay bytes and time until it shows the cluster; the nodes pay CPU for each
+// Measures what the page costs. Its viewers pay bytes and time until it shows the cluster; the nodes pay CPU for each
 // operation, with no viewer, one and twenty; scrapers and probes must get their answers while twenty browsers look.
 import { connect, type Cache } from '@quorate/client'
 import type { Picture } from '@quorate/page'
 import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { browserPackages, hasBrowser } from './process/browser.ts'
-import { installPackages } from './process/debian-package.ts'
-import { type DevCluster, nodeUrlAt, startDev } from './process/dev-cluster.ts'
-import { desktop, DevTools } from './process/devtools.ts'
-import { runOnLoopbackOnly } from './process/loopback-only.ts'
-import { readOptions } from './process/read-options.ts'
-import { printLine, runMain, skip } from './process/report.ts'
-import { makeWorkDirectory, removeWorkDirectory } from './process/work-directory.ts'
-import { percentile } from './trial/percentile.ts'
+import { checkRun } from '../command/check-run.ts'
+import { amount, count, text } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { browserPackages } from '../process/browser.ts'
+import { type DevCluster, nodeUrlAt, startDev } from '../process/dev-cluster.ts'
+import { desktop, DevTools } from '../process/devtools.ts'
+import { printLine } from '../process/report.ts'
+import { percentile } from '../trial/percentile.ts'
 
 const VIEWERS = 20
 /** The load has so many operations under way, half of them writes. */
@@ -25,39 +24,28 @@ const EVENTS_MS = 5000
 const PROBE_TIMEOUT_MS = 1000
 const nodeUrl = nodeUrlAt(0)
 
-const values = readOptions({
-  system: { type: 'boolean', default: false },
-  /** Which of the measurements to take. */
-  only: { type: 'string', default: 'time,cpu,probes' },
-  runs: { type: 'string', default: '10' },
-  /** How long one run of the load lasts. */
-  seconds: { type: 'string', default: '5' },
-  /** This program sets it when it starts itself again. */
-  inside: { type: 'boolean', default: false },
+export const pageCost: NamedRun = checkRun({
+  name: 'page-cost',
+  about: 'bytes and time of the page, CPU of the nodes with viewers, probes beside twenty browsers',
+  flags: {
+    only: text('which of the measurements to take', 'time,cpu,probes'),
+    runs: count('runs of each measurement', 10),
+    seconds: amount('how long one run of the load lasts', 5),
+  },
+  packages: browserPackages,
+  network: 'loopback',
+  check: async ({ only, runs, seconds }, directory) => {
+    const dev = await startDev(directory, [])
+    const wanted = only.split(',')
+    if (wanted.includes('cpu')) await measureCpu(dev, runs, seconds)
+    const browser = await DevTools.open(directory)
+    if (wanted.includes('time')) await measureTime(browser, dev, runs)
+    const isAnswered = !wanted.includes('probes') || (await probeBesideViewers(browser))
+    await browser.close()
+    await dev.stop()
+    return isAnswered ? [] : ['probes or scrapes failed beside the browsers']
+  },
 })
-
-async function main(): Promise<number> {
-  if (values.inside) return measureAll()
-  if (!hasBrowser()) {
-    if (!values.system) return skip('chromium is not installed (give --system to install it)')
-    installPackages(...browserPackages)
-  }
-  return runOnLoopbackOnly()
-}
-
-async function measureAll(): Promise<number> {
-  const directory = makeWorkDirectory('page-cost')
-  const dev = await startDev(directory, [])
-  const wanted = values.only.split(',')
-  if (wanted.includes('cpu')) await measureCpu(dev)
-  const browser = await DevTools.open(directory)
-  if (wanted.includes('time')) await measureTime(browser, dev)
-  const isAnswered = !wanted.includes('probes') || (await probeBesideViewers(browser))
-  await browser.close()
-  await dev.stop()
-  removeWorkDirectory(directory)
-  return isAnswered ? 0 : 1
-}
 
 function spreadOf(figures: readonly number[], digits: number): string {
   const [lowest, median, highest] = [0, 0.5, 1].map((share) => percentile(figures, share).toFixed(digits))
@@ -73,11 +61,11 @@ const noteFirstSight = `new MutationObserver((_, observer) => {
 const bytesLoaded = `performance.getEntries().reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)`
 
 /** Each run is a browser window that has nothing in its caches. The first one also finds a server that has no connection to the nodes. */
-async function measureTime(browser: DevTools, { pageUrl }: DevCluster): Promise<void> {
+async function measureTime(browser: DevTools, { pageUrl }: DevCluster, runsWanted: number): Promise<void> {
   for (const [name, url] of Object.entries({ 'quorate dev': pageUrl, 'a node': nodeUrl })) {
     const times: number[] = []
     let bytes = 0
-    for (let run = 0; run < Number(values.runs); run += 1) {
+    for (let run = 0; run < runsWanted; run += 1) {
       const page = await browser.page(url, desktop, noteFirstSight)
       await page.has('window.firstSight > 0 && document.querySelector("canvas") !== null')
       times.push(Number(await page.value('firstSight')))
@@ -92,11 +80,11 @@ async function measureTime(browser: DevTools, { pageUrl }: DevCluster): Promise<
 }
 
 /** The viewers look at the page of a node, so that the nodes bear all of the cost. */
-async function measureCpu({ url }: DevCluster): Promise<void> {
+async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: number): Promise<void> {
   const cache = await connect(url)
   const pids = (await cache.status()).map(({ status }) => Number(status?.['pid']))
   const ticksPerOperation = async (viewers: number): Promise<number> => {
-    const end = AbortSignal.timeout(Number(values.seconds) * 1000)
+    const end = AbortSignal.timeout(seconds * 1000)
     const before = cpuTicks(pids)
     const looks = Array.from({ length: viewers }, (_, index) => view(nodeUrl, index / viewers, end))
     const [operations] = await Promise.all([load(cache, end), ...looks])
@@ -106,7 +94,7 @@ async function measureCpu({ url }: DevCluster): Promise<void> {
   await ticksPerOperation(VIEWERS)
   const crowds = [0, 1, VIEWERS]
   const runs: Map<number, number>[] = []
-  for (let run = 0; run < Number(values.runs); run += 1) {
+  for (let run = 0; run < runsWanted; run += 1) {
     const costs = new Map<number, number>()
     for (const viewers of [...crowds.slice(run % 3), ...crowds.slice(0, run % 3)])
       costs.set(viewers, await ticksPerOperation(viewers))
@@ -197,5 +185,3 @@ async function probeBesideViewers(browser: DevTools): Promise<boolean> {
   for (const failure of failures.slice(0, 3)) printLine(`  ${String(failure)}`)
   return failures.length === 0
 }
-
-await runMain(main)

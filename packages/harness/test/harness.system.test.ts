@@ -36,7 +36,7 @@ type Cell = readonly [what: string, workload: string, nemesis: string]
 
 /** Each nemesis and each workload is in one of these or of those below. */
 const cells: readonly Cell[] = [
-  ['nodes that are killed or stand still (D2)', 'register,counter', 'crash,pause'],
+  ['nodes that are killed or stand still (D2)', 'register,counter,windows,combined', 'crash,pause'],
   ['all nodes killed at once (A2)', 'mixed', 'outage'],
   ['a node that missed the compacted log (C11, C16)', 'cas,scan', 'away'],
   ['networks that are cut', 'set,readers', 'partition'],

@@ -8,9 +8,9 @@ import type {
   OperationOptions,
 } from '@quorate/client'
 import { limits, QuorateError, type Result } from '@quorate/protocol'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { createSeededRandom } from '@quorate/runtime'
 import type { PlannedOperation } from '../src/workload/plan.ts'
-import type { Outcome, WorkloadClient } from '../src/workload/worker.ts'
+import type { Outcome, WorkerClock, WorkloadClient } from '../src/workload/worker.ts'
 
 interface Entry {
   readonly value: string | number
@@ -36,22 +36,25 @@ const LATENCY_MS = 2
 
 export class MemoryStore {
   readonly entries = new Map<string, Entry>()
+  readonly #clock: WorkerClock
+  readonly #random = createSeededRandom(1)
   readonly #flaws: Flaws
   #version = 0
   /** The log clock. It stands still during an operation. */
   #t = 0
 
-  constructor(flaws: Flaws = {}) {
+  constructor(clock: WorkerClock, flaws: Flaws = {}) {
+    this.#clock = clock
     this.#flaws = flaws
   }
 
   connect(): WorkloadClient & { readonly cache: Cache } {
     return {
       execute: async (planned) => {
-        await sleep(Math.random() * LATENCY_MS)
+        await this.#clock.sleep(this.#random.next() * LATENCY_MS)
         const rightly = (): Outcome => this.execute(planned)
         const outcome = this.#flaws.execute?.(planned, rightly, this) ?? rightly()
-        await sleep(Math.random() * LATENCY_MS)
+        await this.#clock.sleep(this.#random.next() * LATENCY_MS)
         return outcome
       },
       cache: this.#cache() as Cache,
@@ -94,7 +97,7 @@ export class MemoryStore {
   }
 
   #tick(): void {
-    this.#t = Math.floor(performance.now())
+    this.#t = Math.floor(this.#clock.nowMs())
   }
 
   #answer(): Pick<Outcome, 'type' | 'position' | 'shard' | 'error'> {
@@ -128,7 +131,7 @@ export class MemoryStore {
   }
 
   async *#scan(prefix: string, options: OperationOptions = {}): AsyncGenerator {
-    await sleep(LATENCY_MS)
+    await this.#clock.sleep(LATENCY_MS)
     this.#tick()
     const keys = [...this.entries.keys()].filter((key) => key.startsWith(prefix))
     const shown = keys.flatMap((key) => {
@@ -141,20 +144,18 @@ export class MemoryStore {
 
   async #fill(key: string, loader: Loader<number>, options: GetOrSetOptions): Promise<number | undefined> {
     const { ttl, staleWhileRevalidate = 0, lease = 0, timeout = 0 } = options
-    const deadlineMs = performance.now() + timeout
+    const deadlineMs = this.#clock.nowMs() + timeout
     for (;;) {
       const { value, isLeased } = this.#look(key, options)
       if (value !== undefined) return value
-      if (performance.now() > deadlineMs) throw late()
+      if (this.#clock.nowMs() > deadlineMs) throw late()
       if (!isLeased || this.#flaws.ignoresLeases === true) break
-      await sleep(LATENCY_MS)
+      await this.#clock.sleep(LATENCY_MS)
     }
     const fence = this.write(key, LEASE, lease)
     this.#tell(options, 'set', key, { type: 'written', version: fence })
     const aborted = new AbortController()
-    const tooLate = sleep(deadlineMs - performance.now(), undefined, aborted).then(() =>
-      Promise.reject(late()),
-    )
+    const tooLate = this.#clock.sleep(deadlineMs - this.#clock.nowMs()).then(() => Promise.reject(late()))
     tooLate.catch(() => {})
     try {
       const value = await Promise.race([loader(aborted), tooLate])

@@ -9,10 +9,11 @@ import type { SeedResult } from '../src/simulation/run-seed.ts'
 import { runBuilt } from './run-built.ts'
 
 const program = path.resolve(import.meta.dirname, '../dist/main-sim.js')
+const tickets = path.resolve(import.meta.dirname, '../../../docs/examples/harness/tickets.mjs')
 
 /** Two processes share these seeds: each needs seconds until its code is compiled. */
 const orders: readonly SeedOrder[] = [
-  { seed: 58, plans: true },
+  { seed: 58, plans: true, workload: tickets },
   { seed: 2, slotMoves: true },
   { seed: 59, plans: true },
   { seed: 3, slotMoves: true },
@@ -50,6 +51,10 @@ it.each([58, 59])(
     expect(resultOf(seed).faults['plan']).toBeGreaterThanOrEqual(3)
   },
 )
+
+it('a workload of one’s own runs in the simulator as it is written for real processes', () => {
+  expect(resultOf(58).workloads['tickets']).toBeGreaterThan(100)
+})
 
 it('slots move between shards that come and go all the time, and two seeds keep every promise', () => {
   expect(resultOf(2).slotsMoved + resultOf(3).slotsMoved).toBeGreaterThanOrEqual(10)

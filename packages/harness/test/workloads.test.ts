@@ -1,18 +1,18 @@
 // Each workload passes a right store, and finds one that breaks exactly what the workload is for.
-import { createSeededRandom } from '@quorate/runtime'
+import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { readFileSync } from 'node:fs'
-import { setImmediate as turn } from 'node:timers/promises'
 import { expect, it } from 'vitest'
 import { openContext } from '../src/workload/context.ts'
 import type { Surroundings, Workload } from '../src/workload/workload.ts'
 import { workloads } from '../src/workload/workloads.ts'
 import type { Operation } from '../src/workload/history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
-import type { Outcome } from '../src/workload/worker.ts'
+import type { Outcome, WorkerClock } from '../src/workload/worker.ts'
 import { type Flaw, type Flaws, MemoryStore } from './memory-store.ts'
 
 const OPERATIONS = 800
 const CLIENTS = 16
+const BUDGET_MS = 60_000
 const calm: Surroundings = { faults: [], leaders: [] }
 
 /** Returns a flaw that meets one operation in four of this kind. */
@@ -122,7 +122,12 @@ function named(name: string): Workload {
 }
 
 async function findings(workload: Workload, flaws: Flaws): Promise<readonly string[]> {
-  const store = new MemoryStore(flaws)
+  const time = new VirtualTime()
+  const clock: WorkerClock = {
+    nowMs: () => time.nowMs,
+    sleep: (delayMs) => new Promise((resolve) => void time.timers.after(delayMs, resolve)),
+  }
+  const store = new MemoryStore(clock, flaws)
   const history: Operation[] = []
   const { context, check } = openContext({
     store: {},
@@ -130,16 +135,15 @@ async function findings(workload: Workload, flaws: Flaws): Promise<readonly stri
     // Overload multiplies them.
     clients: workload.name === 'overload' ? 1 : CLIENTS,
     random: createSeededRandom(1),
+    clock,
     connect: async () => store.connect(),
     record: (operation) => void history.push(operation),
   })
-  const load = await workload.start(context)
-  while (history.length < OPERATIONS) {
-    await turn()
-    check()
-  }
-  await load.stop()
-  const violations = await load.judge()
+  const load = await time.until(workload.start(context))
+  expect(await time.run(BUDGET_MS, () => history.length >= OPERATIONS)).toBe(true)
+  check()
+  await time.until(load.stop())
+  const violations = await time.until(load.judge())
   return [...violations, ...(load.lacks?.(calm) ?? [])].map(({ message }) => message)
 }
 

@@ -1,6 +1,6 @@
 // Measures how long a store needs until it serves every key again. The probe's keys are spread over all shards.
-import { setTimeout as sleep } from 'node:timers/promises'
-import type { WorkloadClient } from '../workload/worker.ts'
+import { realClock } from '../workload/real-clock.ts'
+import type { WorkerClock, WorkloadClient } from '../workload/worker.ts'
 
 const KEYS = 32
 const ATTEMPT_PAUSE_MS = 20
@@ -9,17 +9,18 @@ const ATTEMPT_PAUSE_MS = 20
 export async function timeUntilServed(
   connect: () => Promise<WorkloadClient>,
   timeoutMs: number,
+  clock: WorkerClock = realClock,
 ): Promise<number> {
-  const startedMs = performance.now()
-  const passedMs = (): number => performance.now() - startedMs
-  const client = await connectWithin(connect, passedMs, timeoutMs)
+  const startedMs = clock.nowMs()
+  const passedMs = (): number => clock.nowMs() - startedMs
+  const client = await connectWithin(connect, clock, startedMs + timeoutMs)
   if (client === null) return timeoutMs
   const serve = async (key: string): Promise<boolean> => {
     while (passedMs() < timeoutMs) {
       const planned = { f: 'set', key, argument: 'served', expectedVersion: null } as const
       const { type } = await client.execute(planned)
       if (type === 'ok') return true
-      await sleep(ATTEMPT_PAUSE_MS)
+      await clock.sleep(ATTEMPT_PAUSE_MS)
     }
     return false
   }
@@ -31,15 +32,15 @@ export async function timeUntilServed(
 
 async function connectWithin(
   connect: () => Promise<WorkloadClient>,
-  passedMs: () => number,
-  timeoutMs: number,
+  clock: WorkerClock,
+  untilMs: number,
 ): Promise<WorkloadClient | null> {
-  while (passedMs() < timeoutMs) {
+  while (clock.nowMs() < untilMs) {
     try {
       return await connect()
     } catch {
       // There is no store yet, or it cannot answer.
-      await sleep(ATTEMPT_PAUSE_MS)
+      await clock.sleep(ATTEMPT_PAUSE_MS)
     }
   }
   return null

@@ -6,7 +6,7 @@ import type { Store } from '../store/store.ts'
 import { ClientGroup, type ClientWorld } from './clients.ts'
 import type { Operation } from './history.ts'
 import { realClock } from './real-clock.ts'
-import type { WorkloadClient } from './worker.ts'
+import type { WorkerClock, WorkloadClient } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
 
 export interface ContextParts {
@@ -14,6 +14,8 @@ export interface ContextParts {
   readonly machines: readonly Machine[]
   readonly clients: number
   readonly random: Random
+  /** Default: real time. */
+  readonly clock?: WorkerClock
   readonly connect: () => Promise<WorkloadClient>
   /** Takes note of an operation that has ended, for the history, the rates and the page. */
   readonly record: (operation: Operation) => void
@@ -30,6 +32,7 @@ export function openContext({
   machines,
   clients,
   random,
+  clock = realClock,
   connect,
   record,
 }: ContextParts): OpenContext {
@@ -38,8 +41,8 @@ export function openContext({
   const world: ClientWorld = {
     spawn: (name) => {
       const own = new SeededRandom(seed, name)
-      const think = (meanMs: number): Promise<void> => realClock.sleep(own.exponential(meanMs))
-      return { name, clock: realClock, random: own, connect, think }
+      const think = (meanMs: number): Promise<void> => clock.sleep(own.exponential(meanMs))
+      return { name, clock, random: own, connect, think }
     },
     record: (operation) => {
       // One page of a scan stands for many reads, which would distort rates and latencies.
@@ -49,7 +52,7 @@ export function openContext({
   }
   const context: WorkloadContext = {
     clients,
-    clock: realClock,
+    clock,
     random: new SeededRandom(seed, 'workloads'),
     slowdown: 1,
     keepsTime: true,

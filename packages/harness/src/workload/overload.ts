@@ -46,7 +46,7 @@ export const overload: Workload = {
     return {
       ...load,
       judge: async () => {
-        servedMs = await timeUntilServed(() => context.connect(), SERVED_MS_MAX)
+        servedMs = await timeUntilServed(() => context.connect(), SERVED_MS_MAX, context.clock)
         return load.judge()
       },
       lacks: (seen) => [

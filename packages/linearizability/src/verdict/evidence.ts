@@ -1,5 +1,5 @@
 // Goes from "illegal" to a small history that shows it, and to the operation to blame.
-import { Budget } from '../engines/budget.ts'
+import type { Budget } from '../engines/budget.ts'
 import { decide, type Decision } from '../engines/decide.ts'
 import { isOpen } from '../engines/problem.ts'
 import { OPEN, type Operation, type Subject } from '../history/subject.ts'
@@ -41,18 +41,18 @@ function findSuspects(parts: Parts, minimised: readonly Part[], effort: Effort):
     const suspects = latestFirst
       .filter((part) => parts.operation(part).changes === changes)
       .slice(0, SUSPECTS_TRIED_MAX)
-      .filter(({ index }) => effort.seconds > 0 && isLegalWithout(parts.subject, index, effort.seconds))
+      .filter(({ index }) => effort.seconds > 0 && isLegalWithout(parts.subject, index, effort.budget()))
     if (suspects.length > 0) return suspects
   }
   return []
 }
 
-function isLegalWithout(subject: Subject, index: number, seconds: number): boolean {
+function isLegalWithout(subject: Subject, index: number, budget: Budget): boolean {
   const operations = subject.operations.flatMap((operation, at): Operation[] => {
     if (at !== index) return [operation]
     return operation.changes ? [{ ...operation, result: UNKNOWN, clock: UNKNOWN, return: OPEN }] : []
   })
-  return decide({ ...subject, operations }, new Budget({ seconds })).kind === 'order'
+  return decide({ ...subject, operations }, budget).kind === 'order'
 }
 
 /**

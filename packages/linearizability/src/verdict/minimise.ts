@@ -2,6 +2,7 @@
 // the history ends earlier, and an operation that had not returned by then may not have happened; (2) an operation without effect
 // is left out; (3) in registers, a write is left out if no operation that is left needs its value and none rejects values; (4) in
 // registers, a compare-and-set or a removal counts as a plain write.
+import { Budget } from '../engines/budget.ts'
 import { SHRINK_CHECKS, SHRINK_SECONDS } from '../limits.ts'
 import type { Part, Parts } from './parts.ts'
 
@@ -20,12 +21,17 @@ export class Effort {
     return this.#checks <= 0 ? 0 : Math.max(0, this.#until - this.#now()) / 1_000
   }
 
+  /** Returns what one more search may take. */
+  budget(): Budget {
+    return new Budget({ seconds: this.seconds, now: this.#now })
+  }
+
   /** Returns false also if that is not known. */
   isIllegal(parts: Parts, some: readonly Part[]): boolean {
-    const { seconds } = this
-    if (seconds <= 0) return false
+    if (this.seconds <= 0) return false
+    const budget = this.budget()
     this.#checks -= 1
-    return parts.decide(some, seconds).kind === 'illegal'
+    return parts.decide(some, budget).kind === 'illegal'
   }
 }
 

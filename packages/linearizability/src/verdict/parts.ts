@@ -1,5 +1,5 @@
 // Turns parts of a subject into subjects of their own, to make an illegal history smaller.
-import { Budget } from '../engines/budget.ts'
+import type { Budget } from '../engines/budget.ts'
 import { type Decision, decide, decideValues } from '../engines/decide.ts'
 import { type Problem, problemOf } from '../engines/problem.ts'
 import { asProblem, type ValueProblem, valueProblemOf } from '../engines/value-problem.ts'
@@ -39,9 +39,8 @@ export class Parts {
     return part.loose ? { ...nothing, leadsTo: effect.leadsTo } : effect
   }
 
-  decide(parts: readonly Part[], seconds: number): Decision {
+  decide(parts: readonly Part[], budget: Budget): Decision {
     const values = this.#valueProblem(parts)
-    const budget = new Budget({ seconds })
     return values === null ? decide(this.#part(parts), budget) : decideValues(values, budget)
   }
 

@@ -155,7 +155,7 @@ const isSlowByLoad = ({ workloads, recoveryMsMax }: TrialPlan, faults: readonly 
 /** Returns whether a majority is there at any time, and clients repeat what was lost. */
 const isAlwaysServed = ({ store, workloads, nemeses }: TrialPlan): boolean =>
   store.features.includes('quorate') &&
-  workloads.every(({ overloads }) => overloads !== true) &&
+  workloads.every(({ overloads, hasShortTimeouts }) => overloads !== true && hasShortTimeouts !== true) &&
   nemeses.every((nemesis) => nemesis.sparesMajority === true)
 
 /** Counts operations per second from call to call. */

@@ -22,6 +22,7 @@ export const fills: Workload = {
   name: 'fills',
   about: 'getOrSet with loaders that are slow, fail or never end',
   needs: ['quorate'],
+  hasShortTimeouts: true,
   simulated: { share: 0.5, clients: 3, judgesEvictions: true },
   start: async (context) => {
     const keys = Array.from({ length: Math.ceil(context.clients * KEYS_PER_CLIENT) }, (_, at) => `fill-${at}`)

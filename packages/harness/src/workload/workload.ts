@@ -15,6 +15,8 @@ export interface Workload {
   readonly needs?: readonly Feature[]
   /** It asks for so much that operations run into their deadline, also without a fault. Only real processes can be overloaded. */
   readonly overloads?: true
+  /** Its operations give up sooner than an election ends, so their outcome may be unknown though a majority is always there. */
+  readonly hasShortTimeouts?: true
   readonly simulated?: SimulatedLoad
   start(context: WorkloadContext): Promise<Load>
 }

@@ -1,4 +1,5 @@
 // Plans what a client does next: gets, sets of unique values, conditional sets, deletes on a few keys, increments on counters.
+import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { ClientOperationKind, Operation, Seen } from './history.ts'
 
 /** An operation before it was tried. */
@@ -78,23 +79,18 @@ export function isPlanned(key: string): boolean {
   return isBrief(key) || key.startsWith('key-') || key.startsWith('counter-')
 }
 
-/** Random numbers for the workload; the simulator's seeded ones and real ones both fit. */
-export interface Chance {
-  next(): number
-}
-
 export class Planner {
   readonly #process: string
   readonly #shape: WorkloadShape
-  readonly #chance: Chance
+  readonly #random: SeededRandom
   /** The newest version this client saw of each key: what a conditional set expects. */
   readonly #versions = new Map<string, number>()
   #count = 0
 
-  constructor(process: string, shape: WorkloadShape, chance: Chance) {
+  constructor(process: string, shape: WorkloadShape, random: SeededRandom) {
     this.#process = process
     this.#shape = shape
-    this.#chance = chance
+    this.#random = random
   }
 
   next(): PlannedOperation {
@@ -104,19 +100,19 @@ export class Planner {
   }
 
   #read({ lease, stale, limited, maxAgeMs }: ReadMix): Pick<PlannedOperation, 'how' | 'maxAge'> {
-    const kind = this.#chance.next()
+    const kind = this.#random.next()
     if (kind < lease) return { how: 'lease' }
     if (kind >= lease + stale) return {}
-    return this.#chance.next() < limited ? { how: 'stale', maxAge: maxAgeMs } : { how: 'stale' }
+    return this.#random.chance(limited) ? { how: 'stale', maxAge: maxAgeMs } : { how: 'stale' }
   }
 
   #plain(): PlannedOperation {
     const { registerKeys, counterKeys, briefKeys, briefShare = BRIEF_SHARE } = this.#shape
-    if (briefKeys !== undefined && this.#chance.next() < briefShare) return this.#brief(briefKeys)
+    if (briefKeys !== undefined && this.#random.chance(briefShare)) return this.#brief(briefKeys)
     const f = this.#kind()
     if (f === 'incr') return { f, key: this.#counter(), argument: 1, expectedVersion: null }
     // One get in four reads a counter, if there are both kinds of keys.
-    if (f === 'get' && counterKeys > 0 && (registerKeys === 0 || this.#chance.next() < 0.25))
+    if (f === 'get' && counterKeys > 0 && (registerKeys === 0 || this.#random.chance(0.25)))
       return { f, key: this.#counter(), argument: null, expectedVersion: null }
     const key = this.#oneOf('key-', registerKeys)
     if (f === 'get' || f === 'del') return { f, key, argument: null, expectedVersion: null }
@@ -128,11 +124,11 @@ export class Planner {
   #brief(keys: number): PlannedOperation {
     const key = this.#oneOf(BRIEF, keys)
     const planned = { key, argument: null, expectedVersion: null }
-    const kind = this.#chance.next()
+    const kind = this.#random.next()
     if (kind < 0.5) return { f: 'get', ...planned }
     if (kind < 0.55) return { f: 'persist', ...planned }
     // The shortest ttl ends before the next operation, and the longest outlives an election.
-    const ttl = 1 + this.#below(TTL_MS_MAX)
+    const ttl = 1 + this.#random.below(TTL_MS_MAX)
     if (kind < 0.7) return { f: 'touch', ...planned, ttl }
     const argument = `${this.#process}.${this.#count++}`
     return kind < 0.75 ? { f: 'set', ...planned, argument } : { f: 'set', ...planned, argument, ttl }
@@ -148,16 +144,12 @@ export class Planner {
   }
 
   #oneOf(kind: string, keys: number): string {
-    return `${kind}${this.#below(keys)}${this.#shape.suffix ?? ''}`
-  }
-
-  #below(limit: number): number {
-    return Math.floor(this.#chance.next() * limit)
+    return `${kind}${this.#random.below(keys)}${this.#shape.suffix ?? ''}`
   }
 
   #kind(): keyof WorkloadShape['weights'] {
     const kinds = Object.entries(this.#shape.weights)
-    let left = this.#chance.next() * kinds.reduce((sum, [, weight]) => sum + weight, 0)
+    let left = this.#random.next() * kinds.reduce((sum, [, weight]) => sum + weight, 0)
     for (const [kind, weight] of kinds) {
       left -= weight
       if (left < 0 && isKind(kind)) return kind

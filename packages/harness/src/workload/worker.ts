@@ -1,7 +1,7 @@
 // One client of a workload, as its steps see it.
 import type { SeededRandom } from '../simulation/seeded-random.ts'
-import type { Operation, Seen } from './history.ts'
-import { type Chance, type PlannedOperation, Planner, type WorkloadShape } from './plan.ts'
+import type { Operation } from './history.ts'
+import type { PlannedOperation } from './plan.ts'
 
 /** How an operation ended, as its client reported it. */
 export type Outcome = Pick<
@@ -47,59 +47,3 @@ export interface Worker {
 
 /** What a client does again and again. If the client crashes, its step never goes on. */
 export type Step = (worker: Worker) => Promise<unknown>
-
-export interface WorkerOptions {
-  readonly process: string
-  readonly client: WorkloadClient
-  readonly clock: WorkerClock
-  readonly chance: Chance
-  readonly shape: WorkloadShape
-  readonly stopped: () => boolean
-  readonly record: (operation: Operation) => void
-  /** Called when an operation begins; the function that it returns is called when the operation ends. Measures stalls. */
-  readonly begin?: (key: string) => (succeeded: boolean) => void
-}
-
-/** Runs until `stopped`; resolves when its last operation has ended. */
-export async function runWorker(options: WorkerOptions): Promise<void> {
-  const planner = new Planner(options.process, options.shape, options.chance)
-  while (!options.stopped()) {
-    const operation = await runOperation(options, planner.next())
-    if (operation.seen !== null) planner.saw(operation.key, operation.seen)
-    await options.clock.sleep(-Math.log(1 - options.chance.next()) * options.shape.thinkMsMean)
-  }
-}
-
-/** Runs one operation and records it. */
-export async function runOperation(
-  options: Omit<WorkerOptions, 'shape' | 'chance' | 'stopped'>,
-  planned: PlannedOperation,
-): Promise<Operation> {
-  const { process, client, clock, record, begin } = options
-  const callMs = clock.nowMs()
-  const end = begin?.(planned.key)
-  const outcome = await client.execute(planned)
-  end?.(outcome.type === 'ok')
-  const returnMs = outcome.type === 'info' ? null : clock.nowMs()
-  const operation = { process, ...planned, ...outcome, callMs, returnMs }
-  record(operation)
-  return operation
-}
-
-/**
- * Reads every key after all other operations, linearizably and as part of the history. Tries each key until it answers,
- * `attempts` times at most.
- */
-export async function readAllKeys(
-  options: Omit<WorkerOptions, 'shape' | 'chance' | 'stopped'>,
-  keys: readonly string[],
-  attempts: number,
-): Promise<Map<string, Seen>> {
-  const seen = new Map<string, Seen>()
-  for (const key of keys)
-    for (let attempt = 0; attempt < attempts && !seen.has(key); attempt++) {
-      const read = await runOperation(options, { f: 'get', key, argument: null, expectedVersion: null })
-      if (read.type === 'ok' && read.seen !== null) seen.set(key, read.seen)
-    }
-  return seen
-}

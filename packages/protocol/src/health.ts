@@ -80,10 +80,12 @@ export function areServed(nodes: readonly NodeReplicas[], groups: readonly Group
 
 /** Returns the one of a group's replicas that serves it. Two may both believe that they lead: the one with the higher term is right. */
 export function servingLeader<Replica extends ReplicaStatus>(replicas: readonly Replica[]): Replica | null {
-  const leaders = replicas.filter(
-    ({ state, role, servesReads }) => state === 'live' && role === 'leader' && servesReads,
-  )
-  return leaders.toSorted((one, other) => other.term - one.term)[0] ?? null
+  return replicas.filter(isServingLeader).toSorted((one, other) => other.term - one.term)[0] ?? null
+}
+
+/** Returns true if the replica leads and serves reads, as far as it knows itself. */
+export function isServingLeader({ state, role, servesReads }: ReplicaStatus): boolean {
+  return state === 'live' && role === 'leader' && servesReads
 }
 
 /** What a replica knows of itself and of its leader. */

@@ -104,6 +104,7 @@ export {
   type HealthCheck,
   healthCheck,
   type GroupHealth,
+  isServingLeader,
   judgeGroups,
   replicaCheck,
   type ReplicaStanding,

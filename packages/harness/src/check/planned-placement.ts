@@ -1,6 +1,6 @@
 // Checks a healed cluster against its plan: copies wherever they can be, none on a drained node that others could take, nothing more to do.
 import type { NodeStatus } from '@quorate/node'
-import { type ClusterView, META_GROUP, type MoveView } from '@quorate/protocol'
+import { type ClusterView, judgeGroups, META_GROUP, type MoveView } from '@quorate/protocol'
 
 /** The meta group has so many members from as many nodes on, and three before. */
 const META_MEMBERS_MAX = 5
@@ -45,21 +45,16 @@ export function flawsOfPlacement(
 /** Returns the nodes that hold a live copy of each group and vote, as its leader has them. */
 function hostsOf(statuses: readonly NodeStatus[]): Map<number, string[]> {
   const hosts = new Map<number, string[]>()
-  for (const { shards } of statuses)
-    for (const { group, role, servesReads, voters } of shards)
-      if (role === 'leader' && servesReads)
-        hosts.set(
-          group,
-          voters.filter((name) => isLive(statuses, name, group)),
-        )
+  for (const { group, leader, replicas } of judgeGroups(statuses)) {
+    if (leader === null) continue
+    const live = new Set(replicas.filter(({ state }) => state === 'live').map(({ node }) => node))
+    hosts.set(
+      group,
+      leader.voters.filter((name) => live.has(name)),
+    )
+  }
   return hosts
 }
-
-const isLive = (statuses: readonly NodeStatus[], name: string, group: number): boolean =>
-  statuses.some(
-    ({ id, shards }) =>
-      id === name && shards.some((shard) => shard.group === group && shard.state === 'live'),
-  )
 
 const describe =
   (what: string) =>

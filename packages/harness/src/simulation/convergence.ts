@@ -1,5 +1,6 @@
 // Checks whether the replicas of a healed cluster are those that its groups name, and hold the same.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
+import { servingLeader } from '@quorate/protocol'
 
 interface Replica extends ShardStatus {
   readonly node: string
@@ -36,8 +37,8 @@ function isWhole(
   machines: ReadonlySet<string>,
   { damaged, broken }: Damage,
 ): boolean {
-  const leader = replicas.find(({ role, servesReads }) => role === 'leader' && servesReads)
-  if (leader === undefined || leader.learners.some((name) => !broken.has(name))) return false
+  const leader = servingLeader(replicas)
+  if (leader === null || leader.learners.some((name) => !broken.has(name))) return false
   const hosts = new Set(replicas.map(({ node }) => node))
   const missing = leader.voters.filter((name) => !hosts.has(name))
   const unexplained = missing.filter((name) => !damaged.has(name))

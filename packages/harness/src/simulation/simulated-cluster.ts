@@ -1,6 +1,6 @@
 // A cluster of real nodes in a simulated world, and what an observer outside can ask of it.
 import type { NodeOptions, NodeSettings, NodeStatus } from '@quorate/node'
-import { areServed, type SlotMove } from '@quorate/protocol'
+import { areServed, isServingLeader, type SlotMove } from '@quorate/protocol'
 import { groupsThatDiffer } from './convergence.ts'
 import { SimulatedMachine } from './simulated-machine.ts'
 import type { World } from './world.ts'
@@ -82,9 +82,7 @@ export class SimulatedCluster {
   /** Returns every group with a leader that serves it. */
   leaders(): { readonly group: number; readonly leader: string; readonly voters: readonly string[] }[] {
     return this.statuses().flatMap(({ id, shards }) =>
-      shards
-        .filter(({ role, servesReads }) => role === 'leader' && servesReads)
-        .map(({ group, voters }) => ({ group, leader: id, voters })),
+      shards.filter(isServingLeader).map(({ group, voters }) => ({ group, leader: id, voters })),
     )
   }
 

@@ -1,6 +1,6 @@
 // The state store of a real node: the checked rows over LevelDB.
-import { tmpdir } from 'node:os'
 import { copyFile, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { openCheckedStateStore } from './checked-state-store.ts'
 import { databaseRefusal, deleteDatabase } from './level-database.ts'

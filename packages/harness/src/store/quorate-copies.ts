@@ -2,10 +2,11 @@
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { type GroupHealth, judgeGroups } from '@quorate/protocol'
 
+const isLevel = ({ replicas }: GroupHealth<ShardStatus>): boolean =>
+  new Set(replicas.map(({ appliedIndex }) => appliedIndex)).size === 1
+
 /** Returns whether all nodes answer, and all replicas of each group are at the same index. */
 export function isSettled(statuses: readonly NodeStatus[], nodes: number): boolean {
-  const isLevel = ({ replicas }: GroupHealth<ShardStatus>): boolean =>
-    new Set(replicas.map(({ appliedIndex }) => appliedIndex)).size === 1
   return statuses.length === nodes && judgeGroups(statuses).every(isLevel)
 }
 

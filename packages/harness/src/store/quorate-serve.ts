@@ -21,6 +21,8 @@ export interface ServeOptions {
   readonly nodeArguments?: readonly string[]
 }
 
+const peerOf = (machine: Machine): string => machine.address('peer').advertise
+
 export const dataDirectoryOf = (machine: Machine): string => path.resolve(machine.disk.directory, 'data')
 
 /**
@@ -30,7 +32,6 @@ export const dataDirectoryOf = (machine: Machine): string => path.resolve(machin
 export function serveCommand(machine: Machine, founders: readonly Machine[], options: ServeOptions): Command {
   const { shards, flags = {}, environment, nodeArguments = [] } = options
   const peer = machine.address('peer')
-  const peerOf = (one: Machine): string => one.address('peer').advertise
   const entry = founders.includes(machine)
     ? { bootstrap: founders.map((one) => `${one.name}=${peerOf(one)}`).join(), shards }
     : { join: founders.map(peerOf).join() }

@@ -198,7 +198,6 @@ describe('validateSection', () => {
         (view) => view.setFloat64(32, Number.MAX_SAFE_INTEGER, true) ?? view.setUint32(COMMAND + 8, 1, true),
       ),
     ],
-    ['an unknown op', changed((view) => view.setUint8(COMMAND, 6))],
     ['an unknown flag', changed((view) => view.setUint8(COMMAND + 1, 0x25))],
     ['a key of no bytes', changed((view) => view.setUint16(COMMAND + 2, 0, true))],
     ['a key of 1,025 bytes', changed((view) => view.setUint16(COMMAND + 2, 1025, true))],
@@ -218,6 +217,74 @@ describe('validateSection', () => {
   test.each(cases)('refuses %s', (_, bytes) => {
     expect(() => validateSection(bytes, { origin: 'client' })).toThrow(BadFrameError)
     expect(() => decodeSections(bytes)).toThrow(BadFrameError)
+  })
+})
+
+describe('a command that is laid out by hand, as the README says', () => {
+  const [SET, DEL, INCR, TOUCH, PERSIST, TRANSACT] = [1, 2, 3, 4, 5, 6]
+  const KEY = 0x6b
+  const float = (value: number): number[] => {
+    const bytes = Buffer.alloc(8)
+    bytes.writeDoubleLE(value)
+    return [...bytes]
+  }
+  /** The changes of a transaction that deletes its key. */
+  const oneDelete = [1, 0, DEL, 0, 1, 0, 0, 0, 0, 0, KEY]
+
+  /** Returns a section with one command. It has the fields that its flags announce, so that no length is a reason to refuse it. */
+  function laidOut(op: number, flags: number, parts: { by?: number; value?: number[] } = {}): Uint8Array {
+    const { by = 1, value = op === SET ? [0, 0x76] : op === TRANSACT ? oneDelete : [] } = parts
+    const version = (flags & 0b11) === 1 ? float(2) : []
+    const ttl = (flags & 0b100) === 0 ? [] : float(3)
+    const fixed = [op, flags, 1, 0, value.length, 0, 0, 0, 0, 0, 0, 0, ...float(7)]
+    const head = encodeSection(commands(set())).subarray(0, 40)
+    const options = [...(op === INCR ? float(by) : version), ...ttl]
+    const bytes = Uint8Array.from([...head, ...fixed, ...options, KEY, ...value])
+    new DataView(bytes.buffer).setUint32(6, bytes.length, true)
+    return bytes
+  }
+
+  function isTaken(bytes: Uint8Array): boolean {
+    try {
+      validateSection(bytes, { origin: 'client' })
+      return true
+    } catch (error) {
+      if (error instanceof BadFrameError) return false
+      throw error
+    }
+  }
+
+  const everyByte = Array.from({ length: 256 }, (_, byte) => byte)
+
+  test('has one of six ops', () => {
+    const taken = everyByte.filter((op) => isTaken(laidOut(op, op === TOUCH ? 0b100 : 0)))
+    expect(taken).toEqual([SET, DEL, INCR, TOUCH, PERSIST, TRANSACT])
+  })
+
+  test.each([
+    { name: 'set', op: SET, may: 0b1_1111, must: 0 },
+    { name: 'del', op: DEL, may: 0b1_0011, must: 0 },
+    { name: 'incr', op: INCR, may: 0b1_0000, must: 0 },
+    { name: 'touch', op: TOUCH, may: 0b1_0111, must: 0b100 },
+    { name: 'persist', op: PERSIST, may: 0b1_0011, must: 0 },
+    { name: 'transact', op: TRANSACT, may: 0b1_0000, must: 0 },
+  ])('has only the flags of its op: $name', ({ op, may, must }) => {
+    const taken = everyByte.filter((flags) => isTaken(laidOut(op, flags)))
+    expect(taken).toEqual(everyByte.filter((flags) => (flags & ~may) === 0 && (flags & must) === must))
+  })
+
+  test.each([DEL, INCR, TOUCH, PERSIST])('has no value if its op is %i', (op) => {
+    expect(isTaken(laidOut(op, op === TOUCH ? 0b100 : 0, { value: [0, 0x76] }))).toBe(false)
+  })
+
+  test.each([
+    [-5, true],
+    [0.5, false],
+    [-0, false],
+    [2 ** 53, false],
+  ])('adds or sets the integer %d: %s', (integer, isSafe) => {
+    expect(isTaken(laidOut(INCR, 0, { by: integer }))).toBe(isSafe)
+    expect(isTaken(laidOut(SET, 0, { value: [1, ...float(integer)] }))).toBe(isSafe)
   })
 })
 

@@ -2,6 +2,8 @@
 import type { DirId, PeerFrame } from '@quorate/protocol'
 import type { Waits } from './waits.ts'
 
+const IDS_PER_BOOT = 2 ** 32
+
 export interface FrameSender {
   /** Sends a frame, which may be lost. */
   send(node: DirId, frame: PeerFrame): void
@@ -23,11 +25,11 @@ export class Asker<Answer> {
   readonly #open = new Map<number, OpenQuestion<Answer>>()
   #lastId: number
 
-  /** The ids of questions begin behind `lastId`. */
-  constructor(sender: FrameSender, waits: Waits, lastId: number) {
+  /** Each `boot` of a node has ids of its own, so that a late answer to an earlier process fits no question of this one. */
+  constructor(sender: FrameSender, waits: Waits, boot: number) {
     this.#sender = sender
     this.#waits = waits
-    this.#lastId = lastId
+    this.#lastId = boot * IDS_PER_BOOT
   }
 
   /** Sends one question to all of these nodes. Resolves with the first reply; with null if none comes in time, or the node stops. */

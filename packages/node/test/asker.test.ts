@@ -8,12 +8,12 @@ import { Waits } from '../src/waits.ts'
 const PATIENCE_MS = 100
 const frameOf = (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: '' })
 
-/** Makes an asker whose first question has the id 8. */
-function start() {
+/** In the boot 0 the first question has the id 1. */
+function start(boot = 0) {
   const time = new VirtualTime()
   const waits = new Waits(time.timers)
   const sent: [DirId, PeerFrame][] = []
-  const asker = new Asker<string>({ send: (node, frame) => void sent.push([node, frame]) }, waits, 7)
+  const asker = new Asker<string>({ send: (node, frame) => void sent.push([node, frame]) }, waits, boot)
   return { time, waits, sent, asker }
 }
 
@@ -21,13 +21,13 @@ it('takes the first answer of a node that was asked this question', async () => 
   const { asker, sent } = start()
   const reply = asker.ask(['a', 'b'], PATIENCE_MS, frameOf)
   expect(sent).toEqual([
-    ['a', frameOf(8)],
-    ['b', frameOf(8)],
+    ['a', frameOf(1)],
+    ['b', frameOf(1)],
   ])
-  asker.answered('c', 8, 'not asked')
-  asker.answered('a', 9, 'to another question')
-  asker.answered('b', 8, 'first')
-  asker.answered('a', 8, 'second')
+  asker.answered('c', 1, 'not asked')
+  asker.answered('a', 2, 'to another question')
+  asker.answered('b', 1, 'first')
+  asker.answered('a', 1, 'second')
   expect(await reply).toEqual({ from: 'b', answer: 'first' })
 })
 
@@ -36,8 +36,15 @@ it('ends a question in time, and does not take its late answer for that of the n
   expect(await time.until(asker.ask(['a'], PATIENCE_MS, frameOf))).toBe(null)
   expect(time.nowMs).toBe(PATIENCE_MS)
   const next = asker.ask(['a'], PATIENCE_MS, frameOf)
-  asker.answered('a', 8, 'late')
+  asker.answered('a', 1, 'late')
   expect(await time.until(next)).toBe(null)
+})
+
+it('does not take an answer to the process before for that of its own first question', async () => {
+  const { asker, time } = start(1)
+  const reply = asker.ask(['a'], PATIENCE_MS, frameOf)
+  asker.answered('a', 1, 'to the process before')
+  expect(await time.until(reply)).toBe(null)
 })
 
 it('ends all questions at once when the node stops', async () => {

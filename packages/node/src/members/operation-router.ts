@@ -21,7 +21,7 @@ type Question = Operation | { readonly do: 'who'; readonly group: GroupId }
 
 type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
 
-export interface OperationRouterParts extends Pick<NodeContext, 'self' | 'timers' | 'halt'> {
+export interface OperationRouterParts extends Pick<NodeContext, 'self' | 'boot' | 'timers' | 'halt'> {
   readonly map: Pick<MapHolder, 'map' | 'group' | 'hostsOf'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly pairs: Pick<Pairs, 'send'>
@@ -50,7 +50,7 @@ export class OperationRouter {
   constructor(parts: OperationRouterParts) {
     this.#parts = parts
     this.#waits = new Waits(parts.timers)
-    this.#asker = new Asker(parts.pairs, this.#waits, 0)
+    this.#asker = new Asker(parts.pairs, this.#waits, parts.boot)
   }
 
   /** The same as `operate`, for a text from outside of the node. */

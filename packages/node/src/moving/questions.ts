@@ -24,8 +24,7 @@ export class Questions {
     this.#parts = parts
     this.#waits = waits
     this.#answerHere = answerHere
-    // With these ids no answer to an earlier process of this node fits a question of this one.
-    this.#asker = new Asker(parts.pairs, waits, parts.boot * 2 ** 32)
+    this.#asker = new Asker(parts.pairs, waits, parts.boot)
   }
 
   /**

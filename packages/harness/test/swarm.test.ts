@@ -1,6 +1,7 @@
 // What a seed draws for its run, with and without the kinds of faults that somebody has to ask for.
 import { expect, it } from 'vitest'
 import { drawWorkloads, planRun, type RunWishes } from '../src/simulation/swarm.ts'
+import { fills } from '../src/workload/fills.ts'
 import { transfers } from '../src/workload/transfers.ts'
 
 const SEEDS = Array.from({ length: 50 }, (_, index) => index + 1)
@@ -41,4 +42,14 @@ it('a workload that is asked for runs once in every seed, on a cluster that keep
     expect(planRun(seed, wishes).maxBytes).toBe(0)
     expect(mixOf(seed, wishes).filter((name) => name === 'transfers')).toHaveLength(1)
   }
+})
+
+it('a module takes the place of a drawn workload of the same name', () => {
+  const copy = { ...fills }
+  const wishes = { cache: true, workloads: [copy] }
+  const named = drawWorkloads(1, planRun(1, wishes), wishes).filter(
+    ({ workload }) => workload.name === 'fills',
+  )
+  expect(named).toHaveLength(1)
+  expect(named[0]?.workload).toBe(copy)
 })

@@ -95,7 +95,9 @@ export function drawWorkloads(seed: number, plan: RunPlan, wishes: RunWishes = {
       new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_SHARE),
     )
     .filter((workload) => workload.overloads !== true && (plan.maxBytes === 0 || judgesEvictions(workload)))
-  return [...new Set([combined, ...drawn, ...wished])].map((workload) => ({
+  // A run knows its workloads by name, so a module takes the place of a drawn workload of the same name.
+  const byName = new Map([combined, ...drawn, ...wished].map((workload) => [workload.name, workload]))
+  return [...byName.values()].map((workload) => ({
     workload,
     clients: workload === combined ? plan.clients : (workload.simulated?.clients ?? WORKLOAD_CLIENTS),
   }))

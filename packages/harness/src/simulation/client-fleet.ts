@@ -1,9 +1,11 @@
 // The clients of a simulated run: starts the workloads that the seed has drawn, records what their clients see, and lets faults
 // kill a client.
+import { judgeHistory } from '../check/judge.ts'
 import type { Violation } from '../check/violation.ts'
 import { ClientGroup, type ClientWorld, type RunningClient } from '../workload/clients.ts'
 import type { Operation } from '../workload/history.ts'
-import type { Load, WorkloadContext } from '../workload/workload.ts'
+import { isPlanned } from '../workload/plan.ts'
+import { type Load, withEvictions, type WorkloadContext } from '../workload/workload.ts'
 import type { AlwaysOn } from './always-on.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
@@ -23,7 +25,11 @@ export class ClientFleet {
   readonly #groups: ClientGroup[] = []
   /** The group of each client that a fault has killed, and that was not replaced yet. */
   readonly #shortOfOne: ClientGroup[] = []
-  readonly #loads: Load[] = []
+  /** By the name of the workload. */
+  #loads: ReadonlyMap<string, Load> = new Map()
+  /** What each judge that has ended has found, by the name of its workload. */
+  readonly #verdicts = new Map<string, readonly Violation[]>()
+  #evictions: WorkloadContext['evictions']
   #started: Promise<unknown> = Promise.resolve()
   #spawned = 0
   #spawnedLoyal = 0
@@ -36,23 +42,45 @@ export class ClientFleet {
 
   /** Does not wait until clients are connected, so that faults also meet those that connect. */
   start(mix: readonly DrawnWorkload[], evictions: WorkloadContext['evictions']): void {
-    const starts = mix.map((drawn) => drawn.workload.start(this.#contextOf(drawn, evictions)))
-    this.#started = Promise.all(starts).then((loads) => this.#loads.push(...loads))
+    this.#evictions = evictions
+    const starts = mix.map(
+      async (drawn) => [drawn.workload.name, await drawn.workload.start(this.#contextOf(drawn))] as const,
+    )
+    this.#started = Promise.all(starts).then((loads) => (this.#loads = new Map(loads)))
   }
 
   async stop(): Promise<void> {
     await this.#started
-    await Promise.all(this.#loads.map((load) => load.stop()))
+    await Promise.all([...this.#loads.values()].map((load) => load.stop()))
   }
 
-  /** Lets each workload make its last reads, and resolves with what their judges found. */
-  async judge(): Promise<Violation[]> {
-    return (await Promise.all(this.#loads.map((load) => load.judge()))).flat()
+  /** Lets each workload make its last reads, and judge. */
+  async judge(): Promise<void> {
+    await Promise.all(
+      [...this.#loads].map(async ([name, load]) => this.#verdicts.set(name, await load.judge())),
+    )
+  }
+
+  /**
+   * Returns what the judges have found. A judge fails or hangs if the cluster does not answer its last reads. What clients saw of
+   * single keys is then judged without these reads, as it may show why the cluster broke.
+   */
+  violations(): Violation[] {
+    return [...this.histories].flatMap(
+      ([name, history]) => this.#verdicts.get(name) ?? this.#judgeKeys(history),
+    )
+  }
+
+  #judgeKeys(history: readonly Operation[]): Violation[] {
+    const planned = history.filter(({ key }) => isPlanned(key))
+    return judgeHistory(withEvictions(planned, { evictions: this.#evictions }))
   }
 
   /** Returns what the workloads had to show, and did not. */
   lacks(): Violation[] {
-    const findings = this.#loads.flatMap((load) => load.lacks?.({ faults: [], leaders: [] }) ?? [])
+    const findings = [...this.#loads.values()].flatMap(
+      (load) => load.lacks?.({ faults: [], leaders: [] }) ?? [],
+    )
     return findings.map(({ by, message }) => ({ checker: by, message, operations: [] }))
   }
 
@@ -85,7 +113,7 @@ export class ClientFleet {
     this.#shortOfOne.shift()?.startOne()
   }
 
-  #contextOf({ workload, clients }: DrawnWorkload, evictions: WorkloadContext['evictions']): WorkloadContext {
+  #contextOf({ workload, clients }: DrawnWorkload): WorkloadContext {
     const world = this.#world
     const history: Operation[] = []
     this.histories.set(workload.name, history)
@@ -103,7 +131,7 @@ export class ClientFleet {
       random: new SeededRandom(world.seed, `workload/${workload.name}`),
       slowdown: SLOWDOWN,
       keepsTime: false,
-      evictions,
+      evictions: this.#evictions,
       repeat: (name, step, options) => {
         const group = new ClientGroup(clientWorld, name, step, { count: clients, ...options })
         this.#groups.push(group)

@@ -104,8 +104,8 @@ class SeedRun {
   readonly #always: AlwaysOn
   readonly #clients: ClientFleet
   readonly #nemesis: Nemesis
-  /** What the judges of the workloads and the floor have found. */
-  readonly #judged: Violation[] = []
+  /** What the run had to show, and did not. */
+  readonly #lacking: Violation[] = []
   #loadFromMs = 0
 
   constructor(world: World, options: RunOptions) {
@@ -147,13 +147,11 @@ class SeedRun {
 
     if (plan.operatorPauseMsMean !== undefined) await carryOutPlan(cluster, plan)
     if (plan.slotPauseMsMean !== undefined) await moveSlots(cluster)
-    this.#judged.push(
-      ...((await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())) ?? []),
-    )
+    await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())
     await converge(cluster)
     this.#evictions.checkKeys([...clients.histories.values()].flat())
     this.#always.look(true)
-    if (this.#options.schedule === undefined) this.#judged.push(...this.#checkFloor(), ...clients.lacks())
+    if (this.#options.schedule === undefined) this.#lacking.push(...this.#checkFloor(), ...clients.lacks())
   }
 
   result(): Omit<SeedResult, 'cpuMs'> {
@@ -166,7 +164,8 @@ class SeedRun {
       ...world.violations,
       ...this.#always.violations,
       ...this.#evictions.violations,
-      ...this.#judged,
+      ...this.#clients.violations(),
+      ...this.#lacking,
       ...checkLogClock(all, wallMsAt),
       ...checkShardOrder(all),
     ]
@@ -195,7 +194,7 @@ class SeedRun {
   }
 
   /** Lets time pass until the work of the clients ends. If it fails or hangs, so does the run, which goes on so that more is seen. */
-  #within<Result>(budgetMs: number, what: string, work: Promise<Result>): Promise<Result | void> {
+  #within(budgetMs: number, what: string, work: Promise<void>): Promise<void> {
     return this.#world.time.until(work, budgetMs).catch((error: unknown) => this.#world.failWith(what, error))
   }
 

@@ -74,7 +74,7 @@ export const lackUnless = (isShown: boolean, by: string, message: string): Findi
 /** Returns the history, followed by the evictions of its keys. */
 export function withEvictions(
   history: readonly Operation[],
-  { evictions = [] }: WorkloadContext,
+  { evictions = [] }: Pick<WorkloadContext, 'evictions'>,
 ): Operation[] {
   const keys = new Set(history.map(({ key }) => key))
   return [...history, ...evictions.filter(({ key }) => keys.has(key))]

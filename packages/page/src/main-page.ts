@@ -23,9 +23,12 @@ const EVENTS_MS = 5000
 
 let moments: readonly Moment[] = []
 let answer: Answer | null = null
-/** Null until the server was asked for them. */
+/** Null until the server has answered for the first time. */
 let events: readonly LoggedEvent[] | null = null
-let eventsAskedAt = 0
+/** Infinity while the question is open, so that only one is open at a time. */
+let eventsAnsweredAt = 0
+/** The first frame has only the overview, so that it comes soon. */
+let showsDetails = false
 /** Why the last order was refused. */
 let refusal: string | null = null
 let timer: number | undefined
@@ -34,12 +37,12 @@ async function look(): Promise<void> {
   clearTimeout(timer)
   // A page that nobody sees asks for nothing.
   if (document.hidden) return
-  // One question at a time: a viewer takes one connection at most.
   await lookAtPicture()
   draw()
-  if (answer?.kind === 'picture' && Date.now() - eventsAskedAt > EVENTS_MS) {
-    await lookAtEvents()
-    draw()
+  if (answer?.kind === 'picture') {
+    if (!showsDetails) requestAnimationFrame(() => setTimeout(showDetails))
+    // Pictures do not wait for events: the events of a node that hangs take seconds.
+    if (Date.now() - eventsAnsweredAt > EVENTS_MS) void lookAtEvents()
   }
   clearTimeout(timer)
   // Without a token there is nothing to ask again.
@@ -54,10 +57,17 @@ async function lookAtPicture(): Promise<void> {
 }
 
 async function lookAtEvents(): Promise<void> {
-  eventsAskedAt = Date.now()
+  eventsAnsweredAt = Infinity
   // The next picture tells of a server that does not answer.
   const reports = await askEvents(askedSince(events ?? [])).catch(() => [])
   events = mergeEvents(events ?? [], reports)
+  eventsAnsweredAt = Date.now()
+  draw()
+}
+
+function showDetails(): void {
+  showsDetails = true
+  draw()
 }
 
 function draw(): void {
@@ -76,10 +86,7 @@ function Page(): Markup {
       last !== undefined &&
       html`<div class=${fault === null ? '' : 'outdated'}>
         <${Overview} picture=${last.picture} />
-        ${
-          // The first frame has only the overview. The other views follow with the events, a moment later.
-          events !== null && html`<${Details} picture=${last.picture} />`
-        }
+        ${showsDetails && html`<${Details} picture=${last.picture} />`}
       </div>`
     }
   `
@@ -100,7 +107,7 @@ function Overview({ picture }: { readonly picture: Picture }): Markup {
 const Details = ({ picture }: { readonly picture: Picture }): Markup => html`
   <${Load} moments=${moments} onOrder=${give} />
   <${Charts} moments=${moments} />
-  <${Events} events=${events} />
+  ${events !== null && html`<${Events} events=${events} />`}
   <${Hot} />
   ${picture.showsKeys && html`<${Keys} />`}
 `

@@ -87,8 +87,9 @@ export class DevTools {
       features: [{ name: 'prefers-color-scheme', value: colors }],
     })
     if (script !== '') await send('Page.addScriptToEvaluateOnNewDocument', { source: script })
-    await send('Page.navigate', { url })
-    return new OpenPage(send)
+    const page = new OpenPage(send)
+    await page.navigate(url)
+    return page
   }
 
   send(method: string, params: object, sessionId?: string): Promise<Record<string, unknown>> {
@@ -116,6 +117,10 @@ export class OpenPage {
 
   constructor(send: (method: string, params?: object) => Promise<Record<string, unknown>>) {
     this.#send = send
+  }
+
+  async navigate(url: string): Promise<void> {
+    await this.#send('Page.navigate', { url })
   }
 
   /** Returns the value of an expression in the page. */

@@ -15,6 +15,8 @@ import { printLine } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
 
 const VIEWERS = 20
+/** A person takes so long to type the address. Meanwhile the browser finishes opening its window, which is no cost of the page. */
+const TYPING_MS = 1500
 /** The load has so many operations under way, half of them writes. */
 const WORKERS = 64
 const KEYS = 10_000
@@ -52,12 +54,11 @@ function spreadOf(figures: readonly number[], digits: number): string {
   return `${median} (${lowest} to ${highest})`
 }
 
-/** Runs in the page, and notes when the browser has drawn the verdict: in the task after the next frame. */
-const noteFirstSight = `new MutationObserver((_, observer) => {
-  if (document.querySelector('#well') === null) return
-  observer.disconnect()
-  requestAnimationFrame(() => setTimeout(() => (window.firstSight = performance.now())))
-}).observe(document, { childList: true, subtree: true })`
+/** Runs in the page, and notes when the browser has painted the verdict. The Element Timing API tells that for an element with its attribute. */
+const noteFirstSight = `
+new MutationObserver(() => document.querySelector('#well')?.setAttribute('elementtiming', 'verdict'))
+  .observe(document, { childList: true, subtree: true })
+new PerformanceObserver((list) => (window.firstSight ??= list.getEntries()[0].startTime)).observe({ type: 'element' })`
 const bytesLoaded = `performance.getEntries().reduce((sum, { transferSize = 0 }) => sum + transferSize, 0)`
 
 /** Each run is a browser window that has nothing in its caches. The first one also finds a server that has no connection to the nodes. */
@@ -66,7 +67,9 @@ async function measureTime(browser: DevTools, { pageUrl }: DevCluster, runsWante
     const times: number[] = []
     let bytes = 0
     for (let run = 0; run < runsWanted; run += 1) {
-      const page = await browser.page(url, desktop, noteFirstSight)
+      const page = await browser.page('about:blank', desktop, noteFirstSight)
+      await sleep(TYPING_MS)
+      await page.navigate(url)
       await page.has('window.firstSight > 0 && document.querySelector("canvas") !== null')
       times.push(Number(await page.value('firstSight')))
       bytes = Math.max(bytes, Number(await page.value(bytesLoaded)))

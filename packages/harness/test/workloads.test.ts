@@ -113,6 +113,7 @@ const broken: readonly (readonly [workload: string, what: string, Flaws])[] = [
   ],
   ['mixed', 'acknowledges deletions that it forgets', sometimes('del', forget)],
   ['combined', 'shows what was replaced', sometimes('get', past())],
+  ['combined', 'tells no positions', { execute: (_, rightly) => ({ ...rightly(), position: null }) }],
 ]
 
 function named(name: string): Workload {

@@ -56,10 +56,11 @@ export const diskFull: Fault = fault({
   abilities: ['own-disks'],
   arguments: { ...ofNode, free: whole },
   draw: (context) => {
-    const { random } = context
+    const { lab, random } = context
     const node = claimOne(context)
     if (node === null) return null
-    const free = random.chance(0.3) ? 0 : random.below(FREE_BYTES_MAX)
+    // A real run has too few faults to spend one on a disk that may never fill up.
+    const free = lab.kind === 'real' || random.chance(0.3) ? 0 : random.below(FREE_BYTES_MAX)
     return { node, free, for: random.wholeBetween(2_000, 6_000) }
   },
   strike: async ({ lab }, { node, free }) =>

@@ -201,6 +201,9 @@ function flapping(lab: Lab, cut: () => Promise<Impaired>, periodsMs: readonly nu
   return { met: end, end: async () => void (await end()) }
 }
 
+/** A real run fails if a fault has no proof, so a cut has to last until some node has sent something. */
+const REAL_CLOG_MS_MIN = 2_000
+
 /** As in the simulator of FoundationDB. A link between two victims opens only when the second of them comes back. */
 export const swizzle: Fault = fault({
   name: 'swizzle',
@@ -211,14 +214,15 @@ export const swizzle: Fault = fault({
   family: 'partition',
   arguments: { ...ofNodes, clog: listOf(milliseconds), unclog: listOf(milliseconds) },
   draw: (context) => {
-    const { random } = context
+    const { lab, random } = context
     const all = names(context)
     if (all.length < 2) return null
     const victims = random.shuffle(all).slice(0, 1 + random.below(all.length))
     const halfMs = random.wholeBetween(300, 2_500)
     const clog = victims.map(() => random.wholeBetween(0, halfMs))
-    const unclog = victims.map(() => random.wholeBetween(halfMs, 2 * halfMs))
-    return { nodes: victims, clog, unclog, for: 2 * halfMs }
+    const holdMs = lab.kind === 'real' ? REAL_CLOG_MS_MIN : 0
+    const unclog = victims.map(() => holdMs + random.wholeBetween(halfMs, 2 * halfMs))
+    return { nodes: victims, clog, unclog, for: holdMs + 2 * halfMs }
   },
   strike: (context, { nodes: victims, clog, unclog }) => {
     const { lab } = context

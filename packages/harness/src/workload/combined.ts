@@ -40,7 +40,7 @@ export const combined: Workload = {
     const hasLongValues = random.chance(LONG_VALUES_SHARE) && context.evictions === undefined
     const hasScans = random.chance(SCANS_SHARE)
     const values = LongValues.amongShortOnes(hasLongValues ? LONG_LENGTH : 0)
-    const load = await startKeyed(context, 'combined', shape, { values })
+    const load = await startKeyed(context, 'combined', shape, { values, hasPositions: true })
     await Promise.all([joinLoyalClients(load), hasScans && joinScanners(load)])
     return load
   },

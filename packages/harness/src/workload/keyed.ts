@@ -20,6 +20,8 @@ const LATE_MS_MAX = 10_000
 export interface KeyedOptions extends Omit<ClientsOptions, 'thinkMs'> {
   /** Default: all values are short. */
   readonly values?: LongValues
+  /** The store is known to tell the position of each answer, so a history without any is wrong. */
+  readonly hasPositions?: boolean
   /** Returns further operations on the same keys, which count in the same history. */
   readonly alsoRead?: () => readonly Operation[]
 }
@@ -50,7 +52,12 @@ export async function startKeyed(
   context: WorkloadContext,
   name: string,
   shape: WorkloadShape,
-  { values = new LongValues(() => 0), alsoRead = () => [], ...options }: KeyedOptions = {},
+  {
+    values = new LongValues(() => 0),
+    alsoRead = () => [],
+    hasPositions = false,
+    ...options
+  }: KeyedOptions = {},
 ): Promise<KeyedLoad> {
   const sets = new KeySets({ suffix: `.${name}`, ...shape }, context)
   const wrap = (client: WorkloadClient): WorkloadClient => values.wrap(options.wrap?.(client) ?? client)
@@ -79,7 +86,7 @@ export async function startKeyed(
       const history = [...groups.flatMap((group) => group.history), ...alsoRead()]
       return [
         ...unread(keys.filter((key) => !finalReads.has(key))),
-        ...judge(withEvictions(history, context), finalReads, context),
+        ...judge(withEvictions(history, context), finalReads, { keepsTime: context.keepsTime, hasPositions }),
       ]
     },
   }
@@ -105,14 +112,14 @@ function unread(keys: readonly string[]): Violation[] {
 function judge(
   history: readonly Operation[],
   finalReads: ReadonlyMap<string, Seen>,
-  { keepsTime }: WorkloadContext,
+  { keepsTime, hasPositions }: { readonly keepsTime: boolean; readonly hasPositions: boolean },
 ): Violation[] {
   const totals = new Map([...finalReads].map(([key, seen]) => [key, countIn(seen)]))
   // An evicted counter has lost what it counted; `judgeHistory` knows when, and judges it.
   const evicted = new Set(history.filter(({ f }) => f === 'evict').map(({ key }) => key))
   const counters = checkCounters(totalCounters(history, totals).filter(({ key }) => !evicted.has(key)))
   // A store that gives no positions is judged by what clients saw alone.
-  if (history.every(({ position }) => position === null))
+  if (!hasPositions && history.every(({ position }) => position === null))
     return [...counters, ...checkLinearizable(operationsByKey(history))]
   return [
     ...checkPresence(history, finalReads),

@@ -90,8 +90,11 @@ describe('the leaders of a cluster', () => {
     const cluster = new TestCluster({
       shards: 6,
       settings: { balanceLeadersMs: 200 },
-      // The work is where the leaders are.
-      busy: (name) => ((leads(cluster)[cluster.options.names.indexOf(name)] ?? 0) / 6) * share,
+      // The work is where the leaders are. A status asks how busy its node is, so this reads the node's measures instead.
+      busy: (name) => {
+        const shards = cluster.machine(name).node?.measures().shards ?? []
+        return (shards.filter(({ group, role }) => group > 0 && role === 'leader').length / 6) * share
+      },
     })
     cluster.start()
     await cluster.until('one node leads all', () => leads(cluster).includes(6), 60_000)

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { checkHistory, type Fault, formatHtml, type HistoryRecord } from '@quorate/linearizability'
 import type { Operation } from '../workload/history.ts'
+import { withoutPageEpochs } from './epochs.ts'
 import { operationsByKey } from './judge.ts'
 import { historyOf, tellHistories } from './linearizable.ts'
 
@@ -11,7 +12,8 @@ export function writeHistories(
   operations: readonly Operation[],
   faults: readonly Fault[] = [],
 ): string[] {
-  return [...tellHistories(operationsByKey(operations))].flatMap(([model, told]) => {
+  const keys = new Map([...operationsByKey(operations)].map(([key, all]) => [key, withoutPageEpochs(all)]))
+  return [...tellHistories(keys)].flatMap(([model, told]) => {
     if (told.length === 0) return []
     const file = `${prefix}-${model}.jsonl`
     const page = `${prefix}-${model}.html`

@@ -43,7 +43,10 @@ export const fills: Workload = {
           for (const key of keys) {
             const from = history.length
             await calls.run(worker, lastFill(key, calls.nextValue()))
-            if (!history.slice(from).some(isValue)) calls.violate(`${key} could not be loaded at the end`)
+            const last = history.slice(from)
+            // A cluster that evicts may evict the lease, and then keeps no value. That the caller got a lease shows that none has stayed.
+            const isLoaded = last.some(isValue) || (context.evictions !== undefined && last.some(isLease))
+            if (!isLoaded) calls.violate(`${key} could not be loaded at the end`, last)
           }
         })
         return [...calls.violations, ...checkFills(withEvictions(history, context))]
@@ -88,8 +91,8 @@ class FillCalls {
     for (const { open } of this.#clients.values()) for (const call of open.keys()) call.lost()
   }
 
-  violate(message: string): void {
-    this.violations.push({ checker: 'fills', message, operations: [] })
+  violate(message: string, operations: readonly FillOperation[] = []): void {
+    this.violations.push({ checker: 'fills', message, operations })
   }
 }
 

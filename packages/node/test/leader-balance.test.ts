@@ -92,7 +92,7 @@ describe('the leaders of a cluster', () => {
       settings: { balanceLeadersMs: 200 },
       // The work is where the leaders are. A status asks how busy its node is, so this reads the node's measures instead.
       busy: (name) => {
-        const shards = cluster.machine(name).node?.measures().shards ?? []
+        const shards = cluster.machine(name).node?.measures()?.shards ?? []
         return (shards.filter(({ group, role }) => group > 0 && role === 'leader').length / 6) * share
       },
     })

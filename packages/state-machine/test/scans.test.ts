@@ -139,6 +139,21 @@ test('rows that were read before a checkpoint and arrive behind it are read agai
   expect(last).toMatchObject({ type: 'answers', answers: [{ result: { entries: { length: 25 } } }] })
 })
 
+test('a page does not show a slot that has left while the store was read (rule 24)', () => {
+  const replica = filled(1)
+  replica.checkpoint()
+  const key = text('key:0')
+  const section = { group: GROUP, slots: bitmapOf([key]), after: text(''), prefix: text(''), limit: 5 }
+  const first = replica.state.beginScan(section, 0)
+  if (first.type !== 'fetch') throw new Error(first.type)
+  const walked = replica.walk(first.walk)
+  const freeze = { kind: 'move', group: GROUP, step: 'freeze', move: 11, slots: [slotOf(key)] } as const
+  replica.append(commandsEntry(2, { ...freeze, seals: [], lastVersion: 0, clock: 0 }))
+  expect(replica.state.completeScan(first.ticket, walked)).toMatchObject({
+    answers: [{ type: 'refused', code: 'MOVED' }],
+  })
+})
+
 test('a page shows what a checkpoint is writing, and what was written and deleted since it began', () => {
   const replica = filled(3)
   replica.freeze()

@@ -2,6 +2,7 @@
 // operation, with no viewer, one and twenty; scrapers and probes must get their answers while twenty browsers look.
 import { connect, type Cache } from '@quorate/client'
 import type { Picture } from '@quorate/page'
+import { setMaxListeners } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -17,8 +18,13 @@ import { percentile } from '../trial/percentile.ts'
 const VIEWERS = 20
 /** A person takes so long to type the address. Meanwhile the browser finishes opening its window, which is no cost of the page. */
 const TYPING_MS = 1500
-/** The load has so many operations under way, half of them writes. */
-const WORKERS = 64
+/**
+ * The load begins so many writes, and as many reads, at each beat: 2,000 operations a second. A load as fast as possible would change the
+ * size of its batches from run to run, and with that the cost of an operation by half.
+ */
+const KEYS_PER_BEAT = 20
+const BEAT_MS = 20
+const WARM_RUNS = 4
 const KEYS = 10_000
 /** As `main-page.ts` of the page has it. */
 const EVENTS_MS = 5000
@@ -88,13 +94,14 @@ async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: numb
   const pids = (await cache.status()).map(({ status }) => Number(status?.['pid']))
   const ticksPerOperation = async (viewers: number): Promise<number> => {
     const end = AbortSignal.timeout(seconds * 1000)
+    setMaxListeners(VIEWERS + 1, end)
     const before = cpuTicks(pids)
     const looks = Array.from({ length: viewers }, (_, index) => view(nodeUrl, index / viewers, end))
     const [operations] = await Promise.all([load(cache, end), ...looks])
     return (cpuTicks(pids) - before) / operations
   }
-  // The first run makes the keys, and lets Node compile the code of the nodes.
-  await ticksPerOperation(VIEWERS)
+  // In the first runs the leaders gather, and Node compiles the code of the nodes.
+  for (let run = 0; run < WARM_RUNS; run += 1) await ticksPerOperation(VIEWERS)
   const crowds = [0, 1, VIEWERS]
   const runs: Map<number, number>[] = []
   for (let run = 0; run < runsWanted; run += 1) {
@@ -121,16 +128,14 @@ function cpuTicks(pids: readonly number[]): number {
 
 /** Resolves with the number of operations. */
 async function load(cache: Cache, end: AbortSignal): Promise<number> {
-  let done = 0
-  const work = async (): Promise<void> => {
-    for (; !end.aborted; done += 2) {
-      const key = `key:${Math.floor(Math.random() * KEYS)}`
-      await cache.set(key, 'x'.repeat(100))
-      await cache.get(key)
-    }
+  const startMs = performance.now()
+  let beats = 0
+  for (; !end.aborted; beats += 1) {
+    const keys = Array.from({ length: KEYS_PER_BEAT }, () => `key:${Math.floor(Math.random() * KEYS)}`)
+    await Promise.all(keys.flatMap((key) => [cache.set(key, 'x'.repeat(100)), cache.get(key)]))
+    await sleep(Math.max(0, startMs + (beats + 1) * BEAT_MS - performance.now()))
   }
-  await Promise.all(Array.from({ length: WORKERS }, work))
-  return done
+  return beats * KEYS_PER_BEAT * 2
 }
 
 /** Asks what the page asks, from `phase` seconds on. Browsers would take the cores from the nodes, and change what an operation costs. */

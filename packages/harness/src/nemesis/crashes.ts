@@ -18,7 +18,7 @@ export const crash: Fault = killing({
   power: false,
 })
 
-/** Whatever was acknowledged has to be in the directories. */
+/** The directories have to hold every acknowledged write, as no node keeps one in memory. */
 export const crashAll: Fault = killing({
   name: 'crash-all',
   nemesis: 'outage',

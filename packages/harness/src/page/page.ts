@@ -9,7 +9,7 @@ import { formatCount, formatLength, formatMoment, plural } from './numbers.ts'
 
 /** Nobody reads more faults than this; `verdict.json` has all. */
 const FAULTS_MAX = 2_000
-/** So many moments of a run can be told apart on a screen. */
+/** The number of moments of a run that a screen can tell apart. */
 const MOMENTS = 400
 
 const ISOLATIONS: Readonly<Record<string, string>> = {

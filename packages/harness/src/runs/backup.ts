@@ -18,7 +18,7 @@ import type { ScriptedLoad, Steps } from '../trial/script.ts'
 import type { Operation } from '../workload/history.ts'
 
 const TIMEOUT_MS = 30_000
-/** So many keys are written, or read back, at once. */
+/** The number of keys that the run writes, or reads back, at once. */
 const TOGETHER = 1_000
 
 const flags = {

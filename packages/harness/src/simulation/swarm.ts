@@ -31,7 +31,7 @@ export interface RunPlan {
 
 /** What a run shall have, whatever its seed draws. */
 export interface RunWishes {
-  /** So many shards. */
+  /** The number of shards, in place of the one that the seed draws. */
   readonly shards?: number | undefined
   /** The cluster evicts, and clients load through `getOrSet`. */
   readonly cache?: boolean | undefined

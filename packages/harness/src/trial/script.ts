@@ -9,7 +9,7 @@ import type { FaultRecord } from './result.ts'
 
 export interface Script {
   readonly name: string
-  /** So many machines, from the first on, run at the beginning. The script starts the others. */
+  /** The number of machines, from the first on, that run at the beginning. The script starts the others. */
   readonly founders: number
   /** Starts the clients once the store serves. */
   start(context: ScriptContext): Promise<ScriptedLoad>

@@ -39,7 +39,7 @@ export interface WorkloadShape {
   readonly weights: Readonly<Partial<Record<Exclude<ClientOperationKind, 'touch' | 'persist'>, number>>>
 }
 
-/** So few keys that clients meet all the time. Faults of the simulator move the slots of these keys. */
+/** The shape has few keys, so that clients meet all the time. Faults of the simulator move the slots of these keys. */
 export const registerShape: WorkloadShape = {
   registerKeys: 12,
   counterKeys: 4,

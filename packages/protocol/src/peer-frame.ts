@@ -169,7 +169,7 @@ export interface EntryPayload {
   readonly payload: Uint8Array
 }
 
-/** See docs/internals/shards.md, "Pair heartbeat". */
+/** See docs/internals/node.md, "Heartbeats". */
 export interface PairHeartbeat {
   readonly type: 'heartbeat'
   readonly setNumber: number

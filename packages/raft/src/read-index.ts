@@ -1,4 +1,4 @@
-// Implements 6.4, linearizable reads without a log entry (ReadIndex). Rounds of heartbeats confirm them (docs/internals/shards.md).
+// Implements 6.4, linearizable reads without a log entry (ReadIndex). Rounds of heartbeats confirm them (docs/internals/node.md).
 import type { ReplicaId } from './configuration.ts'
 import { heard } from './progress.ts'
 import { quorumValue } from './quorum.ts'

@@ -1,5 +1,5 @@
-// The sending side of the heartbeats between two nodes: led sets, commit indexes, and what an answer confirms (docs/internals/shards.md,
-// "Pair heartbeat").
+// The sending side of the heartbeats between two nodes: led sets, commit indexes, and what an answer confirms (docs/internals/node.md,
+// "Heartbeats").
 import {
   type DirId,
   type GroupId,

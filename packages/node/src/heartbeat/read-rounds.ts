@@ -1,4 +1,4 @@
-// Counts the heartbeat rounds of a node. One round confirms the waiting reads of all groups that it leads (docs/internals/shards.md, "Read
+// Counts the heartbeat rounds of a node. One round confirms the waiting reads of all groups that it leads (docs/internals/node.md, "Read
 // rounds").
 
 /** Round numbers count up while the process lives, and none is used twice. */

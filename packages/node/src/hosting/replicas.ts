@@ -231,8 +231,8 @@ export class Replicas {
   }
 
   /**
-   * Removes a replica if a peer's committed configuration, at the index given, no longer has it (docs/internals/shards.md, "Pair
-   * heartbeat").
+   * Removes a replica if a peer's committed configuration, at the index given, no longer has it (docs/internals/node.md,
+   * "Heartbeats").
    */
   excluded({ group, to, configurationIndex }: Extract<PeerFrame, { type: 'excluded' }>): void {
     const replica = this.#hosted.get(group)?.replica

@@ -1,4 +1,4 @@
-// Reads of one group that wait: linearizable ones for their round and then for apply (docs/internals/shards.md, "Read rounds"), others for
+// Reads of one group that wait: linearizable ones for their round and then for apply (docs/internals/node.md, "Read rounds"), others for
 // apply or the log clock alone.
 import type { ErrorCode } from '@quorate/protocol'
 import type { ReadRequest } from '../requests.ts'

@@ -34,7 +34,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.node }} does not do its part: /readyz?verbose says why.'
-          task: docs/operations/diagnosis.md#health
+          task: docs/operations/troubleshooting.md#health
       - alert: QuorateReplicaStopped
         expr: quorate_shard_live == 0
         labels: { severity: critical }

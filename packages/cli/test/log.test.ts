@@ -81,9 +81,9 @@ test('every event that is logged has its code in the list, and the list has no o
   expect(loggedCodes()).toEqual(Object.keys(eventCodes).toSorted())
 })
 
-test('docs/operations/diagnosis.md names every event and what it means', () => {
+test('docs/operations/troubleshooting.md names every event and what it means', () => {
   const page = readFileSync(
-    path.resolve(import.meta.dirname, '../../../docs/operations/diagnosis.md'),
+    path.resolve(import.meta.dirname, '../../../docs/operations/troubleshooting.md'),
     'utf8',
   )
   const missing = Object.entries(eventCodes)

@@ -1,4 +1,4 @@
-// Every event that a node logs, with its level and its meaning. The codes are stable; docs/operations/diagnosis.md lists them.
+// Every event that a node logs, with its level and its meaning. The codes are stable; docs/operations/troubleshooting.md lists them.
 import type { LogLevel } from './log-options.ts'
 
 export interface EventCode {

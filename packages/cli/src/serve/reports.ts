@@ -1,4 +1,4 @@
-// The answers in JSON of the port for operators. docs/operations/reports.md lists them; fields are only ever added.
+// The answers in JSON of the port for operators. docs/operations/monitoring.md lists them; fields are only ever added.
 import type { QuorateNode } from '@quorate/node'
 import type { RedisDoor } from '@quorate/redis'
 import { visibleJson } from '../visible.ts'

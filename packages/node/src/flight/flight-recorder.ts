@@ -1,5 +1,5 @@
-// Writes a flight recording of a replica, when something broke in it or when somebody asks (docs/operations/diagnosis.md, "The flight
-// recorder").
+// Writes a flight recording of a replica, when something broke in it or when somebody asks (docs/operations/troubleshooting.md, "The
+// flight recorder").
 import type { Raft } from '@quorate/raft'
 import type { ReplicaHead, Storage } from '@quorate/storage'
 import type { Checkpointer } from '../checkpoint/checkpointer.ts'

@@ -75,13 +75,11 @@ function lostPointers(text: string): string[] {
     })
     .map(([pointer]) => pointer)
   const lostDecisions = [...decisions]
-    .filter(([, number = '']) => {
-      const file = `docs/decisions/${number.padStart(4, '0')}-`
-      return ![...texts.keys()].some((name) => name.startsWith(file))
-    })
+    .filter(([, number]) => !decisionTitles.some((title) => title.startsWith(`${number}. `)))
     .map(([pointer]) => pointer)
   return [...lostPages, ...lostDecisions]
 }
+const decisionTitles = headingsOf('docs/decisions/README.md')
 /** The names of pages. A pointer without the folder is refused, as only somebody who knows the page would find it. */
 const pageNames = new Set(
   [...texts.keys()].filter((file) => file.startsWith('docs/')).map((file) => path.basename(file)),
@@ -104,6 +102,7 @@ test.each([
   ['// (time.md)', ['time.md']],
   ['// (decision 12)', []],
   ['// (decision 9)', ['decision 9']],
+  ['// (decision 120)', ['decision 120']],
 ])('of %j the pointers %j are lost', (text, lost) => {
   expect(lostPointers(text)).toEqual(lost)
 })

@@ -1,5 +1,5 @@
 // Lets one loader run for a key in the whole cluster. The fill lease is an entry at the key itself, and the loaded value is written only if
-// that entry still has its version (H9, H10). Why so: docs/decisions/0020-a-fill-lease-is-an-entry.md.
+// that entry still has its version (H9, H10). The reasons are in decision 20.
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
 import { isAway } from '../calls/failures.ts'
 import type { Seen, SeenKey } from '../compound/seen.ts'

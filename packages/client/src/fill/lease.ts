@@ -1,4 +1,4 @@
-// A fill lease that this client holds (docs/decisions/0020-a-fill-lease-is-an-entry.md).
+// A fill lease that this client holds (decision 20).
 import type { Timer } from '@quorate/runtime'
 import type { FillTimes } from '../api/get-or-set-options.ts'
 import type { Seen, SeenKey } from '../compound/seen.ts'

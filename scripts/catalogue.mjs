@@ -1,12 +1,12 @@
 // Compares the bug catalogue with the tests. Every entry needs a test that carries its number (`B3`) in a name or a comment, and
-// the table in docs/contributing/reports/catalogue.md must be the one made from them. `--write` makes the table.
+// the table in docs/contributing/catalogue.md must be the one made from them. `--write` makes the table.
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { catalogue } from './catalogue-entries.mjs'
 import { root } from './steps.mjs'
 
-const page = path.join(root, 'docs/contributing/reports/catalogue.md')
+const page = path.join(root, 'docs/contributing/catalogue.md')
 const begin = '<!-- catalogue: made by scripts/catalogue.mjs -->'
 const end = '<!-- end of catalogue -->'
 
@@ -59,7 +59,7 @@ if (untested.length > 0) {
 if (process.argv.includes('--write')) writeFileSync(page, fresh)
 else if (fresh !== text) {
   console.error(
-    'catalogue: the table in docs/contributing/reports/catalogue.md is stale; `npm run fix` makes it again',
+    'catalogue: the table in docs/contributing/catalogue.md is stale; `npm run fix` makes it again',
   )
   process.exitCode = 1
 }

@@ -20,7 +20,7 @@ test('docs/operations/commands.md names every exit code', () => {
 
 /** Everything that people read or write: documents, code, tests, mutants, the files of CI. Paths begin at the root of the repository. */
 const texts = new Map(
-  ['README.md', 'CHANGELOG.md', 'docs', 'packages', 'scripts', '.ci']
+  ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'docs', 'packages', 'scripts', '.ci']
     .flatMap(filesIn)
     .filter((file) => /\.(?:md|ts|mjs|js|txt|ya?ml|service)$|\/(?:Dockerfile|run)$/.test(file))
     .map((file) => [file, readFileSync(path.join(root, file), 'utf8')]),
@@ -58,7 +58,7 @@ test('every relative link of a document leads to a file, and to a heading of it'
   expect(dead).toEqual([])
 })
 
-/** Returns the pointers of a text that lead nowhere, or do not say plainly where: docs/contributing/style.md, "Comments". */
+/** Returns the pointers of a text that lead nowhere, or do not say plainly where: CONTRIBUTING.md, "Comments". */
 function lostPointers(text: string): string[] {
   // A comment may break a pointer at the end of a line.
   const flowing = text.replaceAll(/\s*\n\s*(?:\/\/|\*(?!\/)|#)?\s*/g, ' ')

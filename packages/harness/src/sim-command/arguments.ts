@@ -18,7 +18,7 @@ export interface SimArguments {
 export const usage = `usage: main-sim --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
                 [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--workload W] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
-  --schedule FILE   with exactly these faults, in place of those that the seed draws (docs/contributing/simulator.md has the language)
+  --schedule FILE   with exactly these faults, in place of those that the seed draws (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
   --shrink N        leaves out faults as long as the seed still fails; writes the schedule and a page to DIR (default .)
   --seeds A..B      runs many and prints a summary

@@ -27,7 +27,7 @@ export interface RowScan extends RowKey {
   complete(rows: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]): void
 }
 
-/** An entry that the system removed, not a client: the reason for a later miss (docs/internals/eviction.md). */
+/** An entry that the system removed, not a client: the reason for a later miss (docs/internals/time.md, "Eviction"). */
 export interface Removal {
   /** `expired`: its deadline had come. `evicted`: the shard's leader chose it to make room. */
   readonly cause: 'expired' | 'evicted'

@@ -1,5 +1,5 @@
 // How well the eviction hand chooses, compared with published policies. EVICTION_POLICIES=500000 prints the table of
-// docs/internals/eviction.md.
+// docs/internals/time.md, "Eviction".
 import process from 'node:process'
 import { expect, test, vi } from 'vitest'
 import { policies, type PolicyName, policyTable } from './support/policy-table.ts'

@@ -1,4 +1,4 @@
-// Eviction: which entries go and which stay, and what the hand and the cursor choose (docs/internals/eviction.md).
+// Eviction: which entries go and which stay, and what the hand and the cursor choose (docs/internals/time.md, "Eviction").
 import type { Command, Section, Victim } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { addHash, hashOf, subtractHash } from '../src/hash.ts'

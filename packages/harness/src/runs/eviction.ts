@@ -21,7 +21,7 @@ import { LocalCaches } from './local-caches.ts'
 const POLL_MS = 100
 const PROGRESS_MS = 10_000
 const MIB = 1_048_576
-/** What a shard counts for an entry besides key and value: a constant (docs/internals/eviction.md), and the value's tag of one byte. */
+/** Bytes that an entry counts besides key and value: a constant (docs/internals/time.md, "Eviction"), and the value's tag. */
 const ENTRY_OVERHEAD_BYTES = 64 + 1
 /** A replica may hold this multiple of its limit while evictions are under way. */
 const BYTES_ABOVE_LIMIT = 1.25

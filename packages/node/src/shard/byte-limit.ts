@@ -1,4 +1,4 @@
-// How much of the cluster's limit of bytes a shard has (docs/internals/eviction.md).
+// How much of the cluster's limit of bytes a shard has (docs/internals/time.md, "Eviction").
 import { limits } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'

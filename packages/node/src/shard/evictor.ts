@@ -1,6 +1,6 @@
 /**
- * Keeps a shard within its limit of bytes (docs/internals/eviction.md). The leader admits a write only if it fits beside all writes that
- * are under way, and proposes evictions as soon as the shard is above the limit. Apply never checks the limit.
+ * Keeps a shard within its limit of bytes (docs/internals/time.md, "Eviction"). The leader admits a write only if it fits beside all
+ * writes that are under way, and proposes evictions as soon as the shard is above the limit. Apply never checks the limit.
  */
 import { encodeSection, type SectionHeader, type Victim } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'

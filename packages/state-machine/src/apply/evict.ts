@@ -1,5 +1,5 @@
-// Removes entries that the leader chose (docs/internals/eviction.md). Each must still have the version that it had then, so that a newer
-// write survives.
+// Removes entries that the leader chose (docs/internals/time.md, "Eviction"). Each must still have the version that it had then, so that
+// a newer write survives.
 import { slotOf, type Victim } from '@quorate/protocol'
 import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'
 

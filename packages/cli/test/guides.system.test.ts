@@ -24,11 +24,10 @@ interface Block {
   readonly text: string
 }
 
-const adapters = ['keyv', 'unstorage', 'express-session'].map((name) => `packages/${name}/README.md`)
 const guides = readdirSync(path.join(root, 'docs'), { recursive: true, encoding: 'utf8' }).map((file) =>
   path.join('docs', file),
 )
-const pages = ['README.md', ...guides, ...adapters]
+const pages = ['README.md', ...guides]
 const blocks = pages.filter((page) => page.endsWith('.md')).flatMap(blocksOf)
 
 function blocksOf(page: string): Block[] {
@@ -187,8 +186,8 @@ test.each(['docs/guide/client.md', 'docs/guide/from-redis.md', 'docs/guide/from-
   },
 )
 
-test('the web server of packages/express-session/README.md knows its visitor with the second request, too', async () => {
-  const [block] = blocks.filter(({ name }) => name.startsWith('packages/express-session/'))
+test('the web server of docs/guide/adapters.md knows its visitor with the second request, too', async () => {
+  const block = blocks.find(({ text }) => text.includes('new QuorateSessionStore('))
   const file = await programFile('js', block?.text ?? '')
   const port = await freePort()
   const env = { ...process.env, QUORATE_ENDPOINTS: cluster.endpoints.join(','), WEB_PORT: String(port) }

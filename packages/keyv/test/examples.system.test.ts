@@ -29,6 +29,6 @@ test.each(names)('%s prints what it says, also a second time', async (name) => {
 })
 
 test('every example is in the table of its page', () => {
-  const page = readFileSync(path.join(directory, 'README.md'), 'utf8')
-  expect(names.filter((name) => !page.includes(`](${name})`))).toEqual([])
+  const page = readFileSync(path.join(directory, '../guide/recipes.md'), 'utf8')
+  expect(names.filter((name) => !page.includes(`](../examples/${name})`))).toEqual([])
 })

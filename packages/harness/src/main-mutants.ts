@@ -16,16 +16,16 @@ const usage = `usage: npm run mutants -- [flags]
   --all            let every layer look
   --seeds A..B     seeds of the simulator (default 1..12)
   --jobs J         mutants at a time, each in a copy of its own (default 1)
-  --write          write docs/contributing/reports/mutants.md; rows of mutants that were left out are kept
-  --check          only: does every patch fit, is the page complete
+  --write          record the results in packages/harness/mutants/found-by.json; those of other mutants are kept
+  --check          run nothing; fail unless every patch fits and every mutant is recorded as found
   --named          only test files that a mutant names, and no simulator: a quick look while writing one
   --short          only the few that npm test runs`
 
 const workspace = path.resolve(import.meta.dirname, '../../..')
 const packages = path.join(workspace, 'packages')
-const page = path.join(workspace, 'docs/contributing/reports/mutants.md')
+const tableFile = path.join(packages, 'harness/mutants/found-by.json')
 const mutants = readMutants(path.join(packages, 'harness/mutants'))
-const lastTable = readTable(readFileSync(page, 'utf8'))
+const lastTable = readTable(readFileSync(tableFile, 'utf8'))
 
 function print(line: string): void {
   process.stdout.write(`${line}\n`)
@@ -117,7 +117,7 @@ async function huntAll(chosen: readonly Mutant[], flags: Flags): Promise<string[
 
   const unsound = await recheck([...results.values()].flat())
   if (flags.write && unsound.length === 0)
-    writeFileSync(page, writeTable(readFileSync(page, 'utf8'), mutants, new Map([...lastTable, ...results])))
+    writeFileSync(tableFile, writeTable(mutants, new Map([...lastTable, ...results])))
   const killed = [...results].filter(([, found]) => found.length > 0)
   const dearer = killed.filter(([name, found]) => cheapest(found) > cheapest(lastTable.get(name)))
   for (const [name, found] of dearer)

@@ -34,13 +34,6 @@ function mutant(name: string): Mutant {
   return { name, breaks: 'B1', file: 'a/b.ts', original: 'one', replacement: 'two', tests: [], short: false }
 }
 
-const page = [
-  'Words.',
-  '<!-- mutants: made by `npm run mutants -- --write` -->',
-  '<!-- end of mutants -->',
-  '',
-].join('\n')
-
 describe('files of mutants', () => {
   it('hold a name, what is broken, a file, and a text with its replacement, blank lines included', () => {
     expect(parseMutants('here.txt', text)).toEqual([
@@ -147,18 +140,23 @@ describe('the table of mutants', () => {
     ['n', []],
   ])
 
-  it('is read as it was written, and says so where nobody found the mutant', () => {
-    const written = writeTable(page, [mutant('m'), mutant('n')], table)
+  it('is read as it was written, with an empty row for a mutant that survives', () => {
+    const written = writeTable([mutant('m'), mutant('n')], table)
     expect(readTable(written)).toEqual(table)
-    expect(written).toContain(
-      '| m | B1 | scripted<br>simulator | a \\| b $&<br>seed 1: c |\n| n | B1 | **nobody** |',
-    )
-    expect(written.startsWith('Words.\n')).toBe(true)
+    expect(JSON.parse(written)).toEqual({ m: { scripted: 'a | b $&', simulator: 'seed 1: c' }, n: {} })
   })
 
   it('loses the rows of mutants that are gone', () => {
-    const written = writeTable(page, [mutant('m'), mutant('n')], table)
-    expect([...readTable(writeTable(written, [mutant('n')], table)).keys()]).toEqual(['n'])
+    expect([...readTable(writeTable([mutant('n'), mutant('new')], table)).keys()]).toEqual(['n'])
+  })
+
+  it.each([
+    ['[]', 'the table of mutants is not an object'],
+    ['{ "m": "scripted" }', '"m" in the table of mutants is not an object'],
+    ['{ "m": { "luck": "a" } }', 'has the unknown layer luck'],
+    ['{ "m": { "scripted": "" } }', 'names no test or seed for scripted'],
+  ])('%s is refused', (json, complaint) => {
+    expect(() => readTable(json)).toThrow(complaint)
   })
 
   it('is stale while a mutant has no row or survives, or a row has no mutant', () => {

@@ -1,4 +1,4 @@
-// Mutants: deliberate bugs, each one exact change of one source file (docs/contributing/testing.md, "Proof that the tests test").
+// Mutants: deliberate bugs, each one exact change of one source file (docs/contributing/testing.md, "Mutants").
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 
@@ -50,8 +50,6 @@ function parseMutant(where: string, block: string): Mutant {
   }
   const [name, breaks, file] = ['mutant', 'breaks', 'file'].map((key) => fields.get(key))
   if (!name || !breaks || !file) throw new Error(`${where}: needs the fields mutant, breaks and file`)
-  // The results are a table, where a bar would end the cell.
-  if (name.includes('|')) throw new Error(`${where}: a name with a bar`)
   if (original === replacement) throw new Error(`${where}: a change that changes nothing`)
   const tests = fields.get('tests')?.split(/\s+/) ?? []
   return { name, breaks, file, original, replacement, tests, short: fields.has('short') }

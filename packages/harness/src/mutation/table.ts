@@ -1,4 +1,4 @@
-// The table in docs/contributing/reports/mutants.md: which layer and which test or seed found each mutant.
+// The table in packages/harness/mutants/found-by.json: which layer and which test or seed found each mutant.
 import type { Mutant } from './mutant-file.ts'
 
 /** Scripted tests, tests that import fast-check, and seeds of the simulator: the cheapest layer first. */
@@ -11,42 +11,37 @@ export interface Finding {
   readonly by: string
 }
 
-/** The findings of each mutant, by its name. A mutant without findings survives. */
+/** The findings of each mutant, by its name; at most one for each layer. A mutant without findings survives. */
 export type Table = ReadonlyMap<string, readonly Finding[]>
 
-const BETWEEN_MARKS = /(?<=<!-- mutants: .* -->\n)[^]*(?=<!-- end of mutants -->)/
-const HEAD = ['| mutant | breaks | layer | found by |', '|---|---|---|---|']
-
-/** Reads the table of the page. Throws if its marks are missing. */
-export function readTable(page: string): Table {
-  const lines = BETWEEN_MARKS.exec(page)?.[0].split('\n')
-  if (lines === undefined) throw new Error('the page of mutants lacks the marks of its table')
-  const table = new Map<string, Finding[]>()
-  for (const row of lines.filter((line) => line.startsWith('|')).slice(HEAD.length)) {
-    const [name = '', , layerCell = '', byCell = ''] = row.slice(2, -2).split(' | ')
-    const bys = byCell.replaceAll('\\|', '|').split('<br>')
-    const named = layerCell.split('<br>').flatMap((text) => layers.filter((layer) => layer === text))
-    table.set(
-      name,
-      named.map((layer, index) => ({ layer, by: bys[index] ?? '' })),
-    )
-  }
-  return table
+/** Parses `{ "name of a mutant": { "layer": "what found it" } }`. Throws if the text has another form. */
+export function readTable(json: string): Table {
+  const rows = membersOf(JSON.parse(json), 'the table of mutants')
+  return new Map(rows.map(([name, row]) => [name, readFindings(row, `"${name}" in the table of mutants`)]))
 }
 
-/** Returns the page with a row for each of `mutants` that is in the table. */
-export function writeTable(page: string, mutants: readonly Mutant[], table: Table): string {
-  const rows = mutants.flatMap(({ name, breaks }) => {
-    const findings = table.get(name)
-    if (findings === undefined) return []
-    const layerCell = findings.map(({ layer }) => layer).join('<br>') || '**nobody**'
-    const cells = [name, breaks, layerCell, findings.map(({ by }) => by).join('<br>')]
-    return [`| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`]
+function readFindings(row: unknown, where: string): Finding[] {
+  return membersOf(row, where).map(([key, by]) => {
+    const layer = layers.find((known) => known === key)
+    if (layer === undefined) throw new Error(`${where} has the unknown layer ${key}`)
+    if (typeof by !== 'string' || by === '') throw new Error(`${where} names no test or seed for ${layer}`)
+    return { layer, by }
   })
-  const firsts = mutants.map(({ name }) => table.get(name)?.[0]?.layer)
-  const counts = layers.map((layer) => `${layer} ${firsts.filter((first) => first === layer).length}`)
-  const summary = `${rows.length} mutants, found first by: ${counts.join(', ')}.`
-  return page.replace(BETWEEN_MARKS, () => [summary, '', ...HEAD, ...rows, ''].join('\n'))
+}
+
+function membersOf(value: unknown, where: string): [string, unknown][] {
+  if (typeof value !== 'object' || value === null || Array.isArray(value))
+    throw new Error(`${where} is not an object`)
+  return Object.entries(value)
+}
+
+/** Returns the JSON of the table, in the order of `mutants`. Rows of other mutants are dropped. */
+export function writeTable(mutants: readonly Mutant[], table: Table): string {
+  const rows = mutants.flatMap(({ name }) => {
+    const findings = table.get(name)?.map(({ layer, by }) => [layer, by] as const)
+    return findings === undefined ? [] : [[name, Object.fromEntries(findings)] as const]
+  })
+  return `${JSON.stringify(Object.fromEntries(rows), null, 2)}\n`
 }
 
 /** Lists mutants that have no row or survive, and rows that have no mutant. */

@@ -8,9 +8,10 @@ const root = path.resolve(import.meta.dirname, '..', '..', '..')
 const docs = path.join(root, 'docs')
 const read = (name: string) => readFileSync(path.join(docs, name), 'utf8')
 
-test('docs/guide/errors.md has a heading for every error code, in their order, and none besides', () => {
-  const headings = [...read('guide/errors.md').matchAll(/^### ([A-Z_]+)$/gm)].map((match) => match[1] ?? '')
-  expect(headings).toEqual([...errorCodes])
+test('docs/guide/errors.md has a full row for every error code, in their order, and none besides', () => {
+  const rows = read('guide/errors.md').match(/^\| `.*/gm) ?? []
+  const full = /^\| `([A-Z_]+)` \| (?:not-done|either) \| [^|]+ \| [^|]+ \|$/
+  expect(rows.map((row) => full.exec(row)?.[1] ?? row)).toEqual([...errorCodes])
 })
 
 test('docs/operations/commands.md names every exit code', () => {

@@ -1,7 +1,7 @@
 /** How much is known of a failed operation. After `not-done` the effect never comes (docs/internals/sessions.md). */
 export type Outcome = 'not-done' | 'unknown'
 
-/** Every code that a user can meet; `docs/guide/errors.md` has a heading for each. Stable. */
+/** Every code that a user can meet; `docs/guide/errors.md` has a row for each. Stable. */
 export const errorCodes = [
   'NOT_LEADER',
   'NO_LEADER',

@@ -21,7 +21,7 @@ export type MetaCommand =
   | { readonly type: 'open' }
   /** Adds a blank node that asked to join. Repeated for the same dirId, it only changes the addresses. */
   | { readonly type: 'addNode'; readonly node: MapNode }
-  /** Takes the place of the plan. Only once all nodes know it (docs/internals/shards.md, "The plan"): older ones would skip it. */
+  /** Replaces the plan. Proposed only once all nodes know it, as older ones would skip it (docs/internals/shards.md, "Mixed versions"). */
   | { readonly type: 'plan'; readonly text: string }
   | MembershipCommand
   | MembershipReport

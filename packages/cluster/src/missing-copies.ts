@@ -1,5 +1,5 @@
 // Tells which groups lack live copies, and whether more are on their way: a new node must not say that it is ready, and an old one must not stop,
-// before those have come (docs/internals/shards.md, "Copies on their way").
+// before those have come (docs/internals/shards.md, "Rolling replacement").
 import {
   type ClusterPlan,
   type DirId,

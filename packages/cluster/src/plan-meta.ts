@@ -1,4 +1,4 @@
-// Plans which nodes host the meta group: three, from five nodes on five (docs/internals/shards.md, "Members of a group").
+// Plans which nodes host the meta group: three, or five once the cluster has five (docs/internals/shards.md, "Placement of replicas").
 import { type ClusterPlan, type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { metaReplicas } from './change-members.ts'
 import { spreadShards } from './plan-balance.ts'

@@ -1,4 +1,4 @@
-// Plans who hosts which shard: everything that leads from the shard map to what operators want (docs/internals/shards.md, "Members of a group").
+// Plans all changes of members that lead from the shard map to the operators' plan (docs/internals/shards.md, "Replacing lost nodes").
 import { type ClusterPlan, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { balanceNodes, spreadShards } from './plan-balance.ts'
 import { addCopies, removeCopies, repairShards } from './plan-copies.ts'

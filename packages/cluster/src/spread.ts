@@ -1,4 +1,4 @@
-// Judges how well the copies of one group are spread over zones, hosts and machines (docs/internals/shards.md, "Where copies go").
+// Judges how well the copies of one group are spread over zones, hosts and machines (docs/internals/shards.md, "Placement of replicas").
 import type { ClusterPlan, DirId, MapNode } from '@quorate/protocol'
 import { machinesOf } from './machines.ts'
 

@@ -161,7 +161,7 @@ class Node implements QuorateNode {
     await this.#stayForCopies(parts, patienceMs)
   }
 
-  /** Waits until copies have come that take the place of this node's own (docs/internals/shards.md, "Copies on their way"). */
+  /** Waits until copies have come that take the place of this node's own (docs/internals/shards.md, "Rolling replacement"). */
   async #stayForCopies({ copies, now, timers }: NodeParts, patienceMs: number): Promise<void> {
     const awaited = (): readonly number[] => (this.#goesOn() ? copies.awaited() : [])
     const deadline = now() + patienceMs

@@ -65,7 +65,7 @@ export type PeerFrame =
     }
   /**
    * For the node of a replica `to` that spoke to a peer whose committed configuration, at `configurationIndex`, lacks it. If that index
-   * is above the one at which the replica was added, the replica was removed (docs/internals/shards.md).
+   * is above the one at which the replica was added, the replica was removed (docs/internals/node.md, "Heartbeats").
    */
   | {
       readonly type: 'excluded'

@@ -1,4 +1,4 @@
-// Brings a node into its cluster: it goes on with the one it belongs to, forms one, or is added to one (docs/internals/shards.md).
+// Brings a node into its cluster: it resumes as a member, forms a new cluster, or joins an existing one (docs/internals/shards.md).
 import { FIRST_INCARNATION } from '@quorate/cluster'
 import { type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'

@@ -1,5 +1,5 @@
 // The addresses at which one peer may be. None is trusted: the node that answers must have the peer's directory (docs/internals/shards.md,
-// "Identity").
+// "Finding a peer").
 
 /** Source of an address: the shard map, the peer's own hello, or a dial that reached the peer. */
 type Source = 'map' | 'peer' | 'dial'

@@ -1,5 +1,5 @@
 // Knows whether other copies are on their way: a node that is new waits for them before it says that it is ready, and one that stops waits for
-// those that take its place (docs/internals/shards.md, "Copies on their way").
+// those that take its place (docs/internals/shards.md, "Rolling replacement").
 import { copiesToAwait, copyHolders, type CopyViews, type MissingCopy, missingCopies } from '@quorate/cluster'
 import { type DirId, type GroupId, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'

@@ -1,5 +1,5 @@
 // Carries out the open changes of members in the groups that this node leads: one step at a time, each decided from committed state alone
-// (docs/internals/shards.md).
+// (docs/internals/shards.md, "Members of a group").
 import { CatchUp, nextStep, type MembersStep } from '@quorate/cluster'
 import { limits, type MapChange } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'

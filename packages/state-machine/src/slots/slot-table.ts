@@ -65,7 +65,7 @@ export class SlotTable {
     return this.#ownership.ownerOf(slot).epoch
   }
 
-  /** Founds slots (docs/internals/shards.md). A repeated or late founding changes nothing. */
+  /** Founds slots (decision 2). A repeated or late founding changes nothing. */
   found(bitmap: Uint8Array, epoch: number): void {
     this.#ownership.found(bitmap, epoch)
   }

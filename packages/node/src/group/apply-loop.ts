@@ -1,5 +1,5 @@
 // Applies committed log entries in order, one at a time: reads the rows that a log entry needs, then applies it. A long backlog is applied
-// in slices, so that other work gets its turn (docs/internals/architecture.md, "The way of a write").
+// in slices, so that other work gets its turn (docs/internals/tour.md, "Apply and answer").
 import { asError } from '@quorate/runtime'
 import type { Answer } from '@quorate/protocol'
 import type { ReplicatedState } from '@quorate/state-machine'

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { expect, test } from 'vitest'
 import { importsOf, packages } from './imports-of.ts'
 
-/** Which of our packages the sources of a package may import. `harness` may import anything, and nothing imports it. */
+/** Which of our packages the sources of a package may import. */
 const allowed: Record<string, readonly string[]> = {
   runtime: [],
   raft: [],
@@ -57,6 +57,22 @@ const names = Object.keys(allowed)
 
 test('the table knows every package there is', () => {
   expect(readdirSync(packages).toSorted()).toEqual(names.toSorted())
+})
+
+test('docs/internals/architecture.md has the same table', () => {
+  const page = readFileSync(path.join(packages, '../docs/internals/architecture.md'), 'utf8')
+  const [section = ''] = /^## Packages$.*?^#/ms.exec(page) ?? []
+  const namesIn = (text = ''): string[] => text.match(/[\w-]+/g)?.toSorted() ?? []
+  const rows = [...section.matchAll(/^\| (`[^|]+)\|.*\|([^|]*)\|$/gm)].flatMap(([, first, last = '']) => {
+    const [values, types] = last.split('types of')
+    return namesIn(first).map((name) => [name, { values: namesIn(values), types: namesIn(types) }])
+  })
+  const expected = Object.entries(allowed).map(([name, imported]) => {
+    const types = typesOnly[name] ?? []
+    const values = imported.filter((other) => !types.includes(other))
+    return [name, { values: values.toSorted(), types: types.toSorted() }]
+  })
+  expect(Object.fromEntries(rows)).toEqual(Object.fromEntries(expected))
 })
 
 test.each(names)('%s imports only what the table allows, by package names alone', (name) => {

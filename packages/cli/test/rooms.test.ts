@@ -1,4 +1,4 @@
-// Checks which folder of `node` may import which. No line names a room above it, so there is no circle.
+// Checks which folder (here: room) of `node` may import which. No row names a folder above it, so there is no cycle.
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'

@@ -232,7 +232,7 @@ export class Replicas {
 
   /**
    * Removes a replica if a peer's committed configuration, at the index given, no longer has it (docs/internals/node.md,
-   * "Heartbeats").
+   * "How a removed replica finds out").
    */
   excluded({ group, to, configurationIndex }: Extract<PeerFrame, { type: 'excluded' }>): void {
     const replica = this.#hosted.get(group)?.replica

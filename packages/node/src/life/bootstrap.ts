@@ -1,5 +1,5 @@
 // Finds the cluster of a blank node: forms it with the other blank nodes named, or asks an existing one to add this node
-// (docs/internals/shards.md, "Bootstrap").
+// (docs/internals/node.md, "How a cluster forms").
 import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'

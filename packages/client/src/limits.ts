@@ -12,7 +12,7 @@ export const OUTSTANDING_BYTES_MAX = 268_435_456
 export const BATCH_BYTES_MAX = 524_288
 /**
  * An attempt waits for its operation's `timeout` divided by this. Then it stays open, and the next begins (docs/internals/sessions.md,
- * "Outcomes").
+ * "Retries").
  */
 export const ATTEMPTS_PER_DEADLINE = 3
 /** Retries that may follow each other at once, as after a redirect or a closed socket, before one has to back off. */

@@ -73,7 +73,7 @@ function ownershipOf(row: Uint8Array): SlotOwnership {
 }
 
 describe('the disk format', () => {
-  test('is what the README says, byte for byte', () => {
+  test('is what docs/internals/sessions.md says, byte for byte', () => {
     const { changes, machine } = small().state.freeze()
     const rows = [...changes]
     const entry = rows.find(({ kind }) => kind === rowKind.entry)

@@ -50,7 +50,7 @@ export function smallFilePath(directory: string, name: string): string {
   return path.join(directory, name)
 }
 
-/** Returns a checksum, started with the directory's id, and behind it the content. */
+/** Returns the content, preceded by a checksum that starts from the directory's id. */
 export function sealFile(bytes: Uint8Array, dirId: string): Buffer {
   const sealed = Buffer.alloc(CHECKSUM_BYTES + bytes.byteLength)
   sealed.set(bytes, CHECKSUM_BYTES)

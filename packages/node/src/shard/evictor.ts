@@ -29,7 +29,7 @@ const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
 
 /** Evictions begin above the limit and go on until the shard is so far below it, so that not every write causes one. */
 const SLACK = 1 / 32
-/** The same for values that may belong to such entries and grow: nobody knows yet whether they do. */
+/** Part of the limit up to which pinned entries may grow by `replace`: the leader cannot know yet whether the replaced entry is pinned. */
 const GROWN_PART = 0.2
 
 export class Evictor {

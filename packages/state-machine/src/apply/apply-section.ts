@@ -1,4 +1,4 @@
-// Applies the sections of one log entry, in order: docs/internals/sessions.md, "Sessions".
+// Applies the sections of one log entry, in order: docs/internals/sessions.md, "Order of apply".
 import type { Answer, CommandCursor, Position, RefusalCode, Result } from '@quorate/protocol'
 import { limits, slotAt } from '@quorate/protocol'
 import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'

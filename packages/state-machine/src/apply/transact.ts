@@ -39,11 +39,11 @@ export function transact(
   return { type: 'written', version: context.lastVersion }
 }
 
-/** Returns the entry with the deadline of another one, evicted or not as that. */
+/** Returns the new entry with the deadline and the pin of the old one. */
 const withLifeOf = ({ deadline, pinned }: Entry, key: Uint8Array, { value, version }: Entry): Entry =>
   makeEntry(key, value, version, deadline, pinned)
 
-/** Values are left out: whoever needs one reads all of them at one moment. */
+/** Omits the value: a client that needs it has to read all keys of the transaction at one moment anyway. */
 const lost = (seen: Entry | null): StoredResult => ({
   type: 'lost',
   version: seen?.version ?? 0,

@@ -1,5 +1,5 @@
 /**
- * Entries by key, without an object for any of them (packages/state-machine/README.md, "Memory"): records in an arena, and an index that
+ * Entries by key, without an object for any of them (docs/internals/sessions.md, "Memory"): records in an arena, and an index that
  * finds them. A new value overwrites the old one if it fits. So a frozen table, which a checkpoint still reads, takes no more puts; and
  * everything read out of a record is a copy.
  */

@@ -1,4 +1,5 @@
-// The verdict on an executed command, or on a marked one that was refused. The session keeps it until the client has acknowledged it (docs/internals/sessions.md, "Outcomes").
+// The verdict on an executed command, or on a marked one that was refused. The session keeps it until the client has acknowledged it
+// (docs/internals/sessions.md, "Sessions").
 import type { Answer, Result, Value } from '@quorate/protocol'
 import { decodeValue, encodeValue, limits } from '@quorate/protocol'
 import { assert, unreachable } from '../assert.ts'

@@ -1,4 +1,4 @@
-// Batches: records written at once, on block boundaries, under a header that names their replicas (README, disk format).
+// Batches: records written at once, on block boundaries, under a header of their replicas (docs/internals/storage.md, "Log format").
 import assert from 'node:assert/strict'
 import { checksum, seedAt } from './checksum.ts'
 import { BLOCK_BYTES } from './limits.ts'

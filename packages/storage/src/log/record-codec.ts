@@ -1,4 +1,4 @@
-// Records as bytes: `checksum | length | kind | group | incarnation | payload` (little-endian; the README has the tables).
+// Records as bytes: `checksum | length | kind | group | incarnation | payload` (docs/internals/storage.md, "Log format").
 import assert from 'node:assert/strict'
 import { checksum } from './checksum.ts'
 import { RECORD_BYTES_MAX } from './limits.ts'

@@ -35,7 +35,7 @@ const TABLE_BYTES = 8 * 1024 * 1024
 const MERGED_TABLES = 4
 /** The most that one read of a view returns: it is copied and checked within one turn. */
 const VIEW_READ_BYTES = 64 * 1024
-/** The reads use libuv's threads, which the log's sync needs too (docs/internals/storage.md, "The machine around it"). */
+/** The reads use libuv's threads, which the log's sync needs too (docs/internals/storage.md, "The state store"). */
 const READS_IN_FLIGHT_MAX = 4
 
 /** The part of ClassicLevel 3 in use, with views of bytes alone. */

@@ -1,5 +1,5 @@
 // Makes sure that the tables of a LevelDB hold one version of each row. Two can be there if another release had the database open
-// (docs/internals/storage.md, "The state store").
+// (docs/internals/storage.md, "One version of each row").
 import { readFile, rename, statfs, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { currentManifest, present, readTables, syncDirectory } from './level-files.ts'

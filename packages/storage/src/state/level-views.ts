@@ -1,4 +1,4 @@
-// Views of LevelDB for which it keeps no old versions of rows (docs/internals/storage.md, "The state store").
+// Views of LevelDB for which it keeps no old versions of rows (docs/internals/storage.md, "One version of each row").
 import type { RawRow } from './row-engine.ts'
 
 export interface LevelSnapshot {

@@ -1,4 +1,18 @@
-// Bugs that public Raft systems and stores really had, and for each of which Quorate claims a test: number, the bug, where it was seen.
+// Bugs that public Raft systems and stores really had. Quorate has a test for each.
+
+/** The headings of the page, by the letter that a bug's number begins with. */
+export const topics = {
+  A: 'Terms and votes',
+  B: 'The log',
+  C: 'Snapshots',
+  D: 'Reads and leases',
+  E: 'Clients and retries',
+  F: 'Membership',
+  G: 'Disks',
+  H: 'Slots, expiry and locks',
+}
+
+/** Each entry has a number, the bug, and where it was seen. */
 export const catalogue = [
   [
     'A1',
@@ -14,7 +28,11 @@ export const catalogue = [
     'zeebe#5356, dqlite raft#386',
   ],
   ['A6', 'a vote that arrives twice counts twice', 'coyote-samples#8'],
-  ['A7', 'the candidate that asks again is refused: its first answer was lost', 'nebula#2419, akka-raft#29'],
+  [
+    'A7',
+    'a candidate whose first answer was lost is refused when it asks again',
+    'nebula#2419, akka-raft#29',
+  ],
   ['A8', 'a missing hard state is read as term 0', 'sofa-jraft'],
   ['A9', 'the handler of one kind of reply ignores a higher term', 'hashicorp/raft replication.go'],
   ['A10', 'the "longest log" is picked wrongly', 'jgroups-raft#251'],
@@ -28,7 +46,7 @@ export const catalogue = [
     'a removed or returning node with a higher term disturbs a live leader',
     'cockroach#1131, hashicorp/raft#524',
   ],
-  ['A13', 'pre-votes block one another where a term lags', 'canonical/raft#279, braft#365'],
+  ['A13', 'pre-votes block one another if a term lags', 'canonical/raft#279, braft#365'],
   [
     'A14',
     'links that fail one way or for some pairs only: elections without end',
@@ -51,14 +69,14 @@ export const catalogue = [
   ['B7', 'a rejection that names the wrong index: the follower is stuck for ever', 'CCF#2803'],
   ['B8', 'a roll-back that is off by one', 'redisraft 619e623'],
   ['B9', 'log, its cache and its index disagree after a truncation', 'redisraft#51, dqlite#450'],
-  ['B10', 'an append behind a compacted log compares with term 0', 'etcd 76f1249'],
+  ['B10', 'an append after a compacted log compares with term 0', 'etcd 76f1249'],
   ['B11', 'a leader counts its own entry before its disk holds it', 'etcd#14370'],
   [
     'B12',
     'an old write of an index and term is taken for the newer one (ABA)',
     'etcd async_storage_writes_append_aba_race',
   ],
-  ['B13', 'an append that conflicts is taken for what is there: the logs commit different entries', 'WRaft'],
+  ['B13', 'a conflicting append is mistaken for the existing entry, so logs diverge', 'WRaft'],
   [
     'B14',
     'the state of a follower is stuck between probing and a snapshot',
@@ -66,7 +84,7 @@ export const catalogue = [
   ],
   ['B15', 'without further writes followers never learn the last commit', 'jgroups-raft#40, RaftOS'],
   ['B16', 'a change of members is acted upon before it is synced', 'braft bd2387a'],
-  ['B17', 'after stepping down, log and disk disagree on what is written', 'nebula#2419'],
+  ['B17', 'log and disk disagree after a leader steps down', 'nebula#2419'],
   ['C1', 'members get lost in a snapshot made after a snapshot', 'redisraft 51c1b78'],
   [
     'C2',
@@ -77,7 +95,7 @@ export const catalogue = [
   ['C4', 'a snapshot that is not newer than the state is loaded: the state goes back', 'redisraft dcc2fea'],
   [
     'C5',
-    'between snapshot and log lies a gap after a crash, or the end of what was discarded is forgotten',
+    'a crash leaves a gap between snapshot and log, or loses the last discarded index',
     'redisraft#43, ROCm/spur#368',
   ],
   ['C6', 'compaction in the background races a truncation', 'redisraft dd87c0d'],
@@ -96,7 +114,7 @@ export const catalogue = [
   ],
   [
     'C12',
-    'what comes with a snapshot misses its side effects: timers, indexes, tombstones',
+    'data from a snapshot misses its side effects: timers, indexes, tombstones',
     'cockroach#34548, #21771',
   ],
   ['C13', 'a snapshot that takes longer than an election timeout', 'copycat#242'],
@@ -111,17 +129,17 @@ export const catalogue = [
   ['D5', 'the lease is kept after leadership was handed over', 'etcd#12704, TiKV#1593'],
   [
     'D6',
-    'a lease is checked by a timer, or by a clock that stood still, was set, or ran on through a stall',
+    'a lease is checked by a timer, or by a clock that stopped, was set, or ran through a stall',
     'sofa-jraft#34, TiKV#964',
   ],
   ['D7', 'the former leader of a slot’s former shard still answers reads', 'TiKV#8034'],
-  ['D8', 'a replica that has just been started shows what it had before it has caught up', 'etcd#3879'],
+  ['D8', 'a restarted replica serves old data before it has caught up', 'etcd#3879'],
   [
     'D9',
     'after a loss of unsynced entries a stale read shows less than the replica did before',
     'etcd#14140',
   ],
-  ['D10', 'a sole voter forgets what it had committed', 'redisraft bec180f, openraft#1246'],
+  ['D10', 'a sole voter forgets its commits', 'redisraft bec180f, openraft#1246'],
   ['D11', 'the quorum of a read is one short in clusters of even size', 'RedisLabs/raft#34'],
   ['D12', 'two extensions of a lease overtake one another', 'cockroach#21493'],
   ['E1', 'a forwarded operation is applied again and again', 'redisraft#13'],
@@ -134,7 +152,7 @@ export const catalogue = [
   ['E8', 'an exception in apply makes the batch run again', 'sofa-jraft'],
   ['E9', 'pending proposals are never answered after stepping down', 'summitdb#5'],
   ['E10', 'client traffic delays heartbeats until somebody is elected', 'redisraft d33344d'],
-  ['E11', 'what one request left on its connection changes the next', 'redisraft#25'],
+  ['E11', 'one request leaves state on its connection that changes the next', 'redisraft#25'],
   [
     'F1',
     'two changes of one member each, by two leaders, whose majorities do not meet',
@@ -145,10 +163,10 @@ export const catalogue = [
     'a joint configuration is never left after a change of leader, or left twice',
     'etcd#12136, braft#407',
   ],
-  ['F3', 'a leader on an island is told to remove all the others', 'Jepsen, redisraft'],
+  ['F3', 'an isolated leader is told to remove all the others', 'Jepsen, redisraft'],
   [
     'F4',
-    'a node of an earlier life at the same address, or of another cluster, is listened to',
+    'messages are accepted from another cluster, or from an earlier node at the same address',
     'redisraft bbd44d0',
   ],
   ['F5', 'members that a truncated or replayed log named come back', 'redisraft bec180f'],
@@ -156,17 +174,17 @@ export const catalogue = [
   ['F7', 'changes ordered by a wall clock delete state', 'RethinkDB#5289'],
   [
     'F8',
-    'a leader removes itself: it leads on, or nobody does',
+    'a leader removes itself and keeps leading, or nobody leads',
     'redisraft#3, etcd confchange_v1_remove_leader',
   ],
   ['F9', 'a learner that has not heard of its promotion does not vote', 'etcd campaign_learner_must_vote'],
-  ['F10', 'the outcome of a snapshot is no sign of life: a needless step-down', 'dragonboat'],
-  ['G1', 'a torn tail: no start at all, or appending behind garbage', 'cqlite#1390, samyama#1335'],
+  ['F10', 'a snapshot reply does not count as contact, so the leader steps down', 'dragonboat'],
+  ['G1', 'a torn tail: the node cannot start, or appends after garbage', 'cqlite#1390, samyama#1335'],
   ['G2', 'corruption in the middle is taken for a torn tail', 'Protocol-Aware Recovery, FAST 2018'],
   ['G3', 'an error on the way to the disk is swallowed', 'dragonboat#409'],
   ['G4', 'a failed sync is ignored or tried again', 'Rebello et al., ATC 2020'],
   ['G5', 'an acknowledgement before the sync', 'NATS 2.12.1'],
-  ['G6', 'a truncation that a crash can halve', 'braft 10cd9e3'],
+  ['G6', 'a crash leaves a truncation half done', 'braft 10cd9e3'],
   ['G7', 'a crash during compaction', 'etcd#14685'],
   ['G8', 'a new file or a rename whose directory was not synced', 'ALICE, LazyFS'],
   ['G9', 'memory changes, then persisting fails', 'sofa-jraft'],
@@ -176,7 +194,7 @@ export const catalogue = [
   ['H2', 'a client keeps a slot’s former shard, and is not told', 'engula#1076'],
   ['H3', 'the former owner of a slot takes writes', 'reddb#1547, valkey#3863'],
   ['H4', 'a slot comes back, and its owner believes that it never left', 'horaedb#422'],
-  ['H5', 'who assigns slots loses its data, and gives a number of a move twice', 'golem#3845'],
+  ['H5', 'the coordinator of slots loses its data and reuses the number of a move', 'golem#3845'],
   [
     'H6',
     'every replica expires by its own clock: replicas diverge',
@@ -186,6 +204,6 @@ export const catalogue = [
   ['H8', 'an expired key comes back under a leader with a slower clock', 'TiKV#13082'],
   ['H9', 'a lease is granted, and lost with the leader that granted it', 'etcd#7320'],
   ['H10', 'the holder of a lease that has ended still acts: no fencing', 'etcd#11456, #11457'],
-  ['H12', 'what was done is forgotten when its slot moves, and a repetition does it again', 'MIT 6.5840'],
-  ['H13', 'a request for several keys is half done, as some of them have moved', 'Dgraph, TiKV'],
+  ['H12', 'a slot moves without its record of requests, so a retry is applied again', 'MIT 6.5840'],
+  ['H13', 'a request for several keys is half done because some keys have moved', 'Dgraph, TiKV'],
 ]

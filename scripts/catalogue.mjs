@@ -3,7 +3,7 @@
 import { existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
-import { catalogue } from './catalogue-entries.mjs'
+import { catalogue, topics } from './catalogue-entries.mjs'
 import { root } from './steps.mjs'
 
 const page = path.join(root, 'docs/contributing/catalogue.md')
@@ -24,26 +24,27 @@ function testFiles() {
   )
 }
 
-const sources = testFiles()
-  .toSorted()
-  .map((file) => ({ file, text: readFileSync(path.join(root, 'packages', file), 'utf8') }))
-const rows = catalogue.map(([id, bug, source]) => ({
-  id,
-  bug,
-  source,
-  files: sources.filter(({ text }) => new RegExp(`\\b${id}\\b`).test(text)).map(({ file }) => file),
-}))
-const lines = rows.map(
-  ({ id, bug, source, files }) =>
-    `| ${id} | ${bug} | ${source} | ${files.map((file) => `\`${file}\``).join('<br>')} |`,
-)
-const table = [
-  begin,
-  '| | the bug | seen in | tests in `packages/` |',
-  '|---|---|---|---|',
-  ...lines,
-  end,
-].join('\n')
+const tests = testFiles().map((file) => readFileSync(path.join(root, 'packages', file), 'utf8'))
+const untested = catalogue
+  .map(([id]) => id)
+  .filter((id) => !tests.some((test) => new RegExp(`\\b${id}\\b`).test(test)))
+
+/** Returns the lines of the page for the bugs whose numbers begin with the letter. */
+function sectionOf(letter) {
+  if (!Object.hasOwn(topics, letter)) throw new Error(`the catalogue has no topic for the letter ${letter}`)
+  const bugs = catalogue.filter(([id]) => id.startsWith(letter))
+  return [
+    '',
+    `## ${topics[letter]}`,
+    '',
+    '| | bug | seen in |',
+    '|---|---|---|',
+    ...bugs.map((cells) => `| ${cells.join(' | ')} |`),
+  ]
+}
+
+const letters = [...new Set(catalogue.map(([id]) => id[0]))]
+const table = [begin, ...letters.flatMap(sectionOf), '', end].join('\n')
 
 const text = readFileSync(page, 'utf8')
 const from = text.indexOf(begin)
@@ -51,7 +52,6 @@ const to = text.indexOf(end)
 if (from < 0 || to < from) throw new Error(`${page} lacks the marks of the catalogue`)
 const fresh = text.slice(0, from) + table + text.slice(to + end.length)
 
-const untested = rows.filter(({ files }) => files.length === 0).map(({ id }) => id)
 if (untested.length > 0) {
   console.error(`catalogue: no test carries ${untested.join(', ')}`)
   process.exitCode = 1

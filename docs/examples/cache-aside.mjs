@@ -1,4 +1,4 @@
-// Of everybody who misses a key at once, one loads it.
+// When many callers miss a key at once, only one of them loads it.
 import { connect } from 'quorate'
 
 const endpoints = process.env.QUORATE_ENDPOINTS ?? '127.0.0.1:7400'
@@ -21,7 +21,7 @@ const users = await Promise.all(
 )
 console.log(`${users.length} answers, ${queries} query:`, users[3].name)
 
-// The row changes: what is being loaded now, and what was loaded, is not kept after this.
+// The row has changed. Deleting the key drops the cached value, and the result of any load in progress.
 await cache.del('example:ada')
 console.log('after the change:', await another.get('example:ada'))
 

@@ -1,4 +1,4 @@
-// A cache inside of this process that survives its end: one node, no server beside it.
+// An embedded cache that survives a restart: one node, and no server.
 import { connect } from 'quorate'
 import { createNode } from 'quorate/node'
 import { mkdtemp, rm } from 'node:fs/promises'
@@ -10,7 +10,7 @@ const dataDirectory = await mkdtemp(path.join(tmpdir(), 'embedded-'))
 async function open() {
   const node = createNode({ name: 'n1', dataDirectory, maxBytes: 64 * 2 ** 20 })
   await node.start()
-  // Where it cannot keep a promise, as after a failed write, it stops by itself and this process goes on.
+  // If the node cannot keep its guarantees, for example after a failed disk write, it halts and this process continues.
   void node.halted.then((reason) => console.error('the cache has halted:', reason))
   return { node, cache: await connect(node.endpoint) }
 }
@@ -24,7 +24,7 @@ const first = await open()
 await first.cache.set('greeting', { text: 'hello' }, { ttl: 3_600_000 })
 await close(first)
 
-// The next life of the application.
+// The application restarts.
 const second = await open()
 console.log(await second.cache.get('greeting'))
 await close(second)

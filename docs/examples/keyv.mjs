@@ -1,4 +1,4 @@
-// Whatever takes a Keyv can keep its entries in Quorate.
+// Any library that takes a Keyv can keep its entries in Quorate.
 import { connect } from 'quorate'
 import { QuorateKeyv } from 'quorate/keyv'
 import { Keyv } from 'keyv'

@@ -1,4 +1,4 @@
-// Two web servers, one session. With express: `app.use(session(...))`; the middleware does as well without.
+// Two web servers, one session. With Express, write `app.use(session(...))`; the middleware also works without Express.
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import { connect } from 'quorate'

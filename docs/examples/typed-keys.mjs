@@ -11,7 +11,7 @@ await Promise.all(['tea', 'milk', 'sugar'].map(add))
 const cart = await carts.getEntry('7')
 console.log(cart.value.items.toSorted().join(', '))
 
-// A version is an ETag: write only what nobody changed since it was read.
+// A version is an ETag: write only if the entry has not changed since it was read.
 await carts.set('7', { items: [] })
 const lost = await carts.set('7', { items: ['all of it'] }, { ifVersion: cart.version })
 console.log(lost.applied ? 'written' : `somebody else was first: ${lost.value.items.length} items`)

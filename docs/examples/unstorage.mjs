@@ -1,4 +1,4 @@
-// Whatever takes an unstorage driver (Nitro, Nuxt) can keep its items in Quorate.
+// Any framework that takes an unstorage driver (Nitro, Nuxt) can keep its items in Quorate.
 import { connect } from 'quorate'
 import { quorateDriver } from 'quorate/unstorage'
 import { createStorage } from 'unstorage'

@@ -176,15 +176,14 @@ test('a program that shows something else than the page says fails', async () =>
   await expect(checkConsole('$ quorate get nobody ; echo 5\nfive\n')).rejects.toThrow('to match')
 })
 
-test.each(['docs/guide/client.md', 'docs/guide/from-redis.md', 'docs/guide/from-etcd.md'])(
-  '%s has code, and none that is not run',
-  (page) => {
-    const fences = readFileSync(path.join(root, page), 'utf8').match(/^```/gm) ?? []
-    const ofPage = blocks.filter(({ name }) => name.startsWith(`${page}:`))
-    expect(ofPage.length).toBeGreaterThan(1)
-    expect(fences).toHaveLength(2 * ofPage.length)
-  },
-)
+test.each(
+  ['client', 'recipes', 'adapters', 'from-redis', 'from-etcd'].map((name) => `docs/guide/${name}.md`),
+)('%s has code, and none that is not run', (page) => {
+  const fences = readFileSync(path.join(root, page), 'utf8').match(/^```/gm) ?? []
+  const ofPage = blocks.filter(({ name }) => name.startsWith(`${page}:`))
+  expect(ofPage.length).toBeGreaterThan(1)
+  expect(fences).toHaveLength(2 * ofPage.length)
+})
 
 test('the web server of docs/guide/adapters.md knows its visitor with the second request, too', async () => {
   const block = blocks.find(({ text }) => text.includes('new QuorateSessionStore('))

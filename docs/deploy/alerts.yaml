@@ -1,5 +1,5 @@
-# Rules for Prometheus. Give each cluster a job of its own whose name begins with `quorate`. docs/operations/metrics.md says what each metric is.
-# `task` names the page that says what to do. The package has the pages: `npm root --global` says where it is.
+# Rules for Prometheus. Give each cluster its own job, with a name that begins with `quorate` (docs/operations/monitoring.md).
+# `task` names the page that says what to do. The pages are in the installed package, under `$(npm root --global)/quorate`.
 groups:
   - name: quorate
     rules:
@@ -8,9 +8,9 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: No node answers. Start them, or look at the network between them and Prometheus.
+          summary: No node answers. Start the nodes, or check the network between them and Prometheus.
           task: docs/operations/tasks.md#when-a-node-does-not-come-back
-      # Every node tells how many copies each shard misses. Those that host a shard may all be gone, and a sum over nothing is nothing.
+      # Every node reports copies_missing for every shard, so this fires even when all hosts of a shard are down.
       - alert: QuorateShardNotServed
         expr: >-
           count by (job, shard) (quorate_shard_copies_missing)
@@ -18,28 +18,28 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: Nobody serves shard {{ $labels.shard }}. Start the missing nodes.
-          task: docs/operations/tasks.md#read-the-doctor
+          summary: No node serves shard {{ $labels.shard }}. Start the missing nodes.
+          task: docs/operations/tasks.md#when-a-shard-is-not-served
       - alert: QuorateNodeGone
         expr: up{job=~"quorate.*"} == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: '{{ $labels.instance }} does not answer. One more, and shards stand still.'
+          summary: '{{ $labels.instance }} does not answer. One more failure may stop shards.'
           task: docs/operations/tasks.md#when-a-node-does-not-come-back
-      # A node that gets copies is not ready until it has them, which takes its time.
+      # A new node is not ready until it has received its copies, which can take minutes.
       - alert: QuorateNodeNotReady
         expr: quorate_ready == 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.node }} does not do its part: /readyz?verbose says why.'
-          task: docs/operations/troubleshooting.md#health
+          summary: '{{ $labels.node }} is not ready: /readyz?verbose says why.'
+          task: docs/operations/tasks.md#when-a-node-does-not-come-back
       - alert: QuorateReplicaStopped
         expr: quorate_shard_live == 0
         labels: { severity: critical }
         annotations:
-          summary: The replica of shard {{ $labels.shard }} on {{ $labels.node }} cannot go on by itself.
+          summary: The replica of shard {{ $labels.shard }} on {{ $labels.node }} has stopped, and needs an operator.
           task: docs/operations/tasks.md#when-a-shard-has-stopped
       - alert: QuorateLowOnSpace
         expr: quorate_low_on_space == 1
@@ -47,67 +47,67 @@ groups:
         annotations:
           summary: The disk of {{ $labels.node }} is nearly full. Writes are refused, or soon will be.
           task: docs/operations/tasks.md#when-a-disk-is-full
-      # Others take the place of a lost node after five minutes, and then copy.
+      # Other nodes replace a lost node after five minutes, and then need time to copy.
       - alert: QuorateCopiesMissing
         expr: max by (job, shard) (quorate_shard_copies_missing) > 0
         for: 20m
         labels: { severity: warning }
         annotations:
-          summary: Shard {{ $labels.shard }} lacks {{ $value }} of its copies, and nobody has replaced them.
+          summary: Shard {{ $labels.shard }} lacks {{ $value }} of its copies, and they have not been replaced.
           task: docs/operations/tasks.md#let-the-cluster-heal
       - alert: QuorateMovesPaused
         expr: max by (job) (quorate_moves_paused) == 1
         for: 1h
         labels: { severity: warning }
         annotations:
-          summary: Moves are paused for an hour, so that lost copies are not replaced. "quorate rebalance resume" ends that.
-          task: docs/operations/tasks.md#read-the-doctor
+          summary: Moves have been paused for an hour, so lost copies are not replaced. Run "quorate rebalance resume".
+          task: docs/operations/tasks.md#let-the-cluster-heal
       - alert: QuorateCertificateEnds
         expr: min by (job, node, between) (quorate_certificate_days) < 21
         labels: { severity: warning }
         annotations:
-          summary: The certificate of {{ $labels.node }} between {{ $labels.between }} ends in {{ $value }} days.
+          summary: The certificate of {{ $labels.node }} for {{ $labels.between }} expires in {{ $value }} days.
           task: docs/operations/security.md#changing-secrets
       - alert: QuorateCertificateEndsNow
         expr: min by (job, node, between) (quorate_certificate_days) < 3
         labels: { severity: critical }
         annotations:
-          summary: The certificate of {{ $labels.node }} between {{ $labels.between }} ends in {{ $value }} days.
+          summary: The certificate of {{ $labels.node }} for {{ $labels.between }} expires in {{ $value }} days.
           task: docs/operations/security.md#changing-secrets
       - alert: QuorateAuthorityEnds
         expr: min by (job) (quorate_authority_days) < 90
         labels: { severity: warning }
         annotations:
-          summary: The authority of the nodes ends in {{ $value }} days, and all certificates with it.
+          summary: The certificate authority expires in {{ $value }} days, and all certificates with it.
           task: docs/operations/security.md#changing-secrets
       - alert: QuorateClockWrong
         expr: abs(quorate_clock_ahead_seconds) > 0.5
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: The clock of {{ $labels.node }} is {{ $value }} s ahead of or behind the others. Look at its time service.
-          task: docs/operations/limits.md#of-a-cluster
+          summary: The clock of {{ $labels.node }} differs from the others by {{ $value }} s. Check its time service.
+          task: docs/operations/tasks.md#when-a-clock-is-wrong
       - alert: QuorateElections
         expr: max by (job, shard) (changes(quorate_shard_term[10m])) > 3
         labels: { severity: warning }
         annotations:
-          summary: Shard {{ $labels.shard }} changes its leader again and again. Look at disks, network and load.
-          task: docs/operations/metrics.md#what-to-watch
+          summary: Shard {{ $labels.shard }} keeps changing its leader. Check disks, network and load.
+          task: docs/operations/tasks.md#when-the-cluster-is-slow
       - alert: QuorateSlowDisk
         expr: histogram_quantile(0.99, rate(quorate_log_write_seconds_bucket[5m])) > 0.1
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: One write of the log in a hundred takes {{ $value }} s on {{ $labels.node }}.
-          task: docs/operations/metrics.md#what-to-watch
+          summary: The 99th percentile of log writes on {{ $labels.node }} is {{ $value }} s.
+          task: docs/operations/tasks.md#when-the-cluster-is-slow
       - alert: QuorateOverloaded
         expr: sum by (job, node) (rate(quorate_client_requests_total{outcome="OVERLOADED"}[5m])) > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $labels.node }} refuses requests, as more is asked for than it can do.'
-          task: docs/operations/settings.md#more-cores
-      # A cache evicts. One that loses a tenth of its entries in an hour hardly keeps anything long enough to be of use.
+          summary: '{{ $labels.node }} is overloaded, and refuses requests.'
+          task: docs/operations/tasks.md#when-the-cluster-is-slow
+      # Evictions are normal, but at this rate few entries stay long enough to be useful.
       - alert: QuorateEvictions
         expr: >-
           sum by (job) (increase(quorate_shard_evictions_total[1h]))
@@ -115,5 +115,5 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: A tenth of all entries was evicted within an hour. The limit is small for what is written.
-          task: docs/operations/settings.md#how-much-it-keeps
+          summary: A tenth of all entries was evicted within an hour. The size limit is too small for this load.
+          task: docs/operations/tasks.md#when-the-cluster-is-slow

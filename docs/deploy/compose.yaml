@@ -1,9 +1,10 @@
 # Three nodes on one machine, for applications in the same network: `connect('quorate://n1:7400,n2:7400,n3:7400')`.
+# Prometheus in that network scrapes n1:7600, n2:7600 and n3:7600. No port is published to the host.
 x-node: &node
   build: .
   image: quorate:0.2.0-dev
   restart: unless-stopped
-  # Stopping takes up to ten seconds, and two minutes more while copies are on their way (QUORATE_STOP_TIMEOUT).
+  # Stopping takes up to ten seconds, and two minutes more while copies are in transit (QUORATE_STOP_TIMEOUT).
   stop_grace_period: 150s
 
 x-environment: &environment

@@ -14,7 +14,7 @@ spec:
     - { name: peer, port: 7500 }
     - { name: http, port: 7600 }
 ---
-# A drain of machines takes one node at a time: with two away no shard is served. This does not count for rollouts and deleted pods.
+# A drain of machines takes one node at a time: with two down, no shard is served. This does not cover rollouts and deleted pods.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -41,13 +41,13 @@ spec:
     metadata:
       labels: { app: quorate }
     spec:
-      # Otherwise the service's name makes variables as QUORATE_PORT.
+      # Otherwise the service's name sets variables such as QUORATE_PORT.
       enableServiceLinks: false
       # QUORATE_STOP_TIMEOUT, two minutes, and a little more: a rollout does not look whether another pod is just getting its copies again, so
       # the pod that it stops waits for them.
       terminationGracePeriodSeconds: 150
       securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
-      # A machine that is lost takes one node with it.
+      # Spread the pods, so that a lost machine costs only one node.
       topologySpreadConstraints:
         - maxSkew: 1
           topologyKey: kubernetes.io/hostname

@@ -1,41 +1,215 @@
 /** How much is known of a failed operation. After `not-done` the effect never comes (docs/internals/sessions.md). */
 export type Outcome = 'not-done' | 'unknown'
 
-/** Every code that a user can meet; `docs/guide/errors.md` has a row for each. Stable. */
+/** Every code that a user can meet. Codes are stable. `npm run fix` copies their comments to docs/guide/errors.md. */
 export const errorCodes = [
+  /**
+   * The shard has had no reachable leader for a whole `timeout`, so the client [fails fast](docs/guide/client.md#when-the-cache-is-away)
+   * with the last refusal it received.
+   * @outcome not-done
+   * @do See `NO_LEADER`.
+   */
   'NOT_LEADER',
+  /**
+   * An election is running, or too few of the shard's replicas can reach each other.
+   * @outcome not-done
+   * @do An election takes about 0.4 s. If the error persists, run `quorate status` and start the missing nodes.
+   */
   'NO_LEADER',
+  /**
+   * A queue or table is full, eviction has not freed space yet, or `evict: false` entries fill their tenth of the size limit.
+   * @outcome not-done
+   * @do Send less and retry, or delete `evict: false` entries.
+   */
   'OVERLOADED',
+  /**
+   * The leader, or too many followers, lack disk space. Reads and deletes still work.
+   * @outcome not-done
+   * @do Free some space; writes resume automatically.
+   */
   'DISK_FULL',
+  /**
+   * The node does not have the key's slot, and the shard map kept changing until the deadline.
+   * @outcome not-done
+   * @do Retry.
+   */
   'WRONG_SHARD',
+  /**
+   * The shard's log says that the slot is served elsewhere.
+   * @outcome not-done
+   * @do Retry.
+   */
   'MOVED',
+  /**
+   * The cluster changed between `admin.plan` and `admin.apply`. Or a third-party client repeated a write whose answer it had acknowledged.
+   * @outcome not-done
+   * @do Plan again, or fix that client.
+   */
   'STALE',
+  /**
+   * The write reached the log after its deadline, or its deadline was over a minute ahead of the shard's clock.
+   * @outcome not-done
+   * @do Retry; raise `timeout` if it recurs.
+   */
   'LATE',
+  /**
+   * The shard no longer knows the client's session. The client opens a new one.
+   * @outcome either
+   * @do After `unknown`, read the key.
+   */
   'SESSION_EXPIRED',
+  /**
+   * One session had over 1,024 writes in flight. The client opens another.
+   * @outcome not-done
+   * @do Retry.
+   */
   'SESSION_WINDOW',
+  /**
+   * The shard has reached its limit of sessions.
+   * @outcome not-done
+   * @do Share one client per process; close unused clients.
+   */
   'SESSIONS_FULL',
+  /**
+   * `incr` found a value that is not an integer.
+   * @outcome not-done
+   * @do Set an integer, or use another key.
+   */
   'NOT_A_NUMBER',
+  /**
+   * `incr` would leave the range of safe integers.
+   * @outcome not-done
+   * @do Reset or split the counter.
+   */
   'OVERFLOW',
+  /**
+   * The key is empty, over 1 KiB or malformed, or a scan with a string prefix found a binary key.
+   * @outcome not-done
+   * @do Shorten or hash the key; scan with a byte prefix.
+   */
   'KEY_INVALID',
+  /**
+   * The value would not come back equal (a function, class instance, `-0` or cycle), or cannot be decoded.
+   * @outcome not-done
+   * @do Store plain data or bytes.
+   */
   'VALUE_INVALID',
+  /**
+   * The encoded value exceeds 1 MiB, or a transaction exceeds 3 MB.
+   * @outcome not-done
+   * @do Split it, or store a reference.
+   */
   'VALUE_TOO_LARGE',
+  /**
+   * An option is invalid, or a loader called `getOrSet` for its own key.
+   * @outcome not-done
+   * @do Fix the argument that the message names.
+   */
   'ARGUMENT_INVALID',
+  /**
+   * The nodes are too old for this command, or for `admin`.
+   * @outcome not-done
+   * @do Upgrade all nodes.
+   */
   'UNKNOWN_COMMAND',
+  /**
+   * One side sent bytes that the other cannot read, for example a newer client.
+   * @outcome either
+   * @do Check the port and the versions.
+   */
   'BAD_FRAME',
+  /**
+   * Client and node share no protocol version.
+   * @outcome not-done
+   * @do Upgrade the older one.
+   */
   'PROTOCOL_VERSION',
+  /**
+   * The node belongs to another cluster.
+   * @outcome not-done
+   * @do Check the addresses.
+   */
   'WRONG_CLUSTER',
+  /**
+   * No node answers. Only `admin` changes can be `unknown`.
+   * @outcome either
+   * @do Check the addresses, and that the nodes run.
+   */
   'CANNOT_CONNECT',
+  /**
+   * The deadline passed. The deadline of `getOrSet` includes the loader.
+   * @outcome either
+   * @do After `unknown`, read the key. Give a slow loader a longer `timeout`.
+   */
   'TIMEOUT',
+  /**
+   * Your `signal` ended the operation.
+   * @outcome either
+   * @do After `unknown`, read the key.
+   */
   'ABORTED',
+  /**
+   * The client was closed before the operation ended.
+   * @outcome either
+   * @do After `unknown`, read the key.
+   */
   'CLOSED',
+  /**
+   * The shard lost its leader. A write that the next leader may still commit is retried, and fails as `TIMEOUT`, `unknown`, instead.
+   * @outcome not-done
+   * @do See `NO_LEADER`.
+   */
   'LEADERSHIP_LOST',
+  /**
+   * A replica found damaged data, or failed to apply a write. The other replicas continue.
+   * @outcome not-done
+   * @do `quorate status` gives the reason.
+   */
   'REPLICA_STOPPED',
+  /**
+   * No reachable replica is provably within `maxAge`, and the leader does not answer. Without `maxAge`: no replica has caught up since it
+   * started.
+   * @outcome not-done
+   * @do Retry, or raise `maxAge`.
+   */
   'TOO_OLD',
+  /**
+   * `update` lost to other writers on every attempt.
+   * @outcome not-done
+   * @do Retry, raise `attempts`, or spread writers over more keys.
+   */
   'CONFLICT',
+  /**
+   * `admin` named a node that does not exist. Names are case-sensitive.
+   * @outcome not-done
+   * @do See `quorate nodes`.
+   */
   'UNKNOWN_NODE',
+  /**
+   * `admin` named a shard that does not exist.
+   * @outcome not-done
+   * @do See `quorate shards`.
+   */
   'UNKNOWN_SHARD',
+  /**
+   * An `admin` change would put data at risk, for example by removing a node that hosts shards.
+   * @outcome not-done
+   * @do Resolve what the message names.
+   */
   'UNSAFE',
+  /**
+   * Some nodes are too old for this `admin` change or for `transact`.
+   * @outcome not-done
+   * @do Upgrade all nodes.
+   */
   'MIXED_VERSIONS',
+  /**
+   * The token is missing, or lacks the right for this operation or key. Without tokens, only programs on a node's machine may change the
+   * cluster.
+   * @outcome not-done
+   * @do Pass a [token](docs/operations/security.md#tokens) with that right. Without tokens, run on a node's machine or start nodes with
+   * `--allow-admin`.
+   */
   'NOT_ALLOWED',
 ] as const
 

@@ -1,51 +1,111 @@
 // The first byte of every frame. Clients and peers have different ranges, so that a client on a peer port is refused at once.
+// The comments give the rest of each frame. `npm run fix` copies them to the page that explains their notation: packages/protocol/README.md.
 
 export const clientFrameTypes = {
+  /** MessagePack `[protocolMin >= 1, protocolMax, clusterId or nil, features]` */
   hello: 0x01,
+  /** `mapEpoch nat` (of the client's map), `count u32`, requests */
   requests: 0x02,
+  /** MessagePack `[requestId]` */
   status: 0x03,
+  /**
+   * MessagePack `[requestId, 'assign' or 'cancel' or 'remove', group, change, [node names]]`. For tests: `NOT_ALLOWED` without
+   * `--allow-test-admin`.
+   */
   admin: 0x04,
+  /** MessagePack `[requestId, JSON text]`: an `Operation` of `src/operator/operation.ts`, at most 1 MiB */
   operate: 0x05,
+  /** `count u16` (at most 1,000), each `sessionGroup u32, sessionVersion nat` and a seal of 16 bytes */
   claims: 0x06,
+  /** MessagePack `[requestId, question, [fields]]`: see [Copies of shards](packages/protocol/README.md#copies-of-shards) */
   copy: 0x07,
 } as const
 
 export const serverFrameTypes = {
+  /** MessagePack `[protocol, clusterId, node name, boot, features, map (bin)]` */
   welcome: 0x21,
+  /** MessagePack `[code, message]`; may also come later, for example when the token is revoked */
   unwelcome: 0x22,
+  /** `mapEpoch nat, count u32`, replies. Fetch a map if the epoch is above yours. */
   replies: 0x23,
+  /** MessagePack `[map (bin)]` */
   map: 0x24,
+  /** MessagePack `[requestId, JSON text]` */
   status: 0x25,
+  /** MessagePack `[requestId, change (0: refused), reason]` */
   admin: 0x26,
+  /** MessagePack `[requestId, JSON text]`: an `OperationAnswer` */
   operated: 0x27,
+  /**
+   * `count u16`, each `from u32, to u32, hasLeader bool, [leader text], count u16`, a `u16` per slot: these slots went to group `to`.
+   * Precedes the refusals that it explains.
+   */
   hints: 0x28,
+  /** as `claims` */
   grants: 0x29,
+  /** MessagePack `[requestId, answer, [fields]]` */
   copied: 0x2a,
 } as const
 
 export const peerFrameTypes = {
+  /**
+   * MessagePack `[protocolMin, protocolMax, features, clusterId or nil, dirId, boot, life, earlierLives, name, peerAddress, clientAddress,
+   * to (dirId or nil), mapEpoch, recoveredLog, channel, link >= 1]`
+   */
   hello: 0x41,
+  /** MessagePack `[dirId, boot, clusterId or nil, protocol, mapEpoch]` */
   welcome: 0x42,
+  /** MessagePack `[code, message]`: `WRONG_CLUSTER`, `WRONG_NODE`, `RESTORED`, `BANNED`, `REMOVED`, `PROTOCOL_VERSION` or `BAD_FRAME` */
   unwelcome: 0x43,
+  /** `count u32`, [Raft messages](packages/protocol/README.md#raft-messages) */
   messages: 0x44,
+  /**
+   * `setNumber nat, sequence nat, answers nat, answersBoot nat, syncedLog nat, confirmedAge ms, wallMs ms, flags u8` (1 led groups follow,
+   * 2 patient, 4 confirms, 8 resting), `[count u32`, each `group u32, term nat, leader pos, receiver pos]`, `count u32`, each `group u32,
+   * commitIndex nat, capped bool`
+   */
   heartbeat: 0x45,
+  /** `boot nat, setNumber nat, sequence nat, wallMs ms, fitness u8, count u32`, a `group u32` per exception */
   heartbeatAnswer: 0x46,
+  /** MessagePack `[map (bin)]` */
   map: 0x47,
+  /** MessagePack `[name, dirId, peerAddress, clientAddress]` */
   join: 0x48,
+  /**
+   * MessagePack `[group, from, to, term, [id, index, term, configuration (bin), configurationIndex, machine (bin), rowCount], chunk, last,
+   * [[kind, slot, key, value, checksum], ...]]`
+   */
   snapshotChunk: 0x49,
+  /** MessagePack `[group, from, to, snapshot id, nextChunk, 'more' or 'installed' or 'refused']` */
   snapshotAnswer: 0x4a,
+  /** MessagePack `[group, from, index, hash (1 to 128 lower-case hex digits)]` */
   stateHash: 0x4b,
+  /** `sent nat` */
   probe: 0x4c,
+  /** `received nat, done nat` (at most `received`) */
   progress: 0x4d,
+  /** MessagePack `[group, to, configurationIndex]`: the sender's committed configuration no longer has replica `to` */
   excluded: 0x4e,
+  /** MessagePack `[command (bin, at most 69,632 bytes)]`, for the meta group's leader */
   metaReport: 0x4f,
+  /** MessagePack `[groups led]` or `[groups led, busyPercent, freeCpuPercent]` */
   load: 0x50,
+  /** MessagePack `[epoch, JSON text (at most 1 MiB)]` */
   plan: 0x51,
+  /** as a client's `operate` */
   operate: 0x52,
+  /** as `operated` to a client */
   operated: 0x53,
+  /** MessagePack `[[groups of condemned replicas], [dirIds of silent members]]` */
   findings: 0x54,
+  /** MessagePack `[epoch, moves (bin)]`: `count u16`, each `id pos, from u32, to u32, back bool, maxPauseMs u32, slots` */
   slotMoves: 0x55,
+  /**
+   * MessagePack `[requestId, group, question, [fields]]`: see [Questions about slots](packages/protocol/README.md#questions-about-slots)
+   */
   slotRequest: 0x56,
+  /** MessagePack `[requestId, answer, [fields]]` */
   slotAnswer: 0x57,
+  /** MessagePack `[[dirId, silent ms, ...]]`, from the meta group's leader to its members of level 4 */
   silences: 0x58,
 } as const

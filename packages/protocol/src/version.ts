@@ -9,24 +9,48 @@ export const PROTOCOL_VERSION = 1
 export const PROTOCOL_VERSION_MIN = 1
 export const PROTOCOL_VERSION_MAX: number = PROTOCOL_VERSION
 
-/** A bit of a node's `features` in its welcome to a client: the node serves reads by lease and stale reads. */
+// The bits of `features` between a client and a node. `npm run fix` copies their comments to packages/protocol/README.md.
+
+/**
+ * The node serves lease reads and stale reads. Without the bit, send a plain read.
+ * @sender node
+ */
 export const FEATURE_RELAXED_READS = 1
-/** The same: the node serves scans. */
+/**
+ * The node serves scans.
+ * @sender node
+ */
 export const FEATURE_SCANS = 2
-/** The same: the node takes operations on the cluster. */
+/**
+ * The node accepts `operate`.
+ * @sender node
+ */
 export const FEATURE_CLUSTER_PLAN = 16
-/** A bit of `features`, of a node to clients and of a client: slots may move between shards. */
+/**
+ * The node accepts marked commands; the client reads `hints`.
+ * @sender both
+ */
 export const FEATURE_SLOT_MOVES = 32
-/** A bit of a node's `features` in its welcome to a client: the node asks clients for tokens, and takes the grants of their sessions. */
-export const FEATURE_TOKENS = 512
-/** The same: the node knows transactions, which change several keys of a slot at once. */
-export const FEATURE_TRANSACTIONS = 1_024
-
-/** The same: the node copies whole shards for backups, and prepares shards for the entries of one. */
-export const FEATURE_COPIES = 32_768
-
-/** A bit of a client's `features`: the client reads maps with packed slots. */
+/**
+ * The client reads version 4 of the shard map.
+ * @sender client
+ */
 export const FEATURE_PACKED_MAPS = 256
+/**
+ * The node accepts `claims`.
+ * @sender node
+ */
+export const FEATURE_TOKENS = 512
+/**
+ * The node accepts `transact`.
+ * @sender node
+ */
+export const FEATURE_TRANSACTIONS = 1_024
+/**
+ * The node accepts `copy`.
+ * @sender node
+ */
+export const FEATURE_COPIES = 32_768
 
 /**
  * Returns the newest version that both sides speak, given the other's range; null if there is none: the caller refuses with

@@ -1,5 +1,6 @@
 // Keeps the lines of Markdown at 100 characters, so that a change can be reviewed: `--write` breaks the paragraphs that have longer
-// ones. Tables, code, headings and single words that are longer stay. (oxfmt could do it, but pads every table to its longest cell.)
+// ones. Tables, generated blocks, code, headings and single words that are longer stay.
+// (oxfmt could do it, but pads every table to its longest cell.)
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
@@ -22,7 +23,7 @@ function wrapped(text) {
     paragraph = []
   }
   for (const line of text.split('\n')) {
-    const fenced = /^\s*```/.test(line)
+    const fenced = /^\s*```|^<!-- (?:generated: .+|end) -->$/.test(line)
     if (fence || fenced || apart.test(line)) {
       end()
       lines.push(line)

@@ -21,15 +21,12 @@ export interface Access {
 export function addAccessOptions(command: Command): Command {
   return command
     .addOption(
-      new Option('--tls-ca <file>', 'connect over TLS, and believe this authority')
+      new Option('--tls-ca <file>', 'connect over TLS and trust this certificate authority')
         .env('QUORATE_TLS_CA')
         .argParser(parseDirectory),
     )
     .addOption(
-      new Option(
-        '--token-file <file>',
-        'a file with the token that gives you your rights; else QUORATE_TOKEN',
-      )
+      new Option('--token-file <file>', 'read your token from this file instead of QUORATE_TOKEN')
         .env('QUORATE_TOKEN_FILE')
         .argParser(parseDirectory),
     )

@@ -24,14 +24,14 @@ export interface ClientOptions extends OutputOptions, AccessFlags {
 export function addClientOptions(command: Command): Command {
   command
     .addOption(
-      new Option('--endpoints <list>', 'nodes to ask, host:port,...; any one that answers suffices')
+      new Option('--endpoints <list>', 'nodes to contact, as host:port,...; one that answers is enough')
         .env('QUORATE_ENDPOINTS')
         // All three nodes, as any of them may be down.
         .default(clientAddresses(devDefaults), 'those of quorate dev')
         .argParser(parseEndpoints),
     )
     .addOption(
-      new Option('--timeout <duration>', 'deadline for connecting, and for what is asked then: 500ms, 5s')
+      new Option('--timeout <duration>', 'timeout for connecting, and for each request with its retries')
         .env('QUORATE_TIMEOUT')
         .default(limits.operationTimeoutMsDefault, '5s')
         .argParser(parseDuration),
@@ -43,14 +43,14 @@ export function addClientOptions(command: Command): Command {
 export function addOutputOption(command: Command): Command {
   return command
     .addOption(
-      choiceOption('-o, --output <format>', 'how to print the answer', outputFormats)
+      choiceOption('-o, --output <format>', 'output format', outputFormats)
         .env('QUORATE_OUTPUT')
         .default('table'),
     )
     .addOption(
       choiceOption(
         '--color <when>',
-        'paint tables; auto: on a terminal, unless NO_COLOR is set',
+        'when to use colors; auto: on a terminal, unless NO_COLOR is set',
         colorChoices,
       )
         .env('QUORATE_COLOR')

@@ -8,7 +8,7 @@ export interface UnreachableNode {
   readonly id: string
   readonly clientAddress: string
   readonly state: 'unreachable'
-  /** Code and message of the failure. */
+  /** Code and message of the failure. Such a node has no `shards`, and its `pid` is null. */
   readonly error: string
   readonly pid: null
   readonly shards: readonly []
@@ -40,25 +40,25 @@ function isNodeStatus(status: object): status is NodeStatus {
 }
 
 export interface ShardSummary {
+  /** Number of the shard; 0 is the meta group. */
   readonly group: number
-  /** The leader that serves reads, else null. */
+  /** Null while no leader serves the shard. */
   readonly leader: string | null
   readonly term: number
   readonly commitIndex: number
-  /** The lag of the replica furthest behind the highest commit index known. */
+  /** How many entries the slowest replica is behind. */
   readonly lagMax: number
   readonly keys: number
-  /** Bytes as the leader counts them (see `ShardStatus`); without a leader, as the first replica does. */
+  /** As the leader counts them; without a leader, as the first replica does. */
   readonly bytes: number
   readonly hits: number
   readonly misses: number
   readonly evictions: number
   readonly expiries: number
-  /** Versions are given to changes in turn, so that two reports tell how much was written between them. */
   readonly lastVersion: number
   readonly slots: number
   readonly replicas: number
-  /** Replicas that are stopped or condemned, with their reasons. */
+  /** Stopped and condemned replicas, with the reasons. */
   readonly failing: readonly string[]
 }
 

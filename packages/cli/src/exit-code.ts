@@ -1,23 +1,27 @@
-// The exit codes of all commands, listed in docs/operations/commands.md. They are stable.
+// The exit codes of all commands. They are stable. `npm run fix` copies their comments to docs/operations/commands.md.
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import { CommanderError } from 'commander'
 
 export const exitCodes = {
+  /** Success. `dev` and `serve` stopped cleanly. */
   done: 0,
-  /** The command failed, and certainly had no effect. */
+  /** The command failed and certainly had no effect. */
   failed: 1,
+  /** The command line is wrong, or contradicts the existing data. */
   usage: 2,
-  /** No such key, or the condition did not hold, or a plan is stale. */
+  /** The key is missing, the condition is false, or the plan is stale. */
   notFound: 3,
+  /** No serving node answers, the node that is needed does not, or you are not allowed. */
   cannotConnect: 4,
-  /** `status`: some shard has no leader that serves. */
+  /** `status`, `health` or `doctor` found a problem. */
   unhealthy: 5,
-  /** A write that may or may not have happened. */
+  /** The write may have happened, or its answer could not be printed, for example to a full disk. */
   unknown: 6,
-  /** `serve`: the node would end like this again, or must not go on unseen. A supervisor leaves it down. */
+  /** `serve` halted, or can never start with this directory. Investigate before you restart it. */
   needsCare: 7,
-  /** `rebalance plan` and `--dry-run`: something will or would change. */
+  /** `rebalance plan` or `--dry-run` found something to change. */
   changes: 10,
+  /** Ctrl-C, or a forced stop. */
   interrupted: 130,
 } as const
 

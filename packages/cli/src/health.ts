@@ -6,7 +6,7 @@ import { shardName } from './cluster-tables.ts'
 import { nodesOf } from './ring.ts'
 
 export interface Health {
-  /** `degraded`: every shard is served, but the next failure may stop one. */
+  /** `healthy`; `degraded`: every shard is served, but a node or replica is missing; `unhealthy`: a shard is not served. */
   readonly verdict: 'healthy' | 'degraded' | 'unhealthy'
   readonly checks: readonly HealthCheck[]
 }

@@ -7,7 +7,7 @@ import { type Cell, formatTable } from './table.ts'
 
 export interface MovingSlots {
   readonly moves: readonly SlotMoveStatus[]
-  /** Slots of everything that was asked for: still to come, and there. Null if this cluster does not tell its plan. */
+  /** Slots still to move. Like `done`, null if the cluster does not show its plan. */
   readonly left: number | null
   readonly done: number | null
 }

@@ -1,4 +1,5 @@
-// Prints answers and failures, as tables for people and in forms for programs.
+// Prints answers and failures, as tables for people and in forms for programs. `npm run fix` lists the fields of everything that commands
+// print as JSON in docs/operations/json.md. An answer is named after its file in commands/, or by a tag `@json` around the call.
 import { isUtf8 } from 'node:buffer'
 import { messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
@@ -120,7 +121,10 @@ export function formatValue(value: unknown): string {
   return typeof value === 'string' ? value : toJson(value)
 }
 
-/** Formats a failure for stderr: its code, what is known of the outcome, and what to do. */
+/**
+ * Formats a failure for stderr: its code, its outcome, and a hint.
+ * @json a failure
+ */
 export function formatError(error: unknown, format: OutputFormat, color: boolean = false): string {
   const message = messageOf(error)
   const hint = error instanceof QuorateError || error instanceof HintedError ? error.hint : undefined

@@ -4,9 +4,8 @@ import type { ShardMap } from '@quorate/client'
 export interface SlotRange {
   readonly first: number
   readonly last: number
-  /** 0 = no shard yet: the cluster is still forming. */
+  /** 0 while the cluster is still forming. */
   readonly shard: number
-  /** Names of the nodes that host the shard, in the map's order. */
   readonly nodes: readonly string[]
 }
 
@@ -21,7 +20,7 @@ export function slotRanges(map: ShardMap): SlotRange[] {
 }
 
 interface ShardSlots extends Omit<SlotRange, 'first' | 'last'> {
-  /** How many slots the shard has. */
+  /** Number of slots. */
   readonly slots: number
 }
 

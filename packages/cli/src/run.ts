@@ -63,12 +63,39 @@ const reading = [
   addReplay,
 ]
 const changing = [addNode, addRebalance, addShard, addToken, addRecover]
-/** The order of `--help`. */
-const commands: readonly AddCommand[] = [...running, ...data, ...reading, ...changing]
+const setUp = 'Setting up:'
+/** The headings of `--help`, in its order. */
+const groups: Readonly<Record<string, readonly AddCommand[]>> = {
+  [setUp]: running,
+  'Working with data:': data,
+  'Looking at a cluster:': reading,
+  'Changing a cluster:': changing,
+}
 
 /** Runs one command line (without `node quorate`) and resolves with its exit code; never rejects. */
 export async function run(args: readonly string[], context: CliContext): Promise<ExitCode> {
   let code: ExitCode = exitCodes.done
+  const program = await createProgram(args, context, (finished) => {
+    code = finished
+  })
+  try {
+    await program.parseAsync(args, { from: 'user' })
+    return code
+  } catch (error) {
+    // Commander has already printed its own errors.
+    const advice = error instanceof CommanderError ? adviceFor(error, program, args) : null
+    if (advice !== null) context.err(`hint: ${advice}\n`)
+    if (!(error instanceof CommanderError)) context.err(formatError(error, 'table'))
+    return exitCodeOf(error)
+  }
+}
+
+/** Returns the program with all its commands. The command that runs passes its exit code to `finish`. */
+export async function createProgram(
+  args: readonly string[],
+  context: CliContext,
+  finish: (code: ExitCode) => void,
+): Promise<Command> {
   const ofService = tidyEnvironment(process.env)
   // Commands inherit the settings of output and exit only if they are added after them.
   const program = new Command('quorate')
@@ -83,20 +110,12 @@ export async function run(args: readonly string[], context: CliContext): Promise
           context.err(`${envVar} is not read: it holds what Kubernetes says of a service named quorate\n`)
     })
   addLeadingOptions(program)
-  for (const add of commands)
-    add(program, context, (finished) => {
-      code = finished
-    })
+  for (const [heading, commands] of Object.entries(groups)) {
+    program.commandsGroup(heading)
+    for (const add of commands) add(program, context, finish)
+  }
+  program.commandsGroup(setUp).helpCommand(true)
   await addCompletion(program, args)
   explainMistakes(program)
-  try {
-    await program.parseAsync(args, { from: 'user' })
-    return code
-  } catch (error) {
-    // Commander has already printed its own errors.
-    const advice = error instanceof CommanderError ? adviceFor(error, program, args) : null
-    if (advice !== null) context.err(`hint: ${advice}\n`)
-    if (!(error instanceof CommanderError)) context.err(formatError(error, 'table'))
-    return exitCodeOf(error)
-  }
+  return program
 }

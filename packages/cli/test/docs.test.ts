@@ -1,23 +1,10 @@
-import { errorCodes } from '@quorate/protocol'
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { exitCodes } from '../src/exit-code.ts'
 
 const root = path.resolve(import.meta.dirname, '..', '..', '..')
 const docs = path.join(root, 'docs')
 const read = (name: string) => readFileSync(path.join(docs, name), 'utf8')
-
-test('docs/guide/errors.md has a full row for every error code, in their order, and none besides', () => {
-  const rows = read('guide/errors.md').match(/^\| `.*/gm) ?? []
-  const full = /^\| `([A-Z_]+)` \| (?:not-done|either) \| [^|]+ \| [^|]+ \|$/
-  expect(rows.map((row) => full.exec(row)?.[1] ?? row)).toEqual([...errorCodes])
-})
-
-test('docs/operations/commands.md names every exit code', () => {
-  for (const code of Object.values(exitCodes))
-    expect(read('operations/commands.md')).toMatch(new RegExp(`^\\| ${code} \\|`, 'm'))
-})
 
 /** Everything that people read or write: documents, code, tests, mutants, the files of CI. Paths begin at the root of the repository. */
 const texts = new Map(

@@ -5,7 +5,7 @@ import path from 'node:path'
 import type { NodeEvent, NodeMeasures, ReadinessCheck } from '@quorate/node'
 import { InvalidArgumentError } from 'commander'
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import { metricDefinitions } from '../src/serve/node-metrics.ts'
+import { metricDescriptions } from '../src/serve/metrics.ts'
 import { parseHostNames } from '../src/serve/host-guard.ts'
 import type { HttpPort } from '../src/serve/http-port.ts'
 import { openOperatorHttp, type OperatorParts } from '../src/serve/operator-http.ts'
@@ -292,7 +292,7 @@ describe('/metrics', () => {
     })
   })
 
-  test('docs/operations/metrics.md has every metric with its type and help, and no others', async () => {
+  test('the metrics that are described for docs/operations/metrics.md are those that are served', async () => {
     await open()
     const { body } = await ask('/metrics')
     // The metrics that the library has of a process differ between systems.
@@ -302,11 +302,8 @@ describe('/metrics', () => {
       path.resolve(import.meta.dirname, '../../../docs/operations/metrics.md'),
       'utf8',
     )
-    const documented = [...page.matchAll(/^\| `(\w+)` \| (\w+) \|/gm)].map(
-      ([, name = '', type = '']) => `${name} ${type}`,
-    )
-    expect(documented.toSorted()).toEqual(served.toSorted())
-    for (const { name, help } of metricDefinitions) expect(page, name).toContain(help)
+    const described = metricDescriptions.map(({ name, type }) => `${name} ${type}`)
+    expect(described.toSorted()).toEqual(served.toSorted())
     // `rate()` of a gauge is nonsense: it takes each fall for a new start.
     const rated = [...page.matchAll(/\brate\((\w+?)(?:_bucket)?[{[]/g)].map(([, name = '']) => name)
     expect(rated.length).toBeGreaterThan(1)

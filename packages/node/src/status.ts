@@ -2,58 +2,59 @@
 import type { ErrorCode, HealthCheck } from '@quorate/protocol'
 import type { Durations } from '@quorate/storage'
 
-/** The document of `quorate status -o json`, one per node. Stable; fields are only added. */
+/** The document of `quorate status -o json`, one per node. Fields are only added, so a node of an older version omits newer ones. */
 export interface NodeStatus {
   readonly id: string
-  /** What runs, as `0.2.0-dev+02fa112`; absent from nodes of older versions. */
+  /** The release and its commit, for example `0.2.0-dev+02fa112`. */
   readonly version?: string
+  /** Identity of the data directory. */
   readonly dirId: string
+  /** How many times the node has started. */
   readonly boot: number
+  /** Null while the node is `blank`. */
   readonly clusterId: string | null
   readonly pid: number
+  /** The address that clients dial. */
   readonly clientAddress: string
+  /** The address that other nodes dial. */
   readonly peerAddress: string
-  /** `blank` until the node belongs to a cluster, `recovering`, `serving`, `halted`. */
+  /** `blank` until the node belongs to a cluster, then `recovering`, `serving` or `halted`. */
   readonly state: 'blank' | 'recovering' | 'serving' | 'halted'
+  /** Version of the shard map on this node. */
   readonly mapEpoch: number
+  /** True while the disk is so full that writes are refused. */
   readonly lowOnSpace: boolean
-  /** The write-ahead log since the start of the process. */
+  /** The write-ahead log, counted since the process started. */
   readonly log: {
-    /** Number of batches written; several may share a sync. */
     readonly batches: number
     readonly syncs: number
     readonly bytesWritten: number
-    /** How long a write with its sync took lately on average, ms; null if there was none, absent from nodes of older versions. */
+    /** Mean duration of a write with its sync in the last minute; null without writes. */
     readonly meanWriteMs?: number | null
   }
-  /** Absent from nodes of older versions. */
   readonly memory?: MemoryStatus
-  /** For how long the event loop of the process has had work since its start; absent from nodes of older versions. */
+  /** Time that the event loop has worked. If it grows by nearly 1,000 per second, the node is at its limit. */
   readonly busyMs?: number
-  /**
-   * By how much the wall clock of the node is ahead of a majority of the nodes, ms; negative if it is behind. Null while no majority is heard;
-   * absent from nodes of older versions.
-   */
+  /** How far the clock is ahead of a majority of the nodes; negative if behind, null without a majority. */
   readonly clockAheadMs?: number | null
-  /** The node's certificates; absent if it has none. */
   readonly certificates?: readonly CertificateReport[]
-  /** Clients and their requests since the start of the process; absent from nodes of older versions. */
+  /** Counted since the process started, except `connections`. */
   readonly clients?: {
     readonly connections: number
-    /** Keys read and commands carried out. */
+    /** Keys read. */
     readonly reads: number
+    /** Commands executed. */
     readonly writes: number
-    /** How long their requests took here; absent from nodes of older versions. */
+    /** Time from the arrival of a request to its reply; `scan` counts each page. */
     readonly durations?: RequestDurations & { readonly boundsMs: readonly number[] }
   }
-  /**
-   * When tokens were last used here, and for how long this node has been noting it. Only for those with the right `admin`; absent from nodes of
-   * older versions.
-   */
+  /** Only for callers with the right `admin`. */
   readonly tokens?: {
+    /** How long this node has been recording uses. */
     readonly knownMs: number
     readonly used: readonly { readonly name: string; readonly usedMsAgo: number }[]
   }
+  /** The nodes that this node knows. */
   readonly nodes: readonly {
     readonly name: string
     readonly dirId: string
@@ -61,51 +62,55 @@ export interface NodeStatus {
     readonly peerAddress: string
     readonly heardMsAgo: number | null
   }[]
+  /** One item for each replica on this node. */
   readonly shards: readonly ShardStatus[]
-  /** Nodes and shards left out because the whole document would not fit one frame; absent if nothing is. */
+  /** How many items were dropped to fit the status into one frame. */
   readonly omitted?: { readonly nodes: number; readonly shards: number }
-  /** Open changes of members, as this node's map has them. */
+  /** Open moves of replicas. */
   readonly changes: readonly ChangeStatus[]
-  /** Open moves of slots, as this node has heard of them; absent if there are none. */
+  /** Open moves of slots. */
   readonly slotMoves?: readonly SlotMoveStatus[]
 }
 
 /** One client that is connected. */
 export interface ClientReport {
-  /** Where it connects from, `host:port`. */
   readonly address: string
-  /** The name of its token; null if it needs none. */
+  /** Name of the token; null without one. */
   readonly token: string | null
   readonly connectedMsAgo: number
-  /** Requests that wait for their answer, and those that were answered or refused. */
+  /** Requests that wait for their answer. One request may carry many operations. */
   readonly underWay: number
+  /** Requests that were answered or refused. */
   readonly done: number
 }
 
 /** The busiest and the largest keys of the shards that a node leads. */
 export interface HotReport {
-  /** Over how long keys were counted. */
+  /** How long the node counted. */
   readonly seconds: number
+  /** The shards that the node leads. Only their keys are counted. */
   readonly shards: readonly number[]
-  /** Keys that clients read and changed meanwhile. Counts of single ones may lack a thousandth of this. */
+  /** Keys that clients read and changed, without stale reads at other nodes. */
   readonly operations: number
+  /** Up to 20. A count may be too low by a thousandth of `operations`, and is never too high. */
   readonly busiestKeys: readonly { readonly key: Uint8Array; readonly operations: number }[]
+  /** Up to 20, counted in the same way. */
   readonly busiestPrefixes: readonly { readonly prefix: Uint8Array; readonly operations: number }[]
-  /** Entries in these shards, and how many of them were looked at for the largest ones. */
   readonly entries: number
+  /** How many of the `entries` were sampled for the largest ones: up to a few thousand per second. */
   readonly entriesSeen: number
-  /** `bytes` is key, value and 64. */
+  /** The largest sampled entries. `bytes` is key plus value plus 64. */
   readonly largestKeys: readonly { readonly key: Uint8Array; readonly bytes: number }[]
-  /** `bytes` is of all entries with the prefix, estimated from those that were looked at. */
+  /** `bytes` is estimated from the sample. */
   readonly largestPrefixes: readonly { readonly prefix: Uint8Array; readonly bytes: number }[]
 }
 
 export interface MemoryStatus {
-  /** The limit of the node's container; null without one. */
+  /** Limit of the container; null without one. */
   readonly limitBytes: number | null
-  /** What the process takes, without pages of files, which the system takes back; null if unknown. */
+  /** Memory of the process without file pages; null if unknown. */
   readonly usedBytes: number | null
-  /** Entries that are kept in memory beside the disk, and the most that may be. */
+  /** Cached entries that are also on disk. */
   readonly entryBytes: number
   readonly entryBytesMax: number
   /** Changed entries that wait for a checkpoint. */
@@ -113,81 +118,76 @@ export interface MemoryStatus {
 }
 
 export interface CertificateReport {
-  /** Whom it is shown to: `nodes` or `clients`. */
+  /** `nodes` or `clients`. */
   readonly between: string
-  /** For how many days it still holds, and its authority; without one that is known the second is absent. */
   readonly daysLeft: number
   readonly authorityDaysLeft?: number
-  /** Why others will not believe it. */
+  /** Reasons why others will reject the certificate. */
   readonly objections: readonly string[]
 }
 
 export interface SlotMoveStatus {
   readonly move: number
-  /** Shards. */
   readonly from: number
   readonly to: number
-  /** Slots that are still to come; 0 while rows are deleted that they have left. */
+  /** Slots still to move; 0 while the source shard deletes the moved entries. */
   readonly left: number
-  /** True if slots that have not come stay where they were. */
+  /** True if the remaining slots stay in the source shard. */
   readonly back: boolean
 }
 
 export interface ChangeStatus {
   readonly group: number
   readonly id: number
-  /** Names of the nodes that shall host the group. */
+  /** The nodes that will host the shard. */
   readonly target: readonly string[]
-  /** True if the change is being undone. */
+  /** True if the move is being undone. */
   readonly cancelled: boolean
-  /**
-   * The step that the group's leader is taking, if that is this node: `claiming`, `configuring`, `committing`, `catching up`, `handing
-   * over`, `settling`; else null.
-   */
+  /** If this node leads the shard: `claiming`, `configuring`, `committing`, `catching up`, `handing over` or `settling`. */
   readonly step: string | null
 }
 
 export interface ShardStatus {
+  /** Number of the shard; 0 is the meta group. */
   readonly group: number
   readonly incarnation: number
   readonly state: 'live' | 'stopped' | 'condemned' | 'removed'
+  /** Why the replica is not `live`. */
   readonly reason: string | null
   readonly role: string
   readonly term: number
-  /** The highest term that a crash would not lose. Below `term` while that is being written. */
+  /** The highest term that is on disk. */
   readonly durableTerm: number
-  /** Names of the nodes that vote, of both configurations while the members change; and of the learners. */
+  /** While members change, the voters of both configurations. */
   readonly voters: readonly string[]
   readonly learners: readonly string[]
-  /** Name of the node that leads, as far as this replica knows. */
   readonly leader: string | null
   readonly firstIndex: number
   readonly lastIndex: number
   readonly durableIndex: number
   readonly commitIndex: number
   readonly appliedIndex: number
-  /** Applied index of the newest durable checkpoint. */
+  /** Applied index of the newest checkpoint on disk. */
   readonly checkpointIndex: number
-  /** commitIndex - appliedIndex. */
+  /** `commitIndex` minus `appliedIndex`. */
   readonly lag: number
   readonly slots: number
   readonly keys: number
-  /** Bytes of the entries: key, value and 64 for each. `pinnedBytes` are those written with `evict: false`. */
+  /** Size of the entries: key, value and 64 bytes each. */
   readonly bytes: number
+  /** Size of the entries with `evict: false`. */
   readonly pinnedBytes: number
-  /** Limit of `bytes`, which may exceed it by a quarter while evictions are under way; 0 = no limit. */
+  /** Limit of `bytes`; 0 is no limit. While the shard evicts, `bytes` may be a quarter higher. */
   readonly bytesMax: number
-  /** Keys that reads at this replica found, and did not find, since its state was loaded or installed. */
+  /** Keys that reads found here. Like `misses`, `evictions` and `expiries`, it counts since the state was loaded or came as a snapshot. */
   readonly hits: number
   readonly misses: number
-  /** Entries that this replica has removed since then, as every replica does. */
   readonly evictions: number
   readonly expiries: number
-  /** Version of the newest change: each change of an entry takes the next one. */
+  /** Version of the newest change. Each change raises it, so two reports show how much was written. */
   readonly lastVersion: number
-  /** Snapshots installed here since the start. */
   readonly snapshotsInstalled: number
-  /** Hex digest of the state at `appliedIndex`. */
+  /** Hash of the state at `appliedIndex`. */
   readonly stateHash: string
   readonly servesReads: boolean
 }

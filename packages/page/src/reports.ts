@@ -11,6 +11,7 @@ export interface LoggedEvent {
   readonly level: string
   readonly time: string
   readonly node: string
+  /** Decides which other fields the event has. */
   readonly code: string
   readonly [fact: string]: unknown
 }
@@ -18,7 +19,7 @@ export interface LoggedEvent {
 export interface HotReport {
   readonly node: string
   readonly seconds: number
-  /** The shards that the node leads. It counts only their keys. */
+  /** The shards that the node leads. Only their keys are counted. */
   readonly shards: readonly number[]
   readonly operations: number
   readonly busiestKeys: readonly { readonly key: string; readonly operations: number }[]

@@ -1,5 +1,5 @@
 // Judges from the status documents of nodes whether groups are served, and whether replicas do their part. Clients, commands, probes and
-// tests all ask here, so that they cannot disagree (docs/operations/commands.md, "Status").
+// tests all ask here, so that they cannot disagree (docs/operations/commands.md, "Looking at a cluster").
 import { type GroupId, META_GROUP } from './identity.ts'
 
 /** The fields that tell whether a replica serves its group, as its node's status document has them. */

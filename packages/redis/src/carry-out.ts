@@ -26,7 +26,8 @@ import { TEXT_BYTES_MAX } from './values.ts'
 
 const carrier: Carrier = { run: runCommand, keysOf: (command) => keysOf(command) }
 
-const commands: Commands = {
+/** Every command that the port serves, except QUIT. `npm run fix` lists them in docs/guide/from-redis.md. */
+export const commands: Commands = {
   ...connectionCommands,
   ...describing(() => commands),
   ...sentinelCommands,

@@ -44,7 +44,7 @@ export interface BackupPart {
 
 export interface BackupTotals {
   readonly entries: number
-  /** Key + value + `ENTRY_OVERHEAD_BYTES`, summed over the entries. */
+  /** Size of the entries: key, value and 64 bytes each. */
   readonly bytes: number
 }
 

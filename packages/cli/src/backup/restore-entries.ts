@@ -31,13 +31,15 @@ export interface CheckedBackup {
 }
 
 export interface RestoreCounts {
-  /** Entries that were looked at. */
+  /** Entries read from the file. */
   entries: number
   written: number
-  /** Keys that were there already, and kept what they had. */
+  /** Keys that already existed and were kept. */
   present: number
   expired: number
+  /** Skipped entries; `keys` are those that `--prefix` and `--except` exclude. */
   readonly leftOut: Record<LeftOut | 'loads', number>
+  /** Refused entries by error code. */
   readonly refused: Partial<Record<ErrorCode, number>>
 }
 

@@ -21,9 +21,10 @@ export interface LoadResult {
   readonly seconds: number
   readonly operations: number
   readonly operationsPerSecond: number
+  /** Latencies in milliseconds. */
   readonly reads: Percentiles
   readonly writes: Percentiles
-  /** How many operations failed, by code. */
+  /** Failed operations by error code. */
   readonly failures: Readonly<Record<string, number>>
 }
 

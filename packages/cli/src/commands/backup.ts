@@ -1,6 +1,6 @@
 // `quorate backup FILE`
 import { buildVersion } from '@quorate/runtime'
-import { InvalidArgumentError } from 'commander'
+import { InvalidArgumentError, Option } from 'commander'
 import { parseRate } from '../arguments.ts'
 import { openDestination } from '../backup/destination.ts'
 import { FORMAT } from '../backup/format.ts'
@@ -36,21 +36,20 @@ function parseBackupRate(text: string): number {
 
 export const addBackup: AddCommand = (program, context, finish) => {
   addSelection(addClientOptions(program.command('backup <file>')))
-    .description('copy all entries of the running cluster into a file; - is standard output')
-    .option(
-      '--rate <bytes>',
-      'how much to read a second, 0 = as fast as it goes',
-      parseBackupRate,
-      parseRate(RATE),
+    .description('copy the entries of a running cluster to a file; - is standard output')
+    .addOption(
+      new Option('--rate <bytes>', 'bytes to read per second; 0: no limit')
+        .argParser(parseBackupRate)
+        .default(parseRate(RATE), RATE),
     )
-    .option('--force', 'replace the file if there is one, once the new one is whole')
+    .option('--force', 'replace an existing file once the new backup is complete')
     .addHelpText(
       'after',
       examples(
         ['quorate backup /backup/quorate.bak', 'everything, in a file that only you can read'],
         ['quorate backup - | gzip | ssh store "cat > quorate.bak.gz"', 'without a file here'],
-        ['quorate backup users.bak --prefix user: --except user:tmp:', 'some keys alone'],
-        ['quorate restore --check /backup/quorate.bak', 'is it whole?'],
+        ['quorate backup users.bak --prefix user: --except user:tmp:', 'only some keys'],
+        ['quorate restore --check /backup/quorate.bak', 'check that the file is complete'],
       ),
     )
     .action(async (file: string, options: BackupFlags) => {
@@ -101,7 +100,15 @@ async function backup(
   const where = file === '-' ? 'standard output' : visibleLine(file)
   // Standard output is the backup, so that people and programs read this elsewhere.
   await printOne(file === '-' ? { ...context, out: context.err } : context, options, {
-    record: { file, entries, leftOut, bytes, abandoned, seconds },
+    record: {
+      file,
+      entries,
+      leftOut,
+      bytes,
+      /** Copies of a shard that had to start over. */
+      abandoned,
+      seconds,
+    },
     table: `${entries} entries in ${where}, ${readableBytes(bytes)} in ${readableTime(seconds * 1_000)}\n`,
     name: file,
   })

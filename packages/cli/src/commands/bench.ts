@@ -31,19 +31,24 @@ const keysMax = 1_000_000
 
 export const addBench: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('bench'))
-    .description(
-      'put load on a running cluster and print throughput and latencies; writes keys that vanish within ten minutes',
-    )
-    .addOption(number('--seconds <count>', 'for how long', 10, secondsMax))
-    .addOption(number('--operations <count>', 'at most so many', operationsMax, operationsMax))
-    .addOption(number('--connections <count>', 'clients', 4, 256))
-    .addOption(number('--concurrency <count>', 'operations at once on each connection', 16, 1024))
+    .description('put load on a cluster and print throughput and latencies; exits 1 if an operation fails')
+    .addOption(number('--seconds <count>', 'how long to run', 10, secondsMax))
+    .addOption(number('--operations <count>', 'stop after this many', operationsMax, operationsMax))
+    .addOption(number('--connections <count>', 'number of clients', 4, 256))
+    .addOption(number('--concurrency <count>', 'operations in flight per client', 16, 1024))
     .addOption(
-      new Option('--mix <reads:writes>', 'how many of which').default(0.9, '90:10').argParser(parseMix),
+      new Option('--mix <reads:writes>', 'ratio of reads to writes')
+        .default(0.9, '90:10')
+        .argParser(parseMix),
     )
-    .addOption(number('--value-bytes <count>', 'of each value', 128, limits.valueBytes, 0))
-    .addOption(number('--keys <count>', 'how many different ones', 1000, keysMax))
-    .addOption(new Option('--prefix <text>', 'that the keys begin with').default('quorate:bench:'))
+    .addOption(number('--value-bytes <count>', 'size of each value', 128, limits.valueBytes, 0))
+    .addOption(number('--keys <count>', 'number of keys', 1000, keysMax))
+    .addOption(
+      new Option(
+        '--prefix <text>',
+        'prefix of the keys, which are overwritten and expire within ten minutes',
+      ).default('quorate:bench:'),
+    )
     .addHelpText(
       'after',
       examples(

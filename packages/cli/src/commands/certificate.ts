@@ -34,7 +34,7 @@ export const addCertificate: AddCommand = (program, context, finish) => {
       ),
     )
   addOptions(certificate.command('authority'), 'ten years')
-    .description('make the authority of a cluster; whoever has its key can speak for every node')
+    .description('create a certificate authority; anyone with its key can impersonate every node')
     .action(async (options: CertificateOptions) => {
       finish(
         await report(context, async () => {
@@ -44,9 +44,9 @@ export const addCertificate: AddCommand = (program, context, finish) => {
         }),
       )
     })
-  addOptions(certificate.command('node <name>'), '397, or less, so that no two end together')
-    .description('make the certificate of a node, or a new one in its place: nodes take it up while they run')
-    .option('--hosts <list>', 'names and addresses by which others reach it; localhost is among them')
+  addOptions(certificate.command('node <name>'), '397 or less, so that no two certificates expire together')
+    .description('create or renew the certificate of a node; a running node reloads it')
+    .option('--hosts <list>', 'names and addresses of the node; localhost is always included')
     .action(async (name: string, { dir, days, hosts = '' }: CertificateOptions) => {
       finish(
         await report(context, async () => {
@@ -57,14 +57,12 @@ export const addCertificate: AddCommand = (program, context, finish) => {
     })
 }
 
-/** `days`: what holds if nobody says it. */
+/** `days` describes the default of `--days`. */
 const addOptions = (command: Command, days: string): Command =>
   command
-    .addOption(new Option('--dir <dir>', 'where the files are').default('certs').argParser(parseDirectory))
+    .addOption(new Option('--dir <dir>', 'directory of the files').default('certs').argParser(parseDirectory))
     .addOption(
-      new Option('--days <count>', `how long it holds; default: ${days}`).argParser(
-        integerBetween(1, 36_500),
-      ),
+      new Option('--days <count>', `validity (default: ${days})`).argParser(integerBetween(1, 36_500)),
     )
 
 /** Prints the files that were written, and until when the certificate holds: somebody has to renew it by then. */

@@ -13,12 +13,17 @@ interface ConnectedClients {
   readonly node: string
   /** All that are connected; `clients` names a thousand of them at most. */
   readonly connections: number
-  readonly clients: readonly (ClientReport & { readonly protocol: string })[]
+  readonly clients: readonly ConnectedClient[]
+}
+
+interface ConnectedClient extends ClientReport {
+  /** `quorate` or `redis`. A port for Redis clients is itself a client, so its node is listed too. */
+  readonly protocol: string
 }
 
 export const addClients: AddCommand = (program, context, finish) => {
   addReportOptions(program.command('clients'))
-    .description('who is connected to each node: address, token, and how much he asks')
+    .description('list the clients of each node with address, token and request counts')
     .addHelpText(
       'after',
       examples(

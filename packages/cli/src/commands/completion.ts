@@ -19,8 +19,7 @@ export async function addCompletion(program: Command, args: readonly string[]): 
   } else program.command(`${name} <shell>`).description(description).addHelpText('after', help)
 }
 
-const description =
-  'print a script for the shell (bash, zsh, fish, powershell) that completes commands and flags'
+const description = 'print a completion script for bash, zsh, fish or powershell'
 const help = examples(
   ['source <(quorate completion bash)', 'for this shell; in ~/.bashrc for all'],
   ['quorate completion zsh > "${fpath[1]}/_quorate"', 'for zsh'],

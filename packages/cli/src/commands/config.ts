@@ -15,18 +15,18 @@ import { serveSettings } from '../serve/options.ts'
 export const addConfig: AddCommand = (program, context, finish) => {
   const print = program
     .command('config')
-    .description('what holds of flags, environment and file')
+    .description('show the effective settings')
     .command('print')
-    .description(
-      'the settings that would hold, each with who says so; refuses those that contradict each other',
-    )
+    .description('print each effective setting with its source; fails if settings contradict each other')
   const subjects = [
     { name: 'serve', settings: serveSettings, isDefault: true },
     { name: 'dev', settings: devSettings, isDefault: false },
   ]
   for (const { name, settings, isDefault } of subjects)
     addOutputOption(addSettings(print.command(name, { isDefault }), settings))
-      .description(`the settings of "quorate ${name}"; takes its flags`)
+      .description(
+        `print the effective settings of "quorate ${name}" with their sources; takes the same flags`,
+      )
       .addHelpText(
         'after',
         examples(
@@ -46,6 +46,7 @@ export const addConfig: AddCommand = (program, context, finish) => {
       })
 }
 
+/** @json config print */
 async function show(context: CliContext, options: OutputOptions, { all }: Effective): Promise<void> {
   const shown = all.filter(({ setting, value }) => !setting.hidden || value !== undefined)
   await printList(context, options, {

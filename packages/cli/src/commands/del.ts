@@ -18,8 +18,8 @@ const DELETED_TOGETHER = 1_000
 
 export const addDel: AddCommand = (program, context, finish) => {
   addYes(addClientOptions(program.command('del [keys...]')))
-    .description('delete keys; exits 3 if there was none')
-    .option('--prefix <text>', 'delete all keys that begin with this')
+    .description('delete keys; exits 3 if none existed')
+    .option('--prefix <text>', 'delete all keys with this prefix')
     .addHelpText(
       'after',
       examples(
@@ -82,7 +82,11 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     } finally {
       progress.end()
     }
-    const record = { deleted: count > 0, count }
+    const record = {
+      deleted: count > 0,
+      /** With several keys or `--prefix`: how many keys existed. */
+      count,
+    }
     if (output !== 'name')
       await printOne(context, options, { record, table: `deleted ${count}\n`, name: null })
     return count > 0 ? exitCodes.done : exitCodes.notFound

@@ -33,7 +33,7 @@ interface DevFlags extends Partial<DevOptions>, RunOptions {
 export const addDev: AddCommand = (program, context, finish) => {
   addSettings(program.command('dev'), devSettings)
     .description('run a cluster on this machine until Ctrl-C; prints "ready quorate://..." when it serves')
-    .option('--fresh', 'delete the data that is there and form a new cluster')
+    .option('--fresh', 'delete the existing data and form a new cluster')
     .addHelpText(
       'after',
       examples(

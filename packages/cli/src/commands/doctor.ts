@@ -11,7 +11,7 @@ import { visibleLine } from '../visible.ts'
 
 export const addDoctor: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('doctor'))
-    .description('what is wrong with the cluster, what it means, what to type; exits 5 if anything is')
+    .description('find problems and suggest a fix for each; exits 5 if anything is wrong')
     .addHelpText(
       'after',
       examples(

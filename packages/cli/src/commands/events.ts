@@ -20,9 +20,11 @@ interface EventsOptions extends ReportOptions {
 
 export const addEvents: AddCommand = (program, context, finish) => {
   addReportOptions(program.command('events'))
-    .description('what happened lately: new leaders, moves, nodes that came and went; the newest last')
-    .addOption(new Option('--since <duration>', 'only what is newer: 15m, 1h').argParser(parseTtl))
-    .addOption(choiceOption('--level <level>', 'the least that is shown', logLevels).default('debug'))
+    .description('list recent events, such as new leaders and moves, oldest first')
+    .addOption(
+      new Option('--since <duration>', 'only events newer than this, for example 15m').argParser(parseTtl),
+    )
+    .addOption(choiceOption('--level <level>', 'lowest level to show', logLevels).default('debug'))
     .addHelpText(
       'after',
       examples(

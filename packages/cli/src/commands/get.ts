@@ -18,10 +18,12 @@ interface GetFlags extends ClientOptions {
 
 export const addGet: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('get <key>'))
-    .description('print a value: a string bare, anything else as JSON; a miss prints nothing and exits 3')
-    .addOption(choiceOption('--consistency <level>', 'what it has to see; stale: from any replica', levels))
+    .description('print a string as it is, any other value as JSON; a miss prints nothing and exits 3')
     .addOption(
-      new Option('--max-age <duration>', 'stale: how old the answer may be: 250ms, 5s, 1m')
+      choiceOption('--consistency <level>', 'guarantee of the read; stale reads from any replica', levels),
+    )
+    .addOption(
+      new Option('--max-age <duration>', 'allow a stale answer up to this age')
         .argParser(parseAge)
         .implies({ consistency: 'stale' }),
     )
@@ -43,7 +45,15 @@ export const addGet: AddCommand = (program, context, finish) => {
             return exitCodes.notFound
           }
           const { value, version, expiresAt, age } = entry
-          const record = { key, value, version, expiresAt, age }
+          const record = {
+            key,
+            value,
+            version,
+            /** When the entry expires, in ms of its shard's log clock. */
+            expiresAt,
+            /** Only of a stale read: the most that the answer may be out of date, in ms. */
+            age,
+          }
           const text = formatValue(value)
           // A pipe or a file gets exactly what was stored; a terminal would obey escape sequences in it.
           const shown = context.screen.outIsTerminal ? visibleText(text) : text

@@ -23,16 +23,18 @@ export const addHealth: AddCommand = (program, context, finish) => {
         ['quorate health', 'a line for each check, the verdict last'],
         ['until quorate health >/dev/null 2>&1; do sleep 1; done', 'wait until all is well'],
         ['quorate health --node', 'the node of this container, for a probe: does it live, is it ready?'],
-        ['quorate health --node 10.0.0.1:7600 --alive', 'for what restarts a node that fails'],
+        ['quorate health --node 10.0.0.1:7600 --alive', 'for a liveness probe'],
       ),
     )
     .addOption(
       new Option(
         '--node [host:port]',
-        'judge one node alone, by its port for operators or for clients, within 1s; default: QUORATE_HTTP, QUORATE_LISTEN',
+        'check only this node, at its operator or client port, within 1s (default: QUORATE_HTTP, QUORATE_LISTEN)',
       ).argParser(parseAddress),
     )
-    .addOption(new Option('--alive', 'only whether the node lives, ready or not').implies({ node: true }))
+    .addOption(
+      new Option('--alive', 'check only that the node is alive, ready or not').implies({ node: true }),
+    )
     .action(async (options: HealthFlags, command: Command) => {
       const { node, endpoints, timeout } = options
       if (node === undefined)

@@ -19,7 +19,9 @@ interface HotOptions extends ReportOptions {
 
 export const addHot: AddCommand = (program, context, finish) => {
   addReportOptions(program.command('hot'))
-    .description('the busiest and the largest keys and prefixes; nodes count only while this command waits')
+    .description(
+      'find the busiest and the largest keys and prefixes; nodes count only while the command waits',
+    )
     .addOption(
       new Option('--seconds <count>', 'how long to count')
         .default(10)
@@ -36,6 +38,7 @@ export const addHot: AddCommand = (program, context, finish) => {
       finish(
         await reportFailure(context, options, async () => {
           const reports = await countAll(context, options)
+          /** @json hot, GET /hot */
           await printList(context, options, {
             records: reports,
             names: reports.flatMap(({ busiestKeys }) => busiestKeys.map(({ key }) => key)),

@@ -23,7 +23,7 @@ export const addIncr: AddCommand = (program, context, finish) => {
         ['quorate incr visits:ada --ttl 60s', 'visits within a minute of the first one'],
       ),
     )
-    .option('--ttl <duration>', 'a count that begins now is gone after this long: 60s, 5m, 12h, 7d', parseTtl)
+    .option('--ttl <duration>', 'time to live if this creates the counter, for example 60s', parseTtl)
     .action(async (key: string, by: number, options: IncrFlags) => {
       const { ttl } = options
       finish(

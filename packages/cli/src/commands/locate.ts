@@ -20,12 +20,12 @@ interface Location {
 
 export const addLocate: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('locate <keys...>'))
-    .description('where keys are: slot, shard, leader, nodes; the keys need not exist')
+    .description('show slot, shard, leader and nodes of keys, which need not exist')
     .addHelpText(
       'after',
       examples(
         ['quorate locate user:1', 'one key'],
-        ["quorate locate '{cart}:1' '{cart}:2'", 'what is the same between braces is in the same slot'],
+        ["quorate locate '{cart}:1' '{cart}:2'", 'keys with the same text in braces share a slot'],
       ),
     )
     .action(async (keys: readonly string[], options: ClientOptions) => {

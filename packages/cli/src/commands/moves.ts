@@ -10,7 +10,7 @@ import { printList } from '../output.ts'
 
 export const addMoves: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('moves'))
-    .description('the replicas that move now, and those that will, in order')
+    .description('list running and planned moves of replicas and slots')
     .addHelpText(
       'after',
       examples(

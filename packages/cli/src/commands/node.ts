@@ -1,5 +1,4 @@
 // `quorate node drain|undrain|remove|label`
-import type { ClusterView, NodeView } from '@quorate/client'
 import { spelledAlike } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
@@ -21,7 +20,7 @@ export const addNode: AddCommand = (program, context, finish) => {
       examples(['quorate node drain n4', 'empty it, for instance to work on its machine']),
     )
   addChangeOptions(node.command('drain <nodes...>'))
-    .description('move everything away from nodes, and keep them empty: for maintenance, or before "remove"')
+    .description('move all replicas off these nodes and keep the nodes empty')
     .addHelpText(
       'after',
       examples(
@@ -49,11 +48,11 @@ export const addNode: AddCommand = (program, context, finish) => {
       )
     })
   addChangeOptions(node.command('label <node> <labels...>'))
-    .description('say where a node stands: copies of a shard are spread over zones and hosts')
+    .description('set labels such as zone=a host=h7; zone= removes a label')
     .addHelpText(
       'after',
       examples(
-        ['quorate node label n1 zone=a host=rack7', 'copies keep away from nodes with the same'],
+        ['quorate node label n1 zone=a host=rack7', 'two copies of a shard avoid sharing a zone or a host'],
         ['quorate node label n1 zone=', 'take the label away'],
       ),
     )
@@ -66,9 +65,9 @@ export const addNode: AddCommand = (program, context, finish) => {
       )
     })
   addYes(addClientOptions(node.command('remove <node>')))
-    .description('let an empty node leave the cluster, for good')
-    .option('--lost', 'it is silent and never comes back: give its copies up')
-    .option('--dry-run', 'say what would happen, and change nothing; exits 10 if anything would')
+    .description('remove an empty node permanently')
+    .option('--lost', 'also remove a silent node, and give up its copies')
+    .option('--dry-run', 'only show what would change; exits 10 if anything would')
     .addHelpText(
       'after',
       examples(['quorate node remove n4', 'after "node drain n4 --wait", or when n4 is lost']),
@@ -115,19 +114,20 @@ function remove(context: CliContext, options: RemoveOptions, typed: string): Pro
         `${name} still hosts ${counted(replicas, 'replica')}`,
         `quorate node drain ${name} --wait`,
       )
-    const say = (text: string, record: NodeView | ClusterView): Promise<void> =>
-      printOne(context, options, { record: { ...record }, table: `${text}\n`, name })
     const hosted = replicas > 0 ? `is given up with ${counted(replicas, 'replica')}` : 'hosts no shard'
     const consequence = `${name} ${hosted} and leaves the cluster for good. To come back it needs an empty directory.`
     if (options.dryRun) {
-      await say(consequence, node)
+      /** @json node remove --dry-run */
+      await printOne(context, options, { record: { ...node }, table: `${consequence}\n`, name })
       return exitCodes.changes
     }
     refuseLooker(view)
     if (options.output === 'table') context.err(`${consequence}\n`)
     const refused = await refusalOf(context, options)
     if (refused !== null) return refused
-    await say(`${name} is removed`, await cache.admin.removeNode(name, { ...call, lost }))
+    const after = await cache.admin.removeNode(name, { ...call, lost })
+    /** @json rebalance, node, shard */
+    await printOne(context, options, { record: { ...after }, table: `${name} is removed\n`, name })
     return exitCodes.done
   })
 }

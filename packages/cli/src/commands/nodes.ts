@@ -9,7 +9,7 @@ import { printList } from '../output.ts'
 
 export const addNodes: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('nodes'))
-    .description('the nodes of the cluster, where they are and how they are')
+    .description('list the nodes with address and state')
     .addHelpText(
       'after',
       examples(
@@ -32,7 +32,7 @@ export const addNodes: AddCommand = (program, context, finish) => {
     })
 }
 
-function recordOf(node: ListedNode): Record<string, unknown> {
+function recordOf(node: ListedNode) {
   const { id, state, clientAddress, pid, shards } = node
   const leads = shards.filter(({ role }) => role === 'leader').length
   const base = { id, state, clientAddress, pid, leads, replicas: shards.length }

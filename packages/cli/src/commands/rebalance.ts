@@ -37,13 +37,13 @@ interface MoveOptions {
 export const addRebalance: AddCommand = (program, context, finish) => {
   const group = program
     .command('rebalance')
-    .description('where replicas are: what moves, and how fast')
+    .description('plan and control the moves of replicas')
     .addHelpText('after', examples(['quorate rebalance status --watch', 'what moves now, and what will']))
   addPlan(group, context, finish)
   addApply(group, context, finish)
   addClientOptions(group.command('status'))
-    .description('the settings, who hosts how much, what moves now and next')
-    .option('--watch', 'show how far the moves are until they are done; Ctrl-C ends only that')
+    .description('show the settings of the cluster, its nodes and its moves')
+    .option('--watch', 'show progress until the moves are done')
     .action(async (options: ClientOptions & { readonly watch?: true }) => {
       finish(await showStatus(context, options))
     })
@@ -51,17 +51,17 @@ export const addRebalance: AddCommand = (program, context, finish) => {
   const simple: readonly (readonly [string, string, (before: Look) => Wish])[] = [
     [
       'pause',
-      'begin no more moves; those under way end',
+      'start no more moves; running moves finish',
       () => ({
         change: { paused: true },
         explain: () => ['no more moves begin until "quorate rebalance resume"'],
         isHarmless: true,
       }),
     ],
-    ['resume', 'let moves begin again', () => ({ change: { paused: false } })],
+    ['resume', 'let moves start again', () => ({ change: { paused: false } })],
     [
       'cancel',
-      'drop the moves that were ordered, and undo those of them under way that still can be',
+      'drop the ordered moves, and undo the running ones if still possible',
       (before) => ({ change: { moves: [] }, explain: () => explainCancel(before) }),
     ],
   ]
@@ -85,7 +85,7 @@ function explainCancel({ view: { underWay, slots } }: Look): string[] {
 
 function addMoveOption(command: Command): Command {
   return command.addOption(
-    new Option('--move <shard=nodes>', 'let these nodes host a shard, as 3=n1,n2,n4; may be repeated')
+    new Option('--move <shard=nodes>', 'put a shard on these nodes, for example 3=n1,n2,n4; repeatable')
       .default([], 'none')
       .argParser((text: string, before: readonly OrderedMove[]) => [...before, parseMove(text)]),
   )
@@ -93,7 +93,7 @@ function addMoveOption(command: Command): Command {
 
 const addPlan: AddCommand = (group, context, finish) => {
   addMoveOption(addClientOptions(group.command('plan')))
-    .description('what will move, in order; exits 10 if anything will, 0 if nothing')
+    .description('show the moves that the cluster needs; exits 10 if there are any')
     .addHelpText(
       'after',
       examples(
@@ -158,9 +158,7 @@ const orderOf = ({ group, nodes }: MoveView): OrderedMove => ({ group, nodes })
 
 const addApply: AddCommand = (group, context, finish) => {
   addMoveOption(addChangeOptions(group.command('apply [plan]')))
-    .description(
-      'order the moves of a plan, if the cluster is still as it was then; without one, those of "plan" now',
-    )
+    .description('order the moves of a saved plan, or of the current one')
     .addHelpText(
       'after',
       examples(
@@ -186,33 +184,34 @@ const addApply: AddCommand = (group, context, finish) => {
 
 const addSet: AddCommand = (group, context, finish) => {
   addChangeOptions(group.command('set'))
-    .description('what the cluster keeps, how many copies there are, and how fast they move')
+    .description('change settings of the whole cluster')
     .addOption(
-      new Option('--copies <count>', 'of each shard: 1, 3 or 5; with three, one node may be lost').argParser(
-        parseCopies,
-      ),
+      new Option(
+        '--copies <count>',
+        'copies of each shard: 1, 3 or 5; three survive the loss of one node',
+      ).argParser(parseCopies),
     )
     .addOption(
-      new Option('--moves-at-once <count>', 'most shards whose nodes change at the same time').argParser(
+      new Option('--moves-at-once <count>', 'how many shards may move at the same time').argParser(
         integerBetween(1, 64),
       ),
     )
     .addOption(
       new Option(
         '--bytes-per-second <rate>',
-        'most that a node sends while it copies shards: 50MB; 0 = no limit',
+        'how fast a node sends copies, for example 50MB; 0: no limit',
       ).argParser(parseRate),
     )
     .addOption(
       new Option(
         '--max-bytes <size>',
-        'what the cluster keeps, then it evicts: 4GiB; 0 = no limit',
+        'size above which the cluster evicts, for example 4GiB; 0: no limit',
       ).argParser(parseBytes),
     )
     .addOption(
       new Option(
         '--leaders <where>',
-        'auto: on one node while it has time, which costs least; even: spread; together: always on one',
+        'auto: on one node until it is busy, which costs least; even: spread; together: always on one node',
       ).choices([...leaderRules]),
     )
     .action(async (options: ChangeOptions & Settings) => {
@@ -236,6 +235,7 @@ const addSet: AddCommand = (group, context, finish) => {
 
 type Settings = Pick<PlanChange, 'copies' | 'movesAtOnce' | 'bytesPerSecond' | 'maxBytes' | 'leaders'>
 
+/** @json rebalance, node, shard */
 function showStatus(
   context: CliContext,
   options: ClientOptions & { readonly watch?: true },

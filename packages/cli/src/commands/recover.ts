@@ -27,17 +27,17 @@ interface RecoverOptions extends ConfirmOptions, AccessFlags {
 
 export const addRecover: AddCommand = (program, context, finish) => {
   addYes(addAccessOptions(program.command('recover')))
-    .description('let this stopped node go on alone, where most copies are lost for good')
-    .option('--unsafe', 'says that you accept the loss of acknowledged writes')
+    .description('let a stopped node continue alone after most copies are lost; run it on that machine')
+    .option('--unsafe', 'accept the loss of acknowledged writes')
     .addOption(placeOption('--id <name>', 'name of the stopped node', 'QUORATE_ID', parseNodeName))
-    .addOption(placeOption('--data <dir>', 'its data directory', 'QUORATE_DATA', parseDirectory))
-    .requiredOption('--lost <nodes...>', 'the nodes that never come back')
-    .option('--shards <shards...>', 'only these; needed where another node has a copy as well')
-    .option('--old-meta', 'also if other nodes do not answer, which may know of later changes of the cluster')
-    .option('--dry-run', 'say what would happen, and change nothing; exits 10 if anything would')
     .addOption(
-      choiceOption('-o, --output <format>', 'how to print the answer', ['table', 'json']).default('table'),
+      placeOption('--data <dir>', 'data directory of the stopped node', 'QUORATE_DATA', parseDirectory),
     )
+    .requiredOption('--lost <nodes...>', 'nodes that will never return')
+    .option('--shards <shards...>', 'only these shards; required if another node has a copy too')
+    .option('--old-meta', 'continue although silent nodes may know a newer shard map')
+    .option('--dry-run', 'only show what would change; exits 10 if anything would')
+    .addOption(choiceOption('-o, --output <format>', 'output format', ['table', 'json']).default('table'))
     .addHelpText(
       'after',
       examples([

@@ -13,7 +13,7 @@ export const addReplay: AddCommand = (program, context, finish) => {
   program
     .command('replay')
     .argument('<file>', 'a flight recording: <data directory>/flight/*.flight')
-    .description('run what a replica recorded when something broke; exits 1 if it comes to another state')
+    .description('replay a flight recording; exits 1 if it ends in a different state')
     .addHelpText(
       'after',
       examples(
@@ -21,9 +21,7 @@ export const addReplay: AddCommand = (program, context, finish) => {
         ['quorate replay FILE -o json', 'with the whole state of the consensus core'],
       ),
     )
-    .addOption(
-      choiceOption('-o, --output <format>', 'how to print the answer', ['table', 'json']).default('table'),
-    )
+    .addOption(choiceOption('-o, --output <format>', 'output format', ['table', 'json']).default('table'))
     .action(async (file: string, { output }: { output: 'table' | 'json' }) => {
       // Loaded here, so that other commands start without a server.
       const { BadRecordingError, decodeRecording, replayRecording } = await import('@quorate/node')
@@ -50,7 +48,7 @@ const isNotFound = (error: unknown): error is NodeJS.ErrnoException =>
 function summary(
   { reason, node, at, group, incarnation, machineMissing }: Recording,
   { core, machine, same }: Replay,
-): object {
+) {
   return {
     reason,
     node,

@@ -1,4 +1,5 @@
 // `quorate restore FILE`
+import { Option } from 'commander'
 import { keptBytes } from '../backup/kept-bytes.ts'
 import type { BackupHeader } from '../backup/format.ts'
 import { parseRate } from '../arguments.ts'
@@ -37,22 +38,21 @@ const WRITE_MS = 20_000
 
 export const addRestore: AddCommand = (program, context, finish) => {
   addSelection(addClientOptions(program.command('restore <file>')))
-    .description('write the entries of a backup into a cluster; - is standard input')
-    .option('--replace', 'overwrite keys that are there; otherwise they stay as they are')
-    .option(
-      '--rate <bytes>',
-      'how much to write a second, 0 = as fast as it goes',
-      parseRate,
-      parseRate(RATE),
+    .description('write a backup into a cluster; - is standard input; exits 1 if an entry is refused')
+    .option('--replace', 'overwrite existing keys, which are otherwise kept')
+    .addOption(
+      new Option('--rate <bytes>', 'bytes to write per second; 0: no limit')
+        .argParser(parseRate)
+        .default(parseRate(RATE), RATE),
     )
-    .option('--check', 'only say whether the file is whole, and what is in it; needs no cluster')
+    .option('--check', 'only verify the file and count its entries; needs no cluster')
     .addHelpText(
       'after',
       examples(
         ['quorate restore /backup/quorate.bak', 'everything but sessions and locks; what is there stays'],
         ["quorate restore /backup/quorate.bak --prefix ''", 'with sessions and locks'],
         ['quorate restore /backup/quorate.bak --prefix user: --replace', 'as these keys were then'],
-        ['quorate restore --check /backup/quorate.bak', 'is it whole?'],
+        ['quorate restore --check /backup/quorate.bak', 'check that the file is complete'],
       ),
     )
     .action(async (file: string, options: RestoreFlags) => {
@@ -86,6 +86,7 @@ async function withSource(
   }
 }
 
+/** @json restore --check */
 async function check(
   context: CliContext,
   options: RestoreFlags,
@@ -95,7 +96,15 @@ async function check(
   const { header, totals, wanted } = await checkBackup(source, restoredSelectionOf(options))
   const { cluster, createdAt, quorate } = header
   await printOne(context, options, {
-    record: { whole: true, cluster, createdAt, quorate, ...totals, wanted: wanted.entries },
+    record: {
+      whole: true,
+      cluster,
+      createdAt,
+      quorate,
+      ...totals,
+      /** Entries that a restore with the same flags would take. */
+      wanted: wanted.entries,
+    },
     table: `whole: ${totals.entries} entries, ${madeOf(header)}; a restore like this takes ${wanted.entries}\n`,
     name: file,
   })

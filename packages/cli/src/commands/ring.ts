@@ -1,7 +1,7 @@
 // `quorate ring`
 import type { ShardMap } from '@quorate/client'
 import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
-import type { AddCommand } from '../context.ts'
+import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { printList } from '../output.ts'
@@ -10,10 +10,8 @@ import { shardSlots, type SlotRange, slotRanges } from '../ring.ts'
 
 export const addRing: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('ring'))
-    .description(
-      'which of the 16,384 slots belong to which shard, and who hosts it; a key belongs to one slot',
-    )
-    .option('--slots', 'each run of slots, in their order: thousands of them')
+    .description('show how many of the 16,384 slots each shard owns, and its nodes')
+    .option('--slots', 'list every range of slots; there are thousands')
     .addHelpText(
       'after',
       examples(
@@ -26,7 +24,7 @@ export const addRing: AddCommand = (program, context, finish) => {
       finish(
         await withCache(context, options, async (cache) => {
           const list = options.slots ? listRanges : listShards
-          await printList(context, options, list(cache.shardMap(), paintsOut(context, options)))
+          await list(context, options, cache.shardMap())
           return exitCodes.done
         }),
       )
@@ -41,7 +39,8 @@ const nameOf = (shard: number): string => (shard === 0 ? 'NONE' : String(shard))
 
 const slotsOf = ({ first, last }: SlotRange): string => (first === last ? `${first}` : `${first}-${last}`)
 
-function listRanges(map: ShardMap, color: boolean): Parameters<typeof printList>[2] {
+/** @json ring --slots */
+function listRanges(context: CliContext, options: RingFlags, map: ShardMap): Promise<void> {
   const records = slotRanges(map)
   const rows = records.map((range) => [
     slotsOf(range),
@@ -49,13 +48,14 @@ function listRanges(map: ShardMap, color: boolean): Parameters<typeof printList>
     nameOf(range.shard),
     range.nodes.join(','),
   ])
-  const table = (): string => formatTable([['SLOTS', 'COUNT', 'SHARD', 'NODES'], ...rows], color)
-  return { records, names: records.map(slotsOf), table }
+  const table = (): string =>
+    formatTable([['SLOTS', 'COUNT', 'SHARD', 'NODES'], ...rows], paintsOut(context, options))
+  return printList(context, options, { records, names: records.map(slotsOf), table })
 }
 
-function listShards(map: ShardMap, color: boolean): Parameters<typeof printList>[2] {
+function listShards(context: CliContext, options: RingFlags, map: ShardMap): Promise<void> {
   const records = shardSlots(map)
   const rows = records.map(({ shard, slots, nodes }) => [nameOf(shard), String(slots), nodes.join(',')])
-  const table = (): string => formatTable([['SHARD', 'SLOTS', 'NODES'], ...rows], color)
-  return { records, names: records.map(({ shard }) => nameOf(shard)), table }
+  const table = (): string => formatTable([['SHARD', 'SLOTS', 'NODES'], ...rows], paintsOut(context, options))
+  return printList(context, options, { records, names: records.map(({ shard }) => nameOf(shard)), table })
 }

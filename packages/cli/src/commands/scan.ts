@@ -19,8 +19,8 @@ const ROWS_MAX = 1_000
 
 export const addScan: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('scan [prefix]'))
-    .description('list the entries whose keys begin with a prefix; --timeout is for each page of them')
-    .option('--limit <n>', 'end after so many', integerBetween(1, Number.MAX_SAFE_INTEGER))
+    .description('list the entries with a key prefix; --timeout applies to each page of up to 1,000')
+    .option('--limit <n>', 'stop after this many entries', integerBetween(1, Number.MAX_SAFE_INTEGER))
     .addHelpText(
       'after',
       examples(

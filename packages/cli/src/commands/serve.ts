@@ -20,7 +20,7 @@ export const addServe: AddCommand = (program, context, finish) => {
           'quorate serve --config /etc/quorate.yaml --log-level warn',
           'settings from a file, one of them from here',
         ],
-        ['quorate config print serve --config /etc/quorate.yaml', 'what would hold, and who says so'],
+        ['quorate config print serve --config /etc/quorate.yaml', 'the effective settings and their sources'],
       ),
     )
     .action(async (_: object, command: Command) => {

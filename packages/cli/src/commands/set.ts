@@ -23,9 +23,7 @@ interface SetFlags extends ClientOptions {
 
 export const addSet: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('set <key> <value>'))
-    .description(
-      'store a value: an integer if it is written as one, otherwise a string; - reads standard input',
-    )
+    .description('store an integer or a string; - reads standard input')
     .addHelpText(
       'after',
       examples(
@@ -35,16 +33,20 @@ export const addSet: AddCommand = (program, context, finish) => {
         ['quorate set config - < config.json', 'what standard input has'],
       ),
     )
-    .option('--json', 'VALUE is JSON')
-    .option('--ttl <duration>', 'gone after this long: 60s, 5m, 12h, 7d', parseTtl)
-    .option('--no-evict', 'never evict it, however full the cluster is')
+    .option('--json', 'parse the value as JSON')
+    .option(
+      '--ttl <duration>',
+      'time to live, for example 60s; without it the key loses its old one',
+      parseTtl,
+    )
+    .option('--no-evict', 'never evict the entry')
     .addOption(
       new Option('--if-version <version>', 'only if the key has this version')
         .argParser(integerBetween(1, Number.MAX_SAFE_INTEGER))
         .conflicts(['ifAbsent', 'ifPresent']),
     )
-    .addOption(new Option('--if-absent', 'only if there is no such key').conflicts(['ifPresent']))
-    .addOption(new Option('--if-present', 'only if there is such a key'))
+    .addOption(new Option('--if-absent', 'only if the key does not exist').conflicts(['ifPresent']))
+    .addOption(new Option('--if-present', 'only if the key exists'))
     .action(async (key: string, text: string, options: SetFlags) => {
       const { ifVersion, ifAbsent, ifPresent, ttl, evict } = options
       const how = {

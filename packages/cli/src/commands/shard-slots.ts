@@ -27,13 +27,13 @@ export const addShardSlots: AddCommand = (shard, context, finish) => {
   const command = (usage: string): Command =>
     addChangeOptions(shard.command(usage)).option(
       '--max-pause <time>',
-      'longest time for which clients may wait for a slot that moves (default: 1s)',
+      'longest that clients may wait for a moving slot (default: 1s)',
       parseDuration,
     )
   command('add')
-    .description('open shards, and give each its share of the slots')
-    .option('--count <count>', 'how many', integerBetween(1, SHARDS_MAX), 1)
-    .option('--weight <weight>', 'its share beside that of others', parseWeight, 1)
+    .description('add shards and give each its share of the slots')
+    .option('--count <count>', 'number of shards', integerBetween(1, SHARDS_MAX), 1)
+    .option('--weight <weight>', 'share of slots, relative to other shards', parseWeight, 1)
     .addHelpText('after', examples(['quorate shard add --dry-run', 'how many slots would move']))
     .action((options: SlotOptions & { readonly count: number; readonly weight: number }) =>
       change(options, { do: 'add', count: options.count, weight: options.weight }),
@@ -55,17 +55,17 @@ export const addShardSlots: AddCommand = (shard, context, finish) => {
     )
   command('weight')
     .argument('<shard>', 'its number', parseNumber)
-    .argument('<weight>', 'its share beside that of others: 1 is usual, 0.5 half of it', parseWeight)
-    .description('give a shard more or fewer slots: fewer, if it is hot or full')
+    .argument('<weight>', 'share of slots, relative to other shards: 1 is normal, 0.5 is half', parseWeight)
+    .description('change the share of slots of a shard; for example, 0.5 relieves a hot or full shard')
     .action((group: number, weight: number, options: SlotOptions) =>
       change(options, { do: 'weight', shard: group, weight }),
     )
   command('move')
-    .description('move certain slots, or so many of a shard')
-    .requiredOption('--to <shard>', 'the shard that gets them', parseNumber)
-    .option('--from <shard>', 'with --count: the shard that has them', parseNumber)
-    .option('--count <count>', 'how many', integerBetween(1, limits.slots))
-    .option('--slots <slots>', 'these, wherever they are: 5,100-120', parseSlots)
+    .description('move slots to another shard')
+    .requiredOption('--to <shard>', 'target shard', parseNumber)
+    .option('--from <shard>', 'source shard, with --count', parseNumber)
+    .option('--count <count>', 'number of slots, with --from', integerBetween(1, limits.slots))
+    .option('--slots <slots>', 'exactly these slots, for example 5,100-120', parseSlots)
     .addHelpText(
       'after',
       examples(

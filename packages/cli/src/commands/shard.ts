@@ -26,10 +26,10 @@ export const addShard: AddCommand = (program, context, finish) => {
     .addHelpText('after', examples(['quorate shard transfer-leader 3', 'another node leads shard 3']))
   addShardSlots(shard, context, finish)
   addClientOptions(shard.command('transfer-leader').argument('<shard>', 'its number, or meta', parseShard))
-    .description('let another node lead a shard; takes a moment, in which its clients wait')
-    .option('--to <node>', 'one that hosts the shard; default: the one that holds most of its log')
-    .option('--dry-run', 'say who leads and who would, and change nothing; exits 10 if that is another one')
-    .option('-y, --yes', 'as for other commands; this one never asks, as nothing moves')
+    .description('give a shard another leader; its clients wait for a moment')
+    .option('--to <node>', 'the new leader (default: the replica with the longest log)')
+    .option('--dry-run', 'only show what would change; exits 10 if anything would')
+    .option('-y, --yes', 'accepted for scripts; this command never asks')
     .addHelpText(
       'after',
       examples(
@@ -44,6 +44,7 @@ export const addShard: AddCommand = (program, context, finish) => {
     })
 }
 
+/** @json shard transfer-leader */
 async function transfer(
   context: CliContext,
   options: TransferOptions,

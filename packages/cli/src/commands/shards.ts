@@ -10,7 +10,7 @@ import { nodesOf } from '../ring.ts'
 
 export const addShards: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('shards'))
-    .description('the shards, who leads them, how far their replicas are; 0 or meta keeps the shard map')
+    .description('list the shards with leader and lag; meta, or 0, keeps the shard map')
     .addHelpText(
       'after',
       examples(

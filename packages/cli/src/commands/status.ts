@@ -11,7 +11,7 @@ import { printList } from '../output.ts'
 
 export const addStatus: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('status'))
-    .description('nodes, shards, leaders, slots that move; exits 5 if a shard has no leader that serves')
+    .description('show nodes, shards and moving slots; exits 5 if a shard has no serving leader')
     .addHelpText(
       'after',
       examples(

@@ -21,7 +21,7 @@ interface CreateOptions extends ClientOptions {
 export const addToken: AddCommand = (program, context, finish) => {
   const token = program
     .command('token')
-    .description('say who may come in, and what he may do')
+    .description('manage the tokens that give clients access')
     .addHelpText(
       'after',
       examples([
@@ -31,16 +31,16 @@ export const addToken: AddCommand = (program, context, finish) => {
     )
   // Scripts say --yes to each command that changes the cluster. This one takes nothing away, and never asks.
   addYes(addClientOptions(token.command('create <name>')))
-    .description('create a token, and print its secret, which is kept nowhere')
+    .description('create a token and print its secret, which is stored nowhere')
     .addOption(
       new Option(
         '--rights <list>',
-        `${rights.join(', ')}: to see entries, to change them, to change the cluster`,
+        `any of ${rights.join(', ')}: read entries, write entries, change the cluster`,
       )
         .argParser(parseRights)
         .makeOptionMandatory(),
     )
-    .option('--prefix <texts...>', 'only for keys that begin with one of these')
+    .option('--prefix <texts...>', 'limit the token to keys with these prefixes')
     .addHelpText(
       'after',
       examples(
@@ -57,13 +57,14 @@ export const addToken: AddCommand = (program, context, finish) => {
           const { rights: given, prefix: prefixes = [] } = options
           const secret = await admin.createToken(name, { rights: given, prefixes }, call)
           const record = { name, secret, rights: given, prefixes }
+          /** @json token create */
           await printOne(context, options, { record, table: `${secret}\n`, name })
           return exitCodes.done
         }),
       )
     })
   addClientOptions(token.command('list'))
-    .description('list the tokens, without their secrets')
+    .description('list the tokens and their last use, without secrets')
     .action(async (options: ClientOptions) => {
       finish(
         await withCache(context, options, async (cache, call) => {
@@ -77,12 +78,13 @@ export const addToken: AddCommand = (program, context, finish) => {
       )
     })
   addYes(addClientOptions(token.command('revoke <names...>')))
-    .description('let nobody in with these tokens any more; what is open ends within a second')
+    .description('revoke tokens; their connections close within a second')
     .action(async (names: readonly string[], options: ClientOptions & ConfirmOptions) => {
       finish(await revoke(context, options, names))
     })
 }
 
+/** @json token revoke */
 function revoke(
   context: CliContext,
   options: ClientOptions & ConfirmOptions,
@@ -105,6 +107,7 @@ function revoke(
   })
 }
 
+/** @json token list */
 function show(
   context: CliContext,
   options: ClientOptions,
@@ -148,7 +151,7 @@ function parseRights(text: string): Right[] {
 interface TokenUse {
   /** Null if no node has seen the token. */
   readonly usedMsAgo: number | null
-  /** For how long all nodes have been noting uses; null if one of them does not tell. */
+  /** How long all nodes have been recording uses; null if a node does not report it. */
   readonly knownMs: number | null
 }
 

@@ -28,16 +28,13 @@ const eraseBelow = '\u001b[J'
 
 export const addTop: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('top'))
-    .description(
-      'what the cluster does right now: operations, syncs, the busiest shards, slots that move; Ctrl-C ends it',
-    )
+    .description('show operations, syncs, the busiest shards and moving slots until Ctrl-C')
     .addOption(
-      new Option('--interval <duration>', 'between two looks').default(1000, '1s').argParser(parseDuration),
+      new Option('--interval <duration>', 'time between samples')
+        .default(1000, '1s')
+        .argParser(parseDuration),
     )
-    .option(
-      '--once',
-      'look twice, print what happened in between, and end; so too where there is no terminal',
-    )
+    .option('--once', 'print one interval and exit; the default without a terminal')
     .addHelpText(
       'after',
       examples(

@@ -10,7 +10,7 @@ export const addTouch: AddCommand = (program, context, finish) => {
   addClientOptions(
     program.command('touch <key>').argument('<ttl>', 'from now on: 60s, 5m, 12h, 7d', parseTtl),
   )
-    .description('give a key a new time to live; exits 3 if there is none')
+    .description('give a key a new time to live; exits 3 if the key is missing')
     .addHelpText('after', examples(['quorate touch session:9 30m', 'half an hour from now on']))
     .action(async (key: string, ttl: number, options: ClientOptions) => {
       finish(await change(context, options, key, (cache, call) => cache.touch(key, ttl, call)))
@@ -19,13 +19,14 @@ export const addTouch: AddCommand = (program, context, finish) => {
 
 export const addPersist: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('persist <key>'))
-    .description('let a key live on without a deadline; exits 3 if there is none')
+    .description('remove the time to live of a key; exits 3 if the key is missing')
     .addHelpText('after', examples(['quorate persist session:9', 'until it is deleted']))
     .action(async (key: string, options: ClientOptions) => {
       finish(await change(context, options, key, (cache, call) => cache.persist(key, call)))
     })
 }
 
+/** @json touch, persist */
 function change(
   context: CliContext,
   options: ClientOptions,

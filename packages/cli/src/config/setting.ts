@@ -44,7 +44,7 @@ export function flagOf({ flags }: Setting): string {
 export function addSettings(command: Command, settings: readonly Setting[]): Command {
   for (const setting of settings) command.addOption(optionOf(setting))
   return command.addOption(
-    new Option('--config <file>', 'a YAML file with settings; flags and the environment outrank it').env(
+    new Option('--config <file>', 'YAML file with settings; flags and the environment override it').env(
       'QUORATE_CONFIG',
     ),
   )

@@ -9,7 +9,7 @@ export const devSettings: readonly Setting[] = [
   {
     path: 'nodes',
     flags: '--nodes <count>',
-    description: `how many nodes (default: ${devDefaults.nodes})`,
+    description: `number of nodes (default: ${devDefaults.nodes})`,
     variable: 'QUORATE_NODES',
     parse: integerBetween(1, nodesMax),
     standardOfNew: String(devDefaults.nodes),
@@ -17,14 +17,14 @@ export const devSettings: readonly Setting[] = [
   {
     path: 'shards',
     flags: '--shards <count>',
-    description: 'how many shards (default: 8, or as many as --max-bytes has room for)',
+    description: 'number of shards (default: 8, or fewer if --max-bytes is small)',
     variable: 'QUORATE_SHARDS',
     parse: integerBetween(1, shardsMax),
   },
   {
     path: 'maxBytes',
     flags: '--max-bytes <size>',
-    description: `what it keeps, then it evicts; 0: no limit (default: ${formatBytes(devDefaults.maxBytes)})`,
+    description: `size above which the cluster evicts; 0: no limit (default: ${formatBytes(devDefaults.maxBytes)})`,
     variable: 'QUORATE_MAX_BYTES',
     parse: parseBytes,
     standardOfNew: formatBytes(devDefaults.maxBytes),
@@ -32,7 +32,7 @@ export const devSettings: readonly Setting[] = [
   {
     path: 'port',
     flags: '--port <port>',
-    description: `first port for clients, one for each node; as many are taken 100 above it (peers) and 200 above it (operators) (default: ${devDefaults.port})`,
+    description: `client port of the first node; peer ports start 100 higher, operator ports 200 higher (default: ${devDefaults.port})`,
     variable: 'QUORATE_PORT',
     parse: integerBetween(1, 65_535),
     standardOfNew: String(devDefaults.port),
@@ -40,7 +40,7 @@ export const devSettings: readonly Setting[] = [
   {
     path: 'data',
     flags: '--data <dir>',
-    description: 'where the nodes keep their data',
+    description: 'directory for the data of all nodes',
     variable: 'QUORATE_DATA',
     parse: parseDirectory,
     standard: '.quorate',
@@ -48,7 +48,7 @@ export const devSettings: readonly Setting[] = [
   {
     path: 'tls',
     flags: '--tls',
-    description: 'with certificates and tokens, made for trying out',
+    description: 'turn on TLS and tokens, with generated certificates',
     variable: 'QUORATE_TLS',
   },
   ...webSettings,

@@ -26,30 +26,53 @@ import {
   unservedShards,
 } from './shard-checks.ts'
 
-/** The order in which findings of a level are told. Stable names. */
+/** The names are stable, and findings of one level come in this order. `npm run fix` copies the comments to docs/operations/commands.md. */
 export const checks: Readonly<Record<string, Check>> = {
+  /** A shard without a leader. */
   'shards are served': unservedShards,
+  /** A cluster that is still forming. */
   'slots are assigned': formingSlots,
+  /** A silent or lost node. */
   'nodes are heard': silentNodes,
+  /** A node that this machine cannot reach. */
   'nodes answer': unreachableNodes,
+  /** A node that does not serve, for example because it has halted. */
   'nodes serve': idleNodes,
+  /** A full disk. */
   'disks have space': fullDisks,
+  /** A disk that hangs or is damaged. */
   'disks are sound': unfitDisks,
+  /** A disk that needs more than 100 ms for a write. */
   'disks are fast': slowDisks,
+  /** A node that uses 90 % of its memory limit. */
   'memory suffices': scarceMemory,
+  /** A clock that is off by more than 0.5 s. */
   'clocks agree': wrongClocks,
+  /** A certificate that others reject. */
   'certificates are believed': doubtedCertificates,
+  /** A certificate that expires within three weeks, or an authority within three months. */
   'certificates hold': endingCertificates,
+  /** A stopped or condemned replica. */
   'replicas are sound': failingReplicas,
+  /** A shard with too few copies. */
   'copies are complete': missingCopies,
+  /** Moves that are still paused. */
   'moves go on': pausedMoves,
+  /** A move that cannot be made. */
   'nothing waits': waitingPlan,
+  /** An unfinished upgrade. */
   'one version': mixedVersions,
+  /** A node that does not show the plan to this machine. */
   'plan is seen': hiddenPlan,
+  /** Most copies of a shard in one zone or on one machine. */
   'copies are spread': sharedPlaces,
+  /** A single copy, or fewer than three nodes. */
   'several copies': singleCopies,
+  /** A cluster that does not heal automatically. */
   'nodes are replaced': keptNodes,
+  /** A node that leads too many shards, although leaders should be spread. */
   'leaders are even': unevenLeaders,
+  /** An empty node that you can remove. */
   'drained nodes go': emptiedNodes,
 }
 

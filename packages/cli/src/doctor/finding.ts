@@ -14,11 +14,11 @@ export interface Facts {
 }
 
 export interface Finding {
-  /** `wrong`: data or service is in danger. `advice`: all works, and could bear more. */
+  /** `wrong`: data or service is in danger; `advice`: everything works, but could be safer. */
   readonly level: 'wrong' | 'advice'
   readonly what: string
   readonly means: string
-  /** What to do, mostly a command to type. */
+  /** The fix, usually a command. */
   readonly do: string
 }
 

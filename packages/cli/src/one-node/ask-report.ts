@@ -28,11 +28,11 @@ export function addReportOptions(command: Command): Command {
     .addOption(
       new Option(
         '--node <list>',
-        'ports for operators (--http) of the nodes to ask, host:port,...; default: QUORATE_HTTP, or those of quorate dev',
+        'operator ports (--http) to ask, as host:port,... (default: QUORATE_HTTP, or those of quorate dev)',
       ).argParser(parseAddresses),
     )
     .addOption(
-      new Option('--timeout <duration>', 'how long to wait for answers: 500ms, 5s')
+      new Option('--timeout <duration>', 'how long to wait for answers')
         .env('QUORATE_TIMEOUT')
         .default(timeoutMsDefault, '5s')
         .argParser(parseDuration),

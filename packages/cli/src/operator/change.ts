@@ -33,10 +33,11 @@ export interface Wish {
 
 export function addChangeOptions(command: Command): Command {
   return addYes(addClientOptions(command))
-    .option('--dry-run', 'show what would happen, and change nothing; exits 10 if anything would')
-    .option('--wait', 'until nothing moves any more; Ctrl-C ends only the waiting')
+    .option('--dry-run', 'only show what would change; exits 10 if anything would')
+    .option('--wait', 'wait until all moves are done; Ctrl-C only stops the waiting')
 }
 
+/** @json rebalance, node, shard */
 export function changeCluster(
   context: CliContext,
   options: ChangeOptions,
@@ -77,7 +78,10 @@ export function changeCluster(
   })
 }
 
-/** Prints what would happen. The JSON is what `rebalance apply` takes. */
+/**
+ * Prints what would happen. `rebalance apply` takes this JSON.
+ * @json rebalance plan, --dry-run
+ */
 export async function printPlan(
   context: CliContext,
   options: ClientOptions,
@@ -88,7 +92,11 @@ export async function printPlan(
   const lines = sentences.map((sentence) => `${sentence}\n`).join('')
   const color = paintsOut(context, options)
   await printOne(context, options, {
-    record: { change, ...after.view },
+    record: {
+      /** The change, in the form that `cache.admin.apply` takes. */
+      change,
+      ...after.view,
+    },
     table: [moveTable(after, color), slotTable(after.view, color), lines].join(''),
     name: null,
   })

@@ -10,7 +10,7 @@ export interface ConfirmOptions {
 }
 
 export const addYes = (command: Command): Command =>
-  command.addOption(new Option('-y, --yes', 'do not ask; needed where there is no terminal'))
+  command.addOption(new Option('-y, --yes', 'do not ask for confirmation; required without a terminal'))
 
 /**
  * Called before a person is asked whether to go on, and before tokens are shown. @throws QuorateError for somebody whom the cluster only lets

@@ -34,6 +34,7 @@ export async function followMoves(
     const progress = meter.measure(view, performance.now())
     now = progress
     const line = sentenceOf(progress)
+    /** @json --wait, --watch */
     if (output === 'jsonl') tell(`${line} ${progress.underWay.join()}`, toJson(progress))
     else if (output === 'table' && !hasBar && progress.moves + (progress.slots ?? 0) > 0)
       tell(line, visibleLine(line))

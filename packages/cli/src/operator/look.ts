@@ -21,9 +21,9 @@ export async function lookAt(cache: Cache, call: CallOptions): Promise<Look> {
 /** A move, as `quorate moves -o json` tells it. */
 export interface MoveRecord extends MoveView {
   readonly state: 'under way' | 'next'
-  /** What it copies. */
+  /** Bytes to copy. */
   readonly bytes: number
-  /** The step that the leader of the shard is taking; null if nobody tells. */
+  /** The current step of the shard's leader; null if unknown. */
   readonly step: string | null
 }
 

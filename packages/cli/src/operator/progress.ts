@@ -9,13 +9,12 @@ export interface MoveProgress {
   readonly movesDone: number
   readonly bytes: number
   readonly bytesDone: number
-  /** Estimated from the pace so far; null while nothing is done. */
+  /** An estimate; null at the start. */
   readonly secondsLeft: number | null
-  /** Numbers of the shards whose members change now. */
+  /** The shards whose replicas are moving. */
   readonly underWay: readonly number[]
-  /** Why nothing is begun although there is something to do. */
+  /** Why no planned move can start, or null. */
   readonly waits: string | null
-  /** Slots that move from shard to shard; left out where none does. */
   readonly slots?: number
   readonly slotsDone?: number
 }

@@ -13,6 +13,7 @@ export const waitingMax = 16
 export class HotReports {
   #waiting = 0
 
+  /** @json hot, GET /hot */
   async answer({ query, token }: Question, { name, node }: ReportParts): Promise<Report> {
     if (!node.admits(token, 'read'))
       return { status: 403, body: 'this needs a token with the right read for all keys\n' }
@@ -41,16 +42,14 @@ const withPrefix = <T extends { readonly prefix: Uint8Array }>(one: T) => ({
   prefix: keyName(one.prefix),
 })
 
+/** `T` with text in the place of bytes. */
+type Readable<T> = T extends Uint8Array ? string : { [Field in keyof T]: Readable<T[Field]> }
+
 /** Writes keys as the commands do. */
-function readable({
-  busiestKeys,
-  busiestPrefixes,
-  largestKeys,
-  largestPrefixes,
-  ...rest
-}: HotReport): object {
+function readable(report: HotReport): Readable<HotReport> {
+  const { busiestKeys, busiestPrefixes, largestKeys, largestPrefixes } = report
   return {
-    ...rest,
+    ...report,
     busiestKeys: busiestKeys.map(withKey),
     busiestPrefixes: busiestPrefixes.map(withPrefix),
     largestKeys: largestKeys.map(withKey),

@@ -11,9 +11,9 @@ export interface Metrics {
   render(): Promise<string>
 }
 
-interface Histogram {
-  readonly name: string
-  readonly help: string
+type Description = Pick<MetricDefinition, 'name' | 'help' | 'labels'>
+
+interface Histogram extends Description {
   /** Upper bounds of the buckets, all of them among `durationBoundsMs`. */
   readonly boundsMs: readonly number[]
   readonly read: (measures: NodeMeasures) => readonly {
@@ -25,18 +25,36 @@ interface Histogram {
 const histograms: readonly Histogram[] = [
   {
     name: 'quorate_log_write_seconds',
-    help: 'How long a write of the log took, with its sync',
+    help: 'Duration of a log write with its sync',
+    labels: [],
     boundsMs: durationBoundsMs,
     read: ({ log }) => [{ labels: {}, durations: log.durations }],
   },
   {
     name: 'quorate_client_request_seconds',
-    help: 'From the arrival of a request to its reply, by kind; refused ones do not count',
+    help: 'Time from the arrival of a request to its reply, without refused requests',
+    labels: ['kind'],
     // Each bucket is a series of its own for each kind and node.
     boundsMs: [0.5, 1, 2.5, 5, 10, 50, 250, 1000],
     read: ({ clients }) =>
       Object.entries(clients.durations).map(([kind, durations]) => ({ labels: { kind }, durations })),
   },
+]
+
+const ready: Description = { name: 'quorate_ready', help: '1 while every check of /readyz is ok', labels: [] }
+
+const buildInfo: Description = {
+  name: 'quorate_build_info',
+  help: 'Always 1; the label version names the release and its commit',
+  labels: ['version', 'nodejs'],
+}
+
+/** Every metric that a node serves, besides those that prom-client has for each process. */
+export const metricDescriptions: readonly (Description & { readonly type: string })[] = [
+  { ...ready, type: 'gauge' },
+  { ...buildInfo, type: 'gauge' },
+  ...metricDefinitions,
+  ...histograms.map((histogram) => ({ ...histogram, type: 'histogram' })),
 ]
 
 export function createMetrics(node: Pick<QuorateNode, 'measures' | 'readiness'>, name: string): Metrics {
@@ -100,8 +118,8 @@ function register(
 
 function readinessGauge(node: Pick<QuorateNode, 'readiness'>): Gauge {
   return new Gauge({
-    name: 'quorate_ready',
-    help: '1 while every check of /readyz is ok',
+    name: ready.name,
+    help: ready.help,
     registers: [],
     collect() {
       this.set(node.readiness().every(({ ok }) => ok) ? 1 : 0)
@@ -110,12 +128,8 @@ function readinessGauge(node: Pick<QuorateNode, 'readiness'>): Gauge {
 }
 
 function buildGauge(): Gauge {
-  const gauge = new Gauge({
-    name: 'quorate_build_info',
-    help: 'Always 1; the version that runs',
-    labelNames: ['version', 'nodejs'],
-    registers: [],
-  })
+  const { name, help, labels } = buildInfo
+  const gauge = new Gauge({ name, help, labelNames: labels, registers: [] })
   gauge.set({ version: buildVersion, nodejs: process.version }, 1)
   return gauge
 }

@@ -1,4 +1,4 @@
-// The metrics of a node, each with its place in the node's measures. docs/operations/metrics.md lists them.
+// The metrics of a node, each with its place in the node's measures. `npm run fix` lists them in docs/operations/metrics.md.
 import type { NodeMeasures, ShardMeasures } from '@quorate/node'
 import { META_GROUP } from '@quorate/protocol'
 
@@ -48,11 +48,11 @@ const flag = (value: boolean): number => (value ? 1 : 0)
 const seconds = (milliseconds: number): number => milliseconds / 1000
 
 const nodeDefinitions: readonly MetricDefinition[] = [
-  of('gauge', 'quorate_map_epoch', 'Version of the shard map this node knows', ({ mapEpoch }) => mapEpoch),
+  of('gauge', 'quorate_map_epoch', 'Version of the shard map on this node', ({ mapEpoch }) => mapEpoch),
   {
     name: 'quorate_certificate_days',
     type: 'gauge',
-    help: 'For how many days a certificate of this node still holds',
+    help: 'Days until a certificate of this node expires',
     labels: ['between'],
     read: ({ certificates }) =>
       certificates.map(({ between, daysLeft }) => ({ labels: { between }, value: daysLeft })),
@@ -60,7 +60,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_authority_days',
     type: 'gauge',
-    help: 'For how many days the authority of that certificate still holds',
+    help: 'Days until the authority of a certificate expires',
     labels: ['between'],
     read: ({ certificates }) =>
       certificates.flatMap(({ between, authorityDaysLeft }) =>
@@ -70,7 +70,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_clock_ahead_seconds',
     type: 'gauge',
-    help: 'By how much the wall clock is ahead of a majority of the nodes; negative if it is behind',
+    help: 'How far the wall clock is ahead of a majority of the nodes; negative if behind',
     labels: [],
     read: ({ clockAheadMs }) => (clockAheadMs === null ? [] : [{ labels: {}, value: seconds(clockAheadMs) }]),
   },
@@ -84,51 +84,46 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   of('counter', 'quorate_log_syncs_total', 'Syncs of the log', ({ log }) => log.syncs),
   of('counter', 'quorate_log_written_bytes_total', 'Bytes written to the log', ({ log }) => log.bytesWritten),
   of('gauge', 'quorate_log_segments', 'Segments of the log on disk', ({ log }) => log.segments),
-  of('gauge', 'quorate_log_busy_seconds', 'For how long the write or sync in flight has been', ({ log }) =>
+  of('gauge', 'quorate_log_busy_seconds', 'Age of the log write or sync in progress', ({ log }) =>
     seconds(log.busyMs),
   ),
   of(
     'gauge',
     'quorate_overlay_bytes',
-    'Changes in memory that no checkpoint has yet',
+    'Changes in memory that wait for a checkpoint',
     (measures) => measures.overlayBytes,
   ),
   {
     name: 'quorate_memory_limit_bytes',
     type: 'gauge',
-    help: 'Memory that the container of the node may take; absent without a limit',
+    help: 'Memory limit of the container; absent without a limit',
     labels: [],
     read: ({ memory: { limitBytes } }) => (limitBytes === null ? [] : [{ labels: {}, value: limitBytes }]),
   },
   {
     name: 'quorate_memory_used_bytes',
     type: 'gauge',
-    help: 'Memory of the process without pages of files, which the system takes back',
+    help: 'Memory of the process, without file pages that the system can reclaim',
     labels: [],
     read: ({ memory: { usedBytes } }) => (usedBytes === null ? [] : [{ labels: {}, value: usedBytes }]),
   },
   of(
     'gauge',
     'quorate_entry_memory_bytes',
-    'Entries in memory that are on disk, too',
+    'Entries cached in memory that are also on disk',
     ({ memory }) => memory.entryBytes,
   ),
   of(
     'gauge',
     'quorate_entry_memory_max_bytes',
-    'The most of them that this node keeps in memory',
+    'Limit for the entries cached in memory',
     ({ memory }) => memory.entryBytesMax,
   ),
-  of(
-    'gauge',
-    'quorate_client_connections',
-    'Clients that are connected',
-    ({ clients }) => clients.connections,
-  ),
+  of('gauge', 'quorate_client_connections', 'Connected clients', ({ clients }) => clients.connections),
   {
     name: 'quorate_client_requests_total',
     type: 'counter',
-    help: 'Requests by kind and outcome: answered, unknown, or the code of the refusal',
+    help: 'Requests; the outcome is answered, unknown, or the error code of a refusal',
     labels: ['kind', 'outcome'],
     read: ({ clients }) =>
       clients.requests.map(({ kind, outcome, count }) => ({ labels: { kind, outcome }, value: count })),
@@ -136,7 +131,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_client_operations_total',
     type: 'counter',
-    help: 'Keys read and commands carried out, in requests that were answered',
+    help: 'Keys read and commands executed in answered requests',
     labels: ['kind'],
     read: ({ clients }) =>
       Object.entries(clients.operations).map(([kind, value]) => ({ labels: { kind }, value })),
@@ -144,7 +139,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_peer_silence_seconds',
     type: 'gauge',
-    help: 'For how long nothing was heard of a peer; absent for one that was never heard',
+    help: 'Time since the last message from a peer; absent before the first',
     labels: ['peer'],
     read: ({ peers }) =>
       peers.flatMap(({ name, heardMsAgo }) =>
@@ -157,7 +152,7 @@ const shardDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_shard_copies_missing',
     type: 'gauge',
-    help: 'Copies that the shard should have and that this node does not hear; for every shard of the cluster, also those that other nodes host',
+    help: 'Copies that are missing or on silent nodes; reported for every shard, hosted here or not',
     labels: ['shard'],
     read: ({ copiesMissing }) =>
       copiesMissing.map(({ group, count }) => ({ labels: { shard: shardLabel(group) }, value: count })),
@@ -165,7 +160,7 @@ const shardDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_shard_role',
     type: 'gauge',
-    help: '1 for the role of the replica: leader, follower, learner, candidate and the like',
+    help: '1 for the role of the replica, for example leader, follower or learner',
     labels: ['shard', 'role'],
     read: ({ shards }) =>
       shards.map(({ group, role }) => ({ labels: { shard: shardLabel(group), role }, value: 1 })),
@@ -179,7 +174,7 @@ const shardDefinitions: readonly MetricDefinition[] = [
   perShard(
     'gauge',
     'quorate_shard_serves_reads',
-    '1 where this node leads the shard and serves it',
+    '1 while this node leads the shard and serves reads',
     (shard) => flag(shard.servesReads && shard.role === 'leader'),
   ),
   perShard('gauge', 'quorate_shard_term', 'Term of the replica; each election raises it', ({ term }) => term),
@@ -210,11 +205,16 @@ const shardDefinitions: readonly MetricDefinition[] = [
   perShard(
     'gauge',
     'quorate_shard_bytes',
-    'Bytes of its entries, with what each costs besides',
+    'Size of the entries: key, value and 64 bytes each',
     (shard) => shard.bytes,
   ),
-  perShard('counter', 'quorate_shard_hits_total', 'Keys that reads here found', ({ hits }) => hits),
-  perShard('counter', 'quorate_shard_misses_total', 'Keys that reads here missed', ({ misses }) => misses),
+  perShard('counter', 'quorate_shard_hits_total', 'Keys that reads on this node found', ({ hits }) => hits),
+  perShard(
+    'counter',
+    'quorate_shard_misses_total',
+    'Keys that reads on this node missed',
+    ({ misses }) => misses,
+  ),
   perShard(
     'counter',
     'quorate_shard_evictions_total',
@@ -227,7 +227,7 @@ const shardDefinitions: readonly MetricDefinition[] = [
     'Entries removed after their deadline',
     (shard) => shard.expiries,
   ),
-  perShard('gauge', 'quorate_shard_sessions', 'Sessions of clients', ({ sessions }) => sessions),
+  perShard('gauge', 'quorate_shard_sessions', 'Client sessions', ({ sessions }) => sessions),
   perShard(
     'gauge',
     'quorate_shard_queued_bytes',
@@ -237,7 +237,7 @@ const shardDefinitions: readonly MetricDefinition[] = [
   perShard(
     'counter',
     'quorate_shard_snapshots_installed_total',
-    'Snapshots installed here',
+    'Snapshots installed on this node',
     (shard) => shard.snapshotsInstalled,
   ),
 ]

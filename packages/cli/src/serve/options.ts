@@ -72,7 +72,7 @@ export const logSettings: readonly Setting[] = [
   {
     path: 'log.format',
     flags: '--log-format <format>',
-    description: 'auto is pretty on a terminal, else JSON',
+    description: 'log format; auto: pretty on a terminal, otherwise JSON',
     variable: 'QUORATE_LOG_FORMAT',
     choices: logFormats,
     standard: 'auto',
@@ -80,7 +80,7 @@ export const logSettings: readonly Setting[] = [
   {
     path: 'log.level',
     flags: '--log-level <level>',
-    description: 'the least that is logged',
+    description: 'lowest level to log',
     variable: 'QUORATE_LOG_LEVEL',
     choices: logLevels,
     standard: 'info',
@@ -101,7 +101,7 @@ const placeSettings: readonly Setting[] = [
   {
     path: 'data',
     flags: '--data <dir>',
-    description: 'its data directory',
+    description: 'data directory',
     variable: 'QUORATE_DATA',
     parse: parseDirectory,
     required: true,
@@ -109,7 +109,7 @@ const placeSettings: readonly Setting[] = [
   {
     path: 'listen',
     flags: '--listen <host:port>',
-    description: 'where it listens for clients',
+    description: 'client port',
     variable: 'QUORATE_LISTEN',
     parse: parseAddress,
     required: true,
@@ -117,7 +117,7 @@ const placeSettings: readonly Setting[] = [
   {
     path: 'peerListen',
     flags: '--peer-listen <host:port>',
-    description: 'where it listens for other nodes',
+    description: 'peer port, for other nodes',
     variable: 'QUORATE_PEER_LISTEN',
     parse: parseAddress,
     required: true,
@@ -125,43 +125,43 @@ const placeSettings: readonly Setting[] = [
   {
     path: 'advertise',
     flags: '--advertise <host:port>',
-    description:
-      'what clients are told, where they reach it otherwise than it listens (0.0.0.0, a mapped port)',
+    description: 'address that clients dial, if it differs from --listen',
     variable: 'QUORATE_ADVERTISE',
     parse: parsePlace,
   },
   {
     path: 'peerAdvertise',
     flags: '--peer-advertise <host:port>',
-    description: 'the same for other nodes',
+    description: 'address that other nodes dial, if it differs from --peer-listen',
     variable: 'QUORATE_PEER_ADVERTISE',
     parse: parsePlace,
   },
   {
     path: 'http',
     flags: '--http <host:port>',
-    description: 'where operators reach /healthz, /readyz and /metrics; off unless given',
+    description: 'operator port, for health checks, metrics, reports and the page (default: off)',
     variable: 'QUORATE_HTTP',
     parse: parseAddress,
   },
   {
     path: 'redis',
     flags: '--redis <host:port>',
-    description: 'where it listens for Redis clients; off unless given',
+    description: 'port for Redis clients (default: off)',
     variable: 'QUORATE_REDIS',
     parse: parseAddress,
   },
   {
     path: 'redisCluster',
     flags: '--redis-cluster <host:port>',
-    description: 'the same for Redis clients in cluster mode, who ask each node for its own slots',
+    description:
+      'port for Redis clients in cluster mode, where each node counts and scans only its own slots',
     variable: 'QUORATE_REDIS_CLUSTER',
     parse: parseAddress,
   },
   {
     path: 'redisAdvertise',
     flags: '--redis-advertise <nodes>',
-    description: 'n1=host:port,...: what Redis clients in cluster mode are told, where ports are mapped',
+    description: 'addresses that Redis clients in cluster mode dial if ports are mapped, as n1=host:port,...',
     variable: 'QUORATE_REDIS_ADVERTISE',
     parse: parseBootstrap,
     inFile: 'mapping',
@@ -169,7 +169,7 @@ const placeSettings: readonly Setting[] = [
   {
     path: 'redisSentinel',
     flags: '--redis-sentinel <names>',
-    description: 'name,...: names of a server for which clients may ask as they ask Redis Sentinel',
+    description: 'master names for clients that use Redis Sentinel, as name,...',
     variable: 'QUORATE_REDIS_SENTINEL',
     parse: parseNames,
     inFile: 'list',
@@ -177,14 +177,13 @@ const placeSettings: readonly Setting[] = [
   {
     path: 'insecureNetwork',
     flags: '--insecure-network',
-    description:
-      'listen on other than loopback addresses, though nothing is encrypted and nobody is asked who he is',
+    description: 'allow addresses other than loopback without TLS and tokens',
     variable: 'QUORATE_INSECURE_NETWORK',
   },
   {
     path: 'allowAdmin',
     flags: '--allow-admin',
-    description: 'clients on other machines may change the cluster, too, though nobody is asked who he is',
+    description: 'without --tokens, let clients on other machines change the cluster too',
     variable: 'QUORATE_ALLOW_ADMIN',
   },
 ]
@@ -194,7 +193,7 @@ export const webSettings: readonly Setting[] = [
   {
     path: 'allowOrigin',
     flags: '--allow-origin <origins>',
-    description: 'https://host:port,...: web pages that may connect; no others may',
+    description: 'origins of the web pages that may connect, as https://host:port,...',
     variable: 'QUORATE_ALLOW_ORIGIN',
     parse: parseOrigins,
     inFile: 'list',
@@ -202,7 +201,7 @@ export const webSettings: readonly Setting[] = [
   {
     path: 'allowHost',
     flags: '--allow-host <names>',
-    description: 'name,.domain,...: further names for the port of --http; * is any',
+    description: 'more host names for the operator port, as name,.domain,...; * allows any',
     variable: 'QUORATE_ALLOW_HOST',
     parse: parseHostNames,
     inFile: 'list',
@@ -213,8 +212,7 @@ const clusterSettings: readonly Setting[] = [
   {
     path: 'bootstrap',
     flags: '--bootstrap <nodes>',
-    description:
-      'n1=host:port,...: the first nodes, which form the cluster; later where members are looked for that have moved',
+    description: 'all first nodes of the cluster with their peer addresses, as n1=host:port,...',
     variable: 'QUORATE_BOOTSTRAP',
     parse: parseBootstrap,
     inFile: 'mapping',
@@ -222,8 +220,7 @@ const clusterSettings: readonly Setting[] = [
   {
     path: 'join',
     flags: '--join <addresses>',
-    description:
-      'host:port,...: peers of a cluster to join; later where members are looked for that have moved',
+    description: 'peer addresses of the cluster to join, as host:port,...',
     variable: 'QUORATE_JOIN',
     parse: parseAddresses,
     inFile: 'list',
@@ -231,8 +228,7 @@ const clusterSettings: readonly Setting[] = [
   {
     path: 'labels',
     flags: '--labels <labels>',
-    description:
-      'zone=a,host=h7: where this node stands, as copies are spread over zones and hosts; said at each start',
+    description: 'location of this node, for example zone=a,host=h7',
     variable: 'QUORATE_LABELS',
     parse: parseOwnLabels,
     inFile: 'mapping',
@@ -240,7 +236,7 @@ const clusterSettings: readonly Setting[] = [
   {
     path: 'shards',
     flags: '--shards <count>',
-    description: 'how many shards a new cluster gets (default: 8, or as many as --max-bytes has room for)',
+    description: 'shards of a new cluster (default: 8, or fewer if --max-bytes is small)',
     variable: 'QUORATE_SHARDS',
     parse: integerBetween(1, shardsMax),
   },
@@ -248,7 +244,7 @@ const clusterSettings: readonly Setting[] = [
     path: 'maxBytes',
     flags: '--max-bytes <size>',
     description:
-      'what a new cluster keeps, then it evicts: 4GiB (default: no limit); later: quorate rebalance set --max-bytes',
+      'size above which a new cluster evicts, for example 4GiB; "quorate rebalance set" changes it later (default: no limit)',
     variable: 'QUORATE_MAX_BYTES',
     parse: parseBytes,
   },
@@ -256,7 +252,7 @@ const clusterSettings: readonly Setting[] = [
     path: 'memory',
     flags: '--memory <size>',
     description:
-      'memory for entries, which the shards of this node share; the rest stays on disk: 2GiB (default: 64MiB for each shard, less in a small container)',
+      'memory for entries on this node, for example 2GiB (default: 64MiB per shard, less in a small container)',
     variable: 'QUORATE_MEMORY',
     parse: parseMemory,
   },
@@ -264,7 +260,7 @@ const clusterSettings: readonly Setting[] = [
     path: 'replaceAfter',
     flags: '--replace-after <duration>',
     description:
-      'how long a node may be silent before others take its place; new nodes get their share, too; 0: replicas move only when ordered',
+      'how long a node may be silent before others replace it; at least 10s, the same on all nodes; 0: no automatic moves at all',
     variable: 'QUORATE_REPLACE_AFTER',
     parse: parsePatience,
     standard: 300_000,
@@ -274,7 +270,7 @@ const clusterSettings: readonly Setting[] = [
     path: 'stopTimeout',
     flags: '--stop-timeout <duration>',
     description:
-      'how long a node that is stopped may wait for copies that take the place of its own; 0: not at all',
+      'how long a stopping node may wait until other nodes have replaced its copies; give its supervisor 10s more; 0: do not wait',
     variable: 'QUORATE_STOP_TIMEOUT',
     parse: parseAge,
     standard: 120_000,

@@ -1,5 +1,6 @@
 // Keeps the last events of a node in memory, so that somebody who has no access to its log can ask what has happened.
 import type { NodeEvent } from '@quorate/node'
+import type { LoggedEvent } from '@quorate/page'
 import { visibleJson } from '../visible.ts'
 import { levelOf } from './event-codes.ts'
 import { plainFacts } from './log.ts'
@@ -58,15 +59,24 @@ export class RecentEvents {
     if (this.#kept.length > eventsMax) this.#drop(0)
   }
 
-  /** Returns the JSON of `GET /events`. */
+  /** @json GET /events */
   answer({ after, level, withCallers }: EventsWanted): string {
     const least = logLevels.indexOf(level)
     const isNew = typeof after === 'number' ? ({ time }: Kept) => time >= after : this.#isAfter(after)
     const events = this.#kept.filter(
       (one) => isNew(one) && logLevels.indexOf(one.level) >= least && (withCallers || !one.isOfCaller),
     )
-    const head = { node: this.#node, since: isoTime(this.#completeSince), next: this.#mark }
-    return `${JSON.stringify(head).slice(0, -1)},"events":[${events.map(({ json }) => json).join(',')}]}`
+    const empty = JSON.stringify({
+      node: this.#node,
+      /** No event after this time is missing: the start of the process, or later if events were dropped. */
+      since: isoTime(this.#completeSince),
+      /** Pass it as the parameter `since` to get only newer events, and none twice. */
+      next: this.#mark,
+      /** The oldest first. */
+      events: [] as LoggedEvent[],
+    })
+    // The events are JSON already, and go between the last brackets.
+    return `${empty.slice(0, -2)}${events.map(({ json }) => json).join(',')}]}`
   }
 
   /** Names this process and its newest event. Clocks may be set back, and many events share a millisecond. */

@@ -83,6 +83,7 @@ function eventsReport(question: Question, parts: ReportParts): Report {
   )
 }
 
+/** @json GET /clients */
 function clientsReport({ token }: Question, { name, node, redisClients }: ReportParts): Report {
   if (!node.admits(token, 'admin')) return { status: 403, body: 'this needs a token with the right admin\n' }
   const now = Date.now()
@@ -98,7 +99,17 @@ function clientsReport({ token }: Question, { name, node, redisClients }: Report
     })),
   ]
   const shown = clients.toSorted((one, other) => other.done - one.done).slice(0, clientsMax)
-  return json(visibleJson(JSON.stringify({ node: name, connections: clients.length, clients: shown })))
+  return json(
+    visibleJson(
+      JSON.stringify({
+        node: name,
+        /** Number of all connected clients. */
+        connections: clients.length,
+        /** Up to 1,000 clients, those with the most requests first. */
+        clients: shown,
+      }),
+    ),
+  )
 }
 
 /** Returns a time in ms since 1970, or the `next` of an earlier answer as it is; null for anything else. */

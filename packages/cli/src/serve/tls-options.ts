@@ -25,26 +25,26 @@ const file = (path: string, flag: string, description: string): Setting => ({
 })
 
 export const tlsSettings: readonly Setting[] = [
-  file('cert', 'cert', 'PEM certificate of this node: with it all its ports speak TLS'),
-  file('key', 'key', 'its private key'),
-  file('ca', 'ca', 'the authority that has signed the certificates of all nodes'),
+  file('cert', 'cert', 'PEM certificate of this node; turns on TLS on all ports'),
+  file('key', 'key', 'private key for --tls-cert'),
+  file('ca', 'ca', 'authority that signed the certificates of all nodes'),
   file(
     'peerCert',
     'peer-cert',
-    'another certificate between nodes, where clients see one of a public authority',
+    'separate certificate for the peer port, if --tls-cert comes from a public authority',
   ),
-  file('peerKey', 'peer-key', 'its private key'),
-  file('peerCa', 'peer-ca', 'the authority of those'),
+  file('peerKey', 'peer-key', 'private key for --tls-peer-cert'),
+  file('peerCa', 'peer-ca', 'authority that signed the peer certificates'),
   {
     path: 'tls.optional',
     flags: '--tls-optional',
-    description: 'also speak without TLS, while a cluster changes over node by node',
+    description: 'also allow connections without TLS, while you turn on TLS node by node',
     variable: 'QUORATE_TLS_OPTIONAL',
   },
   {
     path: 'tokens',
     flags: '--tokens',
-    description: 'let nobody in without a token of "quorate token create"',
+    description: 'require a token from "quorate token create"',
     variable: 'QUORATE_TOKENS',
   },
 ]

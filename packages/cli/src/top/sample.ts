@@ -14,7 +14,7 @@ export interface NodeRates {
   readonly state: string
   readonly leads: number
   readonly connections: number | null
-  /** Per second; null unless both samples show the same life of the node, and for a node that does not report the number. */
+  /** Like every rate, null if the node restarted between the samples or does not report the number. */
   readonly readsPerSecond: number | null
   readonly writesPerSecond: number | null
   readonly syncsPerSecond: number | null
@@ -26,7 +26,6 @@ export interface ShardRates {
   readonly leader: string | null
   readonly keys: number
   readonly lagMax: number
-  /** Entries committed per second. */
   readonly commitsPerSecond: number | null
 }
 
@@ -34,7 +33,7 @@ export interface Rates {
   readonly nodes: readonly NodeRates[]
   /** The busiest shard first. */
   readonly shards: readonly ShardRates[]
-  /** Slots that move from shard to shard; left out while none does. */
+  /** Present while slots move. */
   readonly slots?: MovingSlots
 }
 

@@ -13,15 +13,13 @@ export interface Written {
 export type ConditionalResult<Value = unknown> =
   | Written
   | {
+      /** False if the condition did not hold. */
       readonly applied: false
-      /** Version of the entry that is there; 0 if there is none. */
+      /** The current version of the key; 0 if the key does not exist. */
       readonly version: number
-      /** Value of the entry that is there; undefined if there is none. */
+      /** If the condition did not hold: the current value, if the key exists. */
       readonly value: Value | undefined
-      /**
-       * True if there is a value, but the answer left it out: a repeated write is answered from memory, which keeps no large values.
-       * Read the key to see it.
-       */
+      /** True if a retried write was answered from memory, which keeps no large values. Read the key to see its value. */
       readonly valueOmitted?: true
     }
 

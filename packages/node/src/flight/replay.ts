@@ -7,8 +7,9 @@ import { replayedStore, runMachine } from './run-machine.ts'
 export interface Replay {
   readonly core: {
     readonly inputs: number
-    /** The state after the last input, or the invariant that it broke. */
+    /** State of Raft after the last input. */
     readonly end: RaftImage | null
+    /** The invariant that an input broke, or null. */
     readonly broken: string | null
     readonly same: boolean
   }
@@ -16,9 +17,7 @@ export interface Replay {
     | (MachineEnd & {
         readonly entries: number
         readonly same: boolean
-        /**
-         * True if the machine that was serving had this hash, too. Then the error came from the disk or the log, and not from its memory.
-         */
+        /** True if the serving state machine had this hash too. The error then came from the disk or the log, and not from memory. */
         readonly asLive: boolean
       })
     | null

@@ -14,12 +14,12 @@ import type { RecoveredReplica } from '@quorate/storage'
 export interface LostGroup {
   readonly group: GroupId
   readonly incarnation: number
-  /** Null if this replica can go on alone. */
+  /** Why this replica cannot continue alone, or null. */
   readonly obstacle: string | null
-  /** Term and index of the last entry in its log. Of several survivors the one with the higher term, then the higher index, knows most. */
+  /** Term of the last log entry. The survivor with the highest term, then the highest `lastIndex`, has the most data. */
   readonly lastTerm: number
   readonly lastIndex: number
-  /** Names of other nodes that have a replica and are not lost. */
+  /** Other surviving nodes that have a replica. */
   readonly others: readonly string[]
 }
 

@@ -6,12 +6,12 @@ export const rights = ['read', 'write', 'admin'] as const
 export type Right = (typeof rights)[number]
 
 export interface AccessToken {
-  /** For people, unique in the cluster. */
+  /** Unique in the cluster. */
   readonly name: string
   /** SHA-256 of the secret, in hex. The secret is random and long, so that nobody can try all of them. */
   readonly hash: string
   readonly rights: readonly Right[]
-  /** Beginnings of the keys that `read` and `write` are for; none: all keys. */
+  /** Key prefixes to which `read` and `write` apply; empty for all keys. */
   readonly prefixes: readonly string[]
 }
 

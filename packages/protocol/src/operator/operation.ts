@@ -104,45 +104,45 @@ export type OperationRefusal =
 
 /** What another `maxBytes` does to a shard, or to all of them. */
 export interface LimitForecast {
-  /** With less, entries of `evict: false` would not fit. */
+  /** The smallest limit that has room for the entries with `evict: false`. */
   readonly maxBytesLeast: number
-  /** What is evicted, about, and how long that takes. */
+  /** Estimate of the bytes to evict. */
   readonly bytes: number
   readonly entries: number
+  /** Estimate of how long the evictions take. */
   readonly ms: number
 }
 
+/** The settings, nodes and moves of a cluster. A node of an older version omits newer fields. */
 export interface ClusterView {
-  /** Stands for everything that a plan is made of; see `Operation`. */
+  /** Fingerprint of the state that a plan depends on. */
   readonly basis: string
-  /** Name of the node that answered: it leads the meta group. */
+  /** The node that answered, which leads the meta group. */
   readonly decidedBy: string
   readonly copies: Copies
   readonly paused: boolean
   readonly movesAtOnce: number
   readonly bytesPerSecond: number
-  /** Missing in the answer of an older node. */
   readonly leaders?: LeaderRule
-  /** Bytes that the cluster keeps; 0 = no limit. Missing in the answer of an older node. */
+  /** Size above which the cluster evicts; 0 is no limit. */
   readonly maxBytes?: number
-  /** Only in the answer to a change of `maxBytes`, or to the question for one. */
+  /** Only for a change of `maxBytes`. */
   readonly forecast?: LimitForecast
-  /** How long a node may be silent before others take its place, ms; 0 = replicas move only when ordered. */
+  /** How long a node may be silent before others replace it; 0: replicas move only when ordered. */
   readonly replaceAfterMs: number
   readonly nodes: readonly NodeView[]
-  /** Changes of members that are under way. */
+  /** Running moves of replicas. */
   readonly underWay: readonly MoveView[]
-  /** Everything that will be changed after that, in order, as far as it is known now. */
+  /** Planned moves, in order. */
   readonly next: readonly MoveView[]
-  /** Moves that nobody makes, as `replaceAfterMs` is 0: missing copies, spread, balance. An operator can order them. */
+  /** Useful moves that wait for your order, because `replaceAfterMs` is 0. */
   readonly possible: readonly MoveView[]
-  /** Why nothing is begun although there is something to do; null if nothing is in the way. */
+  /** Why no planned move can start, or null. */
   readonly waits: string | null
-  /** Why whoever asked may only look: then he is not told of tokens. Missing if he may change the cluster. */
+  /** Why the caller may not change the cluster. Such a caller gets no `tokens`. */
   readonly onlyLooks?: string
-  /** Tokens that let clients in, without their hashes. Missing if there are none. */
   readonly tokens?: readonly TokenView[]
-  /** Only once somebody has changed shards or moved slots, or asks what such a change would do. */
+  /** Present once shards or slots have been changed, and in the plan for such a change. */
   readonly slots?: SlotsView
 }
 
@@ -151,27 +151,26 @@ export type TokenView = Pick<AccessToken, 'name' | 'rights' | 'prefixes'>
 /** Shards and their slots, now and after what was asked for. */
 export interface SlotsView {
   readonly shards: readonly ShardShare[]
-  /** Moves that are under way. */
   readonly underWay: readonly SlotMoveView[]
-  /** Slots that are not yet where they shall be, and those of the same change that are. */
+  /** Slots still to move. */
   readonly left: number
+  /** Slots of the same change that have moved. */
   readonly done: number
-  /** The fewest slots that must move until each shard has as many as it shall have. */
+  /** The fewest slots that must move to give each shard its share. */
   readonly least: number
-  /** The smallest and the largest number of slots that a shard will have, beside what its weight gives it: 1 = just that. */
+  /** The smallest and the largest planned share of a shard; 1 matches its weight exactly. */
   readonly spread: readonly [number, number]
   readonly maxPauseMs: number
-  /** Why slots wait that could move; null if nothing is in the way. */
+  /** Why no slot can move, or null. */
   readonly waits: string | null
 }
 
 export interface ShardShare {
   readonly shard: GroupId
-  /** `planned`: still to be opened. `leaving`: retired some time after its last slot has gone. */
+  /** `open`; `planned`: not open yet; `leaving`: retired some time after its last slot has moved. */
   readonly state: 'open' | 'planned' | 'leaving'
   readonly weight: number
   readonly slots: number
-  /** Slots that it will have. */
   readonly slotsPlanned: number
 }
 
@@ -179,9 +178,9 @@ export interface SlotMoveView {
   readonly move: number
   readonly from: GroupId
   readonly to: GroupId
-  /** Slots that are still open. */
+  /** Slots still to move. */
   readonly left: number
-  /** What is open is given back. */
+  /** True if the remaining slots stay in the source shard. */
   readonly back: boolean
 }
 
@@ -189,32 +188,29 @@ export interface NodeView {
   readonly name: string
   readonly dirId: string
   /**
-   * `full`: short of disk space. `unfit`: its disk hangs or is damaged. `silent`: not heard. `lost`: silent for so long that others take its
-   * place. `leaving`: being removed.
+   * `up`; `full`: low on disk space; `unfit`: its disk hangs or is damaged; `silent`; `lost`: silent for so long that others replace it;
+   * `leaving`: being removed.
    */
   readonly state: 'up' | 'full' | 'unfit' | 'silent' | 'lost' | 'leaving'
   readonly drained: boolean
   readonly labels: Labels
-  /**
-   * The machine on which it stands: its label `host`, or the host in the address where other nodes reach it. Null where that tells nothing, as
-   * with loopback. Older nodes leave it out.
-   */
+  /** The label `host`, or else the host of the peer address; null for loopback. */
   readonly machine?: string | null
-  /** Replicas of shards on this node. */
   readonly replicas: number
   readonly hostsMeta: boolean
 }
 
 export interface MoveView {
   readonly group: GroupId
-  /** Names of the nodes that shall host the group. */
+  /** The nodes that will host the shard. */
   readonly nodes: readonly string[]
-  /** Empty for a change that is under way and was begun before the node that answers took the lead. */
+  /** Empty if the move started before the answering node became leader. */
   readonly coming: readonly string[]
   readonly going: readonly string[]
   readonly why: MoveReason
-  /** For a change that is under way: its id, and whether it is being undone. */
+  /** Id of a running move. */
   readonly change?: number
+  /** True if a running move is being undone. */
   readonly cancelled?: boolean
 }
 

@@ -6,9 +6,8 @@ export const durationBoundsMs: readonly number[] = [
 ]
 
 export interface Durations {
-  /** One count per bound of `durationBoundsMs` and a last one for longer durations; not summed up. */
+  /** One count for each bound and one for longer durations; not cumulative. */
   readonly counts: readonly number[]
-  /** The sum of all durations, ms. */
   readonly sumMs: number
 }
 

@@ -8,7 +8,7 @@ const read = (name: string) => readFileSync(path.join(docs, name), 'utf8')
 
 /** Everything that people read or write: documents, code, tests, mutants, the files of CI. Paths begin at the root of the repository. */
 const texts = new Map(
-  ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'docs', 'packages', 'scripts', '.ci']
+  ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'docs', 'packages', 'scripts', '.ci']
     .flatMap(filesIn)
     .filter((file) => /\.(?:md|ts|mjs|js|txt|ya?ml|service)$|\/(?:Dockerfile|run)$/.test(file))
     .map((file) => [file, readFileSync(path.join(root, file), 'utf8')]),

@@ -75,7 +75,7 @@ export type PeerFrame =
     }
   /** A report of a group's leader to the meta group: an encoded meta command, for the leader of the meta group. */
   | { readonly type: 'metaReport'; readonly command: Uint8Array }
-  /** How many shards the sender leads. It is sent whenever that number changes. */
+  /** How many shards the sender leads, and how busy it is. */
   | { readonly type: 'load'; readonly leads: number; readonly time: NodeTime | null }
   /** The plan, from the leader of the meta group; `epoch` is the index in the meta log that changed it last. This and all below only for
    * peers that told `FEATURE_CLUSTER_PLAN`. */

@@ -120,3 +120,13 @@ test('every source file that a document names exists', () => {
     })
   expect(missing).toEqual([])
 })
+
+test('every npm script is named on a page', () => {
+  const { scripts } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as { scripts: object }
+  const pages = [...texts].filter(([file]) => file.endsWith('.md') && file !== 'CHANGELOG.md')
+  const isNamed = (name: string): boolean =>
+    pages.some(([, text]) => new RegExp(`(?:npm (?:run )?${name}(?![\\w-])|\`${name}\`)`).test(text))
+  expect(['no-such-script', ...Object.keys(scripts)].filter((name) => !isNamed(name))).toEqual([
+    'no-such-script',
+  ])
+})

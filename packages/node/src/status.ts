@@ -78,7 +78,7 @@ export interface ClientReport {
   /** Name of the token; null without one. */
   readonly token: string | null
   readonly connectedMsAgo: number
-  /** Requests that wait for their answer. One request may carry many operations. */
+  /** Requests (for Redis, commands) that wait for their answer. One request may carry many operations. */
   readonly underWay: number
   /** Requests that were answered or refused. */
   readonly done: number

@@ -1,5 +1,5 @@
 // The first byte of every frame. Clients and peers have different ranges, so that a client on a peer port is refused at once.
-// The comments give the rest of each frame. `npm run fix` copies them to the page that explains their notation: packages/protocol/README.md.
+// The comments give the rest of each frame, in the notation of packages/protocol/README.md. `npm run fix` copies them to that page.
 
 export const clientFrameTypes = {
   /** MessagePack `[protocolMin >= 1, protocolMax, clusterId or nil, features]` */

@@ -4,10 +4,11 @@ import type { Cache } from '@quorate/client'
 import session from 'express-session'
 import { Sessions } from './sessions.ts'
 
+/** Options of {@link QuorateSessionStore}. */
 export interface QuorateSessionStoreOptions {
   /** Prefix of all keys in the cluster. Default `session:`. Stores with the same prefix share their sessions. */
   readonly prefix?: string
-  /** How long a session lives whose cookie has no age, ms from its last use. Default one day. */
+  /** Lifetime of a session whose cookie has no `maxAge`, in ms from its last use. Default: one day. */
   readonly ttl?: number
 }
 
@@ -19,18 +20,24 @@ const DAY_MS = 86_400_000
 const ignore = (): void => undefined
 
 /**
- * Keeps the sessions of express-session. A session lives by the cluster's clock, for the time that its cookie had left when it was last
- * saved or touched; a web server's clock only decides how long that is. Nothing brings back a session that has ended. The store neither
- * opens nor closes the cache. Express gets its errors, as `QuorateError`s.
+ * A store for express-session. Each save or touch sets the session's time to live to the time left on its cookie, and the cluster's clock
+ * then expires it. A session that has ended never comes back. The store neither opens nor closes the cache, and passes failures to Express
+ * as `QuorateError`s.
  */
 export class QuorateSessionStore extends session.Store {
   readonly #sessions: Sessions
 
+  /**
+   * Creates a store on a connected client.
+   * @param cache The client from `connect`.
+   * @param options The prefix of the store's keys, and the default lifetime.
+   */
   constructor(cache: Cache, { prefix = 'session:', ttl = DAY_MS }: QuorateSessionStoreOptions = {}) {
     super()
     this.#sessions = new Sessions(cache, prefix, ttl)
   }
 
+  /** Reads a session. The callback gets null if the session does not exist. */
   override get(id: string, callback: Callback<session.SessionData | null>): void {
     callbackify(() => this.#sessions.read(id))(callback)
   }
@@ -40,20 +47,22 @@ export class QuorateSessionStore extends session.Store {
     callbackify(() => this.#sessions.write(id, data))(callback)
   }
 
+  /** Ends a session. A request that read it earlier cannot save it again. */
   override destroy(id: string, callback: Callback = ignore): void {
     callbackify(() => this.#sessions.end(id))(callback)
   }
 
-  /** Prolongs the session. Only its time and its cookie change: what another request wrote meanwhile stays. */
+  /** Extends the session. Only its time to live and its cookie change, so data that another request wrote meanwhile stays. */
   override touch(id: string, data: session.SessionData, callback: Callback = ignore): void {
     callbackify(() => this.#sessions.touch(id, data))(callback)
   }
 
-  /** Returns all sessions by id. Those that begin or end meanwhile may be missing, here and in `length` and `clear`. */
+  /** Returns all sessions by id. Sessions that begin or end during the call may be missing, also in `length` and `clear`. */
   override all(callback: Callback<Record<string, session.SessionData>>): void {
     callbackify(() => this.#sessions.all())(callback)
   }
 
+  /** Counts the sessions. */
   override length(callback: Callback<number>): void {
     callbackify(() => this.#sessions.count())(callback)
   }
@@ -63,7 +72,7 @@ export class QuorateSessionStore extends session.Store {
     callbackify(() => this.#sessions.clear())(callback)
   }
 
-  /** Notes that express turned the data that was read into an object of its own, which it will save. */
+  /** Called by express-session. It links the new session object to the data that was read, for the later `set`. */
   override createSession(
     request: Request,
     data: session.SessionData,

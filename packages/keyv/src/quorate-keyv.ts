@@ -8,6 +8,7 @@ import { Namespaces } from './namespaces.ts'
 import type { Place } from './place.ts'
 import { Places } from './places.ts'
 
+/** Options of {@link QuorateKeyv}. */
 export interface QuorateKeyvOptions {
   /** Prefix of all keys in the cluster. Default `keyv`. Prefix, namespace and key have at most 1,000 bytes together. */
   readonly prefix?: string
@@ -20,9 +21,9 @@ export interface KeyvEntryToSet {
 }
 
 /**
- * The store for a Keyv 5 or 6. Reads see every write that was acknowledged before them. Failures reject with a `QuorateError`; a failed
- * read is also an `error` event if Keyv makes none of it. The adapter neither opens nor closes the cache. Make one for each Keyv: they
- * are cheap.
+ * A store for Keyv 5 or 6. Reads see every write that was acknowledged before them. Failures reject with a `QuorateError`; where Keyv would
+ * hide a failed read, the store also emits `error`. The store neither opens nor closes the cache. Create one store per Keyv instance;
+ * stores are cheap.
  */
 export class QuorateKeyv extends EventEmitter {
   /** Keyv 5 iterates only over stores whose dialect it knows, so the adapter names one of these. */
@@ -31,6 +32,11 @@ export class QuorateKeyv extends EventEmitter {
   readonly #generations: Generations
   readonly #namespaces = new Namespaces()
 
+  /**
+   * Creates a store on a connected client.
+   * @param cache The client from `connect`.
+   * @param options The prefix of the store's keys.
+   */
   constructor(cache: Cache, { prefix = 'keyv' }: QuorateKeyvOptions = {}) {
     super()
     // Each Keyv adds a listener, and any number of them may share the adapter.
@@ -39,6 +45,7 @@ export class QuorateKeyv extends EventEmitter {
     this.#generations = new Generations(cache.keyspace<number>(`${prefix}/generation`))
   }
 
+  /** The namespace, which Keyv sets. */
   get namespace(): string | undefined {
     return this.#namespaces.newest || undefined
   }
@@ -57,10 +64,12 @@ export class QuorateKeyv extends EventEmitter {
     return undefined
   }
 
+  /** Resolves with the value, or undefined on a miss. */
   async get<Value>(key: string): Promise<Value | undefined> {
     return this.#told(() => this.#read<Value>(key, this.#currentOf(key)))
   }
 
+  /** Resolves with the value of each key, or undefined for a miss. */
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
     const [first] = keys
     if (first === undefined) return []
@@ -70,14 +79,17 @@ export class QuorateKeyv extends EventEmitter {
     })
   }
 
-  /** Writes the value. `ttl` is in ms, rounded up. Without one, or with 0 or more than ten years, it stays. Below 0 the key is deleted. */
+  /**
+   * Writes the value. `ttl` is in ms, rounded up. If it is missing, 0 or above ten years, the entry never expires. A negative `ttl` deletes
+   * the key.
+   */
   async set(key: string, value: unknown, ttl?: number): Promise<void> {
     await this.setMany([{ key, value, ...(ttl === undefined ? {} : { ttl }) }])
   }
 
   /** Resolves with true for each entry, or rejects with the first failure when all have ended. */
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<boolean[]>
-  /** The types of Keyv 5 want no result, its guide wants one for each entry. */
+  /** The same method, with the result type that Keyv 5 declares. */
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<void>
   async setMany(entries: readonly KeyvEntryToSet[]): Promise<unknown> {
     const [first] = entries
@@ -97,6 +109,7 @@ export class QuorateKeyv extends EventEmitter {
 
   /** Deletes the entries. Resolves for Keyv 5 with true if there was any, and for Keyv 6 with one answer for each key. */
   async deleteMany(keys: string[]): Promise<boolean>
+  /** The same method, with the result type that Keyv 6 declares. */
   async deleteMany(keys: string[]): Promise<boolean[]>
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
     const deleted = new Map([...new Set(keys)].map((key) => [key, this.delete(key)]))
@@ -104,10 +117,12 @@ export class QuorateKeyv extends EventEmitter {
     return this.#namespaces.areOurs ? answers : answers.includes(true)
   }
 
+  /** Resolves with true if the key exists. */
   async has(key: string): Promise<boolean> {
     return (await this.get(key)) !== undefined
   }
 
+  /** Resolves with whether each key exists. */
   async hasMany(keys: string[]): Promise<boolean[]> {
     return (await this.getMany(keys)).map((data) => data !== undefined)
   }

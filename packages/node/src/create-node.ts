@@ -43,7 +43,7 @@ import { Turn } from './turn.ts'
 /** How often a node that leaves looks whether the copies have come that it waits for. */
 const COPIES_LOOK_MS = 100
 
-/** Makes a node; nothing is opened before `start`. Throws a RangeError if settings contradict each other. */
+/** Creates a node, which opens nothing before `start`. Throws a RangeError if the options contradict each other. */
 export function createNode(options: NodeOptions): QuorateNode {
   return new Node(options)
 }

@@ -6,30 +6,33 @@ import type { NodeEvent } from './event.ts'
 import type { NodeSettings } from './settings.ts'
 import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
 
+/** Options of {@link createNode}. */
 export interface NodeOptions {
-  /** The operator's name of this node, unique in the cluster: `n1`. */
+  /** The node's name, unique in the cluster, for example `n1`. */
   readonly name: string
+  /** The directory for the node's data. Each node needs its own. */
   readonly dataDirectory: string
-  /** `host:port` for clients; port 0 picks one (then `node.endpoint` tells). Default: some port of 127.0.0.1, as for peers. */
+  /** `host:port` for clients. Port 0 picks a free port, which `node.endpoint` then shows. Default: a free port of 127.0.0.1. */
   readonly listen?: string
+  /** `host:port` for other nodes. Default: a free port of 127.0.0.1. */
   readonly peerListen?: string
   /**
-   * `host:port` that clients are told, if they cannot reach this node where it listens: it is behind a mapped port, or has a name. Required
-   * if the node listens on every address of the machine (`0.0.0.0`, `[::]`). Default: `listen`, with the real port.
+   * The `host:port` that clients dial, if it differs from `listen`, for example behind a mapped port. Required if the node listens on
+   * `0.0.0.0` or `[::]`. Default: `listen`, with the real port.
    */
   readonly advertise?: string
-  /** The same for other nodes. Default: `peerListen`, with the real port. */
+  /** The `host:port` that other nodes dial. Default: `peerListen`, with the real port. */
   readonly peerAdvertise?: string
   /**
-   * Name and peer address of every first node. While the directories are blank, the first one named forms the cluster. Later the addresses
-   * serve to find members that have moved. Default: this node alone, unless `join` is given.
+   * Names and peer addresses of the cluster's initial nodes. While the directories are empty, the first node of the list forms the cluster.
+   * Later, the addresses help to find members that have moved. Default: this node alone, unless `join` is given.
    */
   readonly bootstrap?: readonly NamedAddress[]
-  /** Peer addresses of members. A blank node asks them to add it; any other node looks there for members that have moved. */
+  /** Peer addresses of members. A new node asks them to add it; a member uses them to find others that have moved. */
   readonly join?: readonly string[]
   /**
-   * Where this node stands: `{ zone: 'a', host: 'h7' }`. Said at each start, so that they outrank labels that operators gave it before; others
-   * stay. Default: none.
+   * The node's location, for example `{ zone: 'a', host: 'h7' }`. At each start, these labels replace labels of the same name that an
+   * operator has set. Default: none.
    */
   readonly labels?: Labels
   /** Number of shards when this node forms a cluster. Default 8, or as many as `maxBytes` has room for if that is less. */
@@ -41,30 +44,28 @@ export interface NodeOptions {
    */
   readonly maxBytes?: number
   /**
-   * Bytes of memory for entries, which the shards of this node share. More makes reads of large data faster; all else stays on disk. Default:
-   * 64 MiB for each shard, or less in a small container. A RangeError if the container is too small for it.
+   * Bytes of memory for caching entries, shared by the node's shards. Other entries are read from disk. Default: 64 MiB per shard, or less
+   * in a small container. Throws a RangeError if the container is too small for the value.
    */
   readonly memory?: number
   /**
-   * How long a node may be silent before others take its place, ms; new nodes get their share of the shards, too. The same on all nodes.
-   * Default: 0, never, so that replicas stay where `changeMembership` puts them.
+   * How long a node may be silent before others replace it, in ms. Above 0, new nodes also get their share of the shards. Use the same
+   * value on all nodes. Default 0: replicas move only when you order it.
    */
   readonly replaceAfter?: number
   /**
-   * Origins of web pages that may connect, as `https://host:port`. Default: none, as a browser lets any page try. Together with a
-   * `runtime`, which brings a network with its own rules, this is a RangeError.
+   * Origins of web pages that may connect, as `https://host:port`. Default: none. Throws a RangeError together with `runtime`, which brings
+   * its own network.
    */
   readonly allowOrigins?: readonly string[]
-  /** Encrypts all connections, and has nodes prove themselves to each other. Default: neither. */
+  /** Encrypts all connections, and authenticates nodes to each other. Default: no TLS. */
   readonly tls?: NodeTls
-  /** Lets nobody in without a token of `quorate token create`. Default: whoever reaches this node may read and write everything. */
+  /** Requires clients to show a token from `quorate token create`. Default: anyone who reaches the node may read and write. */
   readonly tokens?: {
-    /** A secret that lets its owner administer the cluster through this node: for the first token, and where all were lost. */
+    /** A secret that may administer the cluster through this node. Use it to create the first token, or after losing all tokens. */
     readonly admin?: string
   }
-  /**
-   * Lets clients on other machines change the cluster, too. Default: only those that connect over loopback, as nobody is asked who he is.
-   */
+  /** Without tokens, lets clients on other machines change the cluster. Default: only clients on the node's own machine may. */
   readonly allowAdmin?: boolean
   /** Clock, timers, random numbers, disk and network. Default: the real ones, over WebSocket. */
   readonly runtime?: Runtime
@@ -74,83 +75,88 @@ export interface NodeOptions {
   readonly peerNetwork?: Network
   /** Opens the store of the shards' state. Default: LevelDB in the data directory. */
   readonly openStateStore?: OpenStateStore
+  /** Internal sizes and intervals, mainly for tests. Default: {@link defaultSettings}. */
   readonly settings?: Partial<NodeSettings>
-  /** Called for each event that an operator may want to know: a stable code, then facts. */
+  /** Called for each event of the node's log. */
   readonly log?: (event: NodeEvent) => void
   /**
-   * Called with every entry that a replica here removes because it expired or was evicted. A checker needs that to tell such an entry from
-   * a lost write. Every replica of the shard reports the same.
+   * Called with the entries that a replica on this node removes because they expired or were evicted. Every replica of a shard reports the
+   * same entries. A history checker needs this to tell such an entry from a lost write.
    */
   readonly removed?: (group: number, removals: readonly Removal[]) => void
 }
 
-/** Each is the path of a file, which is read again when it was replaced, or PEM text. */
+/** The certificates of a node. Each is PEM text, or the path of a file that is read again when it is replaced. */
 export interface NodeTls {
-  /** The certificate of this node, for the hosts in its addresses; `URI:quorate:node:n1` among its names lets it speak for the node n1. */
+  /** The node's certificate. It must name the hosts of the node's addresses, and the node itself, as in `URI:quorate:node:n1`. */
   readonly cert: PemSource
+  /** The certificate's private key. */
   readonly key: PemSource
-  /** The authority of this cluster's nodes. Whoever has a certificate of it with such a URI is a node. Needed unless there are `peers`. */
+  /**
+   * The authority that signs the nodes' certificates. Any certificate from it with such a URI counts as a node. Required without `peers`.
+   */
   readonly ca?: PemSource
-  /** Another certificate, key and authority between nodes, where clients shall see one that the whole world believes. */
+  /** A separate certificate, key and authority between nodes. Use it if clients should see a publicly trusted certificate. */
   readonly peers?: Required<TlsOptions>
-  /** Also speaks with nodes and clients that do not use TLS yet: for the time in which a cluster changes over. Default false. */
+  /** Also accepts nodes and clients without TLS, while a running cluster switches to TLS. Default false. */
   readonly optional?: boolean
 }
 
+/** One node of the `bootstrap` list. */
 export interface NamedAddress {
+  /** The node's name. */
   readonly name: string
+  /** The node's `host:port` for other nodes. */
   readonly address: string
 }
 
 /**
- * One server of a cluster. It halts if its disk breaks a promise, or if it finds an invariant broken: sockets are closed, and `halted`
- * resolves.
+ * One server of a cluster. If its disk fails or it finds a broken invariant, the node halts: it closes its sockets, and `halted` resolves.
  */
 export interface QuorateNode {
-  /** Address for `connect` of `@quorate/client`, in this process or in others on this machine. Known once the node has started. */
+  /** The address to pass to `connect`, in any process on this machine. It is known once the node has started. */
   readonly endpoint: string
-  /** Address that clients are told. */
+  /** The address that clients dial. */
   readonly clientAddress: string
-  /** Address that other nodes are told. */
+  /** The address that other nodes dial. */
   readonly peerAddress: string
   /**
-   * Opens the storage, recovers, listens. Rejects with a typed error (`StorageRefusedError`, `NetworkError`, `QuorateError`) and leaves
-   * nothing open.
+   * Opens the storage, recovers and listens. On failure it leaves nothing open, and rejects with a `StorageRefusedError`, a `NetworkError`
+   * or a `QuorateError`.
    */
   start(): Promise<void>
   /**
-   * Prepares a stop: the node is not ready any more, hands over leaderships, and waits while copies are on their way that take the place of those
-   * here, for at most `patienceMs`. `stop` ends that.
+   * Prepares a stop. The node reports that it is not ready, hands over its leaderships, and waits up to `patienceMs` for copies that are on
+   * their way to replace its own. `stop` ends the wait.
    */
   leave(patienceMs: number): Promise<void>
-  /** Hands over leaderships if possible, syncs, closes. Idempotent. */
+  /** Hands over leaderships if possible, syncs the log and closes everything. You can call it more than once. */
   stop(): Promise<void>
-  /** Resolves with the reason if the node halts by itself. Never rejects, and stays pending for ever after an ordinary stop. */
+  /** Resolves with the reason if the node halts. It never rejects, and stays pending after an ordinary stop. */
   readonly halted: Promise<Error>
+  /** Returns the document that `quorate status -o json` prints for this node. */
   status(): NodeStatus
-  /**
-   * Returns who owns the slot by the log of the group's replica here, as far as that has applied it; null without a replica. For checkers.
-   */
+  /** Returns the slot's state in this node's replica of the group; null without a replica. For history checkers. */
   slotOwner(group: number, slot: number): SlotOwner | null
   /** Returns the open moves of slots, as this node has heard of them. For checkers. */
   slotMoves(): readonly SlotMove[]
   /**
-   * Returns true if this node lets somebody in who has that token, or has none; with a `right` only if he has it for all keys. Whoever needs
-   * no token may look at everything, and so has each right here.
+   * Returns true if the node accepts a client with this token, or without one. With `right`, the token must have that right for all keys. A
+   * node that requires no tokens returns true for every right.
    */
   admits(token: string | undefined, right?: Right): boolean
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
-  /** Returns the clients that are connected now. Those of other doors are not among them. */
+  /** Returns the clients that are connected to the client port. Redis clients are not included. */
   clients(): readonly ClientReport[]
   /**
-   * Counts for so long which keys clients use most, and looks for the largest ones. Whoever asks meanwhile gets the same report. Rejects if this
-   * node does not run.
+   * Counts the most used keys for `durationMs`, and samples the largest ones. Concurrent calls share one report. Rejects if the node is not
+   * running.
    */
   hotKeys(durationMs: number): Promise<HotReport>
-  /** Returns the numbers of this moment; null before there are any. Costs nothing between two calls. */
+  /** Returns the current metrics; null before there are any. They cost nothing between calls. */
   measures(): NodeMeasures | null
-  /** Checks what this node needs to do its part; it is ready if all checks are `ok`. Can be called at any time, also before the start. */
+  /** Returns the checks of `/readyz`. The node is ready if all are `ok`. You can call it at any time, even before `start`. */
   readiness(): readonly ReadinessCheck[]
   /**
    * Begins to hand a group's leadership to the voter that has most of its log. Returns false if this node does not lead the group, or if
@@ -171,8 +177,8 @@ export interface QuorateNode {
   /** Asks for a node without shards to leave the cluster for good. Resolves and rejects like `changeMembership`. */
   removeNode(node: string): Promise<number>
   /**
-   * Carries out what an operator asks of the cluster, as `cache.admin` does over a connection: any node passes it on to the one that decides.
-   * Resolves with a refusal if it was not done. Rejects if this node does not run.
+   * Performs an administrative operation, as `cache.admin` does over a connection. Any node accepts it. A refusal resolves with `ok:
+   * false`. Rejects if the node is not running.
    */
   operate(operation: Operation): Promise<OperationAnswer>
   /**

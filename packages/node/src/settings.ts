@@ -11,9 +11,11 @@ export interface NodeSettings {
   readonly segmentBytes: number
   /** Bytes of the log that are kept for followers that lag. Only what exceeds them is deleted. */
   readonly retainBytes: number
-  /** A checkpoint is due after so many bytes of log, or `checkpointMsMax` after the last, but never sooner than `checkpointMsMin`. */
+  /** A checkpoint is due after this many bytes of log. */
   readonly checkpointLogBytes: number
+  /** The shortest time between two checkpoints. */
   readonly checkpointMsMin: number
+  /** A checkpoint is also due this long after the last one. */
   readonly checkpointMsMax: number
   /** Bytes of rows that a snapshot's sender reads for one chunk. */
   readonly snapshotChunkBytes: number
@@ -31,6 +33,7 @@ export interface NodeSettings {
   readonly retireMs: number
 }
 
+/** The values that a node uses unless `settings` overrides them. */
 export const defaultSettings: NodeSettings = {
   segmentBytes: 64 * MIB,
   retainBytes: 128 * MIB,

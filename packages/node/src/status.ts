@@ -4,6 +4,7 @@ import type { Durations } from '@quorate/storage'
 
 /** The document of `quorate status -o json`, one per node. Fields are only added, so a node of an older version omits newer ones. */
 export interface NodeStatus {
+  /** The node's name. */
   readonly id: string
   /** The release and its commit, for example `0.2.0-dev+02fa112`. */
   readonly version?: string
@@ -13,6 +14,7 @@ export interface NodeStatus {
   readonly boot: number
   /** Null while the node is `blank`. */
   readonly clusterId: string | null
+  /** Process id. */
   readonly pid: number
   /** The address that clients dial. */
   readonly clientAddress: string
@@ -32,11 +34,13 @@ export interface NodeStatus {
     /** Mean duration of a write with its sync in the last minute; null without writes. */
     readonly meanWriteMs?: number | null
   }
+  /** In bytes. */
   readonly memory?: MemoryStatus
   /** Time that the event loop has worked. If it grows by nearly 1,000 per second, the node is at its limit. */
   readonly busyMs?: number
   /** How far the clock is ahead of a majority of the nodes; negative if behind, null without a majority. */
   readonly clockAheadMs?: number | null
+  /** Only with TLS. */
   readonly certificates?: readonly CertificateReport[]
   /** Counted since the process started, except `connections`. */
   readonly clients?: {
@@ -74,9 +78,11 @@ export interface NodeStatus {
 
 /** One client that is connected. */
 export interface ClientReport {
+  /** Where the client connects from. */
   readonly address: string
   /** Name of the token; null without one. */
   readonly token: string | null
+  /** Age of the connection. */
   readonly connectedMsAgo: number
   /** Requests (for Redis, commands) that wait for their answer. One request may carry many operations. */
   readonly underWay: number
@@ -96,6 +102,7 @@ export interface HotReport {
   readonly busiestKeys: readonly { readonly key: Uint8Array; readonly operations: number }[]
   /** Up to 20, counted in the same way. */
   readonly busiestPrefixes: readonly { readonly prefix: Uint8Array; readonly operations: number }[]
+  /** Entries in those shards. */
   readonly entries: number
   /** How many of the `entries` were sampled for the largest ones: up to a few thousand per second. */
   readonly entriesSeen: number
@@ -126,9 +133,13 @@ export interface CertificateReport {
   readonly objections: readonly string[]
 }
 
+/** An open move of slots between two shards. */
 export interface SlotMoveStatus {
+  /** Id of the move. */
   readonly move: number
+  /** The source shard. */
   readonly from: number
+  /** The target shard. */
   readonly to: number
   /** Slots still to move; 0 while the source shard deletes the moved entries. */
   readonly left: number
@@ -147,31 +158,45 @@ export interface ChangeStatus {
   readonly step: string | null
 }
 
+/** One replica in a {@link NodeStatus}. */
 export interface ShardStatus {
   /** Number of the shard; 0 is the meta group. */
   readonly group: number
+  /** Id of the replica, never reused. */
   readonly incarnation: number
+  /** `live`; `stopped` by an error; `condemned`: damaged; `removed`. */
   readonly state: 'live' | 'stopped' | 'condemned' | 'removed'
   /** Why the replica is not `live`. */
   readonly reason: string | null
+  /** For example `leader` or `follower`. */
   readonly role: string
+  /** The current Raft term. */
   readonly term: number
   /** The highest term that is on disk. */
   readonly durableTerm: number
   /** While members change, the voters of both configurations. */
   readonly voters: readonly string[]
+  /** Members without a vote. */
   readonly learners: readonly string[]
+  /** Null if unknown. */
   readonly leader: string | null
+  /** Start of the log. */
   readonly firstIndex: number
+  /** End of the log. */
   readonly lastIndex: number
+  /** End of the log on disk. */
   readonly durableIndex: number
+  /** End of the committed log. */
   readonly commitIndex: number
+  /** End of the applied log. */
   readonly appliedIndex: number
   /** Applied index of the newest checkpoint on disk. */
   readonly checkpointIndex: number
   /** `commitIndex` minus `appliedIndex`. */
   readonly lag: number
+  /** Number of slots. */
   readonly slots: number
+  /** Number of entries. */
   readonly keys: number
   /** Size of the entries: key, value and 64 bytes each. */
   readonly bytes: number
@@ -181,21 +206,29 @@ export interface ShardStatus {
   readonly bytesMax: number
   /** Keys that reads found here. Like `misses`, `evictions` and `expiries`, it counts since the state was loaded or came as a snapshot. */
   readonly hits: number
+  /** Keys that reads did not find. */
   readonly misses: number
+  /** Evicted entries. */
   readonly evictions: number
+  /** Expired entries. */
   readonly expiries: number
   /** Version of the newest change. Each change raises it, so two reports show how much was written. */
   readonly lastVersion: number
+  /** Snapshots received. */
   readonly snapshotsInstalled: number
   /** Hash of the state at `appliedIndex`. */
   readonly stateHash: string
+  /** True for a leader that can answer reads. */
   readonly servesReads: boolean
 }
 
-/** The numbers of a node at one moment, for a program that shows them. */
+/** The metrics of a node at one moment, for a program that exports them. */
 export interface NodeMeasures {
+  /** Version of the shard map on this node. */
   readonly mapEpoch: number
+  /** True while the disk is so full that writes are refused. */
   readonly lowOnSpace: boolean
+  /** The write-ahead log, counted since the process started. */
   readonly log: {
     readonly batches: number
     readonly syncs: number
@@ -206,6 +239,7 @@ export interface NodeMeasures {
     /** Durations of writes with their syncs, in the classes of `durationBoundsMs` of `@quorate/storage`. */
     readonly durations: Durations
   }
+  /** Open connections, and requests since the process started. */
   readonly clients: {
     readonly connections: number
     readonly requests: readonly RequestCount[]
@@ -215,7 +249,9 @@ export interface NodeMeasures {
   }
   /** Bytes of changes in all shards that are in no checkpoint yet. */
   readonly overlayBytes: number
+  /** Memory of the process and of its cached entries, in bytes. */
   readonly memory: MemoryStatus
+  /** The node's certificates, with the days until they expire. */
   readonly certificates: readonly CertificateReport[]
   /** As in `NodeStatus`. */
   readonly clockAheadMs: number | null
@@ -225,34 +261,51 @@ export interface NodeMeasures {
   readonly movesPaused: boolean
   /** All other nodes of the map; null = not heard since this process started. */
   readonly peers: readonly { readonly name: string; readonly heardMsAgo: number | null }[]
+  /** One item for each replica on this node. */
   readonly shards: readonly ShardMeasures[]
 }
 
+/** The metrics of one replica. */
 export interface ShardMeasures {
   /** 0 is the meta group. */
   readonly group: number
+  /** As in {@link ShardStatus.state}. */
   readonly state: ShardStatus['state']
+  /** For example `leader` or `follower`. */
   readonly role: string
   /** True if the group has a leader, as far as this replica knows. */
   readonly leaderKnown: boolean
+  /** True for a leader that can answer reads. */
   readonly servesReads: boolean
+  /** The current Raft term. */
   readonly term: number
+  /** End of the log. */
   readonly lastIndex: number
+  /** End of the committed log. */
   readonly commitIndex: number
+  /** End of the applied log. */
   readonly appliedIndex: number
+  /** Applied index of the newest checkpoint on disk. */
   readonly checkpointIndex: number
+  /** Number of slots. */
   readonly slots: number
+  /** Number of entries. */
   readonly keys: number
   /** Bytes of the entries: keys, values and overhead. */
   readonly bytes: number
-  /** Counts of reads here and of removed entries, since the replica's state was loaded. */
+  /** Keys that reads found here. Like the next three, it counts since the replica's state was loaded. */
   readonly hits: number
+  /** Keys that reads did not find. */
   readonly misses: number
+  /** Evicted entries. */
   readonly evictions: number
+  /** Expired entries. */
   readonly expiries: number
+  /** Open client sessions. */
   readonly sessions: number
   /** Bytes of commands that wait to be proposed. */
   readonly queuedBytes: number
+  /** Snapshots received. */
   readonly snapshotsInstalled: number
 }
 

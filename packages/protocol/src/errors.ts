@@ -1,4 +1,4 @@
-/** How much is known of a failed operation. After `not-done` the effect never comes (docs/internals/sessions.md). */
+/** The outcome of a failed operation. After `not-done` the operation never takes effect. After `unknown` it may have happened. */
 export type Outcome = 'not-done' | 'unknown'
 
 /** Every code that a user can meet. Codes are stable. `npm run fix` copies their comments to docs/guide/errors.md. */
@@ -213,14 +213,18 @@ export const errorCodes = [
   'NOT_ALLOWED',
 ] as const
 
+/** The stable code of a `QuorateError`. docs/guide/errors.md explains each code. */
 export type ErrorCode = (typeof errorCodes)[number]
 
-/** A failure of operation. Programming mistakes are assertions instead, and have no code. */
+/** The error of a failed operation. Branch on `code` and `outcome`, not on the message. */
 export class QuorateError extends Error {
+  /** Always `QuorateError`. */
   override readonly name = 'QuorateError'
+  /** Why the operation failed. */
   readonly code: ErrorCode
+  /** Whether the operation may have taken effect. */
   readonly outcome: Outcome
-  /** What a person can do about it. */
+  /** Advice for a person, if there is any. */
   readonly hint: string | undefined
   constructor(
     code: ErrorCode,

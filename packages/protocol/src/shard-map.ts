@@ -41,9 +41,11 @@ export interface MapGroup {
 
 /** The shard map. It only routes; each shard's own log decides on ownership (docs/internals/shards.md). */
 export interface ShardMap {
+  /** The cluster's random identity: 32 hex digits. */
   readonly clusterId: ClusterId
   /** Index in the meta log of the last change; 0 before the cluster is formed. */
   readonly epoch: number
+  /** Every member, with its name and addresses. */
   readonly nodes: readonly MapNode[]
   /** All incarnations below this one are minted. A minted incarnation that is in no group was removed, for ever. */
   readonly nextIncarnation: number

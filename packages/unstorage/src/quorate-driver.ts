@@ -3,10 +3,11 @@ import { types } from 'node:util'
 import { type Cache, type Entry, isWriteRefused, type Keyspace, QuorateError } from '@quorate/client'
 import type { Driver, StorageMeta, StorageValue, TransactionOptions } from 'unstorage'
 
+/** Options of {@link quorateDriver}. */
 export interface QuorateDriverOptions {
   /** Prefix of all keys in the cluster. Default `unstorage`. */
   readonly base?: string
-  /** Time to live of items that are set without a `ttl` of their own, seconds. Default: they stay. */
+  /** Time to live, in seconds, of items that are set without their own `ttl`. Default: items do not expire. */
   readonly ttl?: number
 }
 
@@ -15,8 +16,10 @@ const CLEARED_TOGETHER = 1_000
 const TEN_YEARS_MS = 3_650 * 86_400_000
 
 /**
- * Returns the driver. Reads see every write that was acknowledged before them, and failures reject with a `QuorateError`. The driver
- * neither opens nor closes the cache, and `dispose` ends nothing. As with other drivers, the option `ttl` of an operation is in seconds.
+ * Returns a driver for unstorage. Reads see every write that was acknowledged before them, and failures reject with a `QuorateError`. The
+ * driver neither opens nor closes the cache, not even in `dispose`. As with other drivers, an operation's `ttl` is in seconds.
+ * @param cache The client from `connect`.
+ * @param options The prefix of the driver's keys, and the default time to live.
  */
 export function quorateDriver(
   cache: Cache,

@@ -2,51 +2,55 @@
 import type { ClusterView, Copies, PlanChange, Right } from '@quorate/protocol'
 import type { OperationOptions } from './options.ts'
 
+/** Options of the methods of {@link Admin}. */
 export type AdminOptions = Pick<OperationOptions, 'timeout' | 'signal'>
 
+/** Options of {@link Admin.apply}. */
 export interface ApplyOptions extends AdminOptions {
-  /** `basis` of the view in which the change was planned. Rejects with `STALE` if anything that the plan was made of has changed since. */
+  /** The `basis` of the view that you planned the change with. If the cluster has changed since, the call rejects with `STALE`. */
   readonly basis?: string | undefined
 }
 
 /** What a token allows. */
 export interface Grant {
-  /** `read`: to see entries; `write`: to change them; `admin`: to change the cluster, tokens included. None contains another. */
+  /** `read` allows reading entries, `write` changing them, and `admin` changing the cluster and its tokens. No right includes another. */
   readonly rights: readonly Right[]
-  /** Only for keys that begin with one of these. Default: all keys. */
+  /** Limits `read` and `write` to keys that begin with one of these prefixes. Default: all keys. */
   readonly prefixes?: readonly string[]
 }
 
+/** Options of {@link Admin.settled}. */
 export interface SettledOptions {
+  /** Ends the wait with `ABORTED`. The moves continue. */
   readonly signal?: AbortSignal
   /** How long to wait, ms. Default: as long as it takes. */
   readonly timeout?: number | undefined
-  /** Is called with each view, about twice a second. `underWay` and `next` say what is left. */
+  /** Receives the current view about twice a second. Its `underWay` and `next` list the remaining moves. */
   readonly onProgress?: ((view: ClusterView) => void) | undefined
 }
 
 /**
- * Changes where a cluster keeps its data. Any node takes a change and passes it on to the one that decides. The promise resolves once the
- * change is accepted; replicas move after that, and `settled` waits for them. Nodes go by their names.
+ * Changes where a cluster keeps its data. Nodes are identified by name. A promise resolves once the change is accepted; replicas move
+ * afterwards, and `settled` waits for them.
  *
- * Rejects with a `QuorateError` (docs/guide/errors.md): `UNKNOWN_NODE`, `UNKNOWN_SHARD`, `UNSAFE`, `STALE`, `MIXED_VERSIONS` and
- * `NOT_ALLOWED` are refusals, after which nothing has changed. A change whose answer was lost is never sent again: it ends as `unknown`,
- * and `view` shows whether it happened.
+ * Methods reject with a `QuorateError` (docs/guide/errors.md). After `UNKNOWN_NODE`, `UNKNOWN_SHARD`, `UNSAFE`, `STALE`, `MIXED_VERSIONS`
+ * and `NOT_ALLOWED`, nothing has changed. If an answer is lost, the client does not send the change again: the outcome is `unknown`, and
+ * `view` shows whether the change happened.
  */
 export interface Admin {
-  /** Resolves with how the cluster is: its nodes, its settings, what moves now and what will move next. */
+  /** Resolves with the cluster's nodes, its settings, and its running and planned moves. */
   view(options?: AdminOptions): Promise<ClusterView>
-  /** Resolves with how the cluster would be after `change`: `next` says what would move. Nothing is changed. */
+  /** Previews `change` without making it. `next` of the result lists the moves that the change would cause. */
   plan(change?: PlanChange, options?: AdminOptions): Promise<ClusterView>
-  /** Makes the change. With the `basis` of a view, only if the cluster is still as it was then. */
+  /** Makes the change. If you pass a `basis`, the change is made only if the cluster still matches that view. */
   apply(change: PlanChange, options?: ApplyOptions): Promise<ClusterView>
   /** Moves all replicas away from a node, and keeps it empty until `undrain`. */
   drain(node: string, options?: AdminOptions): Promise<ClusterView>
   /** Lets a drained node host replicas again. */
   undrain(node: string, options?: AdminOptions): Promise<ClusterView>
   /**
-   * Removes a node for good. It must host no shard: drain it first. With `lost` it may host some, and must be silent: its copies are given
-   * up.
+   * Removes a node permanently. Drain the node first, as it must host no shard. For a node that will never return, pass `lost`: the node
+   * must then be silent, and the cluster gives up its copies.
    */
   removeNode(node: string, options?: AdminOptions & { readonly lost?: boolean }): Promise<ClusterView>
   /** Sets labels of a node; null removes one. Copies of a shard are spread over the values of `zone` and `host`. */
@@ -55,33 +59,30 @@ export interface Admin {
     labels: Readonly<Record<string, string | null>>,
     options?: AdminOptions,
   ): Promise<ClusterView>
-  /** Sets how many copies of each shard there are. With three copies one node may be lost, with five two. */
+  /** Sets the number of copies of each shard. Three copies survive the loss of one node, and five the loss of two. */
   setCopies(copies: Copies, options?: AdminOptions): Promise<ClusterView>
-  /** Begins no more moves until `resume`. Those under way end. */
+  /** Starts no new moves until `resume`. Running moves finish. */
   pause(options?: AdminOptions): Promise<ClusterView>
   /** Lets moves begin again after `pause`. */
   resume(options?: AdminOptions): Promise<ClusterView>
-  /**
-   * Drops the moves that were ordered, and undoes those of them that are under way, if they still can be. What the cluster moves by itself
-   * goes on: `pause` stops that.
-   */
+  /** Drops the moves that you ordered, and undoes the running ones where still possible. Automatic moves continue; `pause` stops those. */
   cancel(options?: AdminOptions): Promise<ClusterView>
   /**
-   * Asks the leader of a shard to hand over to a node that has a copy; without `node`, to the one that holds most of its log. This takes a
-   * moment more, in which clients wait; `health` tells who leads.
+   * Asks a shard's leader to hand over to `node`, which must have a copy. The default is the node with the longest log. The handover
+   * finishes shortly after the promise resolves, and clients wait meanwhile; `health` shows the new leader.
    */
   transferLeader(shard: number, node?: string, options?: AdminOptions): Promise<void>
   /**
-   * Creates a token that lets a client in, and resolves with its secret, which is kept nowhere: `connect(url, { token })`. If the outcome is
+   * Creates a token and resolves with its secret, for `connect(url, { token })`. The cluster does not store the secret. If the outcome is
    * `unknown`, revoke the token and create another one.
    */
   createToken(name: string, grant: Grant, options?: AdminOptions): Promise<string>
-  /** Lets nobody in with that token any more. What is open with it ends within a second. */
+  /** Revokes a token. Connections that use it are closed within a second. */
   revokeToken(name: string, options?: AdminOptions): Promise<ClusterView>
   /**
-   * Resolves once nothing moves and nothing is about to. Look at `waits` then: something that should move may be unable to. While moves are
-   * paused it resolves as soon as none is under way, and `next` says what is left. Rejects with `TIMEOUT` or `ABORTED`, and if no node
-   * answers for a minute; the moves go on in any case.
+   * Resolves once no move is running or about to start. Check `waits` of the result, because a needed move may be blocked. While moves are
+   * paused, it resolves as soon as none is running, and `next` lists the remaining ones. Rejects with `TIMEOUT` or `ABORTED`, or if no node
+   * answers for a minute; the moves continue in any case.
    */
   settled(options?: SettledOptions): Promise<ClusterView>
 }

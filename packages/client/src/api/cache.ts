@@ -32,66 +32,66 @@ declare global {
 }
 
 /**
- * A client of one cluster. Every operation is linearizable, unless a read asks for less, and ends by its deadline. An operation that
- * fails rejects with a `QuorateError`, whose `outcome` says what is known: after `not-done` the operation never takes effect, after
- * `unknown` it may have (docs/guide/consistency.md, "Outcomes"). Reads have no effect and always end as `not-done`.
+ * A client of one cluster. Every operation ends by its deadline, and is linearizable unless you ask for a stale read. A failed operation
+ * rejects with a `QuorateError`. If its `outcome` is `not-done`, the operation never takes effect; if it is `unknown`, the operation may
+ * have happened (docs/guide/consistency.md, "Outcomes"). A failed read is always `not-done`.
  */
 export interface Cache extends AsyncDisposable {
-  /** Changes where the cluster keeps its data: drains and removes nodes, sets the number of copies, shows what moves. */
+  /** Administers the cluster: drains and removes nodes, sets the number of copies, and manages tokens. */
   readonly admin: Admin
   /** Resolves with the value, or undefined on a miss. */
   get<Value = unknown>(key: Key, options?: ReadOptions): Promise<Value | undefined>
   /** Resolves with the value, its version and when it expires, or undefined on a miss. */
   getEntry<Value = unknown>(key: Key, options?: ReadOptions): Promise<Entry<Value> | undefined>
   /**
-   * Writes the value and resolves with its version. The entry lives for `ttl`; without one it stays until it is deleted or evicted,
-   * even if it had a deadline before. Rejects with `VALUE_INVALID` for a value that would not come back equal, and with
-   * `VALUE_TOO_LARGE`.
+   * Writes the value and resolves with its version. The entry expires after `ttl`. Without a `ttl` it stays until it is deleted or evicted,
+   * even if the key had a time to live before. Rejects with `VALUE_INVALID` if the codec could not restore the value exactly, and with
+   * `VALUE_TOO_LARGE` above 1 MiB.
    */
   set(key: Key, value: unknown, options?: UnconditionalSetOptions): Promise<Written>
   /**
-   * Writes the value if the condition (`ifVersion`, `ifAbsent`, `ifPresent`) holds. If it does not, `applied` is false and the
-   * result tells what is there: this is an answer, not an error.
+   * Writes the value if the condition (`ifVersion`, `ifAbsent` or `ifPresent`) holds. Otherwise the promise still resolves: `applied` is
+   * false, and the result has the current entry.
    */
   set<Value = unknown>(key: Key, value: Value, options: SetOptions): Promise<ConditionalResult<Value>>
   /** Deletes the entry. Resolves with true if there was one. */
   del(key: Key, options?: UnconditionalOptions): Promise<boolean>
-  /** Deletes the entry if the condition holds. If it does not, `applied` is false and the result tells what is there. */
+  /** Deletes the entry if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   del<Value = unknown>(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
   /**
-   * Lets the entry expire `ttl` ms from now. Its value stays, its version is new. Resolves with true if there was an entry. Rejects
-   * with `ARGUMENT_INVALID` for a `ttl` that `set` would refuse.
+   * Makes the entry expire `ttl` ms from now. The entry keeps its value and gets a new version. Resolves with true if there was an entry.
+   * Rejects with `ARGUMENT_INVALID` for a `ttl` that `set` would refuse.
    */
   touch(key: Key, ttl: number, options?: UnconditionalOptions): Promise<boolean>
-  /** Sets a new time to live if the condition holds. If it does not, `applied` is false and the result tells what is there. */
+  /** Sets a new time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   touch<Value = unknown>(key: Key, ttl: number, options: DelOptions): Promise<ConditionalResult<Value>>
-  /** Takes away the entry's deadline: it never expires. Resolves with true if there was an entry, with or without a deadline. */
+  /** Removes the entry's time to live, so that it never expires. Resolves with true if there was an entry. */
   persist(key: Key, options?: UnconditionalOptions): Promise<boolean>
-  /** Takes away the deadline if the condition holds. If it does not, `applied` is false and the result tells what is there. */
+  /** Removes the time to live if the condition holds. Otherwise `applied` is false, and the result has the current entry. */
   persist<Value = unknown>(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
   /**
-   * Carries out several changes at once, if all their conditions hold: `[{ op: 'set', key, value }, { op: 'del', key, ifVersion }]`. If one
-   * does not, nothing changes, and `applied` is false. The keys must be in one slot, so give them the same hash tag, as in `{user7}name`. Rejects
-   * with `ARGUMENT_INVALID` if they are not, and with `MIXED_VERSIONS` while a node is too old for this.
+   * Applies several changes atomically, for example `[{ op: 'set', key, value }, { op: 'del', key: other, ifVersion }]`. If a condition
+   * fails, nothing changes and `applied` is false. The keys must share a slot, so give them the same hash tag, as in `{user7}name`. Rejects
+   * with `ARGUMENT_INVALID` if they do not, and with `MIXED_VERSIONS` while a node is too old for transactions.
    */
   transact(changes: Iterable<Change>, options?: OperationOptions): Promise<Transacted>
   /**
-   * Adds `by` (default 1) to an integer and resolves with the sum. A missing key counts as 0. `ttl` holds only for a count that this
-   * call begins; a count that is there keeps its deadline, so `ttl` is the length of a window. Rejects with `NOT_A_NUMBER` if the
-   * value is no integer, and with `OVERFLOW` if the sum is no safe integer; both are `not-done`.
+   * Adds `by` (default 1) to an integer and resolves with the sum. A missing key counts as 0. `ttl` applies only if this call creates the
+   * counter, so it can be the window of a rate limit. Rejects with `NOT_A_NUMBER` if the value is not an integer, and with `OVERFLOW` if
+   * the sum is not a safe integer; both are `not-done`.
    */
   incr(key: Key, by?: number, options?: IncrOptions): Promise<number>
   /**
-   * Reads up to 100,000 keys and resolves with those that are there. Each key is read by itself, not all at one moment. Rejects if
-   * any key could not be read.
+   * Reads up to 100,000 keys, and resolves with the keys that exist. Each key is read separately, so the result is not a snapshot. Rejects
+   * if any key could not be read.
    */
   getMany<Value = unknown, K extends Key = string>(
     keys: Iterable<K>,
     options?: ReadOptions,
   ): Promise<Map<K, Value>>
   /**
-   * Writes each entry by itself, and resolves with a result or an error for each key: a key that fails does not reject the whole.
-   * The writes leave as fast as their shards answer, under one `timeout`; those that still wait then end as `TIMEOUT`, `not-done`.
+   * Writes each entry separately, and resolves with a result or an error per key. A failed key does not reject the promise. One `timeout`
+   * covers all writes; those that were not sent by then fail with `TIMEOUT`, `not-done`.
    */
   setMany<K extends Key = string>(
     entries: Iterable<readonly [K, unknown]>,
@@ -100,36 +100,34 @@ export interface Cache extends AsyncDisposable {
   /** Returns the newest shard map that this client knows: which shard has each slot, and which nodes host each shard. */
   shardMap(): ShardMap
   /**
-   * Goes through the entries whose keys begin with `prefix`, by default all: `for await (const { key, value } of cache.scan('user:'))`.
-   * The entries come in pages, and each page is linearizable. An entry that does not change during the scan comes exactly once. One
-   * that is written, deleted or expires meanwhile comes once or not at all (docs/guide/consistency.md, "Scans"). Keys with the same
-   * hash tag come in the order of their bytes, others in no particular order. Keys come as text, or as bytes if `prefix` is bytes.
-   * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws what a read may reject with, and
-   * `KEY_INVALID` for a key that is no text.
+   * Iterates over the entries whose keys begin with `prefix`, by default all: `for await (const { key, value } of cache.scan('user:'))`.
+   * The client reads pages, and each page is linearizable. An entry that does not change during the scan appears exactly once; an entry
+   * that changes appears once or not at all (docs/guide/consistency.md, "Scans"). Keys with the same hash tag appear in byte order, others
+   * in no particular order.
+   * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws the errors of a read, and `KEY_INVALID` for a
+   * key that is not UTF-8.
    */
   scan<Value = unknown>(
     prefix?: string,
     options?: ScanOptions,
   ): AsyncGenerator<Scanned<Value>, void, undefined>
-  /** Goes through the entries whose keys begin with these bytes. Keys come as bytes. */
+  /** Iterates over the entries whose keys begin with these bytes. Keys are returned as bytes. */
   scan<Value = unknown>(
     prefix: Uint8Array,
     options?: ScanOptions,
   ): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
-  /**
-   * Deletes each key by itself, and resolves for each with whether there was an entry, or with an error: a key that fails does not
-   * reject the whole.
-   */
+  /** Deletes each key separately. Resolves, per key, with whether it existed or with an error. A failed key does not reject the promise. */
   delMany<K extends Key = string>(
     keys: Iterable<K>,
     options?: OperationOptions,
   ): Promise<Map<K, boolean | QuorateError>>
   /**
-   * Reads the value, lets `change` compute a new one (from undefined on a miss), and writes it if nobody else wrote meanwhile; otherwise
-   * begins again with what is there now. So `change` may run several times and should only compute. If it returns undefined, nothing is
-   * written. An entry that is there keeps its time to live and its `evict`, unless the options say otherwise. Changes that this client
-   * makes to one key follow each other. One `timeout` covers all of it, the waiting too. Rejects with what `change` throws, and with
-   * `CONFLICT`, `not-done`, if others came first every time. A write that ends as `unknown` is not tried again.
+   * Reads the value (undefined on a miss), calls `change`, and writes the result unless another client wrote meanwhile. In that case it
+   * starts over, so `change` may run several times and should have no side effects. If `change` returns undefined, nothing is written. An
+   * existing entry keeps its time to live and its `evict`, unless the options say otherwise.
+   *
+   * One client's updates of a key take turns, and one `timeout` covers the waiting too. Rejects with the error that `change` throws, or
+   * with `CONFLICT`, `not-done`, if other clients wrote first every time. A write that ends as `unknown` is not retried.
    */
   update<Value = unknown>(
     key: Key,
@@ -137,35 +135,36 @@ export interface Cache extends AsyncDisposable {
     options?: UpdateOptions,
   ): Promise<Updated<Value>>
   /**
-   * Resolves with the value. On a miss `loader` loads it, and it is kept. One loader at a time runs for a key in the whole cluster; all
-   * other callers wait for its value. One `timeout` covers all of it, the loader included. The load goes on while any caller of this client
-   * waits, whoever began it.
+   * Resolves with the value. On a miss, it calls `loader` and stores the result. One loader runs per key in the whole cluster, and all
+   * other callers wait for its value. One `timeout` covers everything, including the loader. The load continues while any caller of this
+   * client waits.
    *
-   * While a key is being loaded it is a miss for reads, and an entry for conditions, `del`, `touch` and `incr`. Deleting or writing
-   * the key takes the lease away: what was loaded before that is not kept.
+   * While a key is loading, reads see a miss, but conditions, `del`, `touch` and `incr` see an entry. If the key is deleted or written
+   * meanwhile, the loaded value is not stored.
    *
-   * Rejects with what `loader` throws, and if the key cannot be read. If the loader throws or finds nothing, calls of this client that were
-   * made before it began, and wait for it, end in the same way; later calls load anew. An `AbortError` is not shared: it concerns one
-   * caller alone. A value that was loaded but could not be kept is returned all the same; if that is for its size or its form, an `error`
-   * event says so.
+   * Rejects with the error that `loader` throws, or if the key cannot be read. If the loader throws or finds nothing, this client's calls
+   * that were already waiting when it started share that result, except an `AbortError`; later calls load again. A loaded value that cannot
+   * be stored is still returned. If its size or type is the reason, the client emits `error`.
    */
   getOrSet<Value = unknown>(key: Key, loader: Loader<Value>, options?: GetOrSetOptions): Promise<Value>
   /**
-   * Returns the keys that begin with `prefix` as a cache of values of one type.
+   * Returns a typed view of the keys that begin with `prefix`.
    * @throws QuorateError `KEY_INVALID` for a prefix that no key can begin with, `ARGUMENT_INVALID`.
    */
   keyspace<Value>(prefix: string, options?: KeyspaceOptions): Keyspace<Value>
-  /** Asks every node now, and resolves with whether every shard is served, and by whom. Never rejects for a node that is down. */
+  /** Asks every node, and resolves with the state of each node and shard. A node that is down does not reject the promise. */
   health(options?: OperationOptions): Promise<Health>
-  /** Returns the nodes and shards as this client knows them, without asking anybody. */
+  /** Returns the nodes and shards as this client knows them, without a request. */
   topology(): TopologyView
   /** Calls `listener` at each event of this type, until the returned function is called. Listening to `error` is optional. */
   on<Type extends keyof ClientEvents>(type: Type, listener: Listener<Type>): () => void
-  /** Asks every node of the shard map now, and resolves with what each says of itself. */
+  /** Asks every node of the shard map for its status document. */
   status(options?: OperationOptions): Promise<readonly NodeReport[]>
   /**
-   * Ends the operations under way, each with its outcome, and closes sessions and connections. With a `timeout` the operations may end by
-   * themselves first. May be called again, also to cut that short.
+   * Ends the running operations, each with its outcome, and closes sessions and connections. With a `timeout`, it first waits for the
+   * operations. You can call it again, for example to cut that wait short.
    */
   close(options?: CloseOptions): Promise<void>
+  /** Closes the client at the end of an `await using` block. */
+  [Symbol.asyncDispose](): PromiseLike<void>
 }

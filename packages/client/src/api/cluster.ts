@@ -1,13 +1,13 @@
 // The types with which a client reports on its cluster: events, health, status, topology.
 import type { ErrorCode, GroupId, QuorateError } from '@quorate/protocol'
 
-/** The events of a client, and what a listener is given for each. */
+/** The events of {@link Cache.on}, each with the object that its listeners receive. */
 export interface ClientEvents {
   /** A node accepted this client's connection. */
   ready: { readonly address: string }
   /** The client learned of a newer shard map. */
   topology: { readonly epoch: number }
-  /** A shard is led by another node than the client knew. */
+  /** The client learned that a shard has a new leader. */
   leader: { readonly shard: GroupId; readonly address: string }
   /** The connection to a node ended. The client connects again when it needs that node. */
   reconnecting: { readonly address: string; readonly code: ErrorCode; readonly message: string }
@@ -17,34 +17,40 @@ export interface ClientEvents {
   close: { readonly type: 'close' }
 }
 
+/** A function for {@link Cache.on}. */
 export type Listener<Type extends keyof ClientEvents> = (event: ClientEvents[Type]) => void
 
 /** The answer of one node to `status`, or the reason why there is none. */
 export interface NodeReport {
   /** The name that the operator gave the node, or its address if it has none. */
   readonly name: string
+  /** The `host:port` at which the client asked the node. */
   readonly clientAddress: string
   /** The node's status document, parsed: the one that `quorate status -o json` prints. Null if the node did not answer. */
   readonly status: Readonly<Record<string, unknown>> | null
-  /** Null if the node answered. */
+  /** Why the node did not answer; null if it did. */
   readonly error: QuorateError | null
-  /** What the node's version knows beside the first one, as bits (packages/protocol/README.md); absent if it did not answer. */
+  /** The node's feature bits (packages/protocol/README.md, "Feature bits"); absent if the node did not answer. */
   readonly features?: number
 }
 
+/** The state of one shard in {@link Health}. */
 export interface ShardHealth {
+  /** Number of the shard; 0 is the meta group. */
   readonly shard: GroupId
   /** Name of the node that leads the shard and serves its reads; null if no node that answered does. */
   readonly leader: string | null
   /** How many replicas the shard map gives the shard. */
   readonly replicas: number
-  /** How many of them are live, on nodes that answered. */
+  /** How many of these replicas are live on nodes that answered. */
   readonly live: number
 }
 
+/** The result of {@link Cache.health}. */
 export interface Health {
   /** `ok`: everything is up. `degraded`: every shard is served, but something is down. `unavailable`: a shard has no leader. */
   readonly status: 'ok' | 'degraded' | 'unavailable'
+  /** Every node of the shard map. */
   readonly nodes: readonly {
     readonly name: string
     readonly clientAddress: string
@@ -57,10 +63,13 @@ export interface Health {
 
 /** The nodes and shards as one client knows them. */
 export interface TopologyView {
+  /** The cluster's random identity: 32 hex digits. */
   readonly clusterId: string
   /** Version of the shard map: grows with every change of the map. */
   readonly epoch: number
+  /** Every node of the shard map, with its `host:port` for clients. */
   readonly nodes: readonly { readonly name: string; readonly clientAddress: string }[]
+  /** Every shard, with its leader and replicas. */
   readonly shards: readonly {
     readonly shard: GroupId
     /** Client address of the last leader that this client heard of; null if it has heard of none. */

@@ -4,23 +4,27 @@ import { argumentInvalid } from './argument-invalid.ts'
 import type { OperationOptions, TtlOption } from './options.ts'
 import { checkedTtl } from './ttl.ts'
 
+/** Options of `getOrSet`. */
 export interface GetOrSetOptions extends OperationOptions, TtlOption {
   /**
-   * How long after its `ttl` a value is still served, ms, while one client loads the next one in the background. If that loader returns
-   * undefined, the old value is deleted. If it fails, there is an `error` event, and the old value stays until its end. Your `signal`
-   * does not abort it. Default: an old value is not served. If you also write the key with `set`, give it a `ttl` of both parts together.
+   * How long a value is still served after its `ttl`, in ms, while one client reloads it in the background. If that loader returns
+   * undefined, the old value is deleted. If the loader fails, the client emits `error` and the old value stays until this time is over.
+   * Your `signal` does not abort the reload. If you also write the key with `set`, give it a `ttl` that is the sum of both times. Default:
+   * an expired value is not served.
    */
   readonly staleWhileRevalidate?: number | undefined
   /**
-   * How long a load may take before another client loads instead, ms: a whole number up to 60,000. What a slower loader brings is not kept.
-   * If getting the lease alone takes longer than this, nobody ever loads. Default: as long as anybody in this process waits for the value;
-   * if the process dies, others load after two fifths of the `timeout`, at most 2 s.
+   * How long a load may take before another client loads instead, in whole ms up to 60,000. The value of a slower loader is not stored. If
+   * acquiring the lease alone takes longer, no client ever loads. Default: the lease is renewed while any caller in this process waits for
+   * the value; if the process dies, other clients load after two fifths of the `timeout`, at most 2 s.
    */
   readonly lease?: number | undefined
   /**
-   * What happens while the cluster does not answer, or takes no writes. `load` (default): after a third of the `timeout`, or at once if
-   * that is known already, the loader runs all the same, once at a time for each key in this process, and its value is returned and not
-   * kept. `fail`: the call rejects as any other operation does; for loaders that must not run in two processes at once.
+   * What to do while the cluster does not answer or refuses writes.
+   *
+   * - `load` (default): run the loader anyway, after a third of the `timeout`, or at once during a known outage. One loader runs per key in
+   * this process, and its value is returned but not stored.
+   * - `fail`: reject like any other operation. Use this for a loader that must not run in two processes at once.
    */
   readonly whenAway?: WhenAway | undefined
 }
@@ -28,15 +32,16 @@ export interface GetOrSetOptions extends OperationOptions, TtlOption {
 /** What a `getOrSet` does while the cluster does not answer. */
 export type WhenAway = 'load' | 'fail'
 
+/** The argument of a {@link Loader}. */
 export interface LoaderContext {
   /**
-   * Aborted when nobody in this process waits for the value any more: the deadlines passed, the callers aborted, or the client was closed.
-   * Also after 20 s, unless a caller has a longer `timeout`.
+   * Aborts when no caller in this process waits for the value any more, because of a deadline, an abort or `close`. It also aborts after 20
+   * s, unless a caller has a longer `timeout`.
    */
   readonly signal: AbortSignal
 }
 
-/** Loads a value from its source. Returns undefined if there is none: then nothing is kept. */
+/** Loads a value from its source. Return undefined if there is no value; nothing is stored then. */
 export type Loader<V> = (context: LoaderContext) => V | PromiseLike<V>
 
 /** The checked times of one `getOrSet`. */

@@ -14,141 +14,155 @@ import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 
-/** Text of 1 byte to 1 KiB in UTF-8, or as many bytes. */
+/** A string or a byte array of 1 to 1,024 bytes. Strings are stored as UTF-8. */
 export type Key = string | Uint8Array
 
+/** Options of {@link connect}. */
 export interface ConnectOptions {
   /** Source of time, randomness and network. Default: this machine's clock and event loop, over WebSocket. */
   readonly runtime?: ClientRuntime
   /**
-   * Connects over TLS, as `quorates://` does, and says whom to believe: `{ ca: 'ca.pem' }`. Each is the path of a file, which is read again when
-   * it was replaced, or PEM text. `cert` and `key` are for what stands in between and asks clients for a certificate. `false` lets a token
-   * travel without TLS beyond this machine, over a network that you trust.
+   * Connects over TLS, as `quorates://` does. `ca` names the authority to trust, for example `{ ca: 'ca.pem' }`. Set `cert` and `key` only
+   * if a proxy asks clients for a certificate. Each is PEM text, or the path of a file that is read again when it is replaced. `false`
+   * allows sending a token to another machine without TLS; use that only on a network that you trust.
    */
   readonly tls?: TlsOptions | false
-  /** The secret that gives this client its rights, from `quorate token create`. It may stand in the URL instead: `quorates://TOKEN@host`. */
+  /** The secret from `quorate token create`. You can also put it in the URL: `quorates://TOKEN@host`. */
   readonly token?: string
   /**
-   * Resolves at once, also if no node can be reached: for programs that start without the cluster. Operations look for it until their
-   * deadline. Default: `connect` waits for a node, and rejects with `CANNOT_CONNECT` if none answers.
+   * Makes `connect` resolve at once, even if no node is reachable. Each operation then looks for the cluster until its deadline. Default:
+   * `connect` waits for a node, and rejects with `CANNOT_CONNECT` if none answers.
    */
   readonly lazy?: boolean
-  /** Deadline of each operation, all its attempts included, and of connecting, ms. Default 5,000; at most 60,000. */
+  /** Deadline in ms for connecting, and for each operation including its retries. Default 5,000; at most 60,000. */
   readonly timeout?: number
   /** How values become bytes. Default `msgpack`. Safe integers travel as integers with every codec. */
   readonly codec?: CodecName | Codec
-  /** How bytes in values come back: `uint8array` (default), or `buffer` for programs that hand them to Node's modules or to Express. */
+  /** The type in which binary data in values is returned: `uint8array` (default), or `buffer`, for example for Express. */
   readonly bytes?: BytesAs | undefined
   /**
-   * How many bytes of what stale reads bring are kept in this process, for later stale reads whose `maxAge` allows for it. Other reads
-   * never look there. Default 0: nothing is kept.
+   * Size in bytes of an in-process cache for stale reads. It answers later stale reads whose `maxAge` allows it, and no other reads.
+   * Default 0: no such cache.
    */
   readonly nearCacheBytes?: number
-  /** Is called at the end of every operation, before its promise settles. It must not throw. */
+  /** Called at the end of every operation, before its promise settles. It must not throw. */
   readonly observer?: (event: OperationEvent) => void
 }
 
+/** Options of {@link Cache.close}. */
 export interface CloseOptions {
   /**
-   * Lets operations under way end first, for this long at most, ms: up to 60,000. Those that begin meanwhile are carried out, too. Default:
-   * all end at once, each with its outcome.
+   * How long to wait for running operations, in ms, up to 60,000. Operations that start meanwhile also run. Default: all operations end at
+   * once, each with its outcome.
    */
   readonly timeout?: number | undefined
 }
 
+/** Options that every operation takes. */
 export interface OperationOptions {
-  /** Deadline of the operation, all its attempts included, ms. Default: the client's `timeout`. */
+  /** Deadline in ms for the operation, including its retries. Default: the client's `timeout`. */
   readonly timeout?: number
-  /** Ends the operation with `ABORTED`. The outcome is `not-done` if nothing had left yet; else it says what is known. */
+  /** Ends the operation with `ABORTED`. A write that was already sent may still happen; check the error's `outcome`. */
   readonly signal?: AbortSignal
-  /** Is called at the end of this operation (in a batch, of each key's), before its promise settles. What it throws is an `error` event. */
+  /** Called at the end of this operation, before its promise settles; in a batch, once per key. An exception becomes an `error` event. */
   readonly observer?: (event: OperationEvent) => void
 }
 
+/** Options of `get`, `getEntry` and `getMany`. */
 export interface ReadOptions extends OperationOptions {
   /**
-   * `linearizable` (default): the read sees every write acknowledged before it. `lease`: the same, but a leader that holds a lease
-   * asks no other node first; this relies on clocks whose rates differ by less than a factor of four. `stale`: any replica answers
-   * from what it has. The answer was current at some moment, and may be older than what this client has written or read.
+   * How current the answer must be.
+   *
+   * - `linearizable` (default): the read sees every write that was acknowledged before it.
+   * - `lease`: the same, but a leader with a lease answers without asking another node. This relies on clock rates that differ by less than
+   * a factor of four.
+   * - `stale`: any replica answers. The answer may be older than what this client has already written or read.
    */
   readonly consistency?: 'linearizable' | 'lease' | 'stale' | undefined
   /**
-   * Only for stale reads: how old the answer may be, ms from 0. `TOO_OLD` if no replica can prove that. Default: any age. If the other
-   * replicas are too old, the leader answers, with a linearizable read.
+   * For stale reads only: how old the answer may be, in ms. If the followers are too far behind, the leader answers with a linearizable
+   * read. The read fails with `TOO_OLD` if no replica can prove the age. Default: any age.
    */
   readonly maxAge?: number | undefined
 }
 
 /** The end of one operation, with its place in the key's history (docs/internals/sessions.md, "Version"). */
 export interface OperationEvent {
-  /** A scan has one event for each page. */
+  /** The kind of operation. A scan has one event per page. */
   readonly op: 'get' | 'set' | 'del' | 'incr' | 'touch' | 'persist' | 'scan' | 'transact'
-  /** The key; of a scan its prefix, of a transaction the first of its keys. */
+  /** The key. For a scan it is the prefix, and for a transaction the first key. */
   readonly key: Uint8Array
+  /** `ok`, or the outcome of the error. */
   readonly outcome: 'ok' | Outcome
-  /** Null if the outcome is `ok`. */
+  /** The code of the error; null if the outcome is `ok`. */
   readonly code: ErrorCode | null
-  /** The shard that answered. This and the next two are null unless the outcome is `ok`. */
+  /** The shard that answered; null unless the outcome is `ok`. */
   readonly group: GroupId | null
+  /** `epoch`, `version` and `t`, which order the operations on a key; null unless the outcome is `ok`. */
   readonly position: Position | null
-  /** The result as it was on the wire. */
+  /** The result as the node sent it; null unless the outcome is `ok`. */
   readonly result: Result | null
-  /** How many attempts left this process. */
+  /** How many attempts the client sent. */
   readonly attempts: number
-  /** Only of stale reads that are `ok`: what was read was current at most this long before the call, ms; null if nobody can tell. */
+  /** For a successful stale read: the data was current at most this many ms before the call; null if the age is unknown. */
   readonly age?: number | null
-  /** Only of pages of a scan that are `ok`: the slots that it asked the shard for, a bit each. The page covers them up to its `next`. */
+  /** For a successful page of a scan: the requested slots, one bit each. The page covers them up to its `next`. */
   readonly slots?: Uint8Array
 }
 
+/** The time to live of a write. */
 export interface TtlOption {
   /**
-   * How long after this write the entry expires, ms: a whole number from 1 to ten years, counted by the shard's log clock. Default: it
-   * never does, even if the key had a deadline before.
+   * Time to live in ms, measured by the cluster's clock: a whole number from 1 to ten years. Default: the entry never expires, even if the
+   * key had a time to live before.
    */
   readonly ttl?: number | undefined
 }
 
 export interface EvictOption {
   /**
-   * `false`: the entry is not evicted when memory runs short, until a `set` without this option or a `del`; for locks and counters. In
-   * a cluster with a memory limit such entries may take a tenth of it; beyond that the write ends as `OVERLOADED`. Default `true`.
+   * Pass `false` to protect the entry from eviction, for example a lock or a counter. The protection lasts until a `del`, or a `set`
+   * without this option. In a cluster with a size limit, protected entries may take a tenth of it; further writes fail with `OVERLOADED`.
+   * Default `true`.
    */
   readonly evict?: boolean | undefined
 }
 
+/** Options of `incr`. */
 export interface IncrOptions extends OperationOptions {
   /**
-   * Time to live of a count that this call begins because the key is missing, ms, as for `set`. A count that is there keeps its
-   * deadline, or has none as before. Default: a count that begins never expires.
+   * Time to live in ms, used only if this call creates the counter. An existing counter keeps its time to live. Default: a new counter
+   * never expires.
    */
   readonly ttl?: number | undefined
 }
 
+/** Options of `setMany`. They apply to every entry. */
 export interface SetManyOptions extends OperationOptions, TtlOption, EvictOption {}
 
-/** `timeout` holds for each page. */
+/** Options of `scan`. `timeout` applies to each page. */
 export interface ScanOptions extends OperationOptions {
-  /** The scan ends after this many entries. Default: it shows all. */
+  /** The most entries to return. Default: all. */
   readonly limit?: number | undefined
-  /** First and last of the 16,384 slots to go through: several programs can share a scan. Default: all. */
+  /** The first and last slot to scan, from 0 to 16,383, so that several programs can share a scan. Default: all slots. */
   readonly slots?: readonly [first: number, last: number] | undefined
 }
 
+/** Options of `update`. */
 export interface UpdateOptions extends OperationOptions {
-  /** Time to live of the entry from this change on, ms. Default: an entry that is there keeps its deadline; a new one never expires. */
+  /** A new time to live in ms. Default: an existing entry keeps its time to live, and a new entry never expires. */
   readonly ttl?: number | undefined
-  /** As for `set`. Default: an entry that is there keeps what it was written with. */
+  /** As for `set`. Default: an existing entry keeps its setting. */
   readonly evict?: boolean | undefined
-  /** How often to try while others write first: 1 to 1,000, default 16. */
+  /** How many times to try if other clients write first: 1 to 1,000, default 16. */
   readonly attempts?: number | undefined
 }
 
-/** At most one of the three conditions. */
+/** Options of a conditional `set`. Pass at most one of `ifVersion`, `ifAbsent` and `ifPresent`. */
 export interface SetOptions extends OperationOptions, TtlOption, EvictOption {
   /**
-   * Write only if the entry has this version. An explicit `undefined` is refused: it is the version of an entry that was not there, and
-   * a write without a condition would replace whatever has come since.
+   * Write only if the entry has this version. An explicit `undefined` is refused, because `ifVersion: entry?.version` would otherwise
+   * become an unconditional write after a miss. Use `ifAbsent` for that case.
    */
   readonly ifVersion?: number
   /** Write only if there is no entry. */
@@ -159,11 +173,15 @@ export interface SetOptions extends OperationOptions, TtlOption, EvictOption {
 
 /** Options of a write without a condition. */
 export interface UnconditionalOptions extends OperationOptions {
+  /** Not set. For a conditional write, see {@link SetOptions}. */
   readonly ifVersion?: never
+  /** Not set, or false. */
   readonly ifAbsent?: false | undefined
+  /** Not set, or false. */
   readonly ifPresent?: false | undefined
 }
 
+/** Options of a `set` without a condition. */
 export interface UnconditionalSetOptions extends UnconditionalOptions, TtlOption, EvictOption {}
 
 /** Options of `del`, `touch` and `persist`. */

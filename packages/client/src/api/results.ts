@@ -3,13 +3,13 @@ import type { Key } from './options.ts'
 
 /** The result of a write that took place. */
 export interface Written {
-  /** Always true: the results of all writes can be read alike, with or without a condition. */
+  /** Always true, so that you can read conditional and unconditional results in the same way. */
   readonly applied: true
   /** The entry's new version. */
   readonly version: number
 }
 
-/** The result of a conditional write. If the condition did not hold, nothing changed, and the result tells what is there. */
+/** The result of a conditional write. If the condition did not hold, nothing changed, and the result has the current entry. */
 export type ConditionalResult<Value = unknown> =
   | Written
   | {
@@ -25,19 +25,21 @@ export type ConditionalResult<Value = unknown> =
 
 /** An entry as a read found it. */
 export interface Entry<Value = unknown> {
+  /** The decoded value. */
   readonly value: Value
-  /** Grows with every change of the key, also over deletion: fit as an ETag and as a fencing token. */
+  /** Grows with every change of the key, even across a deletion. You can use it as an ETag or a fencing token. */
   readonly version: number
-  /** When the entry expires, ms of its shard's log clock; undefined if it never does. */
+  /** When the entry expires, in ms of its shard's log clock; undefined if it never does. */
   readonly expiresAt: number | undefined
   /** How long the entry had left to live when it was read, ms. Missing if it never expires. */
   readonly ttl?: number
-  /** Only of stale reads: the entry was current at most this long before the call, ms. Missing if nobody can tell. */
+  /** For stale reads only: the entry was current at most this many ms before the call. Missing if the age is unknown. */
   readonly age?: number
 }
 
 /** One entry of a scan. */
 export interface Scanned<Value = unknown, K extends Key = string> extends Omit<Entry<Value>, 'age'> {
+  /** The key: a string, or bytes if the scan's prefix was bytes. */
   readonly key: K
 }
 

@@ -8,17 +8,20 @@ import { keyBytes } from './key.ts'
 import type { EvictOption, Key, SetOptions, TtlOption } from './options.ts'
 import { checkedTtl, ttlOf } from './ttl.ts'
 
-/** At most one of the three. Nothing of the transaction happens unless the conditions of all its changes hold. */
+/** The condition of a change: at most one of the three. A transaction changes nothing unless all its conditions hold. */
 export type ChangeCondition = Pick<SetOptions, 'ifVersion' | 'ifAbsent' | 'ifPresent'>
 
-/** What a transaction does to one key; `check` only asks for its condition. */
+/**
+ * What a transaction does to one key.
+ *
+ * - `set`, `del`, `touch` and `persist` work like the methods of the same name.
+ * - `replace` writes only the value: an existing entry keeps its time to live and its `evict`. A key that `getOrSet` is loading counts as
+ * existing here, although reads do not find it yet.
+ * - `check` changes nothing, and only adds its condition.
+ */
 export type Change<Value = unknown> = { readonly key: Key } & ChangeCondition &
   (
     | ({ readonly op: 'set'; readonly value: Value } & TtlOption & EvictOption)
-    /**
-     * Writes only the value: an entry that is there keeps its time to live, and its `evict`. Without a condition that is also so for a key which
-     * somebody is loading (`getOrSet`), though reads do not find it yet.
-     */
     | { readonly op: 'replace'; readonly value: Value }
     | { readonly op: 'touch'; readonly ttl: number }
     | { readonly op: 'del' | 'persist' | 'check' }
@@ -28,7 +31,7 @@ export type Change<Value = unknown> = { readonly key: Key } & ChangeCondition &
 export interface Transacted {
   /** False if a condition did not hold: then nothing has changed. */
   readonly applied: boolean
-  /** Version of the newest change, and no lower than that of any; of the entry whose condition did not hold, 0 if there is none. */
+  /** If applied, the highest version that the transaction wrote. Otherwise the version of the entry that failed its condition, or 0. */
   readonly version: number
 }
 

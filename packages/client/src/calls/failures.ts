@@ -45,9 +45,9 @@ export const isUnkeepable = (error: unknown): error is QuorateError =>
   error instanceof QuorateError && unkeepable.has(error.code)
 
 /**
- * Whether `error` says that a write was refused for its value or its options, or because the cluster is busy or full. The key keeps its
- * former value then; a cache that must not serve an outdated one deletes the key, which also works while the disks are full. Returns
- * false if the cluster could not be reached or had no leader, and for anything that is no `QuorateError`.
+ * Returns true if a write was refused for its value or its options, or because the cluster is busy or full. The key then keeps its old
+ * value. If you must not serve that value, delete the key; deleting works even while the disks are full. Returns false if the cluster was
+ * unreachable or had no leader, and for anything that is not a `QuorateError`.
  */
 export const isWriteRefused = (error: unknown): boolean =>
   error instanceof QuorateError && refused.has(error.code)

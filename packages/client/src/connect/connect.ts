@@ -23,9 +23,9 @@ import { createDefaultRuntime } from './default-runtime.ts'
 import { parseTarget, type ConnectTarget } from './target.ts'
 
 /**
- * Connects to a cluster. `target` names some of its nodes, as `quorate://host:port,host:port` or as a list of `host:port`: one that
- * answers is enough, as it tells the client of the others. `quorates://` wants TLS. Resolves when the client is ready for use, or with
- * `lazy` at once. `close` ends it.
+ * Connects to a cluster. `target` is `quorate://host:port,host:port`, or a list of `host:port`; use `quorates://` for TLS. One reachable
+ * node is enough, as the client learns the others from it. Resolves when the client is ready, or at once with `lazy`. Call `close` when you
+ * are done.
  * @throws QuorateError `ARGUMENT_INVALID`, `CANNOT_CONNECT`, `PROTOCOL_VERSION`; always `not-done`.
  */
 export async function connect(

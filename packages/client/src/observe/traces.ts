@@ -2,25 +2,33 @@
 import type { OperationEvent } from '../api/options.ts'
 
 /**
- * One operation, with attributes named as in OpenTelemetry's stable conventions for databases, or `quorate.*` if these have no name.
- * `quorate.outcome` and those behind it are set when the operation ends. Keys are bytes. Values are never told.
+ * One operation, as the tracing channel `quorate:command` publishes it. Attributes follow OpenTelemetry's conventions for databases, or
+ * begin with `quorate.`. Values are never included.
  */
 export interface CommandTrace {
+  /** Always `quorate`. */
   readonly 'db.system.name': 'quorate'
+  /** The kind of operation. */
   readonly 'db.operation.name': OperationEvent['op']
+  /** The key, as bytes. */
   readonly 'quorate.key': Uint8Array
+  /** The key's slot. */
   readonly 'quorate.slot': number
+  /** `ok`, or the outcome of the error. It is set when the operation ends, like the attributes below. */
   'quorate.outcome'?: OperationEvent['outcome']
+  /** How many attempts the client sent. */
   'quorate.attempts'?: number
+  /** The shard that answered. */
   'quorate.shard'?: number
   /** The code of the error. */
   'error.type'?: string
 }
 
-/** Why an operation begins another attempt. */
+/** The message of the diagnostics channel `quorate:retry`: an operation begins another attempt. */
 export interface RetryTrace {
+  /** The kind of operation, for example `get`. */
   readonly op: string
-  /** How many attempts have left this process. */
+  /** How many attempts the client has sent. */
   readonly attempts: number
   /** Code of the last failure; null if it is not known. */
   readonly code: string | null

@@ -3,7 +3,7 @@ import { QuorateError } from '@quorate/protocol'
 import type { Codec } from './codec.ts'
 import { isArrayPrototype, isBytes, isObjectPrototype } from './realm.ts'
 
-/** As what bytes in values come back. */
+/** The type in which binary data in values is returned. */
 export type BytesAs = 'uint8array' | 'buffer'
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */

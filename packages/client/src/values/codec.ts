@@ -3,9 +3,9 @@ import { QuorateError } from '@quorate/protocol'
 
 /** Turns values into bytes and back. Safe integers never reach a codec: they travel as integers, so that `incr` works on them. */
 export interface Codec {
-  /** Returns the value's bytes. It has to throw for a value that `decode` would not bring back equal: the write ends as `VALUE_INVALID`. */
+  /** Returns the value's bytes. Throw for a value that `decode` would not restore exactly; the write then fails with `VALUE_INVALID`. */
   encode(value: unknown): Uint8Array
-  /** Returns the value. `bytes` is a copy that nobody else uses, so the result may refer to it. */
+  /** Returns the value. `bytes` is a private copy, so the result may refer to it. */
   decode(bytes: Uint8Array): unknown
 }
 

@@ -7,6 +7,7 @@ import { isPlaceholder, placeholder } from './placeholder.ts'
 import { plainData } from './plain-data.ts'
 import { isBytes } from './realm.ts'
 
+/** The built-in codecs: `msgpack` for plain data and bytes, `json` for JSON's data, and `raw` for bytes only. */
 export type CodecName = 'msgpack' | 'json' | 'raw'
 
 const jsonCarries = { bytes: false, nonFinite: false, bigInt: false } as const

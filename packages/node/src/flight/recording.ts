@@ -7,17 +7,23 @@ import zlib from 'node:zlib'
 const MAGIC = 'quorate flight recording 1\n'
 const HEAD_BYTES = MAGIC.length + 4
 
+/** A flight recording: the recent inputs of one replica, which `replayRecording` runs again. */
 export interface Recording {
   /** Why it was written, in words. */
   readonly reason: string
+  /** The node's name. */
   readonly node: string
   /** Wall clock of the node, ms. */
   readonly at: number
+  /** Number of the shard. */
   readonly group: number
+  /** Id of the replica. */
   readonly incarnation: number
+  /** Raft's state at the start, its inputs, and its state at the end. */
   readonly core: CoreRecording
   /** Null if the machine could not be recorded; `machineMissing` says why. */
   readonly machine: MachineRecording | null
+  /** Why `machine` is null. */
   readonly machineMissing: string | null
 }
 
@@ -61,6 +67,7 @@ export interface MachineEnd {
 
 /** Thrown for bytes that are no recording, or not a whole one. */
 export class BadRecordingError extends Error {
+  /** Always `BadRecordingError`. */
   override readonly name = 'BadRecordingError'
 }
 
@@ -75,10 +82,7 @@ export function encodeRecording(recording: Recording): Uint8Array {
   return bytes
 }
 
-/**
- * Reads a recording. Throws a `BadRecordingError`. What a recording says of itself is not checked here: its replay shows whether it is
- * true.
- */
+/** Decodes a flight recording, or throws a `BadRecordingError`. Only a replay shows whether the recorded results are true. */
 export function decodeRecording(bytes: Uint8Array): Recording {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (buffer.length < HEAD_BYTES || buffer.toString('latin1', 0, MAGIC.length) !== MAGIC)

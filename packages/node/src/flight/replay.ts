@@ -4,7 +4,9 @@ import { isDeepStrictEqual } from 'node:util'
 import type { CoreRecording, MachineEnd, Recording } from './recording.ts'
 import { replayedStore, runMachine } from './run-machine.ts'
 
+/** The result of {@link replayRecording}. */
 export interface Replay {
+  /** The replay of Raft. */
   readonly core: {
     readonly inputs: number
     /** State of Raft after the last input. */
@@ -13,6 +15,7 @@ export interface Replay {
     readonly broken: string | null
     readonly same: boolean
   }
+  /** The replay of the state machine; null if it was not recorded. */
   readonly machine:
     | (MachineEnd & {
         readonly entries: number

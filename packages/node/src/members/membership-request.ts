@@ -6,7 +6,9 @@ export type MembershipRefusal = Refusal | 'NOT_LEADER' | 'OVERLOADED' | 'UNKNOWN
 
 /** Thrown if a change of members was not accepted. */
 export class MembershipRefusedError extends Error {
+  /** Always `MembershipRefusedError`. */
   override readonly name = 'MembershipRefusedError'
+  /** Why the change was not accepted. After `UNKNOWN` it may still happen. */
   readonly code: MembershipRefusal
 
   constructor(code: MembershipRefusal, message: string) {

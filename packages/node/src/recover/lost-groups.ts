@@ -12,12 +12,15 @@ import type { RecoveredReplica } from '@quorate/storage'
 
 /** A group of which this directory has a replica, and no quorum is left. */
 export interface LostGroup {
+  /** Number of the shard. */
   readonly group: GroupId
+  /** Id of the replica. */
   readonly incarnation: number
   /** Why this replica cannot continue alone, or null. */
   readonly obstacle: string | null
   /** Term of the last log entry. The survivor with the highest term, then the highest `lastIndex`, has the most data. */
   readonly lastTerm: number
+  /** End of its log. */
   readonly lastIndex: number
   /** Other surviving nodes that have a replica. */
   readonly others: readonly string[]

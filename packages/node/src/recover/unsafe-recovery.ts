@@ -27,13 +27,17 @@ import { createWebSocketNetwork } from '@quorate/transport'
 import { MAP_FILE } from '../members/map-holder.ts'
 import { type LostGroup, lostGroups } from './lost-groups.ts'
 
+/** Options of {@link UnsafeRecovery.open}. */
 export interface RecoveryOptions {
   /** The node's name, as it was started. */
   readonly name: string
+  /** The directory of the stopped node. */
   readonly dataDirectory: string
   /** Names of the nodes that never come back. */
   readonly lost: readonly string[]
+  /** Disk, clock, timers and random numbers. Default: the real ones. */
   readonly runtime?: Pick<Runtime, 'disk' | 'clock' | 'timers' | 'random'>
+  /** Opens the store of the shards' state. Default: LevelDB in the data directory. */
   readonly openStateStore?: OpenStateStore
   /**
    * Returns the maps of the nodes that live, where the directory has a copy of the meta group. `map` is what the directory knows. Nodes delete
@@ -44,8 +48,9 @@ export interface RecoveryOptions {
   readonly segmentBytes?: number
 }
 
-/** The mistake is in what was asked for, and nothing has changed. */
+/** Thrown if the requested recovery is not possible. Nothing has changed. */
 export class RecoveryRefusedError extends Error {
+  /** Always `RecoveryRefusedError`. */
   override readonly name = 'RecoveryRefusedError'
 }
 
@@ -62,8 +67,12 @@ const EPOCHS_LEFT_OUT = 1_048_576
 /** What a recovery needs to open the directory. */
 type Place = Omit<StorageOptions, 'onSynced' | 'onFailure'>
 
-/** Nothing in the directory changes before `carryOut`. */
+/**
+ * Revives shards that have lost their majority for good, as `quorate recover` does. Acknowledged writes may be lost. Nothing in the
+ * directory changes before `carryOut`.
+ */
 export class UnsafeRecovery {
+  /** The groups of this directory that have no majority left. */
   readonly groups: readonly LostGroup[]
   /** The newest shard map that this directory and the nodes that were asked know of. */
   readonly map: ShardMap

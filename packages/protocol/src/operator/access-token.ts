@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto'
 
 /** What a token allows: to see entries, to change them, to change the cluster. None contains another. */
 export const rights = ['read', 'write', 'admin'] as const
+/** What a token allows: reading entries, changing them, or changing the cluster. No right includes another. */
 export type Right = (typeof rights)[number]
 
 export interface AccessToken {

@@ -7,9 +7,10 @@ import { limits } from '../limits.ts'
 import { type AccessToken, noTokens, tokensOf } from './access-token.ts'
 import { noSlotPlan, type SlotPlan, slotPlanOf } from './slot-plan.ts'
 
-/** Copies of each shard: odd, as a fourth copy bears no more losses than three do. */
+/** Copies of each shard. The number is odd, as four copies survive no more losses than three. */
 export type Copies = 1 | 3 | 5
 
+/** The labels of a node, for example `{ zone: 'a', host: 'h7' }`. */
 export type Labels = Readonly<Record<string, string>>
 
 /**

@@ -29,32 +29,40 @@ export type Operation =
   /** Asks the leader of a shard what another `maxBytes` of the cluster would do to it. */
   | { readonly do: 'forecast'; readonly group: GroupId; readonly maxBytes: number }
 
-/** What is left out stays as it is. */
+/** A change of the cluster, for `cache.admin.plan` and `cache.admin.apply`. Settings that you omit stay as they are. */
 export interface PlanChange {
+  /** Copies of each shard. */
   readonly copies?: Copies
+  /** True starts no new moves; running moves finish. */
   readonly paused?: boolean
+  /** How many shards may move at the same time. */
   readonly movesAtOnce?: number
+  /** Limit on the snapshot bytes that a node sends; 0 is no limit. */
   readonly bytesPerSecond?: number
+  /** `together` puts the leaders on one node, `even` spreads them, and `auto` spreads them only under load. */
   readonly leaders?: LeaderRule
   /** Bytes that the cluster keeps; 0 = no limit. */
   readonly maxBytes?: number
+  /** Names of nodes to empty. */
   readonly drain?: readonly string[]
+  /** Names of drained nodes that may host replicas again. */
   readonly undrain?: readonly string[]
   /** For each node the labels to set; null removes one. */
   readonly labels?: Readonly<Record<string, Readonly<Record<string, string | null>>>>
   /**
-   * Takes the place of all moves that were ordered before. An empty list also undoes those of them that are under way, as far as they still
-   * can be. Slots stay where they are then, too, and no shard is opened. Empty ones are retired.
+   * Moves of shards to the named nodes. The list replaces all moves that were ordered before. An empty list also undoes the running ones
+   * where still possible: slots stay where they are, no shard is opened, and empty shards are retired.
    */
   readonly moves?: readonly { readonly group: GroupId; readonly nodes: readonly string[] }[]
+  /** Adds, removes, splits, merges or weights shards, or moves slots. */
   readonly shards?: ShardChange
   /** Longest time for which a slot may stand still while it moves, ms. */
   readonly maxPauseMs?: number
-  /** Nodes ask for a higher level by themselves, once a client wants to use something that needs it. It cannot be taken back. */
+  /** Raises the cluster's feature level, which cannot be undone. Nodes do this automatically when a client first needs a feature. */
   readonly level?: number
   /** The same as the level `transactions`, as nodes of 02fa112 ask for it. */
   readonly transactions?: true
-  /** `revoke` names those that let nobody in any more. It comes first: a token may take the place of another one of its name. */
+  /** Tokens to add, and names of tokens to revoke. Revoking happens first, so one change can replace a token. */
   readonly tokens?: { readonly add?: readonly AccessToken[]; readonly revoke?: readonly string[] }
 }
 
@@ -119,10 +127,15 @@ export interface ClusterView {
   readonly basis: string
   /** The node that answered, which leads the meta group. */
   readonly decidedBy: string
+  /** Copies of each shard. */
   readonly copies: Copies
+  /** True while no new moves start. */
   readonly paused: boolean
+  /** How many shards may move at once. */
   readonly movesAtOnce: number
+  /** Limit on the snapshots that a node sends; 0 is no limit. */
   readonly bytesPerSecond: number
+  /** Where leaders go: `auto`, `even` or `together`. */
   readonly leaders?: LeaderRule
   /** Size above which the cluster evicts; 0 is no limit. */
   readonly maxBytes?: number
@@ -130,6 +143,7 @@ export interface ClusterView {
   readonly forecast?: LimitForecast
   /** How long a node may be silent before others replace it; 0: replicas move only when ordered. */
   readonly replaceAfterMs: number
+  /** Every member. */
   readonly nodes: readonly NodeView[]
   /** Running moves of replicas. */
   readonly underWay: readonly MoveView[]
@@ -141,6 +155,7 @@ export interface ClusterView {
   readonly waits: string | null
   /** Why the caller may not change the cluster. Such a caller gets no `tokens`. */
   readonly onlyLooks?: string
+  /** Without their secrets. */
   readonly tokens?: readonly TokenView[]
   /** Present once shards or slots have been changed, and in the plan for such a change. */
   readonly slots?: SlotsView
@@ -184,29 +199,40 @@ export interface SlotMoveView {
   readonly back: boolean
 }
 
+/** One node in a `ClusterView`. */
 export interface NodeView {
+  /** The node's `--id`. */
   readonly name: string
+  /** Identity of the data directory. */
   readonly dirId: string
   /**
    * `up`; `full`: low on disk space; `unfit`: its disk hangs or is damaged; `silent`; `lost`: silent for so long that others replace it;
    * `leaving`: being removed.
    */
   readonly state: 'up' | 'full' | 'unfit' | 'silent' | 'lost' | 'leaving'
+  /** True if the node is kept empty. */
   readonly drained: boolean
+  /** For example `zone` and `host`. */
   readonly labels: Labels
   /** The label `host`, or else the host of the peer address; null for loopback. */
   readonly machine?: string | null
+  /** How many shards the node hosts. */
   readonly replicas: number
+  /** True if it hosts the meta group. */
   readonly hostsMeta: boolean
 }
 
+/** A running or planned move of a shard's replicas. */
 export interface MoveView {
+  /** Number of the shard. */
   readonly group: GroupId
   /** The nodes that will host the shard. */
   readonly nodes: readonly string[]
   /** Empty if the move started before the answering node became leader. */
   readonly coming: readonly string[]
+  /** The nodes that lose their replica. */
   readonly going: readonly string[]
+  /** `lost`, `condemned`, `copies`, `drain`, `labels`, `balance`, `ordered` or `unknown`. */
   readonly why: MoveReason
   /** Id of a running move. */
   readonly change?: number
@@ -215,8 +241,15 @@ export interface MoveView {
 }
 
 /**
- * `lost`, `condemned`: a copy is gone or damaged. `copies`: there are too few or too many. `drain`: a node is emptied. `labels`: copies share a
- * value that they need not share. `balance`: a node hosts more than its share. `ordered`: by an operator. `unknown`: only the change is known.
+ * Why a shard moves.
+ *
+ * - `lost`, `condemned`: a copy is gone or damaged.
+ * - `copies`: the shard has too few or too many copies.
+ * - `drain`: a node is being emptied.
+ * - `labels`: copies share a zone or host, and need not.
+ * - `balance`: a node hosts more than its share.
+ * - `ordered`: an operator asked for the move.
+ * - `unknown`: the answering node does not know the reason.
  */
 export type MoveReason =
   | 'lost'

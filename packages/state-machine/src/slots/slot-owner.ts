@@ -3,7 +3,9 @@
 /** `leaving`, `gone` and `arriving` belong to a move m; `none` and `owned` to no move (m = 0). */
 export type SlotState = 'none' | 'owned' | 'leaving' | 'gone' | 'arriving'
 
+/** The state of one slot in a shard's replicated state. */
 export interface SlotOwner {
+  /** The shard serves the slot while it is `owned` or `leaving`. */
   readonly state: SlotState
   /** The move of the present state; 0 if the state has none. */
   readonly move: number

@@ -1,8 +1,11 @@
 // `node packages/harness/dist/main-sim.js`: runs seeds of the simulated cluster. Exit code 1 on any violation, 2 on misuse.
+import { messageOf } from '@quorate/runtime'
 import { mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { writeHistories } from './check/write-histories.ts'
 import { bandsOf } from './page/seed-page.ts'
+import { EXIT_USAGE } from './process/refusal.ts'
+import { printLine, progress } from './process/report.ts'
 import { formatSchedule, parseSchedule } from './schedule/schedule.ts'
 import { parseSimArguments, replayCommand, type SimArguments, usage } from './sim-command/arguments.ts'
 import { findWorkloads, runOrder, type SeedOrder } from './sim-command/run-order.ts'
@@ -23,7 +26,7 @@ const SHRUNK_SEEDS_MAX = 2
 const program = import.meta.filename
 
 function print(...lines: string[]): void {
-  for (const line of lines) process.stdout.write(`${line}\n`)
+  for (const line of lines) printLine(line)
 }
 
 const isOk = ({ violations }: SeedResult): boolean => violations.length === 0
@@ -49,7 +52,7 @@ async function runMany(
       results.set(seed, report.result)
       if (!isOk(report.result)) fail(seed, ...describeResult(report.result))
     }
-    process.stderr.write(`seed ${seed} ${failures.has(seed) ? 'FAILS' : 'ok'}\n`)
+    progress(`seed ${seed} ${failures.has(seed) ? 'FAILS' : 'ok'}`)
   })
   if (jobs === 1) await first
   await runSeeds(program, twice ? orders : [], Math.max(1, jobs - lanes), otherSurroundings, (report) => {
@@ -86,7 +89,7 @@ async function runOne({ mode, out }: SimArguments, order: SeedOrder): Promise<bo
   if (result === null) return false
   if (mode === 'print-schedule') {
     process.stdout.write(formatSchedule(result.schedule))
-    if (!isOk(result)) process.stderr.write(`${describeResult(result).join('\n')}\n`)
+    if (!isOk(result)) progress(describeResult(result).join('\n'))
   } else if (isOk(result)) print(`seed ${order.seed} does not fail: there is nothing to make short`)
   else {
     print(...describeResult(result))
@@ -100,7 +103,7 @@ async function runApart(order: SeedOrder): Promise<SeedResult | null> {
   let result: SeedResult | null = null
   await runSeeds(program, [order], 1, plainSurroundings, (report) => {
     if ('result' in report) result = report.result
-    else process.stderr.write(`seed ${report.seed}: ${report.error}\n`)
+    else progress(`seed ${report.seed}: ${report.error}`)
   })
   return result
 }
@@ -126,8 +129,8 @@ async function main(): Promise<number> {
       parseSchedule(schedule)
     }
   } catch (error) {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n${usage}\n`)
-    return 2
+    progress(`${messageOf(error)}\n${usage}`)
+    return EXIT_USAGE
   }
   const orders = options.seeds.map((seed) => ({ ...options.common, seed, schedule }))
   const [order] = orders

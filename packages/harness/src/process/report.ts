@@ -3,12 +3,15 @@ import { EXIT_SKIPPED, EXIT_USAGE, NotHereError, UsageError } from './refusal.ts
 
 const EXIT_INTERRUPTED = 130
 
+/** The keys of fill leases begin with a NUL, and grep takes any output that has one for binary. */
+const printable = (text: string): string => text.replaceAll('\0', '\\0')
+
 export function progress(text: string): void {
-  process.stderr.write(`${text}\n`)
+  process.stderr.write(`${printable(text)}\n`)
 }
 
 export function printLine(text: string): void {
-  process.stdout.write(`${text}\n`)
+  process.stdout.write(`${printable(text)}\n`)
 }
 
 /** Runs a program's main function, and ends the process with the exit code that it returns. Children end with the program. */

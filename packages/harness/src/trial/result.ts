@@ -11,7 +11,7 @@ export interface FaultRecord {
   readonly machines: readonly string[]
   /** When it began to strike. */
   readonly fromMs: number
-  /** When it began to be healed. */
+  /** When it was healed. */
   readonly toMs: number
   /** The effect that only this fault can have had; null: it did not bite. */
   readonly proof: string | null

@@ -59,7 +59,10 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   let beganMs = performance.now()
   const now = (): number => performance.now() - beganMs
   const untilServed = (): Promise<number> => timeUntilServed(connect, SERVED_TIMEOUT_MS)
-  const faults = new Faults({ ...plan, now, untilServed })
+  // A probe that gave up within the limit would report a store that never recovers as one that recovered in time.
+  const untilRecovered = (): Promise<number> =>
+    timeUntilServed(connect, plan.recoveryMsMax + SERVED_TIMEOUT_MS)
+  const faults = new Faults({ ...plan, now, untilServed: untilRecovered })
   for (const machine of machines) machine.install(store.command(machine, machines))
   faults.prepare()
   const founders = machines.slice(0, script?.founders)

@@ -62,6 +62,6 @@ async function late(): Promise<never> {
   throw new Error(`the page has not reported within ${VISIT_MS} ms`)
 }
 
-export function endBrowser({ pid, exitCode }: ChildProcess): void {
-  if (pid !== undefined && exitCode === null) process.kill(-pid, 'SIGKILL')
+export function endBrowser({ pid, exitCode, signalCode }: ChildProcess): void {
+  if (pid !== undefined && exitCode === null && signalCode === null) process.kill(-pid, 'SIGKILL')
 }

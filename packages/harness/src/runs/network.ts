@@ -6,12 +6,15 @@ import type { NamedRun } from '../command/named-run.ts'
 import type { RealLab } from '../lab/real-lab.ts'
 import { bothWays, CLIENTS, type Impairment } from '../lab/network.ts'
 import { openLab } from '../lab/open-lab.ts'
+import { waitFor } from '../lab/wait-for.ts'
 import { printLine } from '../process/report.ts'
 
 /** What is sent there and back. */
 const BYTES = 100_000
 const ANSWER_MS_MAX = 5_000
 const CUT_ANSWER_MS_MAX = 300
+/** The longest time until the echo listens, and until a fault has met a packet. */
+const WAIT_MS_MAX = 30_000
 const ECHO = `require('node:net').createServer((socket) => socket.on('error', () => {}).pipe(socket))`
 
 const impairments: Readonly<Record<string, Impairment>> = {
@@ -49,14 +52,20 @@ async function hurt({ machines, network }: RealLab): Promise<void> {
   const program = `${ECHO}.listen(${port}, '${host}')`
   machine.install({ program: process.execPath, arguments: ['-e', program] })
   machine.start()
-  while ((await exchange(host, Number(port), ANSWER_MS_MAX)) === 'ECONNREFUSED');
+  const listens = async () =>
+    (await exchange(host, Number(port), ANSWER_MS_MAX)) === 'ECONNREFUSED' ? null : true
+  if ((await waitFor(listens, WAIT_MS_MAX)) === null)
+    throw new Error(`the echo does not listen:\n${machine.lastLog()}`)
   for (const [name, impairment] of Object.entries(impairments)) {
     const impaired = await network.impair(bothWays([{ from: CLIENTS, to: machine.name }]), impairment)
     const timeoutMs = impairment.cut === 'drop' ? CUT_ANSWER_MS_MAX : ANSWER_MS_MAX
+    const deadlineMs = performance.now() + WAIT_MS_MAX
     let seen = await exchange(host, Number(port), timeoutMs)
     let met = await impaired.met()
     // Chance may have spared the few packets of one exchange.
     while (met === null && Object.keys(impairment).length > 0) {
+      if (performance.now() > deadlineMs)
+        throw new Error(`${name} has met no packet within ${WAIT_MS_MAX} ms`)
       seen = await exchange(host, Number(port), timeoutMs)
       met = await impaired.met()
     }

@@ -35,6 +35,8 @@ async function order(cache: Cache, change: ShardChange, endMs: number): Promise<
     }
   }
   async function again(): Promise<void> {
+    if (performance.now() > endMs)
+      throw new Error(`not ordered within ${STEP_TIMEOUT_MS} ms: ${JSON.stringify(change)}`)
     await sleep(LOOK_MS)
     return order(cache, change, endMs)
   }

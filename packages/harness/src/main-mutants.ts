@@ -143,6 +143,10 @@ async function run(flags: Flags): Promise<string[]> {
 }
 
 async function main(): Promise<number> {
+  if (process.argv.includes('--help')) {
+    print(usage)
+    return 0
+  }
   let flags: Flags
   try {
     flags = parseFlags()

@@ -119,6 +119,10 @@ function shrink(result: SeedResult, order: SeedOrder, out: string): Promise<void
 }
 
 async function main(): Promise<number> {
+  if (process.argv.includes('--help')) {
+    printLine(usage)
+    return 0
+  }
   let options: SimArguments
   let schedule: string | undefined
   try {

@@ -1,4 +1,5 @@
 // Finds a store, workload or nemesis: by its name, or in a module of the user's own.
+import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { UsageError } from '../process/refusal.ts'
@@ -33,6 +34,7 @@ async function findPart<Kind extends Part>(
 }
 
 async function importPart<Kind extends Part>(what: string, file: string): Promise<Kind> {
+  if (!existsSync(file)) throw new UsageError(`no ${what} ${file}: there is no such file`)
   const module = (await import(pathToFileURL(path.resolve(file)).href)) as Readonly<Record<string, unknown>>
   const part = module[what] ?? module['default']
   if (typeof part === 'object' && part !== null && 'name' in part && typeof part.name === 'string')

@@ -15,19 +15,20 @@ export interface SimArguments {
   readonly twice: boolean
 }
 
-export const usage = `usage: main-sim --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
+export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
                 [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--workload W] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   with exactly these faults, in place of those that the seed draws (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
-  --shrink N        leaves out faults as long as the seed still fails; writes the schedule and a page to DIR (default .)
+  --shrink N        leaves out faults as long as the seed still fails; writes the schedule and a page to --out
   --seeds A..B      runs many and prints a summary
-  --shards S        so many shards in every run (default: each seed draws 1 to 64)
-  --cache           every run evicts and loads through getOrSet (default: a third does, and half)
+  --shards S        so many shards in every run (default: half of the seeds have 4, the others 1 to 64)
+  --cache           every run evicts and loads through getOrSet (default: a third of the runs evict, and half use getOrSet)
   --moves           nodes come back at other addresses now and then, mostly all at once (default: they never do)
   --plans           operators change the plan of the cluster, which heals itself and has spare nodes (default: a half heals)
   --slot-moves      operators open and retire shards, and move slots there and back (default: all stays as it is)
   --workload W      every run has these workloads beside those that it draws: names, or modules (./mine.mjs), with commas
+  --out DIR         gets the files of a failing seed (default .)
   --jobs J          worker processes (default 1)
   --twice           each seed in two processes with other time zone, stack and heap: the traces must be equal`
 

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdirSync, rmSync } from 'node:fs'
-import { setTimeout as sleep } from 'node:timers/promises'
+import { flagsOf } from '../store/flags.ts'
 import type { TrialResult } from '../trial/result.ts'
 import { readResult } from '../trial/write-result.ts'
 
@@ -24,22 +25,9 @@ export interface RunFlags {
 export async function childRun(directory: string, flags: RunFlags): Promise<TrialResult | null> {
   rmSync(directory, { recursive: true, force: true })
   mkdirSync(directory, { recursive: true })
-  const given = Object.entries({ ...flags, out: directory }).flatMap(([name, value]) => [
-    `--${name}`,
-    String(value),
-  ])
-  const command = [process.argv[1] ?? '', 'run', ...given]
-  const child = spawn(process.execPath, command, { stdio: ['ignore', 2, 2] })
-  const ended = new Promise<void>((resolve) => {
-    child.once('close', () => resolve())
-  })
-  const stopping = new AbortController()
-  const overtime = sleep(flags.time * 1_000 + OVERTIME_MS, undefined, { signal: stopping.signal })
-    // The run removes what it made when it is told to end.
-    .then(() => child.kill('SIGTERM'))
-    .catch(() => {})
-  await ended
-  stopping.abort()
-  await overtime
+  const command = [process.argv[1] ?? '', 'run', ...flagsOf({ ...flags, out: directory })]
+  // The timeout sends SIGTERM, on which the run removes what it made.
+  const timeout = flags.time * 1_000 + OVERTIME_MS
+  await once(spawn(process.execPath, command, { stdio: ['ignore', 2, 2], timeout }), 'close')
   return readResult(directory)
 }

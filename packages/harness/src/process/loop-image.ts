@@ -1,10 +1,10 @@
 // A node's data on its own ext4 file system in a loop mount. For a power loss the image is copied as the kernel has written it,
 // without unmounting, and the copy is mounted. Data that was never synced is then gone, and ext4 recovers its journal for real.
-import { execFile, spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { promisify } from 'node:util'
+import { outputOf } from './restartable.ts'
 
 const IMAGE_MEBIBYTES = 192
 /** Enough for ext4 with a journal. */
@@ -69,8 +69,8 @@ export class LoopImage {
   async losePower(): Promise<void> {
     const before = this.#file
     this.#generation += 1
-    await runBeside('cp', ['--sparse=always', before, this.#file])
-    await runBeside('umount', [this.directory])
+    await outputOf('cp', ['--sparse=always', before, this.#file])
+    await outputOf('umount', [this.directory])
     this.#mounted = false
     mounted.delete(this)
     rmSync(before)
@@ -98,10 +98,6 @@ export class LoopImage {
   }
 }
 
-const runBeside = promisify(execFile)
-
 function run(command: string, ...rest: string[]): void {
-  const { status, stderr, error } = spawnSync(command, rest, { encoding: 'utf8' })
-  if (error !== undefined) throw error
-  if (status !== 0) throw new Error(`${command} ${rest.join(' ')}: ${stderr}`)
+  execFileSync(command, rest, { stdio: 'pipe' })
 }

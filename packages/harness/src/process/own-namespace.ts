@@ -3,13 +3,9 @@
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { killAtExit } from './restartable.ts'
 
 const UNSHARE = ['unshare', '--pid', '--fork', '--mount-proc', '--kill-child'] as const
-
-const running = new Set<ChildProcess>()
-process.on('exit', () => {
-  for (const child of running) child.kill('SIGKILL')
-})
 
 /** Returns false if the system has no namespaces, or the user no right to make them. */
 export function hasNamespaces(): boolean {
@@ -36,16 +32,16 @@ export class NamespacedProcess {
     const child = spawn(program, rest, { stdio: ['pipe', 'pipe', 'pipe'] })
     this.#child = child
     this.#isNamespaced = isNamespaced
-    running.add(child)
+    killAtExit(child)
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text: string) => {
         this.#output += text
         for (const hear of this.#hearers.splice(0)) hear()
       })
-    this.ended = once(child, 'close').then(([code]) => {
-      running.delete(child)
-      return { code: code as number | null, output: this.#output }
-    })
+    this.ended = once(child, 'close').then(([code]) => ({
+      code: code as number | null,
+      output: this.#output,
+    }))
   }
 
   /** What the command has written so far. */

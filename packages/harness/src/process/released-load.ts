@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import type { Operation } from '../workload/history.ts'
 import type { LoadOptions } from './load-run.ts'
 import type { ReleasedBuild } from './released-build.ts'
+import { killAtExit } from './restartable.ts'
 
 /** The clocks of two processes can be compared only this exactly, so operations count as longer by this much at both ends. */
 const BLUR_MS = 0.1
@@ -49,7 +50,7 @@ export async function startReleasedLoad(
   const named = JSON.stringify({ ...options, name: `${name}-` })
   const args = ['--input-type=module', '-e', PROGRAM, pathToFileURL(loadRun).href, named]
   const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
-  process.once('exit', () => child.kill('SIGKILL'))
+  killAtExit(child)
   const closed = once(child, 'close')
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   const first = await lines.next()

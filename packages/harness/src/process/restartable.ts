@@ -12,12 +12,15 @@ export interface Launch {
   readonly directory?: string
 }
 
+/** Room for all that a command writes, as its output says why it failed. */
+const OUTPUT_BYTES_MAX = 64 * 2 ** 20
+
 const running = new Set<ChildProcess>()
 process.on('exit', () => {
   for (const child of running) child.kill('SIGKILL')
 })
 
-function killAtExit(child: ChildProcess): void {
+export function killAtExit(child: ChildProcess): void {
   running.add(child)
   child.once('exit', () => running.delete(child))
 }
@@ -26,9 +29,13 @@ function killAtExit(child: ChildProcess): void {
 export async function outputOf(
   program: string,
   given: readonly string[],
-  options: Pick<ExecFileOptions, 'env' | 'timeout'> = {},
+  options: Pick<ExecFileOptions, 'cwd' | 'env' | 'timeout'> = {},
 ): Promise<string> {
-  const run = promisify(execFile)(program, given, { ...options, encoding: 'utf8' })
+  const run = promisify(execFile)(program, given, {
+    ...options,
+    maxBuffer: OUTPUT_BYTES_MAX,
+    encoding: 'utf8',
+  })
   killAtExit(run.child)
   return (await run).stdout
 }

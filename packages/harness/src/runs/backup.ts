@@ -8,11 +8,10 @@ import type { Violation } from '../check/violation.ts'
 import { amount, count, optional, text, type Values } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
-import { runIn } from '../install/package.ts'
 import type { WorkloadContext } from '../workload/workload.ts'
 import { printLine, progress } from '../process/report.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
-import { launcher } from '../store/quorate-serve.ts'
+import { runQuorate } from '../store/quorate-serve.ts'
 import { percentile } from '../trial/percentile.ts'
 import type { ScriptedLoad, Steps } from '../trial/script.ts'
 import type { Operation } from '../workload/history.ts'
@@ -82,7 +81,7 @@ async function backUp(cluster: QuorateCluster, steps: Steps, { runs, calm, rate 
   for (let run = 1; run <= runs; run += 1) {
     before.push((await steps.calm(calm)).p99Ms)
     const { p99Ms } = await steps.run(`backup ${run}`, [], () =>
-      quorate(cluster, 'backup', file, '--force', ...limit),
+      runQuorate(['backup', file, '--force', ...limit], cluster.endpoints),
     )
     during.push(p99Ms)
     printLine(`backup ${run}: ${(statSync(file).size / 1e6).toFixed(1)} MB`)
@@ -98,7 +97,7 @@ async function restore(cluster: QuorateCluster, { restoreRate }: Given): Promise
     cluster.install(machine, { flags: { data: path.join(machine.disk.directory, 'restored') } })
   await cluster.start(SERVED_TIMEOUT_MS)
   const startedMs = performance.now()
-  await quorate(cluster, 'restore', fileOf(cluster), '--rate', restoreRate)
+  await runQuorate(['restore', fileOf(cluster), '--rate', restoreRate], cluster.endpoints)
   printLine(`restore into an empty cluster: ${((performance.now() - startedMs) / 1_000).toFixed(1)} s`)
 }
 
@@ -132,6 +131,3 @@ const padded = (name: string, { valueBytes }: Given): string => `${name} `.padEn
 
 const fileOf = (cluster: QuorateCluster): string =>
   path.join(cluster.machine('n1').disk.directory, 'quorate.bak')
-
-const quorate = ({ endpoints }: QuorateCluster, ...given: readonly string[]): Promise<string> =>
-  runIn('.', process.execPath, launcher, ...given, '--endpoints', endpoints.join(','))

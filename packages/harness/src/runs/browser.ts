@@ -1,8 +1,6 @@
 // A web page in a real browser tries to reach a node on this machine, as any page may: over WebSocket, by reading
 // its metrics, and under a name of its own that leads to the node. Only a page that was allowed by name may succeed.
 import { connect } from '@quorate/client'
-import { execFile } from 'node:child_process'
-import { promisify } from 'node:util'
 import { checkRun } from '../command/check-run.ts'
 import { optional, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
@@ -11,7 +9,7 @@ import { freePorts } from '../process/free-ports.ts'
 import { printLine } from '../process/report.ts'
 import { type Attempt, reboundHost, servePage } from '../process/web-page.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
-import { launcher as ownLauncher } from '../store/quorate-serve.ts'
+import { runQuorate } from '../store/quorate-serve.ts'
 
 const SERVED_TIMEOUT_MS = 30_000
 
@@ -30,7 +28,7 @@ export const browser: NamedRun = checkRun({
     await cluster.start(SERVED_TIMEOUT_MS)
     const clients = cluster.machine('n1').address('client').listen
     const peers = cluster.machine('n1').address('peer').listen
-    await servesPrograms(clients, launcher ?? ownLauncher)
+    await servesPrograms(clients, launcher)
     const server = await servePage(port, { clients, peers, operators })
     const mayReach = new Map<string, readonly Attempt[]>([
       [`http://127.0.0.1:${port}`, []],
@@ -51,12 +49,11 @@ export const browser: NamedRun = checkRun({
 const listOf = (attempts: readonly Attempt[]): string => attempts.join(', ') || 'nothing'
 
 /** Checks that the node serves the client and the command line, which are no pages. */
-async function servesPrograms(address: string, launcher: string): Promise<void> {
+async function servesPrograms(address: string, launcher: string | undefined): Promise<void> {
   const cache = await connect(address)
   await cache.set('key', 'value')
   await cache.close()
-  const typed = [launcher, 'get', 'key', '--endpoints', address]
-  const { stdout } = await promisify(execFile)(process.execPath, typed)
+  const stdout = await runQuorate(['get', 'key'], [address], launcher)
   if (stdout !== 'value\n') throw new Error(`quorate get printed ${JSON.stringify(stdout)}`)
   printLine('the client and quorate are served')
 }

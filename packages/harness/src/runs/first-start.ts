@@ -13,6 +13,7 @@ import type { NamedRun } from '../command/named-run.ts'
 import { freePorts } from '../process/free-ports.ts'
 import { hasNamespaces, NamespacedProcess } from '../process/own-namespace.ts'
 import { printLine, progress } from '../process/report.ts'
+import { killAtExit } from '../process/restartable.ts'
 import { removeWorkDirectory } from '../process/work-directory.ts'
 import { launcher as ownLauncher } from '../store/quorate-serve.ts'
 
@@ -59,7 +60,7 @@ function keepCoreBusy(): void {
   const spinner = spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' })
   // At the lowest priority a spinner takes only time that nothing else wants.
   if (spinner.pid !== undefined) os.setPriority(spinner.pid, os.constants.priority.PRIORITY_LOW)
-  process.on('exit', () => spinner.kill('SIGKILL'))
+  killAtExit(spinner)
 }
 
 /** Starts two nodes on one directory; returns what went wrong. */

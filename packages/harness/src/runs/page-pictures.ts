@@ -1,11 +1,9 @@
 // Takes pictures of the page that `quorate dev` serves, in Chromium, and checks what it says of real nodes: all
 // well, one killed and started again from the page, one drained. A full disk and 300 nodes are made up. Then it runs `page-checks.ts`.
 import type { NodePicture, Picture } from '@quorate/page'
-import { execFile } from 'node:child_process'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { promisify } from 'node:util'
 import { checkRun } from '../command/check-run.ts'
 import { text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
@@ -14,7 +12,7 @@ import { startDev } from '../process/dev-cluster.ts'
 import { desktop, DevTools, type OpenPage, type Screen } from '../process/devtools.ts'
 import { foreignPagesSeeNothing, markupStaysText, nothingWithoutToken } from '../process/page-checks.ts'
 import { printLine } from '../process/report.ts'
-import { launcher } from '../store/quorate-serve.ts'
+import { runQuorate } from '../store/quorate-serve.ts'
 
 /** Long enough for curves that one can see. */
 const CURVE_MS = 12_000
@@ -77,8 +75,7 @@ async function realNodes(browser: DevTools, url: string, out: string): Promise<v
   await page.click(`[aria-label="start ${victim}"]`)
   await page.reads(/All is well/)
 
-  const drain = ['node', 'drain', 'n4', '--yes', '--endpoints', '127.0.0.1:7400']
-  await promisify(execFile)(process.execPath, [launcher, ...drain])
+  await runQuorate(['node', 'drain', 'n4', '--yes'], ['127.0.0.1:7400'])
   await page.reads(/n4 is drained/)
   await page.reads(/\b0 failed/)
   await take(page, out, 'drained')

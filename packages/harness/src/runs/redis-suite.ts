@@ -1,7 +1,9 @@
 // Runs the tests that Redis has for its own server against a node, but for those that packages/redis/suite/skip.txt names.
 import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import path from 'node:path'
+import { text } from 'node:stream/consumers'
 import { fileURLToPath } from 'node:url'
 import { stripVTControlCharacters } from 'node:util'
 import { checkRun } from '../command/check-run.ts'
@@ -55,7 +57,7 @@ export const redisSuite: NamedRun = checkRun({
   },
 })
 
-function runFile(source: string, file: string, port: number): Promise<Counts> {
+async function runFile(source: string, file: string, port: number): Promise<Counts> {
   const options = ['--host', '127.0.0.1', '--port', String(port), '--clients', '1', '--durable']
   const limits = ['--ignore-encoding', '--ignore-digest', '--tags', TAGS, '--skipfile', skipFile]
   const child = spawn(path.join(source, 'runtest'), [...options, '--single', file, ...limits], {
@@ -63,17 +65,12 @@ function runFile(source: string, file: string, port: number): Promise<Counts> {
     stdio: ['ignore', 'pipe', 'inherit'],
     timeout: FILE_TIMEOUT_MS,
   })
-  let output = ''
-  child.stdout.on('data', (text: Buffer) => (output += text.toString()))
-  return new Promise((resolve) => {
-    child.on('close', (code) => {
-      const text = stripVTControlCharacters(output)
-      const passed = text.match(/^\[ok\]:/gm)?.length ?? 0
-      const failed = [...text.matchAll(/^\[(?:err|exception)\]: (.*)/gm)].map(([, what = '']) => what)
-      // A file that did not come to its end has proved nothing.
-      if ((code !== 0 || passed === 0) && failed.length === 0)
-        failed.push(`${file} ended with ${code ?? 'a signal'}`)
-      resolve({ passed, failed })
-    })
-  })
+  const [colored, [code]] = await Promise.all([text(child.stdout), once(child, 'close')])
+  const output = stripVTControlCharacters(colored)
+  const passed = output.match(/^\[ok\]:/gm)?.length ?? 0
+  const failed = [...output.matchAll(/^\[(?:err|exception)\]: (.*)/gm)].map(([, what = '']) => what)
+  // A file that did not come to its end has proved nothing.
+  if ((code !== 0 || passed === 0) && failed.length === 0)
+    failed.push(`${file} ended with ${code ?? 'a signal'}`)
+  return { passed, failed }
 }

@@ -2,6 +2,7 @@
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Command, Machine } from '../lab/machine.ts'
+import { outputOf } from '../process/restartable.ts'
 import { type Flags, flagsOf } from './flags.ts'
 
 /** `bin/quorate.js` of this build. */
@@ -19,6 +20,15 @@ export interface ServeOptions {
   readonly launcher?: string | undefined
   /** Arguments of Node itself, before the launcher. */
   readonly nodeArguments?: readonly string[]
+}
+
+/** Runs a command of `quorate` against a cluster, and resolves with its output. `program`: the launcher of another build. */
+export function runQuorate(
+  given: readonly string[],
+  endpoints: readonly string[],
+  program: string = launcher,
+): Promise<string> {
+  return outputOf(process.execPath, [program, ...given, '--endpoints', endpoints.join()])
 }
 
 const peerOf = (machine: Machine): string => machine.address('peer').advertise

@@ -1,11 +1,10 @@
 // Named runs that are trials with a script (trial/script.ts). Their nodes run with a user's defaults, on plain loopback ports, as
 // these runs also measure what clients notice.
-import { StateHashes } from '../check/state-hashes.ts'
 import type { Violation } from '../check/violation.ts'
 import type { Machine } from '../lab/machine.ts'
 import { printLine } from '../process/report.ts'
 import { type ClusterOptions, QuorateCluster } from '../store/quorate-cluster.ts'
-import { isSettled } from '../store/quorate-copies.ts'
+import { compareCopies } from '../store/quorate-copies.ts'
 import { serveCommand } from '../store/quorate-serve.ts'
 import { quorateStore } from '../store/quorate.ts'
 import type { ScriptContext, ScriptedLoad } from '../trial/script.ts'
@@ -76,11 +75,7 @@ async function compareStates(
   timeoutMs: number,
 ): Promise<readonly Violation[]> {
   const cluster = new QuorateCluster(machines, scenario)
-  const hashes = new StateHashes()
-  await cluster.waitFor('all replicas are at the same index', timeoutMs, (statuses) => {
-    for (const status of statuses) hashes.observe(status)
-    return isSettled(statuses, scenario.survivors ?? scenario.nodes)
-  })
+  const hashes = await compareCopies(cluster, scenario.survivors ?? scenario.nodes, timeoutMs)
   await cluster.close()
   printLine(`state hashes compared ${hashes.compared}`)
   return hashes.violations

@@ -1,9 +1,11 @@
-// Finds the programs of a release: in the archive that `test/released` has of it, or in a checkout.
-import { execFileSync } from 'node:child_process'
+// Finds the programs of a release: in the archive that `test/released` has of it, in a checkout, or in a commit.
+import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { checkout as root } from '../install/package.ts'
+import { NotHereError } from './refusal.ts'
+import { progress } from './report.ts'
 
 /** The releases whose builds are packed. */
 export const packedReleases = ['507e88b', '02fa112'] as const
@@ -35,6 +37,23 @@ export function releaseIn(checkout: string, name: string): ReleasedBuild {
     launcher: path.join(checkout, 'packages/cli/bin/quorate.js'),
     loadRun: path.resolve(checkout, 'packages/harness/dist/process/load-run.js'),
   }
+}
+
+/** Unpacks a commit of this repository and does there what `npm run setup` does, which needs the registry. */
+export function buildCommit(commit: string, directory: string): ReleasedBuild {
+  // A clone may lack that part of the history, and a copy may have no repository.
+  if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status !== 0)
+    throw new NotHereError(`git has no commit ${commit} here`)
+  progress(`building ${commit}`)
+  mkdirSync(directory, { recursive: true })
+  const archive = `${directory}.tar`
+  execFileSync('git', ['archive', '--output', archive, commit], { cwd: root })
+  execFileSync('tar', ['-x', '-f', archive, '-C', directory])
+  execFileSync(process.execPath, ['scripts/setup.mjs'], {
+    cwd: directory,
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
+  return releaseIn(directory, commit)
 }
 
 /** Unpacks a `.tar.br`. */

@@ -12,17 +12,16 @@ import { scriptedRun, SERVED_TIMEOUT_MS } from '../command/scripted-run.ts'
 import { checkout as thisCheckout } from '../install/package.ts'
 import type { Machine } from '../lab/machine.ts'
 import { startKeyed } from '../workload/keyed.ts'
-import { NotHereError } from '../process/refusal.ts'
 import {
+  buildCommit,
   lastRelease,
   packedReleases,
   type ReleasedBuild,
   releaseIn,
   unpackRelease,
 } from '../process/released-build.ts'
-import { checkOut, hasCommit } from '../process/released-checkout.ts'
 import { type ReleasedLoad, startReleasedLoad } from '../process/released-load.ts'
-import { printLine, progress } from '../process/report.ts'
+import { printLine } from '../process/report.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../process/work-directory.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import type { ScriptContext, ScriptedLoad, Steps } from '../trial/script.ts'
@@ -58,7 +57,8 @@ export const upgrade: NamedRun = scriptedRun({
     const packed = packedReleases.map((name) => unpackRelease(name, path.join(directory, name)))
     const released =
       checkout === undefined
-        ? findRelease(from, packed, directory)
+        ? (packed.find(({ name }) => from.startsWith(name)) ??
+          buildCommit(from, path.join(directory, 'release')))
         : releaseIn(path.resolve(checkout), path.basename(checkout))
     const builds = [...new Set([today, ...packed, released])]
     return {
@@ -70,16 +70,6 @@ export const upgrade: NamedRun = scriptedRun({
     }
   },
 })
-
-function findRelease(from: string, packed: readonly ReleasedBuild[], directory: string): ReleasedBuild {
-  const known = packed.find(({ name }) => from.startsWith(name))
-  if (known !== undefined) return known
-  if (!hasCommit(from)) throw new NotHereError(`git has no commit ${from} here`)
-  progress(`building ${from}`)
-  const checkout = path.join(directory, 'release')
-  checkOut(from, checkout)
-  return releaseIn(checkout, from)
-}
 
 interface Plan {
   /** The versions of the clients. */
@@ -178,7 +168,7 @@ async function replace(
   from: ReleasedBuild,
   to: ReleasedBuild,
 ): Promise<void> {
-  if (!(await node.stop())) throw new Error(`${node.name} had ended by itself:\n${node.lastLog()}`)
+  if (!(await node.stop())) throw node.endedByItself()
   cluster.install(node, { launcher: to.launcher })
   node.start()
   const startedMs = performance.now()

@@ -3,7 +3,7 @@ import type { ConnectOptions } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
 import { areServed } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Machine } from '../lab/machine.ts'
+import { type Machine, machineNamed } from '../lab/machine.ts'
 import { openPlainLab } from '../lab/open-lab.ts'
 import { StatusReader } from '../process/status-reader.ts'
 import { serveCommand, type ServeOptions } from './quorate-serve.ts'
@@ -57,9 +57,7 @@ export class QuorateCluster {
   }
 
   machine(name: string): Machine {
-    const found = this.machines.find((machine) => machine.name === name)
-    if (found === undefined) throw new Error(`no machine is called ${name}`)
-    return found
+    return machineNamed(this.machines, name)
   }
 
   /** Sets what the next start of a machine runs: a node with the options of the cluster, but for `changes`, such as another launcher. */

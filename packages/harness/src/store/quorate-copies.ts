@@ -1,30 +1,42 @@
-// What the statuses of a Quorate cluster say of its copies.
+// Waits until the copies of a Quorate cluster are complete, or equal.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { type GroupHealth, judgeGroups } from '@quorate/protocol'
+import { StateHashes } from '../check/state-hashes.ts'
+import type { QuorateCluster } from './quorate-cluster.ts'
+
+/** Each look costs every node an answer. */
+const POLL_MS = 100
 
 const isLevel = ({ replicas }: GroupHealth<ShardStatus>): boolean =>
   new Set(replicas.map(({ appliedIndex }) => appliedIndex)).size === 1
 
-/** Returns whether all nodes answer, and all replicas of each group are at the same index. */
-export function isSettled(statuses: readonly NodeStatus[], nodes: number): boolean {
-  return statuses.length === nodes && judgeGroups(statuses).every(isLevel)
+/** Waits until so many nodes answer, and all replicas of each group are at the same index. Returns the comparison of their states. */
+export async function compareCopies(
+  cluster: QuorateCluster,
+  nodes: number,
+  timeoutMs: number,
+): Promise<StateHashes> {
+  const hashes = new StateHashes()
+  const isSettled = (statuses: readonly NodeStatus[]): boolean => {
+    for (const status of statuses) hashes.observe(status)
+    return statuses.length === nodes && judgeGroups(statuses).every(isLevel)
+  }
+  await cluster.waitFor('all copies are at the same index', timeoutMs, isSettled, POLL_MS)
+  return hashes
 }
 
-/** Watches until each replica has what was committed at the first look, while more is written. */
-export class CatchingUp {
+/** Waits, while more is written, until all nodes answer and each member of a group has what was committed at the first look. */
+export async function untilWhole(cluster: QuorateCluster, timeoutMs: number): Promise<void> {
   /** By group: the commit index of the first leader that was seen. */
-  readonly #wanted = new Map<number, number>()
-
-  /** Returns true once all nodes answer, and every group has its members, all live, with what is wanted of them. */
-  isDone(statuses: readonly NodeStatus[], nodes: number): boolean {
-    return statuses.length === nodes && judgeGroups(statuses).every((group) => this.#isWhole(group))
-  }
-
-  #isWhole({ group, leader, replicas }: GroupHealth<ShardStatus>): boolean {
+  const firstCommits = new Map<number, number>()
+  const isWhole = ({ group, leader, replicas }: GroupHealth<ShardStatus>): boolean => {
     if (leader === null) return false
-    const wanted = this.#wanted.get(group) ?? leader.commitIndex
-    this.#wanted.set(group, wanted)
+    const wanted = firstCommits.get(group) ?? leader.commitIndex
+    firstCommits.set(group, wanted)
     const live = replicas.filter(({ state, appliedIndex }) => state === 'live' && appliedIndex >= wanted)
     return leader.learners.length === 0 && live.length >= leader.voters.length
   }
+  const areWhole = (statuses: readonly NodeStatus[]): boolean =>
+    statuses.length === cluster.machines.length && judgeGroups(statuses).every(isWhole)
+  await cluster.waitFor('every group has all its copies', timeoutMs, areWhole, POLL_MS)
 }

@@ -1,17 +1,12 @@
 // Quorate as a store under test.
 import type { NodeStatus } from '@quorate/node'
-import { StateHashes } from '../check/state-hashes.ts'
-import type { Violation } from '../check/violation.ts'
 import type { Machine } from '../lab/machine.ts'
 import { connectQuorate } from '../workload/quorate-client.ts'
 import type { Flags } from './flags.ts'
 import { QuorateCluster } from './quorate-cluster.ts'
-import { CatchingUp, isSettled } from './quorate-copies.ts'
+import { compareCopies, untilWhole } from './quorate-copies.ts'
 import { serveCommand, type ServeOptions } from './quorate-serve.ts'
 import type { Leading, Store } from './store.ts'
-
-/** Each look costs every node an answer. */
-const POLL_MS = 100
 
 const UNDER_TEST: Flags = {
   // The machines have networks of their own, in which nobody else is.
@@ -60,25 +55,12 @@ export function quorateStore(options: QuorateOptions = {}): Store {
     connect: (machines) => connectQuorate(machines.map((machine) => machine.address('client').listen)),
     leaders: (machines) => observe(machines, async (cluster) => leadingOf(await cluster.statuses())),
     whole: (machines, timeoutMs) => observe(machines, (cluster) => untilWhole(cluster, timeoutMs)),
-    settle: (machines, timeoutMs) => observe(machines, (cluster) => settle(cluster, timeoutMs)),
+    settle: (machines, timeoutMs) =>
+      observe(
+        machines,
+        async (cluster) => (await compareCopies(cluster, machines.length, timeoutMs)).violations,
+      ),
   }
-}
-
-async function untilWhole(cluster: QuorateCluster, timeoutMs: number): Promise<void> {
-  const catchingUp = new CatchingUp()
-  const isWhole = (statuses: readonly NodeStatus[]): boolean =>
-    catchingUp.isDone(statuses, cluster.machines.length)
-  await cluster.waitFor('every group has all its copies', timeoutMs, isWhole, POLL_MS)
-}
-
-async function settle(cluster: QuorateCluster, timeoutMs: number): Promise<readonly Violation[]> {
-  const hashes = new StateHashes()
-  const isLevel = (statuses: readonly NodeStatus[]): boolean => {
-    for (const status of statuses) hashes.observe(status)
-    return isSettled(statuses, cluster.machines.length)
-  }
-  await cluster.waitFor('all copies are at the same index', timeoutMs, isLevel, POLL_MS)
-  return hashes.violations
 }
 
 function leadingOf(statuses: readonly NodeStatus[]): Leading[] {

@@ -1,12 +1,3 @@
-export { checkCounters, type CounterTotal, totalCounters } from './check/counters.ts'
-export { judgeHistory } from './check/judge.ts'
-export { checkFloor, runFloor, type RunSize } from './check/floor.ts'
-export { checkPresence } from './check/presence.ts'
-export { StateHashes } from './check/state-hashes.ts'
-export { describeOperation, type Violation } from './check/violation.ts'
-export { type RunOptions, runSeed, type SeedResult } from './simulation/run-seed.ts'
-export type { Operation, OperationKind, OperationPosition, Seen } from './workload/history.ts'
-
 // What the benchmarks start their servers with.
 export { missingPackages, needPrograms } from './process/debian-package.ts'
 export type { Machine } from './lab/machine.ts'

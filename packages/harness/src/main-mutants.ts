@@ -1,12 +1,16 @@
 // `npm run mutants`: puts deliberate bugs into a copy of the workspace, one at a time, and records which test finds each. Exit
 // code 1 if a mutant survives or does not fit, 2 on misuse.
+import { messageOf } from '@quorate/runtime'
 import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
+import { checkout as workspace } from './install/package.ts'
 import { misfit, type Mutant, readMutants } from './mutation/mutant-file.ts'
 import { type Finding, layers, readTable, staleRows, writeTable } from './mutation/table.ts'
 import { type Failure, joinTrials, runTrial, trialsOf } from './mutation/trials.ts'
 import { WorkspaceCopy } from './mutation/workspace-copy.ts'
+import { EXIT_USAGE } from './process/refusal.ts'
+import { printLine, progress } from './process/report.ts'
 import { parseSeeds } from './sim-command/arguments.ts'
 
 const usage = `usage: npm run mutants -- [flags]
@@ -21,19 +25,10 @@ const usage = `usage: npm run mutants -- [flags]
   --named          only test files that a mutant names, and no simulator: a quick look while writing one
   --short          only the few that npm test runs`
 
-const workspace = path.resolve(import.meta.dirname, '../../..')
 const packages = path.join(workspace, 'packages')
 const tableFile = path.join(packages, 'harness/mutants/found-by.json')
 const mutants = readMutants(path.join(packages, 'harness/mutants'))
 const lastTable = readTable(readFileSync(tableFile, 'utf8'))
-
-function print(line: string): void {
-  process.stdout.write(`${line}\n`)
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
-}
 
 /** Parses the flags. Throws with a sentence if they make no sense. */
 function parseFlags() {
@@ -105,7 +100,7 @@ async function huntAll(chosen: readonly Mutant[], flags: Flags): Promise<string[
         await copy.apply(mutant)
         const found = await hunt(copy, mutant, flags)
         results.set(mutant.name, found)
-        for (const { layer, by } of found) print(`${layer.padEnd(10)} ${mutant.name}  <-  ${by}`)
+        for (const { layer, by } of found) printLine(`${layer.padEnd(10)} ${mutant.name}  <-  ${by}`)
         if (found.length === 0) complaints.push(`SURVIVES: ${mutant.name} (${mutant.breaks})`)
       } catch (error) {
         complaints.push(`NO MUTANT: ${mutant.name}: ${messageOf(error)}`)
@@ -121,10 +116,10 @@ async function huntAll(chosen: readonly Mutant[], flags: Flags): Promise<string[
   const killed = [...results].filter(([, found]) => found.length > 0)
   const dearer = killed.filter(([name, found]) => cheapest(found) > cheapest(lastTable.get(name)))
   for (const [name, found] of dearer)
-    print(
+    printLine(
       `DEARER: ${name}: ${layers[cheapest(found)]}, in the table ${layers[cheapest(lastTable.get(name))]}`,
     )
-  print(
+  printLine(
     `${chosen.length} mutants, ${killed.length} found, ${dearer.length} by a dearer layer than in the table`,
   )
   return [...complaints, ...unsound]
@@ -144,18 +139,18 @@ async function run(flags: Flags): Promise<string[]> {
 
 async function main(): Promise<number> {
   if (process.argv.includes('--help')) {
-    print(usage)
+    printLine(usage)
     return 0
   }
   let flags: Flags
   try {
     flags = parseFlags()
   } catch (error) {
-    process.stderr.write(`${messageOf(error)}\n${usage}\n`)
-    return 2
+    progress(`${messageOf(error)}\n${usage}`)
+    return EXIT_USAGE
   }
   const complaints = await run(flags)
-  for (const complaint of complaints) print(complaint)
+  for (const complaint of complaints) printLine(complaint)
   return complaints.length === 0 ? 0 : 1
 }
 

@@ -8,7 +8,7 @@ import { formatMatrix, type MatrixRow } from '../page/matrix-page.ts'
 import { UsageError } from '../process/refusal.ts'
 import { printLine } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
-import type { TrialResult } from '../trial/result.ts'
+import { recoveriesOf, type TrialResult } from '../trial/result.ts'
 import { readResult } from '../trial/write-result.ts'
 import { type Cell, planCells } from './cells.ts'
 import { childRun } from './child-run.ts'
@@ -52,7 +52,7 @@ async function runMatrix(cells: readonly Cell[], out: string, time: number): Pro
     writeFileSync(path.join(out, 'index.html'), formatMatrix(rows, cells.length))
   }
   const good = rows.filter(({ result }) => result?.verdict === 'ok').length
-  const recoveries = rows.flatMap(({ result }) => recoveriesOf(result))
+  const recoveries = rows.flatMap(({ result }) => recoveriesOf(result?.faults ?? []))
   printLine(
     `${rows.length} runs, ${good} ok; ${recoveries.length} recoveries, median ${percentile(recoveries, 0.5).toFixed(0)} ms, ` +
       `p99 ${percentile(recoveries, 0.99).toFixed(0)} ms`,
@@ -65,11 +65,8 @@ function describeRow({ workload, nemesis }: Cell, result: TrialResult | null, is
   const name = `${workload} + ${nemesis}`.padEnd(34)
   if (result === null) return `${name} did not end`
   const { verdict, counts, faults, findings } = result
-  const longest = Math.max(0, ...recoveriesOf(result))
+  const longest = Math.max(0, ...recoveriesOf(faults))
   const facts = `${counts.ok} ok, ${counts.fail} failed, ${counts.info} unknown; ${faults.length} faults, recovery up to ${longest.toFixed(0)} ms`
   const why = findings[0] === undefined ? '' : `: ${findings[0].message}`
   return `${name} ${verdict}${why}; ${facts}${isOld ? ' (from before)' : ''}`
 }
-
-const recoveriesOf = (result: TrialResult | null): number[] =>
-  result?.faults.flatMap(({ recoveryMs }) => (recoveryMs === null ? [] : [recoveryMs])) ?? []

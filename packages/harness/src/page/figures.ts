@@ -1,8 +1,9 @@
 // The figures of a run: how many operations were answered and how fast, by kind and over time, and why others were not.
 import type { Block } from '@quorate/linearizability'
-import type { FaultRecord, TrialResult } from '../trial/result.ts'
+import { percentile } from '../trial/percentile.ts'
+import { type FaultRecord, recoveriesOf, type TrialResult } from '../trial/result.ts'
 import type { Operation } from '../workload/history.ts'
-import { formatCount, formatLength, formatMoment, quantile } from './numbers.ts'
+import { formatCount, formatLength, formatMoment } from './numbers.ts'
 
 /** The rows of the table over time. */
 const SPANS = 20
@@ -69,13 +70,11 @@ function errorRows(history: readonly Operation[]): string[][] {
 
 /** Returns the median and the longest time until all keys were served again. */
 export function formatRecoveries(faults: readonly FaultRecord[]): string[] {
-  const recoveries = faults.flatMap(({ recoveryMs }) => recoveryMs ?? [])
-  return formatQuantiles(recoveries, [0.5, 1])
+  return formatQuantiles(recoveriesOf(faults), [0.5, 1])
 }
 
 function formatQuantiles(lengthsMs: readonly number[], shares: readonly number[]): string[] {
-  const sorted = Float64Array.from(lengthsMs).toSorted()
-  return shares.map((share) => quantile(sorted, share)).map((ms) => (ms === null ? '-' : formatLength(ms)))
+  return shares.map((share) => (lengthsMs.length === 0 ? '-' : formatLength(percentile(lengthsMs, share))))
 }
 
 function groupBy<Key>(

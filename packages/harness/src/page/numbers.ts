@@ -21,11 +21,6 @@ export function formatLength(ms: number): string {
 export const formatMoment = (ms: number, digits: number = 1): string =>
   `${(ms / 1_000).toFixed(digits)}${NEXT}s`
 
-/** Returns the sorted value that this share of them does not exceed; null if there are none. */
-export function quantile(sorted: ArrayLike<number>, share: number): number | null {
-  return sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] ?? null
-}
-
 /** Counts a thing in words: "1 fault", "3 faults". */
 export const plural = (count: number, noun: string): string =>
   `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`

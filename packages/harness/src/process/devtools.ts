@@ -2,12 +2,11 @@
 import { once } from 'node:events'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { WebSocket } from 'ws'
+import { waitFor } from '../lab/wait-for.ts'
 import { endBrowser, startBrowser } from './browser.ts'
 
 const PATIENCE_MS = 30_000
-const POLL_MS = 100
 
 export interface Screen {
   readonly width: number
@@ -180,11 +179,7 @@ async function until<T>(
   look: () => Promise<T | null>,
   seen: () => string = () => '',
 ): Promise<T> {
-  const end = performance.now() + PATIENCE_MS
-  while (performance.now() < end) {
-    const found = await look()
-    if (found !== null) return found
-    await sleep(POLL_MS)
-  }
-  throw new Error(`not within ${PATIENCE_MS} ms: ${what}\n${seen()}`)
+  const found = await waitFor(look, PATIENCE_MS)
+  if (found === null) throw new Error(`not within ${PATIENCE_MS} ms: ${what}\n${seen()}`)
+  return found
 }

@@ -1,13 +1,12 @@
 // What only a real browser can show of the page: markup stays text, foreign pages see nothing, and nobody sees a cluster without its token.
 import { connect } from '@quorate/client'
-import type { Picture } from '@quorate/page'
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createServer, get } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
-import { type DevCluster, nodeUrlAt } from './dev-cluster.ts'
+import { type DevCluster, nodeUrlAt, pictureOf } from './dev-cluster.ts'
 import { desktop, type DevTools } from './devtools.ts'
 import { printLine } from './report.ts'
 
@@ -18,7 +17,7 @@ const markup = (name: string): string => `<marquee>${name}</marquee>`
 export async function markupStaysText(browser: DevTools, { url, pageUrl }: DevCluster): Promise<void> {
   const cache = await connect(url)
   // A node counts only the keys of the shards that it leads. So each shard needs keys, and the node must lead one.
-  const { nodes } = (await (await fetch(`${pageUrl}page/picture`)).json()) as Picture
+  const { nodes } = await pictureOf(pageUrl)
   const nodeUrl = nodeUrlAt(
     nodes.findIndex(({ leads }) => leads === Math.max(...nodes.map((node) => node.leads))),
   )

@@ -12,6 +12,7 @@ import type { NamedRun } from '../command/named-run.ts'
 import { checkout, installInto, packPackage } from '../install/package.ts'
 import { freePorts } from '../process/free-ports.ts'
 import { printLine, progress } from '../process/report.ts'
+import { percentile } from '../trial/percentile.ts'
 
 /** The README misleads if its times are off by more than this factor. Machines differ, and so does their other load. */
 const FACTOR = 5
@@ -57,7 +58,7 @@ export const firstGet: NamedRun = checkRun({
 })
 
 function judge(what: string, promisedSeconds: number, runs: readonly number[]): string[] {
-  const middle = runs.toSorted((one, other) => one - other)[Math.floor(RUNS / 2)] ?? Infinity
+  const middle = percentile(runs, 0.5)
   printLine(
     `${what}: the first get after ${runs.map(seconds).join(', ')} s; the README says ${promisedSeconds} s`,
   )

@@ -1,5 +1,6 @@
 // Tries the ways of installing and using the package `quorate` that need other packages of the
 // registry, or take long. package.system.test.ts tries what users do every day.
+import { messageOf } from '@quorate/runtime'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { checkRun } from '../command/check-run.ts'
@@ -126,6 +127,6 @@ function expectText(text: string, pattern: RegExp): void {
  * Returns the message and the standard output of a failed command: tools explain failures there, and the message has only standard error.
  */
 function textOf(error: unknown): string {
-  const message = error instanceof Error ? error.message : String(error)
+  const message = messageOf(error)
   return error instanceof Error && 'stdout' in error ? `${message}\n${String(error.stdout)}` : message
 }

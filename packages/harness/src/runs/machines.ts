@@ -1,19 +1,18 @@
 // Two nodes on each of three machines, which only their addresses tell. One machine dies, and all shards must be served.
 import { type Cache, connect } from '@quorate/client'
 import { META_GROUP, type ShardMap, slotOf } from '@quorate/protocol'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../command/check-run.ts'
 import { count } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import type { Command, Machine } from '../lab/machine.ts'
 import { openLab } from '../lab/open-lab.ts'
+import { waitFor } from '../lab/wait-for.ts'
 import { printLine, progress } from '../process/report.ts'
 import { flagsOf } from '../store/flags.ts'
 import { launcher } from '../store/quorate-serve.ts'
 
 const SPREAD_TIMEOUT_MS = 60_000
 const SERVED_TIMEOUT_MS = 20_000
-const POLL_MS = 100
 
 /** The two nodes of each machine, by the ports that they have there. */
 const nodes = ['a', 'b'] as const
@@ -73,11 +72,8 @@ async function loseOne(machines: readonly Machine[], shards: number): Promise<nu
   const cache = await connect(clientsAt(machines), { timeout: SPREAD_TIMEOUT_MS })
   try {
     const fromMs = performance.now()
-    while (!isSpread(cache.shardMap(), shards)) {
-      if (performance.now() - fromMs > SPREAD_TIMEOUT_MS)
-        throw new Error(`copies are not spread: ${JSON.stringify(placesIn(cache.shardMap()))}`)
-      await sleep(POLL_MS)
-    }
+    if ((await waitFor(() => isSpread(cache.shardMap(), shards) || null, SPREAD_TIMEOUT_MS)) === null)
+      throw new Error(`copies are not spread: ${JSON.stringify(placesIn(cache.shardMap()))}`)
     progress(`copies are spread after ${(performance.now() - fromMs).toFixed()} ms`)
   } finally {
     await cache.close()

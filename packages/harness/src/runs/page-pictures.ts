@@ -8,7 +8,7 @@ import { checkRun } from '../command/check-run.ts'
 import { text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { browserPackages } from '../process/browser.ts'
-import { startDev } from '../process/dev-cluster.ts'
+import { pictureOf, startDev } from '../process/dev-cluster.ts'
 import { desktop, DevTools, type OpenPage, type Screen } from '../process/devtools.ts'
 import { foreignPagesSeeNothing, markupStaysText, nothingWithoutToken } from '../process/page-checks.ts'
 import { printLine } from '../process/report.ts'
@@ -81,9 +81,6 @@ async function realNodes(browser: DevTools, url: string, out: string): Promise<v
   await take(page, out, 'drained')
   await page.close()
 }
-
-const pictureOf = async (url: string): Promise<Picture> =>
-  (await (await fetch(`${url}page/picture`)).json()) as Picture
 
 /** Shows what cannot be had on one machine: the page is the real one, and gets other answers. */
 async function madeUp(browser: DevTools, url: string, out: string): Promise<void> {

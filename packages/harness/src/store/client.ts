@@ -1,4 +1,5 @@
 // What a store's client has to do, call by call, and how its answers become outcomes of a workload.
+import { messageOf } from '@quorate/runtime'
 import type { Seen } from '../workload/history.ts'
 import type { PlannedOperation } from '../workload/plan.ts'
 import type { Outcome, WorkloadClient } from '../workload/worker.ts'
@@ -100,7 +101,7 @@ function add(client: StoreClient, key: string, step: number): Promise<number> | 
   if (client.cas === undefined) return null
   const attempt = async (): Promise<number> => {
     const entry = await client.get(key).catch((error: unknown) => {
-      throw new ReadError(error instanceof Error ? error.message : String(error), { cause: error })
+      throw new ReadError(messageOf(error), { cause: error })
     })
     const sum = Number(entry?.text ?? 0) + step
     const version = await client.cas?.(key, String(sum), entry?.version ?? 0)

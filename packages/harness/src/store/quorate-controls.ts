@@ -1,5 +1,6 @@
 // This build with one promise broken, which the harness has to find. The product itself has no switch for it.
 import path from 'node:path'
+import { checkout } from '../install/package.ts'
 import { readMutants } from '../mutation/mutant-file.ts'
 import { WorkspaceCopy } from '../mutation/workspace-copy.ts'
 import { quorateStore } from './quorate.ts'
@@ -27,10 +28,9 @@ export const quorateStale: Store = {
     about: 'a control: this build, whose leaders read and lead on alone',
   }),
   prepare: async () => {
-    const workspace = path.resolve(import.meta.dirname, '../../../..')
-    const mutants = readMutants(path.join(workspace, 'packages/harness/mutants'))
+    const mutants = readMutants(path.join(checkout, 'packages/harness/mutants'))
     // Removed when this process ends.
-    const copy = new WorkspaceCopy(workspace)
+    const copy = new WorkspaceCopy(checkout)
     for (const name of TRUSTS_ITSELF) {
       const mutant = mutants.find((one) => one.name === name)
       if (mutant === undefined) throw new Error(`there is no mutant "${name}"`)

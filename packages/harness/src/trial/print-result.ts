@@ -1,6 +1,6 @@
 import { printLine } from '../process/report.ts'
 import { countErrors } from '../workload/history.ts'
-import { isProved } from './result.ts'
+import { isProved, recoveriesOf } from './result.ts'
 import type { TrialEnd } from './trial.ts'
 
 const FINDINGS_SHOWN = 10
@@ -16,7 +16,7 @@ export function printResult({ result, history }: TrialEnd): void {
   )
   for (const nemesis of new Set(faults.map((fault) => fault.nemesis))) {
     const own = faults.filter((fault) => fault.nemesis === nemesis)
-    const recoveries = own.flatMap(({ recoveryMs }) => (recoveryMs === null ? [] : [recoveryMs]))
+    const recoveries = recoveriesOf(own)
     const longest =
       recoveries.length === 0 ? '' : `, all served within ${Math.max(...recoveries).toFixed(0)} ms`
     printLine(`${nemesis}: ${own.length} faults, ${own.filter(isProved).length} proved${longest}`)

@@ -24,6 +24,10 @@ export interface FaultRecord {
 export const isProved = ({ proof, problem = null }: FaultRecord): boolean =>
   proof !== null && problem === null
 
+/** Returns the times until every key was served again, of the faults that have one. */
+export const recoveriesOf = (faults: readonly FaultRecord[]): number[] =>
+  faults.flatMap(({ recoveryMs }) => recoveryMs ?? [])
+
 export interface LeadingRecord {
   /** When it was known; it may have been so for a moment already. */
   readonly atMs: number

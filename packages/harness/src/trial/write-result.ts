@@ -1,5 +1,5 @@
 // Writes and reads the files of a run.
-import { closeSync, mkdirSync, openSync, readFileSync, writeFileSync, writeSync } from 'node:fs'
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { readLines } from '@quorate/linearizability'
 import type { Operation } from '../workload/history.ts'
@@ -12,12 +12,12 @@ const LINES_AT_ONCE = 10_000
 
 export function writeResult(directory: string, { result, history }: TrialEnd): void {
   mkdirSync(directory, { recursive: true })
-  const file = openSync(path.join(directory, HISTORY), 'w')
+  const file = path.join(directory, HISTORY)
+  writeFileSync(file, '')
   for (let from = 0; from < history.length; from += LINES_AT_ONCE) {
     const lines = history.slice(from, from + LINES_AT_ONCE).map((operation) => JSON.stringify(operation))
-    writeSync(file, `${lines.join('\n')}\n`)
+    appendFileSync(file, `${lines.join('\n')}\n`)
   }
-  closeSync(file)
   // The verdict comes last, so that a run with one is complete.
   writeFileSync(path.join(directory, VERDICT), `${JSON.stringify(result, null, 2)}\n`)
 }

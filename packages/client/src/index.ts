@@ -7,6 +7,7 @@ export type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 export type {
   CloseOptions,
   ConnectOptions,
+  Consistency,
   DelOptions,
   IncrOptions,
   Key,

@@ -17,6 +17,7 @@ import { keyBytes, keyName, keyText, prefixBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import {
   type CloseOptions,
+  type Consistency,
   type DelOptions,
   type IncrOptions,
   type Key,
@@ -34,7 +35,7 @@ import {
   checkedTimeout,
 } from './api/options.ts'
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
-import { relaxedReadOf } from './api/read-options.ts'
+import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
@@ -48,7 +49,7 @@ import type { UserOperations } from './dispatch/user-operations.ts'
 import { quiet } from './dispatch/quiet.ts'
 import type { AnswerMap } from './dispatch/user-call.ts'
 import type { Waiters } from './fill/waiters.ts'
-import { getOrSet } from './fill/get-or-set.ts'
+import { getOrSet, isStale } from './fill/get-or-set.ts'
 import { type Revalidations, leaseKeyOf } from './fill/revalidate.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
 import type { Events } from './observe/events.ts'
@@ -60,10 +61,11 @@ import type { ClientRuntime } from './runtime.ts'
 import { scanEntries } from './scan/scan.ts'
 import type { Codec } from './values/codec.ts'
 import { type BytesAs, checkedBytes, withBuffers } from './values/buffers.ts'
+import { type Reading, withFrozen } from './values/kept-value.ts'
 import { placeholder } from './values/placeholder.ts'
 import { isBytes } from './values/realm.ts'
 import { existed, lifeOf, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
-import { encodeUserValue, resolveCodec } from './values/value.ts'
+import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
 
 export interface QuorateCacheOptions {
   readonly runtime: ClientRuntime
@@ -78,6 +80,11 @@ export interface QuorateCacheOptions {
   readonly admin: Admin
   readonly codec: Codec
   readonly bytes: BytesAs
+  /** Of reads that name none. */
+  readonly consistency: Consistency
+  /** Reads use the client's near cache, if there is one. */
+  readonly isNear: boolean
+  readonly isFrozen: boolean
   readonly timeoutMs: number
 }
 
@@ -96,29 +103,33 @@ export class QuorateCache implements Cache {
     this.#options = options
     this.#operations = options.operations
     this.#codec = options.codec
-    this.#shown = new ShownAnswers(options.bytes === 'buffer' ? withBuffers(options.codec) : options.codec)
+    this.#shown = new ShownAnswers(readingOf(options))
     this.admin = options.admin
   }
 
   get<V = unknown>(key: Key, options: ReadOptions = none): Promise<V | undefined> {
     // Here and in `set` without `started`: its closure would cost as much as all the checks.
     try {
-      const map = this.#shown.value as AnswerMap<V | undefined>
-      return this.#operations.run(key, readOf(options), options, map)
+      return this.#read(key, options, this.#shown.value as AnswerMap<V | undefined>)
     } catch (error) {
       return Promise.reject(error)
     }
   }
 
   getEntry<V = unknown>(key: Key, options: ReadOptions = none): Promise<Entry<V> | undefined> {
-    return started(() =>
-      this.#operations.run(
-        key,
-        readOf(options),
-        options,
-        this.#shown.entry as AnswerMap<Entry<V> | undefined>,
-      ),
+    return started(() => this.#read(key, options, this.#shown.entry as AnswerMap<Entry<V> | undefined>))
+  }
+
+  #read<T>(key: Key, options: ReadOptions, map: AnswerMap<T>): Promise<T> {
+    const body = this.#readBody(options)
+    return (
+      this.#operations.fromMemory(key, body, options, map) ?? this.#operations.run(key, body, options, map)
     )
+  }
+
+  #readBody(options: ReadOptions): ReadBody {
+    const { consistency, isNear } = this.#options
+    return { op: 'get', how: relaxedReadOf(options, consistency), isNear }
   }
 
   set(key: Key, value: unknown, options?: UnconditionalSetOptions): Promise<Written>
@@ -205,7 +216,7 @@ export class QuorateCache implements Cache {
   ): Promise<Map<K, V>> {
     const wanted = [...new Set(keys)]
     // Options and every key are checked before the first one is asked for.
-    relaxedReadOf(options)
+    this.#readBody(options)
     for (const key of wanted) keyBytes(key)
     const entries = await Promise.all(wanted.map((key) => this.getEntry<V>(key, options)))
     const hits = new Map<K, V>()
@@ -292,13 +303,18 @@ export class QuorateCache implements Cache {
 
   keyspace<V>(prefix: string, options: KeyspaceOptions = {}): Keyspace<V> {
     checkedPrefix(prefix)
-    const { ttl, codec, bytes } = options
+    const { ttl, codec, bytes, consistency, near = true, frozen = false } = options
     if (ttl !== undefined) checkedTtl(ttl)
     const own = {
       codec: codec === undefined ? this.#codec : resolveCodec(codec),
       bytes: checkedBytes(bytes, this.#options.bytes),
+      consistency: checkedConsistency(consistency, this.#options.consistency),
+      isNear: checkedFlag(near, 'near'),
+      isFrozen: checkedFlag(frozen, 'frozen'),
     }
-    const isSame = own.codec === this.#codec && own.bytes === this.#options.bytes
+    const isSame = Object.entries(own).every(
+      ([name, value]) => this.#options[name as keyof typeof own] === value,
+    )
     const cache = isSame ? this : new QuorateCache({ ...this.#options, ...own })
     return new PrefixedCache<V>(cache, prefix, ttl)
   }
@@ -318,8 +334,14 @@ export class QuorateCache implements Cache {
   async getOrSet<V = unknown>(key: Key, loader: Loader<V>, options: GetOrSetOptions = {}): Promise<V> {
     const { timeoutMs: timeoutDefault, spans, revalidations, waiters, events } = this.#options
     const times = fillTimes(options, checkedTimeout(options.timeout, timeoutDefault))
-    const bytes = keyBytes(key)
-    const access = this.#access<V>(bytes, options)
+    const body = this.#fillRead(options)
+    const remembered = this.#operations.fromMemory(key, body, options, this.#shown.seen as AnswerMap<Seen<V>>)
+    // The key is copied before anything is awaited: the caller may change its array.
+    const copied = typeof key === 'string' ? key : keyBytes(key)
+    const hit = remembered === null ? null : await remembered
+    if (hit?.value !== undefined && !isStale(hit, times)) return hit.value
+    const bytes = keyBytes(copied)
+    const access = this.#access<V>(bytes, options, body)
     const leaseKey = leaseKeyOf(bytes)
     const stale = (seen: Seen<V>): void => {
       if (leaseKey === null) return
@@ -331,18 +353,21 @@ export class QuorateCache implements Cache {
     )
   }
 
+  /** Returns how a `getOrSet` reads. It never reads stale: it would load what is there, or return what was deleted. */
+  #fillRead({ consistency }: GetOrSetOptions): ReadBody {
+    if (checkedConsistency(consistency, 'lease') === 'stale')
+      throw argumentInvalid('getOrSet reads linearizably or by lease, not stale')
+    const isLease = (consistency ?? this.#options.consistency) === 'lease'
+    return this.#readBody({ consistency: isLease ? 'lease' : 'linearizable' })
+  }
+
   /** Returns what `update` and `getOrSet` do to their key. The user's `observer` hears of each of these operations. */
-  #access<V>(key: Uint8Array, { observer }: OperationOptions): SeenKey<V> {
+  #access<V>(key: Uint8Array, { observer }: OperationOptions, read: ReadBody = linearizable): SeenKey<V> {
     const heard = observer === undefined ? {} : { observer }
     return {
       // `runLast`: after `close` the span lets no new work begin, but releasing a lease may still have to read.
       see: (share) =>
-        this.#operations.runLast(
-          key,
-          linearizable,
-          { ...share, ...heard },
-          this.#shown.seen as AnswerMap<Seen<V>>,
-        ),
+        this.#operations.runLast(key, read, { ...share, ...heard }, this.#shown.seen as AnswerMap<Seen<V>>),
       replace: ({ version }, value, share) =>
         this.set(key, value, { ...share, ...heard, ...asSeen(version) }),
       revalue: ({ version }, value, share) =>
@@ -412,15 +437,21 @@ async function settled<T>(promise: Promise<T>): Promise<T | QuorateError> {
   }
 }
 
-function readOf(options: ReadOptions): ReadBody {
-  const how = relaxedReadOf(options)
-  return how === null ? linearizable : { op: 'get', how }
+function readingOf({ codec, bytes, isFrozen }: QuorateCacheOptions): Reading {
+  const decoding = bytes === 'buffer' ? withBuffers(codec) : codec
+  if (isFrozen) return { codec: withFrozen(decoding), data: 'share' }
+  return { codec: decoding, data: isBuiltIn(codec) ? 'clone' : 'decode' }
+}
+
+function checkedFlag(flag: boolean, name: string): boolean {
+  if (typeof flag === 'boolean') return flag
+  throw argumentInvalid(`${name} is true or false, not ${String(flag)}`)
 }
 
 /** The command that begins a count with a ttl, if there is none yet. */
 const zero = { op: 'set', value: { type: 'integer', integer: 0 }, condition: { type: 'ifAbsent' } } as const
 
-const linearizable: ReadBody = { op: 'get', how: null }
+const linearizable: ReadBody = { op: 'get', how: null, isNear: false }
 
 function notANumber(): QuorateError {
   return new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is no integer', {

@@ -4,35 +4,35 @@ import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
 import type { Age, AppliedAnswer } from './calls/outcome.ts'
 import type { Seen } from './compound/seen.ts'
-import type { Codec } from './values/codec.ts'
+import type { KeptValue, Reading } from './values/kept-value.ts'
 import { isPlaceholder } from './values/placeholder.ts'
 import { decodeUserValue } from './values/value.ts'
 
 export class ShownAnswers {
-  readonly #codec: Codec
+  readonly #reading: Reading
 
-  constructor(codec: Codec) {
-    this.#codec = codec
+  constructor(reading: Reading) {
+    this.#reading = reading
   }
 
   // Made once for all operations: an operation allocates only its call and its promise.
 
-  readonly value = ({ result }: AppliedAnswer): unknown =>
-    result.type === 'entry' ? this.#decoded(result.value) : undefined
+  readonly value = ({ result }: AppliedAnswer, _age: Age, kept?: KeptValue): unknown =>
+    result.type === 'entry' ? this.#decoded(result.value, kept) : undefined
 
-  readonly entry = ({ result, position }: AppliedAnswer, age: Age): Entry | undefined => {
+  readonly entry = ({ result, position }: AppliedAnswer, age: Age, kept?: KeptValue): Entry | undefined => {
     if (result.type !== 'entry') return undefined
     const { version, expiresAt } = result
-    const value = this.#decoded(result.value)
+    const value = this.#decoded(result.value, kept)
     if (value === undefined) return undefined
     const entry = { value, version, ...lifeOf(expiresAt, position.t) }
     return typeof age === 'number' ? { ...entry, age } : entry
   }
 
-  readonly seen = ({ result, position: { t } }: AppliedAnswer): Seen => {
+  readonly seen = ({ result, position: { t } }: AppliedAnswer, _age: Age, kept?: KeptValue): Seen => {
     if (result.type !== 'entry') return { version: 0, value: undefined, stored: null, expiresAt: 0, t }
     const { version, expiresAt, value } = result
-    return { version, value: this.#decoded(value), stored: value, expiresAt, t }
+    return { version, value: this.#decoded(value, kept), stored: value, expiresAt, t }
   }
 
   readonly conditional = (answer: AppliedAnswer): ConditionalResult => {
@@ -61,9 +61,10 @@ export class ShownAnswers {
   }
 
   /** Returns the decoded value; undefined for the placeholder of a value that is still being loaded. */
-  #decoded(value: Value): unknown {
+  #decoded(value: Value, kept?: KeptValue): unknown {
+    if (kept !== undefined) return kept.valueFor(this.#reading, value)
     if (value.type === 'bytes' && isPlaceholder(value.bytes)) return undefined
-    return decodeUserValue(value, this.#codec)
+    return decodeUserValue(value, this.#reading.codec)
   }
 }
 

@@ -14,6 +14,7 @@ const folders = [
   'observe',
   'calls',
   'scan',
+  'near',
   'link',
   'dispatch',
   'compound',

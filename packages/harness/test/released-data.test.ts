@@ -203,6 +203,7 @@ function repliesIn(frames: readonly Uint8Array[]): ClientReply[] {
   return frames
     .map((frame) => decodeServerFrame(frame))
     .flatMap((frame) => (frame.type === 'replies' ? frame.replies : []))
+    .filter((reply) => 'requestId' in reply)
 }
 
 /** Returns the answers to the calls of a session. Opening a session is left out: when repeated, it is refused or opens another one. */

@@ -383,6 +383,7 @@ class Node implements QuorateNode {
         tokenUses: () => clients.tokenReport(parts.plan.record.plan.tokens),
       }),
       tokenUses: this.#tokenUses,
+      nearClients: parts.nearClients,
       hot,
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,

@@ -1,5 +1,5 @@
 // The requests of clients as a door hands them to a shard. Each is answered exactly once (rule 19).
-import type { Answer, ErrorCode, ScanSection } from '@quorate/protocol'
+import type { Answer, ErrorCode, NearGrant, ScanSection } from '@quorate/protocol'
 
 /** Gets the outcome of a proposed section; exactly one method is called, once. */
 export interface Requester {
@@ -13,7 +13,7 @@ export interface ReadRequest {
   readonly keys: readonly Uint8Array[]
   /** A page of a scan to read, in place of keys. */
   readonly scan?: ScanSection | undefined
-  /** `age`, for stale reads only: ms, null if unknown. */
-  readonly answers: (answers: readonly Answer[], age?: number | null) => void
+  /** `age`, for stale reads only: ms, null if unknown. `grant`, only for a read that asked to remember: it must be queued for the client at once. */
+  readonly answers: (answers: readonly Answer[], age?: number | null, grant?: NearGrant) => void
   readonly refused: (code: ErrorCode) => void
 }

@@ -38,6 +38,8 @@ export interface NodeStatus {
   readonly memory?: MemoryStatus
   /** Time that the event loop has worked. If it grows by nearly 1,000 per second, the node is at its limit. */
   readonly busyMs?: number
+  /** Absent from nodes of older versions. */
+  readonly near?: NearStatus
   /** How far the clock is ahead of a majority of the nodes; negative if behind, null without a majority. */
   readonly clockAheadMs?: number | null
   /** Only with TLS. */
@@ -88,6 +90,34 @@ export interface ClientReport {
   readonly underWay: number
   /** Requests that were answered or refused. */
   readonly done: number
+}
+
+/** The near caches of a node's clients. The counts begin when the node starts. */
+export interface NearStatus {
+  /** Reads that clients have answered from their own memory, as far as they have told this node. */
+  readonly reads: number
+  /** How often this node has let a client remember a key. */
+  readonly grants: number
+  /** How often this node has told a client to forget a key, or all keys of a shard. */
+  readonly recalls: number
+  /** Holders at the shards that this node leads: one for each connection and shard. */
+  readonly holders: number
+  /** The clients that answers have waited for in the last ten minutes, for 100 ms or more. At most 16, the most recent last. */
+  readonly delays: readonly NearDelay[]
+}
+
+/** A client whose near cache has delayed the answers to others. */
+export interface NearDelay {
+  /** Where the client connected from, `host:port`. */
+  readonly address: string
+  /** The name of its token; null if it needs none. */
+  readonly token: string | null
+  /** How many of its recalls were waited for so long. */
+  readonly recalls: number
+  /** The longest of these waits, ms. */
+  readonly longestMs: number
+  /** How long ago the last of these waits ended, ms. */
+  readonly lastMsAgo: number
 }
 
 /** The busiest and the largest keys of the shards that a node leads. */

@@ -13,6 +13,7 @@ import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
 import type { ServedShard } from '../src/doors/service.ts'
 import { Turn } from '../src/turn.ts'
 import { emptyMap as map } from './support/empty-map.ts'
+import { bareNearClients } from './support/near-clients.ts'
 
 /** A client takes a node for dead that says nothing for so long, ms. */
 const SILENCE_MS = 500
@@ -28,6 +29,7 @@ it('a client that waits for a slow answer is never left in silence, and a node w
     relaxedRead: () => expect.fail('nobody asks for less than a linearizable read'),
   }
   const acceptor = new ClientAcceptor({
+    nearClients: bareNearClients(),
     timers: time.timers,
     turn: new Turn(time.timers, (error) => {
       throw error

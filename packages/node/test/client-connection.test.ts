@@ -21,6 +21,7 @@ import { RequestBudget } from '../src/doors/native/request-budget.ts'
 import type { ServedShard } from '../src/doors/service.ts'
 import { Turn } from '../src/turn.ts'
 import { emptyMap as map } from './support/empty-map.ts'
+import { bareNearClients } from './support/near-clients.ts'
 
 const NOW = 1_000_000
 const OWN = 1
@@ -131,6 +132,7 @@ function connected(value?: Uint8Array): {
     close: () => void sent.push(bytes('closed')),
   }
   const connection = new ClientConnection(wire, {
+    nearClients: bareNearClients(),
     turn,
     service: {
       identity: () => ({ name: 'n1', boot: 1, clusterId: map.clusterId }),
@@ -179,7 +181,7 @@ function connected(value?: Uint8Array): {
       for (const frame of sent.splice(0)) {
         const decoded = decodeServerFrame(frame)
         if (decoded.type !== 'replies') continue
-        for (const { requestId, ...reply } of decoded.replies)
+        for (const { requestId, ...reply } of decoded.replies.filter((one) => 'requestId' in one))
           replies.set(requestId, [...(replies.get(requestId) ?? []), reply])
       }
       return replies

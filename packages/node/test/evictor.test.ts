@@ -96,11 +96,9 @@ it('a hand that has more to look at is asked again at once, however long it find
       },
     },
   }
-  new Evictor(
-    host as unknown as ReplicaHost,
-    replica as unknown as Replica<ShardState>,
-    () => {},
-  ).roleChanged()
+  new Evictor(host as unknown as ReplicaHost, replica as unknown as Replica<ShardState>, () => {}, {
+    current: null,
+  }).roleChanged()
   while (given.length > 0) {
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve()
     due.shift()?.()

@@ -6,6 +6,7 @@ import type { ReplicaHost } from '../src/group/host.ts'
 import type { Replica } from '../src/group/replica.ts'
 import type { StateHashes } from '../src/group/state-hashes.ts'
 import { Shard } from '../src/shard/shard.ts'
+import { bareNearClients } from './support/near-clients.ts'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
@@ -41,6 +42,7 @@ function shardWith({ gone, isSettled = true }: World): { readonly shard: Shard; 
     memory: { admission: 'open' },
     fitness: { quorumIsFull: () => false },
     rounds: { next: 1, wait: () => {} },
+    now: () => 0,
     slotsMayMove: () => true,
     turn: { at: (_phase: string, run: () => void) => run() },
   }
@@ -48,6 +50,7 @@ function shardWith({ gone, isSettled = true }: World): { readonly shard: Shard; 
     host as unknown as ReplicaHost,
     replica as unknown as Replica<ShardState>,
     {} as unknown as StateHashes,
+    bareNearClients(),
   )
   return { shard, taken }
 }

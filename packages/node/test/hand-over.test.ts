@@ -28,7 +28,7 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
     get isLeader() {
       return leadsFrom === null
     },
-    step: ({ to }: { readonly to: number }) => {
+    transferTo: (to: number) => {
       asked.push([to, now])
       leadsFrom = answer(to, now)?.leadsFrom ?? null
     },

@@ -7,6 +7,7 @@ import type { ReadRequest } from '../src/requests.ts'
 import type { Replica } from '../src/group/replica.ts'
 import { Shard } from '../src/shard/shard.ts'
 import type { StateHashes } from '../src/group/state-hashes.ts'
+import { bareNearClients } from './support/near-clients.ts'
 
 const NOW = 10_000
 const LEADER_TIME = 900
@@ -103,6 +104,7 @@ function shardOf(world: World): Shard {
     host as unknown as ReplicaHost,
     replica as unknown as Replica<ShardState>,
     {} as unknown as StateHashes,
+    bareNearClients(),
   )
 }
 

@@ -7,6 +7,7 @@ import type { ReplicaHost } from '../src/group/host.ts'
 import type { Replica } from '../src/group/replica.ts'
 import { Shard } from '../src/shard/shard.ts'
 import type { StateHashes } from '../src/group/state-hashes.ts'
+import { bareNearClients } from './support/near-clients.ts'
 
 const found: readonly Answer[] = []
 
@@ -45,6 +46,7 @@ function waitingRead() {
     host as unknown as ReplicaHost,
     replica as unknown as Replica<ShardState>,
     {} as unknown as StateHashes,
+    bareNearClients(),
   )
   const outcome = new Promise<readonly Answer[] | ErrorCode>((resolve) => {
     shard.read({ keys: [Uint8Array.of(1)], answers: resolve, refused: resolve })

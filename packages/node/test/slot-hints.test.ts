@@ -21,6 +21,7 @@ import type { ServedShard } from '../src/doors/service.ts'
 import { RequestCounts } from '../src/report/request-counts.ts'
 import { Turn } from '../src/turn.ts'
 import { emptyMap as map } from './support/empty-map.ts'
+import { bareNearClients } from './support/near-clients.ts'
 
 const NOW = 1_000_000
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))
@@ -60,6 +61,7 @@ function tell({ features, said = [] }: Options, ...requests: ClientRequest[]): S
     close: () => expect.fail('the connection stays'),
   }
   const connection = new ClientConnection(wire, {
+    nearClients: bareNearClients(),
     turn: new Turn(timers, (error) => {
       throw error
     }),

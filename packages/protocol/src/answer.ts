@@ -29,6 +29,7 @@ const ABSENT = 11
 const TOUCHED = 12
 const PAGE = 13
 const SLOTS = 14
+const UNCHANGED = 15
 /** Tags from 16 on mean refused, with the code at that place of the list. */
 const REFUSED = 16
 /** Codes by number. The list only grows at its end, since numbers are stored. */
@@ -139,6 +140,8 @@ function typeOf(answer: Answer): number {
       return PAGE
     case 'slots':
       return SLOTS
+    case 'unchanged':
+      return UNCHANGED
     default:
       return unreachable(answer.result)
   }
@@ -148,6 +151,7 @@ function writeResult(writer: ByteWriter, result: Result): void {
   switch (result.type) {
     case 'written':
     case 'touched':
+    case 'unchanged':
       writer.natural(result.version, 'version')
       return
     case 'lost':
@@ -224,6 +228,8 @@ function readResult(reader: ByteReader, type: number): Result {
       return { type: 'absent' }
     case TOUCHED:
       return { type: 'touched', version: reader.natural() }
+    case UNCHANGED:
+      return { type: 'unchanged', version: reader.natural() }
     case PAGE:
       return { type: 'page', ...readPage(reader) }
     case SLOTS:

@@ -2,6 +2,7 @@ import type { Answer, ReadSection, SessionId } from './command.ts'
 import type { CopyAnswer, CopyQuestion } from './copy.ts'
 import type { ErrorCode } from './errors.ts'
 import type { ClusterId, GroupId } from './identity.ts'
+import type { NearFrame, NearGrant, NearNotice, NearRead } from './near.ts'
 import type { ScanSection } from './scan.ts'
 import type { ShardMap } from './shard-map.ts'
 
@@ -23,6 +24,7 @@ export type ClientFrame =
   /** What the client was given with its sessions. A node that told `FEATURE_TOKENS` gets them ahead of the first writes in them. */
   | { readonly type: 'claims'; readonly grants: readonly SessionGrant[] }
   | CopyFrame
+  | NearFrame
 
 /** Proves to any node that a session was opened with the token of this connection. */
 export interface SessionGrant {
@@ -84,6 +86,7 @@ export type ClientRequest =
       readonly requestId: number
       readonly section: ReadSection
       readonly how?: RelaxedRead
+      readonly near?: NearRead
     }
   /** Only for a node that told `FEATURE_SCANS`. Answered by one `page`. */
   | { readonly type: 'scan'; readonly requestId: number; readonly section: ScanSection }
@@ -109,7 +112,11 @@ export type ServerFrame =
     }
   /** Refuses the connection, which the node then closes. */
   | { readonly type: 'unwelcome'; readonly code: ErrorCode; readonly message: string }
-  | { readonly type: 'replies'; readonly mapEpoch: number; readonly replies: readonly ClientReply[] }
+  | {
+      readonly type: 'replies'
+      readonly mapEpoch: number
+      readonly replies: readonly (ClientReply | NearNotice)[]
+    }
   /** Sent when the client needs a newer map (docs/internals/shards.md, "The map at the clients"). */
   | { readonly type: 'map'; readonly map: ShardMap }
   /** Travels ahead of the refusals that it belongs to, and only to a client that told `FEATURE_SLOT_MOVES`. */
@@ -151,6 +158,8 @@ export type ClientReply =
       readonly leaderTime: number
       readonly answers: readonly Answer[]
       readonly age?: number | null
+      /** Only for a read that asked to remember, and so never beside an `age`. */
+      readonly grant?: NearGrant
     }
   /** The section never entered a log: no part of it has or will have an effect. `leader` is a hint: a client address or null. */
   | {

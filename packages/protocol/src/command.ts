@@ -74,6 +74,7 @@ export type Section =
   | StageSection
   | PurgeSection
   | RaiseSection
+  | MarkSection
 
 export interface CommandSection {
   readonly kind: 'commands'
@@ -128,6 +129,16 @@ export interface RaiseSection {
   readonly kind: 'raise'
   readonly group: GroupId
   readonly versions: number
+}
+
+/**
+ * The shard's leader sets the mark before it lets a client remember a key, and clears it when no client remembers one. A new leader that
+ * finds the mark waits for the near caches of the leaders before it (docs/internals/near-cache.md). Travels in a log entry of its own.
+ */
+export interface MarkSection {
+  readonly kind: 'mark'
+  readonly group: GroupId
+  readonly isRemembered: boolean
 }
 
 /** The shard's leader removes the first `limit` expired entries in (deadline, key) order, each with its own version. */
@@ -282,4 +293,6 @@ export type Result =
   /** Results of a read: a hit (`expiresAt` 0 = never) and a miss. */
   | { readonly type: 'entry'; readonly version: number; readonly value: Value; readonly expiresAt: number }
   | { readonly type: 'absent' }
+  /** Stands for a hit whose version the reader named as known (`NearRead.versions`). The reader has the value and the deadline. */
+  | { readonly type: 'unchanged'; readonly version: number }
   | ({ readonly type: 'page' } & Page)

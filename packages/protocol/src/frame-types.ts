@@ -19,6 +19,12 @@ export const clientFrameTypes = {
   claims: 0x06,
   /** MessagePack `[requestId, question, [fields]]`: see [Copies of shards](packages/protocol/README.md#copies-of-shards) */
   copy: 0x07,
+  /** `renewal pos, reads nat`: see [Near caches](packages/protocol/README.md#near-caches) */
+  renew: 0x08,
+  /** `upTo pos`: the number of the last recall that the client has carried out */
+  forgotten: 0x09,
+  /** `count u16` (at most 4,096), each `holder pos` */
+  release: 0x0a,
 } as const
 
 export const serverFrameTypes = {

@@ -39,7 +39,7 @@ export {
   keyOfDraft,
 } from './section/draft-chunk.ts'
 export { stagedEntryBytes } from './section/slot-sections.ts'
-export { decodeAnswer, encodeAnswer } from './answer.ts'
+export { answerBytesMax, decodeAnswer, encodeAnswer } from './answer.ts'
 
 // Reads of many keys: pages of a scan, and copies of a shard.
 export type * from './scan.ts'
@@ -49,10 +49,12 @@ export { copiedEntryBytes } from './client/copy-codec.ts'
 
 // Frames between a client and a node.
 export type * from './client-frame.ts'
+export type * from './near.ts'
 export {
   clientRequestBytes,
   decodeClientFrame,
   encodeClientFrame,
+  KNOWN_VERSION_BYTES,
   REQUESTS_HEADER_BYTES,
 } from './client/client-frame-codec.ts'
 export {
@@ -118,6 +120,7 @@ export {
   agreeProtocol,
   FEATURE_CLUSTER_PLAN,
   FEATURE_COPIES,
+  FEATURE_NEAR_CACHES,
   FEATURE_TOKENS,
   FEATURE_TRANSACTIONS,
   FEATURE_PACKED_MAPS,

@@ -17,10 +17,12 @@ export const levels = {
   machines: 4,
   silences: 4,
   stoppingNodes: 4,
+  /** `mark` in logs, and leaders that wait for the near caches of their predecessors. */
+  nearCaches: 5,
 } as const
 
 /** The highest level that this version knows. */
-export const LEVEL = 4
+export const LEVEL = 5
 /** What 02fa112 knows, the release before. Nodes that know less are refused. */
 export const LEVEL_MIN = 3
 

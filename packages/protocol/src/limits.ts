@@ -27,6 +27,12 @@ export const limits = {
   electionTimeoutMsMax: 600,
   checkQuorumMs: 600,
   clockSkewMs: 500,
+  /** A client answers from its near cache for so long after it sent the read or the renewal that the leader last confirmed. */
+  nearTrustMs: 150,
+  /** A leader waits so long for a near cache that is silent: four times `nearTrustMs`, as the rates of two clocks may differ so much. */
+  nearWaitMs: 600,
+  /** Holders that one `release` frame names. */
+  releasedHolders: 4096,
   sessionWindow: 1024,
   /** Ten minutes of log clock. */
   sessionIdleMs: 600_000,

@@ -51,6 +51,11 @@ export const FEATURE_TRANSACTIONS = 1_024
  * @sender node
  */
 export const FEATURE_COPIES = 32_768
+/**
+ * The node accepts near reads, `renew`, `forgotten` and `release`.
+ * @sender node
+ */
+export const FEATURE_NEAR_CACHES = 65_536
 
 /**
  * Returns the newest version that both sides speak, given the other's range; null if there is none: the caller refuses with

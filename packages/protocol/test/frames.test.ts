@@ -71,6 +71,7 @@ test('E5 every reply keeps its requestId and its own answers, in whatever order 
       const flush = () => {
         const frame = decodeServerFrame(encodeServerFrame({ type: 'replies', mapEpoch: 1, replies: batch }))
         for (const each of frame.type === 'replies' ? frame.replies : []) {
+          if (!('requestId' in each)) throw new Error('no notice was sent')
           expect(received.has(each.requestId)).toBe(false)
           received.set(each.requestId, each)
         }

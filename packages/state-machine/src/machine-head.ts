@@ -15,14 +15,18 @@ export interface MachineHead {
   readonly entryBytes: number
   readonly slotHash: Hash
   readonly sessionHash: Hash
+  /** The mark of near caches (`ShardState.isRemembered`). */
+  readonly isRemembered: boolean
 }
 
 const MACHINE_FORMAT = 1
+/** The same fields, of a shard with the mark. A shard without it keeps the format that every release reads. */
+const REMEMBERED_MACHINE_FORMAT = 2
 const MACHINE_BYTES = 69
 
 export function encodeMachineHead(head: MachineHead): Uint8Array {
   const row = rowWriter(MACHINE_BYTES)
-  row.u8(MACHINE_FORMAT)
+  row.u8(head.isRemembered ? REMEMBERED_MACHINE_FORMAT : MACHINE_FORMAT)
   row.u32(head.group)
   row.number(head.clock)
   row.number(head.lastVersion)
@@ -40,7 +44,8 @@ export function encodeMachineHead(head: MachineHead): Uint8Array {
 export function decodeMachineHead(bytes: Uint8Array): MachineHead {
   const row = rowReader(bytes, 'machine head')
   const format = row.u8()
-  if (format !== MACHINE_FORMAT) throw new BadStateError(`machine head: format ${format}`)
+  if (format !== MACHINE_FORMAT && format !== REMEMBERED_MACHINE_FORMAT)
+    throw new BadStateError(`machine head: format ${format}`)
   const head = {
     group: row.u32(),
     clock: row.number(),
@@ -51,6 +56,7 @@ export function decodeMachineHead(bytes: Uint8Array): MachineHead {
     entryBytes: row.number(),
     slotHash: { low: row.u32(), high: row.u32() },
     sessionHash: { low: row.u32(), high: row.u32() },
+    isRemembered: format === REMEMBERED_MACHINE_FORMAT,
   }
   row.end()
   return head

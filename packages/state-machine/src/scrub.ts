@@ -169,9 +169,15 @@ class ShardScrub implements Scrub {
   }
 
   #compareHead(machine: Uint8Array): void {
-    const { clock, lastVersion } = decodeMachineHead(machine)
+    const { clock, lastVersion, isRemembered } = decodeMachineHead(machine)
     // Each head has one encoding, so equal bytes are equal heads.
-    const rebuilt = encodeMachineHead({ group: this.#group, clock, lastVersion, ...this.#totals })
+    const rebuilt = encodeMachineHead({
+      group: this.#group,
+      clock,
+      lastVersion,
+      isRemembered,
+      ...this.#totals,
+    })
     if (rebuilt.some((byte, at) => byte !== machine[at]))
       throw new BadStateError('slot and session rows do not add up to the head of their checkpoint')
   }

@@ -53,6 +53,7 @@ export class ShardMachine implements ShardState {
   #appliedTerm = 0
   #clock = 0
   #lastVersion = 0
+  #isRemembered = false
   readonly #cursor: CommandCursor = new CommandCursor()
   readonly #keys: LookedUpKeys = new LookedUpKeys()
   /** The newest prefetch, and the applied index at that moment. */
@@ -89,6 +90,10 @@ export class ShardMachine implements ShardState {
 
   get lastVersion(): number {
     return this.#lastVersion
+  }
+
+  get isRemembered(): boolean {
+    return this.#isRemembered
   }
 
   /** The number of checkpoints that were released. */
@@ -214,6 +219,7 @@ export class ShardMachine implements ShardState {
       stamp,
       clock: this.#clock,
       lastVersion: this.#lastVersion,
+      isRemembered: this.#isRemembered,
       slots: this.#slots,
       sessions: this.#sessions,
       known: this.#known,
@@ -225,6 +231,7 @@ export class ShardMachine implements ShardState {
     }
     const answers = applySections(prepared, context)
     this.#lastVersion = context.lastVersion
+    this.#isRemembered = context.isRemembered
     this.#clock = context.clock
     this.#appliedIndex = index
     this.#appliedTerm = term
@@ -343,7 +350,8 @@ export class ShardMachine implements ShardState {
   stateHash(): string {
     const slots = this.#slots.hash()
     const sessions = this.#sessions.hash()
-    const numbers = [this.group, this.#clock, this.#lastVersion]
+    // Without the mark the hash is that of releases that know no mark.
+    const numbers = [this.group, this.#clock, this.#lastVersion, ...(this.#isRemembered ? [1] : [])]
     return hashText(hashOf([...numbers, slots.low, slots.high, sessions.low, sessions.high], []))
   }
 
@@ -359,6 +367,7 @@ export class ShardMachine implements ShardState {
       entryBytes: bytes,
       slotHash: this.#slots.hash(),
       sessionHash: this.#sessions.hash(),
+      isRemembered: this.#isRemembered,
     }
   }
 
@@ -381,6 +390,7 @@ export class ShardMachine implements ShardState {
     this.#appliedTerm = checkpoint.appliedTerm
     this.#clock = head.clock
     this.#lastVersion = head.lastVersion
+    this.#isRemembered = head.isRemembered
     // Each head has one encoding, so equal bytes are equal heads.
     const rebuilt = encodeMachineHead(this.#head())
     if (rebuilt.some((byte, at) => byte !== checkpoint.machine[at])) {

@@ -61,6 +61,8 @@ export interface ShardState extends ReplicatedState {
   slotOwner(slot: number): SlotOwner
   /** What a slot holds, whatever its state: its seal, and `bytes` as in `stats`. */
   slotContent(slot: number): SlotSeal & { readonly bytes: number }
+  /** The mark of near caches: a leader up to `appliedIndex` may have let clients remember keys (docs/internals/near-cache.md). */
+  readonly isRemembered: boolean
   /** How many slots are `gone`: other shards have them, or are about to, and their rows are still here. */
   readonly goneSlots: number
   /** Returns all slots that have left, or come, together with this one, ascending. */

@@ -8,7 +8,9 @@ import { readSmallFile, replaceFile } from './small-file.ts'
 import type { DirectoryIdentity } from './storage.ts'
 
 /** The newest format that this program knows. Its fields are those of the first one. */
-export const FORMAT = 2
+const FORMAT = 3
+/** A new directory stays open to the release before, until its node uses something that needs a higher format. */
+export const NEW_DIRECTORY_FORMAT = 2
 
 /** The identity, and what else the file holds. */
 export interface NodeFile extends DirectoryIdentity {
@@ -85,7 +87,11 @@ function parse(text: string): Record<string, unknown> | null {
 
 function checked(parsed: Record<string, unknown>): NodeFile | null {
   const { format, dirId, clusterId, name, boot, logPosition, silentSince = null, checksum } = parsed
-  if ((format !== 1 && format !== FORMAT) || typeof dirId !== 'string' || !/^[0-9a-f]{32}$/.test(dirId))
+  if (
+    (format !== 1 && format !== 2 && format !== FORMAT) ||
+    typeof dirId !== 'string' ||
+    !/^[0-9a-f]{32}$/.test(dirId)
+  )
     return null
   if (clusterId !== null && typeof clusterId !== 'string') return null
   if (typeof name !== 'string' || !isCount(boot) || boot < 1 || !isCount(logPosition)) return null

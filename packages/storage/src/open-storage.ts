@@ -4,7 +4,13 @@ import { asError, type DiskLock } from '@quorate/runtime'
 import { checkAgainstStore } from './check-stores.ts'
 import { DISK_BYTES_MIN, sizesOn } from './disk-sizes.ts'
 import { isFull, refusalOf, StorageRefusedError } from './failure.ts'
-import { FORMAT, type NodeFile, NodeFileWriter, readNodeFile, refuseOtherName } from './identity.ts'
+import {
+  NEW_DIRECTORY_FORMAT,
+  type NodeFile,
+  NodeFileWriter,
+  readNodeFile,
+  refuseOtherName,
+} from './identity.ts'
 import { seedOf } from './log/checksum.ts'
 import { BALLAST_BYTES, SEGMENT_BYTES, SEGMENT_BYTES_MIN } from './log/limits.ts'
 import { closeLog, recoverLog, type RecoveredLog } from './log/recover.ts'
@@ -179,5 +185,13 @@ function identityOf({ disk, directory, name, random }: StorageOptions, logDirect
     throw new StorageRefusedError('DAMAGED', `${directory} has data, but its node.json is gone`)
   }
   const dirId = Buffer.from(random.bytes(DIR_ID_BYTES)).toString('hex')
-  return { format: FORMAT, dirId, clusterId: null, name, boot: 0, logPosition: 0, silentSince: null }
+  return {
+    format: NEW_DIRECTORY_FORMAT,
+    dirId,
+    clusterId: null,
+    name,
+    boot: 0,
+    logPosition: 0,
+    silentSince: null,
+  }
 }

@@ -1,6 +1,6 @@
 // An open data directory, as the node holds it until it closes it.
 import type { Disk, DiskLock } from '@quorate/runtime'
-import { FORMAT, type NodeFile, type NodeFileWriter } from './identity.ts'
+import type { NodeFile, NodeFileWriter } from './identity.ts'
 import type { RecoveredReplica } from './log/log.ts'
 import type { DiskSizes } from './disk-sizes.ts'
 import { StorageRefusedError } from './failure.ts'
@@ -28,6 +28,8 @@ export interface OpenedParts {
 export function openedStorage(parts: OpenedParts): Storage {
   const { disk, directory, guard, lock, nodeFile, store, log, recovered, heads, space, sizes } = parts
   const { dirId } = nodeFile.content
+  let wantedFormat = nodeFile.content.format
+  let formatWritten = Promise.resolve()
   let lastWrite: Promise<void> = Promise.resolve()
   // The file is read for every message, and seldom changes.
   let content = nodeFile.content
@@ -52,8 +54,13 @@ export function openedStorage(parts: OpenedParts): Storage {
       }
       if (known === null) await nodeFile.change({ clusterId })
     },
-    raiseFormat: async () => {
-      if (nodeFile.content.format < FORMAT) await nodeFile.change({ format: FORMAT })
+    raiseFormat: async (format) => {
+      // Compared with what was asked for, not with what is durable: a lower format must not be written after a higher one.
+      if (format > wantedFormat) {
+        wantedFormat = format
+        formatWritten = nodeFile.change({ format })
+      }
+      await formatWritten
     },
     writeFile: (name, bytes) => {
       const file = smallFilePath(directory, name)

@@ -27,6 +27,8 @@ export interface GetOrSetOptions extends OperationOptions, TtlOption {
    * - `fail`: reject like any other operation. Use this for a loader that must not run in two processes at once.
    */
   readonly whenAway?: WhenAway | undefined
+  /** How the key is read. With `lease` a hit can come from the near cache. Default: `lease` if the keyspace or the client has it. */
+  readonly consistency?: 'linearizable' | 'lease' | undefined
 }
 
 /** What a `getOrSet` does while the cluster does not answer. */

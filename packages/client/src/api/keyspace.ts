@@ -5,6 +5,7 @@ import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type {
+  Consistency,
   DelOptions,
   IncrOptions,
   Key,
@@ -31,6 +32,15 @@ export interface KeyspaceOptions {
    * that it counts. Default: entries do not expire.
    */
   readonly ttl?: number | undefined
+  /** The consistency of the keyspace's reads that name none. Default: as the client has it. */
+  readonly consistency?: Consistency | undefined
+  /** `false` keeps the keyspace out of the client's near cache, for example if its keys are written about as often as read. Default `true`. */
+  readonly near?: boolean | undefined
+  /**
+   * `true` freezes the objects and arrays of every value that is read. All readers of a key in the near cache then share one value, which
+   * saves a copy for each read. A value that contains bytes is still copied. Default `false`.
+   */
+  readonly frozen?: boolean | undefined
 }
 
 /** The operations of {@link Cache} under a key prefix, for values of one type. The type is not checked at run time. */

@@ -17,6 +17,9 @@ import { argumentInvalid } from './argument-invalid.ts'
 /** A string or a byte array of 1 to 1,024 bytes. Strings are stored as UTF-8. */
 export type Key = string | Uint8Array
 
+/** What a read may see, and whom it asks: see {@link ReadOptions.consistency}. */
+export type Consistency = 'linearizable' | 'lease' | 'stale'
+
 /** Options of {@link connect}. */
 export interface ConnectOptions {
   /** Source of time, randomness and network. Default: this machine's clock and event loop, over WebSocket. */
@@ -41,10 +44,13 @@ export interface ConnectOptions {
   /** The type in which binary data in values is returned: `uint8array` (default), or `buffer`, for example for Express. */
   readonly bytes?: BytesAs | undefined
   /**
-   * Size in bytes of an in-process cache for stale reads. It answers later stale reads whose `maxAge` allows it, and no other reads.
-   * Default 0: no such cache.
+   * The size of the near cache, which keeps answers in this process. A `lease` read of a key that is there needs no network, and still sees
+   * every write that was acknowledged before it. A `stale` read is answered from there if its `maxAge` allows. Other reads ask a node, which
+   * leaves out a value that has not changed. Default 0: there is no near cache.
    */
   readonly nearCacheBytes?: number
+  /** The consistency of reads that name none. Default `linearizable`. `update` always reads linearizably, and `getOrSet` never stale. */
+  readonly consistency?: Consistency | undefined
   /** Called at the end of every operation, before its promise settles. It must not throw. */
   readonly observer?: (event: OperationEvent) => void
 }
@@ -71,14 +77,14 @@ export interface OperationOptions {
 /** Options of `get`, `getEntry` and `getMany`. */
 export interface ReadOptions extends OperationOptions {
   /**
-   * How current the answer must be.
+   * How current the answer must be. Default: as the keyspace or the client says.
    *
-   * - `linearizable` (default): the read sees every write that was acknowledged before it.
+   * - `linearizable`: the read sees every write that was acknowledged before it.
    * - `lease`: the same, but a leader with a lease answers without asking another node. This relies on clock rates that differ by less than
    * a factor of four.
    * - `stale`: any replica answers. The answer may be older than what this client has already written or read.
    */
-  readonly consistency?: 'linearizable' | 'lease' | 'stale' | undefined
+  readonly consistency?: Consistency | undefined
   /**
    * For stale reads only: how old the answer may be, in ms. If the followers are too far behind, the leader answers with a linearizable
    * read. The read fails with `TOO_OLD` if no replica can prove the age. Default: any age.

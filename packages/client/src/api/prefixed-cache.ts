@@ -44,7 +44,8 @@ export class PrefixedCache<Value> implements Keyspace<Value> {
     this.#ttl = ttl
   }
 
-  async get(key: Key, options?: ReadOptions): Promise<Value | undefined> {
+  // Not `async`, which would double the cost of a read from memory. Neither the prefix nor `get` throws.
+  get(key: Key, options?: ReadOptions): Promise<Value | undefined> {
     return this.#cache.get<Value>(this.#key(key), options)
   }
 

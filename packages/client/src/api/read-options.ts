@@ -1,26 +1,33 @@
 // How consistent a read has to be, as its user says it and as it travels.
 import type { RelaxedRead } from '@quorate/protocol'
 import { argumentInvalid } from './argument-invalid.ts'
-import type { ReadOptions } from './options.ts'
+import type { Consistency, ReadOptions } from './options.ts'
+
+const lease = { consistency: 'lease' } as const
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function checkedConsistency(
+  consistency: Consistency | undefined,
+  otherwise: Consistency,
+): Consistency {
+  if (consistency === undefined) return otherwise
+  if (consistency === 'linearizable' || consistency === 'lease' || consistency === 'stale') return consistency
+  throw argumentInvalid(`consistency is linearizable, lease or stale, not ${String(consistency)}`)
+}
 
 /**
- * Returns how the read may be relaxed; null for a linearizable read.
+ * Returns how the read may be relaxed; null for a linearizable read. `usual` is the consistency of the client or the keyspace.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
-export function relaxedReadOf({ consistency, maxAge }: ReadOptions): RelaxedRead | null {
-  if (maxAge !== undefined && consistency !== 'stale')
-    throw argumentInvalid('maxAge is an option of stale reads')
-  switch (consistency) {
-    case undefined:
-    case 'linearizable':
-      return null
-    case 'lease':
-      return { consistency }
-    case 'stale':
-      return { consistency, maxAge: maxAge === undefined ? null : checkedAge(maxAge) }
-    default:
-      throw argumentInvalid(`consistency is linearizable, lease or stale, not ${String(consistency)}`)
-  }
+export function relaxedReadOf(
+  { consistency: given, maxAge }: ReadOptions,
+  usual: Consistency,
+): RelaxedRead | null {
+  const consistency = checkedConsistency(given, usual)
+  if (consistency === 'stale')
+    return { consistency, maxAge: maxAge === undefined ? null : checkedAge(maxAge) }
+  if (maxAge !== undefined) throw argumentInvalid('maxAge is an option of stale reads')
+  return consistency === 'lease' ? lease : null
 }
 
 function checkedAge(maxAge: number): number {

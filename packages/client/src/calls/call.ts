@@ -5,6 +5,7 @@ import {
   type Outcome,
   REQUEST_HEAD_BYTES_MAX,
   type RelaxedRead,
+  type Result,
   type SessionGrant,
   type SessionId,
   limits,
@@ -16,6 +17,15 @@ import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
 import type { Session } from './session.ts'
 import type { UserBody } from './user-body.ts'
+
+/** What a read of a client with a near cache tells the node. */
+export interface NearWish {
+  /** The name of the key in the near cache. */
+  readonly name: string
+  /** The entry that the cache had when the call began. The call keeps it, as the cache may drop it before the node says "unchanged". */
+  readonly known: Extract<Result, { type: 'entry' }> | null
+  readonly remembers: boolean
+}
 
 /**
  * One operation: what it wants, by when, and what is known of its attempts. Thousands are under way at once, so one object holds all of
@@ -32,6 +42,8 @@ export abstract class Call implements DraftOwner {
   isConditional = false
   /** How a read may be relaxed; null for a linearizable read, and for writes. */
   how: RelaxedRead | null = null
+  /** Null for writes, and for reads that do not use a near cache. */
+  near: NearWish | null = null
   chunk: DraftChunk = NO_DRAFT.chunk
   offset = 0
   length = 0
@@ -157,6 +169,8 @@ export class Request implements Alarm<CallAlarm> {
   isMarked = false
   /** How its reads may be relaxed; null for linearizable reads, and always if the node knows no others. */
   how: RelaxedRead | null
+  /** What the node is told of the near cache, which is the same for all calls; null if nothing, and always if the node knows no near caches. */
+  near: 'versions' | 'remembers' | null
   /** The calls, in the order of the answers; empty when the request is over. */
   calls: Call[] = []
   /** Size of the calls' drafts. */
@@ -172,6 +186,8 @@ export class Request implements Alarm<CallAlarm> {
   id = 0
   /** Monotonic ms. */
   sentAt = 0
+  /** The same moment by the wall clock; set only for reads that ask to remember. */
+  sentAtWall = 0
   /** Epoch of the shard map that chose the destination. */
   mapEpoch = 0
   /** How many calls still wait for an answer. */
@@ -180,7 +196,7 @@ export class Request implements Alarm<CallAlarm> {
   constructor(
     destination: Destination,
     group: GroupId,
-    { session, how }: Pick<Call, 'session' | 'how'>,
+    { session, how, near }: Pick<Call, 'session' | 'how' | 'near'>,
     settles: boolean,
   ) {
     this.destination = destination
@@ -188,6 +204,7 @@ export class Request implements Alarm<CallAlarm> {
     this.settles = settles
     this.session = session
     this.how = how
+    this.near = near === null ? null : near.remembers ? 'remembers' : 'versions'
   }
 
   /** Whether the call fits too. A request holds 1,000 commands and 1 MiB, or a single call of any size. */

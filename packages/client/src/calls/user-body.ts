@@ -16,6 +16,8 @@ export interface ReadBody {
   readonly op: 'get'
   /** How the read may be relaxed; null for a linearizable read. */
   readonly how: RelaxedRead | null
+  /** The read uses the client's near cache, if there is one. */
+  readonly isNear: boolean
 }
 
 export const isStaleRead = (how: RelaxedRead | null): boolean => how?.consistency === 'stale'

@@ -4,13 +4,15 @@ import { ClusterAdmin } from '../admin/cluster-admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Cache } from '../api/cache.ts'
 import { type ConnectOptions, checkedTimeout } from '../api/options.ts'
+import { checkedConsistency } from '../api/read-options.ts'
 import { Spans } from '../compound/span.ts'
 import { UpdateQueue } from '../compound/update-queue.ts'
 import { Calls } from '../dispatch/calls.ts'
-import { NearCache } from '../dispatch/near-cache.ts'
+import { MemoryReads } from '../dispatch/memory-reads.ts'
 import { UserOperations } from '../dispatch/user-operations.ts'
 import { Waiters } from '../fill/waiters.ts'
 import { Revalidations } from '../fill/revalidate.ts'
+import { NearCache } from '../near/near-cache.ts'
 import { Events } from '../observe/events.ts'
 import { QuorateCache } from '../quorate-cache.ts'
 import { Topology } from '../route/topology.ts'
@@ -37,12 +39,14 @@ export async function connect(
   const timeoutMs = checkedTimeout(options.timeout, limits.operationTimeoutMsDefault)
   const codec = resolveCodec(options.codec)
   const bytes = checkedBytes(options.bytes, 'uint8array')
-  const near = nearCacheOf(options)
+  const consistency = checkedConsistency(options.consistency, 'linearizable')
+  const nearBytes = checkedNearBytes(options)
   const given = runtimeFor(options, wanted, addresses)
   const { clock, random, network } = given
   const runtime = { clock, random, network, timers: patientTimers(given) }
   const events = new Events()
-  const calls = new Calls(runtime, topology, events, timeoutMs)
+  const near = nearBytes === 0 ? null : new NearCache(nearBytes, clock)
+  const calls = new Calls(runtime, topology, events, timeoutMs, near)
   const found = findCluster({ runtime, calls, topology, events, timeoutMs })
   if (options.lazy === true) found.catch(() => undefined)
   else
@@ -55,7 +59,7 @@ export async function connect(
     topology,
     events,
     timeoutMs,
-    near,
+    memory: near === null ? null : new MemoryReads(near, runtime),
     observer: options.observer,
   })
   const spans = new Spans(runtime)
@@ -73,6 +77,9 @@ export async function connect(
     admin: new ClusterAdmin({ runtime, links: calls.links, topology, spans, timeoutMs }),
     codec,
     bytes,
+    consistency,
+    isNear: true,
+    isFrozen: false,
     timeoutMs,
   })
 }
@@ -93,7 +100,7 @@ function runtimeFor(
   throw argumentInvalid('tls and token are for the default network, and this client was given a runtime')
 }
 
-function nearCacheOf({ nearCacheBytes: bytes = 0 }: ConnectOptions): NearCache | null {
-  if (Number.isSafeInteger(bytes) && bytes >= 0) return bytes === 0 ? null : new NearCache(bytes)
+function checkedNearBytes({ nearCacheBytes: bytes = 0 }: ConnectOptions): number {
+  if (Number.isSafeInteger(bytes) && bytes >= 0) return bytes
   throw argumentInvalid(`nearCacheBytes is no number of bytes: ${String(bytes)}`)
 }

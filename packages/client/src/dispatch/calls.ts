@@ -17,6 +17,7 @@ import {
   WELCOME_TIMEOUT_MS,
 } from '../limits.ts'
 import { Links, type LinksOwner } from '../link/links.ts'
+import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { traceRetry } from '../observe/tracing.ts'
 import { NearestReplicas } from '../route/nearest-replicas.ts'
@@ -47,7 +48,13 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   readonly #outages: Outages
   #closed = false
 
-  constructor(runtime: ClientRuntime, topology: Topology, events: Events, timeoutMs: number) {
+  constructor(
+    runtime: ClientRuntime,
+    topology: Topology,
+    events: Events,
+    timeoutMs: number,
+    near: NearCache | null,
+  ) {
     this.#runtime = runtime
     this.#topology = topology
     this.#events = events
@@ -61,6 +68,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
       deadlines: this.deadlines,
       sessions: this.#sessions,
       calls: this,
+      near,
     })
     this.#outages = new Outages(topology, this, timeoutMs)
   }

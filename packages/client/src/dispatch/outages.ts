@@ -108,7 +108,7 @@ export class Outages {
 
   #probe(group: GroupId, key: Uint8Array, now: number): ProbeCall {
     const probe = new ProbeCall(group, key, now, this.#timeoutMs, this)
-    this.#calls.drafts.write(probe, group, key, { op: 'get', how: null })
+    this.#calls.drafts.write(probe, group, key, { op: 'get', how: null, isNear: false })
     this.#calls.start(probe, now)
     return probe
   }

@@ -6,6 +6,7 @@ import { Call } from '../calls/call.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { UserBody } from '../calls/user-body.ts'
 import type { Topology } from '../route/topology.ts'
+import type { KeptValue } from '../values/kept-value.ts'
 import type { BatchQueue } from './batch-queue.ts'
 
 /** Is told of a call's end before its promise settles. */
@@ -16,9 +17,9 @@ export interface CallOwner {
 
 /**
  * Turns an answer into the result that the user waits for. If the function throws, the operation rejects with that. One function serves all
- * operations of a kind.
+ * operations of a kind. With `kept` the answer is a remembered one, whose value the function gets from `kept` and must not pass on.
  */
-export type AnswerMap<T> = (answer: AppliedAnswer, age: Age) => T
+export type AnswerMap<T> = (answer: AppliedAnswer, age: Age, kept?: KeptValue) => T
 
 export class UserCall extends Call {
   declare readonly op: UserBody['op']

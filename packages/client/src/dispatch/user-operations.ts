@@ -5,17 +5,19 @@ import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } 
 import type { Drafts } from '../calls/drafts.ts'
 import { clientClosed } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
-import { isConditional, type UserBody, valueBytesOf } from '../calls/user-body.ts'
+import { isConditional, type ReadBody, type UserBody, valueBytesOf } from '../calls/user-body.ts'
 import { OUTSTANDING_BYTES_MAX, OUTSTANDING_OPERATIONS_MAX } from '../limits.ts'
+import { copyOf, nearName } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { commandChannel, traced } from '../observe/tracing.ts'
 import type { Topology } from '../route/topology.ts'
 import { PageCall, type PageEnd, type PageWish } from '../scan/page-call.ts'
 import { pageIn, type ShownPage } from '../scan/scan.ts'
 import { onAbort } from '../time/abort-listeners.ts'
+import { isBytes } from '../values/realm.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { Calls } from './calls.ts'
-import type { NearAnswer, NearCache } from './near-cache.ts'
+import type { MemoryReads, Recollection } from './memory-reads.ts'
 import { type AnswerMap, type CallOwner, UserCall, errorOf } from './user-call.ts'
 
 export interface UserOperationsParts {
@@ -23,8 +25,8 @@ export interface UserOperationsParts {
   readonly topology: Topology
   readonly events: Events
   readonly timeoutMs: number
-  /** Null if the client keeps nothing of its stale reads. */
-  readonly near: NearCache | null
+  /** Null for a client without a near cache. */
+  readonly memory: MemoryReads | null
   readonly observer: ((event: OperationEvent) => void) | undefined
 }
 
@@ -41,7 +43,7 @@ export class UserOperations implements CallOwner {
   readonly #topology: Topology
   readonly #events: Events
   readonly #timeoutMs: number
-  readonly #near: NearCache | null
+  readonly #memory: MemoryReads | null
   readonly #observer: ((event: OperationEvent) => void) | undefined
   /** Size of the keys and values of all operations under way. */
   #bytes = 0
@@ -60,7 +62,7 @@ export class UserOperations implements CallOwner {
     this.#topology = options.topology
     this.#events = options.events
     this.#timeoutMs = options.timeoutMs
-    this.#near = options.near
+    this.#memory = options.memory
     this.#observer = options.observer
     options.calls.deadlines.onTurnEnd = (delayMs) => this.#endTurn(delayMs)
   }
@@ -101,6 +103,58 @@ export class UserOperations implements CallOwner {
     return this.#start(key, body, options, map)
   }
 
+  /**
+   * Answers a read from the near cache. Returns null if it cannot: then `run` asks a node, or says what is wrong with the call.
+   * @throws QuorateError `ARGUMENT_INVALID`, `VALUE_INVALID`, `not-done`.
+   */
+  fromMemory<T>(
+    key: Key,
+    { how, isNear }: ReadBody,
+    options: OperationOptions,
+    map: AnswerMap<T>,
+  ): Promise<T> | null {
+    const memory = this.#memory
+    if (memory === null || how === null || !isNear || this.#closed || options.signal?.aborted === true)
+      return null
+    if (typeof key !== 'string' && !isBytes(key)) return null
+    checkedTimeout(options.timeout, this.#timeoutMs)
+    const found =
+      how.consistency === 'lease'
+        ? memory.lease(nearName(key))
+        : how.maxAge === null
+          ? null
+          : memory.stale(nearName(key), how.maxAge)
+    if (found === null) return null
+    if (!commandChannel.hasSubscribers) return memory.resolve(this.#recollect(key, found, options, map))
+    return traced(keyBytes(key), 'get', options, async (bytes, heard) =>
+      memory.resolve(this.#recollect(bytes, found, heard, map)),
+    )
+  }
+
+  #recollect<T>(
+    key: Key,
+    { answer, kept, age }: Recollection,
+    options: OperationOptions,
+    map: AnswerMap<T>,
+  ): T {
+    if (this.#isHeard(options)) {
+      const { position, result } = copyOf(answer)
+      const { group } = kept
+      const event = {
+        op: 'get',
+        key: keyBytes(key),
+        outcome: 'ok',
+        code: null,
+        group,
+        position,
+        result,
+        attempts: 0,
+      } as const
+      this.#tell(options, age === undefined ? event : { ...event, age })
+    }
+    return age === undefined ? map(answer, age, kept) : map(answer, age)
+  }
+
   /** Does the same as `run`, but also while the client is being closed: to clean up what it would leave behind. */
   runLast<T>(key: Key, body: UserBody, options: OperationOptions, map: AnswerMap<T>): Promise<T> {
     return this.#start(key, body, options, map, true)
@@ -127,13 +181,8 @@ export class UserOperations implements CallOwner {
     }
     const batch = this.#batch
     const now = batch === null ? this.#calls.now : batch.beganAt
-    if (this.#near !== null && body.op === 'get') {
-      const maxAge = body.how?.consistency === 'stale' ? body.how.maxAge : null
-      const found = maxAge === null ? null : this.#near.find(key, now - maxAge)
-      if (found !== null) return this.#answerNear(new Uint8Array(key), found, now, options, map)
-    }
     const call = new UserCall(body.op, now, timeoutMs, this, options, map)
-    if (body.op === 'get') call.how = body.how
+    if (body.op === 'get') this.#describeRead(call, given, body, now)
     else call.isConditional = isConditional(body)
     // A node that cannot carry out a transaction refuses the whole section.
     call.alone = body.op === 'transact'
@@ -149,6 +198,12 @@ export class UserOperations implements CallOwner {
       call.stopListening = onAbort(signal, () => this.#calls.fail(call, aborted(signal)))
     // The promise settles with what `map` returns, which is a `T`.
     return call.promise as Promise<T>
+  }
+
+  #describeRead(call: UserCall, key: Key, { how, isNear }: ReadBody, now: number): void {
+    call.how = how
+    if (isNear && this.#memory !== null)
+      call.near = this.#memory.cache.wish(nearName(key), how?.consistency === 'lease', now)
   }
 
   #enter(call: UserCall, group: GroupId, { queues }: Batch): void {
@@ -172,39 +227,10 @@ export class UserOperations implements CallOwner {
     else this.#calls.start(call, this.#calls.now)
   }
 
-  /** Answers from the near cache, as if a replica had answered. */
-  async #answerNear<T>(
-    key: Uint8Array,
-    { answer, group, currentAt }: NearAnswer,
-    now: number,
-    options: OperationOptions,
-    map: AnswerMap<T>,
-  ): Promise<T> {
-    const { position, result } = answer
-    const age = now - currentAt
-    this.#tell(options, {
-      op: 'get',
-      key,
-      outcome: 'ok',
-      code: null,
-      group,
-      position,
-      result,
-      attempts: 0,
-      age,
-    })
-    return map(answer, age)
-  }
-
   applied(call: UserCall, answer: AppliedAnswer, group: GroupId, age: Age): void {
     this.#left()
     this.#bytes -= call.bytes
     const { op, options, attempts } = call
-    if (this.#near !== null && typeof age === 'number') {
-      // The age counts back from the moment of the call.
-      const currentAt = call.deadlineAt - call.timeoutMs - age
-      this.#near.keep(keyOfDraft(call, 'read'), { answer, group, currentAt })
-    }
     if (this.#isHeard(options)) {
       const { position, result } = answer
       const key = keyOfDraft(call, call.op === 'get' ? 'read' : 'write')

@@ -84,6 +84,6 @@ async function look<V>(access: SeenKey<V>, times: FillTimes, span: Span): Promis
 }
 
 /** Whether the value is past its `ttl` and only still served while the next one loads. */
-function isStale({ expiresAt, t }: Seen, { staleMs }: FillTimes): boolean {
+export function isStale({ expiresAt, t }: Seen, { staleMs }: FillTimes): boolean {
   return staleMs > 0 && expiresAt > 0 && t >= expiresAt - staleMs
 }

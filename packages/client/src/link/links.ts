@@ -5,6 +5,7 @@ import { clientClosed } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import type { SessionPools } from '../calls/session-pools.ts'
 import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_MS } from '../limits.ts'
+import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { MapRefresh } from '../route/map-refresh.ts'
 import type { Topology } from '../route/topology.ts'
@@ -25,6 +26,7 @@ export interface LinksParts {
   readonly deadlines: Deadlines
   readonly sessions: SessionPools
   readonly calls: LinksOwner
+  readonly near: NearCache | null
 }
 
 export class Links implements LinkEvents {
@@ -35,6 +37,8 @@ export class Links implements LinkEvents {
   readonly #links = new Map<string, NodeLink>()
   /** Nodes that have not let this client in since one last did, and when each first refused, monotonic ms. */
   readonly #refusedBy = new Map<string, number>()
+  /** By address: the holders of the last link that had some, until a new link has released them. */
+  readonly #formerHolders = new Map<string, readonly number[]>()
   /** Connections that ended since a node was last ready. */
   #failures = 0
 
@@ -141,6 +145,8 @@ export class Links implements LinkEvents {
 
   welcomed(link: NodeLink): void {
     link.claim(this.#parts.sessions.grants)
+    link.release(this.#formerHolders.get(link.address) ?? [])
+    this.#formerHolders.delete(link.address)
     this.#failures = 0
     this.#refusedBy.clear()
     this.#parts.events.emit('ready', { address: link.address })
@@ -163,6 +169,7 @@ export class Links implements LinkEvents {
       this.#refusedBy.set(link.address, this.#parts.runtime.clock.monotonicMs())
     if (this.#links.get(link.address) !== link) return
     this.#links.delete(link.address)
+    if (link.formerHolders.length > 0) this.#formerHolders.set(link.address, link.formerHolders)
     if (this.#parts.calls.isClosed) return
     const { topology, events } = this.#parts
     const { code, message } = failure

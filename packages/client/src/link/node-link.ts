@@ -8,6 +8,7 @@ import {
   type SessionGrant,
   type SessionId,
   type ShardMap,
+  FEATURE_NEAR_CACHES,
   FEATURE_RELAXED_READS,
   FEATURE_SCANS,
   FEATURE_SLOT_MOVES,
@@ -24,6 +25,8 @@ import type { Deadlines } from '../calls/deadlines.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
 import { isStaleRead } from '../calls/user-body.ts'
 import { REACHED_TIMEOUT_MS, SILENCE_MS_MIN, UNREAD_MS_MAX, WELCOME_TIMEOUT_MS } from '../limits.ts'
+import type { NearCache } from '../near/near-cache.ts'
+import { NearLink } from '../near/near-link.ts'
 import type { NodeAnswer } from '../observe/status.ts'
 import { encodeHello } from '../route/hello.ts'
 import type { Topology } from '../route/topology.ts'
@@ -73,6 +76,8 @@ export interface NodeLinkParts {
   readonly topology: Topology
   readonly deadlines: Deadlines
   readonly calls: AttemptEvents
+  /** Null for a client without a near cache. */
+  readonly near: NearCache | null
 }
 
 const UNANSWERED = 'the node did not answer in time'
@@ -93,10 +98,14 @@ export class NodeLink implements Destination {
   readonly #closingSessions = new Map<number, () => void>()
   readonly #outbox = new Outbox(this)
   readonly #grants = new Grants()
+  readonly #near: NearLink | null
+  /** The holders that this link had when it ended. The next link to the node releases them. */
+  formerHolders: readonly number[] = []
   /** The node was given up because it did not answer, or calls do not wait for it for that reason. */
   isSilent = false
   knowsMoves = false
   #knowsTokens = false
+  #knowsNear = false
   #state: 'opening' | 'ready' | 'closing' | 'closed' = 'opening'
   #flushArmed = false
   /** When the first of the calls that leave next was made, monotonic ms. */
@@ -116,7 +125,11 @@ export class NodeLink implements Destination {
   #closeCode: ErrorCode = 'CANNOT_CONNECT'
   #closeReason = ''
 
-  constructor(address: string, { runtime, topology, deadlines, calls }: NodeLinkParts, links: LinkEvents) {
+  constructor(
+    address: string,
+    { runtime, topology, deadlines, calls, near }: NodeLinkParts,
+    links: LinkEvents,
+  ) {
     this.address = address
     this.#runtime = runtime
     this.#topology = topology
@@ -129,6 +142,7 @@ export class NodeLink implements Destination {
       frame: (bytes) => this.#receive(bytes),
       closed: (reason) => this.#closed(reason),
     })
+    this.#near = near === null ? null : new NearLink(runtime, near, this.#connection)
   }
 
   get isReady(): boolean {
@@ -177,6 +191,11 @@ export class NodeLink implements Destination {
     for (const frame of claimFrames(grants)) this.#connection.send(frame)
   }
 
+  /** Tells the node that the near cache has given up these holders, so that writes need not wait for them. */
+  release(holders: readonly number[]): void {
+    if (this.#knowsNear) this.#near?.release(holders)
+  }
+
   /** Ends a request that is over, or that no call waits for any more. Returns the calls that were in it. */
   end(request: Request): readonly Call[] {
     this.#pending.delete(request.id)
@@ -199,6 +218,8 @@ export class NodeLink implements Destination {
     this.#state = 'closing'
     this.#closeCode = code
     this.#closeReason = reason
+    this.formerHolders = this.#near?.close() ?? []
+    this.release(this.formerHolders)
     this.#links.closed(this, { code, message: `${this.address}: ${reason}` })
     this.#connection.close()
   }
@@ -245,6 +266,7 @@ export class NodeLink implements Destination {
         this.#scans = (frame.features & FEATURE_SCANS) !== 0
         this.knowsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
         this.#knowsTokens = (frame.features & FEATURE_TOKENS) !== 0
+        this.#knowsNear = (frame.features & FEATURE_NEAR_CACHES) !== 0
         this.#links.map(frame.map)
         return this.#welcomed(frame.features)
       case 'unwelcome':
@@ -266,7 +288,10 @@ export class NodeLink implements Destination {
         // This client sends no requests that are answered so.
         return
       case 'replies':
-        for (const reply of frame.replies) this.#reply(reply)
+        for (const reply of frame.replies)
+          if (reply.type === 'recall' || reply.type === 'renewed') this.#near?.notice(reply)
+          else this.#reply(reply)
+        this.#near?.confirm()
         this.#links.mapEpoch(frame.mapEpoch)
     }
   }
@@ -322,6 +347,8 @@ export class NodeLink implements Destination {
       for (const request of requests) {
         this.#lastRequestId += 1
         if (!this.#relaxedReads) request.how = null
+        if (!this.#knowsNear) request.near = null
+        if (request.near === 'remembers') request.sentAtWall = this.#runtime.clock.wallMs()
         request.isMarked = request.settles && this.knowsMoves
         request.left(this.#lastRequestId, sentAt, mapEpoch)
         this.#pending.set(request.id, request)
@@ -364,12 +391,20 @@ export class NodeLink implements Destination {
     const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.#heardAt }
     if (stale) this.#calls.heardStale(this.address, this.#heardAt - sentAt)
     else this.#calls.heard(request, time)
+    // Nothing is remembered over a link that is closing, as no recall would be read.
+    const near = this.isReady ? this.#near : null
+    const holding = near?.granted(reply, request) ?? null
     let index = -1
     for (const call of calls) {
       index += call.commands
-      const answer = reply.answers[index]
-      if (answer !== undefined && call.awaits(request))
-        this.#calls.answered(call, request, answer, time, reply.age)
+      const given = reply.answers[index]
+      if (given === undefined || !call.awaits(request)) continue
+      const granted = reply.grant?.keys[index] === true ? holding : null
+      const answer =
+        call.near === null
+          ? given
+          : (this.#near?.answered(call.near, given, reply, request, granted) ?? given)
+      this.#calls.answered(call, request, answer, time, reply.age)
     }
   }
 
@@ -389,6 +424,7 @@ export class NodeLink implements Destination {
 
   #closed(reason: string): void {
     if (this.#state === 'closed') return
+    if (this.#state !== 'closing') this.formerHolders = this.#near?.close() ?? []
     this.#state = 'closed'
     this.#welcomeTimer.cancel()
     this.#closeReason ||= reason

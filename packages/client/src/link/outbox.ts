@@ -45,9 +45,10 @@ export class Outbox {
 }
 
 /** Returns the same for calls that can travel in one request. */
-function kindOf({ session, how }: Call, group: GroupId, settles: boolean): Session | GroupId | string {
+function kindOf({ session, how, near }: Call, group: GroupId, settles: boolean): Session | GroupId | string {
   if (session !== null) return settles ? `${session.id.group}.${session.id.version} settles` : session
-  return how === null ? group : readKindOf(group, how)
+  const kind = how === null ? group : readKindOf(group, how)
+  return near === null ? kind : `${kind} near ${near.remembers}`
 }
 
 const readKindOf = (group: GroupId, how: RelaxedRead): string =>

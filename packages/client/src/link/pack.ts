@@ -1,5 +1,6 @@
 // Packs the requests of one turn to one node into as few frames as possible.
 import {
+  KNOWN_VERSION_BYTES,
   REQUEST_HEAD_BYTES_MAX,
   RequestsWriter,
   SCAN_REQUEST_BYTES_MAX,
@@ -40,8 +41,9 @@ export function frameOf(requests: readonly Request[], mapEpoch: number, topology
   return frame.finish()
 }
 
-function bytesMaxOf({ calls, draftBytes }: Request): number {
-  return calls[0]?.op === 'scan' ? SCAN_REQUEST_BYTES_MAX : REQUEST_HEAD_BYTES_MAX + draftBytes
+function bytesMaxOf({ calls, draftBytes, near }: Request): number {
+  if (calls[0]?.op === 'scan') return SCAN_REQUEST_BYTES_MAX
+  return REQUEST_HEAD_BYTES_MAX + draftBytes + (near === null ? 0 : calls.length * KNOWN_VERSION_BYTES)
 }
 
 function writeRequest(frame: RequestsWriter, request: Request, topology: Topology): void {
@@ -60,7 +62,10 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
     frame.section(requestId, group, section)
   } else if (first instanceof PageCall) {
     frame.scan(requestId, first.sectionFor(group))
-  } else {
+  } else if (request.near === null) {
     frame.keys(requestId, group, calls, how)
+  } else {
+    const versions = calls.map(({ near }) => near?.known?.version ?? 0)
+    frame.nearKeys({ requestId, group }, calls, how, { versions, remembers: request.near === 'remembers' })
   }
 }

@@ -4,12 +4,13 @@ import type { Call, Request } from '../calls/call.ts'
 
 /** Returns why these answers cannot belong to that request, or null. If one does not fit, none of them is believed. */
 export function faultOf(
-  { answers: given, age }: Extract<ClientReply, { type: 'answers' }>,
-  { calls, commands, group }: Request,
+  { answers: given, age, grant }: Extract<ClientReply, { type: 'answers' }>,
+  { calls, commands, group, near }: Request,
   stale: boolean,
 ): string | null {
   if (given.length !== commands) return `${given.length} answers to ${commands} commands`
   if (stale !== (age !== undefined)) return 'an age belongs to the answers to stale reads'
+  if (grant !== undefined && near !== 'remembers') return 'a grant that nobody asked for'
   let index = -1
   for (const call of calls) {
     index += call.commands
@@ -23,7 +24,7 @@ export function faultOf(
 }
 
 /** Whether a result can be the answer to this call. Any other result comes from a confused node, and proves nothing. */
-function answers({ op, isConditional }: Call, result: Result, group: GroupId): boolean {
+function answers({ op, isConditional, near }: Call, result: Result, group: GroupId): boolean {
   switch (result.type) {
     case 'written':
       return op === 'set' || op === 'transact'
@@ -40,6 +41,8 @@ function answers({ op, isConditional }: Call, result: Result, group: GroupId): b
     case 'entry':
     case 'absent':
       return op === 'get'
+    case 'unchanged':
+      return result.version === near?.known?.version
     case 'page':
       return op === 'scan'
     case 'sessionOpened':

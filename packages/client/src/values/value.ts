@@ -34,6 +34,17 @@ const rawCodec: Codec = {
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
 export function resolveCodec(codec: CodecName | Codec | undefined): Codec {
+  const resolved = codecOf(codec)
+  if (resolved !== codec) builtIn.add(resolved)
+  return resolved
+}
+
+const builtIn = new WeakSet<Codec>()
+
+/** Returns true for a codec of this package. It decodes nothing that a clone would lose, such as two references to one object. */
+export const isBuiltIn = (codec: Codec): boolean => builtIn.has(codec)
+
+function codecOf(codec: CodecName | Codec | undefined): Codec {
   switch (codec) {
     case undefined:
     case 'msgpack':

@@ -271,7 +271,7 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, b
     return connection.send(encodeServerFrame({ type: 'operated', requestId: frame.requestId, json }))
   }
   if (frame.type === 'claims') return cluster.onClaims(connection, frame.grants)
-  if (frame.type === 'admin' || frame.type === 'copy') throw new Error('this client never asks for that')
+  if (frame.type !== 'requests') throw new Error('this client never asks for that')
   const replies: ClientReply[] = []
   for (const request of frame.requests) {
     const asked = describe(request)

@@ -73,7 +73,10 @@ export function tap(network: Network): Tap {
 function apart(bytes: Uint8Array): { readonly bytes: Uint8Array; readonly reply: ClientReply | null }[] {
   const frame = decodeServerFrame(bytes)
   if (frame.type !== 'replies') return [{ bytes, reply: null }]
-  return frame.replies.map((reply) => ({ bytes: encodeServerFrame({ ...frame, replies: [reply] }), reply }))
+  return frame.replies.map((reply) => ({
+    bytes: encodeServerFrame({ ...frame, replies: [reply] }),
+    reply: 'requestId' in reply ? reply : null,
+  }))
 }
 
 function attemptsIn(bytes: Uint8Array): [number, Attempt[]][] {

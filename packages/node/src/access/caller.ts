@@ -19,6 +19,13 @@ export function mayRead({ rights, prefixes }: Caller, keys: readonly Uint8Array[
   return prefixes === null || keys.every((key) => isWithin(key, prefixes))
 }
 
+/** Returns true if both callers may read the same keys. */
+export function readsAlike(one: Caller, other: Caller): boolean {
+  const text = ({ rights, prefixes }: Caller): string =>
+    JSON.stringify([rights.has('read'), prefixes?.map((prefix) => [...prefix])])
+  return text(one) === text(other)
+}
+
 /**
  * Returns true if the caller may propose this section, which was validated. Sessions belong to writers: a right to write anything is enough to
  * have one.

@@ -13,8 +13,10 @@ const AGAIN_MS = 1_000
 
 export class LevelGate {
   readonly #parts: LevelGateParts
-  #isAsking = false
-  #refusedUntil = -Infinity
+  /** The levels that are being asked for. */
+  readonly #asking = new Set<number>()
+  /** By level: an older node may know one level and not the next. */
+  readonly #refusedUntil = new Map<number, number>()
 
   constructor(parts: LevelGateParts) {
     this.#parts = parts
@@ -24,21 +26,21 @@ export class LevelGate {
   refusal(level: number): ErrorCode | null {
     const { plan, now } = this.#parts
     if (plan.record.plan.level >= level) return null
-    if (now() < this.#refusedUntil) return 'MIXED_VERSIONS'
-    if (!this.#isAsking) void this.#raise(level)
+    if (now() < (this.#refusedUntil.get(level) ?? -Infinity)) return 'MIXED_VERSIONS'
+    if (!this.#asking.has(level)) void this.#raise(level)
     return 'OVERLOADED'
   }
 
   /** Asks the node that decides to raise the level, which keeps older versions out from then on. */
   async #raise(level: number): Promise<void> {
     const { router, now } = this.#parts
-    this.#isAsking = true
+    this.#asking.add(level)
     // Nodes of 02fa112, of which one may decide, know no other name for this level.
     const change = level === levels.transactions ? { transactions: true as const } : { level }
     const answer = await router.operate({ do: 'change', change })
-    this.#isAsking = false
+    this.#asking.delete(level)
     // An older version that leads the meta group does not know the level.
     const isOlder = !answer.ok && (answer.code === 'MIXED_VERSIONS' || answer.code === 'BAD_REQUEST')
-    if (isOlder) this.#refusedUntil = now() + AGAIN_MS
+    if (isOlder) this.#refusedUntil.set(level, now() + AGAIN_MS)
   }
 }

@@ -9,6 +9,8 @@ import type {
   SectionHeader,
   ShardMap,
 } from '@quorate/protocol'
+import type { NearAsker } from '../near/gate.ts'
+import type { NearClient } from '../near/near-client.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
 
 export interface Service {
@@ -67,8 +69,8 @@ export interface ServedShard {
   /** The log clock of the replica here, which may be far behind L. */
   readonly clock: number
   /** Proposes a section that was validated, with the header that the validation returned. The shard keeps the bytes. */
-  write(section: Uint8Array, header: SectionHeader, requester: Requester): void
+  write(section: Uint8Array, header: SectionHeader, requester: Requester, client: NearClient | null): void
   /** Answers a linearizable read. */
-  read(read: ReadRequest): void
-  relaxedRead(read: ReadRequest, how: RelaxedRead): void
+  read(read: ReadRequest, asker: NearAsker | null): void
+  relaxedRead(read: ReadRequest, how: RelaxedRead, asker: NearAsker | null): void
 }

@@ -39,20 +39,15 @@ function askNext(replica: NodeReplica, asked: Set<number>): boolean {
   const next = heirOf(replica, (voter) => !asked.has(voter)) ?? heirOf(replica, () => true)
   if (next === null) return false
   asked.add(next)
-  transferTo(replica, next)
+  replica.transferTo(next)
   return true
-}
-
-/** Hands the leadership to a voter. The core tells it to campaign as soon as it holds the whole log. */
-export function transferTo(replica: NodeReplica, voter: number): void {
-  replica.step({ type: 'transferLeadership', to: voter })
 }
 
 /** Hands the leadership to the voter with most of the log among those that may lead. Returns false if there is none. */
 export function transferLeadership(replica: NodeReplica, mayLead: (voter: number) => boolean): boolean {
   const heir = heirOf(replica, mayLead)
   if (heir === null) return false
-  transferTo(replica, heir)
+  replica.transferTo(heir)
   return true
 }
 

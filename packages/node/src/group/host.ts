@@ -41,6 +41,7 @@ export interface NodeReplica extends QuietReplica {
   /** True if the replica has so much to apply that it should not lead. */
   readonly isBehind: boolean
   step(input: ReplicaInput): void
+  transferTo(voter: number): void
 }
 
 /** The part of the shard map that says where replicas are. */

@@ -10,6 +10,8 @@ import type { LogEntry } from '@quorate/storage'
 export interface ReplicaBehaviour {
   /** Role, term or leader changed. */
   roleChanged(): void
+  /** Calls `transfer` when the group is ready to be handed to another leader. Without this method it always is. */
+  handOver?(transfer: () => void): void
   readsConfirmed(tag: number, index: number): void
   readsDropped(tag: number): void
   /** Everything up to `index` is applied: reads that waited for it can be answered. */

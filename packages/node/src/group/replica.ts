@@ -131,6 +131,13 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.#stepAll()
   }
 
+  /** Hands the leadership to a voter, after what the group has to do first. The core tells the voter to campaign once it holds the whole log. */
+  transferTo(voter: number): void {
+    const transfer = (): void => this.step({ type: 'transferLeadership', to: voter })
+    if (this.behaviour?.handOver === undefined) transfer()
+    else this.behaviour.handOver(transfer)
+  }
+
   /** Steps the core with heartbeats and answers that it has not heard yet, if any. Every other step begins with that, too. */
   catchUp(): void {
     if (!this.#silenced()) this.#stepAll()

@@ -9,6 +9,7 @@ import { SnapshotSender } from '../checkpoint/snapshot-sender.ts'
 import type { ReplicaHost } from '../group/host.ts'
 import { Replica } from '../group/replica.ts'
 import { StateHashes } from '../group/state-hashes.ts'
+import type { NearClients } from '../near/near-clients.ts'
 import { Shard } from '../shard/shard.ts'
 import { restoreState } from './restore-state.ts'
 
@@ -25,6 +26,7 @@ export interface HostReplicaParts {
   readonly host: ReplicaHost
   readonly storage: Storage
   readonly checkpointer: Checkpointer
+  readonly nearClients: NearClients
   readonly joining: { readonly clusterId: string | null }
   /** Monotonic ms of the process start. */
   readonly startedAt: number
@@ -59,7 +61,8 @@ export async function hostReplica(
   const firstIndex = recovered.compacted.index + 1
   const replica = new Replica(host, { ...start, raft, state, generation, firstIndex })
   const hashes = new StateHashes(host, replica)
-  const shard = group === META_GROUP ? null : new Shard(host, replica as Replica<ShardState>, hashes)
+  const shard =
+    group === META_GROUP ? null : new Shard(host, replica as Replica<ShardState>, hashes, parts.nearClients)
   if (shard !== null) replica.behaviour = shard
   const sender = new SnapshotSender(host, replica, parts, newSnapshotId)
   const receiver = new SnapshotReceiver(host, replica, parts, (identity, fresh) =>

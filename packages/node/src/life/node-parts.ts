@@ -39,6 +39,7 @@ import { PlanBroadcast } from '../members/plan-broadcast.ts'
 import { PlanHolder } from '../members/plan-holder.ts'
 import { SlotMovesHolder } from '../members/slot-moves-holder.ts'
 import { SlotMover } from '../moving/slot-mover.ts'
+import { NearClients } from '../near/near-clients.ts'
 import type { NodeSettings } from '../settings.ts'
 import type { Turn } from '../turn.ts'
 import { AfterLoad } from './after-load.ts'
@@ -107,6 +108,7 @@ export class NodeParts implements NodeContext {
   readonly reclaimer: Reclaimer
   readonly checkpointer: Checkpointer
   readonly flight: FlightRecorder
+  readonly nearClients: NearClients
   readonly host: ReplicaHost
   readonly replicas: Replicas
   readonly scrubber: Scrubber
@@ -171,6 +173,7 @@ export class NodeParts implements NodeContext {
     this.reclaimer = new Reclaimer(this)
     this.checkpointer = new Checkpointer(this)
     this.flight = new FlightRecorder(this)
+    this.nearClients = new NearClients(this)
     this.host = this.#replicaHost()
     this.replicas = new Replicas(this)
     this.scrubber = new Scrubber(this)
@@ -267,7 +270,8 @@ export class NodeParts implements NodeContext {
     this.pairs.acceptor.levelChanged()
     this.planBroadcast.sendPlan()
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
-    if (this.plan.record.plan.level >= levels.transactions) raiseFormat(this)
+    const { level } = this.plan.record.plan
+    if (level >= levels.transactions) raiseFormat(this, level >= levels.nearCaches ? 3 : 2)
   }
 
   #followSlotMoves(): void {

@@ -104,7 +104,7 @@ export class PeerListener implements PairsListener {
 
   arrived(caller: PeerCaller): void {
     const { joining, planBroadcast } = this.#parts
-    raiseFormat(this.#parts)
+    raiseFormat(this.#parts, 2)
     joining.arrived(caller)
     planBroadcast.met(caller.hello.dirId)
   }
@@ -134,9 +134,10 @@ export class PeerListener implements PairsListener {
 }
 
 /**
- * Raises the format of the data directory once transactions may come into a log: a peer is there that knows them, or the plan lets them
- * in. Before that a node of 507e88b can go back, if it was upgraded while the others were not.
+ * Raises the format of the data directory, so that a release that would skip entries of its log refuses it. Format 2 is due once
+ * transactions may come into a log: a peer is there that knows them, or the plan lets them in. Format 3 is due once the plan lets the marks
+ * of near caches in. Until then a node can go back to the release before.
  */
-export function raiseFormat({ storage, halt }: Pick<NodeContext, 'storage' | 'halt'>): void {
-  storage.raiseFormat().catch((error: unknown) => halt(asError(error)))
+export function raiseFormat({ storage, halt }: Pick<NodeContext, 'storage' | 'halt'>, format: 2 | 3): void {
+  storage.raiseFormat(format).catch((error: unknown) => halt(asError(error)))
 }

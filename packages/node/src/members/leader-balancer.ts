@@ -3,7 +3,6 @@ import { type LedShard, type NodeLoad, planTransfer, type PlannedTransfer } from
 import { type DirId, limits, META_GROUP, type NodeTime } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
-import { transferTo } from '../fitness/hand-over.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Idleness } from '../heartbeat/idleness.ts'
 import type { Replicas } from '../hosting/replicas.ts'
@@ -219,7 +218,7 @@ export class LeaderBalancer {
     for (const group of groups) {
       const replica = this.#parts.replicas.get(group)?.replica
       const voter = this.#parts.map.incarnationAt(group, to)
-      if (replica !== undefined && voter !== null) transferTo(replica, voter)
+      if (replica !== undefined && voter !== null) replica.transferTo(voter)
     }
   }
 }

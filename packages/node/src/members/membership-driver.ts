@@ -3,7 +3,6 @@
 import { CatchUp, nextStep, type MembersStep } from '@quorate/cluster'
 import { limits, type MapChange } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import { transferTo } from '../fitness/hand-over.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { MapHolder } from './map-holder.ts'
@@ -106,7 +105,7 @@ export class MembershipDriver {
       case 'transfer':
         if (!this.#isDue(driven, 'handing over', HAND_OVER_AGAIN_MS)) return
         driven.handOvers += 1
-        return transferTo(replica, step.to)
+        return replica.transferTo(step.to)
       case 'settle': {
         const { change, term } = driven
         if (this.#isDue(driven, 'settling', REPORT_MS))

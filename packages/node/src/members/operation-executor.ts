@@ -15,7 +15,7 @@ import {
 } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
-import { transferLeadership, transferTo } from '../fitness/hand-over.ts'
+import { transferLeadership } from '../fitness/hand-over.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRefusal, MembershipRefusedError } from './membership-request.ts'
@@ -238,7 +238,7 @@ export class OperationExecutor {
     if (heir === undefined) return refusal('UNKNOWN_NODE', `${to} hosts no voter of shard ${group}`)
     if (heir === replica.incarnation) return { ok: true, view: null }
     if (!isFit(heir)) return refusal('UNSAFE', `${to} could not lead now`)
-    transferTo(replica, heir)
+    replica.transferTo(heir)
     return { ok: true, view: null }
   }
 }

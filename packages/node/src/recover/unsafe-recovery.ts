@@ -120,6 +120,8 @@ export class UnsafeRecovery {
     const blocked = chosen.find(({ obstacle }) => obstacle !== null)
     if (blocked?.obstacle != null)
       throw new RecoveryRefusedError(`group ${blocked.group} cannot be recovered here: ${blocked.obstacle}`)
+    // The lost nodes may have let clients remember keys until a moment ago, under a mark that never reached this replica.
+    await new Promise<void>((resolve) => void this.#place.timers.after(limits.nearWaitMs, resolve))
     let failure: Error | null = null
     const storage = await openStorage({
       ...this.#place,

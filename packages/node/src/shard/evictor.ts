@@ -7,6 +7,7 @@ import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES, type ShardState } from '@quorate/state-machine'
 import { fixed } from '../settings.ts'
 import type { ReplicaHost } from '../group/host.ts'
+import type { Gates } from '../near/gates.ts'
 import type { Requester } from '../requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
 import { removedAtOnce } from './sweeper.ts'
@@ -32,11 +33,17 @@ const SLACK = 1 / 32
 /** Part of the limit up to which pinned entries may grow by `replace`: the leader cannot know yet whether the replaced entry is pinned. */
 const GROWN_PART = 0.2
 
+/** So many victims in a row are spared because near caches have them. Then the shard has hardly any others, and they go too. */
+const SPARED_MAX = 4_096
+
 export class Evictor {
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
   readonly #propose: () => void
   readonly #victims: VictimSource
+  readonly #gates: Pick<Gates, 'current'>
+  /** Victims that were spared since the last one that no near cache had. */
+  #spared = 0
   /** The most bytes by which sections that are queued or in the log may make the shard grow. */
   #pending = 0
   #pendingPinned = 0
@@ -50,7 +57,13 @@ export class Evictor {
   #timer: Timer | null = null
   readonly #shrinking = new Shrinking()
 
-  constructor(host: ReplicaHost, replica: Replica<ShardState>, propose: () => void) {
+  constructor(
+    host: ReplicaHost,
+    replica: Replica<ShardState>,
+    propose: () => void,
+    gates: Pick<Gates, 'current'>,
+  ) {
+    this.#gates = gates
     this.#host = host
     this.#replica = replica
     this.#propose = propose
@@ -113,7 +126,7 @@ export class Evictor {
       removedAtOnce(this.#state.stats, fixed.evictEntries),
       Math.ceil(excess / averageBytes),
     )
-    this.#victims.choose(excess, count, (victims) => this.#chosen(victims))
+    this.#victims.choose(excess, count, (victims) => this.#chosen(victims && this.#spareRemembered(victims)))
   }
 
   stop(): void {
@@ -147,6 +160,14 @@ export class Evictor {
     const above = Math.max(bytes - limit, refused)
     if (above <= 0) return 0
     return Math.min(above + limit * SLACK, bytes - pinnedBytes)
+  }
+
+  /** Leaves out the victims that near caches have: their reads do not reach this node, so the most used entries would look unused. */
+  #spareRemembered(victims: readonly Victim[]): readonly Victim[] {
+    const gate = this.#gates.current
+    const others = victims.filter(({ key }) => gate?.isRemembered(key) !== true)
+    this.#spared = others.length > 0 ? 0 : this.#spared + victims.length
+    return this.#spared > Math.min(SPARED_MAX, this.#state.stats.keys) ? victims : others
   }
 
   #chosen(victims: readonly Victim[] | null): void {

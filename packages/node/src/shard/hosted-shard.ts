@@ -4,24 +4,26 @@ import { asError } from '@quorate/runtime'
 import type { CopiedPage, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
+import type { Gates } from '../near/gates.ts'
+import type { Requester } from '../requests.ts'
 import { PAGE_BYTES, type MovingShard, type RowPage, type RowRange, type RowVersion } from './moving-shard.ts'
 
 export class HostedShard implements MovingShard {
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
-  readonly #propose: () => void
+  readonly #gates: Pick<Gates, 'current'>
   readonly #awaitsSlots: () => boolean
 
   /** `awaitsSlots` returns true until the shard has the slots that it is founded with. */
   constructor(
     host: ReplicaHost,
     replica: Replica<ShardState>,
-    propose: () => void,
+    gates: Pick<Gates, 'current'>,
     awaitsSlots: () => boolean,
   ) {
     this.#host = host
     this.#replica = replica
-    this.#propose = propose
+    this.#gates = gates
     this.#awaitsSlots = awaitsSlots
   }
 
@@ -61,8 +63,9 @@ export class HostedShard implements MovingShard {
 
   propose(section: Section): Promise<Answer | null> {
     return new Promise((resolve) => {
+      const gate = this.#gates.current
       // A peer may ask for more than this cluster knows yet.
-      if (!this.#replica.isLeader || !this.#host.slotsMayMove()) return resolve(null)
+      if (gate === null || !this.#host.slotsMayMove()) return resolve(null)
       // A shard that has had anything to do with a slot is not founded any more.
       if (this.#awaitsSlots()) return resolve(null)
       const unknown = (): void => resolve(null)
@@ -71,8 +74,14 @@ export class HostedShard implements MovingShard {
         refused: unknown,
         open: unknown,
       }
-      this.#replica.proposals.enqueue({ bytes: encodeSection(section), requester, isAlone: true })
-      this.#host.turn.at('propose', this.#propose)
+      const propose = (heard: Requester): void => {
+        this.#replica.proposals.enqueue({ bytes: encodeSection(section), requester: heard, isAlone: true })
+        this.#host.turn.at('propose', this.#replica.proposeQueued)
+      }
+      // After these two steps another shard may come to serve the slots.
+      if (section.kind === 'move' && (section.step === 'freeze' || section.step === 'fence'))
+        gate.vacate(section.slots, requester, propose)
+      else propose(requester)
     })
   }
 

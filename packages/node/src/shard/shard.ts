@@ -18,6 +18,10 @@ import { Evictor } from './evictor.ts'
 import { followRead, type ReadEnd } from './follow-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../group/host.ts'
+import type { NearAsker } from '../near/gate.ts'
+import { Gates } from '../near/gates.ts'
+import type { NearClient } from '../near/near-client.ts'
+import type { NearClients } from '../near/near-clients.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
 import type { MovingShard } from './moving-shard.ts'
 import { relief } from './relieve-answers.ts'
@@ -58,17 +62,24 @@ export class Shard implements ReplicaBehaviour {
   readonly #hashes: StateHashes
   readonly #sweeper: Sweeper
   readonly #evictor: Evictor
+  readonly #gates: Gates
   #founding = false
   /** The shard has had slots, now or earlier. */
   #isFounded = false
 
-  constructor(host: ReplicaHost, replica: Replica<ShardState>, hashes: StateHashes) {
+  constructor(
+    host: ReplicaHost,
+    replica: Replica<ShardState>,
+    hashes: StateHashes,
+    nearClients: NearClients,
+  ) {
     this.#host = host
     this.replica = replica
-    this.moving = new HostedShard(host, replica, this.#propose, () => this.#foundingOf(host.map.map) !== null)
+    this.#gates = new Gates(host, replica, nearClients)
+    this.moving = new HostedShard(host, replica, this.#gates, () => this.#foundingOf(host.map.map) !== null)
     this.#hashes = hashes
     this.#sweeper = new Sweeper(host, replica, this.#propose)
-    this.#evictor = new Evictor(host, replica, this.#propose)
+    this.#evictor = new Evictor(host, replica, this.#propose, this.#gates)
   }
 
   get state(): ShardState {
@@ -101,11 +112,17 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /** Proposes a validated section of a client. The requester hears of the outcome exactly once. */
-  write(bytes: Uint8Array, header: SectionHeader, requester: Requester): void {
+  write(
+    bytes: Uint8Array,
+    header: SectionHeader,
+    requester: Requester,
+    client: NearClient | null = null,
+  ): void {
     const { replica } = this
+    const gate = this.#gates.current
     const deletesOnly = header.deletesOnly || header.kind !== 'commands'
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
-    if (!replica.isLeader) return requester.refused('NOT_LEADER')
+    if (gate === null) return requester.refused('NOT_LEADER')
     if (this.state.goneSlots > 0 && this.#haveGone(keysOf(bytes, header))) return requester.refused('MOVED')
     // An older replica could not read it in its log.
     if (header.settles && !this.#host.slotsMayMove()) return requester.refused('OVERLOADED')
@@ -122,22 +139,27 @@ export class Shard implements ReplicaBehaviour {
       if (admitted !== null) this.#host.turn.at('propose', this.#propose)
       if (admitted?.type !== 'whole') return requester.refused('OVERLOADED')
     }
-    const admitted = deletesOnly ? requester : this.#evictor.admit(header, requester)
-    if (admitted === null) return requester.refused('OVERLOADED')
+    const gated = gate.write(bytes, header, requester, client)
+    const admitted = deletesOnly ? gated : this.#evictor.admit(header, gated)
+    if (admitted === null) return gated.refused('OVERLOADED')
     replica.proposals.enqueue({ bytes, requester: admitted })
     this.#host.turn.at('propose', this.#propose)
   }
 
   /** Answers a linearizable read, once, after a round that began after this call has confirmed the leader. */
-  read(read: ReadRequest): void {
-    if (!this.#admits(read)) return
+  read(read: ReadRequest, asker: NearAsker | null = null): void {
+    const admitted = this.#admit(read, asker)
+    if (admitted !== null) this.#waitForRound(admitted)
+  }
+
+  #waitForRound(read: ReadRequest): void {
     this.#reads.arrive(read)
     this.#host.turn.at('propose', this.#beginReads)
   }
 
   /** Answers a lease read or a stale read, which need no round. If this leader cannot, it treats the read as linearizable. */
-  relaxedRead(read: ReadRequest, how: RelaxedRead): void {
-    if (how.consistency === 'lease') return this.#leaseRead(read)
+  relaxedRead(read: ReadRequest, how: RelaxedRead, asker: NearAsker | null = null): void {
+    if (how.consistency === 'lease') return this.#leaseRead(read, asker)
     const { replica } = this
     if (replica.condition !== 'live') return read.refused('REPLICA_STOPPED')
     readStale(this.#host, replica, { read, maxAge: how.maxAge }, () => {
@@ -150,10 +172,13 @@ export class Shard implements ReplicaBehaviour {
    * Answers a read by the lease. Such a read is linearizable, too: the lease proves that this leader knows all that was acknowledged before
    * the read arrived, and the read is evaluated at that point or later.
    */
-  #leaseRead(read: ReadRequest): void {
-    if (!this.#admits(read)) return
+  #leaseRead(given: ReadRequest, asker: NearAsker | null): void {
     const { replica } = this
-    if (!holdsLease(this.#host, replica)) return this.read(read)
+    // First, as this may show that the replica leads no more.
+    const hasLease = replica.isLeader && holdsLease(this.#host, replica)
+    const read = this.#admit(given, asker)
+    if (read === null) return
+    if (!hasLease) return this.#waitForRound(read)
     const { commitIndex } = replica.raft
     // The lease proves nothing about a later time, at which another node may lead. A read needs it only when it arrives.
     const t = replica.leaderTime()
@@ -161,15 +186,17 @@ export class Shard implements ReplicaBehaviour {
     this.#leases.wait(read, t, commitIndex)
   }
 
-  #admits(read: ReadRequest): boolean {
+  /** Returns the read with its way through the gate. Refuses it and returns null if this replica cannot take it. */
+  #admit(read: ReadRequest, asker: NearAsker | null): ReadRequest | null {
     const { replica } = this
+    const gate = this.#gates.current
     const waiting = this.#reads.count + this.#ticks.count + this.#leases.count + this.#scans.count
     if (replica.condition !== 'live') read.refused('REPLICA_STOPPED')
-    else if (!replica.isLeader) read.refused('NOT_LEADER')
+    else if (gate === null) read.refused('NOT_LEADER')
     else if (waiting >= READS_WAITING_MAX) read.refused('OVERLOADED')
     else if (this.state.goneSlots > 0 && this.#haveGone(read.keys)) read.refused('MOVED')
-    else return true
-    return false
+    else return gate.read(read, asker)
+    return null
   }
 
   /**
@@ -184,7 +211,14 @@ export class Shard implements ReplicaBehaviour {
     )
   }
 
+  handOver(transfer: () => void): void {
+    const gate = this.#gates.current
+    if (gate === null) transfer()
+    else gate.handOver(transfer)
+  }
+
   roleChanged(): void {
+    this.#gates.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
     this.#founding = false
     this.#sweeper.look()
@@ -203,6 +237,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   applied(entry: LogEntry): void {
+    this.#gates.applied()
     const { removals } = this.state
     if (removals.length > 0) this.#host.removed(this.replica.group, removals)
     if (entry.index % this.#host.settings.stateHashEvery === 0)
@@ -216,6 +251,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   ended(): void {
+    this.#gates.stop()
     this.#sweeper.stop()
     this.#evictor.stop()
     this.#refuseReads('REPLICA_STOPPED')
@@ -223,6 +259,7 @@ export class Shard implements ReplicaBehaviour {
 
   /** Stops the timers, as the node ends. */
   close(): void {
+    this.#gates.stop()
     this.#sweeper.stop()
     this.#evictor.stop()
   }

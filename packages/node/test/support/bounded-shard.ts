@@ -68,6 +68,7 @@ export class BoundedShard {
       host as unknown as ReplicaHost,
       replica as unknown as Replica<ShardState>,
       () => {},
+      { current: null },
     )
     this.#append([
       { kind: 'openSession', group: 1, notAfter: never },

@@ -14,6 +14,7 @@ import { readScanSection, scanSectionBytes, writeScanSection } from '../scan-cod
 import { decodeAdmin, encodeAdmin } from './admin-codec.ts'
 import { decodeCopy, encodeCopy } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
+import { decodeNearFrame, encodeNearFrame } from './near-codec.ts'
 import { unreachable } from '../unreachable.ts'
 
 /** `type u8 | mapEpoch f64 | count u32`. */
@@ -23,11 +24,15 @@ export const WRITE = 1
 export const READ = 2
 export const RELAXED_READ = 3
 export const SCAN = 4
+export const NEAR_READ = 5
+/** The length that each key of a near read has after the keys. */
+export const KNOWN_VERSION_BYTES = 8
 /** `type u8 | requestId f64 | group u32`, then `length u32` (write) or `count u16` (read). */
 export const WRITE_BYTES = 17
 const READ_BYTES = 15
 /** `type u8 | requestId f64`. */
 export const SCAN_BYTES = 9
+const LINEARIZABLE = 0
 const LEASE = 1
 const STALE = 2
 
@@ -53,6 +58,10 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
         packFrame(clientFrameTypes.operate, [frame.requestId, frame.json]),
         decodeClientFrame,
       )
+    case 'renew':
+    case 'forgotten':
+    case 'release':
+      return encodeNearFrame(frame)
     default:
       return unreachable(frame)
   }
@@ -83,6 +92,12 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
     }
     case clientFrameTypes.copy:
       return decodeCopy(bytes)
+    case clientFrameTypes.renew:
+      return decodeNearFrame('renew', bytes)
+    case clientFrameTypes.forgotten:
+      return decodeNearFrame('forgotten', bytes)
+    case clientFrameTypes.release:
+      return decodeNearFrame('release', bytes)
     default:
       throw new BadFrameError('an unknown type of client frame')
   }
@@ -92,7 +107,10 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
 export function clientRequestBytes(request: ClientRequest): number {
   if (request.type === 'write') return WRITE_BYTES + request.section.length
   if (request.type === 'scan') return SCAN_BYTES + scanSectionBytes(request.section)
-  const fixed = READ_BYTES + howBytes(request.how)
+  const { how, near } = request
+  const nearBytes =
+    near === undefined ? 0 : (how === undefined ? 2 : 1) + near.versions.length * KNOWN_VERSION_BYTES
+  const fixed = READ_BYTES + howBytes(how) + nearBytes
   return request.section.keys.reduce((length, key) => length + 2 + key.length, fixed)
 }
 
@@ -125,7 +143,9 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
     return
   }
   if (request.type === 'scan') return writeScanSection(writer, request.section)
-  if (request.how !== undefined) writeHow(writer, request.how)
+  const { how = null, near } = request
+  if (near !== undefined) writeNearHead(writer, how, near.remembers)
+  else if (how !== null) writeHow(writer, how)
   const { group, keys } = request.section
   if (keys.length === 0 || keys.length > limits.sectionCommands) assert.fail(`a read of ${keys.length} keys`)
   writer.u32(group, 'group')
@@ -135,11 +155,15 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
     writer.u16(key.length, 'key length')
     writer.raw(key)
   }
+  if (near === undefined) return
+  assert.equal(near.versions.length, keys.length, 'one version for each key')
+  for (const version of near.versions) writer.natural(version, 'known version')
 }
 
 function typeOf(request: ClientRequest): number {
   if (request.type === 'write') return WRITE
   if (request.type === 'scan') return SCAN
+  if (request.near !== undefined) return NEAR_READ
   return request.how === undefined ? READ : RELAXED_READ
 }
 
@@ -155,6 +179,14 @@ export function writeHow(writer: ByteWriter, how: RelaxedRead): void {
   if (how.consistency === 'lease') return
   writer.flag(how.maxAge !== null)
   if (how.maxAge !== null) writer.milliseconds(how.maxAge, 'maxAge')
+}
+
+/** Writes what a near read has in front of its group. */
+export function writeNearHead(writer: ByteWriter, how: RelaxedRead | null, remembers: boolean): void {
+  assert.ok(!remembers || how?.consistency === 'lease', 'only a lease read may be remembered')
+  if (how === null) writer.u8(LINEARIZABLE, 'consistency')
+  else writeHow(writer, how)
+  writer.flag(remembers)
 }
 
 function decodeRequests(bytes: Uint8Array): ClientFrame {
@@ -179,9 +211,11 @@ function readRequest(reader: ByteReader): ClientRequest {
     case READ:
       return { type: 'read', requestId, section: readReadSection(reader) }
     case RELAXED_READ: {
-      const how = readHow(reader)
+      const how = readHow(reader, reader.u8())
       return { type: 'read', requestId, how, section: readReadSection(reader) }
     }
+    case NEAR_READ:
+      return readNearRead(reader, requestId)
     case SCAN:
       return { type: 'scan', requestId, section: readScanSection(reader) }
     default:
@@ -189,8 +223,20 @@ function readRequest(reader: ByteReader): ClientRequest {
   }
 }
 
-function readHow(reader: ByteReader): RelaxedRead {
-  switch (reader.u8()) {
+function readNearRead(reader: ByteReader, requestId: number): ClientRequest {
+  const consistency = reader.u8()
+  const how = consistency === LINEARIZABLE ? null : readHow(reader, consistency)
+  const remembers = reader.flag()
+  if (remembers && consistency !== LEASE) reader.fail('only a lease read may be remembered')
+  const section = readReadSection(reader)
+  const near = { versions: section.keys.map(() => reader.natural()), remembers }
+  return how === null
+    ? { type: 'read', requestId, section, near }
+    : { type: 'read', requestId, how, section, near }
+}
+
+function readHow(reader: ByteReader, consistency: number): RelaxedRead {
+  switch (consistency) {
     case LEASE:
       return { consistency: 'lease' }
     case STALE:

@@ -7,6 +7,7 @@ import { clientFrameTypes } from '../frame-types.ts'
 import type { GroupId } from '../identity.ts'
 import { limits } from '../limits.ts'
 import type { RelaxedRead } from '../client-frame.ts'
+import type { NearRead } from '../near.ts'
 import type { ScanSection } from '../scan.ts'
 import { writeScanSection } from '../scan-codec.ts'
 import { SETTLES } from '../section/command-flags.ts'
@@ -18,6 +19,7 @@ import {
   sectionKinds,
 } from '../section/section-kind.ts'
 import {
+  NEAR_READ,
   READ,
   RELAXED_READ,
   REQUESTS_HEADER_BYTES,
@@ -26,6 +28,7 @@ import {
   WRITE,
   WRITE_BYTES,
   writeHow,
+  writeNearHead,
 } from './client-frame-codec.ts'
 
 /** The most bytes that a request has besides its drafts, also one that opens a session and has none. */
@@ -122,6 +125,24 @@ export class RequestsWriter {
     this.#writer.u32(group, 'group')
     this.#writer.u16(drafts.length, 'keys')
     this.#writeDrafts(drafts)
+  }
+
+  /** Does the same for a client with a near cache. */
+  nearKeys(
+    { requestId, group }: { readonly requestId: number; readonly group: GroupId },
+    drafts: readonly Draft[],
+    how: RelaxedRead | null,
+    { versions, remembers }: NearRead,
+  ): void {
+    checkCount(drafts.length)
+    assert.equal(versions.length, drafts.length, 'one version for each key')
+    this.#writer.u8(NEAR_READ, 'request type')
+    this.#writer.natural(requestId, 'requestId')
+    writeNearHead(this.#writer, how, remembers)
+    this.#writer.u32(group, 'group')
+    this.#writer.u16(drafts.length, 'keys')
+    this.#writeDrafts(drafts)
+    for (const version of versions) this.#writer.natural(version, 'known version')
   }
 
   scan(requestId: number, section: ScanSection): void {

@@ -13,10 +13,12 @@ import { checkedFrame, decodableFrame, frameTypeOf } from '../frame-length.ts'
 import { serverFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import { decodeShardMap, encodeShardMap, type SlotForm } from '../map/shard-map-codec.ts'
+import type { NearNotice } from '../near.ts'
 import { decodeAdminAnswer, encodeAdminAnswer } from './admin-codec.ts'
 import { decodeCopied, encodeCopied } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
 import { decodeHints, encodeHints } from './hints-codec.ts'
+import { noticeBytesMax, readNotice, RECALL, RENEWED, writeNotice } from './near-codec.ts'
 import { unreachable } from '../unreachable.ts'
 
 /** `type u8 | mapEpoch f64 | count u32`. */
@@ -26,9 +28,10 @@ const ANSWERS = 1
 const REFUSED = 2
 const OPEN = 3
 const AGED_ANSWERS = 4
+const GRANTED_ANSWERS = 5
 /** `type u8 | requestId f64 | leaderTime f64 | count u16`. */
 const ANSWERS_BYTES = 19
-/** `hasAge u8 | age f64`. */
+/** `hasAge u8 | age f64`, or the `holder f64` of a grant. The byte that a grant has for each answer is within `answerBytesMax`. */
 const AGE_BYTES_MAX = 9
 /** The longest code, an ASCII word. */
 const CODE_BYTES = 64
@@ -114,7 +117,8 @@ export function decodeServerFrame(bytes: Uint8Array): ServerFrame {
 }
 
 /** Returns an upper bound of the length that a reply adds to a `replies` frame. */
-export function clientReplyBytesMax(reply: ClientReply): number {
+export function clientReplyBytesMax(reply: ClientReply | NearNotice): number {
+  if (reply.type === 'recall' || reply.type === 'renewed') return noticeBytesMax(reply)
   if (reply.type !== 'answers') return 1 + 8 + 2 + CODE_BYTES + 1 + 2 + limits.addressBytes + 1 + 8
   return reply.answers.reduce(
     (length, answer) => length + answerBytesMax(answer),
@@ -132,7 +136,7 @@ function decodeWelcome(bytes: Uint8Array): ServerFrame {
   return { type: 'welcome', protocol, clusterId, node, boot, features, map: decodeShardMap(fields.view()) }
 }
 
-function encodeReplies(mapEpoch: number, replies: readonly ClientReply[]): Uint8Array {
+function encodeReplies(mapEpoch: number, replies: readonly (ClientReply | NearNotice)[]): Uint8Array {
   const capacity = replies.reduce((sum, reply) => sum + clientReplyBytesMax(reply), REPLIES_HEADER_BYTES)
   const writer = new ByteWriter(capacity)
   writer.u8(serverFrameTypes.replies, 'frame type')
@@ -142,14 +146,9 @@ function encodeReplies(mapEpoch: number, replies: readonly ClientReply[]): Uint8
   return checkedFrame(writer.finish())
 }
 
-function writeReply(writer: ByteWriter, reply: ClientReply): void {
-  if (reply.type === 'answers') {
-    writer.u8(reply.age === undefined ? ANSWERS : AGED_ANSWERS, 'reply type')
-    writer.natural(reply.requestId, 'requestId')
-    if (reply.age !== undefined) writeAge(writer, reply.age)
-    writeAnswers(writer, reply.leaderTime, reply.answers)
-    return
-  }
+function writeReply(writer: ByteWriter, reply: ClientReply | NearNotice): void {
+  if (reply.type === 'answers') return writeAnswersReply(writer, reply)
+  if (reply.type === 'recall' || reply.type === 'renewed') return writeNotice(writer, reply)
   writer.u8(reply.type === 'refused' ? REFUSED : OPEN, 'reply type')
   writer.natural(reply.requestId, 'requestId')
   writer.text(reply.code, CODE_BYTES, 'code')
@@ -158,6 +157,24 @@ function writeReply(writer: ByteWriter, reply: ClientReply): void {
   if (reply.type === 'open') return
   writer.flag(reply.leaderTime !== undefined)
   if (reply.leaderTime !== undefined) writer.natural(reply.leaderTime, 'leaderTime')
+}
+
+function writeAnswersReply(writer: ByteWriter, reply: Extract<ClientReply, { type: 'answers' }>): void {
+  const { age, grant, answers } = reply
+  writer.u8(
+    grant === undefined ? (age === undefined ? ANSWERS : AGED_ANSWERS) : GRANTED_ANSWERS,
+    'reply type',
+  )
+  writer.natural(reply.requestId, 'requestId')
+  if (age !== undefined) writeAge(writer, age)
+  writeAnswers(writer, reply.leaderTime, answers)
+  if (grant === undefined) return
+  assert.ok(
+    age === undefined && grant.keys.length === answers.length,
+    'a grant that does not fit its answers',
+  )
+  writer.positive(grant.holder, 'holder')
+  for (const isGranted of grant.keys) writer.flag(isGranted)
 }
 
 function writeAge(writer: ByteWriter, age: number | null): void {
@@ -179,14 +196,15 @@ function writeAnswers(writer: ByteWriter, leaderTime: number, answers: readonly 
 function decodeReplies(bytes: Uint8Array): ServerFrame {
   const reader = new ByteReader(bytes, 1)
   const mapEpoch = reader.natural()
-  const replies: ClientReply[] = []
+  const replies: (ClientReply | NearNotice)[] = []
   for (let left = reader.u32(); left > 0; left -= 1) replies.push(readReply(reader))
   reader.end()
   return { type: 'replies', mapEpoch, replies }
 }
 
-function readReply(reader: ByteReader): ClientReply {
+function readReply(reader: ByteReader): ClientReply | NearNotice {
   const type = reader.u8()
+  if (type === RECALL || type === RENEWED) return readNotice(reader, type)
   const requestId = reader.natural()
   switch (type) {
     case ANSWERS: {
@@ -197,6 +215,12 @@ function readReply(reader: ByteReader): ClientReply {
       const age = reader.flag() ? reader.milliseconds() : null
       const leaderTime = reader.natural()
       return { type: 'answers', requestId, leaderTime, answers: readAnswers(reader), age }
+    }
+    case GRANTED_ANSWERS: {
+      const leaderTime = reader.natural()
+      const answers = readAnswers(reader)
+      const grant = { holder: reader.positive(), keys: answers.map(() => reader.flag()) }
+      return { type: 'answers', requestId, leaderTime, answers, grant }
     }
     case REFUSED:
     case OPEN: {

@@ -34,6 +34,7 @@ const leadersOnly: ReadonlySet<Section['kind']> = new Set([
   'stage',
   'purge',
   'raise',
+  'mark',
 ])
 
 /**
@@ -242,6 +243,8 @@ function readBody(reader: ByteReader, kind: OtherSection['kind'], group: number)
       return { kind, group, ...readPurge(reader) }
     case 'raise':
       return { kind, group, versions: reader.positive() }
+    case 'mark':
+      return { kind, group, isRemembered: reader.flag() }
     default:
       return unreachable(kind)
   }
@@ -269,6 +272,8 @@ function readKind(reader: ByteReader): OtherSection['kind'] {
       return 'purge'
     case sectionKinds.raise:
       return 'raise'
+    case sectionKinds.mark:
+      return 'mark'
     default:
       return reader.fail('an unknown section kind')
   }

@@ -34,6 +34,8 @@ export function sectionBytes(section: Section): number {
     case 'openSession':
     case 'raise':
       return SECTION_HEADER_BYTES + 8
+    case 'mark':
+      return SECTION_HEADER_BYTES + 1
     case 'closeSession':
       return SECTION_HEADER_BYTES + SESSION_BYTES
     case 'found':
@@ -107,6 +109,9 @@ function writeBody(writer: ByteWriter, section: Section): void {
       return
     case 'purge':
       writePurge(writer, section)
+      return
+    case 'mark':
+      writer.flag(section.isRemembered)
       return
     case 'raise':
       writer.positive(section.versions, 'versions')

@@ -27,6 +27,7 @@ export const sectionKinds = {
   stage: 9,
   purge: 10,
   raise: 11,
+  mark: 12,
 } as const
 
 /** What the leader needs to know of a section whose body it only checks and copies. */

@@ -16,6 +16,7 @@ export interface ApplyContext {
   /** The log clock with this log entry, ms. */
   clock: number
   lastVersion: number
+  isRemembered: boolean
   readonly slots: SlotTable
   readonly sessions: SessionTable
   readonly known: KnownEntries

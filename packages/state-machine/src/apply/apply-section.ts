@@ -52,6 +52,9 @@ function applySection(
       return [done(context)]
     case 'purge':
       return [done(context, purgeRows(section, context))]
+    case 'mark':
+      context.isRemembered = section.isRemembered
+      return [done(context)]
     case 'raise':
       context.lastVersion += section.versions
       return [done(context)]

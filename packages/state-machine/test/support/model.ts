@@ -157,6 +157,7 @@ export class Model {
         return [this.#apply(0, { type: 'done' })]
       }
       case 'tick':
+      case 'mark':
         return [this.#apply(0, { type: 'done' })]
       case 'raise':
         this.lastVersion += section.versions

@@ -83,9 +83,18 @@ test('a directory of 507e88b stays one that it opens until its format is raised,
   await new NodeFileWriter(disk, NODE, made).change({ format: 1 })
   const storage = await rig.open()
   expect(storage.identity).toMatchObject({ format: 1, boot: 2 })
-  await storage.raiseFormat()
+  await storage.raiseFormat(2)
   rig.world.crash({ powerLoss: true })
   expect((await rig.open()).identity).toMatchObject({ format: 2, dirId: made.dirId, boot: 3 })
+})
+
+test('a new directory has format 2 until it is raised to 3, and a format is never lowered', async () => {
+  const rig = new Rig()
+  const storage = await rig.open()
+  expect(storage.identity.format).toBe(2)
+  await Promise.all([storage.raiseFormat(3), storage.raiseFormat(2)])
+  rig.world.crash({ powerLoss: true })
+  expect((await rig.open()).identity.format).toBe(3)
 })
 
 test('C7, G8: a small file is the old one or the new one after a crash at every boundary', async () => {

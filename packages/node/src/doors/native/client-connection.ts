@@ -14,6 +14,7 @@ import {
   type ErrorCode,
   FEATURE_CLUSTER_PLAN,
   FEATURE_COPIES,
+  FEATURE_NEAR_CACHES,
   FEATURE_PACKED_MAPS,
   FEATURE_RELAXED_READS,
   FEATURE_SCANS,
@@ -21,6 +22,7 @@ import {
   FEATURE_TOKENS,
   FEATURE_TRANSACTIONS,
   limits,
+  type NearNotice,
   offersOnlyOtherVersions,
   type OperateFrame,
   type OperationAnswer,
@@ -39,14 +41,16 @@ import { CopyRequests } from './copy-requests.ts'
 import { answersFrameBytes, fitCommandAnswers } from './fit-answers.ts'
 import type { MapFrames } from './map-frames.ts'
 import { MapAtClient } from './map-pushes.ts'
+import { NearRequests, type NearRequestsParts } from './near-requests.ts'
 import type { Access } from '../../access/access.ts'
 import type { Audit } from '../../access/audit.ts'
-import { type Caller, mayRead } from '../../access/caller.ts'
+import { type Caller, mayRead, readsAlike } from '../../access/caller.ts'
 import { isLook, shownToLooker } from '../../access/looking.ts'
 import type { TokenUses } from '../../access/token-uses.ts'
 import type { HotWatch } from '../../report/hot/hot-watch.ts'
 import { MembershipRefusedError } from '../../members/membership-request.ts'
 import type { ServedShard, Service } from '../service.ts'
+import type { Requester } from '../../requests.ts'
 import type { Turn } from '../../turn.ts'
 import { OwnSessions } from './own-sessions.ts'
 import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
@@ -71,7 +75,7 @@ interface End {
   readonly denied: () => void
 }
 
-export interface ClientConnectionParts {
+export interface ClientConnectionParts extends NearRequestsParts {
   readonly service: Service
   readonly turn: Turn
   /** The budget of all connections of this node. */
@@ -90,7 +94,8 @@ export class ClientConnection {
   readonly map: MapAtClient = new MapAtClient()
   readonly #connection: Connection
   readonly #parts: ClientConnectionParts
-  readonly #replies: ClientReply[] = []
+  /** Replies and notices leave in this order, on which near caches rely. */
+  readonly #replies: (ClientReply | NearNotice)[] = []
   /** Bytes that reads have added to `#replies`. */
   #readBytes = 0
   readonly #budget: RequestBudget
@@ -100,6 +105,8 @@ export class ClientConnection {
   readonly #sessions = new OwnSessions()
   /** Null for a client that has asked for no copy, as most do. */
   #copies: CopyRequests | null = null
+  /** Null for a client that has shown no near cache. */
+  #near: NearRequests | null = null
   /** Null until it has said hello. */
   #caller: Caller | null = null
   #closed = false
@@ -164,6 +171,8 @@ export class ClientConnection {
     if (frame.type === 'operate') return this.#operate(frame, caller)
     if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
     if (frame.type === 'copy') return this.#copy(frame, caller)
+    if (frame.type !== 'requests')
+      return this.#nearOf(caller).receive(frame) ? undefined : this.#refuse('BAD_FRAME', 'an unknown recall')
     this.map.told(frame.mapEpoch, this.#parts.service.map(), this.#heardAt)
     for (const request of frame.requests) this.#request(request, caller)
   }
@@ -184,8 +193,10 @@ export class ClientConnection {
   /** Called when tokens have changed: ends the connection if its own lets nobody in any more. */
   checkAccess(): void {
     if (this.#caller === null || this.#closed) return
+    const before = this.#caller
     this.#caller = this.#admit()
     if (this.#caller === null) return
+    if (!readsAlike(before, this.#caller)) this.#near?.client.endHolders()
     this.#sessions.known(this.#caller)
     this.#parts.turn.at('clients', this.#flush)
   }
@@ -195,6 +206,7 @@ export class ClientConnection {
     this.#closed = true
     this.#replies.length = 0
     this.#copies?.close()
+    this.#near?.client.closed()
   }
 
   close(): void {
@@ -224,6 +236,7 @@ export class ClientConnection {
       FEATURE_TOKENS |
       FEATURE_TRANSACTIONS |
       FEATURE_COPIES |
+      FEATURE_NEAR_CACHES |
       FEATURE_SLOT_MOVES
     const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
     this.#sendBytes(this.#parts.frames.welcome(welcome, this.#slotForm))
@@ -301,6 +314,15 @@ export class ClientConnection {
       .then((answer) => this.#send({ type: 'copied', requestId, answer }))
   }
 
+  #nearOf({ name }: Caller): NearRequests {
+    const wire = this.#connection
+    this.#near ??= new NearRequests(
+      { address: wire.remote, token: name, wire, notify: this.#queue },
+      this.#parts,
+    )
+    return this.#near
+  }
+
   #read(request: ClientRead, caller: Caller, shard: ServedShard, { denied, ...replies }: End): void {
     const keys = request.type === 'read' ? request.section.keys : [request.section.prefix]
     if (!mayRead(caller, keys)) return denied()
@@ -315,7 +337,13 @@ export class ClientConnection {
       if (code === 'MOVED') this.#hints?.refused(request.section.group, own)
       replies.refused(code)
     }
-    beginRead(shard, own, { ...replies, refused, mayWait })
+    const near = request.type === 'read' ? request.near : undefined
+    const asker = (near === undefined ? this.#near : this.#nearOf(caller))?.asker(near?.remembers === true)
+    beginRead(shard, own, asker ?? null, {
+      ...replies,
+      refused,
+      mayWait,
+    })
   }
 
   #request(request: ClientRequest, caller: Caller): void {
@@ -371,7 +399,7 @@ export class ClientConnection {
     if (leaderTime !== null && header.session !== null && !this.#sessions.mayUse(header.session, caller))
       return refused('SESSION_EXPIRED')
     if (leaderTime !== null) this.#parts.hot.counts?.changed(section)
-    shard.write(section, header, {
+    const requester: Requester = {
       answers: (whole) => {
         this.#hints?.answered(group, own, whole)
         this.#noteOpened(whole, caller)
@@ -382,7 +410,8 @@ export class ClientConnection {
         refused(code)
       },
       open: (code) => reply({ type: 'open', requestId, code, leader: this.#parts.service.leaderHint(group) }),
-    })
+    }
+    shard.write(section, header, requester, this.#near?.client ?? null)
   }
 
   #noteOpened([answer]: readonly Answer[], caller: Caller): void {
@@ -393,6 +422,10 @@ export class ClientConnection {
   #reply(kind: RequestKind, reply: ClientReply): void {
     this.#parts.counts.replied(kind, reply)
     this.#done += 1
+    this.#queue(reply)
+  }
+
+  readonly #queue = (reply: ClientReply | NearNotice): void => {
     if (this.#closed) return
     this.#replies.push(reply)
     this.#parts.turn.at('clients', this.#flush)
@@ -416,7 +449,7 @@ export class ClientConnection {
     const hints = this.#hints?.take() ?? []
     if (hints.length > 0) this.#send({ type: 'hints', hints })
     for (const grants of this.#sessions.takeGrants()) this.#send({ type: 'grants', grants })
-    let batch: ClientReply[] = []
+    let batch: (ClientReply | NearNotice)[] = []
     let bytes = REPLIES_HEADER_BYTES
     for (const reply of this.#replies.splice(0)) {
       const size = clientReplyBytesMax(reply)
@@ -431,7 +464,7 @@ export class ClientConnection {
     if (batch.length > 0) this.#sendReplies(batch)
   }
 
-  #sendReplies(replies: readonly ClientReply[]): void {
+  #sendReplies(replies: readonly (ClientReply | NearNotice)[]): void {
     this.#send({ type: 'replies', mapEpoch: this.map.epoch, replies })
   }
 

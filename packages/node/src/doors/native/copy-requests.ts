@@ -125,7 +125,7 @@ const messages: Readonly<Partial<Record<ErrorCode, string>>> = {
  * the code of the refusal. That is a linearizable read of no key.
  */
 const confirmed = (shard: ServedShard): Promise<ErrorCode | null> =>
-  new Promise((resolve) => shard.read({ keys: [], answers: () => resolve(null), refused: resolve }))
+  new Promise((resolve) => shard.read({ keys: [], answers: () => resolve(null), refused: resolve }, null))
 
 const refusal = (code: ErrorCode, message: string): Extract<CopyAnswer, { type: 'refused' }> => ({
   type: 'refused',

@@ -1,5 +1,6 @@
 // Hands the reads of clients to their shards.
-import type { Answer, ClientReply, ClientRequest, ErrorCode } from '@quorate/protocol'
+import type { Answer, ClientReply, ClientRequest, ErrorCode, NearGrant } from '@quorate/protocol'
+import type { NearAsker } from '../../near/gate.ts'
 import type { ServedShard } from '../service.ts'
 
 export type ClientRead = Exclude<ClientRequest, { type: 'write' }>
@@ -22,6 +23,7 @@ export function ownCopyOf(request: ClientRead): ClientRead {
 export function beginRead(
   shard: ServedShard,
   request: ClientRead,
+  asker: NearAsker | null,
   end: {
     readonly reply: (reply: ClientReply) => void
     readonly refused: (code: ErrorCode) => void
@@ -30,17 +32,29 @@ export function beginRead(
 ): void {
   const { refused } = end
   const { requestId } = request
-  const answers = (given: readonly Answer[], age?: number | null): void => {
+  const versions = request.type === 'read' ? request.near?.versions : undefined
+  const answers = (whole: readonly Answer[], age?: number | null, grant?: NearGrant): void => {
+    const given =
+      versions === undefined ? whole : whole.map((answer, at) => unlessKnown(answer, versions[at]))
     if (!end.mayWait(given)) return refused('OVERLOADED')
-    if (age === undefined)
+    if (grant !== undefined)
+      end.reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: given, grant })
+    else if (age === undefined)
       end.reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: given })
     else end.reply({ type: 'answers', requestId, leaderTime: shard.clock, answers: given, age })
   }
-  if (request.type === 'scan') return shard.read({ keys: [], scan: request.section, answers, refused })
+  if (request.type === 'scan') return shard.read({ keys: [], scan: request.section, answers, refused }, asker)
   const { section, how } = request
   const { keys } = section
-  if (how === undefined) shard.read({ keys, answers, refused })
-  else shard.relaxedRead({ keys, answers, refused }, how)
+  if (how === undefined) shard.read({ keys, answers, refused }, asker)
+  else shard.relaxedRead({ keys, answers, refused }, how, asker)
+}
+
+/** Leaves the value out of a hit whose version the client has. A version of a key never stands for two values. */
+function unlessKnown(answer: Answer, known: number | undefined): Answer {
+  if (answer.type !== 'applied' || answer.result.type !== 'entry' || answer.result.version !== known)
+    return answer
+  return { ...answer, result: { type: 'unchanged', version: known } }
 }
 
 /** Returns L, or the log clock if leadership was lost since the answer was made. */

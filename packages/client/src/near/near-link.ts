@@ -1,0 +1,151 @@
+// The near cache's part in one connection: it takes grants and recalls in the order in which they come, and renews its holdings.
+import {
+  type Answer,
+  type ClientReply,
+  encodeClientFrame,
+  type GroupId,
+  limits,
+  type NearFrame,
+  type NearNotice,
+  QuorateError,
+} from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { NearWish, Request } from '../calls/call.ts'
+import { isStaleRead } from '../calls/user-body.ts'
+import type { ClientRuntime } from '../runtime.ts'
+import { Holding, type Sent } from './holding.ts'
+import { copyOf, type NearCache, nearName } from './near-cache.ts'
+
+/** Half of the time for which a renewal holds. The other half is for its way to the leader and back. */
+const RENEW_MS = limits.nearTrustMs / 2
+/** Renewals end when nothing was read from memory, and nothing granted, for so long. The next read then goes to the node once. */
+const UNUSED_MS = 10_000
+
+type Answers = Extract<ClientReply, { type: 'answers' }>
+
+export class NearLink {
+  readonly #runtime: ClientRuntime
+  readonly #cache: NearCache
+  readonly #connection: { send(frame: Uint8Array): void }
+  /** By the number of the holder. Invariant: at most one for each shard, and none that has ended. */
+  readonly #holdings = new Map<number, Holding>()
+  /** Renewals whose answers would still count, by their numbers. */
+  readonly #renewals = new Map<number, Sent>()
+  #lastRenewal = 0
+  #lastRecall = 0
+  #confirmedRecall = 0
+  /** When a holding was last granted something or read, monotonic ms. */
+  #usedAt = -Infinity
+  #timer: Timer | null = null
+
+  constructor(runtime: ClientRuntime, cache: NearCache, connection: { send(frame: Uint8Array): void }) {
+    this.#runtime = runtime
+    this.#cache = cache
+    this.#connection = connection
+  }
+
+  /** Takes the grant of a reply, which also renews its holding. Returns null for a reply without one. */
+  granted({ grant, leaderTime }: Answers, request: Request): Holding | null {
+    if (grant === undefined) return null
+    const holding = this.#holdings.get(grant.holder) ?? this.#begin(grant.holder, request.group)
+    holding.renew(request, leaderTime)
+    this.#usedAt = request.sentAt
+    this.#renewLater()
+    return holding
+  }
+
+  #begin(id: number, group: GroupId): Holding {
+    for (const former of this.#holdings.values()) if (former.group === group) this.#end(former)
+    const holding = new Holding(id, group)
+    this.#holdings.set(id, holding)
+    return holding
+  }
+
+  /** Keeps the answer to one read, and returns it with the value that the node has left out. `holding` is null unless this key was granted. */
+  answered(
+    { name, known }: NearWish,
+    given: Answer,
+    { age }: Answers,
+    request: Request,
+    holding: Holding | null,
+  ): Answer {
+    if (given.type === 'refused') return given
+    const answer =
+      given.result.type === 'unchanged' && known !== null ? copyOf({ ...given, result: known }) : given
+    // The age counts back from the arrival of the request. An answer without one is linearizable.
+    const currentAt = age === null ? -Infinity : request.sentAt - (age ?? 0)
+    const isStale = isStaleRead(request.how)
+    this.#cache.keep(name, { answer, group: request.group, currentAt, isStale, holding })
+    return answer
+  }
+
+  /** @throws QuorateError `BAD_FRAME` if a recall is missing: then nothing that came over this connection can be trusted. */
+  notice(notice: NearNotice): void {
+    const holding = this.#holdings.get(notice.holder)
+    if (notice.type === 'renewed') {
+      const sent = this.#renewals.get(notice.renewal)
+      if (sent !== undefined) holding?.renew(sent, notice.leaderTime)
+      return
+    }
+    if (notice.number !== this.#lastRecall + 1)
+      throw new QuorateError('BAD_FRAME', 'unknown', `recall ${notice.number} after ${this.#lastRecall}`)
+    this.#lastRecall = notice.number
+    if (holding === undefined) return
+    if (notice.key === null) this.#end(holding)
+    else this.#cache.recall(nearName(notice.key), holding)
+  }
+
+  /** Confirms the recalls that have come. It does not wait for the end of the turn, as other programs wait for this. */
+  confirm(): void {
+    if (this.#confirmedRecall === this.#lastRecall) return
+    this.#confirmedRecall = this.#lastRecall
+    this.#send({ type: 'forgotten', upTo: this.#lastRecall })
+  }
+
+  /** Ends all holdings, as recalls can no longer arrive. Returns the numbers of their holders. */
+  close(): number[] {
+    const holders = [...this.#holdings.keys()]
+    for (const holding of this.#holdings.values()) this.#end(holding)
+    this.#timer?.cancel()
+    return holders
+  }
+
+  /** Tells the node that it need not wait for these holders, whose holdings have ended. */
+  release(holders: readonly number[]): void {
+    if (holders.length > 0) this.#send({ type: 'release', holders: holders.slice(0, limits.releasedHolders) })
+  }
+
+  #end(holding: Holding): void {
+    holding.end()
+    this.#holdings.delete(holding.id)
+  }
+
+  #renewLater(): void {
+    this.#timer ??= this.#runtime.timers.after(RENEW_MS, () => {
+      this.#timer = null
+      this.#renew()
+    })
+  }
+
+  #renew(): void {
+    const { clock } = this.#runtime
+    const sent = { sentAt: clock.monotonicMs(), sentAtWall: clock.wallMs() }
+    let reads = 0
+    for (const holding of this.#holdings.values()) {
+      reads += holding.reads
+      holding.reads = 0
+    }
+    if (reads > 0) this.#usedAt = sent.sentAt
+    if (this.#holdings.size === 0 || sent.sentAt - this.#usedAt >= UNUSED_MS) return
+    for (const [renewal, { sentAt }] of this.#renewals)
+      if (sent.sentAt - sentAt >= limits.nearTrustMs) this.#renewals.delete(renewal)
+    this.#lastRenewal += 1
+    this.#renewals.set(this.#lastRenewal, sent)
+    this.#send({ type: 'renew', renewal: this.#lastRenewal, reads })
+    this.#renewLater()
+  }
+
+  #send(frame: NearFrame): void {
+    this.#connection.send(encodeClientFrame(frame))
+  }
+}

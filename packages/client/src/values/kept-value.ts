@@ -1,0 +1,80 @@
+// A value that is read from the near cache again and again. It is decoded once, and each reader gets it in the cheapest way that lets no
+// reader change what another one sees.
+import { ownCopy, type Value } from '@quorate/protocol'
+import type { Codec } from './codec.ts'
+import { isArrayPrototype, isObjectPrototype } from './realm.ts'
+import { decodeUserValue } from './value.ts'
+
+/** No codec of this package writes deeper values. */
+const DEPTH_MAX = 100
+
+/** How the readers of one cache or keyspace get their values. */
+export interface Reading {
+  readonly codec: Codec
+  /** What they get of a value that consists of arrays, plain objects and primitives: the same frozen one, a clone, or one decoded anew. */
+  readonly data: 'share' | 'clone' | 'decode'
+}
+
+export class KeptValue {
+  /** The reading that `#decoded` and `#way` belong to. */
+  #reading: Reading | null = null
+  #decoded: unknown
+  #way: Reading['data'] = 'decode'
+
+  /** Returns the value for one reader. `stored` is the same in every call. */
+  valueFor(reading: Reading, stored: Value): unknown {
+    if (this.#reading !== reading) {
+      const decoded = decodeCopy(stored, reading.codec)
+      this.#reading = reading
+      this.#way = isObject(decoded) ? (isData(decoded, DEPTH_MAX) ? reading.data : 'decode') : 'share'
+      this.#decoded = this.#way === 'decode' ? undefined : decoded
+      if (this.#way === 'decode') return decoded
+    }
+    if (this.#way === 'share') return this.#decoded
+    return this.#way === 'clone' ? cloneOf(this.#decoded) : decodeCopy(stored, reading.codec)
+  }
+}
+
+/** Returns the codec, made to freeze the arrays and plain objects in what it decodes. Bytes cannot be frozen. */
+export const withFrozen = (codec: Codec): Codec => ({
+  encode: (value) => codec.encode(value),
+  decode: (bytes) => freezeAll(codec.decode(bytes), new Set()),
+})
+
+/** Decodes a copy, as a codec may return the bytes that it was given, or views of them. */
+function decodeCopy(stored: Value, codec: Codec): unknown {
+  return decodeUserValue(
+    stored.type === 'bytes' ? { type: 'bytes', bytes: ownCopy(stored.bytes) } : stored,
+    codec,
+  )
+}
+
+const isObject = (value: unknown): value is object =>
+  (typeof value === 'object' && value !== null) || typeof value === 'function'
+
+function isPlain(value: object): boolean {
+  const prototype: unknown = Object.getPrototypeOf(value)
+  return isArrayPrototype(prototype) || isObjectPrototype(prototype)
+}
+
+function isData(value: unknown, depth: number): boolean {
+  if (!isObject(value)) return true
+  return depth >= 0 && isPlain(value) && Object.values(value).every((part) => isData(part, depth - 1))
+}
+
+function cloneOf(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(cloneOf)
+  const clone: Record<string, unknown> = { ...value }
+  for (const name of Object.keys(clone))
+    if (typeof clone[name] === 'object') clone[name] = cloneOf(clone[name])
+  return clone
+}
+
+/** `seen` ends the cycles that a user's codec may bring. */
+function freezeAll(value: unknown, seen: Set<object>): unknown {
+  if (!isObject(value) || !isPlain(value) || seen.has(value)) return value
+  seen.add(value)
+  for (const part of Object.values(value)) freezeAll(part, seen)
+  return Object.freeze(value)
+}

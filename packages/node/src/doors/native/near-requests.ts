@@ -1,0 +1,65 @@
+// What the near cache of one client asks of this node beside its reads: renewals, confirmations of recalls, and releases.
+import { levels, type NearFrame } from '@quorate/protocol'
+import type { NearAsker } from '../../near/gate.ts'
+import type { Holder } from '../../near/holder.ts'
+import { NearClient, type NearConnection } from '../../near/near-client.ts'
+import type { NearClients } from '../../near/near-clients.ts'
+import type { Service } from '../service.ts'
+import { timeOf } from './read-request.ts'
+
+const lease = { consistency: 'lease' } as const
+
+export interface NearRequestsParts {
+  readonly service: Pick<Service, 'shard' | 'levelRefusal'>
+  readonly nearClients: NearClients
+}
+
+export class NearRequests {
+  readonly client: NearClient
+  readonly #parts: NearRequestsParts
+
+  constructor(connection: NearConnection, parts: NearRequestsParts) {
+    this.client = new NearClient(connection, parts.nearClients)
+    this.#parts = parts
+  }
+
+  /** Nothing is remembered while a node of the cluster is too old: as the next leader it would not wait for near caches. */
+  asker(remembers: boolean): NearAsker {
+    return {
+      client: this.client,
+      remembers: remembers && this.#parts.service.levelRefusal(levels.nearCaches) === null,
+    }
+  }
+
+  /** Returns false for a frame that no correct client sends. */
+  receive(frame: NearFrame): boolean {
+    const { nearClients } = this.#parts
+    switch (frame.type) {
+      case 'renew':
+        nearClients.counts.reads += frame.reads
+        for (const holder of this.client.holders) this.#renew(holder, frame.renewal)
+        return true
+      case 'forgotten':
+        return this.client.confirm(frame.upTo)
+      case 'release':
+        nearClients.release(frame.holders, this.client.connection.token)
+        return true
+    }
+  }
+
+  /**
+   * A renewal is a lease read of no key. It proves that this node still led the holder's shard after the question had come, and every change
+   * that was committed by then is applied and recalled. Each shard answers for itself, so that a stuck one delays no other (rule 20).
+   */
+  #renew(holder: Holder, renewal: number): void {
+    const shard = this.#parts.service.shard(holder.group)
+    if (shard === null || holder.isRenewing) return
+    holder.isRenewing = true
+    const refused = (): void => void (holder.isRenewing = false)
+    const answers = (): void => {
+      holder.isRenewing = false
+      this.client.renew(holder, renewal, timeOf(shard))
+    }
+    shard.relaxedRead({ keys: [], answers, refused }, lease, null)
+  }
+}

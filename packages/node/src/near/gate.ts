@@ -1,0 +1,338 @@
+// The gate of a shard's leader, for one term. It keeps rule 28: an answer leaves only when no near cache has anything that contradicts it
+// (docs/internals/near-cache.md).
+import {
+  type Answer,
+  answerBytesMax,
+  decodeSection,
+  limits,
+  type NearGrant,
+  type SectionHeader,
+  slotOf,
+} from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { Removal, ShardState } from '@quorate/state-machine'
+import type { ReplicaHost } from '../group/host.ts'
+import type { Replica } from '../group/replica.ts'
+import type { ReadRequest, Requester } from '../requests.ts'
+import { HeldAnswers, ofOthers } from './held-answers.ts'
+import type { Holder } from './holder.ts'
+import { Mark } from './mark.ts'
+import type { NearClient } from './near-client.ts'
+import type { NearClients } from './near-clients.ts'
+import { Recall, RecallTimer } from './recall.ts'
+import type { RecentChanges } from './recent-changes.ts'
+import { ALL_SLOTS, RememberedKeys } from './remembered-keys.ts'
+
+/** 128 MiB for the tables of all shards, of which one node may lead all. A shard gets its even share, and at least 1 MiB. */
+const TABLES_BYTES = 134_217_728
+const TABLE_BYTES_MIN = 1_048_576
+/** 32 MiB: answers to reads that may wait at one gate. Beyond, reads that would wait are refused as OVERLOADED. */
+const HELD_READ_BYTES = 33_554_432
+/** A holder ends when it has not been renewed for so long. The mark is cleared when, besides, nobody has asked to remember for so long. */
+const IDLE_MS = 10_000
+const TIDY_MS = 1_000
+/** How long a hand-over waits for recalls. The other half of the 400 ms that a stopping node has is for the election. */
+const HAND_OVER_RECALL_MS = 200
+
+export interface GateParts {
+  readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'map' | 'now'>
+  readonly replica: Replica<ShardState>
+  readonly clients: NearClients
+  readonly recent: RecentChanges
+}
+
+/** The client that asks, if it has a near cache. */
+export interface NearAsker {
+  readonly client: NearClient
+  /** The read asks to remember its answers, and all nodes know near caches. */
+  readonly remembers: boolean
+}
+
+export class Gate {
+  readonly term: number
+  readonly #parts: GateParts
+  readonly #electedAt: number
+  readonly #mark: Mark
+  readonly #keys = new RememberedKeys()
+  readonly #timer: RecallTimer
+  readonly #held: HeldAnswers
+  /** The holders of this term that are not gone yet, and those that have gone since the last tidying. */
+  readonly #holders = new Set<Holder>()
+  /** Stands for the holders of earlier leaders; empty if the shard had no mark, and once their time is over. */
+  #inherited: readonly Recall[] = []
+  /** Hand-overs and moves of slots that are under way. Nothing is granted meanwhile. */
+  #closings = 0
+  #heldReadBytes = 0
+  /** When a read last asked to remember, monotonic ms. */
+  #wantedAt: number
+  #tidying: Timer | null = null
+  #hasEnded = false
+
+  constructor(parts: GateParts) {
+    const { host, replica, clients } = parts
+    this.#parts = parts
+    this.term = replica.raft.currentTerm
+    this.#electedAt = host.now()
+    this.#wantedAt = this.#electedAt
+    this.#mark = new Mark(replica)
+    this.#timer = new RecallTimer(host)
+    this.#held = new HeldAnswers(clients.now, clients.waits)
+  }
+
+  /** Called after each log entry, with the entries that expiry and eviction have removed in it. */
+  applied(removals: readonly Removal[]): void {
+    this.#findMark()
+    if (!this.#keys.isEmpty) for (const { key } of removals) this.#keys.recall(key)
+  }
+
+  isRemembered(key: Uint8Array): boolean {
+    return !this.#keys.isEmpty && this.#keys.isRemembered(key)
+  }
+
+  /** Ends the term. Clients stop trusting their keys by themselves, as nobody renews them; the recalls only let them know sooner. */
+  end(): void {
+    this.#hasEnded = true
+    this.#tidying?.cancel()
+    this.#timer.stop()
+    this.#held.abandonAll()
+    for (const holder of this.#holders) {
+      holder.end()
+      this.#parts.clients.forget(holder)
+    }
+  }
+
+  /** Learns the mark as soon as an entry of this term is applied: that is before the first answer of the term is made. */
+  #findMark(): void {
+    const { state } = this.#parts.replica
+    if (this.#mark.phase !== 'unknown' || state.appliedTerm !== this.term) return
+    this.#mark.found(state.isRemembered)
+    if (!state.isRemembered) return
+    // Earlier leaders confirmed their last grants and renewals before this election.
+    const inherited = new Recall(null, this.#electedAt + limits.nearWaitMs)
+    this.#inherited = [inherited]
+    inherited.whenEnded(() => (this.#inherited = []))
+    this.#timer.watch(inherited)
+    this.#tidyLater()
+  }
+
+  // Writes.
+
+  /** Returns the requester with which the section is proposed. Its answers wait for the recalls of all keys that its commands name. */
+  write(
+    bytes: Uint8Array,
+    header: SectionHeader,
+    requester: Requester,
+    client: NearClient | null,
+  ): Requester {
+    // The section will be in the log ahead of the entry that sets the mark, and so it is applied before the first grant.
+    if (this.#mark.phase === 'clear' || header.kind !== 'commands') return requester
+    const commands = keysByCommand(bytes)
+    const written = this.#keys.writeBegins(commands.flat())
+    return {
+      answers: (answers) => {
+        this.#keys.writeEnded(written)
+        this.#findMark()
+        this.#held.hold(ofOthers([...this.#recallNamed(commands), ...this.#inherited], client), {
+          leave: () => requester.answers(answers),
+          abandon: () => requester.open('LEADERSHIP_LOST'),
+        })
+      },
+      refused: (code) => (this.#keys.writeEnded(written), requester.refused(code)),
+      open: (code) => (this.#keys.writeEnded(written), requester.open(code)),
+    }
+  }
+
+  /**
+   * Recalls the keys of commands that were just applied, and returns the recalls that their answers wait for. Whether a command has changed its
+   * key does not matter: a lost condition, or the stored answer to a retry, shows the change of another command.
+   */
+  #recallNamed(commands: readonly (readonly Uint8Array[])[]): Recall[] {
+    if (this.#keys.isEmpty) return []
+    return commands.flatMap((keys) => {
+      for (const key of keys) this.#keys.recall(key)
+      return this.#awaitedFor(keys)
+    })
+  }
+
+  /** Returns the recalls that an operation on these keys waits for. Keys of one slot are seen at one moment, so their slot is tied. */
+  #awaitedFor(keys: readonly Uint8Array[]): Recall[] {
+    const { clock } = this.#parts.replica.state
+    const awaited = keys.map((key) => this.#keys.awaitedFor(key, clock))
+    if (keys.length > 1 && awaited.some(({ length }) => length > 0)) {
+      const slots = keys.map((key) => slotOf(key))
+      for (const [at, recalls] of awaited.entries()) {
+        const slot = slots[at] ?? ALL_SLOTS
+        if (recalls.length > 0 && slots.indexOf(slot) !== slots.lastIndexOf(slot))
+          this.#keys.tie(slot, recalls)
+      }
+    }
+    return awaited.flat()
+  }
+
+  // Reads.
+
+  /** Returns the read that the shard carries out in the place of this one. */
+  read(read: ReadRequest, asker: NearAsker | null): ReadRequest {
+    return { ...read, answers: (answers) => this.#evaluated(read, answers, asker) }
+  }
+
+  /** Called at the moment that the answers show: no log entry is applied between the evaluation and this call. */
+  #evaluated(read: ReadRequest, answers: readonly Answer[], asker: NearAsker | null): void {
+    // The read has waited for rows meanwhile, and may show changes of a later leader, whose holders nobody here knows.
+    if (this.#hasEnded)
+      return this.#parts.replica.state.isRemembered ? read.refused('NOT_LEADER') : read.answers(answers)
+    const inherited = this.#inherited.length > 0 && answers.some(this.#isYoung) ? this.#inherited : []
+    const recalls = ofOthers([...this.#awaitedForRead(read), ...inherited], asker?.client ?? null)
+    if (recalls.length > 0) return this.#holdRead(read, answers, recalls)
+    if (asker?.remembers !== true) return read.answers(answers)
+    read.answers(answers, undefined, this.#grant(read.keys, answers, asker.client))
+    // Only now, so that the recall of a key that was just granted travels after its grant.
+    this.#keys.trim(this.#tableBytesMax)
+  }
+
+  /** Whether a holder of an earlier leader may contradict this answer. The reason for a miss has left no version, so each miss counts. */
+  readonly #isYoung = (answer: Answer): boolean => {
+    if (answer.type === 'refused') return false
+    const { host, recent } = this.#parts
+    return answer.result.type !== 'entry' || answer.result.version > recent.settledVersion(host.now())
+  }
+
+  #awaitedForRead({ keys, scan }: ReadRequest): Recall[] {
+    if (this.#keys.isEmpty) return []
+    if (scan === undefined) return this.#awaitedFor(keys)
+    const recalls = this.#keys.awaitedForScan(scan, this.#parts.replica.state.clock)
+    // A page shows many slots at one moment. A write that comes after the page must not be answered before it.
+    this.#keys.tie(ALL_SLOTS, recalls)
+    return recalls
+  }
+
+  #holdRead(read: ReadRequest, answers: readonly Answer[], recalls: readonly Recall[]): void {
+    const bytes = answers.reduce((sum, answer) => sum + answerBytesMax(answer), 0)
+    if (this.#heldReadBytes + bytes > HELD_READ_BYTES) return read.refused('OVERLOADED')
+    this.#heldReadBytes += bytes
+    this.#held.hold(recalls, {
+      // Nothing is granted: the keys may have changed meanwhile.
+      leave: () => {
+        this.#heldReadBytes -= bytes
+        read.answers(answers)
+      },
+      abandon: () => read.refused('NOT_LEADER'),
+    })
+  }
+
+  /**
+   * Lets the client remember the answers that it may. A grant needs no proof of its own: the read was linearizable, so this node led after the
+   * client had sent it, and has applied all that was committed then. The client counts its time from that sending.
+   */
+  #grant(keys: readonly Uint8Array[], answers: readonly Answer[], client: NearClient): NearGrant | undefined {
+    const { host, replica, clients } = this.#parts
+    this.#wantedAt = host.now()
+    if (this.#closings > 0 || !client.takesGrants) return undefined
+    if (this.#mark.phase === 'clear') this.#setMark()
+    if (this.#mark.phase !== 'set') return undefined
+    const holder = client.holderAt(replica.group, this.#timer)
+    this.#holders.add(holder)
+    holder.renew(host.now())
+    const granted = keys.map((key, at) => {
+      const answer = answers[at]
+      if (answer?.type !== 'applied') return false
+      return this.#keys.grant(key, holder, answer.result.type === 'entry' ? answer.result.expiresAt : 0)
+    })
+    clients.counts.grants += granted.filter(Boolean).length
+    return { holder: holder.id, keys: granted }
+  }
+
+  get #tableBytesMax(): number {
+    return Math.max(TABLE_BYTES_MIN, TABLES_BYTES / (this.#parts.host.map.map?.groups.length ?? 1))
+  }
+
+  // Slots and the lead go elsewhere.
+
+  /**
+   * Calls `propose` when no near cache has a key of these slots any more: the shard that gets them could not recall one. Nothing is granted
+   * until the proposal has ended. The slots are served while the recalls are open.
+   */
+  vacate(slots: readonly number[], requester: Requester, propose: (requester: Requester) => void): void {
+    if (this.#mark.phase === 'unknown') return requester.refused('NOT_LEADER')
+    if (this.#mark.phase === 'clear') return propose(requester)
+    this.#closings += 1
+    const reopen = (): void => void (this.#closings -= 1)
+    this.#held.hold([...this.#keys.recallSlots(slots), ...this.#inherited], {
+      leave: () =>
+        propose({
+          answers: (answers) => (reopen(), requester.answers(answers)),
+          refused: (code) => (reopen(), requester.refused(code)),
+          open: (code) => (reopen(), requester.open(code)),
+        }),
+      abandon: () => requester.refused('NOT_LEADER'),
+    })
+  }
+
+  /**
+   * Recalls everything and clears the mark, so that the next leader need not wait; then calls `transfer`. If a holder is silent, the mark
+   * stays, and `transfer` is called all the same. It is not called if the term ends first.
+   */
+  handOver(transfer: () => void): void {
+    if (this.#mark.phase !== 'set' || this.#inherited.length > 0) return transfer()
+    this.#closings += 1
+    let isOver = false
+    const finish = (isForgotten: boolean): void => {
+      if (isOver) return
+      isOver = true
+      patience.cancel()
+      if (this.#hasEnded) return
+      if (isForgotten && this.#mark.phase === 'set') {
+        // The entry need not be committed: the next leader gets the whole log before it campaigns, and commits it.
+        this.#mark.change('clear')
+        this.#parts.replica.proposeQueued()
+      }
+      transfer()
+      this.#closings -= 1
+    }
+    const patience = this.#parts.host.timers.after(HAND_OVER_RECALL_MS, () => finish(false))
+    const recalls = [...this.#holders].map((holder) => holder.end())
+    this.#held.hold(recalls, { leave: () => finish(true), abandon: () => finish(false) })
+  }
+
+  // The mark.
+
+  #setMark(): void {
+    const { host, replica } = this.#parts
+    this.#mark.change('set')
+    host.turn.at('propose', replica.proposeQueued)
+    this.#tidyLater()
+  }
+
+  #tidyLater(): void {
+    this.#tidying ??= this.#parts.host.timers.after(TIDY_MS, () => {
+      this.#tidying = null
+      this.#tidy()
+      if (this.#mark.phase !== 'clear') this.#tidyLater()
+    })
+  }
+
+  /** Ends idle holders, frees what gone ones have left in the table, and clears the mark when nobody needs it. */
+  #tidy(): void {
+    const { host, replica } = this.#parts
+    const idleSince = host.now() - IDLE_MS
+    const before = this.#holders.size
+    for (const holder of this.#holders) {
+      if (holder.trustedUntil < idleSince) holder.end()
+      if (holder.isGone) this.#holders.delete(holder)
+    }
+    if (this.#holders.size < before) this.#keys.dropGone()
+    if (this.#holders.size > 0 || this.#inherited.length > 0 || this.#wantedAt >= idleSince) return
+    if (this.#mark.phase !== 'set') return
+    this.#mark.change('clear')
+    host.turn.at('propose', replica.proposeQueued)
+  }
+}
+
+/** Returns the keys that each command of a validated section names. They are views of `bytes`. */
+function keysByCommand(bytes: Uint8Array): (readonly Uint8Array[])[] {
+  const { section } = decodeSection(bytes)
+  if (section.kind !== 'commands') return []
+  return section.commands.map((command) =>
+    command.op === 'transact' ? command.changes.map(({ key }) => key) : [command.key],
+  )
+}

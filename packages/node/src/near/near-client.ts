@@ -1,0 +1,119 @@
+// The near cache at the other end of one connection: its holders, and the recalls that it has not confirmed yet.
+import type { GroupId, NearNotice } from '@quorate/protocol'
+import { Holder, type HolderClient } from './holder.ts'
+import type { NearClients } from './near-clients.ts'
+import type { Recall, RecallTimer } from './recall.ts'
+
+/** 1 MiB: with more than this unsent a connection gets no grants, as a recall would wait behind it. */
+const UNSENT_BYTES_MAX = 1_048_576
+
+/** A client's connection, as near caches use it. */
+export interface NearConnection {
+  /** Where the client connects from, and the name of its token. */
+  readonly address: string
+  readonly token: string | null
+  /** The connection itself, which tells how many bytes wait to be sent. */
+  readonly wire: { readonly bufferedBytes: number }
+  /** Queues the notice after all replies that were made so far. Does nothing once the connection is closed. */
+  notify(notice: NearNotice): void
+}
+
+export class NearClient implements HolderClient {
+  readonly connection: NearConnection
+  readonly #all: NearClients
+  /** The holders that have not ended. */
+  readonly #holders = new Map<GroupId, Holder>()
+  /** Recalls that were open when they were sent, and are not confirmed yet; by their numbers, ascending. */
+  readonly #unconfirmed = new Map<number, { readonly recall: Recall; readonly holder: Holder }>()
+  #lastRecall = 0
+  #isClosed = false
+
+  constructor(connection: NearConnection, all: NearClients) {
+    this.connection = connection
+    this.#all = all
+  }
+
+  get holders(): Iterable<Holder> {
+    return this.#holders.values()
+  }
+
+  /**
+   * False for a client that has let a recall run out, until it confirms the recall. Otherwise a client that goes on reading and never confirms
+   * would delay every write to its keys, and not only the first.
+   */
+  get isTrusted(): boolean {
+    const [oldest] = this.#unconfirmed.values()
+    return !this.#isClosed && (oldest === undefined || oldest.recall.dueAt > this.#all.now())
+  }
+
+  get takesGrants(): boolean {
+    return this.isTrusted && this.connection.wire.bufferedBytes <= UNSENT_BYTES_MAX
+  }
+
+  /** Returns the client's holder at this shard. Makes one, with the recall timer of the shard's leader, if there is none. */
+  holderAt(group: GroupId, timer: RecallTimer): Holder {
+    const known = this.#holders.get(group)
+    if (known !== undefined) return known
+    const holder = new Holder(this.#all.drawId(), group, this, timer)
+    this.#holders.set(group, holder)
+    this.#all.began(holder, this)
+    return holder
+  }
+
+  /** Renews a holder after a read has confirmed that this node leads its shard. `renewal` is the number of the client's question. */
+  renew(holder: Holder, renewal: number, leaderTime: number): void {
+    if (holder.hasEnded || !this.isTrusted) return
+    holder.renew(this.#all.now())
+    this.connection.notify({ type: 'renewed', renewal, holder: holder.id, leaderTime })
+  }
+
+  /** Ends the recalls up to this number. Returns false if the client names a recall that was never sent. */
+  confirm(upTo: number): boolean {
+    if (upTo > this.#lastRecall) return false
+    for (const [number, { recall }] of this.#unconfirmed) {
+      if (number > upTo) break
+      this.#unconfirmed.delete(number)
+      recall.end()
+    }
+    return true
+  }
+
+  /** Ends a holder, and all its recalls without waiting: the client has said that it has given the holder up. */
+  release(holder: Holder): void {
+    holder.end()
+    for (const [number, sent] of this.#unconfirmed) {
+      if (sent.holder !== holder) continue
+      this.#unconfirmed.delete(number)
+      sent.recall.end()
+    }
+  }
+
+  /** Recalls everything, for example because the rights of the client's token have changed. */
+  endHolders(): void {
+    for (const holder of this.#holders.values()) holder.end()
+  }
+
+  /** A closed connection confirms nothing: the program may not have noticed, and still answer from memory. */
+  closed(): void {
+    this.#isClosed = true
+    this.endHolders()
+  }
+
+  // Calls of the holders (`HolderClient`).
+
+  recall(recall: Recall, holder: Holder, key: Uint8Array | null): void {
+    this.#lastRecall += 1
+    this.#all.counts.recalls += 1
+    if (recall.isOpen) this.#unconfirmed.set(this.#lastRecall, { recall, holder })
+    this.connection.notify({ type: 'recall', number: this.#lastRecall, holder: holder.id, key })
+  }
+
+  ended(holder: Holder): void {
+    this.#holders.delete(holder.group)
+    this.#all.ended(holder)
+  }
+
+  delayed(ms: number): void {
+    this.#all.delayed(this.connection, ms)
+  }
+}

@@ -1,0 +1,94 @@
+// Recalls: the leader's demands that a near cache forgets a key, and the timer that ends those which nobody confirms.
+import type { Timer, Timers } from '@quorate/runtime'
+
+/** The client that a recall was sent to. */
+export interface RecalledClient {
+  /** Called with the time for which answers have waited for a recall of this client, ms. */
+  delayed(ms: number): void
+}
+
+/** While a recall is open, a client may still answer reads with an old value. It ends once: when the client confirms it, or at `dueAt`. */
+export class Recall {
+  /** Null for the holders of earlier leaders, which this leader does not know and can only wait for. */
+  readonly client: RecalledClient | null
+  /** From then on the client no longer trusts what it had when the recall was sent, monotonic ms. */
+  readonly dueAt: number
+  /** An answer waits for this recall, or has waited. */
+  isAwaited = false
+  /** Null once the recall has ended. */
+  #listeners: (() => void)[] | null = []
+
+  constructor(client: RecalledClient | null, dueAt: number) {
+    this.client = client
+    this.dueAt = dueAt
+  }
+
+  get isOpen(): boolean {
+    return this.#listeners !== null
+  }
+
+  /** Calls `listener` when the recall ends, or at once if it has ended. */
+  whenEnded(listener: () => void): void {
+    if (this.#listeners === null) listener()
+    else this.#listeners.push(listener)
+  }
+
+  end(): void {
+    const listeners = this.#listeners ?? []
+    this.#listeners = null
+    for (const listener of listeners) listener()
+  }
+}
+
+export interface RecallTimerParts {
+  readonly timers: Timers
+  /** Monotonic ms. */
+  now(): number
+}
+
+/** One timer for the open recalls of a shard. */
+export class RecallTimer {
+  readonly #parts: RecallTimerParts
+  readonly #open = new Set<Recall>()
+  #timer: Timer | null = null
+  /** When the timer fires; infinite while there is none. Invariant: no open recall is due earlier. */
+  #firesAt = Infinity
+  #isStopped = false
+
+  constructor(parts: RecallTimerParts) {
+    this.#parts = parts
+  }
+
+  /** Ends the recall when it is due, which may be at once. */
+  watch(recall: Recall): void {
+    if (recall.dueAt <= this.#parts.now()) return recall.end()
+    this.#open.add(recall)
+    recall.whenEnded(() => this.#open.delete(recall))
+    this.#arm(recall.dueAt)
+  }
+
+  /** Ends no more recalls: the leader that waited for them leads no more. */
+  stop(): void {
+    this.#isStopped = true
+    this.#timer?.cancel()
+    this.#open.clear()
+  }
+
+  #arm(at: number): void {
+    if (at >= this.#firesAt || this.#isStopped) return
+    this.#timer?.cancel()
+    this.#firesAt = at
+    // Whole milliseconds, as Node's timers have them. A timer that still comes early is armed again.
+    this.#timer = this.#parts.timers.after(Math.max(1, Math.ceil(at - this.#parts.now())), this.#fire)
+  }
+
+  readonly #fire = (): void => {
+    this.#firesAt = Infinity
+    const now = this.#parts.now()
+    let next = Infinity
+    for (const recall of this.#open)
+      if (recall.dueAt <= now) recall.end()
+      else next = Math.min(next, recall.dueAt)
+    this.#arm(next)
+  }
+}

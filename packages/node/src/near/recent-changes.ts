@@ -1,0 +1,34 @@
+// Tells which versions of a shard this node had applied a while ago. A new leader shows such entries without waiting for the near caches
+// of its predecessors (docs/internals/near-cache.md, "A new leader").
+import { limits } from '@quorate/protocol'
+
+/** Notes within so many ms become one, so that a busy shard has a dozen of them. */
+const STEP_MS = 50
+
+interface Note {
+  readonly since: number
+  /** At this moment, monotonic ms, all versions up to `version` were applied here. */
+  at: number
+  version: number
+}
+
+export class RecentChanges {
+  /** Oldest first. Only the first may be older than `limits.nearWaitMs`. */
+  readonly #notes: Note[] = []
+
+  applied(version: number, now: number): void {
+    const last = this.#notes.at(-1)
+    if (last !== undefined && now - last.since < STEP_MS) {
+      last.at = now
+      last.version = version
+      return
+    }
+    this.#notes.push({ since: now, at: now, version })
+    while ((this.#notes[1]?.at ?? now) <= now - limits.nearWaitMs) this.#notes.shift()
+  }
+
+  /** Returns the highest version that was applied so long ago that no near cache can still have what it replaced; 0 if none is known. */
+  settledVersion(now: number): number {
+    return this.#notes.findLast(({ at }) => at <= now - limits.nearWaitMs)?.version ?? 0
+  }
+}

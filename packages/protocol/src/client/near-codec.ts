@@ -1,0 +1,78 @@
+// The frames of a near cache, and the notices that it gets among the replies.
+import assert from 'node:assert/strict'
+import { ByteReader } from '../bytes/byte-reader.ts'
+import { ByteWriter } from '../bytes/byte-writer.ts'
+import { clientFrameTypes } from '../frame-types.ts'
+import { limits } from '../limits.ts'
+import type { NearFrame, NearNotice } from '../near.ts'
+
+/** Types of replies that are notices. They follow the types in `server-frame-codec.ts`. */
+export const RECALL = 6
+export const RENEWED = 7
+/** A type and three numbers: as long as a notice can be without its key. */
+const NOTICE_BYTES = 25
+
+export function encodeNearFrame(frame: NearFrame): Uint8Array {
+  const writer = new ByteWriter(NOTICE_BYTES)
+  writer.u8(clientFrameTypes[frame.type], 'frame type')
+  switch (frame.type) {
+    case 'renew':
+      writer.positive(frame.renewal, 'renewal')
+      writer.natural(frame.reads, 'reads')
+      break
+    case 'forgotten':
+      writer.positive(frame.upTo, 'upTo')
+      break
+    case 'release':
+      assert.ok(frame.holders.length <= limits.releasedHolders, `a release of ${frame.holders.length}`)
+      writer.u16(frame.holders.length, 'holders')
+      for (const holder of frame.holders) writer.positive(holder, 'holder')
+  }
+  return writer.finish()
+}
+
+export function decodeNearFrame(type: NearFrame['type'], bytes: Uint8Array): NearFrame {
+  const reader = new ByteReader(bytes, 1)
+  const frame = readNearFrame(type, reader)
+  reader.end()
+  return frame
+}
+
+function readNearFrame(type: NearFrame['type'], reader: ByteReader): NearFrame {
+  if (type === 'renew') return { type, renewal: reader.positive(), reads: reader.natural() }
+  if (type === 'forgotten') return { type, upTo: reader.positive() }
+  const length = reader.u16()
+  if (length > limits.releasedHolders) reader.fail('a number of holders out of range')
+  return { type, holders: Array.from({ length }, () => reader.positive()) }
+}
+
+export const noticeBytesMax = (notice: NearNotice): number =>
+  NOTICE_BYTES + (notice.type === 'recall' ? (notice.key?.length ?? 0) : 0)
+
+export function writeNotice(writer: ByteWriter, notice: NearNotice): void {
+  if (notice.type === 'renewed') {
+    writer.u8(RENEWED, 'reply type')
+    writer.positive(notice.renewal, 'renewal')
+    writer.positive(notice.holder, 'holder')
+    writer.natural(notice.leaderTime, 'leaderTime')
+    return
+  }
+  const { key } = notice
+  if (key !== null && (key.length === 0 || key.length > limits.keyBytes))
+    assert.fail(`a key of ${key.length} bytes`)
+  writer.u8(RECALL, 'reply type')
+  writer.positive(notice.number, 'number')
+  writer.positive(notice.holder, 'holder')
+  writer.u16(key?.length ?? 0, 'key length')
+  if (key !== null) writer.raw(key)
+}
+
+/** Reads a notice after its type. */
+export function readNotice(reader: ByteReader, type: typeof RECALL | typeof RENEWED): NearNotice {
+  const number = reader.positive()
+  const holder = reader.positive()
+  if (type === RENEWED) return { type: 'renewed', renewal: number, holder, leaderTime: reader.natural() }
+  const length = reader.u16()
+  if (length > limits.keyBytes) reader.fail('a key length out of range')
+  return { type: 'recall', number, holder, key: length === 0 ? null : reader.copy(length) }
+}

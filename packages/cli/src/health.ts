@@ -3,6 +3,7 @@ import type { ShardMap } from '@quorate/client'
 import type { HealthCheck } from '@quorate/protocol'
 import { type ListedNode, type ShardSummary, summariseShards } from './cluster-status.ts'
 import { shardName } from './cluster-tables.ts'
+import { counted } from './operator/sizes.ts'
 import { nodesOf } from './ring.ts'
 
 export interface Health {
@@ -44,5 +45,5 @@ function shardCheck(shard: ShardSummary, hosts: number): HealthCheck {
   if (shard.failing.length > 0) return { name, ok: false, detail: `${led}; ${shard.failing.join('; ')}` }
   if (shard.replicas < hosts)
     return { name, ok: false, detail: `${led}; ${shard.replicas} of ${hosts} replicas answer` }
-  return { name, ok: true, detail: `${led}, ${shard.replicas} replicas` }
+  return { name, ok: true, detail: `${led}, ${counted(shard.replicas, 'replica')}` }
 }

@@ -261,7 +261,9 @@ test('a restore that was interrupted goes on when it is typed again, and a file 
   const interrupted = await restoring
   expect([interrupted.code, interrupted.err]).toEqual([
     exitCodes.interrupted,
-    expect.stringMatching(/\d+ entries were written before this failed; the same command goes on/),
+    expect.stringMatching(
+      /\d+ (?:entry was|entries were) written before this failed; the same command goes on/,
+    ),
   ])
   expect(await there()).toBeLessThan(keys.length)
   const again = await typed('restore', file('busy.bak'), '--rate', '0', '-o', 'json')

@@ -141,6 +141,7 @@ describe('a restore that changes nothing', () => {
       0,
       expect.objectContaining({ whole: true, entries: 1, wanted: 1 }),
     ])
+    expect((await terminal.type('restore', '--check', file)).out).toMatch(/^whole: 1 entry, /)
     writeFileSync(file, whole().subarray(0, -1))
     expect(await terminal.type('restore', '--check', file)).toMatchObject({
       code: exitCodes.failed,

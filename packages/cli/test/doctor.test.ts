@@ -146,7 +146,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
   [
     'moves go on',
     { view: { paused: true, next: [moveView(1)] } },
-    'moves are paused, and 1 wait',
+    'moves are paused, and 1 waits',
     'quorate rebalance resume',
   ],
   [

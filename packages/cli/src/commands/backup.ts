@@ -109,11 +109,11 @@ async function backup(
       abandoned,
       seconds,
     },
-    table: `${entries} entries in ${where}, ${readableBytes(bytes)} in ${readableTime(seconds * 1_000)}\n`,
+    table: `${counted(entries, 'entry')} in ${where}, ${readableBytes(bytes)} in ${readableTime(seconds * 1_000)}\n`,
     name: file,
   })
   return exitCodes.done
 }
 
 const progressOf = ({ entries, bytes, parts }: BackupCounts, shards: number): string =>
-  `${entries} entries, ${readableBytes(bytes)}, ${Math.min(parts, shards)} of ${counted(shards, 'shard')}`
+  `${counted(entries, 'entry')}, ${readableBytes(bytes)}, ${Math.min(parts, shards)} of ${counted(shards, 'shard')}`

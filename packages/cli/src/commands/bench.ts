@@ -14,6 +14,7 @@ import {
 import type { AddCommand, Cache, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
+import { counted } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 import { formatTable } from '../table.ts'
 import { letHeapGrow } from '../process-tuning.ts'
@@ -78,7 +79,7 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
     // Connects one after the other, so that the first failure is the one reported.
     while (caches.length < connections) caches.push(await openCache(context, options, call))
     let phase = 'writing each key once'
-    progress = showProgress(context, () => `${phase}, ${load.done} operations`)
+    progress = showProgress(context, () => `${phase}, ${counted(load.done, 'operation')}`)
     if (caches[0] !== undefined) await load.fill(caches[0], call)
     phase = `measuring for ${seconds} s`
     result = await load.run(caches, call)
@@ -112,7 +113,7 @@ function table(result: LoadResult, color: boolean): string {
   ]
   const failed = Object.entries(failures).map(([code, count]) => `${count} failed with ${code}\n`)
   return [
-    `${operations} operations in ${seconds.toFixed(1)} s: ${operationsPerSecond.toFixed(0)} per second\n`,
+    `${counted(operations, 'operation')} in ${seconds.toFixed(1)} s: ${operationsPerSecond.toFixed(0)} per second\n`,
     formatTable([['MS', 'COUNT', 'MEAN', 'P50', 'P90', 'P99', 'P99.9', 'MAX'], ...rows], color),
     ...failed,
   ].join('')

@@ -5,6 +5,7 @@ import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, refusalOf } from '../operator/confirm.ts'
+import { counted } from '../operator/sizes.ts'
 import { keyName, nameLine, printOne, tellMiss } from '../output.ts'
 import { showProgress } from '../progress.ts'
 import { visibleLine } from '../visible.ts'
@@ -67,7 +68,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
       return deleted ? exitCodes.done : exitCodes.notFound
     }
     let count = 0
-    const progress = showProgress(context, () => `deleted ${count} keys so far`, 1_000)
+    const progress = showProgress(context, () => `deleted ${counted(count, 'key')} so far`, 1_000)
     try {
       const batches =
         prefix === undefined ? [keys.map((one) => Buffer.from(one))] : keysWith(cache, prefix, call)
@@ -77,7 +78,8 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
           if (output === 'name') context.out(nameLine(context, keyName(deleted)))
         }
     } catch (error) {
-      if (count > 0) context.err(`${count} keys were deleted before this failed:\n`)
+      if (count > 0)
+        context.err(`${counted(count, 'key')} ${count === 1 ? 'was' : 'were'} deleted before this failed:\n`)
       throw error
     } finally {
       progress.end()

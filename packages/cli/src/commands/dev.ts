@@ -24,6 +24,7 @@ import { runningNodes } from '../dev/running.ts'
 import type { Secured } from '../dev/secured.ts'
 import { HintedError } from '../exit-code.ts'
 import { examples } from '../help.ts'
+import { counted } from '../operator/sizes.ts'
 
 interface DevFlags extends Partial<DevOptions>, RunOptions {
   readonly data: string
@@ -93,7 +94,7 @@ async function secured(directory: string, plan: readonly PlannedNode[]): Promise
 /** Tells the user what the new cluster is like, as some of it may have been chosen for them. */
 function describeCluster({ nodes, shards, maxBytes }: DevOptions): string {
   const kept = maxBytes === 0 ? 'without a limit' : `of ${formatBytes(maxBytes)}`
-  return `a new cluster ${kept}: ${nodes} nodes, ${shards} shards`
+  return `a new cluster ${kept}: ${counted(nodes, 'node')}, ${counted(shards, 'shard')}`
 }
 
 /** Refuses to start if a port is taken. `there`: the nodes of the cluster that the directory holds. */

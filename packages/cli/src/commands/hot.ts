@@ -7,7 +7,7 @@ import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addReportOptions, askReports, type ReportOptions } from '../one-node/ask-report.ts'
-import { readableBytes } from '../operator/sizes.ts'
+import { counted, readableBytes } from '../operator/sizes.ts'
 import { printList } from '../output.ts'
 import { showProgress } from '../progress.ts'
 import { secondsMax } from '../serve/hot-reports.ts'
@@ -84,7 +84,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
   )
   const seconds = Math.max(...reports.map((report) => report.seconds))
   return [
-    `${reports.map(({ node }) => node).join(', ')}: ${operations} keys read and changed in ${seconds} s\n`,
+    `${reports.map(({ node }) => node).join(', ')}: ${counted(operations, 'key')} read and changed in ${seconds} s\n`,
     table(['BUSIEST KEYS', 'OPERATIONS', 'SHARE'], keys, (count) => [String(count), share(count)], color),
     table(
       ['BUSIEST PREFIXES', 'OPERATIONS', 'SHARE'],
@@ -92,7 +92,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
       (count) => [String(count), share(count)],
       color,
     ),
-    `${sum('entriesSeen')} of ${sum('entries')} entries were looked at for the largest ones\n`,
+    `${sum('entriesSeen')} of ${counted(sum('entries'), 'entry')} ${sum('entries') === 1 ? 'was' : 'were'} looked at for the largest ones\n`,
     table(['LARGEST KEYS', 'BYTES'], largest, (bytes) => [readableBytes(bytes)], color),
     table(['LARGEST PREFIXES', 'ABOUT'], largePrefixes, (bytes) => [readableBytes(bytes)], color),
   ]

@@ -79,7 +79,11 @@ function explainCancel({ view: { underWay, slots } }: Look): string[] {
   const slotsLeft = slots?.left ?? 0
   return [
     `the moves that were ordered are dropped${ordered === 0 ? '' : undone}`,
-    ...(slotsLeft === 0 ? [] : [`${counted(slotsLeft, 'slot')} stay at the shards that have them`]),
+    ...(slotsLeft === 0
+      ? []
+      : [
+          `${counted(slotsLeft, 'slot')} ${slotsLeft === 1 ? 'stays at the shard that has it' : 'stay at the shards that have them'}`,
+        ]),
   ]
 }
 

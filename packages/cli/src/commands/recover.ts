@@ -11,6 +11,7 @@ import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, refusalOf } from '../operator/confirm.ts'
 import { knownMaps, type SilentNode } from '../operator/known-maps.ts'
+import { counted } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 import { type Cell, formatTable } from '../table.ts'
 
@@ -110,7 +111,7 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
     const refusal = await refusalOf(context, options)
     if (refusal !== null) return refusal
     await recovery.carryOut(chosen.map(({ group }) => group))
-    await say(`${name} goes on alone with ${chosen.length} groups. Start it.\n`, true)
+    await say(`${name} goes on alone with ${counted(chosen.length, 'group')}. Start it.\n`, true)
     return exitCodes.done
   } catch (error) {
     if (error instanceof RecoveryRefusedError) throw new UsageError(error.message)

@@ -6,6 +6,7 @@ import { choiceOption } from '../arguments.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
+import { counted } from '../operator/sizes.ts'
 import { toJson } from '../output.ts'
 import { visibleText } from '../visible.ts'
 
@@ -66,10 +67,10 @@ function told(recording: Recording, { core, machine, same }: Replay): string {
   const { reason, node, at, group, incarnation, machineMissing } = recording
   const lines = [
     `group ${group}, replica ${incarnation} on ${node}, ${new Date(at).toISOString()}: ${reason}`,
-    `core     ${core.inputs} inputs -> ${coreEnd(core)}: ${verdict(core.same)}`,
+    `core     ${counted(core.inputs, 'input')} -> ${coreEnd(core)}: ${verdict(core.same)}`,
     machine === null
       ? `machine  not recorded: ${machineMissing ?? ''}`
-      : `machine  ${machine.entries} entries -> ${machine.broken ?? `index ${machine.appliedIndex}, state ${machine.stateHash ?? ''}`}: ${verdict(machine.same)}`,
+      : `machine  ${counted(machine.entries, 'entry')} -> ${machine.broken ?? `index ${machine.appliedIndex}, state ${machine.stateHash ?? ''}`}: ${verdict(machine.same)}`,
   ]
   if (machine !== null && !machine.asLive)
     lines.push('         the machine that was serving had another state: it was wrong in memory, not on disk')

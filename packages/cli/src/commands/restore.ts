@@ -21,7 +21,7 @@ import { addClientOptions, type ClientOptions, reportFailure, withCache } from '
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { readableBytes, readableTime } from '../operator/sizes.ts'
+import { counted, readableBytes, readableTime } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 import { visibleLine } from '../visible.ts'
 
@@ -105,7 +105,7 @@ async function check(
       /** Entries that a restore with the same flags would take. */
       wanted: wanted.entries,
     },
-    table: `whole: ${totals.entries} entries, ${madeOf(header)}; a restore like this takes ${wanted.entries}\n`,
+    table: `whole: ${counted(totals.entries, 'entry')}, ${madeOf(header)}; a restore like this takes ${wanted.entries}\n`,
     name: file,
   })
   return exitCodes.done
@@ -141,7 +141,9 @@ async function restore(
   } catch (error) {
     progress.end()
     if (counts.written > 0)
-      context.err(`${counts.written} entries were written before this failed; the same command goes on:\n`)
+      context.err(
+        `${counted(counts.written, 'entry')} ${counts.written === 1 ? 'was' : 'were'} written before this failed; the same command goes on:\n`,
+      )
     throw error
   } finally {
     progress.end()
@@ -169,18 +171,28 @@ function warnOfSize(context: CliContext, { wanted }: CheckedBackup, bytesMax: nu
 }
 
 const progressOf = ({ entries, written }: RestoreCounts, { totals }: CheckedBackup): string =>
-  `looked at ${entries} of ${totals.entries} entries, written ${written}`
+  `looked at ${entries} of ${counted(totals.entries, 'entry')}, written ${written}`
 
-function summaryOf(counts: RestoreCounts, seconds: number): string {
+export function summaryOf(counts: RestoreCounts, seconds: number): string {
   const { written, present, expired, leftOut, refused } = counts
   const { sessions, locks, keys, loads } = leftOut
   const lines: readonly [number, string][] = [
     [written, `written, in ${readableTime(seconds * 1_000)}`],
-    [present, 'there already, and left as they are; --replace overwrites them'],
+    [
+      present,
+      present === 1
+        ? 'there already, and left as it is; --replace overwrites it'
+        : 'there already, and left as they are; --replace overwrites them',
+    ],
     [expired, 'expired since the backup'],
-    [sessions + locks, `sessions and locks, left out; --prefix '' takes them, too`],
+    [
+      sessions + locks,
+      sessions + locks === 1
+        ? `session or lock, left out; --prefix '' takes it, too`
+        : `sessions and locks, left out; --prefix '' takes them, too`,
+    ],
     [keys, 'left out by --prefix and --except'],
-    [loads, 'marks of keys that were being loaded'],
+    [loads, loads === 1 ? 'mark of a key that was being loaded' : 'marks of keys that were being loaded'],
     ...Object.entries(refused).map(([code, count]): [number, string] => [count, `refused: ${code}`]),
   ]
   const width = Math.max(...lines.map(([count]) => String(count).length))

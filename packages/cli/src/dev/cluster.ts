@@ -2,6 +2,7 @@
 import { messageOf } from '@quorate/runtime'
 import type { CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { counted } from '../operator/sizes.ts'
 import { formatError } from '../output.ts'
 import { onStopSignals } from '../stop-signals.ts'
 import { askReports } from '../one-node/ask-report.ts'
@@ -53,7 +54,7 @@ export async function runCluster(context: CliContext, parts: ClusterParts): Prom
   }
   onStopSignals({
     stop: (signal) => {
-      context.err(`${signal === 'SIGINT' ? '\n' : ''}stopping ${nodes.living.length} nodes\n`)
+      context.err(`${signal === 'SIGINT' ? '\n' : ''}stopping ${counted(nodes.living.length, 'node')}\n`)
       stop(exitCodes.done)
     },
     force: () => {

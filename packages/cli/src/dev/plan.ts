@@ -2,6 +2,7 @@
 import path from 'node:path'
 import { binPath, shellCommand } from '../bin-path.ts'
 import { UsageError } from '../exit-code.ts'
+import { counted } from '../operator/sizes.ts'
 import type { LogLevel } from '../serve/log-options.ts'
 import { tlsFlags } from './tls-flags.ts'
 
@@ -71,7 +72,7 @@ export function planNodes(
 ): PlannedNode[] {
   if (port + httpPortOffset + nodes - 1 > portMax)
     throw new UsageError(
-      `--port ${port} leaves no room for ${nodes} nodes`,
+      `--port ${port} leaves no room for ${counted(nodes, 'node')}`,
       `ports for operators are ${httpPortOffset} above client ports, and ports end at ${portMax}`,
     )
   const names = clientAddresses({ nodes, port }).map((clientAddress, index) => ({

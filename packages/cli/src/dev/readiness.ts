@@ -6,6 +6,7 @@ import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { Access } from '../access.ts'
 import type { CallOptions, CliContext } from '../context.ts'
 import { META_GROUP, QuorateError, unservedGroups } from '@quorate/protocol'
+import { counted } from '../operator/sizes.ts'
 import { showProgress } from '../progress.ts'
 
 const pollMs = 100
@@ -49,7 +50,8 @@ async function whatIsMissing(
 ): Promise<string | null> {
   try {
     const { nodes, map } = await lookAt(context, addresses, call)
-    if (nodes.length < addresses.length) return `the cluster has ${nodes.length} of ${addresses.length} nodes`
+    if (nodes.length < addresses.length)
+      return `the cluster has ${nodes.length} of ${counted(addresses.length, 'node')}`
     const absent = nodes.filter(({ state }) => state !== 'serving')
     if (absent.length > 0) return absent.map(({ id, state }) => `${id} is ${state}`).join(', ')
     // The founder opens the shards when all nodes are in.

@@ -28,7 +28,7 @@ export const pausedMoves: Check = withPlan(({ paused, next }) =>
     ? [
         {
           level: 'wrong',
-          what: `moves are paused${next.length > 0 ? `, and ${next.length} wait` : ''}`,
+          what: `moves are paused${next.length > 0 ? `, and ${next.length} ${next.length === 1 ? 'waits' : 'wait'}` : ''}`,
           means: 'lost copies are not replaced, and drained nodes are not emptied',
           do: 'quorate rebalance resume',
         },

@@ -121,7 +121,7 @@ function explainLimit({ forecast }: ClusterView): string[] {
   return bytes === 0
     ? ['nothing is evicted for it']
     : [
-        `about ${readableBytes(bytes)} in ${counted(entries, 'entry').replace('entrys', 'entries')} are evicted, in about ${readableTime(ms)}`,
+        `about ${readableBytes(bytes)} in ${counted(entries, 'entry')} are evicted, in about ${readableTime(ms)}`,
       ]
 }
 

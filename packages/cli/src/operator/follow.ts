@@ -9,6 +9,7 @@ import { showProgress } from '../progress.ts'
 import { visibleLine } from '../visible.ts'
 import { barOf, type MoveProgress, ProgressMeter, sentenceOf } from './progress.ts'
 import type { Sizes } from './sizes.ts'
+import { counted } from './sizes.ts'
 
 /**
  * Shows a bar on a terminal, a line for each step elsewhere, and with `-o jsonl` an object for each step. Ctrl-C ends only the waiting.
@@ -55,10 +56,10 @@ export async function followMoves(
 export function leftUndone({ nodes, next, paused, waits, slots }: ClusterView): string | null {
   if (paused && next.length > 0) return `moves are paused with ${next.length} left: quorate rebalance resume`
   const slotsLeft = slots?.left ?? 0
-  if (slotsLeft > 0) return `${slotsLeft} slots did not move: ${slots?.waits ?? 'look again'}`
+  if (slotsLeft > 0) return `${counted(slotsLeft, 'slot')} did not move: ${slots?.waits ?? 'look again'}`
   if (waits !== null && !paused) return waits
   const full = nodes.find(({ drained, replicas }) => drained && replicas > 0)
-  return full === undefined ? null : `${full.name} still hosts ${full.replicas} replicas`
+  return full === undefined ? null : `${full.name} still hosts ${counted(full.replicas, 'replica')}`
 }
 
 /** Waits for the moves, says what is left if anything is, and returns the exit code. */

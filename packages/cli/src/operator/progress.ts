@@ -1,7 +1,7 @@
 // Measures how far the moves of a cluster are: what is left against what there was at first.
 import type { ClusterView, MoveView } from '@quorate/client'
 import { byName } from './look.ts'
-import { bytesToCopy, readableBytes, readableTime, type Sizes } from './sizes.ts'
+import { bytesToCopy, counted, readableBytes, readableTime, type Sizes } from './sizes.ts'
 
 /** One line of `-o jsonl`. */
 export interface MoveProgress {
@@ -111,8 +111,8 @@ export function sentenceOf(progress: MoveProgress): string {
   if (moves + slots === 0) return waits === null ? 'nothing moves' : `waits: ${waits}`
   const size = bytes > 0 ? `, ${readableBytes(bytesDone)} of ${readableBytes(bytes)}` : ''
   const parts = [
-    ...(moves === 0 ? [] : [`${movesDone} of ${moves} moves done${size}`]),
-    ...(slots === 0 ? [] : [`${slotsDone} of ${slots} slots moved`]),
+    ...(moves === 0 ? [] : [`${movesDone} of ${counted(moves, 'move')} done${size}`]),
+    ...(slots === 0 ? [] : [`${slotsDone} of ${counted(slots, 'slot')} moved`]),
     ...(waits === null ? [] : [`waits: ${waits}`]),
   ]
   return parts.join('; ')

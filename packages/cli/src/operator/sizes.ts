@@ -41,5 +41,6 @@ export function readableTime(ms: number): string {
   return ms < 5_400_000 ? `${Math.round(ms / 60_000)} min` : `${(ms / 3_600_000).toFixed(1)} h`
 }
 
-/** Returns `1 shard`, `2 shards`. */
-export const counted = (count: number, one: string): string => `${count} ${one}${count === 1 ? '' : 's'}`
+/** Returns `1 shard`, `2 shards`, `2 keys`, `2 entries`. */
+export const counted = (count: number, one: string): string =>
+  `${count} ${count === 1 ? one : `${one.replace(/(?<![aeiou])y$/, 'ie')}s`}`

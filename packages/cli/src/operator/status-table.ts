@@ -52,5 +52,5 @@ function settingsOf(view: ClusterView): string {
     replaceAfterMs === 0
       ? 'lost nodes are not replaced'
       : `lost nodes are replaced after ${readableTime(replaceAfterMs)}`
-  return `${counted(copies, 'copy').replace('copys', 'copies')} of each shard; ${counted(movesAtOnce, 'move')} at once, ${rate}; ${replaced}${leaders === undefined ? '' : `; ${leadersAre[leaders]}`}${keeps}`
+  return `${counted(copies, 'copy')} of each shard; ${counted(movesAtOnce, 'move')} at once, ${rate}; ${replaced}${leaders === undefined ? '' : `; ${leadersAre[leaders]}`}${keeps}`
 }

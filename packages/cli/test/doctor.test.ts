@@ -129,7 +129,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
       nodes: withNode(1, { shards: [shardStatus(1, 'follower', { state: 'condemned', reason: 'damaged' })] }),
     },
     'shard 1: n2 condemned: damaged',
-    'start the node empty',
+    'start the node empty, but only while all shards are served',
   ],
   [
     'copies are complete',
@@ -231,6 +231,9 @@ test.each(titled)('"%s" finds: %s', (check, what, hint, change) => {
   expect(found).toHaveLength(1)
   expect(found[0]).toMatchObject({ what, do: expect.stringContaining(hint) as string })
   expect(found[0]?.means).not.toBe('')
+  // These checks may name several nodes in one finding.
+  const isAboutSeveral = ['replicas are sound', 'one version', 'nothing waits'].includes(check)
+  expect(found[0]?.node).toBe(isAboutSeveral ? undefined : /\bn\d\b/.exec(what)?.[0])
 })
 
 test.each(Object.keys(checks))('"%s" has a case above, and is silent about a sound cluster', (check) => {
@@ -267,6 +270,13 @@ test('without a plan the checks that need none go on', () => {
     ['the disk of n2 is full', 'wrong'],
     ['all nodes run an older version', 'advice'],
   ])
+})
+
+test('without a majority the advice is to start the missing nodes, and not to change settings or rights', () => {
+  const nodes = listNodes([unanswered('n1'), ...reports.slice(1, 2), unanswered('n3')])
+  const found = examine(factsWith({ nodes, view: 'no leader' }))
+  expect(found.find(({ check }) => check === 'plan is seen')?.do).toMatch(/^start the missing nodes/)
+  expect(found.map((finding) => finding.do).join('\n')).not.toMatch(/admin|--endpoints/)
 })
 
 describe('the command', () => {

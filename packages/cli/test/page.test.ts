@@ -248,6 +248,26 @@ describe('at quorate dev', () => {
     expect(findings.map(({ what }) => what)).not.toContain('n3 does not answer')
   })
 
+  test('it drops the findings about a stopped node however they begin, and keeps those about others', async () => {
+    cache.reports = names.map((name) =>
+      answered({
+        ...nodeStatus(
+          name,
+          [0, 1].map((group) => shardStatus(group, name === 'n1' ? 'leader' : 'follower')),
+        ),
+        lowOnSpace: true,
+      }),
+    )
+    stopped = ['n2']
+    const { findings } = await look()
+    expect(
+      findings.filter(({ what }) => what.startsWith('the disk')).map(({ node, what }) => [node, what]),
+    ).toEqual([
+      ['n1', 'the disk of n1 is full'],
+      ['n3', 'the disk of n3 is full'],
+    ])
+  })
+
   test('it shows the nodes also when none answers', async () => {
     cache.failure = new Error('nobody is there')
     const { nodes, findings, demo } = await look()

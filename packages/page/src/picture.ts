@@ -22,6 +22,8 @@ export interface Picture {
 
 export interface FindingPicture {
   readonly level: 'wrong' | 'advice'
+  /** Present if the finding is about one node. */
+  readonly node?: string
   readonly what: string
   readonly means: string
   readonly do: string

@@ -12,8 +12,8 @@ export function withProcesses(picture: ClusterPicture, processes: readonly Proce
       'a shard is served while most of its copies run, for example two of three; with fewer it refuses requests rather than answer wrongly, and loses nothing',
     do: `press start below ${stopped.join(' or ')}`,
   }
-  const isAboutStopped = ({ what }: FindingPicture): boolean =>
-    stopped.length === processes.length || stopped.some((name) => what.startsWith(`${name} `))
+  const isAboutStopped = ({ node }: FindingPicture): boolean =>
+    stopped.length === processes.length || (node !== undefined && stopped.includes(node))
   return {
     ...picture,
     findings: [finding, ...picture.findings.filter((other) => !isAboutStopped(other))],

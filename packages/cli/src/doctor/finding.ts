@@ -16,6 +16,8 @@ export interface Facts {
 export interface Finding {
   /** `wrong`: data or service is in danger; `advice`: everything works, but could be safer. */
   readonly level: 'wrong' | 'advice'
+  /** Present if the finding is about one node. */
+  readonly node?: string
   readonly what: string
   readonly means: string
   /** The fix, usually a command. */

@@ -17,6 +17,7 @@ export const endingCertificates: Check = ({ nodes }) =>
         : [
             {
               level: 'wrong' as const,
+              node: node.id,
               what: `the certificate of ${node.id} between ${between} ${ends(daysLeft)}`,
               means: 'from then on nobody can connect to the node by it',
               do: 'make another one and copy it over the old files; the node takes it up while it runs',
@@ -27,6 +28,7 @@ export const endingCertificates: Check = ({ nodes }) =>
         : [
             {
               level: 'wrong' as const,
+              node: node.id,
               what: `the authority of the certificate of ${node.id} between ${between} ${ends(authorityDaysLeft)}`,
               means: 'from then on nobody believes any certificate that it has signed',
               do: 'let all nodes and clients trust another authority too, then make new certificates: docs/operations/security.md',
@@ -43,6 +45,7 @@ export const doubtedCertificates: Check = ({ nodes }) =>
       .flatMap(({ between, objections }) => objections.map((objection) => ({ between, objection })))
       .map(({ between, objection }) => ({
         level: 'wrong' as const,
+        node: node.id,
         what: `the certificate of ${node.id} between ${between} is not believed by others`,
         means: objection,
         do: 'make another one and copy it over the old files; the node takes it up while it runs',
@@ -57,6 +60,7 @@ export const wrongClocks: Check = ({ nodes }) =>
     return [
       {
         level: 'wrong',
+        node: node.id,
         what: `the clock of ${node.id} is ${readableTime(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead' : 'behind'}`,
         means: 'the others outvote it; if one of them is gone, too, keys may expire early or late',
         do: 'let chrony or the like set it: chronyc tracking, timedatectl',
@@ -72,6 +76,7 @@ export const slowDisks: Check = ({ nodes }) =>
     return [
       {
         level: 'wrong',
+        node: node.id,
         what: `the disk of ${node.id} takes ${Math.round(meanWriteMs)} ms for a write`,
         means: 'what the node leads is as slow, and its leaders may go elsewhere',
         do: 'look at the disk, at what else uses it, and at its limits of operations in a cloud: iostat -x 5',
@@ -87,6 +92,7 @@ export const scarceMemory: Check = ({ nodes }) =>
     return [
       {
         level: 'wrong',
+        node: node.id,
         what: `${node.id} takes ${Math.round((usedBytes / limitBytes) * 100)} % of the memory of its container`,
         means: 'the system ends the node when it needs more, and each time its shards wait for other leaders',
         do: 'give the container more, or the entries less (--memory): docs/operations/settings.md, "Memory"',

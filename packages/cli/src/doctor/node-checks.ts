@@ -12,6 +12,7 @@ export const silentNodes: Check = withPlan((view, { map }) =>
       return [
         {
           level: 'advice',
+          node: name,
           what: `${name} is lost, and hosts nothing any more`,
           means: 'other nodes have taken its place',
           do: `start it again; if it is gone for good: quorate node remove ${name}`,
@@ -22,6 +23,7 @@ export const silentNodes: Check = withPlan((view, { map }) =>
       return [
         {
           level: 'wrong',
+          node: name,
           what,
           means: 'no other node can take its place, as each has a copy of its shards already',
           do: 'start it again, and look at its log; if it is gone for good, start a new node with --join',
@@ -32,6 +34,7 @@ export const silentNodes: Check = withPlan((view, { map }) =>
       return [
         {
           level: 'wrong',
+          node: name,
           what,
           means: `it has been silent for more than ${after}, so other nodes take its place`,
           do: 'start it again; if it is gone for good, remove it once it hosts nothing',
@@ -39,7 +42,7 @@ export const silentNodes: Check = withPlan((view, { map }) =>
       ]
     const means =
       view.replaceAfterMs === 0 ? 'nobody takes its place' : `others take its place after ${after}`
-    return [{ level: 'wrong', what, means, do: 'start it, and look at its log' }]
+    return [{ level: 'wrong', node: name, what, means, do: 'start it, and look at its log' }]
   }),
 )
 
@@ -61,6 +64,7 @@ export const unreachableNodes: Check = ({ nodes, view }) =>
     return [
       {
         level: 'wrong',
+        node: node.id,
         what: `${node.id} does not answer`,
         means: `${seen === undefined ? 'it may be down' : 'other nodes hear it, and clients here do not reach it'}: ${node.error}`,
         do: `look whether it runs, and whether ${node.clientAddress} can be reached from here`,
@@ -74,8 +78,18 @@ export const idleNodes: Check = ({ nodes }) =>
     if (node.state === 'unreachable' || node.state === 'serving') return []
     const what = `${node.id} is ${node.state}`
     if (node.state === 'halted')
-      return [{ level: 'wrong', what, means: 'it serves nothing any more', do: 'its log says why' }]
-    return [{ level: 'wrong', what, means: 'it serves nothing yet', do: 'wait a moment, and ask again' }]
+      return [
+        { level: 'wrong', node: node.id, what, means: 'it serves nothing any more', do: 'its log says why' },
+      ]
+    return [
+      {
+        level: 'wrong',
+        node: node.id,
+        what,
+        means: 'it serves nothing yet',
+        do: 'wait a moment, and ask again',
+      },
+    ]
   })
 
 export const fullDisks: Check = ({ nodes }) =>
@@ -85,6 +99,7 @@ export const fullDisks: Check = ({ nodes }) =>
       : [
           {
             level: 'wrong',
+            node: node.id,
             what: `the disk of ${node.id} is full`,
             means: 'shards that it leads refuse writes, and it takes no more copies',
             do: 'make space there; writes are accepted again by themselves',
@@ -97,6 +112,7 @@ export const unfitDisks: Check = withPlan(({ nodes }) =>
     .filter(({ state }) => state === 'unfit')
     .map(({ name }) => ({
       level: 'wrong',
+      node: name,
       what: `the disk of ${name} is unfit`,
       means: 'it hangs, or holds what cannot be believed; the node leads nothing',
       do: `look at the disk and at the node’s log; to empty the node: quorate node drain ${name}`,
@@ -122,6 +138,7 @@ export const emptiedNodes: Check = withPlan(({ nodes }) =>
     .filter(({ drained, replicas, state }) => drained && replicas === 0 && state !== 'leaving')
     .map(({ name }) => ({
       level: 'advice',
+      node: name,
       what: `${name} is drained and empty`,
       means: 'it can be stopped, and gets no replicas',
       do: `quorate node remove ${name}, or to use it again: quorate node undrain ${name}`,

@@ -2,7 +2,7 @@
 import { META_GROUP } from '@quorate/protocol'
 import { type Check, withPlan } from './finding.ts'
 
-export const hiddenPlan: Check = ({ view, nodes, older }) => {
+export const hiddenPlan: Check = ({ view, nodes, older, shards }) => {
   if (typeof view !== 'string') return []
   if (nodes.length > 0 && older.length === nodes.length)
     return [
@@ -13,12 +13,16 @@ export const hiddenPlan: Check = ({ view, nodes, older }) => {
         do: 'upgrade them, one after the other',
       },
     ]
+  // Only the leader of the meta group has the plan. During an outage, advice about rights would send the operator the wrong way.
+  const isLed = shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
   return [
     {
       level: 'advice',
       what: 'the plan of the cluster cannot be seen',
       means: `the checks of it were left out: ${view}`,
-      do: 'run this where a node runs, with --endpoints 127.0.0.1:7400, or start one node with --allow-admin',
+      do: isLed
+        ? 'with tokens, use one that has the right admin; otherwise run this on the machine of a node, with its address in --endpoints'
+        : 'start the missing nodes, and leave the others running: the plan returns once shard meta has a leader',
     },
   ]
 }

@@ -48,7 +48,7 @@ export const failingReplicas: Check = ({ shards }) =>
       level: 'wrong',
       what: `${shardsNamed([group])}: ${failing.join('; ')}`,
       means: 'this copy serves nothing; the others go on',
-      do: 'restart the node if the replica is stopped; if it is condemned or stops again, start the node empty',
+      do: 'restart the node if the replica is stopped; if it is condemned or stops again, start the node empty, but only while all shards are served',
     }))
 
 export const missingCopies: Check = withPlan(({ copies, nodes, underWay, next, replaceAfterMs }, facts) => {
@@ -134,6 +134,7 @@ export const unevenLeaders: Check = (facts) => {
       return [
         {
           level: 'advice',
+          node: busiest,
           what: `${busiest} leads ${led.length} of ${counted(total, 'shard')}`,
           means: 'it does more than its share; this evens out by itself after some minutes',
           do: `quorate shard transfer-leader ${shard} --to ${idle}`,

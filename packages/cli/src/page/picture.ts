@@ -31,7 +31,7 @@ export function pictureOf(
   const shards = facts.shards.filter(({ group }) => group !== META_GROUP)
   return {
     askAgainMs: Math.max(ASK_AGAIN_MS, facts.nodes.length * ASK_AGAIN_MS_PER_NODE),
-    findings: found.map(({ level, what, means, do: hint }) => ({ level, what, means, do: hint })),
+    findings: found.map(({ check: _check, ...finding }) => finding),
     checks: Object.keys(checks).length,
     shards: shards.length,
     servedShards: shards.filter(({ leader }) => leader !== null).length,

@@ -102,7 +102,7 @@ describe('a port where no node answers', () => {
     expect(await health('--node', closed)).toMatchObject({
       code: 5,
       verdict: 'unhealthy',
-      checks: [{ name: 'alive', ok: false, detail: expect.stringMatching(/ECONNREFUSED/) as string }],
+      checks: [{ name: 'alive', ok: false, detail: `${closed}: ECONNREFUSED` }],
     })
   })
 

@@ -1,4 +1,6 @@
 // What a user sees who names a wrong address, or whose cluster is half down or down.
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type DevCluster, startDevCluster } from '../../keyv/test/support/dev-cluster.ts'
 import { quorate, until } from './shell.ts'
@@ -25,6 +27,15 @@ async function kill(names: readonly string[]): Promise<void> {
     if (names.includes(name)) process.kill(Number(status?.['pid']), 'SIGKILL')
 }
 
+/** Returns addresses at which this test has just stopped listening. */
+async function closedPorts(count: number): Promise<string[]> {
+  const servers = Array.from({ length: count }, () => createServer().listen(0, '127.0.0.1'))
+  await Promise.all(servers.map((server) => once(server, 'listening')))
+  const addresses = servers.map((server) => `127.0.0.1:${(server.address() as AddressInfo).port}`)
+  await Promise.all(servers.map((server) => once(server.close(), 'close')))
+  return addresses
+}
+
 test('an address that is none of a node for clients is told with its reason, and exits 4', async () => {
   const [host = '', port = ''] = (cluster.endpoints[0] ?? '').split(':')
   const wrong: readonly (readonly [string, RegExp])[] = [
@@ -43,6 +54,25 @@ test('an address that is none of a node for clients is told with its reason, and
   await Promise.all(wrong.map(look))
   // Wrong addresses do no harm beside a right one.
   expect((await at(`${host}:1,${cluster.endpoints[1]}`, 'get', 'key')).out).toBe('value\n')
+})
+
+test('a refused connection names each address once, and its reason once', async () => {
+  const closed = await closedPorts(2)
+  const [one = '', other = ''] = closed
+  const ends = await Promise.all([
+    at(one, 'get', 'key'),
+    quorate('events', '--node', one, ...TIMEOUT),
+    at(closed.join(','), 'get', 'key'),
+  ])
+  const [single, report, both] = ends.map(({ err }) => err.split('\n')[0])
+  const begin = 'error: CANNOT_CONNECT (not-done):'
+  expect(single).toBe(`${begin} no node answered at ${one}: ECONNREFUSED`)
+  expect(report).toBe(`${begin} ${one}: ECONNREFUSED`)
+  expect(
+    [`${one}, ${other}`, `${other}, ${one}`].map(
+      (list) => `${begin} no node answered at ${list}: ECONNREFUSED`,
+    ),
+  ).toContain(both)
 })
 
 test('without a majority nothing is written or read as new, each command ends in time, and a stale read shows what is there', async () => {

@@ -17,7 +17,7 @@ export {
   VirtualTime,
 } from './memory/virtual-time.ts'
 export type { Effort } from './effort.ts'
-export { asError, isError, messageOf } from './errors.ts'
+export { asError, connectCodeOf, isError, messageOf } from './errors.ts'
 export {
   type Connection,
   type ConnectionHandlers,

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { runInNewContext } from 'node:vm'
 import { expect, test } from 'vitest'
-import { asError, isError, messageOf, systemErrorCode } from '../src/index.ts'
+import { asError, connectCodeOf, isError, messageOf, systemErrorCode } from '../src/index.ts'
 
 const foreign: unknown = runInNewContext(
   `Object.assign(new Error('no such file'), { code: 'ENOENT', errno: -2 })`,
@@ -21,6 +21,14 @@ test('what is no error becomes one', () => {
   expect(isError({ message: 'like an error' })).toBe(false)
   expect(asError('word')).toEqual(new Error('word'))
   expect(messageOf(null)).toBe('null')
+})
+
+test('a failed connection is reduced to its code only if the message adds nothing to the address', () => {
+  const codeOf = (message: string, address: string) => connectCodeOf(new Error(message), address)
+  expect(codeOf('connect ECONNREFUSED 127.0.0.1:7400', '127.0.0.1:7400')).toBe('ECONNREFUSED')
+  expect(codeOf('connect ENETUNREACH ::1:7400 - Local (:::0)', '[::1]:7400')).toBe('ENETUNREACH')
+  expect(codeOf('connect ECONNREFUSED 127.0.0.1:7400', 'localhost:7400')).toBeNull()
+  expect(codeOf('socket hang up', '127.0.0.1:7400')).toBeNull()
 })
 
 test('what runs in the process of a user asks no error for its realm', () => {

@@ -1,6 +1,6 @@
 // Asks nodes at their ports for operators for what those tell in JSON. No node tells where the others have that port.
 import process from 'node:process'
-import { messageOf } from '@quorate/runtime'
+import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
 import { canBeBearer, Credentials, isLoopback } from '@quorate/transport'
 import { type Command, Option } from 'commander'
@@ -66,7 +66,9 @@ export async function askReports(
     )
     const failures = answers.flatMap((answer) => ('error' in answer ? [answer] : []))
     const lines = failures.map(({ error, address }) => {
-      const why = end.signal.aborted ? `no answer within ${patienceMs} ms` : messageOf(error)
+      const why = end.signal.aborted
+        ? `no answer within ${patienceMs} ms`
+        : (connectCodeOf(error, address) ?? messageOf(error))
       return `${address}: ${why}`
     })
     const [first] = failures

@@ -1,5 +1,5 @@
 // Checks the health of one node at one of its ports. Probes use this: they have little time and must not depend on other nodes.
-import { messageOf } from '@quorate/runtime'
+import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { BadFrameError, healthCheck } from '@quorate/protocol'
 import { createWebSocketNetwork, Credentials, isLoopback, isWildcard } from '@quorate/transport'
 import type { Access } from '../access.ts'
@@ -26,7 +26,9 @@ export async function healthOfNode(
     const checks = [alive, ...ready]
     return { verdict: !alive.ok ? 'unhealthy' : ready.every(({ ok }) => ok) ? 'healthy' : 'degraded', checks }
   } catch (error) {
-    const why = end.signal.aborted ? `no answer within ${timeoutMs} ms` : messageOf(error)
+    const why = end.signal.aborted
+      ? `no answer within ${timeoutMs} ms`
+      : (connectCodeOf(error, address) ?? messageOf(error))
     return { verdict: 'unhealthy', checks: [healthCheck('alive', false, `${address}: ${why}`)] }
   } finally {
     clearTimeout(timer)

@@ -68,11 +68,10 @@ function cannotConnect(failure: Failure | null, topology: Topology): QuorateErro
       hint: 'a cluster serves clients once all nodes named by --bootstrap have met',
     })
   }
-  const message = `no node answered at ${topology.seeds.join(', ')}`
   return new QuorateError(
     failure?.code ?? 'CANNOT_CONNECT',
     'not-done',
-    failure === null ? message : `${message}: ${failure.message}`,
+    `no node answered at ${seedsWithReason(topology.seeds, failure)}`,
     {
       hint:
         failure?.code === 'NOT_ALLOWED'
@@ -80,4 +79,12 @@ function cannotConnect(failure: Failure | null, topology: Topology): QuorateErro
           : 'check that the nodes run and that these are their client addresses',
     },
   )
+}
+
+/** Names each seed once. A failure's message usually begins with its seed, which therefore comes last: `a:1, b:1: ECONNREFUSED`. */
+function seedsWithReason(seeds: readonly string[], failure: Failure | null): string {
+  if (failure === null) return seeds.join(', ')
+  const others = seeds.filter((seed) => !failure.message.startsWith(`${seed}: `))
+  if (others.length === seeds.length) return `${seeds.join(', ')}: ${failure.message}`
+  return [...others, failure.message].join(', ')
 }

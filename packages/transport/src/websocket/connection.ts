@@ -1,5 +1,5 @@
 // One WebSocket as a `Connection` of the port; the same for the dialling and the accepting side.
-import type { Connection, ConnectionHandlers } from '@quorate/runtime'
+import { connectCodeOf, type Connection, type ConnectionHandlers } from '@quorate/runtime'
 import { WebSocket } from 'ws'
 import type { WebSocketSettings } from './options.ts'
 import type { Wire } from './wire.ts'
@@ -92,7 +92,7 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketP
     // `nodebuffer`, the default binary type, gives one Buffer per message, also for a fragmented one.
     handlers?.frame(data as Buffer)
   })
-  socket.on('error', (error) => void (failure ||= reasonOf(error)))
+  socket.on('error', (error) => void (failure ||= connectCodeOf(error, other.remote) ?? reasonOf(error)))
   socket.on('close', (code) => end(failure || `closed with WebSocket status ${code}`))
 
   const connection: Connection = {

@@ -7,10 +7,10 @@ import { code, fromHelp, type Row, table } from './markdown.ts'
 
 export type Command = Awaited<ReturnType<typeof createProgram>>
 
-/** A flag that so many commands have stands once, in the table of shared flags. */
+/** A flag of at least this many commands is listed once, in the table of shared flags. */
 const SHARED_FROM = 3
 
-/** No command runs, so none needs its surroundings. */
+/** No command is run, so an empty context is enough. */
 export const loadProgram = (): Promise<Command> => createProgram([], {} as CliContext, () => undefined)
 
 /** Returns the shared flags, and a table for each heading of `quorate --help`. */
@@ -46,35 +46,22 @@ export const settingTables = (): Record<string, string> => ({
   'settings of dev': settingTable(devSettings),
 })
 
-function settingTable(settings: readonly Setting[]): string {
-  const rows = settings
-    .filter(({ hidden }) => !hidden)
-    .map(
-      ({
-        flags,
-        path,
-        inFile,
-        description,
-        choices,
-        standard,
-        standardText = standard,
-        required,
-        variable,
-      }) => {
-        const [flag = ''] = flags.split(' ')
-        const notes = [
-          required && 'required',
-          choices?.map(code).join(', '),
-          standard !== undefined && `default: ${standardText}`,
-          // The page gives the rule, so only an exception needs words.
-          variable !== `QUORATE_${flag.slice(2).replaceAll('-', '_').toUpperCase()}` &&
-            `env: ${variable ?? 'none'}`,
-        ].filter(Boolean)
-        const meaning = `${fromHelp(description)}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`
-        return [code(flags), `${code(path)}${inFile === undefined ? '' : ` (${inFile})`}`, meaning]
-      },
-    )
-  return table(['flag', 'in the file', 'meaning'], rows)
+const settingTable = (settings: readonly Setting[]): string =>
+  table(['flag', 'in the file', 'meaning'], settings.filter(({ hidden }) => !hidden).map(settingRow))
+
+function settingRow(setting: Setting): Row {
+  const { flags, path, inFile, choices, standard, variable } = setting
+  const [flag = ''] = flags.split(' ')
+  const usualVariable = `QUORATE_${flag.slice(2).replaceAll('-', '_').toUpperCase()}`
+  const notes = [
+    setting.required && 'required',
+    choices?.map(code).join(', '),
+    standard !== undefined && `default: ${setting.standardText ?? standard}`,
+    // The page gives the rule, so only an exception needs words.
+    variable !== usualVariable && `env: ${variable ?? 'none'}`,
+  ].filter(Boolean)
+  const meaning = `${fromHelp(setting.description)}${notes.length === 0 ? '' : ` (${notes.join('; ')})`}`
+  return [code(flags), `${code(path)}${inFile === undefined ? '' : ` (${inFile})`}`, meaning]
 }
 
 const settingFlags = new Set([...serveSettings, ...devSettings].map(({ flags }) => flags))
@@ -99,7 +86,7 @@ const nameOf = (command: Command): string =>
 const usageOf = (command: Command): string =>
   `${nameOf(command)} ${command.usage().replace('[options]', '').trim()}`.trim()
 
-/** Names some commands of a group briefly: by the commands that are left, if that is shorter. */
+/** Lists some commands of a group by name, or as "all except ..." if that is shorter. */
 function namesOf(commands: readonly Command[], group: Command): string {
   const list = (set: readonly Command[]): string[] =>
     group.commands

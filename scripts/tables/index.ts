@@ -1,6 +1,7 @@
 // Every table that the documents take from the code, by the name in its marker. packages/cli/test/tables.test.ts compares them with the
 // pages, and writes them for `npm run fix`.
 import type { Project } from 'typescript/unstable/sync'
+import { eventCodes } from '../../packages/cli/src/serve/event-codes.ts'
 import { metricDescriptions } from '../../packages/cli/src/serve/metrics.ts'
 import * as protocol from '../../packages/protocol/src/index.ts'
 import { commands as redisCommands } from '../../packages/redis/src/carry-out.ts'
@@ -18,8 +19,9 @@ export async function makeTables(): Promise<Record<string, string>> {
     'checks of doctor': doctorChecks(project),
     'exit codes': exitCodes(project),
     'json fields': jsonSections(project, commandNames),
-    'metrics of a node': metrics(false),
-    'metrics of a shard': metrics(true),
+    'metrics of a node': metrics('node'),
+    'metrics of a shard': metrics('shard'),
+    'log events': logEvents(),
     'error codes': errorCodes(project),
     'redis commands': Object.keys(redisCommands)
       .toSorted()
@@ -49,14 +51,19 @@ function exitCodes(project: Project): string {
 }
 
 /** The page says that each metric of a shard has the label `shard`. */
-function metrics(ofShards: boolean): string {
+function metrics(of: 'node' | 'shard'): string {
   const rows = metricDescriptions
-    .filter(({ labels }) => labels.includes('shard') === ofShards)
+    .filter(({ labels }) => labels.includes('shard') === (of === 'shard'))
     .map(({ name, type, labels, help }) => {
       const others = labels.filter((label) => label !== 'shard')
       return [`${code(name)}${others.length === 0 ? '' : ` by ${others.map(code).join(', ')}`}`, type, help]
     })
   return table(['metric', 'type', 'meaning'], rows)
+}
+
+function logEvents(): string {
+  const rows = Object.entries(eventCodes).map(([name, { level, means }]) => [code(name), level, means])
+  return table(['code', 'level', 'meaning'], rows)
 }
 
 function errorCodes(project: Project): string {

@@ -36,7 +36,7 @@ const leading = ['status', 'rebalance, node, shard']
 /** Returns a section for each answer. `order` has the names of the commands. */
 export function jsonSections(project: Project, order: readonly string[]): string {
   const answers = project.rootFiles.flatMap((file) => answersIn(project, file))
-  // The first words of "--wait, --watch", "GET /events" and "a failure" follow the commands.
+  // Sections are sorted by the first word of their name. "--wait, --watch", "GET /events" and "a failure" come after the commands.
   const places = [...leading, ...order, '--wait', 'GET', 'a']
   const place = (name: string): number =>
     places.indexOf(leading.includes(name) ? name : (name.split(/[ ,]/)[0] ?? ''))
@@ -60,7 +60,7 @@ export function jsonSections(project: Project, order: readonly string[]): string
   return sections.join('\n\n')
 }
 
-/** Finds the calls that print JSON. */
+/** Finds the calls that print JSON. An answer is named by the tag `@json NAME` on the code around the call, or else by its file. */
 function answersIn(project: Project, file: string): Answer[] {
   const { checker } = project
   return nodesIn(project, file, ast.isCallExpression).flatMap((call) => {

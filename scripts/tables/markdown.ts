@@ -22,8 +22,13 @@ const block = /^<!-- generated: (.+) -->\n[^]*?^<!-- end -->$/gm
 /** Returns the names of the generated blocks of a page. */
 export const blocksOf = (page: string): string[] => [...page.matchAll(block)].map(([, name = '']) => name)
 
-/** Returns the page with each block replaced by the table of its name. `file` is its path from the root of the repository. */
+/**
+ * Returns the page with each block replaced by the table of its name. `file` is its path from the root of the repository.
+ * @throws if a block has no end: it would reach to the end of the next block, and the text between them would be overwritten.
+ */
 export function withTables(file: string, page: string, tables: Readonly<Record<string, string>>): string {
+  if ((page.match(/^<!-- generated: /gm) ?? []).length !== blocksOf(page).length)
+    throw new Error(`a generated block in ${file} has no line <!-- end -->`)
   return page.replaceAll(block, (old, name: string) =>
     Object.hasOwn(tables, name)
       ? `<!-- generated: ${name} -->\n${withRelativeLinks(file, tables[name] ?? '')}\n\n<!-- end -->`

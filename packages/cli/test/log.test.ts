@@ -80,14 +80,3 @@ function loggedCodes(): string[] {
 test('every event that is logged has its code in the list, and the list has no others', () => {
   expect(loggedCodes()).toEqual(Object.keys(eventCodes).toSorted())
 })
-
-test('docs/operations/troubleshooting.md names every event and what it means', () => {
-  const page = readFileSync(
-    path.resolve(import.meta.dirname, '../../../docs/operations/troubleshooting.md'),
-    'utf8',
-  )
-  const missing = Object.entries(eventCodes)
-    .map(([code, { level, means }]) => `| \`${code}\` | ${level} | ${means} |`)
-    .filter((line) => !page.includes(line))
-  expect(missing).toEqual([])
-})

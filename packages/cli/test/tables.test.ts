@@ -10,7 +10,7 @@ const tables = await makeTables()
 const pages = ['docs', 'packages']
   .flatMap(pagesIn)
   .map((file) => ({ file, text: readFileSync(path.join(root, file), 'utf8') }))
-  .filter(({ text }) => blocksOf(text).length > 0)
+  .filter(({ text }) => /^<!-- generated: /m.test(text))
 
 function pagesIn(folder: string): string[] {
   return readdirSync(path.join(root, folder), { withFileTypes: true }).flatMap((entry) => {
@@ -22,6 +22,13 @@ function pagesIn(folder: string): string[] {
 
 test('each table stands on one page, and each marker names a table', () => {
   expect(pages.flatMap(({ text }) => blocksOf(text)).toSorted()).toEqual(Object.keys(tables).toSorted())
+})
+
+test('a block without its end is refused, so that `npm run fix` never overwrites the text after it', () => {
+  const page = '<!-- generated: one -->\n\nProse.\n\n<!-- generated: two -->\n<!-- end -->\n'
+  expect(() => withTables('page.md', page, { one: '1', two: '2' })).toThrow(
+    'page.md has no line <!-- end -->',
+  )
 })
 
 test.for(pages.map(({ file, text }) => [file, text] as const))(

@@ -1,4 +1,5 @@
-// Every event that a node logs, with its level and its meaning. The codes are stable; docs/operations/troubleshooting.md lists them.
+// Every event that a node logs, with its level and its meaning. The codes are stable. `npm run fix` copies this list to
+// docs/operations/troubleshooting.md.
 import type { LogLevel } from './log-options.ts'
 
 export interface EventCode {

@@ -8,7 +8,7 @@ export interface UnreachableNode {
   readonly id: string
   readonly clientAddress: string
   readonly state: 'unreachable'
-  /** Code and message of the failure. Such a node has no `shards`, and its `pid` is null. */
+  /** Why the node is `unreachable`. Such a node has no `shards`, and its `pid` is null. */
   readonly error: string
   readonly pid: null
   readonly shards: readonly []

@@ -31,7 +31,7 @@ test(
       // As docs/operations/settings.md makes it for several nodes on one machine.
       const many = installed
         .replace('--config /etc/quorate.yaml', '--config /etc/quorate/%i.yaml')
-        .replace(/^StateDirectory=quorate$/m, '$&/%i')
+        .replace(/^StateDirectory=quorate$/m, '$&-%i')
       expect(many.match(/%i/g)).toHaveLength(2)
       expect(verify(many, 'quorate@.service', 'quorate@n4.service')).toEqual({ status: 0, said: '' })
     } finally {

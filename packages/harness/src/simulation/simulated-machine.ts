@@ -23,6 +23,11 @@ const STATE_DIRECTORY = `${DATA_DIRECTORY}/state`
 const LOG_DIRECTORY = `${DATA_DIRECTORY}/log/`
 const SYNC_LATENCY_MS = [0.2, 2] as const
 const STORE_LATENCY_MS = { minMs: 0.05, maxMs: 1 }
+/**
+ * The least that a shard of a bounded cluster may keep, however few slots it has. As the product's 12 MiB do for the largest section, it
+ * leaves room for one write of a workload.
+ */
+const SHARD_BYTES_MIN = 350
 /** A supervisor starts a halted node again within this time. */
 const SUPERVISOR_MS_MAX = 2_000
 
@@ -220,7 +225,7 @@ export class SimulatedMachine {
       shards,
       maxBytes: this.#options.maxBytes,
       removed: this.#options.removed,
-      settings: { ...settings, shardBytesMin: 0 },
+      settings: { ...settings, shardBytesMin: SHARD_BYTES_MIN },
       runtime: {
         clock: process.clock,
         timers: process.timers,

@@ -47,6 +47,9 @@ test('a program that stands still delays what it remembers once, and nothing els
   expect(await write).toBeLessThanOrEqual(limits.nearWaitMs + PROMPT_MS)
   expect(await near.time(writer.cache.set('also', 'new'))).toBeLessThan(PROMPT_MS)
   expect(near.figures().delays).toMatchObject([{ recalls: 1, token: null }])
+  const { boundsMs, counts } = near.figures().waits
+  // The write and the read have each waited between 500 and 1,000 ms.
+  expect(counts[boundsMs.indexOf(1000)]).toBe(2)
   // It reads before it has seen a single frame.
   const late = [reader.cache.get('k'), reader.cache.get('also')]
   reader.process.resume()

@@ -102,6 +102,8 @@ export interface NearStatus {
   readonly recalls: number
   /** Holders at the shards that this node leads: one for each connection and shard. */
   readonly holders: number
+  /** How long answers have waited for recalls. `counts` has one item for each of `boundsMs`, and one for longer waits. */
+  readonly waits: Durations & { readonly boundsMs: readonly number[] }
   /** The clients that answers have waited for in the last ten minutes, for 100 ms or more. At most 16, the most recent last. */
   readonly delays: readonly NearDelay[]
 }

@@ -1,5 +1,5 @@
 // The near caches of all clients of this node: their holders by number, and the figures that operators see of them.
-import { DurationCounts } from '@quorate/storage'
+import { durationBoundsMs, DurationCounts } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
 import type { NearDelay, NearStatus } from '../status.ts'
 import type { Holder } from './holder.ts'
@@ -82,6 +82,7 @@ export class NearClients {
     const delays = [...this.#delays.values()]
       .filter(({ lastAt }) => now - lastAt < DELAYS_KEPT_MS)
       .map(({ lastAt, ...delay }) => ({ ...delay, lastMsAgo: Math.round(now - lastAt) }))
-    return { ...this.counts, holders: this.#holders.size, delays }
+    const waits = { boundsMs: durationBoundsMs, ...this.waits.read() }
+    return { ...this.counts, holders: this.#holders.size, waits, delays }
   }
 }

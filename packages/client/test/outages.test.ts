@@ -148,3 +148,20 @@ test('a program that repeats a failed operation at once does not keep its client
   start(cluster)
   await cluster.time.until(repeating, 3_000)
 })
+
+test('a shard whose nodes all answer NOT_LEADER fails as NO_LEADER with its hint, at the deadline and at once afterwards', async () => {
+  const { cluster, cache } = await createScripted()
+  cluster.script = () => refused('NOT_LEADER')
+  const failure = (): Promise<unknown> =>
+    cluster.time.until(cache.get('key').catch((reason: unknown) => reason))
+  const leaderless = {
+    code: 'NO_LEADER',
+    outcome: 'not-done',
+    hint: expect.stringContaining('quorate status') as unknown,
+  }
+  expect(await failure()).toMatchObject(leaderless)
+  expect(await failure()).toMatchObject({
+    ...leaderless,
+    message: expect.stringContaining('not sent') as unknown,
+  })
+})

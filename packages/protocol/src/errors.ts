@@ -4,8 +4,7 @@ export type Outcome = 'not-done' | 'unknown'
 /** Every code that a user can meet. Codes are stable. `npm run fix` copies their comments to docs/guide/errors.md. */
 export const errorCodes = [
   /**
-   * The shard has had no reachable leader for a whole `timeout`, so the client [fails fast](docs/guide/client.md#when-the-cache-is-away)
-   * with the last refusal it received.
+   * One node does not lead the shard. The client asks the others, and reports `NO_LEADER` if it finds no leader.
    * @outcome not-done
    * @do See `NO_LEADER`.
    */

@@ -61,8 +61,11 @@ export function explain(failure: Failure, last: Failure | null, outcome: Outcome
   if (outcome === 'unknown')
     return { ...failure, message: `${failure.message}; last: ${last.message}`, cause: last.cause }
   const message = last.elsewhere === undefined ? last.message : `${last.message}; ${last.elsewhere}`
-  return { ...last, message, code: last.code === 'NOT_LEADER' ? 'NO_LEADER' : last.code }
+  return { ...last, message, code: codeForUser(last.code) }
 }
+
+/** Returns the code with which a call ends after this refusal. `NOT_LEADER` is about one node; the user needs to know that none leads. */
+export const codeForUser = (code: ErrorCode): ErrorCode => (code === 'NOT_LEADER' ? 'NO_LEADER' : code)
 
 /** Says which right the caller lacks, if that is why it was refused. */
 export function missingRight({ kind }: Call, code: ErrorCode): string {

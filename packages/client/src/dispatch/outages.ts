@@ -3,7 +3,7 @@ import { type GroupId, keyOfDraft } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { Deadlines } from '../calls/deadlines.ts'
 import type { Drafts } from '../calls/drafts.ts'
-import { isAbsence } from '../calls/failures.ts'
+import { codeForUser, isAbsence } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import { isStaleRead } from '../calls/user-body.ts'
 import { OUTAGE_HURRY_MS, OUTAGE_MS_MIN } from '../limits.ts'
@@ -81,7 +81,7 @@ export class Outages {
     const seconds = Math.floor((now - since) / 1_000)
     // Nothing was tried that could have taken too long.
     return {
-      code: code === 'TIMEOUT' ? 'CANNOT_CONNECT' : code,
+      code: code === 'TIMEOUT' ? 'CANNOT_CONNECT' : codeForUser(code),
       message: `not sent, as nobody has answered for ${seconds} s: ${message}`,
     }
   }

@@ -279,6 +279,22 @@ test('an operation that has ended listens to its signal no more', async () => {
   await time.until(cache.close())
 })
 
+test('the hint of an unknown outcome says to wait out the clock skew after the deadline', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
+  await time.until(cache.set('a', 1))
+  cluster.script = () => 'silent'
+  const error: unknown = await time.until(
+    cache.set('a', 2, { timeout: 50 }).catch((reason: unknown) => reason),
+  )
+  expect(error).toMatchObject({
+    outcome: 'unknown',
+    hint: expect.stringContaining('until 500 ms after the deadline') as unknown,
+  })
+  await time.until(cache.close())
+})
+
 test('whatever of the user’s code runs while an operation begins, also other operations, each keeps its own key', async () => {
   const cluster = await createFakeCluster()
   const { time } = cluster

@@ -1,6 +1,6 @@
 // A user's operation under way: the call, and the promise that its end settles.
 import { asError } from '@quorate/runtime'
-import { type ErrorCode, type GroupId, type Outcome, QuorateError } from '@quorate/protocol'
+import { type ErrorCode, type GroupId, limits, type Outcome, QuorateError } from '@quorate/protocol'
 import type { OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
@@ -99,7 +99,7 @@ export function errorOf(failure: Failure, outcome: Outcome): QuorateError {
 
 function hintFor(failure: Failure, outcome: Outcome): string {
   if (outcome === 'unknown')
-    return 'it may or may not have happened, and after the deadline it no longer will: read the key to see'
+    return `it may have happened, or may still happen until ${limits.clockSkewMs} ms after the deadline: wait until then, and read the key to see`
   return hints.get(failure.code) ?? 'nothing happened: it is safe to try again'
 }
 

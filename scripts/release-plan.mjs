@@ -31,7 +31,10 @@ export function refusalsOf(version, { manifest, changelog, changes, tags, hasOut
     refusals.push(['The checkout has uncommitted changes. Commit or remove them:', ...changes].join('\n    '))
   if (isDevelopment(version)) return refusals
   if (tags.includes(`v${version}`)) refusals.push(`The tag v${version} already exists.`)
-  if (hasOutput) refusals.push(`The folder release/${version} already exists. Delete it to build it again.`)
+  if (hasOutput)
+    refusals.push(
+      `The folder release/${version} already exists. Move it away if it is left from an attempt that failed.`,
+    )
   const section = OPEN_SECTION.exec(changelog)?.groups.text
   if (section === undefined)
     refusals.push(`CHANGELOG.md has no section "Next". Open one: npm run release -- ${version}-dev`)

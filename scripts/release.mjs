@@ -6,6 +6,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, write
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
+import { setImmediate } from 'node:timers/promises'
 import { checksums, isShipped, publishedManifest, publishedPage } from './release-package.mjs'
 import {
   editsFor,
@@ -34,15 +35,16 @@ if (version === undefined || surplus.length > 0) {
 const output = path.join(root, 'release', version)
 
 // Ctrl-C ends the step that runs. This process has to survive it, to clean up.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined)
+let stoppedBy = null
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => (stoppedBy = signal))
 try {
-  release()
+  await release()
 } catch (error) {
   console.error(`Cannot release ${version}. Nothing was changed.\n  ${error.message}`)
   process.exitCode = 1
 }
 
-function release() {
+async function release() {
   if (!existsSync(path.join(root, '.git'))) throw new Error(`${root} is not a git checkout.`)
   const manifest = JSON.parse(read(root, 'package.json'))
   const refusals = refusalsOf(version, {
@@ -63,7 +65,7 @@ function release() {
     console.log([`Dry run. This would commit ${version} in:`, ...edits.keys()].join('\n  '))
     if (isPackaged) console.log(`It would then build release/${version}.`)
   } else {
-    console.log(`Committed ${version} as ${commitAndBuild(files, edits, generated)}.`)
+    console.log(`Committed ${version} as ${await commitAndBuild(files, edits, generated)}.`)
     if (isPackaged) console.log(`release/${version} has the package, a Dockerfile and SHA256SUMS.`)
   }
   if (isPackaged) console.log(`\n${ownerSteps(version, manifest.name)}`)
@@ -81,7 +83,7 @@ function generatedFiles(files, edits) {
 }
 
 /** Returns the new commit. With `generated` null, nothing is built. */
-function commitAndBuild(files, edits, generated) {
+async function commitAndBuild(files, edits, generated) {
   const work = mkdtempSync(path.join(tmpdir(), 'quorate-release-'))
   const tree = path.join(work, 'tree')
   try {
@@ -94,6 +96,7 @@ function commitAndBuild(files, edits, generated) {
       build(tree, commit)
       pack(tree, path.join(work, 'package'), files, generated)
     }
+    await throwIfStopped()
     git(root, 'merge', '--ff-only', commit)
     return commit
   } catch (error) {
@@ -103,6 +106,14 @@ function commitAndBuild(files, edits, generated) {
     spawnSync('git', ['worktree', 'remove', '--force', tree], { cwd: root })
     rmSync(work, { recursive: true, force: true })
   }
+}
+
+/** Throws for a signal that ended no step: it came between two steps, or was sent to this process alone. */
+async function throwIfStopped() {
+  // The steps block the event loop, which delivers signals when it polls. Only the second turn is sure to follow a poll.
+  await setImmediate()
+  await setImmediate()
+  if (stoppedBy !== null) throw new Error(`Stopped by ${stoppedBy}.`)
 }
 
 function build(tree, commit) {

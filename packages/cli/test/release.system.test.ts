@@ -33,6 +33,7 @@ const files = {
   'scripts/setup.mjs': `import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
     import { commitOf } from './commit.mjs'
     if (process.env.STEP === 'build') process.exit(3)
+    if (process.env.STEP === 'signal') process.kill(process.ppid, 'SIGTERM')
     const { version } = JSON.parse(readFileSync('package.json'))
     mkdirSync('dist')
     writeFileSync('dist/quorate.cjs', 'console.log("' + version + '+' + commitOf('.') + '")')`,
@@ -59,6 +60,7 @@ test.each([
   ['a mistyped flag', ['1.0.0', '--dryrun'], {}, 2, 'usage'],
   ['a refusal', ['0.9.0'], {}, 1, 'not higher'],
   ['a failed build', ['1.0.0'], { STEP: 'build' }, 1, 'scripts/setup.mjs failed (exit code 3)'],
+  ['a signal that ends no step', ['1.0.0'], { STEP: 'signal' }, 1, 'Stopped by SIGTERM'],
 ])('%s changes nothing', (_, args, env, code, text) => {
   const before = state()
   const { status, stdout, stderr } = release(args, env)

@@ -49,6 +49,11 @@ const withCertificate = (fields: object): Change => ({
   nodes: withNode(1, { certificates: [{ between: 'nodes', daysLeft: 300, objections: [], ...fields }] }),
 })
 
+const withDelays = (...changes: readonly object[]): Change => {
+  const delay = { address: '10.0.0.7:51234', token: 'shop', recalls: 1, longestMs: 600, lastMsAgo: 5000 }
+  return { nodes: withNode(1, { near: { delays: changes.map((change) => ({ ...delay, ...change })) } }) }
+}
+
 /** What makes each check speak, and what it says then. */
 const cases: readonly (readonly [check: string, facts: Change, what: string, hint: string])[] = [
   [
@@ -222,6 +227,18 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'n3 is drained and empty',
     'quorate node remove n3',
   ],
+  [
+    'near caches are prompt',
+    withDelays({}),
+    'the program at 10.0.0.7:51234 (token shop) delayed answers of n2 by up to 600 ms',
+    'close()',
+  ],
+  [
+    'near caches are prompt',
+    withDelays({ token: null, recalls: 9 }),
+    'the program at 10.0.0.7:51234 (no token) delayed answers of n2 by up to 600 ms',
+    'blocked event loop',
+  ],
 ]
 
 // The title shows the first two: facts are long.
@@ -251,6 +268,12 @@ test('a node that nobody hears is told of once, and what is wrong comes before a
     ['nodes are heard', 'wrong'],
     ['nodes are replaced', 'advice'],
   ])
+})
+
+test('of many programs that delay others, the five most frequent are named', () => {
+  const delays = [1, 7, 2, 6, 3, 5, 4].map((recalls) => ({ recalls, token: `t${recalls}` }))
+  const found = examine(factsWith(withDelays(...delays)))
+  expect(found.map(({ what }) => /token (t\d)/.exec(what)?.[1])).toEqual(['t7', 't6', 't5', 't4', 't3'])
 })
 
 test('a replacement is promised only where another node could take the place', () => {
@@ -289,12 +312,12 @@ describe('the command', () => {
   })
 
   test('exits 0 if nothing is wrong, and 5 if anything is', async () => {
-    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 23 checks\n', err: '' })
+    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 24 checks\n', err: '' })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 23 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 24 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

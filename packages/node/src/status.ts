@@ -279,6 +279,8 @@ export interface NodeMeasures {
     readonly operations: Readonly<Record<RequestKind, number>>
     readonly durations: RequestDurations
   }
+  /** The near caches of this node's clients. */
+  readonly near: NearMeasures
   /** Bytes of changes in all shards that are in no checkpoint yet. */
   readonly overlayBytes: number
   /** Memory of the process and of its cached entries, in bytes. */
@@ -295,6 +297,22 @@ export interface NodeMeasures {
   readonly peers: readonly { readonly name: string; readonly heardMsAgo: number | null }[]
   /** One item for each replica on this node. */
   readonly shards: readonly ShardMeasures[]
+}
+
+/** The metrics of near caches, counted since the process started. */
+export interface NearMeasures extends Omit<NearStatus, 'delays'> {
+  /** The recalls that answers have waited for, by the token of the recalled client. */
+  readonly awaited: readonly AwaitedToken[]
+}
+
+/** The recalls that answers have waited for, of all clients with one token. */
+export interface AwaitedToken {
+  /** The name of the token: empty for clients without a token, and `(other)` for all tokens after the first 32. */
+  readonly token: string
+  /** The sum of the waits, ms. A recall counts once, however many answers have waited for it. */
+  readonly sumMs: number
+  /** How many of the waits took 100 ms or more. */
+  readonly delays: number
 }
 
 /** The metrics of one replica. */

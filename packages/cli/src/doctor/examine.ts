@@ -1,4 +1,5 @@
 // All checks of `quorate doctor`, by the names under which programs know them.
+import { delayingPrograms } from './client-checks.ts'
 import type { Check, Facts, Finding } from './finding.ts'
 import {
   doubtedCertificates,
@@ -74,6 +75,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'leaders are even': unevenLeaders,
   /** An empty node that you can remove. */
   'drained nodes go': emptiedNodes,
+  /** A program whose near cache has delayed others by 100 ms or more in the last ten minutes. */
+  'near caches are prompt': delayingPrograms,
 }
 
 export interface Diagnosis extends Finding {

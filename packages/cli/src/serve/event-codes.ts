@@ -63,6 +63,11 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   access_refused: { level: 'warn', means: 'a client was refused or disconnected, for `reason`' },
   right_refused: { level: 'warn', means: 'the token `by` lacks the `right`, or lacks it for those keys' },
   operation: { level: 'info', means: 'the token `by` changes the cluster, or copies a shard for a backup' },
+  near_cache_delays: {
+    level: 'warn',
+    means:
+      'answers waited `waitedMs` for the near cache of the client at `address`, with `token`; logged again after ten quiet minutes',
+  },
   peer_unproved: {
     level: 'warn',
     means: 'a caller claims to be node `name`, but has the certificate of `certificateOf`',

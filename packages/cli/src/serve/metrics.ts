@@ -39,6 +39,13 @@ const histograms: readonly Histogram[] = [
     read: ({ clients }) =>
       Object.entries(clients.durations).map(([kind, durations]) => ({ labels: { kind }, durations })),
   },
+  {
+    name: 'quorate_near_wait_seconds',
+    help: 'Time that an answer waited for near caches to forget a key; only answers that waited',
+    labels: [],
+    boundsMs: [0.5, 1, 2.5, 10, 100, 500, 1000],
+    read: ({ near }) => [{ labels: {}, durations: near.waits }],
+  },
 ]
 
 const ready: Description = { name: 'quorate_ready', help: '1 while every check of /readyz is ok', labels: [] }

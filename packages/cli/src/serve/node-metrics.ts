@@ -148,6 +148,48 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   },
 ]
 
+const nearDefinitions: readonly MetricDefinition[] = [
+  of(
+    'counter',
+    'quorate_near_reads_total',
+    'Lease reads that clients answered from their near caches, as they report them',
+    ({ near }) => near.reads,
+  ),
+  of(
+    'counter',
+    'quorate_near_grants_total',
+    'Keys that clients were allowed to remember',
+    ({ near }) => near.grants,
+  ),
+  of(
+    'counter',
+    'quorate_near_recalls_total',
+    'Messages that told a client to forget keys',
+    ({ near }) => near.recalls,
+  ),
+  of(
+    'gauge',
+    'quorate_near_holders',
+    'Near caches, counted once for each shard that this node leads',
+    ({ near }) => near.holders,
+  ),
+  {
+    name: 'quorate_near_awaited_seconds_total',
+    type: 'counter',
+    help: 'Time for which the near caches of a token held up answers; tokens after the first 32 count as (other)',
+    labels: ['token'],
+    read: ({ near }) =>
+      near.awaited.map(({ token, sumMs }) => ({ labels: { token }, value: seconds(sumMs) })),
+  },
+  {
+    name: 'quorate_near_delays_total',
+    type: 'counter',
+    help: 'Recalls that held up an answer for 100 ms or more',
+    labels: ['token'],
+    read: ({ near }) => near.awaited.map(({ token, delays }) => ({ labels: { token }, value: delays })),
+  },
+]
+
 const shardDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_shard_copies_missing',
@@ -242,4 +284,8 @@ const shardDefinitions: readonly MetricDefinition[] = [
   ),
 ]
 
-export const metricDefinitions: readonly MetricDefinition[] = [...nodeDefinitions, ...shardDefinitions]
+export const metricDefinitions: readonly MetricDefinition[] = [
+  ...nodeDefinitions,
+  ...nearDefinitions,
+  ...shardDefinitions,
+]

@@ -39,6 +39,7 @@ export function nodeMeasures(
       operations: clients?.counts.operations ?? { read: 0, write: 0 },
       durations: clients?.counts.durations ?? noDurations,
     },
+    near: parts.nearClients.measures,
     overlayBytes: parts.memory.bytes,
     memory: memoryStatus(parts),
     clockAheadMs: parts.heard.clockAheadMs(),

@@ -55,7 +55,7 @@ test('the verdict says whether programs can notice what is wrong', () => {
   const finding = { level: 'wrong', what: 'n1 is silent', means: '', do: '' } as const
   const verdict = (fields: Partial<Picture>) => verdictOf(picture([], { checks: 23, ...fields }))
   expect(verdict({ findings: [{ ...finding, level: 'advice' }] })).toBe(
-    'All is well: 24 checks found nothing wrong',
+    'All is well: 23 checks found nothing wrong',
   )
   expect(verdict({ findings: [finding] })).toBe('1 thing is wrong, but every shard is served')
   expect(verdict({ findings: [finding, finding], servedShards: 5 })).toBe(

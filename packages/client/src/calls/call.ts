@@ -186,7 +186,7 @@ export class Request implements Alarm<CallAlarm> {
   id = 0
   /** Monotonic ms. */
   sentAt = 0
-  /** The same moment by the wall clock; set only for reads that ask to remember. */
+  /** The same moment by the wall clock; set only for reads that use a near cache. */
   sentAtWall = 0
   /** Epoch of the shard map that chose the destination. */
   mapEpoch = 0

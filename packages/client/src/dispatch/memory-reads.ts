@@ -56,10 +56,14 @@ export class MemoryReads {
   /** Returns the answer to a `stale` read, with a value of its own; null if there is none that was current within `maxAge` ms. */
   stale(name: string, maxAge: number): Recollection | null {
     const kept = this.cache.find(name)
-    const now = this.#runtime.clock.monotonicMs()
-    if (kept === undefined || kept.currentAt < now - maxAge) return null
+    if (kept === undefined) return null
+    const { clock } = this.#runtime
+    const now = clock.monotonicMs()
+    // The monotonic clock stands still while a machine sleeps.
+    const age = Math.max(now - kept.currentAt, clock.wallMs() - kept.currentAtWall)
+    if (age > maxAge) return null
     this.#used(kept, now)
-    return { answer: copyOf(kept.answer), kept, age: now - kept.currentAt }
+    return { answer: copyOf(kept.answer), kept, age }
   }
 
   /** Resolves with the result of the read that was just answered. */

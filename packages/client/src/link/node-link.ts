@@ -347,8 +347,8 @@ export class NodeLink implements Destination {
       for (const request of requests) {
         this.#lastRequestId += 1
         if (!this.#relaxedReads) request.how = null
+        if (request.near !== null) request.sentAtWall = this.#runtime.clock.wallMs()
         if (!this.#knowsNear) request.near = null
-        if (request.near === 'remembers') request.sentAtWall = this.#runtime.clock.wallMs()
         request.isMarked = request.settles && this.knowsMoves
         request.left(this.#lastRequestId, sentAt, mapEpoch)
         this.#pending.set(request.id, request)

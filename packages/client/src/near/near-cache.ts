@@ -39,6 +39,8 @@ export interface Brought {
   readonly group: GroupId
   /** The answer was current at this moment or later, monotonic ms; minus infinity if nobody can tell. */
   readonly currentAt: number
+  /** The same moment by the wall clock. */
+  readonly currentAtWall: number
   readonly isStale: boolean
   /** Null unless the leader has allowed this client to remember the answer. */
   readonly holding: Holding | null
@@ -50,6 +52,7 @@ export class Kept extends KeptValue {
   readonly group: GroupId
   readonly bytes: number
   currentAt: number
+  currentAtWall: number
   /** Invariant: not null only from a grant of this very answer until the recall of the key. */
   holding: Holding | null
   /** Reads from memory since the grant. */
@@ -60,12 +63,13 @@ export class Kept extends KeptValue {
   pauseMs = 0
   pausedUntil: number = -Infinity
 
-  constructor({ answer, group, currentAt, holding }: Brought, bytes: number) {
+  constructor({ answer, group, currentAt, currentAtWall, holding }: Brought, bytes: number) {
     super()
     this.answer = copyOf(answer)
     this.group = group
     this.bytes = bytes
     this.currentAt = currentAt
+    this.currentAtWall = currentAtWall
     this.holding = holding
   }
 }
@@ -103,7 +107,9 @@ export class NearCache {
     const holding = isLoading(answer) ? null : brought.holding
     if (before !== undefined && holding === null) {
       if (versionOf(before.answer) === versionOf(answer)) {
-        before.currentAt = Math.max(before.currentAt, currentAt)
+        if (currentAt <= before.currentAt) return
+        before.currentAt = currentAt
+        before.currentAtWall = brought.currentAtWall
         return
       }
       // A replica may be behind the leader.

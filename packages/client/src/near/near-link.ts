@@ -74,8 +74,9 @@ export class NearLink {
       given.result.type === 'unchanged' && known !== null ? copyOf({ ...given, result: known }) : given
     // The age counts back from the arrival of the request. An answer without one is linearizable.
     const currentAt = age === null ? -Infinity : request.sentAt - (age ?? 0)
+    const currentAtWall = request.sentAtWall - (request.sentAt - currentAt)
     const isStale = isStaleRead(request.how)
-    this.#cache.keep(name, { answer, group: request.group, currentAt, isStale, holding })
+    this.#cache.keep(name, { answer, group: request.group, currentAt, currentAtWall, isStale, holding })
     return answer
   }
 

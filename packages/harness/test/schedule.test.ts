@@ -72,6 +72,11 @@ const faultArguments: Record<string, fc.Arbitrary<object>> = {
   transfer: fc.record({ ...ofNode, groups: counts }),
   members: fc.record({ group: count, ...ofNodes, withdraw: fc.option(count) }),
   'client-crash': fc.record({ client: name, for: count }),
+  'client-pause': fc.record({ client: name, for: count }),
+  'client-sleep': fc.record({ client: name, for: count }),
+  'client-clock': fc.record({ client: name, for: count, rate: share, wall }),
+  'client-cut': fc.record({ client: name, for: count, direction: fc.constantFrom('in', 'out', 'both') }),
+  'client-disconnect': fc.record({ client: name, for: count }),
   'disk-slow': fc.record({ ...ofNode, 'up-to': count }),
   'disk-error': fc.record({
     ...ofNode,

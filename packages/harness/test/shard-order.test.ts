@@ -28,6 +28,11 @@ it('D4: an answer that does not know of an earlier one of its shard is found, wh
   expect(found(answer('b', 6, 20), answer('a', 7, 0))).toBe(1)
 })
 
+it('a read from memory may know less, but later answers may not know less than it', () => {
+  expect(found(answer('a', 7, 0), answer('b', 6, 20, { isFromMemory: true }))).toBe(0)
+  expect(found(answer('a', 7, 0, { isFromMemory: true }), answer('b', 6, 20))).toBe(1)
+})
+
 it('answers that overlap, of other shards, and stale ones may know less', () => {
   expect(found(answer('a', 7, 0), answer('b', 6, 10))).toBe(0)
   expect(found(answer('a', 7, 0), answer('b', 6, 20, { shard: 2 }))).toBe(0)

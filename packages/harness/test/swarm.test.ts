@@ -17,6 +17,19 @@ it('with operators every cluster heals and has a spare node, and all else is as 
   }
 })
 
+it('near caches change nothing else of a plan, and some seeds have them unasked', () => {
+  const hasNear = (seed: number): boolean => planRun(seed).clientFaultPauseMsMean !== undefined
+  for (const seed of SEEDS.filter((one) => !hasNear(one))) {
+    const { clientFaultPauseMsMean, ...rest } = planRun(seed, { near: true })
+    expect(clientFaultPauseMsMean).toBeGreaterThan(0)
+    expect(rest).toEqual(planRun(seed))
+  }
+  // Mutants try the first twelve seeds.
+  expect(SEEDS.slice(0, 12).filter(hasNear)).toEqual([4, 9])
+  // Tests and pages name these seeds for other reasons.
+  expect([58, 59, 576, 1_270, 6_186].filter(hasNear)).toEqual([])
+})
+
 const mixOf = (seed: number, wishes?: RunWishes): string[] =>
   drawWorkloads(seed, planRun(seed, wishes), wishes).map(({ workload }) => workload.name)
 

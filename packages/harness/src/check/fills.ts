@@ -5,7 +5,7 @@
  * is still there (H9, H10). An operation of unknown outcome may explain what it could have done, once.
  */
 import { type FillOperation, LEASE } from '../workload/fill-call.ts'
-import { operationsByKey } from './judge.ts'
+import { placedByKey } from './judge.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import { type Violation, violationsOf } from './violation.ts'
 
@@ -37,7 +37,7 @@ interface Losses {
 const TOLD_BEFORE = 6
 
 export function checkFills(operations: readonly FillOperation[]): Violation[] {
-  return [...operationsByKey(operations).values()].flatMap(checkKey)
+  return [...placedByKey(operations).values()].flatMap(checkKey)
 }
 
 function checkKey(operations: readonly FillOperation[]): Violation[] {

@@ -1,4 +1,5 @@
 // Fails a run that did too little to prove anything.
+import type { RelaxedCounts } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
 export interface RunSize {
@@ -28,4 +29,21 @@ export function checkFloor(size: RunSize, floor: RunSize = runFloor): Violation[
       message: `the run is empty: ${name} ${size[name]}, at least ${floor[name]}`,
       operations: [],
     }))
+}
+
+const GATE_WAITS_MIN = 20
+
+/** Fails a run whose near caches did not matter. `gateWaits` is the number of answers that waited for a recall. */
+export function checkNearFloor(
+  { lease, fromMemory }: Pick<RelaxedCounts, 'lease' | 'fromMemory'>,
+  gateWaits: number,
+): Violation[] {
+  const lacks = [
+    (fromMemory === 0 || 3 * fromMemory < lease) &&
+      `${fromMemory} of ${lease} lease reads came from memory, at least a third`,
+    gateWaits < GATE_WAITS_MIN && `${gateWaits} answers waited at a gate, at least ${GATE_WAITS_MIN}`,
+  ]
+  return lacks
+    .filter((lack) => lack !== false)
+    .map((lack) => ({ checker: 'floor', message: `near caches did not matter: ${lack}`, operations: [] }))
 }

@@ -4,6 +4,7 @@ import { isBrief } from '../workload/plan.ts'
 import { checkEpochs, withoutPageEpochs } from './epochs.ts'
 import { checkExpiry } from './expiry.ts'
 import { checkLinearizable } from './linearizable.ts'
+import { placeMemoryReads } from './memory-reads.ts'
 import { isPositioned } from './positioned.ts'
 import { checkPositions } from './positions.ts'
 import { checkStaleness } from './staleness.ts'
@@ -12,7 +13,7 @@ import type { Violation } from './violation.ts'
 export function judgeHistory(history: readonly Operation[]): Violation[] {
   const violations: Violation[] = []
   const sound = new Map<string, readonly Operation[]>()
-  for (const [key, all] of operationsByKey(history)) {
+  for (const [key, all] of placedByKey(history)) {
     const operations = withoutPageEpochs(all)
     const wrong = [
       ...checkEpochs(all),
@@ -29,4 +30,9 @@ export function judgeHistory(history: readonly Operation[]): Violation[] {
 
 export function operationsByKey(history: readonly Operation[]): Map<string, Operation[]> {
   return groupBy(history, ({ key }) => key)
+}
+
+/** Does the same for checks that compare positions with real time. */
+export function placedByKey(history: readonly Operation[]): Map<string, readonly Operation[]> {
+  return new Map([...operationsByKey(history)].map(([key, all]) => [key, placeMemoryReads(all)]))
 }

@@ -26,6 +26,9 @@ function checkShard(operations: readonly Positioned[]): Violation[] {
       if (one.position.version > (newest?.position.version ?? 0)) newest = one
       next += 1
     }
+    // A near cache knows the counter of its grant only. Users are promised the order of each key and of each transaction, which other checks
+    // judge, and nothing about the counter of a shard.
+    if (operation.isFromMemory === true) continue
     if (newest !== null && operation.position.version < newest.position.version)
       return [
         {

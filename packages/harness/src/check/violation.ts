@@ -22,5 +22,6 @@ export function describeOperation(operation: Operation): string {
   const at = position === null ? '-' : `${position.epoch}.${position.version}@${Math.round(position.t)}`
   const shown = seen === null ? '?' : `${String(seen.value)}#${seen.version ?? '-'}`
   const end = returnMs === null ? '...' : returnMs.toFixed(2)
-  return `${process} ${type} ${f} ${key} ${String(argument)} -> ${shown} at ${at} [${callMs.toFixed(2)}, ${end}]`
+  const source = operation.isFromMemory === true ? ' from memory' : ''
+  return `${process} ${type} ${f} ${key} ${String(argument)} -> ${shown}${source} at ${at} [${callMs.toFixed(2)}, ${end}]`
 }

@@ -4,7 +4,7 @@
  * only if its window is over or an eviction was reported. An `incr` of unknown outcome may explain one more, once.
  */
 import type { Operation } from '../workload/history.ts'
-import { operationsByKey } from './judge.ts'
+import { placedByKey } from './judge.ts'
 import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosition } from './positioned.ts'
 import type { Violation } from './violation.ts'
 
@@ -16,7 +16,7 @@ interface Window {
 
 /** Checks counters whose every `incr` adds one and has this `ttl`. */
 export function checkWindows(operations: readonly Operation[], ttl: number): Violation[] {
-  return [...operationsByKey(operations).values()].flatMap((ofKey) => checkKey(ofKey, ttl))
+  return [...placedByKey(operations).values()].flatMap((ofKey) => checkKey(ofKey, ttl))
 }
 
 function checkKey(operations: readonly Operation[], ttl: number): Violation[] {

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import { checkHistory, type Fault, formatHtml, type HistoryRecord } from '@quorate/linearizability'
 import type { Operation } from '../workload/history.ts'
 import { withoutPageEpochs } from './epochs.ts'
-import { operationsByKey } from './judge.ts'
+import { placedByKey } from './judge.ts'
 import { historyOf, tellHistories } from './linearizable.ts'
 
 /** Writes a file `PREFIX-MODEL.jsonl` and a page for each model, with the faults as bands. Returns lines that name them. */
@@ -12,7 +12,7 @@ export function writeHistories(
   operations: readonly Operation[],
   faults: readonly Fault[] = [],
 ): string[] {
-  const keys = new Map([...operationsByKey(operations)].map(([key, all]) => [key, withoutPageEpochs(all)]))
+  const keys = new Map([...placedByKey(operations)].map(([key, all]) => [key, withoutPageEpochs(all)]))
   return [...tellHistories(keys)].flatMap(([model, told]) => {
     if (told.length === 0) return []
     const file = `${prefix}-${model}.jsonl`

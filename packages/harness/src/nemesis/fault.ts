@@ -1,5 +1,6 @@
 // The one form of a fault, for real processes and for the simulator (docs/contributing/harness.md, "A fault for both worlds").
 import type { Ability } from '../lab/abilities.ts'
+import type { ClientHost } from '../lab/client-host.ts'
 import type { Lab, Operator } from '../lab/lab.ts'
 import type { Machine } from '../lab/machine.ts'
 import type { Impaired } from '../lab/network.ts'
@@ -15,6 +16,8 @@ import type { Feature, Store } from '../store/store.ts'
 export interface FaultContext {
   readonly lab: Lab
   readonly operator: Operator
+  /** The hosts of the clients that have a near cache; none in a run without near caches. */
+  readonly hosts: ReadonlySet<ClientHost>
   /** For `draw` alone: with the same arguments, `strike` has to make the same fault. */
   readonly random: SeededRandom
   /**
@@ -43,6 +46,7 @@ export interface VirtualContext extends FaultContext {
 
 /** The simulated clients, as far as a fault needs them. */
 export interface MortalClients {
+  readonly hosts: FaultContext['hosts']
   pickVictim(random: SeededRandom): string | null
   crash(name: string): { readonly hadWork: boolean } | null
   startOne(): void

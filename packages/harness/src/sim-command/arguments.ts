@@ -16,7 +16,7 @@ export interface SimArguments {
 }
 
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
-                [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--workload W] [--jobs J] [--twice] [--out DIR]
+                [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--workload W] [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   with exactly these faults, in place of those that the seed draws (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
@@ -27,6 +27,8 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
   --moves           nodes come back at other addresses now and then, mostly all at once (default: they never do)
   --plans           operators change the plan of the cluster, which heals itself and has spare nodes (default: a half heals)
   --slot-moves      operators open and retire shards, and move slots there and back (default: all stays as it is)
+  --near            half of the clients read through a near cache and have faults; a run fails if that did not matter
+                    (default: a quarter of the runs have near caches)
   --workload W      every run has these workloads beside those that it draws: names, or modules (./mine.mjs), with commas
   --out DIR         gets the files of a failing seed (default .)
   --jobs J          worker processes (default 1)
@@ -48,6 +50,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       moves: { type: 'boolean', default: false },
       plans: { type: 'boolean', default: false },
       'slot-moves': { type: 'boolean', default: false },
+      near: { type: 'boolean', default: false },
       workload: { type: 'string' },
       jobs: { type: 'string', default: '1' },
       twice: { type: 'boolean', default: false },
@@ -67,6 +70,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
     relocations: values.moves,
     plans: values.plans,
     slotMoves: values['slot-moves'],
+    near: values.near,
     workload: values.workload,
   }
   const always = { common, scheduleFile, out, jobs: positive('--jobs', values.jobs), twice }
@@ -84,6 +88,7 @@ export function replayCommand(order: SeedOrder): string {
     order.relocations && '--moves',
     order.plans && '--plans',
     order.slotMoves && '--slot-moves',
+    order.near && '--near',
     order.workload !== undefined && `--workload ${order.workload}`,
   ]
   return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${order.seed}`].join(

@@ -29,6 +29,7 @@ export function describeResult(result: SeedResult): string[] {
       `${counts.ok} ok, ${counts.fail} fail, ${counts.info} unknown`,
     `  workloads ${JSON.stringify(result.workloads)}`,
     `  faults ${JSON.stringify(faults)}`,
+    ...describeNear([result]).map((line) => `  ${line}`),
     ...violations.flatMap(({ checker, message, operations }) => [
       `  VIOLATION ${checker}: ${message}`,
       ...operations.map((operation) => `    ${describeOperation(operation)}`),
@@ -57,10 +58,27 @@ export function describeSums(results: readonly SeedResult[], realSeconds: number
       `evictions ${total(({ evictions }) => evictions)}, slots moved ${total(({ slotsMoved }) => slotsMoved)}`,
     `of them read by lease ${total(({ relaxed }) => relaxed.lease)}, stale ${total(({ relaxed }) => relaxed.stale)} ` +
       `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}`,
+    ...describeNear(results),
     `by workload: ${sumByName(results.map(({ workloads }) => workloads))}`,
     ...(total(({ slotsMoved }) => slotsMoved) > 0
       ? crashPointTable(results.map(({ crashPoints }) => crashPoints))
       : []),
+  ]
+}
+
+/** Returns no line if none of the runs had near caches. */
+function describeNear(results: readonly SeedResult[]): string[] {
+  const near = results.filter(({ plan }) => plan.clientFaultPauseMsMean !== undefined)
+  if (near.length === 0) return []
+  const sum = (value: (result: SeedResult) => number): number =>
+    near.reduce((all, one) => all + value(one), 0)
+  const reads = `${sum(({ relaxed }) => relaxed.fromMemory)} of ${sum(({ relaxed }) => relaxed.lease)} lease reads from memory`
+  const line = `${reads}, ${sum(({ gateWaits }) => gateWaits)} answers waited at a gate`
+  if (results.length === 1) return [`near caches: ${line}`]
+  const share = Math.min(...near.map(({ relaxed }) => relaxed.fromMemory / Math.max(1, relaxed.lease)))
+  const waits = Math.min(...near.map(({ gateWaits }) => gateWaits))
+  return [
+    `near caches in ${near.length} runs: ${line}; the least in one run: ${Math.floor(100 * share)} % and ${waits}`,
   ]
 }
 

@@ -1,6 +1,7 @@
 // Checks the invariants that hold at every moment of every run, on nodes, wire, disks and answers.
 import { DurableQuorum } from '../check/durable-quorum.ts'
 import type { Evictions } from '../check/evictions.ts'
+import { GateWaits } from '../check/gate-waits.ts'
 import { ReplicaProgress } from '../check/replica-progress.ts'
 import { SlotOwners } from '../check/slot-owners.ts'
 import { StateHashes } from '../check/state-hashes.ts'
@@ -27,6 +28,7 @@ const LOOK_EVERY_MS = 600
 const LOOK_AT_MOVES_EVERY_MS = 20
 
 export class AlwaysOn {
+  readonly gateWaits: GateWaits = new GateWaits()
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #hashes = new StateHashes()
@@ -62,7 +64,9 @@ export class AlwaysOn {
       this.#progress.started(name)
       const machine = cluster.machine(name)
       const status = machine.status()
-      if (status !== null) this.#progress.observe(status, !machine.damaged)
+      if (status === null) return
+      this.#progress.observe(status, !machine.damaged)
+      this.gateWaits.observe(status)
     }
     world.logSynced = (machine, bytes) => this.#durable.synced(machine, bytes)
     world.frameArrived = (from, to, bytes) => {
@@ -131,6 +135,7 @@ export class AlwaysOn {
       const status = machine.status()
       if (status === null) continue
       this.#hashes.observe(status)
+      this.gateWaits.observe(status)
       this.#progress.observe(status, !machine.damaged)
       // A shard that gives slots away, or takes full ones, is above its limit until it has evicted.
       if (areSlotsAtRest) this.#evictions.observe(status)

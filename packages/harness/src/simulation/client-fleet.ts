@@ -2,8 +2,15 @@
 // kill a client.
 import { judgeHistory } from '../check/judge.ts'
 import type { Violation } from '../check/violation.ts'
-import { ClientGroup, type ClientWorld, type RunningClient } from '../workload/clients.ts'
+import {
+  ClientGroup,
+  type ClientKind,
+  type ClientWorld,
+  plainKind,
+  type RunningClient,
+} from '../workload/clients.ts'
 import type { Operation } from '../workload/history.ts'
+import { NearClients } from '../workload/near-clients.ts'
 import { isPlanned } from '../workload/plan.ts'
 import { type Load, withEvictions, type WorkloadContext } from '../workload/workload.ts'
 import type { AlwaysOn } from './always-on.ts'
@@ -15,6 +22,8 @@ import type { World } from './world.ts'
 
 /** Loyal clients take these nodes in turns: every cluster has them. */
 const LOYAL_NODES = 3
+/** A simulated key is written about once a second. */
+const BURST_GAP_MS = 40
 
 export class ClientFleet {
   /** What the clients of each workload have seen, by its name. */
@@ -22,6 +31,7 @@ export class ClientFleet {
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #always: AlwaysOn
+  readonly #near: NearClients | undefined
   readonly #groups: ClientGroup[] = []
   /** The group of each client that a fault has killed, and that was not replaced yet. */
   readonly #shortOfOne: ClientGroup[] = []
@@ -34,10 +44,15 @@ export class ClientFleet {
   #spawned = 0
   #spawnedLoyal = 0
 
-  constructor(world: World, cluster: SimulatedCluster, always: AlwaysOn) {
+  constructor(world: World, cluster: SimulatedCluster, always: AlwaysOn, hasNearCaches = false) {
     this.#world = world
     this.#cluster = cluster
     this.#always = always
+    this.#near = hasNearCaches ? new NearClients(BURST_GAP_MS) : undefined
+  }
+
+  get hosts(): NearClients['hosts'] {
+    return this.#near?.hosts ?? new Set()
   }
 
   /** Does not wait until clients are connected, so that faults also meet those that connect. */
@@ -118,7 +133,8 @@ export class ClientFleet {
     const history: Operation[] = []
     this.histories.set(workload.name, history)
     const clientWorld: ClientWorld = {
-      spawn: (name, isLoyal) => this.#spawn(name, isLoyal),
+      spawn: (name, kind) => this.#spawn(name, kind),
+      near: this.#near,
       record: (operation) => {
         history.push(operation)
         if (operation.inPage !== true) this.#answered(operation)
@@ -138,7 +154,7 @@ export class ClientFleet {
         return group.start()
       },
       connect: async () => {
-        const client = await this.#spawn(workload.name, false).connect()
+        const client = await this.#spawn(workload.name, plainKind).connect()
         if (client === null) throw new Error(`no node answers a client of ${workload.name}`)
         return client
       },
@@ -146,12 +162,12 @@ export class ClientFleet {
   }
 
   /** Clients are `c1`, `c2`, ... whatever their workload, as the network and the check of the disks know them by such names. */
-  #spawn(role: string, isLoyal: boolean): SimulatedClient {
+  #spawn(role: string, { isLoyal, isNear }: ClientKind): SimulatedClient {
     this.#spawned += 1
     const only = isLoyal ? this.#cluster.machines[this.#spawnedLoyal++ % LOYAL_NODES]?.name : undefined
     const name = only === undefined ? `c${this.#spawned}` : `c${this.#spawned}-at-${only}`
-    this.#world.note(name, `is ${role}`)
-    return createSimulatedClient(name, this.#world, this.#cluster, only)
+    this.#world.note(name, `is ${role}${isNear ? ', with a near cache' : ''}`)
+    return createSimulatedClient(name, this.#world, this.#cluster, only, isNear)
   }
 
   #answered(operation: Operation): void {

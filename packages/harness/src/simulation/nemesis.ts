@@ -3,6 +3,7 @@
 import { UNTOLD } from '@quorate/runtime'
 import type { Effect, VirtualContext } from '../nemesis/fault.ts'
 import { faultNamed } from '../nemesis/faults.ts'
+import { nearClientFaults } from '../nemesis/near-clients.ts'
 import { preferring } from '../nemesis/victims.ts'
 import { durationOf, familyOf, formatFault, type ScheduledFault } from '../schedule/schedule.ts'
 import { SeededRandom } from './seeded-random.ts'
@@ -16,6 +17,8 @@ const ACTIVE_MAX = 2
 
 /** Mean time between two attempts to kill a leader at some step of a move. */
 const STEP_PAUSE_MS_MEAN = 5_000
+
+const OF_CLIENTS = nearClientFaults.map(({ name }) => name)
 
 /** Faults that are told to end have healed within this time. Most do at once; some have steps left, or have to ask the cluster. */
 const HEALING_BUDGET_MS = 60_000
@@ -38,7 +41,7 @@ type Run = Pick<VirtualContext, 'world' | 'cluster' | 'clients'>
 export class Nemesis {
   /** Every fault that came up. Another run of the seed that is given this schedule is the same. */
   readonly schedule: ScheduledFault[] = []
-  readonly #context: Omit<VirtualContext, 'random' | 'claim'>
+  readonly #context: Omit<VirtualContext, 'random' | 'claim' | 'hosts'>
   readonly #plan: RunPlan
   readonly #given: readonly ScheduledFault[] | undefined
   readonly #active = new Set<ActiveFault>()
@@ -57,8 +60,12 @@ export class Nemesis {
     return this.#counts
   }
 
+  /** Without the faults of near clients, which must not make up for a cluster that nothing has hurt. */
   get total(): number {
-    return [...this.#counts.values()].reduce((sum, count) => sum + count, 0)
+    return [...this.#counts].reduce(
+      (sum, [kind, count]) => (OF_CLIENTS.includes(kind) ? sum : sum + count),
+      0,
+    )
   }
 
   /** Schedules the faults. To be called when the load begins. */
@@ -85,9 +92,10 @@ export class Nemesis {
       world.fail(`not healed: ${[...this.#active].map(({ kind }) => kind).join(', ')}`)
   }
 
-  /** Operators have a stream of chance of their own, so that all other faults are the same with and without them. */
+  /** Operators and clients have streams of chance of their own, so that all other faults are the same with and without them. */
   #attempts(): Attempt[] {
-    const { faults, faultPauseMsMean, operatorPauseMsMean, slotPauseMsMean } = this.#plan
+    const { faults, faultPauseMsMean, operatorPauseMsMean, slotPauseMsMean, clientFaultPauseMsMean } =
+      this.#plan
     const attempts = this.#drawAttempts('nemesis', faults, faultPauseMsMean)
     if (operatorPauseMsMean !== undefined)
       attempts.push(...this.#drawAttempts('operators', ['plan'], operatorPauseMsMean))
@@ -96,6 +104,8 @@ export class Nemesis {
         ...this.#drawAttempts('slots', ['slots'], slotPauseMsMean),
         ...this.#drawAttempts('steps', ['crash-at-step'], STEP_PAUSE_MS_MEAN),
       )
+    if (clientFaultPauseMsMean !== undefined)
+      attempts.push(...this.#drawAttempts('clients', OF_CLIENTS, clientFaultPauseMsMean))
     return attempts
   }
 
@@ -110,8 +120,8 @@ export class Nemesis {
   }
 
   async #attempt({ atMs, kind }: Attempt, number: number): Promise<void> {
-    const faults = [...this.#active].filter((other) => !areOperators(other.kind))
-    if (!areOperators(kind) && faults.length >= ACTIVE_MAX) return
+    const faults = [...this.#active].filter((other) => !isBeside(other.kind))
+    if (!isBeside(kind) && faults.length >= ACTIVE_MAX) return
     // Two faults of one family would undo each other.
     if ([...this.#active].some((other) => familyOf(other.kind) === familyOf(kind))) return
     const fault = faultNamed(kind)
@@ -149,7 +159,7 @@ export class Nemesis {
 
   /** Returns what a fault has, with a stream of chance of its own. */
   #contextOf(stream: string): VirtualContext {
-    const { world, cluster } = this.#context
+    const { world, cluster, clients } = this.#context
     const random = new SeededRandom(world.seed, stream)
     const claim = (count: number, preferred?: string | null): SimulatedMachine[] | null => {
       const running = cluster.machines.filter((machine) => machine.running)
@@ -157,9 +167,9 @@ export class Nemesis {
       if (count === cluster.machines.length) return running.length > 0 ? running : null
       return running.length < count ? null : preferring(preferred, random.shuffle(running)).slice(0, count)
     }
-    return { ...this.#context, random, claim }
+    return { ...this.#context, hosts: clients.hosts, random, claim }
   }
 }
 
-/** Operators come beside all faults, and count as none. */
-const areOperators = (kind: string): boolean => kind === 'plan' || kind === 'slots'
+/** Operators and the faults of near clients come beside all other faults: they do not stop the cluster. */
+const isBeside = (kind: string): boolean => kind === 'plan' || kind === 'slots' || OF_CLIENTS.includes(kind)

@@ -1,6 +1,6 @@
 // One seed is one run: plan, boot, load and faults, healing, final reads, verdict. The same seed gives the same trace.
 import { Evictions } from '../check/evictions.ts'
-import { checkFloor } from '../check/floor.ts'
+import { checkFloor, checkNearFloor } from '../check/floor.ts'
 import { checkLogClock } from '../check/log-clock.ts'
 import { checkShardOrder } from '../check/shard-order.ts'
 import type { Violation } from '../check/violation.ts'
@@ -51,6 +51,8 @@ export interface SeedResult {
   /** How many operations of each workload were answered. */
   readonly workloads: Readonly<Record<string, number>>
   readonly relaxed: RelaxedCounts
+  /** How many answers waited at a gate for near caches, at least. */
+  readonly gateWaits: number
   readonly faults: Readonly<Record<string, number>>
   readonly hashesCompared: number
   /** How many acknowledged writes were looked for on the disks. */
@@ -122,7 +124,12 @@ class SeedRun {
       shardsChange: plan.slotPauseMsMean !== undefined,
     })
     this.#always = new AlwaysOn(world, this.#cluster, plan, this.#evictions, message)
-    this.#clients = new ClientFleet(world, this.#cluster, this.#always)
+    this.#clients = new ClientFleet(
+      world,
+      this.#cluster,
+      this.#always,
+      plan.clientFaultPauseMsMean !== undefined,
+    )
     this.#nemesis = new Nemesis({ world, cluster: this.#cluster, clients: this.#clients }, plan, schedule)
   }
 
@@ -182,6 +189,7 @@ class SeedRun {
       scanned: seen.length - called.length,
       workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
       relaxed: countRelaxed(called),
+      gateWaits: this.#always.gateWaits.total,
       faults: Object.fromEntries(this.#nemesis.counts),
       hashesCompared,
       durableJudged,
@@ -199,14 +207,20 @@ class SeedRun {
   }
 
   #checkFloor(): Violation[] {
-    return checkFloor({
+    const { histories } = this.#clients
+    const reads = countRelaxed([...histories.values()].flat())
+    const near = this.#options.near === true ? checkNearFloor(reads, this.#always.gateWaits.total) : []
+    const size = checkFloor({
       simulatedSeconds: this.#world.time.nowMs / 1000,
-      // Other workloads, which a seed may or may not have, must not make up for this one.
-      completedOperations: countAnswered(this.#clients.histories.get(combined.name) ?? []),
+      // Other workloads, which a seed may or may not have, must not make up for this one, and neither must reads from memory.
+      completedOperations: countAnswered(
+        (histories.get(combined.name) ?? []).filter(({ isFromMemory }) => isFromMemory !== true),
+      ),
       effectiveFaults: this.#nemesis.total,
       comparedStates: this.#always.compared.hashes,
       durableWrites: this.#always.compared.durable,
     })
+    return [...size, ...near]
   }
 }
 

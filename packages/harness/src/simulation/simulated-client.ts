@@ -1,7 +1,9 @@
 // A client process of a simulated world: real client code on a simulated runtime.
 import { QuorateError } from '@quorate/protocol'
 import type { Network } from '@quorate/runtime'
+import { ClientHost } from '../lab/client-host.ts'
 import type { ClientProcess } from '../workload/clients.ts'
+import { clockOn, nearOptions } from '../workload/near-clients.ts'
 import { connectQuorate, type QuorateWorkload } from '../workload/quorate-client.ts'
 import type { WorkerClock } from '../workload/worker.ts'
 import { createProcessNetwork } from './process-network.ts'
@@ -37,6 +39,7 @@ export function createSimulatedClient(
   world: World,
   cluster: SimulatedCluster,
   only?: string,
+  isNear = false,
 ): SimulatedClient {
   const process = new SimulatedProcess(name, world.time)
   const network = following(cluster, createProcessNetwork(process, world.hub.networkFor(name), world))
@@ -47,12 +50,15 @@ export function createSimulatedClient(
     network: only === undefined ? network : reachingOnly(network, cluster.machine(only)),
   }
   const endpoints = endpointsOf(cluster, only)
-  const options = only === undefined ? { runtime } : { runtime, timeout: LOYAL_TIMEOUT_MS }
-  const clock = clockOf(process, world)
+  const host = isNear ? new ClientHost(name, runtime) : null
+  const common = host === null ? { runtime } : nearOptions(host)
+  const options = only === undefined ? common : { ...common, timeout: LOYAL_TIMEOUT_MS }
+  const clock = host === null ? clockOf(process, world) : clockOn(host, clockOf(process, world))
   // The workload has random numbers apart from those of the client code.
   const random = new SeededRandom(world.seed, `${name}/workload`)
   return {
     name,
+    host,
     clock,
     random,
     connect: () =>

@@ -27,6 +27,8 @@ export interface RunPlan {
   readonly operatorPauseMsMean?: number
   /** Mean time between two changes of shards and of who owns slots, ms; absent if slots stay where they are. */
   readonly slotPauseMsMean?: number
+  /** Mean time between two faults of clients with a near cache, ms; absent if no client has a near cache. */
+  readonly clientFaultPauseMsMean?: number
 }
 
 /** What a run shall have, whatever its seed draws. */
@@ -41,6 +43,8 @@ export interface RunWishes {
   readonly plans?: boolean | undefined
   /** Slots move between shards, there and back. */
   readonly slotMoves?: boolean | undefined
+  /** Half of the clients read through a near cache, and the run fails unless that matters. */
+  readonly near?: boolean | undefined
   /** These workloads run beside those that the seed draws. The cluster evicts only if all of them can judge that. */
   readonly workloads?: readonly Workload[] | undefined
 }
@@ -77,6 +81,9 @@ const SLOT_PAUSE_MS_MEAN = [1_500, 6_000] as const
 /** Longer than any write of a simulated client may take. */
 const RETIRE_MS = 12_000
 
+const NEAR_SHARE = 0.25
+const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
+
 /** One run in ten has tiny limits, and so meets boundaries on every step. */
 const TINY_SHARE = 0.1
 
@@ -84,7 +91,10 @@ const TINY_SHARE = 0.1
 export function planRun(seed: number, wishes: RunWishes = {}): RunPlan {
   const drawn = drawPlan(new SeededRandom(seed, 'plan'), wishes)
   const sized = wishes.shards === undefined ? drawn : withShards(drawn, wishes.shards)
-  return wishes.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
+  const plan = wishes.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
+  const near = new SeededRandom(seed, 'near-caches')
+  const isNear = near.chance(NEAR_SHARE) || wishes.near === true
+  return isNear ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) } : plan
 }
 
 /** Draws the workloads of a run. Each has a stream of chance of its own, so that a new workload changes only the seeds that draw it. */

@@ -1,7 +1,10 @@
 // The one driver of load: a group of clients, each of which repeats a step until the workload ends. A world, real or simulated,
 // supplies the processes in which they run.
+import type { ClientHost } from '../lab/client-host.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
+import { type BurstOptions, Bursts } from './bursts.ts'
 import type { Operation } from './history.ts'
+import type { NearClients } from './near-clients.ts'
 import type { PlannedOperation } from './plan.ts'
 import {
   type ShortPlan,
@@ -13,6 +16,8 @@ import {
 } from './worker.ts'
 
 const THINK_MS = 10
+/** The share of its linearizable reads that a client with a near cache makes by lease instead. */
+const LEASE_SHARE = 0.75
 
 export interface ClientsOptions {
   /** Default: as many as the run asks for. */
@@ -25,6 +30,8 @@ export interface ClientsOptions {
   readonly isLoyal?: boolean
   /** Stands between the steps and each client that is connected. Default: nothing does. */
   readonly wrap?: (client: WorkloadClient) => WorkloadClient
+  /** What clients with a near cache read beside their steps. These reads are part of `history`. Default: nothing. */
+  readonly bursts?: BurstOptions | null
 }
 
 export interface Clients {
@@ -39,14 +46,26 @@ export interface Clients {
 /** Where clients run. */
 export interface ClientWorld {
   /** Starts a process for a client. The world may give it another name than this one. */
-  spawn(name: string, isLoyal: boolean): ClientProcess
+  spawn(name: string, kind: ClientKind): ClientProcess
+  /** Missing in a run without near caches. */
+  readonly near?: NearClients | undefined
   record(operation: Operation): void
   /** Is told at once what a step rejected with. Its worker has ended then. */
   failed(error: unknown): void
 }
 
+export interface ClientKind {
+  readonly isLoyal: boolean
+  readonly isNear: boolean
+}
+
+/** The kind of the clients that make the last reads. */
+export const plainKind: ClientKind = { isLoyal: false, isNear: false }
+
 export interface ClientProcess {
   readonly name: string
+  /** Null for a client without a near cache. */
+  readonly host: ClientHost | null
   readonly clock: WorkerClock
   readonly random: SeededRandom
   /** Resolves with null if no node answers now, but one may later. */
@@ -81,13 +100,22 @@ export class ClientGroup implements Clients {
   readonly #step: Step
   readonly #errors: unknown[] = []
   #spawned = 0
+  /** Living clients with a near cache, less those without. */
+  #nearSurplus = 0
   #isStopped = false
 
   constructor(world: ClientWorld, name: string, step: Step, options: ClientsOptions & { count: number }) {
     this.#world = world
     this.#name = name
     this.#step = step
-    this.options = { workers: 1, thinkMs: THINK_MS, isLoyal: false, wrap: (client) => client, ...options }
+    this.options = {
+      workers: 1,
+      thinkMs: THINK_MS,
+      isLoyal: false,
+      wrap: (client) => client,
+      bursts: null,
+      ...options,
+    }
   }
 
   /** Resolves when each client is at work, or has found no node and will try again. */
@@ -103,7 +131,9 @@ export class ClientGroup implements Clients {
 
   /** Kills a client. Its operations under way may still happen, so they are recorded as unknown. */
   crash(client: RunningClient): void {
-    this.running.delete(client)
+    const { host } = client.process
+    if (this.running.delete(client)) this.#nearSurplus -= host === null ? -1 : 1
+    if (host !== null) this.#world.near?.remove(host)
     client.process.crash?.()
     for (const call of client.calls)
       this.#record({ ...call, ...unanswered('info', 'CLIENT_CRASHED'), returnMs: null })
@@ -113,22 +143,26 @@ export class ClientGroup implements Clients {
   async stop(): Promise<void> {
     this.#isStopped = true
     const clients = [...this.running]
+    for (const { process } of clients) if (process.host !== null) this.#world.near?.remove(process.host)
     await Promise.all(clients.flatMap(({ steps }) => [...steps]))
     await Promise.all(clients.map(({ connection }) => connection.close()))
     if (this.#errors.length > 0) throw this.#errors[0]
   }
 
   async once<Result>(task: (worker: Worker) => Promise<Result>): Promise<Result> {
-    const client = await this.#connect(this.#world.spawn(`${this.#name}-0`, false))
+    const client = await this.#connect(this.#world.spawn(`${this.#name}-0`, plainKind))
     if (client === null) throw new Error(`no node answers the last client of ${this.#name}`)
     const result = await task(this.#workerOf(client, client.process.name))
     await client.connection.close()
     return result
   }
 
+  /** In a run with near caches, half of the clients have one. The others tell what the nodes say at the same time. */
   #spawn(): ClientProcess {
     this.#spawned += 1
-    return this.#world.spawn(`${this.#name}-${this.#spawned}`, this.options.isLoyal)
+    const isNear = this.#world.near !== undefined && this.#nearSurplus <= 0
+    this.#nearSurplus += isNear ? 1 : -1
+    return this.#world.spawn(`${this.#name}-${this.#spawned}`, { isLoyal: this.options.isLoyal, isNear })
   }
 
   async #connect(process: ClientProcess): Promise<RunningClient | null> {
@@ -147,6 +181,24 @@ export class ClientGroup implements Clients {
       const name = workers === 1 ? process.name : `${process.name}.${number}`
       this.#watch(this.#repeat(client, this.#workerOf(client, name)))
     }
+    const { near } = this.#world
+    if (near !== undefined && process.host !== null) near.add(process.host, this.#startBursts(client, near))
+  }
+
+  #startBursts(client: RunningClient, { gapMs }: NearClients): Bursts | null {
+    if (this.options.bursts === null) return null
+    const worker = this.#workerOf(client, `${client.process.name}.burst`)
+    const isRunning = (): boolean => !this.#isStopped && this.running.has(client)
+    const track = (read: Promise<unknown>): Promise<unknown> => {
+      const step: Promise<unknown> = read
+        .catch((error: unknown) => this.#fail(error))
+        .then(() => client.steps.delete(step))
+      client.steps.add(step)
+      return step
+    }
+    const bursts = new Bursts({ worker, gapMs, isRunning, track }, this.options.bursts)
+    this.#watch(bursts.run())
+    return bursts
   }
 
   async #repeat({ process, steps }: RunningClient, worker: Worker): Promise<void> {
@@ -163,6 +215,7 @@ export class ClientGroup implements Clients {
     return {
       name,
       client: client.connection,
+      isNear: client.process.host !== null,
       clock: client.process.clock,
       random: client.process.random,
       run: (operation) => this.#run(client, name, operation),
@@ -176,7 +229,17 @@ export class ClientGroup implements Clients {
     name: string,
     plan: ShortPlan,
   ): Promise<Operation> {
-    const planned = { argument: null, expectedVersion: null, ...plan }
+    const isLease =
+      process.host !== null &&
+      plan.f === 'get' &&
+      plan.how === undefined &&
+      process.random.chance(LEASE_SHARE)
+    const planned: PlannedOperation = {
+      argument: null,
+      expectedVersion: null,
+      ...plan,
+      ...(isLease ? { how: 'lease' } : {}),
+    }
     const call = { process: name, ...planned, callMs: process.clock.nowMs() }
     calls.add(call)
     const outcome = await connection.execute(planned)
@@ -202,13 +265,16 @@ export class ClientGroup implements Clients {
   #record(operation: Operation): void {
     this.history.push(operation)
     this.#world.record(operation)
+    this.#world.near?.ended(operation)
   }
 
   /** Reports the failure of work that nobody waits for. */
   #watch(work: Promise<void>): void {
-    work.catch((error: unknown) => {
-      this.#errors.push(error)
-      this.#world.failed(error)
-    })
+    work.catch((error: unknown) => this.#fail(error))
+  }
+
+  #fail(error: unknown): void {
+    this.#errors.push(error)
+    this.#world.failed(error)
   }
 }

@@ -48,13 +48,19 @@ export const combined: Workload = {
 
 function joinLoyalClients(load: KeyedLoad): Promise<Clients> {
   let written = 0
+  const keys = (): string[] => load.keys().slice(0, LOYAL_KEYS)
   const step: Step = ({ name, run, random }) => {
-    const key = random.pick(load.keys().slice(0, LOYAL_KEYS))
+    const key = random.pick(keys())
     if (random.chance(0.5)) return run({ f: 'get', key })
     written += 1
     return run({ f: 'set', key, argument: `${name}.${written}` })
   }
-  return load.join('combined-loyal', step, { count: LOYAL_CLIENTS, workers: LOYAL_WORKERS, isLoyal: true })
+  return load.join('combined-loyal', step, {
+    count: LOYAL_CLIENTS,
+    workers: LOYAL_WORKERS,
+    isLoyal: true,
+    bursts: { keys },
+  })
 }
 
 function drawReadMix(random: SeededRandom): ReadMix {

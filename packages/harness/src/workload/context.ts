@@ -42,7 +42,7 @@ export function openContext({
     spawn: (name) => {
       const own = new SeededRandom(seed, name)
       const think = (meanMs: number): Promise<void> => clock.sleep(own.exponential(meanMs))
-      return { name, clock, random: own, connect, think }
+      return { name, host: null, clock, random: own, connect, think }
     },
     record: (operation) => {
       // One page of a scan stands for many reads, which would distort rates and latencies.

@@ -7,7 +7,8 @@ import type { Cache, OperationEvent } from '@quorate/client'
 import { QuorateError, type Result } from '@quorate/protocol'
 import type { FillPlan, LoaderPlan } from './fill-plan.ts'
 import { noEntry, type Operation, type Seen } from './history.ts'
-import type { WorkerClock } from './worker.ts'
+import { sourceOf } from './quorate-client.ts'
+import { ownMs, type WorkerClock } from './worker.ts'
 
 /** The value that a history shows for a key that is being loaded. */
 export const LEASE = 'lease'
@@ -19,6 +20,8 @@ export interface FillOperation extends Operation {
 
 export interface FillCallOptions {
   readonly process: string
+  /** The client reads by lease, through a near cache. */
+  readonly isNear?: boolean
   readonly clock: WorkerClock
   readonly record: (operation: FillOperation) => void
   readonly violate: (message: string) => void
@@ -36,6 +39,8 @@ type Intent = Pick<FillOperation, 'key' | 'argument' | 'expectedVersion' | 'ttl'
 
 /** A load may go on for another caller of the client, whose deadline is 3 s at most. The release of its lease has one of its own, 5 s. */
 const RELEASE_MS_MAX = 9_000
+/** The time for the release passes in steps, so that a program which stands still uses up only one of them. */
+const RELEASE_STEP_MS = 250
 
 /** Returns the key at which a client keeps the lease of a value that is still served. */
 const besideOf = (key: string): string => `\0fill:${key}`
@@ -46,12 +51,14 @@ export class FillCall {
   /** All values that were answered or loaded. What a caller gets has to be among them. */
   readonly #shown = new Set<unknown>([undefined])
   #intents: readonly Intent[]
+  /** When the operation under way began at the earliest: by the right time, and by the client's clock. */
   #sinceMs: number
+  #sinceOwnMs: number
   #loads = 0
   /** The version of the value that is in its stale part. */
   #stale = 0
   #lease: Pick<Intent, 'key' | 'expectedVersion'> | null = null
-  /** When the read began from which the lease counts. */
+  /** When the read began from which the lease counts, by the client's clock. */
   #lookedMs = 0
   /** The call has loaded and ended its lease. From here on it reads only to see whether somebody has touched its value. */
   #isOver = false
@@ -61,6 +68,7 @@ export class FillCall {
     this.#plan = plan
     this.#options = options
     this.#sinceMs = options.clock.nowMs()
+    this.#sinceOwnMs = ownMs(options.clock)
     this.#intents = intentsOf(plan)
   }
 
@@ -80,8 +88,9 @@ export class FillCall {
     const ended = new Promise<true>((resolve) => {
       this.#leaseEnded = () => resolve(true)
     })
-    const late = this.#options.clock.sleep(RELEASE_MS_MAX).then(() => false)
-    if (!(await Promise.race([ended, late]))) this.#violate(`loads ${key} no more and keeps its lease`)
+    for (let waitedMs = 0; waitedMs < RELEASE_MS_MAX; waitedMs += RELEASE_STEP_MS)
+      if ((await Promise.race([ended, this.#options.clock.sleep(RELEASE_STEP_MS)])) === true) return
+    this.#violate(`loads ${key} no more and keeps its lease`)
   }
 
   /**
@@ -91,7 +100,7 @@ export class FillCall {
   #wasLate(): boolean {
     const plan = this.#plan
     if (plan.f !== 'fill' || this.#lease?.key !== plan.key || this.#loads > 0) return false
-    return this.#options.clock.nowMs() - this.#lookedMs >= plan.lease
+    return ownMs(this.#options.clock) - this.#lookedMs >= plan.lease
   }
 
   /** Records what is under way as unknown: it may still happen, and nobody will hear of it. */
@@ -133,7 +142,7 @@ export class FillCall {
     return value
   }
 
-  #hear({ op, key: bytes, outcome, code, position, group: shard, result }: OperationEvent): void {
+  #hear({ op, key: bytes, outcome, code, position, group: shard, result, attempts }: OperationEvent): void {
     const key = new TextDecoder().decode(bytes)
     const type = outcome === 'ok' ? 'ok' : outcome === 'unknown' ? 'info' : 'fail'
     const seen = result === null ? null : foundIn(result)
@@ -141,7 +150,9 @@ export class FillCall {
     if (typeof seen?.value === 'number') this.#shown.add(seen.value)
     if (op === 'get') {
       const expiresAt = result?.type === 'entry' ? result.expiresAt : 0
-      this.#record({ ...read, key }, expiresAt === 0 ? common : { ...common, expiresAt })
+      const how = this.#options.isNear === true ? ({ how: 'lease' } as const) : {}
+      const fields = { ...common, ...how, ...(type === 'ok' ? sourceOf(attempts) : {}) }
+      this.#record({ ...read, key }, expiresAt === 0 ? fields : { ...fields, expiresAt })
       if (seen !== null && position !== null) this.#looked(seen, expiresAt, position.t)
     } else {
       const intent = this.#intents.find((one) => one.key === key && (one.f === 'del') === (op === 'del'))
@@ -151,6 +162,7 @@ export class FillCall {
       this.#wrote(intent, result)
     }
     this.#sinceMs = this.#options.clock.nowMs()
+    this.#sinceOwnMs = ownMs(this.#options.clock)
   }
 
   #looked({ value, version }: Seen, expiresAt: number, t: number): void {
@@ -161,11 +173,11 @@ export class FillCall {
       // A second read, under a lease beside the key, changes nothing of what is to be replaced.
       if (this.#lease.key !== key) return
       // The call may read again only if its lease was over when it got it.
-      if (this.#options.clock.nowMs() - this.#lookedMs < lease)
+      if (ownMs(this.#options.clock) - this.#lookedMs < lease)
         this.#violate(`does not use its lease of ${key}`)
       this.#lease = null
     }
-    this.#lookedMs = this.#sinceMs
+    this.#lookedMs = this.#sinceOwnMs
     const hold = { f: 'cas', argument: LEASE, ttl: lease, leaseUntil: t + lease } as const
     if (typeof value !== 'number') this.#intents = [{ ...hold, key, expectedVersion: version ?? 0 }]
     else if (staleMs === 0 || expiresAt === 0 || t < expiresAt - staleMs) this.#intents = []

@@ -4,7 +4,7 @@ import type { Violation } from '../check/violation.ts'
 import { cacheOf } from './cache-of.ts'
 import { FillCall, type FillOperation } from './fill-call.ts'
 import { drawFill, type FillPlan } from './fill-plan.ts'
-import type { Worker, WorkloadClient } from './worker.ts'
+import { ownMs, type Worker, type WorkloadClient } from './worker.ts'
 import { lackUnless, withEvictions, type Workload } from './workload.ts'
 
 /** Fewer keys than clients, so that callers meet. */
@@ -33,7 +33,11 @@ export const fills: Workload = {
       if (plan.f === 'fill' && random.chance(CRASH_SHARE)) worker.crashAfter(random.between(0, plan.lease))
       return calls.run(worker, plan)
     }
-    const clients = await context.repeat('fills', step, { workers: CALLERS })
+    const bursts = {
+      keys: () => keys,
+      read: (worker: Worker, key: string) => calls.run(worker, { f: 'get', key }),
+    }
+    const clients = await context.repeat('fills', step, { workers: CALLERS, bursts })
     const history: readonly FillOperation[] = clients.history
     return {
       stop: () => clients.stop(),
@@ -75,15 +79,16 @@ class FillCalls {
     return this.#values
   }
 
-  async run({ name, client, clock, record }: Worker, plan: FillPlan): Promise<void> {
+  async run({ name, client, isNear, clock, record }: Worker, plan: FillPlan): Promise<void> {
     const { loaded, open }: ClientCalls = this.#clients.get(client) ?? { loaded: new Map(), open: new Map() }
     this.#clients.set(client, { loaded, open })
-    for (const [call, overMs] of open) if (overMs < clock.nowMs()) open.delete(call)
     const violate = (message: string): void => this.violate(message)
-    const call = new FillCall(plan, { process: name, clock, record, violate, loaded })
+    const call = new FillCall(plan, { process: name, isNear, clock, record, violate, loaded })
+    if (plan.f === 'get') return call.run(cacheOf(client))
+    for (const [other, overMs] of open) if (overMs < ownMs(clock)) open.delete(other)
     open.set(call, Infinity)
     await call.run(cacheOf(client))
-    open.set(call, clock.nowMs() + BEHIND_MS_MAX)
+    open.set(call, ownMs(clock) + BEHIND_MS_MAX)
   }
 
   /** Records as unknown what was under way when its client crashed or was closed: nobody has heard how it ended. */

@@ -37,6 +37,8 @@ export interface Operation {
   readonly expiresAt?: number
   /** get: missing = linearizable. A read by lease is linearizable, too. */
   readonly how?: 'lease' | 'stale'
+  /** get: the client's near cache answered. The position is that of the answer that it had kept (check/memory-reads.ts). */
+  readonly isFromMemory?: true
   /** Stale get: the age that was allowed, and the age that the answer came with, ms; null = the node could not tell. */
   readonly maxAge?: number
   readonly age?: number | null
@@ -77,16 +79,19 @@ export function countHistory(history: readonly Operation[]): HistoryCounts {
 /** How many reads were answered that were not plain ones. */
 export interface RelaxedCounts {
   readonly lease: number
+  /** How many of the lease reads a near cache answered. */
+  readonly fromMemory: number
   readonly stale: number
   /** How many of the stale reads had an age. */
   readonly dated: number
 }
 
 export function countRelaxed(history: readonly Operation[]): RelaxedCounts {
-  const counts = { lease: 0, stale: 0, dated: 0 }
-  for (const { type, how, age } of history) {
+  const counts = { lease: 0, fromMemory: 0, stale: 0, dated: 0 }
+  for (const { type, how, age, isFromMemory } of history) {
     if (type !== 'ok' || how === undefined) continue
     counts[how] += 1
+    if (how === 'lease' && isFromMemory === true) counts.fromMemory += 1
     if (typeof age === 'number') counts.dated += 1
   }
   return counts

@@ -61,9 +61,10 @@ export async function startKeyed(
 ): Promise<KeyedLoad> {
   const sets = new KeySets({ suffix: `.${name}`, ...shape }, context)
   const wrap = (client: WorkloadClient): WorkloadClient => values.wrap(options.wrap?.(client) ?? client)
+  const bursts = { keys: () => sets.current() }
   const groups: Clients[] = []
   const join: KeyedLoad['join'] = async (groupName, step, groupOptions) => {
-    const group = await context.repeat(groupName, step, { ...groupOptions, wrap })
+    const group = await context.repeat(groupName, step, { bursts, ...groupOptions, wrap })
     groups.push(group)
     return group
   }

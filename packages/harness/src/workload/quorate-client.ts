@@ -22,14 +22,19 @@ async function execute(cache: Cache, operation: PlannedOperation): Promise<Outco
   const events: OperationEvent[] = []
   try {
     const answer = await call(cache, operation, events)
-    const { position = null, group: shard = null, age } = events[0] ?? {}
-    return { type: 'ok', ...answer, position, shard, error: null, ...(age === undefined ? {} : { age }) }
+    const { position = null, group: shard = null, age, attempts } = events[0] ?? {}
+    const source = { ...(age === undefined ? {} : { age }), ...sourceOf(attempts) }
+    return { type: 'ok', ...answer, position, shard, error: null, ...source }
   } catch (error) {
     // Any other error is a bug of the client, not an outcome: it must not pass for "did not happen".
     if (!(error instanceof QuorateError)) throw error
     return unanswered(error.outcome === 'not-done' ? 'fail' : 'info', error.code)
   }
 }
+
+/** Marks an answer that needed no attempt at a node. */
+export const sourceOf = (attempts: number | undefined): Pick<Outcome, 'isFromMemory'> =>
+  attempts === 0 ? { isFromMemory: true } : {}
 
 /** Adds what the client's observer hears to `events`. */
 async function call(
@@ -41,7 +46,7 @@ async function call(
   const common = timeout === undefined ? { observer } : { observer, timeout }
   switch (f) {
     case 'get': {
-      const entry = await cache.getEntry(key, { ...common, consistency: how, maxAge })
+      const entry = await cache.getEntry(key, { ...common, consistency: how ?? 'linearizable', maxAge })
       if (entry === undefined) return { seen: noEntry, applied: false }
       const { value, version, expiresAt } = entry
       return {

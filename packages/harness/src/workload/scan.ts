@@ -37,7 +37,7 @@ export function joinScanners(load: KeyedLoad): Promise<Clients> {
   const step: Step = async (worker) => {
     for (const read of await scanKeys(worker, load.keys())) worker.record(load.values.shortened(read))
   }
-  return load.join(`${load.name}-scanner`, step, { count: SCANNERS, thinkMs: SCAN_EVERY_MS })
+  return load.join(`${load.name}-scanner`, step, { count: SCANNERS, thinkMs: SCAN_EVERY_MS, bursts: null })
 }
 
 interface Key {

@@ -1,6 +1,7 @@
 // Elements are only added, while others read the whole set again and again.
 import { QuorateError } from '@quorate/protocol'
 import { checkElements, type WholeRead } from '../check/elements.ts'
+import { judgeHistory } from '../check/judge.ts'
 import type { Violation } from '../check/violation.ts'
 import type { Operation } from './history.ts'
 import { cacheOf } from './cache-of.ts'
@@ -11,6 +12,7 @@ import { lackUnless, type Workload } from './workload.ts'
 const ELEMENTS_MAX = 10_000
 const READERS = 2
 const READ_EVERY_MS = 500
+const UPCOMING = 6
 const FINAL_READ_ATTEMPTS = 4
 
 export const set: Workload = {
@@ -20,12 +22,13 @@ export const set: Workload = {
   start: async (context) => {
     const sets = [new ElementSet(0)]
     let reads = 0
-    const adding = await context.repeat('set', ({ name, run }) => {
+    const add: Step = ({ name, run }) => {
       let newest = sets.at(-1)
       if (newest === undefined || newest.size === ELEMENTS_MAX)
         sets.push((newest = new ElementSet(sets.length)))
       return run({ f: 'set', key: newest.next(), argument: name })
-    })
+    }
+    const adding = await context.repeat('set', add, { bursts: { keys: () => sets.at(-1)?.upcoming() ?? [] } })
     const read: Step = async (worker) => {
       if (await worker.random.pick(sets).read(worker)) reads += 1
     }
@@ -58,6 +61,11 @@ class ElementSet {
     return `${this.#prefix}${this.size}`
   }
 
+  /** Returns the keys of the next elements. A near cache remembers that they are missing. */
+  upcoming(): string[] {
+    return Array.from({ length: UPCOMING }, (_, at) => `${this.#prefix}${this.size + at + 1}`)
+  }
+
   /** Resolves with false if the scan failed on its way. */
   async read({ name: process, client, clock }: Worker): Promise<boolean> {
     const callMs = clock.nowMs()
@@ -73,10 +81,13 @@ class ElementSet {
   }
 
   async judge(worker: Worker, history: readonly Operation[]): Promise<Violation[]> {
-    const adds = history.filter(({ key }) => key.startsWith(this.#prefix))
+    const own = history.filter(({ key }) => key.startsWith(this.#prefix))
+    const adds = own.filter(({ f }) => f === 'set')
+    const read = new Set(own.filter(({ f }) => f === 'get').map(({ key }) => key))
+    const ofKeys = judgeHistory(own.filter(({ key }) => read.has(key)))
     for (let attempt = 0; attempt < FINAL_READ_ATTEMPTS; attempt += 1)
-      if (await this.read(worker)) return checkElements(adds, this.#reads)
+      if (await this.read(worker)) return [...ofKeys, ...checkElements(adds, this.#reads)]
     const message = `${this.#prefix} could not be read at the end`
-    return [{ checker: 'elements', message, operations: [] }]
+    return [...ofKeys, { checker: 'elements', message, operations: [] }]
   }
 }

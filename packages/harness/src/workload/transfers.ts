@@ -1,10 +1,11 @@
 // Several keys change together: what one account loses another one gains, so that the sum stays whatever fails.
 import type { Cache, Change } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
+import { checkBank, type Transfer } from '../check/transfers.ts'
 import type { Violation } from '../check/violation.ts'
 import type { Operation } from './history.ts'
 import { cacheOf } from './cache-of.ts'
-import type { Worker } from './worker.ts'
+import type { Step, Worker } from './worker.ts'
 import { lackUnless, type Workload } from './workload.ts'
 
 const BANKS = 4
@@ -25,8 +26,9 @@ export const transfers: Workload = {
   start: async (context) => {
     const violations: Violation[] = []
     let proved = 0
-    const clients = await context.repeat('transfer', async (worker) => {
-      const { client, random } = worker
+    const done: (Transfer & { readonly bank: number })[] = []
+    const step: Step = async (worker) => {
+      const { client, clock, random } = worker
       const bank = random.below(BANKS)
       const balances = await balancesOf(worker, bank)
       if (balances === null) return
@@ -37,21 +39,35 @@ export const transfers: Workload = {
       )
       try {
         const changes = balances.map((balance, at) => changeOf(balance, gains[at] ?? 0))
-        const { applied } = await cacheOf(client).transact(changes)
+        const result = await cacheOf(client).transact(changes)
         // All versions were still the same: what was read one by one was true at one moment.
-        if (!applied) return
+        if (!result.applied) return
         proved += 1
+        const keys = balances.filter((_, at) => gains[at] !== 0).map(({ key }) => key)
+        if (keys.length > 0) done.push({ bank, keys, lastVersion: result.version, returnMs: clock.nowMs() })
         violations.push(...judged(bank, balances))
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error
       }
+    }
+    const clients = await context.repeat('transfer', step, {
+      bursts: { keys: (random) => keysOf(random.below(BANKS)) },
     })
     return {
       stop: () => clients.stop(),
       judge: () =>
         clients.once(async ({ client }) => {
-          for (let bank = 0; bank < BANKS; bank += 1)
+          for (let bank = 0; bank < BANKS; bank += 1) {
+            const keys = keysOf(bank)
+            const reads = clients.history.filter(({ key }) => keys.includes(key))
+            violations.push(
+              ...checkBank(
+                reads,
+                done.filter((transfer) => transfer.bank === bank),
+              ),
+            )
             violations.push(...judged(bank, await lastOf(cacheOf(client), bank)))
+          }
           return violations
         }),
       lacks: () => lackUnless(proved > 0, 'transfers', 'no transaction took place'),

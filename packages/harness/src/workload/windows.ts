@@ -1,5 +1,6 @@
 // Clients count within time windows, as a limit of requests does.
 import { checkWindows } from '../check/windows.ts'
+import type { Step } from './worker.ts'
 import { lackUnless, withEvictions, type Workload } from './workload.ts'
 
 /** As long as an election takes, so that many windows end while there is no leader. */
@@ -8,18 +9,18 @@ const KEYS = ['window-0', 'window-1']
 /** The share of reads; all other operations count. */
 const GET_SHARE = 0.3
 
+const step: Step = ({ run, random }) => {
+  const key = random.pick(KEYS)
+  return run(random.chance(GET_SHARE) ? { f: 'get', key } : { f: 'incr', key, argument: 1, ttl: WINDOW_MS })
+}
+
 export const windows: Workload = {
   name: 'windows',
   about: 'counters that end with their window of time, and count each increment once',
   needs: ['quorate'],
   simulated: { share: 0.5, judgesEvictions: true },
   start: async (context) => {
-    const clients = await context.repeat('windows', ({ run, random }) => {
-      const key = random.pick(KEYS)
-      return run(
-        random.chance(GET_SHARE) ? { f: 'get', key } : { f: 'incr', key, argument: 1, ttl: WINDOW_MS },
-      )
-    })
+    const clients = await context.repeat('windows', step, { bursts: { keys: () => KEYS } })
     const { history } = clients
     return {
       stop: () => clients.stop(),

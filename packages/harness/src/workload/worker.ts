@@ -6,7 +6,7 @@ import type { PlannedOperation } from './plan.ts'
 /** How an operation ended, as its client reported it. */
 export type Outcome = Pick<
   Operation,
-  'type' | 'applied' | 'seen' | 'position' | 'expiresAt' | 'age' | 'shard' | 'error'
+  'type' | 'applied' | 'seen' | 'position' | 'expiresAt' | 'age' | 'isFromMemory' | 'shard' | 'error'
 >
 
 /** Returns the outcome of an operation that got no answer. */
@@ -23,8 +23,13 @@ export interface WorkloadClient {
 /** Time and waiting, virtual or real. */
 export interface WorkerClock {
   nowMs(): number
+  /** The monotonic clock of the client, where faults can make it differ from `nowMs`. */
+  readonly ownMs?: () => number
   sleep(delayMs: number): Promise<void>
 }
+
+/** Returns the time by which a client measures its own deadlines. */
+export const ownMs = (clock: WorkerClock): number => clock.ownMs?.() ?? clock.nowMs()
 
 /** What is left out is null: `{ f: 'get', key: 'a' }`. */
 export type ShortPlan = Pick<PlannedOperation, 'f' | 'key'> & Partial<PlannedOperation>
@@ -34,6 +39,8 @@ export interface Worker {
   readonly name: string
   /** A client of Quorate also has its own interface: see `cacheOf`. */
   readonly client: WorkloadClient
+  /** The client has a near cache, and reads by lease unless a call says otherwise. */
+  readonly isNear: boolean
   /** A sleep on this clock never ends if the client crashes meanwhile. */
   readonly clock: WorkerClock
   readonly random: SeededRandom

@@ -1,0 +1,78 @@
+/**
+ * Checks that single reads see the transactions of a bank whole and in order, also reads from a near cache. All accounts of a bank share a
+ * slot, whose versions only rise, and every transaction names all accounts. So once anybody has seen a version of any account, a later read
+ * must show every transaction up to that version.
+ */
+import { groupBy, type Operation } from '../workload/history.ts'
+import { type Violation, violationsOf } from './violation.ts'
+
+const violation = violationsOf('transfers')
+
+/** A transaction that was acknowledged. */
+export interface Transfer {
+  /** The accounts that it wrote, in the order of its changes. They got consecutive versions. */
+  readonly keys: readonly string[]
+  readonly lastVersion: number
+  readonly returnMs: number
+}
+
+interface Write {
+  readonly key: string
+  readonly version: number
+  /** The lowest version of its transaction, as far as that is known. */
+  readonly from: number
+}
+
+/** Somebody has known this version since `returnMs`. */
+interface Sight {
+  readonly version: number
+  readonly returnMs: number
+  readonly read?: Operation
+}
+
+const versionIn = ({ seen }: Operation): number => seen?.version ?? 0
+
+/** Checks the reads and the transfers of one bank; returns the first violation only. */
+export function checkBank(operations: readonly Operation[], transfers: readonly Transfer[]): Violation[] {
+  const reads = operations.filter(({ type }) => type === 'ok').toSorted((a, b) => a.callMs - b.callMs)
+  const sights: Sight[] = [
+    ...reads.map((read) => ({ version: versionIn(read), returnMs: read.returnMs ?? Infinity, read })),
+    ...transfers.map(({ lastVersion, returnMs }) => ({ version: lastVersion, returnMs })),
+  ].toSorted((left, right) => left.returnMs - right.returnMs)
+  const writes = writesOf(reads, transfers)
+  /** The least version that a read of each account has to show by now. */
+  const least = new Map<string, number>()
+  let newest: Sight = { version: 0, returnMs: 0 }
+  let [nextSight, nextWrite] = [0, 0]
+  for (const read of reads) {
+    for (
+      let one = sights[nextSight];
+      one !== undefined && one.returnMs < read.callMs;
+      one = sights[++nextSight]
+    )
+      if (one.version > newest.version) newest = one
+    for (
+      let one = writes[nextWrite];
+      one !== undefined && one.from <= newest.version;
+      one = writes[++nextWrite]
+    )
+      least.set(one.key, Math.max(least.get(one.key) ?? 0, one.version))
+    const missed = least.get(read.key) ?? 0
+    if (versionIn(read) >= missed) continue
+    const message = `${read.key} lacks its version ${missed}, after version ${newest.version} of its bank was seen`
+    return [violation(message, ...(newest.read === undefined ? [] : [newest.read]), read)]
+  }
+  return []
+}
+
+/** Returns the writes that are known, by `from`. Reads tell of the transactions whose outcome is unknown. */
+function writesOf(reads: readonly Operation[], transfers: readonly Transfer[]): Write[] {
+  const acknowledged = transfers.flatMap(({ keys, lastVersion }) => {
+    const from = lastVersion - keys.length + 1
+    return keys.map((key, at) => ({ key, version: from + at, from }))
+  })
+  const shown = [...groupBy(reads, versionIn)].flatMap(([version, [read]]) =>
+    read === undefined ? [] : [{ key: read.key, version, from: version }],
+  )
+  return [...acknowledged, ...shown].toSorted((left, right) => left.from - right.from)
+}

@@ -1,0 +1,205 @@
+// The machine of one client, which faults can hurt: it stands between the client and its clock, timers and network. It is the same in the
+// simulator and on real processes, where all clients share the process of the harness.
+import type { Clock, Connection, ConnectionHandlers, Network, Runtime, Timer, Timers } from '@quorate/runtime'
+import type { ClockSkew } from './lab.ts'
+import type { Impaired } from './network.ts'
+import { Valve } from './valve.ts'
+
+export type HostRuntime = Pick<Runtime, 'clock' | 'timers' | 'random' | 'network'>
+
+/** `in`: frames from the nodes to the client. */
+export type Direction = 'in' | 'out' | 'both'
+
+const RIGHT: ClockSkew = { rate: 1, wallOffsetMs: 0 }
+
+export class ClientHost {
+  readonly name: string
+  /** The runtime for the client. */
+  readonly runtime: HostRuntime
+  /** Called in the moment in which the program continues, before any frame or timer. */
+  resumed: () => void = () => {}
+  readonly #base: HostRuntime
+  readonly #program: Valve
+  readonly #in: Valve
+  readonly #out: Valve
+  readonly #connections = new Set<Connection>()
+  #skew = RIGHT
+  #isAsleep = false
+  /**
+   * Invariant: a host sleeps or has wrong clocks, never both. A sleep with a wall clock that was set back is hidden from both clocks, and the
+   * product makes no promise about that.
+   */
+  #clockFault: 'sleep' | 'skew' | null = null
+  /** The base's monotonic time and the host's own at the last change of a clock, ms. */
+  #changedAt: number
+  #ownAtChange: number
+
+  constructor(name: string, base: HostRuntime) {
+    this.name = name
+    this.#base = base
+    this.#program = new Valve(base.timers)
+    this.#in = new Valve(base.timers)
+    this.#out = new Valve(base.timers)
+    this.#changedAt = base.clock.monotonicMs()
+    this.#ownAtChange = this.#changedAt
+    const clock: Clock = { monotonicMs: () => this.#monotonicMs(), wallMs: () => this.#wallMs() }
+    const timers: Timers = {
+      after: (delayMs, callback) => this.#after(delayMs, callback),
+      endOfTurn: (callback) => base.timers.endOfTurn(() => this.#program.pass(callback)),
+    }
+    const network: Network = {
+      dial: (address, handlers) => this.#dial(address, handlers),
+      listen: (address, accept) => base.network.listen(address, accept),
+    }
+    this.runtime = { clock, timers, network, random: base.random }
+  }
+
+  get isSkewed(): boolean {
+    return this.#skew !== RIGHT
+  }
+
+  /** Whether the host may have this fault of its clocks. */
+  admits(fault: 'sleep' | 'skew'): boolean {
+    return (this.#clockFault ?? fault) === fault
+  }
+
+  /** Resolves as soon as the program runs. */
+  running(): Promise<void> {
+    return new Promise((resolve) => this.#program.pass(resolve))
+  }
+
+  /** Stops the program, as SIGSTOP or a long garbage collection does. Its clocks continue. */
+  pause(): Impaired {
+    const paused = shut(this.#program)
+    return {
+      met: paused.met,
+      end: () => {
+        paused.end()
+        if (!this.#program.isShut) this.resumed()
+      },
+    }
+  }
+
+  /** Stops the program and its monotonic clock, as a closed laptop does. Null if the host has had wrong clocks. */
+  sleep(): Impaired | null {
+    if (!this.admits('sleep')) return null
+    this.#clockFault = 'sleep'
+    this.#setClocks(RIGHT, true)
+    const paused = this.pause()
+    return {
+      met: () => paused.met(),
+      end: () => {
+        this.#setClocks(RIGHT, false)
+        return paused.end()
+      },
+    }
+  }
+
+  /** The rate applies to both clocks, as a right wall clock would cover for a slow monotonic one. Null if the host has slept. */
+  skewClocks(skew: ClockSkew): Impaired | null {
+    if (!this.admits('skew') || skew.rate === 0) return null
+    this.#clockFault = 'skew'
+    this.#setClocks(skew, false)
+    return { met: () => 'the clocks were wrong', end: () => this.#setClocks(RIGHT, false) }
+  }
+
+  /** Holds frames back. The connections stay open, and deliver everything afterwards, as TCP does. */
+  cut(direction: Direction): Impaired {
+    return shut(...(direction === 'out' ? [] : [this.#in]), ...(direction === 'in' ? [] : [this.#out]))
+  }
+
+  /** Breaks all connections. The nodes see that at once, the client only at `end`. Null if there is no connection. */
+  disconnect(): Impaired | null {
+    const { size } = this.#connections
+    if (size === 0) return null
+    const { end } = shut(this.#in)
+    for (const connection of this.#connections) connection.close()
+    return { met: () => `${size} connections broke`, end }
+  }
+
+  #setClocks(skew: ClockSkew, isAsleep: boolean): void {
+    this.#ownAtChange = this.#monotonicMs()
+    this.#changedAt = this.#base.clock.monotonicMs()
+    this.#skew = skew
+    this.#isAsleep = isAsleep
+  }
+
+  #monotonicMs(): number {
+    const rate = this.#isAsleep ? 0 : this.#skew.rate
+    return this.#ownAtChange + (this.#base.clock.monotonicMs() - this.#changedAt) * rate
+  }
+
+  #wallMs(): number {
+    const { clock } = this.#base
+    const { rate, wallOffsetMs } = this.#skew
+    return clock.wallMs() + wallOffsetMs + (clock.monotonicMs() - this.#changedAt) * (rate - 1)
+  }
+
+  #after(delayMs: number, callback: () => void): Timer {
+    const dueAt = this.#monotonicMs() + delayMs
+    let isCancelled = false
+    const arm = (leftMs: number): Timer =>
+      this.#base.timers.after(leftMs / this.#skew.rate, () => this.#program.pass(fire))
+    const fire = (): void => {
+      if (isCancelled) return
+      // The clock may have slowed down or stood still meanwhile. Real timers are up to 1 ms early anyway.
+      const leftMs = dueAt - this.#monotonicMs()
+      if (leftMs > 1) timer = arm(leftMs)
+      else callback()
+    }
+    let timer = arm(delayMs)
+    return {
+      cancel: () => {
+        isCancelled = true
+        timer.cancel()
+      },
+    }
+  }
+
+  #dial(address: string, handlers: ConnectionHandlers): Connection {
+    let isClosed = false
+    const arrive = (event: () => void): void => this.#in.pass(() => this.#program.pass(event))
+    const connection = this.#base.network.dial(address, {
+      opened: () => arrive(() => void (isClosed || handlers.opened?.())),
+      frame: (bytes) => {
+        // The transport takes its bytes back when this function returns.
+        const kept = this.#in.isClear && this.#program.isClear ? bytes : new Uint8Array(bytes)
+        arrive(() => void (isClosed || handlers.frame(kept)))
+      },
+      closed: (reason) => {
+        this.#connections.delete(connection)
+        arrive(() => handlers.closed(reason))
+      },
+    })
+    this.#connections.add(connection)
+    return {
+      remote: connection.remote,
+      get bufferedBytes() {
+        return connection.bufferedBytes
+      },
+      get isEnding() {
+        return connection.isEnding === true
+      },
+      get isReached() {
+        return connection.isReached === true
+      },
+      send: (frame) => this.#out.pass(() => connection.send(frame)),
+      close: () => {
+        isClosed = true
+        this.#out.pass(() => connection.close())
+      },
+    }
+  }
+}
+
+function shut(...valves: Valve[]): { readonly met: () => string | null; readonly end: () => void } {
+  const delayed = (): number => valves.reduce((sum, valve) => sum + valve.delayed, 0)
+  const before = delayed()
+  for (const valve of valves) valve.shut()
+  return {
+    met: () => (delayed() > before ? `${delayed() - before} events waited` : null),
+    end: () => {
+      for (const valve of valves) valve.open()
+    },
+  }
+}

@@ -1,0 +1,115 @@
+// Faults of programs that have a near cache. Each tries to leave a program with a copy that its leader believes to be gone.
+import type { ClientHost, Direction } from '../lab/client-host.ts'
+import type { Impaired } from '../lab/network.ts'
+import { asRate, milliseconds, offset, oneOf, processName, rate } from '../schedule/argument.ts'
+import { type Effect, effectOf, type Fault, type FaultContext, virtualFault as fault } from './fault.ts'
+
+const HOUR_MS = 3_600_000
+/** From less than the time for which a client trusts a copy, to several times the leader's wait. */
+const LASTS_MS = [100, 3_000] as const
+/** Long, so that other faults meet a wrong clock. */
+const CLOCK_LASTS_MS = [2_000, 10_000] as const
+/** The clocks of nodes have the same range, so a client and a node differ by a factor of four at most. */
+const [RATE_MIN, RATE_MAX] = [0.5, 2]
+
+const DIRECTIONS: readonly Direction[] = ['in', 'out', 'both']
+
+const common = { isOnRequest: true, nemesis: 'clients' } as const
+const ofClient = { client: processName, for: milliseconds }
+
+const clientPause: Fault = fault({
+  ...common,
+  name: 'client-pause',
+  about: 'a program stands still, and reads from its near cache as soon as it continues',
+  arguments: ofClient,
+  draw: (context) => drawVictim(context),
+  strike: (context, { client }) => hurt(context, client, 'stands still', (host) => host.pause()),
+})
+
+const clientSleep: Fault = fault({
+  ...common,
+  name: 'client-sleep',
+  about: 'a program and its monotonic clock stand still, while its wall clock runs',
+  arguments: ofClient,
+  draw: (context) => drawVictim(context, (host) => host.admits('sleep')),
+  strike: (context, { client }) => hurt(context, client, 'sleeps', (host) => host.sleep()),
+})
+
+const clientClock: Fault = fault({
+  ...common,
+  name: 'client-clock',
+  about: 'both clocks of a program run too fast or too slowly, and its wall clock jumps',
+  arguments: { ...ofClient, rate, wall: offset },
+  draw: (context) => {
+    const { random } = context
+    const victim = drawVictim(context, (host) => host.admits('skew'))
+    if (victim === null) return null
+    return {
+      client: victim.client,
+      for: random.wholeBetween(...CLOCK_LASTS_MS),
+      // The slowest clock is the dangerous one.
+      rate: random.chance(0.5) ? RATE_MIN : asRate(random.between(RATE_MIN, RATE_MAX)),
+      wall: random.pick([0, HOUR_MS, -HOUR_MS, random.wholeBetween(1, 500), -random.wholeBetween(1, 500)]),
+    }
+  },
+  strike: (context, { client, rate: speed, wall }) =>
+    hurt(context, client, `has clocks at ${speed} times their speed, and ${wall} ms off`, (host) =>
+      host.skewClocks({ rate: speed, wallOffsetMs: wall }),
+    ),
+})
+
+const clientCut: Fault = fault({
+  ...common,
+  name: 'client-cut',
+  about: 'no frame reaches a program, or none leaves it, or both',
+  arguments: { ...ofClient, direction: oneOf(DIRECTIONS) },
+  draw: (context) => {
+    const victim = drawVictim(context)
+    return victim && { ...victim, direction: context.random.pick(DIRECTIONS) }
+  },
+  strike: (context, { client, direction }) =>
+    hurt(context, client, `is cut off (${direction})`, (host) => host.cut(direction)),
+})
+
+const clientDisconnect: Fault = fault({
+  ...common,
+  name: 'client-disconnect',
+  about: 'the connections of a program break, and it notices that later than the nodes',
+  arguments: ofClient,
+  draw: (context) => {
+    const victim = drawVictim(context)
+    return victim && { ...victim, for: context.random.wholeOfAnyScale(1, 1_000) }
+  },
+  strike: (context, { client }) =>
+    hurt(context, client, 'loses its connections', (host) => host.disconnect()),
+})
+
+export const nearClientFaults: readonly Fault[] = [
+  clientPause,
+  clientSleep,
+  clientClock,
+  clientCut,
+  clientDisconnect,
+]
+
+/** Every second time it takes a program with wrong clocks, if there is one: a clock matters only once renewals stop. */
+function drawVictim(
+  { hosts, random }: FaultContext,
+  fits: (host: ClientHost) => boolean = () => true,
+): { client: string; for: number } | null {
+  const fitting = [...hosts].filter(fits)
+  if (fitting.length === 0) return null
+  const skewed = fitting.filter(({ isSkewed }) => isSkewed)
+  const { name } = random.pick(skewed.length > 0 && random.chance(0.5) ? skewed : fitting)
+  return { client: name, for: random.wholeOfAnyScale(...LASTS_MS) }
+}
+
+function hurt(
+  { hosts }: FaultContext,
+  client: string,
+  what: string,
+  impair: (host: ClientHost) => Impaired | null,
+): Effect | null {
+  const host = [...hosts].find(({ name }) => name === client)
+  return host === undefined ? null : effectOf(`${client} ${what}`, [], impair(host))
+}

@@ -1,0 +1,59 @@
+// The clients of a run that have a near cache, of all its workloads.
+import type { ConnectOptions } from '@quorate/client'
+import type { ClientHost } from '../lab/client-host.ts'
+import type { Bursts } from './bursts.ts'
+import type { Operation } from './history.ts'
+import type { WorkerClock } from './worker.ts'
+
+/** Room for every key of a workload, or for so few that the client drops copies which the leader still knows of. */
+const CACHE_BYTES = { ample: 16_777_216, scarce: 4_096 }
+const SCARCE_SHARE = 0.2
+
+export class NearClients {
+  /** The hosts of the clients that are at work. Faults choose among them. */
+  readonly hosts: Set<ClientHost> = new Set()
+  /** Mean pause between two reads of a key in a burst, ms. A key has to be read several times between two writes. */
+  readonly gapMs: number
+  readonly #bursts = new Map<ClientHost, Bursts>()
+
+  constructor(gapMs: number) {
+    this.gapMs = gapMs
+  }
+
+  add(host: ClientHost, bursts: Bursts | null): void {
+    this.hosts.add(host)
+    if (bursts === null) return
+    this.#bursts.set(host, bursts)
+    host.resumed = () => bursts.readWatched()
+  }
+
+  remove(host: ClientHost): void {
+    this.hosts.delete(host)
+    this.#bursts.delete(host)
+  }
+
+  /** Hears of every operation that has ended. */
+  ended(operation: Operation): void {
+    for (const bursts of this.#bursts.values()) bursts.ended(operation)
+  }
+}
+
+/** Returns the options of a client with a near cache. */
+export function nearOptions({ runtime }: ClientHost): ConnectOptions {
+  const nearCacheBytes = CACHE_BYTES[runtime.random.next() < SCARCE_SHARE ? 'scarce' : 'ample']
+  return { runtime, nearCacheBytes, consistency: 'lease' }
+}
+
+/** Returns the clock of the workload on a host. The history has the right time; pauses go by the host's timers, and wait for its program. */
+export function clockOn(host: ClientHost, right: WorkerClock): WorkerClock {
+  const { clock, timers } = host.runtime
+  return {
+    nowMs: () => right.nowMs(),
+    ownMs: () => clock.monotonicMs(),
+    // A real timer takes at least 1 ms.
+    sleep: (delayMs) =>
+      delayMs < 1
+        ? right.sleep(delayMs).then(() => host.running())
+        : new Promise((resolve) => void timers.after(delayMs, resolve)),
+  }
+}

@@ -274,6 +274,7 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, b
   if (frame.type !== 'requests') throw new Error('this client never asks for that')
   const replies: ClientReply[] = []
   for (const request of frame.requests) {
+    if ('near' in request) throw new Error('this node knows no near caches')
     const asked = describe(request)
     cluster.asked.push({ node: node.name, at: cluster.time.nowMs, request: asked })
     const said = cluster.script(asked, node, connection)

@@ -173,7 +173,12 @@ export class Gate {
 
   /** Returns the read that the shard carries out in the place of this one. */
   read(read: ReadRequest, asker: NearAsker | null): ReadRequest {
-    return { ...read, answers: (answers) => this.#evaluated(read, answers, asker) }
+    if (asker === null) return { ...read, answers: (answers) => this.#evaluated(read, answers, null) }
+    const { client } = asker
+    const { endings } = client
+    // The read was allowed by the rights that the client has now. It may lose them while the read waits for a round or for rows.
+    const current = (): NearAsker => (client.endings === endings ? asker : { client, remembers: false })
+    return { ...read, answers: (answers) => this.#evaluated(read, answers, current()) }
   }
 
   /** Called at the moment that the answers show: no log entry is applied between the evaluation and this call. */
@@ -182,7 +187,10 @@ export class Gate {
     if (this.#hasEnded)
       return this.#parts.replica.state.isRemembered ? read.refused('NOT_LEADER') : read.answers(answers)
     const inherited = this.#inherited.length > 0 && answers.some(this.#isYoung) ? this.#inherited : []
-    const recalls = ofOthers([...this.#awaitedForRead(read), ...inherited], asker?.client ?? null)
+    const awaited = this.#awaitedForRead(read)
+    // A page ties its slots, and a slot that is leaving would not take the tie to its next shard.
+    if (read.scan !== undefined && awaited.length > 0 && this.#closings > 0) return read.refused('OVERLOADED')
+    const recalls = ofOthers([...awaited, ...inherited], asker?.client ?? null)
     if (recalls.length > 0) return this.#holdRead(read, answers, recalls)
     if (asker?.remembers !== true) return read.answers(answers)
     read.answers(answers, undefined, this.#grant(read.keys, answers, asker.client))

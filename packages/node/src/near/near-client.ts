@@ -20,6 +20,8 @@ export interface NearConnection {
 
 export class NearClient implements HolderClient {
   readonly connection: NearConnection
+  /** How often `endHolders` was called. A read that arrived before a call gets no grant after it. */
+  endings = 0
   readonly #all: NearClients
   /** The holders that have not ended. */
   readonly #holders = new Map<GroupId, Holder>()
@@ -90,6 +92,7 @@ export class NearClient implements HolderClient {
 
   /** Recalls everything, for example because the rights of the client's token have changed. */
   endHolders(): void {
+    this.endings += 1
     for (const holder of this.#holders.values()) holder.end()
   }
 

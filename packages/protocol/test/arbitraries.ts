@@ -244,6 +244,10 @@ export const section: fc.Arbitrary<Section> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('tick' as const), group }) },
   {
     weight: 1,
+    arbitrary: fc.record({ kind: fc.constant('mark' as const), group, isRemembered: fc.boolean() }),
+  },
+  {
+    weight: 1,
     arbitrary: fc.record({
       kind: fc.constant('sweep' as const),
       group,
@@ -272,6 +276,7 @@ const position: fc.Arbitrary<Position> = fc.record({
 const result: fc.Arbitrary<Result> = fc.oneof(
   fc.record({ type: fc.constant('written' as const), version: natural }),
   fc.record({ type: fc.constant('touched' as const), version: natural }),
+  fc.record({ type: fc.constant('unchanged' as const), version: positive }),
   fc.record({
     type: fc.constant('lost' as const),
     version: natural,

@@ -3,6 +3,7 @@ import fc from 'fast-check'
 import {
   type ClientFrame,
   type ClientReply,
+  type ClientRequest,
   type CopiedEntry,
   type CopyAnswer,
   type CopyQuestion,
@@ -10,6 +11,7 @@ import {
   encodeValue,
   errorCodes,
   limits,
+  type NearNotice,
   type RelaxedRead,
   type ScanSection,
   type ServerFrame,
@@ -94,7 +96,43 @@ const copyAnswer: fc.Arbitrary<CopyAnswer> = fc.oneof(
   }),
 )
 
+const nearRead: fc.Arbitrary<ClientRequest> = fc
+  .tuple(
+    fc.record({ requestId: natural, group, how: fc.option(relaxedRead), remembers: fc.boolean() }),
+    fc.array(fc.tuple(key, natural), { minLength: 1, maxLength: 5 }),
+  )
+  .map(([{ requestId, how, remembers, ...rest }, known]) => ({
+    type: 'read',
+    requestId,
+    ...(how === null ? {} : { how }),
+    section: { ...rest, keys: known.map(([one]) => one) },
+    near: {
+      versions: known.map(([, version]) => version),
+      remembers: remembers && how?.consistency === 'lease',
+    },
+  }))
+
+const notice: fc.Arbitrary<NearNotice> = fc.oneof(
+  fc.record({
+    type: fc.constant('recall' as const),
+    number: positive,
+    holder: positive,
+    key: fc.option(key),
+  }),
+  fc.record({
+    type: fc.constant('renewed' as const),
+    renewal: positive,
+    holder: positive,
+    leaderTime: natural,
+  }),
+)
+
 export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
+  fc.oneof(
+    fc.record({ type: fc.constant('renew' as const), renewal: positive, reads: natural }),
+    fc.record({ type: fc.constant('forgotten' as const), upTo: positive }),
+    fc.record({ type: fc.constant('release' as const), holders: fc.array(positive, { maxLength: 5 }) }),
+  ),
   fc.record({ type: fc.constant('copy' as const), requestId: natural, question: copyQuestion }),
   fc
     .tuple(protocolRange, fc.option(identity), features)
@@ -133,6 +171,7 @@ export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
           section: fc.record({ group, keys: fc.array(key, { minLength: 1, maxLength: 5 }) }),
         }),
         fc.record({ type: fc.constant('scan' as const), requestId: natural, section: scanSection }),
+        nearRead,
       ),
       { maxLength: 5 },
     ),
@@ -140,6 +179,15 @@ export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
 )
 
 export const reply: fc.Arbitrary<ClientReply> = fc.oneof(
+  fc
+    .tuple(natural, natural, positive, fc.array(fc.tuple(answer, fc.boolean()), { maxLength: 5 }))
+    .map(([requestId, leaderTime, holder, given]) => ({
+      type: 'answers' as const,
+      requestId,
+      leaderTime,
+      answers: given.map(([one]) => one),
+      grant: { holder, keys: given.map(([, isGranted]) => isGranted) },
+    })),
   fc.record({
     type: fc.constant('answers' as const),
     requestId: natural,
@@ -183,7 +231,9 @@ export const serverFrame: fc.Arbitrary<ServerFrame> = fc.oneof(
     arbitrary: fc.record({
       type: fc.constant('replies' as const),
       mapEpoch: natural,
-      replies: fc.array(reply, { maxLength: 5 }),
+      replies: fc.array(fc.oneof({ weight: 3, arbitrary: reply }, { weight: 1, arbitrary: notice }), {
+        maxLength: 5,
+      }),
     }),
   },
   {

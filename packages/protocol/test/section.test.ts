@@ -138,6 +138,7 @@ describe('validateSection', () => {
     { kind: 'found', group: 1, epoch: 9, slots: new Uint8Array(2048) },
     { kind: 'tick', group: 1 },
     { kind: 'sweep', group: 1, limit: 9 },
+    { kind: 'mark', group: 1, isRemembered: true },
     { kind: 'raise', group: 1, versions: 4_294_967_296 },
     { kind: 'evict', group: 1, victims: [{ key: text('k'), version: 3 }] },
   ])('refuses a $kind section of a client and takes it from a log', (leaders) => {

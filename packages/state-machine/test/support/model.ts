@@ -63,6 +63,7 @@ const keyOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, 'he
 export class Model {
   clock = 0
   lastVersion = 0
+  isRemembered = false
   entries: Record<string, ModelEntry> = {}
   /** Entries that the newest log entry swept and evicted. */
   removals: {
@@ -157,7 +158,9 @@ export class Model {
         return [this.#apply(0, { type: 'done' })]
       }
       case 'tick':
+        return [this.#apply(0, { type: 'done' })]
       case 'mark':
+        this.isRemembered = section.isRemembered
         return [this.#apply(0, { type: 'done' })]
       case 'raise':
         this.lastVersion += section.versions
@@ -437,6 +440,7 @@ export class Model {
     return plain({
       clock: this.clock,
       lastVersion: this.lastVersion,
+      isRemembered: this.isRemembered,
       entries: sorted(this.entries),
       sessions: sorted(this.sessions),
       owners: sorted(this.owners),

@@ -157,6 +157,7 @@ export class Run {
     const { state } = this.replica
     expect(state.clock).toBe(this.model.clock)
     expect(state.lastVersion).toBe(this.model.lastVersion)
+    expect(state.isRemembered).toBe(this.model.isRemembered)
     expect(state.stats).toEqual({
       slots: Object.keys(this.model.slots).length,
       keys: this.model.entriesOf('served').length,

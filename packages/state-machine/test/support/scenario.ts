@@ -168,6 +168,7 @@ const section: fc.Arbitrary<Section> = fc.oneof(
   fc.record({ kind: fc.constant('closeSession' as const), group, session }),
   fc.nat(9).map((epoch) => foundSome(epoch)),
   fc.record({ kind: fc.constant('tick' as const), group }),
+  fc.record({ kind: fc.constant('mark' as const), group, isRemembered: fc.boolean() }),
   {
     weight: 3,
     arbitrary: fc.record({

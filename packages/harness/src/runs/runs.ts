@@ -9,6 +9,8 @@ import { firstGet } from './first-get.ts'
 import { firstStart } from './first-start.ts'
 import { install } from './install.ts'
 import { sharedMachines } from './machines.ts'
+import { nearControls } from './near-controls/near-controls.ts'
+import { near } from './near/near.ts'
 import { networkFaults } from './network.ts'
 import { openRace } from './open-race.ts'
 import { pageCost } from './page-cost.ts'
@@ -36,6 +38,8 @@ const checks = [
   redisAnswers,
   redisSuite,
   simulatedDrain,
+  near,
+  nearControls,
 ]
 
 export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks]

@@ -1,0 +1,79 @@
+// Measures the longest wait of reads and writes after `kill -9` of a leader and after a hand-over, with near caches and without.
+import type { Cache } from '@quorate/client'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { QuorateCluster } from '../../store/quorate-cluster.ts'
+import { percentile } from '../../trial/percentile.ts'
+import { leaseClient, probe, Rememberer, TIMEOUT_MS } from './clients.ts'
+import { type Figure, written } from './figure.ts'
+import { SHARD, type Sizes, type Stage } from './stage.ts'
+
+/** Longer than the 600 ms for which a change counts as recent, and for which a new leader may hold answers back. */
+const SETTLE_MS = 800
+const PROBES = ['read of a quiet key', 'read of a changing key', 'write'] as const
+
+/** Replaces the leader, and resolves when the fault is made. */
+type Fault = (cluster: QuorateCluster, leader: string, client: Cache) => Promise<unknown>
+
+const faults: Readonly<Record<string, Fault>> = {
+  'kill -9': (cluster, leader) => cluster.machine(leader).kill(),
+  'hand-over': ({ machines }, leader, { admin }) =>
+    admin.transferLeader(SHARD, machines.find(({ name }) => name !== leader)?.name),
+}
+
+export async function measureGaps(stage: Stage, { rounds }: Sizes): Promise<Figure[]> {
+  const figures: Figure[] = []
+  for (const [name, fault] of Object.entries(faults))
+    for (const isNear of [true, false]) {
+      const cluster = await stage.cluster(isNear)
+      const all: number[][] = []
+      for (let round = 0; round < rounds; round += 1) all.push(await measureRound(cluster, isNear, fault))
+      for (const [at, what] of PROBES.entries()) {
+        const gaps = all.map((round) => round[at] ?? NaN)
+        const [least, median, most] = [0, 0.5, 1].map((share) => written(percentile(gaps, share), ''))
+        figures.push({
+          what: `${name}, ${isNear ? 'with' : 'without'} near caches: ${what}`,
+          seen: `${median} ms (${least} to ${most})`,
+        })
+      }
+    }
+  return figures
+}
+
+/** Resolves with the longest duration of each of `PROBES`. Each probe has its own client, because a request waits as a whole. */
+async function measureRound(cluster: QuorateCluster, isNear: boolean, fault: Fault): Promise<number[]> {
+  const { endpoints } = cluster
+  const writer = await leaseClient(endpoints, false)
+  await writer.set('quiet', 'old')
+  const [quiet, changing] = [await openReader(endpoints, isNear), await openReader(endpoints, isNear)]
+  const operations = [() => quiet.get('quiet'), () => changing.get('changing'), () => writer.incr('changing')]
+  const end = new AbortController()
+  const strike = async (): Promise<void> => {
+    await sleep(SETTLE_MS)
+    await fault(cluster, await leaderOf(cluster), writer)
+    // A write that begins after the fault ends only when the new leader holds nothing back any more.
+    await writer.set('after', 'new')
+    await sleep(SETTLE_MS / 4)
+  }
+  const [durations] = await Promise.all([
+    Promise.all(operations.map((operation) => probe(operation, end.signal))),
+    strike().finally(() => end.abort()),
+  ])
+  await Promise.all([writer, quiet, changing].map((cache) => cache.close()))
+  await cluster.start(TIMEOUT_MS)
+  return durations.map((all) => Math.max(...all))
+}
+
+async function openReader(endpoints: readonly string[], isNear: boolean): Promise<Cache> {
+  if (!isNear) return leaseClient(endpoints, false)
+  const rememberer = await Rememberer.open(endpoints)
+  await rememberer.remember('quiet')
+  return rememberer.cache
+}
+
+async function leaderOf(cluster: QuorateCluster): Promise<string> {
+  const leader = (await cluster.statuses()).find(({ shards }) =>
+    shards.some(({ group, role }) => group === SHARD && role === 'leader'),
+  )
+  if (leader === undefined) throw new Error('the shard has no leader before the fault')
+  return leader.id
+}

@@ -1,0 +1,101 @@
+// Measures what near caches cost writers: writes of keys that programs remember, and a counter that all programs read and write.
+import type { QuorateCluster } from '../../store/quorate-cluster.ts'
+import { percentile } from '../../trial/percentile.ts'
+import { leaseClient, timed } from './clients.ts'
+import { atLeast, atMost, type Figure, shown } from './figure.ts'
+import { Program } from './program.ts'
+import { countOf, type Sizes, type Stage } from './stage.ts'
+
+/** Programs read so many keys, and then the keys are written. A near cache lapses 10 s after its last read, so a block must be quicker. */
+const BLOCK_KEYS = 250
+const PROCESSES = 2
+const VALUE = 'x'.repeat(100)
+/** How much longer a write may take if one program remembers its key, and if many do. */
+const FACTOR_MAX = { one: 1.1, many: 2 }
+const COUNTING_CLIENTS = 8
+const COUNTER_SHARE_MIN = 0.95
+
+export async function measureWrites(stage: Stage, sizes: Sizes): Promise<Figure[]> {
+  const cluster = await stage.cluster(true)
+  const figures: Figure[] = []
+  for (const clients of new Set([1, sizes.programs]))
+    figures.push(...(await writeRemembered(cluster, clients, sizes)))
+  return figures
+}
+
+/** One write at a time: a remembered key and a key that nobody remembers take turns, so that both meet the same disk and load. */
+async function writeRemembered(
+  cluster: QuorateCluster,
+  clients: number,
+  { keys, writeSeconds }: Sizes,
+): Promise<Figure[]> {
+  const writer = await leaseClient(cluster.endpoints, false)
+  const programs = await Program.start(cluster.endpoints, { clients, processes: PROCESSES })
+  await Promise.all(programs.map((program) => program.ask({ do: 'remember', key: 'first' })))
+  const recalls = () => countOf(cluster, ({ near }) => near?.recalls)
+  const waits = () =>
+    countOf(cluster, ({ near }) => near?.waits.counts.reduce((sum, count) => sum + count, 0))
+  const [recallsBefore, waitsBefore] = [await recalls(), await waits()]
+  const remembered: number[] = []
+  const plain: number[] = []
+  const endMs = performance.now() + writeSeconds * 1000
+  do {
+    const length = Math.min(BLOCK_KEYS, keys - remembered.length)
+    const block = Array.from({ length }, (_, index) => `${clients}:${remembered.length + index}`)
+    await Promise.all(block.flatMap((key) => [writer.set(key, VALUE), writer.set(`plain:${key}`, VALUE)]))
+    await Promise.all(programs.map((program) => program.ask({ do: 'read', keys: block })))
+    for (const key of block) {
+      remembered.push(await timed(() => writer.set(key, VALUE)))
+      plain.push(await timed(() => writer.set(`plain:${key}`, VALUE)))
+    }
+  } while (remembered.length < keys && performance.now() < endMs)
+  const [recalled, waited] = [(await recalls()) - recallsBefore, (await waits()) - waitsBefore]
+  await Promise.all([writer.close(), ...programs.map((program) => program.close())])
+
+  const who = clients === 1 ? 'read by 1 program' : `read by ${clients} programs`
+  const factorMax = clients === 1 ? FACTOR_MAX.one : FACTOR_MAX.many
+  return [
+    shown(`${who}: remembered keys written`, remembered.length, ''),
+    ...[50, 99].flatMap((percent) => {
+      const [near, far] = [percentile(remembered, percent / 100), percentile(plain, percent / 100)]
+      return [
+        shown(`${who}: p${percent} of a remembered key`, near, 'ms'),
+        shown(`${who}: p${percent} of another key`, far, 'ms'),
+        atMost(`${who}: p${percent}, remembered to other`, near / far, factorMax, 'times'),
+      ]
+    }),
+    // With fewer recalls the programs did not remember the keys, and the times above would be too good.
+    atLeast(`${who}: recalls per write, each with a reply`, recalled / remembered.length, 0.95 * clients, ''),
+    shown(`${who}: writes that waited at the gate`, (100 * waited) / remembered.length, '%'),
+  ]
+}
+
+export async function measureCounter(stage: Stage, { rounds, seconds }: Sizes): Promise<Figure[]> {
+  const start = async (isNear: boolean) => {
+    const { endpoints } = await stage.cluster(isNear)
+    const programs = await Program.start(endpoints, {
+      clients: COUNTING_CLIENTS,
+      processes: PROCESSES,
+      isNear,
+    })
+    // Without a remembered key the shard would have no mark, and its writes would not pass the gate.
+    if (isNear) await Promise.all(programs.map((program) => program.ask({ do: 'remember', key: 'first' })))
+    return { programs, rates: [] as number[] }
+  }
+  const [near, plain] = [await start(true), await start(false)]
+  // Round 0 warms the processes up. The order changes each round, so that a drift of the machine hits both sides.
+  for (let round = 0; round <= 2 * rounds; round += 1)
+    for (const { programs, rates } of round % 2 === 0 ? [near, plain] : [plain, near]) {
+      const counts = await Promise.all(
+        programs.map((program) => program.ask({ do: 'count', key: 'counter', seconds })),
+      )
+      if (round > 0) rates.push(counts.reduce((sum, count) => sum + count, 0) / seconds)
+    }
+  await Promise.all([...near.programs, ...plain.programs].map((program) => program.close()))
+  const [withNear, without] = [percentile(near.rates, 0.5), percentile(plain.rates, 0.5)]
+  return [
+    shown(`${COUNTING_CLIENTS} clients get and incr, with near caches`, withNear, '/s'),
+    shown(`${COUNTING_CLIENTS} clients get and incr, without`, without, '/s'),
+    atLeast('share of the rate without near caches', withNear / without, COUNTER_SHARE_MIN, ''),
+  ]
+}

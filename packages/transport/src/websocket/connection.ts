@@ -15,26 +15,33 @@ export interface SocketBinding {
   readonly abort: (reason: string) => void
 }
 
-/** Sends frames, and keeps them until the connection is open. */
+/** Sends frames, and keeps them until the connection is open. Also opens and closes the wire's channel for calls, if it has one. */
 class Outlet {
   readonly #socket: WebSocket
   readonly #wire: Wire
+  /** Takes the frames that arrive by calls. */
+  readonly #receive: (frame: Uint8Array) => void
   #unsent: Uint8Array[] = []
   #unsentBytes = 0
 
-  constructor(socket: WebSocket, wire: Wire) {
+  constructor(socket: WebSocket, wire: Wire, receive: (frame: Uint8Array) => void) {
     this.#socket = socket
     this.#wire = wire
+    this.#receive = receive
+    // An accepted socket is open from the start.
+    if (socket.readyState === WebSocket.OPEN) this.opened()
   }
 
   get bufferedBytes(): number {
-    return this.#unsentBytes + this.#socket.bufferedAmount
+    return this.#unsentBytes + (this.#wire.direct?.bufferedBytes ?? this.#socket.bufferedAmount)
   }
 
   send(frame: Uint8Array): void {
     const { readyState } = this.#socket
     if (readyState === WebSocket.OPEN) {
-      if (!this.#wire.send(frame)) this.#socket.send(frame)
+      const { direct } = this.#wire
+      if (direct !== null) direct.send(frame)
+      else if (!this.#wire.send(frame)) this.#socket.send(frame)
     } else if (readyState === WebSocket.CONNECTING) {
       this.#unsent.push(frame)
       this.#unsentBytes += frame.byteLength
@@ -42,10 +49,23 @@ class Outlet {
   }
 
   opened(): void {
-    for (const frame of this.drop()) this.send(frame)
+    this.#wire.direct?.open(this.#receive)
+    for (const frame of this.#drop()) this.send(frame)
   }
 
-  drop(): readonly Uint8Array[] {
+  /** The close travels on the socket, and must not overtake frames that travel by calls. */
+  close(): void {
+    const { direct } = this.#wire
+    if (direct === null) this.#socket.close()
+    else direct.close(() => this.#socket.close())
+  }
+
+  ended(): void {
+    this.#drop()
+    this.#wire.direct?.ended()
+  }
+
+  #drop(): readonly Uint8Array[] {
     const frames = this.#unsent
     this.#unsent = []
     this.#unsentBytes = 0
@@ -65,7 +85,7 @@ export interface SocketParts {
 
 export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketParts): SocketBinding {
   let handlers: ConnectionHandlers | null = null
-  const outlet = new Outlet(socket, wire)
+  const outlet = new Outlet(socket, wire, (frame) => handlers?.frame(frame))
   let closing = false
   let ended = false
   let failure = ''
@@ -74,7 +94,7 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketP
   const end = (reason: string): void => {
     if (ended) return
     ended = true
-    outlet.drop()
+    outlet.ended()
     handlers?.closed(reason)
   }
   socket.on('open', () => {
@@ -109,7 +129,7 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketP
       return ended ? 0 : outlet.bufferedBytes
     },
     get isEnding() {
-      return socket.readyState > WebSocket.OPEN
+      return socket.readyState > WebSocket.OPEN || wire.direct?.isEnding === true
     },
     send: (frame) => {
       assertLength(frame, settings)
@@ -118,7 +138,7 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketP
     close: () => {
       if (closing || ended) return
       closing = true
-      socket.close()
+      outlet.close()
       // Sent frames still drain behind this, and a dead peer keeps nobody waiting. Never called from inside `close`: a promise puts it
       // after the caller's stack, as a test's fake timers may hold back `queueMicrotask`.
       void Promise.resolve().then(() => end('closed by this side'))

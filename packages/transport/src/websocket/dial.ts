@@ -4,6 +4,7 @@ import { type PeerCertificate, type SecureContextOptions, TLSSocket } from 'node
 import { type Connection, type ConnectionHandlers, createRealTimers, messageOf } from '@quorate/runtime'
 import { WebSocket } from 'ws'
 import { formatAddress, isLoopback, parseAddress } from '../address.ts'
+import { offerCalls } from '../direct/pairing.ts'
 import { shownText } from '../page-guard.ts'
 import { nodeNamesIn } from '../tls/node-names.ts'
 import { bindSocket, SPEAKS_PLAIN } from './connection.ts'
@@ -67,6 +68,7 @@ function dial(
   const other: { remote: string; nodeNames?: readonly string[]; isReached?: boolean } = { remote: address }
   /** The other side has seen the certificate of this node, and has not answered yet. */
   let isShown = false
+  const wire = new Wire(null)
   const socket = new WebSocket(url, {
     ...commonOptions(settings),
     ...(tls === null ? {} : secureOptions(tls, address)),
@@ -76,13 +78,17 @@ function dial(
     finishRequest: (request) => {
       request.once('socket', (raw) =>
         raw
-          .once('connect', () => (other.isReached = true))
+          .once('connect', () => {
+            other.isReached = true
+            if (!settings.direct) return
+            const withdraw = offerCalls(raw, settings.maxFrameBytes, wire)
+            socket.once('open', withdraw).once('close', withdraw)
+          })
           .once('secureConnect', () => (isShown = tls?.between === 'nodes')),
       )
       request.end()
     },
   })
-  const wire = new Wire(null)
   const { connection, attach, abort } = bindSocket(socket, { other, wire, settings })
   attach({
     opened: () => handlers.opened?.(),

@@ -11,6 +11,7 @@ import {
 } from '@quorate/runtime'
 import { WebSocketServer } from 'ws'
 import { formatAddress, parseAddress } from '../address.ts'
+import { acceptCalls } from '../direct/pairing.ts'
 import { PageGuard } from '../page-guard.ts'
 import { bindSocket, type OtherSide } from './connection.ts'
 import { Dialler, nodeNamesOf } from './dial.ts'
@@ -78,8 +79,9 @@ async function listen(
     upgrade: (request, socket, head) => {
       sockets.handleUpgrade(request, socket, head, (opened) => {
         const other = { ...callerOf(request, settings), listensAt }
-        const parts = { other, wire: new Wire(socket), settings }
-        const { connection, attach } = bindSocket(opened, parts)
+        const wire = new Wire(socket)
+        if (settings.direct) acceptCalls(request.socket, settings.maxFrameBytes, wire)
+        const { connection, attach } = bindSocket(opened, { other, wire, settings })
         attach(accept(connection))
       })
     },

@@ -25,6 +25,11 @@ export interface WebSocketNetworkOptions {
   readonly tls?: NetworkTls | null
   /** Returns the secret with which this side asks for its rights at an address that it dials; null for none, the default. */
   readonly token?: (address: string) => string | null
+  /**
+   * If both sides of a connection set this and are in one thread, their frames travel by calls. The connection still opens and closes on its
+   * socket, with the same checks. Default false.
+   */
+  readonly direct?: boolean
 }
 
 export interface NetworkTls {
@@ -63,6 +68,7 @@ const defaults: WebSocketSettings = {
   pageRefused: () => undefined,
   tls: null,
   token: () => null,
+  direct: false,
 }
 
 /** @throws RangeError for an allowed origin that is none. */

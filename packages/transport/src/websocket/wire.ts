@@ -1,5 +1,6 @@
 // Writes binary messages to the socket below a WebSocket (RFC 6455, 5.2), header and payload in one buffer: two cost the system more than the copy.
 import type { Duplex } from 'node:stream'
+import type { DirectEnd } from '../direct/channel.ts'
 
 /** 16 KiB: the copy of a longer frame would cost more than it saves. */
 const JOINED_BYTES_MAX = 16_384
@@ -13,6 +14,8 @@ const MASK_BYTES = 4
 export class Wire {
   /** Null until the WebSocket is open. */
   socket: Duplex | null
+  /** Carries all frames instead of the socket, if the other side is in this thread. Set before the first frame, or never. */
+  direct: DirectEnd | null = null
   readonly #isDialling: boolean
 
   constructor(socket: Duplex | null) {

@@ -3,12 +3,12 @@ import { createAuthority, createCertificate } from '@quorate/certificates'
 import { connect } from '@quorate/client'
 import { createNode, type NodeEvent, type NodeOptions, type QuorateNode } from '@quorate/node'
 import { mkdtempSync, rmSync } from 'node:fs'
-import { connect as dial, type Socket } from 'node:net'
+import { connect as dial, Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect as dialSecure } from 'node:tls'
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
 import { openRedisPort, type RedisPortParts } from '../src/serve/redis-port.ts'
 import { freePort } from './shell.ts'
 
@@ -67,6 +67,17 @@ test('while a cluster changes over to TLS, clients with it and without it are se
   expect(await ask(dialSecure({ port, host, ca: authority.cert }), 'GET a')).toBe('$5\r\nplain\r\n')
   expect(await ask(dial({ port, host }), '\u0016 is how TLS begins, and this is none')).not.toMatch(/OK/)
   await expect.poll(() => events.map(({ code }) => code)).toContain('handshake_refused')
+})
+
+test('the port reaches its own node by calls', async () => {
+  const { port } = await open({}, {})
+  const host = '127.0.0.1'
+  await ask(dial({ port, host }), 'SET a 1')
+  const write = vi.spyOn(Socket.prototype, 'write')
+  ends.push(() => write.mockRestore())
+  expect(await ask(dial({ port, host }), 'GET a')).toBe('$1\r\n1\r\n')
+  // `ask` sends with `end`, so the only write is the answer to the Redis client.
+  expect(write.mock.calls.map(([bytes]) => Buffer.from(bytes).toString())).toEqual(['$1\r\n1\r\n'])
 })
 
 test('clients are told the addresses that were given for them, else the port that they ask', async () => {

@@ -20,6 +20,8 @@ export async function connectOwn(
   const network = createWebSocketNetwork({
     tls: credentials === null ? null : { credentials, between: 'clients', optional },
     token: () => token,
+    direct: true,
   })
-  return connect([address], { codec, runtime: createRealRuntime({ network }) })
+  // No near cache: these ports promise linearizable reads, which do not depend on clocks.
+  return connect([address], { codec, nearCacheBytes: 0, runtime: createRealRuntime({ network }) })
 }

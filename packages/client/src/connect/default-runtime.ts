@@ -15,7 +15,7 @@ export interface Access {
 }
 
 /**
- * Returns this machine's clock, event loop and randomness, with WebSocket as the network.
+ * Returns this machine's clock, event loop and randomness, with WebSocket as the network, and calls to a node in this thread.
  * @throws QuorateError `ARGUMENT_INVALID`, `not-done`.
  */
 export function createDefaultRuntime(
@@ -40,6 +40,7 @@ export function createDefaultRuntime(
       tls: secure,
       token: (address) => (isSafe(address) ? token : null),
       handshakeTimeoutMs: REACHED_TIMEOUT_MS,
+      direct: true,
     }),
   })
 }

@@ -1,4 +1,5 @@
-// The networks of a node that was given none: WebSocket, with TLS if there are certificates.
+// The networks of a node that was given none: WebSocket, with TLS if there are certificates. Clients in the node's own thread are served
+// by calls (decision 39).
 import type { Network, TlsOptions } from '@quorate/runtime'
 import {
   createWebSocketNetwork,
@@ -30,8 +31,8 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     connectionDropped: (drop: object) => tell({ code: 'connections_full', ...drop }),
   }
   if (tls === undefined) {
-    const network = createWebSocketNetwork(common)
-    return { clients: network, peers: network, certificates: [] }
+    const clients = createWebSocketNetwork({ ...common, direct: true })
+    return { clients, peers: createWebSocketNetwork(common), certificates: [] }
   }
   const certificates: OwnCertificate[] = []
   const secure = (between: NetworkTls['between'], files: TlsOptions): Network => {
@@ -47,6 +48,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     const failed = ({ host, reason }: FailedHandshake): void => once(JSON.stringify({ from: host, reason }))
     return createWebSocketNetwork({
       ...common,
+      direct: between === 'clients',
       tls: { credentials, between, optional: tls.optional === true, failed },
     })
   }

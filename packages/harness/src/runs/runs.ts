@@ -13,6 +13,7 @@ import { nearControls } from './near-controls/near-controls.ts'
 import { near } from './near/near.ts'
 import { networkFaults } from './network.ts'
 import { openRace } from './open-race.ts'
+import { ownClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
 import { pagePictures } from './page-pictures.ts'
 import { presets } from './presets.ts'
@@ -35,6 +36,7 @@ const checks = [
   pageCost,
   install,
   firstGet,
+  ownClients,
   redisAnswers,
   redisSuite,
   simulatedDrain,

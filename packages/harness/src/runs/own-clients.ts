@@ -1,0 +1,164 @@
+// Measures the clients that share a thread with their node: an embedded `lease` read without a near cache, and a `GET` through the Redis
+// port. Each build runs a single node. The builds take turns, so that other load on the machine hits them alike.
+import { type ChildProcess, spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import { createInterface } from 'node:readline'
+import { pathToFileURL } from 'node:url'
+import { Redis } from 'ioredis'
+import { checkRun } from '../command/check-run.ts'
+import { count, optional, text } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { checkout } from '../install/package.ts'
+import { freePorts } from '../process/free-ports.ts'
+import { printLine } from '../process/report.ts'
+import { percentile } from '../trial/percentile.ts'
+
+const ROUND_MS = 500
+/** The first reads do not count: until V8 has optimised their code, they take several times as long. */
+const WARM_READS = 20_000
+/** Keeps the run under a minute on a slow machine. */
+const WARM_ROUNDS_MAX = 14
+const VALUE = 'v'.repeat(100)
+
+/** For each line of its input, reads for one round and prints the mean microseconds of a read. */
+const PROGRAM = `import { createInterface } from 'node:readline'
+const [dist, dataDirectory] = process.argv.slice(1)
+const { connect } = await import(dist + '/index.js')
+const { createNode } = await import(dist + '/node.js')
+const node = createNode({ name: 'n1', dataDirectory })
+await node.start()
+const cache = await connect(node.endpoint, { timeout: 30_000 })
+await cache.set('key', '${VALUE}')
+for await (const _ of createInterface({ input: process.stdin })) {
+  const startedAt = performance.now()
+  let reads = 0
+  for (; performance.now() - startedAt < ${ROUND_MS}; reads += 1)
+    if ((await cache.get('key', { consistency: 'lease' })) !== '${VALUE}') throw new Error('a wrong value')
+  console.log(((performance.now() - startedAt) * 1000) / reads)
+}
+await cache.close()
+await node.stop()
+`
+
+/** One build under measurement. */
+interface Reader {
+  /** Reads one key again and again, and resolves with the mean microseconds of a read. */
+  round(): Promise<number>
+  close(): Promise<void>
+}
+
+type Open = (dist: string, dataDirectory: string) => Reader | Promise<Reader>
+
+export const ownClients: NamedRun = checkRun({
+  name: 'own-clients',
+  about: 'microseconds of an embedded lease read and of a GET through the Redis port, beside another build',
+  flags: {
+    beside: optional(text('another checkout, which is built')),
+    rounds: count(`rounds of ${ROUND_MS} ms for each build and kind of read`, 9),
+  },
+  check: async ({ beside, rounds }, directory) => {
+    const builds = [checkout, ...(beside === undefined ? [] : [beside])].map((at) => path.resolve(at, 'dist'))
+    const missing = builds.filter((dist) => !existsSync(path.join(dist, 'node.js')))
+    if (missing.length > 0) return missing.map((dist) => `${dist} has no build`)
+    report('embedded lease read', await inTurns(embedded, builds, path.join(directory, 'embedded'), rounds))
+    report('GET at the Redis port', await inTurns(redisPort, builds, path.join(directory, 'redis'), rounds))
+    return []
+  },
+})
+
+/** Returns the microseconds of each build's rounds. */
+async function inTurns(
+  open: Open,
+  builds: readonly string[],
+  data: string,
+  rounds: number,
+): Promise<number[][]> {
+  const measured: { reader: Reader; times: number[] }[] = []
+  try {
+    for (const [at, dist] of builds.entries())
+      measured.push({ reader: await open(dist, `${data}-${at}`), times: [] })
+    for (const { reader } of measured) await warmUp(reader)
+    for (let round = 0; round < rounds; round += 1)
+      for (const { reader, times } of round % 2 === 0 ? measured : measured.toReversed())
+        times.push(await reader.round())
+    return measured.map(({ times }) => times)
+  } finally {
+    await Promise.all(measured.map(({ reader }) => reader.close()))
+  }
+}
+
+async function warmUp(reader: Reader): Promise<void> {
+  let reads = 0
+  for (let round = 0; round < WARM_ROUNDS_MAX && reads < WARM_READS; round += 1)
+    reads += (ROUND_MS * 1_000) / (await reader.round())
+  if (reads < WARM_READS)
+    printLine(`only ${Math.round(reads)} reads to warm up: the next figures may be too high`)
+}
+
+function report(what: string, [own = [], other]: readonly number[][]): void {
+  printLine(`${what}, median of ${own.length} rounds (fastest to slowest):`)
+  printLine(`  this build   ${spreadOf(own)}`)
+  if (other === undefined) return
+  printLine(`  other build  ${spreadOf(other)}`)
+  printLine(`  this / other ${(percentile(own, 0.5) / percentile(other, 0.5)).toFixed(2)}`)
+}
+
+function spreadOf(times: readonly number[]): string {
+  const [least, median, most] = [0, 0.5, 1].map((share) => percentile(times, share).toFixed(1))
+  return `${median} us (${least} to ${most})`
+}
+
+function embedded(dist: string, data: string): Reader {
+  const args = ['--input-type=module', '-e', PROGRAM, pathToFileURL(dist).href, data]
+  const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] })
+  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
+  return {
+    round: async () => {
+      child.stdin.write('\n')
+      const line = await lines.next()
+      if (line.done === true) throw new Error(`the program with the node of ${dist} has ended`)
+      return Number(line.value)
+    },
+    close: () => kill(child),
+  }
+}
+
+async function redisPort(dist: string, data: string): Promise<Reader> {
+  const [port = 0, clients, peers] = await freePorts(3)
+  const flags = Object.entries({
+    id: 'n1',
+    data,
+    listen: `127.0.0.1:${clients}`,
+    'peer-listen': `127.0.0.1:${peers}`,
+    bootstrap: `n1=127.0.0.1:${peers}`,
+    redis: `127.0.0.1:${port}`,
+    'log-level': 'error',
+  }).flatMap(([name, value]) => [`--${name}`, value])
+  const child = spawn(process.execPath, [path.join(dist, 'quorate.cjs'), 'serve', ...flags], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  })
+  // Connections are refused until the node listens. After 30 s of that, the first command fails.
+  const redis = new Redis({ port, host: '127.0.0.1', retryStrategy: () => 100, maxRetriesPerRequest: 300 })
+  redis.on('error', () => undefined)
+  let stored: Promise<unknown> | undefined
+  return {
+    round: async () => {
+      await (stored ??= redis.set('key', VALUE))
+      const startedAt = performance.now()
+      let reads = 0
+      for (; performance.now() - startedAt < ROUND_MS; reads += 1)
+        if ((await redis.get('key')) !== VALUE) throw new Error(`a wrong value from ${dist}`)
+      return ((performance.now() - startedAt) * 1_000) / reads
+    },
+    close: () => {
+      redis.disconnect()
+      return kill(child)
+    },
+  }
+}
+
+async function kill(child: ChildProcess): Promise<void> {
+  if (child.kill('SIGKILL')) await once(child, 'exit')
+}

@@ -97,6 +97,8 @@ export class QuorateCache implements Cache {
   readonly #operations: UserOperations
   readonly #codec: Codec
   readonly #shown: ShownAnswers
+  /** A read without options, made once: a read from memory is so cheap that one more object counts. */
+  readonly #usualRead: ReadBody
   #closing: Promise<void> | null = null
 
   constructor(options: QuorateCacheOptions) {
@@ -104,6 +106,7 @@ export class QuorateCache implements Cache {
     this.#operations = options.operations
     this.#codec = options.codec
     this.#shown = new ShownAnswers(readingOf(options))
+    this.#usualRead = this.#readBody(none)
     this.admin = options.admin
   }
 
@@ -121,7 +124,7 @@ export class QuorateCache implements Cache {
   }
 
   #read<T>(key: Key, options: ReadOptions, map: AnswerMap<T>): Promise<T> {
-    const body = this.#readBody(options)
+    const body = options === none ? this.#usualRead : this.#readBody(options)
     return (
       this.#operations.fromMemory(key, body, options, map) ?? this.#operations.run(key, body, options, map)
     )

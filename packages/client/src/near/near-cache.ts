@@ -28,7 +28,7 @@ const BINARY = '\uDC00'
 
 /** Returns the name under which a key is kept. A text is its own name, so that a read from memory need not encode it. */
 export function nearName(key: Key): string {
-  if (typeof key === 'string') return key.startsWith(BINARY) ? '' : key
+  if (typeof key === 'string') return key[0] === BINARY ? '' : key
   const bytes = Buffer.from(key.buffer, key.byteOffset, key.byteLength)
   return isUtf8(bytes) ? bytes.toString('utf8') : BINARY + bytes.toString('latin1')
 }

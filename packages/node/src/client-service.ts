@@ -28,8 +28,9 @@ export function clientService(parts: NodeParts, { status, tokenUses }: Reports):
       return state?.slotOwner(slot).state === 'gone' ? state.slotsLike(slot) : [slot]
     },
     statusJson: (withTokens) => {
+      const shown = withTokens ? status() : withoutTokenNames(status())
       const tokens = withTokens ? tokenUses() : undefined
-      return statusText(tokens === undefined ? status() : { ...status(), tokens }, STATUS_TEXT_BYTES)
+      return statusText(tokens === undefined ? shown : { ...shown, tokens }, STATUS_TEXT_BYTES)
     },
     levelRefusal: (level) => gate.refusal(level),
     operate: async (json) => JSON.stringify(await parts.router.operateJson(json)),
@@ -43,6 +44,13 @@ export function clientService(parts: NodeParts, { status, tokenUses }: Reports):
     },
     now: parts.now,
   }
+}
+
+/** Only the right `admin` shows which tokens there are. */
+function withoutTokenNames(status: NodeStatus): NodeStatus {
+  const { near } = status
+  if (near === undefined) return status
+  return { ...status, near: { ...near, delays: near.delays.map((delay) => ({ ...delay, token: null })) } }
 }
 
 /** Returns the address at which clients reach the group's leader, as far as the replica here knows it, or a host if there is none here. */

@@ -112,7 +112,7 @@ export interface NearStatus {
 export interface NearDelay {
   /** Where the client connected from, `host:port`. */
   readonly address: string
-  /** The name of its token; null if it needs none. */
+  /** The name of its token; null if it needs none, and for a reader without the right `admin`. */
   readonly token: string | null
   /** How many of its recalls were waited for so long. */
   readonly recalls: number

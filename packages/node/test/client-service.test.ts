@@ -1,0 +1,17 @@
+// What the node's service shows to clients.
+import { expect, test } from 'vitest'
+import { clientService } from '../src/client-service.ts'
+import type { NodeParts } from '../src/life/node-parts.ts'
+import type { NodeStatus } from '../src/status.ts'
+
+test('only an admin learns the token of a program that has delayed others', () => {
+  const status = {
+    shards: [],
+    near: { delays: [{ address: 'web:1', token: 'billing' }] },
+  } as unknown as NodeStatus
+  const service = clientService({} as NodeParts, { status: () => status, tokenUses: () => [] })
+  const delays = (isAdmin: boolean): unknown =>
+    (JSON.parse(service.statusJson(isAdmin)) as NodeStatus).near?.delays
+  expect(delays(true)).toEqual([{ address: 'web:1', token: 'billing' }])
+  expect(delays(false)).toEqual([{ address: 'web:1', token: null }])
+})

@@ -19,6 +19,8 @@ import { RequestCounts } from '../src/report/request-counts.ts'
 import { MapFrames } from '../src/doors/native/map-frames.ts'
 import { RequestBudget } from '../src/doors/native/request-budget.ts'
 import type { ServedShard } from '../src/doors/service.ts'
+import type { Caller } from '../src/access/caller.ts'
+import type { NearAsker } from '../src/near/gate.ts'
 import { Turn } from '../src/turn.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
@@ -72,9 +74,15 @@ function connected(value?: Uint8Array): {
   readonly heard: () => number
   readonly counts: RequestCounts
   readonly pass: (ms: number) => void
+  /** Gives the client's token other rights. */
+  readonly become: (caller: Caller) => void
+  /** The near cache of each lease read so far. */
+  readonly askers: readonly (NearAsker | null)[]
 } {
   const counts = new RequestCounts()
   let now = NOW
+  let caller = anyAdmin
+  const askers: (NearAsker | null)[] = []
   const sent: Uint8Array[] = []
   const open: (() => void)[] = []
   const endOfTurn: (() => void)[] = []
@@ -103,7 +111,7 @@ function connected(value?: Uint8Array): {
     return {
       leaderTime: isLeader ? NOW : null,
       clock: NOW - 1,
-      relaxedRead: () => expect.fail('nobody asks for less than a linearizable read'),
+      relaxedRead: (_read, _how, asker) => void askers.push(asker),
       read: ({ keys, answers, refused }) =>
         void open.push(() =>
           isLeader
@@ -154,7 +162,7 @@ function connected(value?: Uint8Array): {
     budget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     admin: null,
     hot: { counts: null },
-    access: { callerOf: () => anyAdmin },
+    access: { callerOf: () => caller },
     audit: { tell: () => undefined, operation: () => undefined },
   })
   const version = { protocolMin: PROTOCOL_VERSION_MIN, protocolMax: PROTOCOL_VERSION_MAX }
@@ -163,6 +171,11 @@ function connected(value?: Uint8Array): {
     connection,
     counts,
     pass: (ms) => void (now += ms),
+    become: (other) => {
+      caller = other
+      connection.checkAccess()
+    },
+    askers,
     heard: () => sent.length,
     ask: (frames) => {
       for (const requests of frames) {
@@ -299,4 +312,35 @@ it('gives a sign of life to a client that waits for an answer and has heard noth
   expect(settle([]).get(1)).toHaveLength(1)
   connection.reassure(NOW)
   expect(heard()).toBe(0)
+})
+
+const remembering: ClientRequest = {
+  type: 'read',
+  requestId: 1,
+  how: { consistency: 'lease' },
+  section: { group: OWN, keys: [bytes('k')] },
+  near: { versions: [0], remembers: true },
+}
+
+it.each<[string, Partial<Caller>, number]>([
+  ['loses the right to read', { rights: new Set(['write']) }, 1],
+  ['may read fewer keys', { prefixes: [Buffer.from('public:')] }, 1],
+  ['loses only other rights', { rights: new Set(['read']) }, 0],
+])('ends the holders of a token if it may read other keys: one that %s', (_, change, endings) => {
+  const { ask, askers, become } = connected()
+  ask([[remembering]])
+  become({ ...anyAdmin, ...change })
+  expect(askers).toMatchObject([{ remembers: true, client: { endings } }])
+})
+
+it('takes a renewal and a release of nothing, and ends a connection that confirms an unknown recall', () => {
+  const { connection, ask, askers, heard } = connected()
+  ask([[remembering]])
+  const atFirst = heard()
+  connection.receive(encodeClientFrame({ type: 'renew', renewal: 1, reads: 0 }))
+  connection.receive(encodeClientFrame({ type: 'release', holders: [1, 2] }))
+  expect([heard(), askers[0]?.client.isTrusted]).toEqual([atFirst, true])
+  connection.receive(encodeClientFrame({ type: 'forgotten', upTo: 1 }))
+  // The reason, and the end of the connection.
+  expect([heard(), askers[0]?.client.isTrusted]).toEqual([atFirst + 2, false])
 })

@@ -25,7 +25,10 @@ it('serves everything that the last copy has, and gets new ones', async () => {
   expect(recovery.groups.map(({ group, obstacle, others }) => [group, obstacle, others])).toEqual(
     [0, 1, 2].map((group) => [group, null, []]),
   )
+  const beganAt = cluster.time.nowMs
   await cluster.wait(recovery.carryOut([0, 1, 2]))
+  // Near caches may still trust what the lost nodes have granted (rule 28).
+  expect(cluster.time.nowMs - beganAt).toBeGreaterThanOrEqual(limits.nearWaitMs)
   last.crash({ powerLoss: true })
 
   last.start()

@@ -24,9 +24,20 @@ const textOf = (key: Uint8Array): string => Buffer.from(key).toString()
 export class Outcome implements Requester {
   is = 'waiting'
   grant: NearGrant | undefined
+  /** The versions of the entries that the answers show. */
+  versions: number[] = []
+  readonly #client: TestNear | null
 
-  readonly answers = (_: readonly Answer[], _age?: number | null, grant?: NearGrant): void => {
+  constructor(client: TestNear | null = null) {
+    this.#client = client
+  }
+
+  readonly answers = (answers: readonly Answer[], _age?: number | null, grant?: NearGrant): void => {
     this.grant = grant
+    this.versions = answers.flatMap((one) =>
+      one.type === 'applied' && one.result.type === 'entry' ? [one.result.version] : [],
+    )
+    this.#client?.unread.push(this)
     this.#end('answered')
   }
   readonly refused = (code: string): void => this.#end(`refused ${code}`)
@@ -40,11 +51,16 @@ export class Outcome implements Requester {
 
 export class TestNear {
   readonly notices: NearNotice[] = []
+  /** Notices and answers, in the order of the connection. */
+  readonly unread: (NearNotice | Outcome)[] = []
   readonly wire = { bufferedBytes: 0 }
   readonly client: NearClient
 
   constructor(clients: NearClients, token: string | null) {
-    const notify = (notice: NearNotice): void => void this.notices.push(notice)
+    const notify = (notice: NearNotice): void => {
+      this.notices.push(notice)
+      this.unread.push(notice)
+    }
     this.client = new NearClient({ address: 'program:1', token, wire: this.wire, notify }, clients)
   }
 
@@ -60,8 +76,8 @@ export class TestNear {
   }
 
   /** Renews its holders, as after a read of no key. */
-  renew(): void {
-    for (const holder of this.client.holders) this.client.renew(holder, 1, 0)
+  renew(renewal = 1): void {
+    for (const holder of this.client.holders) this.client.renew(holder, renewal, 0)
   }
 }
 
@@ -75,6 +91,8 @@ export class GateWorld {
     removals: [] as { key: Uint8Array }[],
   }
   readonly entries = new Map<string, { version: number; expiresAt: number; length?: number }>()
+  /** By version: the keys that got it together. */
+  readonly changed = new Map<number, readonly string[]>()
   readonly clients: NearClients
   readonly #replica = {
     group: 1,
@@ -134,7 +152,7 @@ export class GateWorld {
 
   /** Applies an entry that no client of this node waits for. */
   applyEntry({ sets = [], evicts = [] }: { sets?: string[]; evicts?: string[] } = {}): void {
-    for (const key of sets) this.#set(key)
+    for (const key of sets) this.#set([key])
     for (const key of evicts) this.entries.delete(key)
     this.state.appliedTerm = this.#replica.raft.currentTerm
     this.state.removals = evicts.map((key) => ({ key: bytesOf(key) }))
@@ -148,10 +166,13 @@ export class GateWorld {
       for (const { bytes, requester } of proposals.takeBatch()) {
         const { section } = decodeSection(bytes)
         if (section.kind === 'mark') this.state.isRemembered = section.isRemembered
-        for (const command of section.kind === 'commands' ? section.commands : [])
-          for (const { key } of command.op === 'transact' ? command.changes : [command])
-            this.#set(textOf(key))
-        requester.answers([])
+        const keys = (section.kind === 'commands' ? section.commands : [])
+          .flatMap<{ key: Uint8Array }>((command) =>
+            command.op === 'transact' ? command.changes : [command],
+          )
+          .map(({ key }) => textOf(key))
+        this.#set(keys)
+        requester.answers(keys.map((key) => this.#answer(key)))
       }
       this.applyEntry()
     }
@@ -169,7 +190,7 @@ export class GateWorld {
       keys.length === 1 ? { ...first, ...name } : { op: 'transact', key: first.key, changes, ...name }
     const session = { group: 1, version: 1 }
     const bytes = encodeSection({ kind: 'commands', group: 1, session, ackedUpTo: 0, commands: [command] })
-    const outcome = new Outcome()
+    const outcome = new Outcome(from)
     const header = validateSection(bytes, { origin: 'client' })
     const requester = this.gate.write(bytes, header, outcome, from?.client ?? null)
     this.#replica.proposals.enqueue({ bytes, requester })
@@ -184,7 +205,7 @@ export class GateWorld {
 
   /** Admits a read, which asks to remember if it comes from a near cache. Returns the function that evaluates it. */
   admit(key: string, from: TestNear | null = null): () => Outcome {
-    const outcome = new Outcome()
+    const outcome = new Outcome(from)
     const asker = from === null ? null : { client: from.client, remembers: true }
     const { answers, refused } = outcome
     const read = this.gate.read({ keys: [bytesOf(key)], answers, refused }, asker)
@@ -205,9 +226,10 @@ export class GateWorld {
     return outcome
   }
 
-  #set(key: string): void {
+  #set(keys: readonly string[]): void {
     this.state.lastVersion += 1
-    this.entries.set(key, { version: this.state.lastVersion, expiresAt: 0 })
+    this.changed.set(this.state.lastVersion, keys)
+    for (const key of keys) this.entries.set(key, { version: this.state.lastVersion, expiresAt: 0 })
   }
 
   #answer(key: string): Answer {

@@ -20,6 +20,7 @@ import { presets } from './presets.ts'
 import { redisAnswers } from './redis-answers.ts'
 import { redisSuite } from './redis-suite.ts'
 import { shardChanges } from './shards.ts'
+import { slowClock } from './slow-clock.ts'
 import { upgrade } from './upgrade.ts'
 
 /** Trials whose steps a script gives. */
@@ -42,6 +43,7 @@ const checks = [
   simulatedDrain,
   near,
   nearControls,
+  slowClock,
 ]
 
 export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks]

@@ -1,0 +1,32 @@
+// A control: shows that the checkers see an old value from a near cache, and where the product's promise about clocks ends.
+import { describeOperation } from '../check/violation.ts'
+import { checkRun } from '../command/check-run.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { printLine } from '../process/report.ts'
+
+const CASES = [
+  { slowdown: 4, expected: 'ok' },
+  { slowdown: 5, expected: 'illegal' },
+] as const
+
+export const slowClock: NamedRun = checkRun({
+  name: 'slow-clock',
+  about: 'simulated, a control: a near cache whose clocks are over four times too slow has to be `illegal`',
+  flags: {},
+  check: async () => {
+    // The simulator brings the whole node with it, which every other run would have to load, too.
+    const { readWithSlowClock } = await import('../simulation/near-scene.ts')
+    const failures: string[] = []
+    for (const { slowdown, expected } of CASES) {
+      const violations = await readWithSlowClock(1 / slowdown)
+      const found = violations.length === 0 ? 'ok' : 'illegal'
+      printLine(`the reader's clocks are ${slowdown} times too slow: ${found}`)
+      for (const { checker, message, operations } of violations) {
+        printLine(`  ${checker}: ${message}`)
+        for (const operation of operations) printLine(`    ${describeOperation(operation)}`)
+      }
+      if (found !== expected) failures.push(`${slowdown} times too slow is ${found}, expected ${expected}`)
+    }
+    return failures
+  },
+})

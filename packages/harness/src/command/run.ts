@@ -28,6 +28,8 @@ export async function runOnce(request: RunRequest): Promise<Verdict> {
     for (const need of needs)
       if (!store.features.includes(need))
         throw new UsageError(`${store.name} has no ${need}, which ${name} needs`)
+  if (request.hasNearCaches === true && !store.features.includes('quorate'))
+    throw new UsageError(`${store.name} has no near cache, which --near needs`)
   const out = request.out ?? mkdtempSync(path.join(tmpdir(), 'quorate-harness-'))
   progress(`${store.name}, seed ${seed}, results in ${out}`)
   const directory = path.join(out, 'lab')

@@ -17,6 +17,7 @@ import {
   optional,
   repeatCommand,
   text,
+  toggle,
   trialFlags,
   type Values,
 } from './flags.ts'
@@ -28,6 +29,8 @@ const NODES = 3
 /** Presets have more clients than `run`, which makes a recovery longer. */
 const PRESET_RECOVERY_SECONDS = 30
 
+const nearFlag = toggle('half of the clients read through a near cache, and have faults of their own')
+
 const flags = {
   workload: text('what clients do: names of `list`, or modules (./mine.mjs)', 'register'),
   nemesis: text('what goes wrong in one run, also none or all', 'crash'),
@@ -36,6 +39,7 @@ const flags = {
   clients: count('clients of each workload', 8, 1, 1_000),
   time: count('how long clients work, seconds', 60, 5, 86_400),
   recovery: count('the longest time from healing until all keys are served, seconds', 15, 1, 600),
+  near: nearFlag,
   ...trialFlags,
   install: installFlag,
 }
@@ -51,7 +55,10 @@ interface Trial {
   readonly expected?: Verdict
 }
 
-type Settings = Pick<Values<typeof flags>, 'nodes' | 'clients' | 'recovery' | 'seed' | 'out' | 'install'>
+type Settings = Pick<
+  Values<typeof flags>,
+  'nodes' | 'clients' | 'recovery' | 'near' | 'seed' | 'out' | 'install'
+>
 
 /** `quorate-harness run` without a name. */
 export const anyTrial: NamedRun = {
@@ -78,6 +85,7 @@ export function presetRun<Given extends FlagTable>(preset: Preset<Given>): Named
     nodes: count('machines', nodes, 1, 9),
     shards: count('shards of the cluster', shards),
     clients: count('clients of each workload', clients),
+    near: nearFlag,
     ...trialFlags,
     install: installFlag,
   }
@@ -107,6 +115,7 @@ async function runWithNemeses(trial: Trial, settings: Settings, repeat: string):
     nemeses: faults,
     nodes: settings.nodes ?? Math.max(NODES, ...faults.map(({ nodesMin = NODES }) => nodesMin)),
     clients,
+    hasNearCaches: settings.near,
     lengthMs: trial.time * 1_000,
     seed,
     repeat,

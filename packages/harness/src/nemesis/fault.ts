@@ -16,8 +16,6 @@ import type { Feature, Store } from '../store/store.ts'
 export interface FaultContext {
   readonly lab: Lab
   readonly operator: Operator
-  /** The hosts of the clients that have a near cache; none in a run without near caches. */
-  readonly hosts: ReadonlySet<ClientHost>
   /** For `draw` alone: with the same arguments, `strike` has to make the same fault. */
   readonly random: SeededRandom
   /**
@@ -46,7 +44,8 @@ export interface VirtualContext extends FaultContext {
 
 /** The simulated clients, as far as a fault needs them. */
 export interface MortalClients {
-  readonly hosts: FaultContext['hosts']
+  /** The hosts of the clients that have a near cache; none in a run without near caches. */
+  readonly hosts: ReadonlySet<ClientHost>
   pickVictim(random: SeededRandom): string | null
   crash(name: string): { readonly hadWork: boolean } | null
   startOne(): void

@@ -10,7 +10,7 @@ import { diskError, diskFull, disksFull, diskSlow } from './disks.ts'
 import { type Fault, obstacleOf } from './fault.ts'
 import { bandwidth, blackHole, cut, delay, loss, resets, slowLink, storm } from './links.ts'
 import { drain, members, transfer } from './members.ts'
-import { nearClientFaults } from './near-clients.ts'
+import { simulatedClientFaults } from './near-clients.ts'
 import * as partitions from './partitions.ts'
 import { pause } from './pause.ts'
 import { plan } from './plan.ts'
@@ -53,7 +53,7 @@ export const faults: readonly Fault[] = [
   slots,
   slotsAndBack,
   clientCrash,
-  ...nearClientFaults,
+  ...simulatedClientFaults,
   diskSlow,
   diskError,
   diskFull,

@@ -1,8 +1,17 @@
 // Faults of programs that have a near cache. Each tries to leave a program with a copy that its leader believes to be gone.
 import type { ClientHost, Direction } from '../lab/client-host.ts'
 import type { Impaired } from '../lab/network.ts'
-import { asRate, milliseconds, offset, oneOf, processName, rate } from '../schedule/argument.ts'
-import { type Effect, effectOf, type Fault, type FaultContext, virtualFault as fault } from './fault.ts'
+import {
+  type Arguments,
+  asRate,
+  milliseconds,
+  offset,
+  oneOf,
+  processName,
+  rate,
+} from '../schedule/argument.ts'
+import type { SeededRandom } from '../simulation/seeded-random.ts'
+import { type Effect, effectOf, type Fault, virtualFault } from './fault.ts'
 
 const HOUR_MS = 3_600_000
 /** From less than the time for which a client trusts a copy, to several times the leader's wait. */
@@ -14,11 +23,23 @@ const [RATE_MIN, RATE_MAX] = [0.5, 2]
 
 const DIRECTIONS: readonly Direction[] = ['in', 'out', 'both']
 
-const common = { isOnRequest: true, nemesis: 'clients' } as const
+/** A fault of clients needs no lab. */
+export interface ClientContext {
+  /** The hosts of the clients that have a near cache. */
+  readonly hosts: ReadonlySet<ClientHost>
+  readonly random: SeededRandom
+}
+
+export interface ClientFault<Given = Arguments> extends Pick<Fault<Given>, 'name' | 'about' | 'arguments'> {
+  draw(context: ClientContext): NoInfer<Given> | null
+  strike(context: ClientContext, given: NoInfer<Given>): Effect | null
+}
+
+const clientFault = <Given extends Arguments>(description: ClientFault<Given>): ClientFault => description
+
 const ofClient = { client: processName, for: milliseconds }
 
-const clientPause: Fault = fault({
-  ...common,
+const clientPause: ClientFault = clientFault({
   name: 'client-pause',
   about: 'a program stands still, and reads from its near cache as soon as it continues',
   arguments: ofClient,
@@ -26,8 +47,7 @@ const clientPause: Fault = fault({
   strike: (context, { client }) => hurt(context, client, 'stands still', (host) => host.pause()),
 })
 
-const clientSleep: Fault = fault({
-  ...common,
+const clientSleep: ClientFault = clientFault({
   name: 'client-sleep',
   about: 'a program and its monotonic clock stand still, while its wall clock runs',
   arguments: ofClient,
@@ -35,8 +55,7 @@ const clientSleep: Fault = fault({
   strike: (context, { client }) => hurt(context, client, 'sleeps', (host) => host.sleep()),
 })
 
-const clientClock: Fault = fault({
-  ...common,
+const clientClock: ClientFault = clientFault({
   name: 'client-clock',
   about: 'both clocks of a program run too fast or too slowly, and its wall clock jumps',
   arguments: { ...ofClient, rate, wall: offset },
@@ -58,8 +77,7 @@ const clientClock: Fault = fault({
     ),
 })
 
-const clientCut: Fault = fault({
-  ...common,
+const clientCut: ClientFault = clientFault({
   name: 'client-cut',
   about: 'no frame reaches a program, or none leaves it, or both',
   arguments: { ...ofClient, direction: oneOf(DIRECTIONS) },
@@ -71,8 +89,7 @@ const clientCut: Fault = fault({
     hurt(context, client, `is cut off (${direction})`, (host) => host.cut(direction)),
 })
 
-const clientDisconnect: Fault = fault({
-  ...common,
+const clientDisconnect: ClientFault = clientFault({
   name: 'client-disconnect',
   about: 'the connections of a program break, and it notices that later than the nodes',
   arguments: ofClient,
@@ -84,7 +101,7 @@ const clientDisconnect: Fault = fault({
     hurt(context, client, 'loses its connections', (host) => host.disconnect()),
 })
 
-export const nearClientFaults: readonly Fault[] = [
+export const nearClientFaults: readonly ClientFault[] = [
   clientPause,
   clientSleep,
   clientClock,
@@ -92,9 +109,19 @@ export const nearClientFaults: readonly Fault[] = [
   clientDisconnect,
 ]
 
+/** The same faults for the table of the simulator. On real processes `--near` injects them, and not `--nemesis`. */
+export const simulatedClientFaults: readonly Fault[] = nearClientFaults.map((fault) =>
+  virtualFault({
+    ...fault,
+    isOnRequest: true,
+    draw: ({ clients: { hosts }, random }) => fault.draw({ hosts, random }),
+    strike: ({ clients: { hosts }, random }, given) => fault.strike({ hosts, random }, given),
+  }),
+)
+
 /** Every second time it takes a program with wrong clocks, if there is one: a clock matters only once renewals stop. */
 function drawVictim(
-  { hosts, random }: FaultContext,
+  { hosts, random }: ClientContext,
   fits: (host: ClientHost) => boolean = () => true,
 ): { client: string; for: number } | null {
   const fitting = [...hosts].filter(fits)
@@ -105,7 +132,7 @@ function drawVictim(
 }
 
 function hurt(
-  { hosts }: FaultContext,
+  { hosts }: ClientContext,
   client: string,
   what: string,
   impair: (host: ClientHost) => Impaired | null,

@@ -41,7 +41,7 @@ type Run = Pick<VirtualContext, 'world' | 'cluster' | 'clients'>
 export class Nemesis {
   /** Every fault that came up. Another run of the seed that is given this schedule is the same. */
   readonly schedule: ScheduledFault[] = []
-  readonly #context: Omit<VirtualContext, 'random' | 'claim' | 'hosts'>
+  readonly #context: Omit<VirtualContext, 'random' | 'claim'>
   readonly #plan: RunPlan
   readonly #given: readonly ScheduledFault[] | undefined
   readonly #active = new Set<ActiveFault>()
@@ -159,7 +159,7 @@ export class Nemesis {
 
   /** Returns what a fault has, with a stream of chance of its own. */
   #contextOf(stream: string): VirtualContext {
-    const { world, cluster, clients } = this.#context
+    const { world, cluster } = this.#context
     const random = new SeededRandom(world.seed, stream)
     const claim = (count: number, preferred?: string | null): SimulatedMachine[] | null => {
       const running = cluster.machines.filter((machine) => machine.running)
@@ -167,7 +167,7 @@ export class Nemesis {
       if (count === cluster.machines.length) return running.length > 0 ? running : null
       return running.length < count ? null : preferring(preferred, random.shuffle(running)).slice(0, count)
     }
-    return { ...this.#context, hosts: clients.hosts, random, claim }
+    return { ...this.#context, random, claim }
   }
 }
 

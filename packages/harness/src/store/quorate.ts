@@ -52,7 +52,12 @@ export function quorateStore(options: QuorateOptions = {}): Store {
     features: ['versions', 'counters', 'quorate'],
     ports: ['client', 'peer'],
     command: (machine, machines) => serveCommand(machine, machines, serve),
-    connect: (machines) => connectQuorate(machines.map((machine) => machine.address('client').listen)),
+    connect: (machines, given) =>
+      connectQuorate(
+        machines.map((machine) => machine.address('client').listen),
+        given,
+      ),
+    statuses: (machines) => observe(machines, (cluster) => cluster.statuses()),
     leaders: (machines) => observe(machines, async (cluster) => leadingOf(await cluster.statuses())),
     whole: (machines, timeoutMs) => observe(machines, (cluster) => untilWhole(cluster, timeoutMs)),
     settle: (machines, timeoutMs) =>

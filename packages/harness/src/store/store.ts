@@ -1,4 +1,6 @@
 // What the harness has to know of a store to test it. A file of about 50 lines in this folder is enough for another one.
+import type { ConnectOptions } from '@quorate/client'
+import type { NodeStatus } from '@quorate/node'
 import type { Violation } from '../check/violation.ts'
 import type { Command, Machine } from '../lab/machine.ts'
 import type { WorkloadClient } from '../workload/worker.ts'
@@ -34,9 +36,11 @@ export interface Store {
   command(machine: Machine, machines: readonly Machine[]): Command
   /**
    * Resolves with a client that may use any of the machines; may reject while there is no store yet. A `WorkloadClient` is for stores
-   * that tell more of an answer than a `StoreClient` can.
+   * that tell more of an answer than a `StoreClient` can. Only a store with the feature `quorate` gets `options`.
    */
-  connect(machines: readonly Machine[]): Promise<StoreClient | WorkloadClient>
+  connect(machines: readonly Machine[], options?: ConnectOptions): Promise<StoreClient | WorkloadClient>
+  /** Returns the status of each node of Quorate that answers. */
+  statuses?(machines: readonly Machine[]): Promise<readonly NodeStatus[]>
   /** Returns who leads which group, for the page; missing = the page does not show it. */
   leaders?(machines: readonly Machine[]): Promise<readonly Leading[]>
   /** Waits, while clients write, until each machine has all that was written before; rejects if that takes longer. */

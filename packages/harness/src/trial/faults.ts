@@ -165,7 +165,6 @@ export class Faults {
     return {
       lab,
       store,
-      hosts: new Set(),
       operator: this.#operator,
       random: this.#random,
       claim: (count, preferred) => {

@@ -8,7 +8,7 @@ const OPERATIONS_SHOWN = 12
 
 /** Prints the result for people, the verdict in the last line. */
 export function printResult({ result, history }: TrialEnd): void {
-  const { verdict, counts, rates, faults, findings } = result
+  const { verdict, counts, rates, faults, near, findings } = result
   printLine(`operations ok ${counts.ok}, failed ${counts.fail}, unknown ${counts.info}`)
   for (const [error, count] of countErrors(history)) printLine(`  ${error} ${count}`)
   printLine(
@@ -20,6 +20,13 @@ export function printResult({ result, history }: TrialEnd): void {
     const longest =
       recoveries.length === 0 ? '' : `, all served within ${Math.max(...recoveries).toFixed(0)} ms`
     printLine(`${nemesis}: ${own.length} faults, ${own.filter(isProved).length} proved${longest}`)
+  }
+  if (near !== undefined) {
+    const { fromMemory, lease, gateWaits } = near
+    printLine(
+      `near caches: ${fromMemory} of ${lease} lease reads from memory, ${gateWaits} answers waited at a gate`,
+    )
+    for (const [kind, count] of Object.entries(near.faults)) printLine(`${kind}: ${count} faults proved`)
   }
   for (const { by, message, operations } of findings.slice(0, FINDINGS_SHOWN)) {
     printLine(`${by}: ${message}`)

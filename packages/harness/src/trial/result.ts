@@ -49,6 +49,17 @@ export type Evidence = Operation & {
   readonly isSuspect?: true
 }
 
+/** What near caches did in a run with `--near`. */
+export interface NearResult {
+  /** Reads by lease that were answered, and how many of them from memory. */
+  readonly lease: number
+  readonly fromMemory: number
+  /** Answers that waited at a gate, at least. */
+  readonly gateWaits: number
+  /** Faults of clients that took effect, by kind. */
+  readonly faults: Readonly<Record<string, number>>
+}
+
 export interface TrialResult {
   /**
    * `illegal`: clients saw what cannot be. `unknown`: a checker could not decide. `failed`: the run itself proves nothing, as a fault did
@@ -72,5 +83,6 @@ export interface TrialResult {
   readonly rates: { readonly before: number; readonly during: number; readonly after: number }
   readonly faults: readonly FaultRecord[]
   readonly leaders: readonly LeadingRecord[]
+  readonly near?: NearResult
   readonly findings: readonly Finding[]
 }

@@ -1,4 +1,5 @@
 // One run: a store on the machines of a lab, clients that use it, faults that hurt it, and a verdict.
+import type { ConnectOptions } from '@quorate/client'
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { describeOperation, type Violation } from '../check/violation.ts'
@@ -13,6 +14,7 @@ import { countHistory, type Operation } from '../workload/history.ts'
 import { Faults } from './faults.ts'
 import { checkGates, type Gates } from './gates.ts'
 import { LeaderWatch } from './leader-watch.ts'
+import { NearTrial } from './near-trial.ts'
 import { timeUntilServed } from './probe.ts'
 import type { Evidence, FaultRecord, Finding, TrialResult, Verdict } from './result.ts'
 import { type Script, type ScriptedLoad, Steps } from './script.ts'
@@ -32,6 +34,8 @@ export interface TrialPlan {
   readonly nemeses: readonly Nemesis[]
   /** Its steps come in the place of the rounds of nemeses, and its clients beside those of the workloads. */
   readonly script?: Script
+  /** Half of the clients read through a near cache and have faults. The run fails unless that matters. */
+  readonly hasNearCaches?: boolean | undefined
   /** Clients of each workload. */
   readonly clients: number
   /** From the first operation to the last. */
@@ -52,10 +56,10 @@ export interface TrialEnd {
 }
 
 export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
-  const { store, lab, workloads, script, clients, lengthMs, random, progress } = plan
+  const { store, lab, workloads, script, lengthMs, random, progress } = plan
   const { machines } = lab
   const about = describePlan(plan)
-  const connect = async () => workloadClient(await store.connect(machines))
+  const connect = async (options?: ConnectOptions) => workloadClient(await store.connect(machines, options))
   let beganMs = performance.now()
   const now = (): number => performance.now() - beganMs
   const untilServed = (): Promise<number> => timeUntilServed(connect, SERVED_TIMEOUT_MS)
@@ -73,7 +77,8 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   const record = (operation: Operation): void => void history.push(operation)
   beganMs = performance.now()
   const leaders = new LeaderWatch(store, machines, now)
-  const { context, check } = openContext({ store, machines, clients, random, connect, record })
+  const near = plan.hasNearCaches === true ? new NearTrial(store, machines, random) : undefined
+  const { context, check } = openContext({ ...plan, machines, connect, record, near: near?.clients })
   const loads: Load[] = []
   for (const workload of workloads) loads.push(await workload.start(context))
   const scripted = await script?.start({ ...context, machines, record })
@@ -85,7 +90,8 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   check()
   const before = rate.take()
   const steps = new Steps(script?.name ?? '', history, now)
-  await (scripted?.play(steps) ?? faults.run(lengthMs - 2 * calmMs))
+  const hurting = scripted?.play(steps) ?? faults.run(lengthMs - 2 * calmMs)
+  await (near?.during(hurting) ?? hurting)
   const during = rate.take()
   await sleep(calmMs)
   const after = rate.take()
@@ -105,7 +111,8 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
     scripted === undefined
       ? gatesOf(plan, { rates, faults: faults.records, unknown: counts.info, waitMs })
       : unexcused(history, scripted).map((violation) => found(violation, beganMs))
-  const lacking = [...gated, ...loads.flatMap((load) => load.lacks?.(seen) ?? [])]
+  const nearEnd = await near?.end(history)
+  const lacking = [...gated, ...(nearEnd?.lacks ?? []), ...loads.flatMap((load) => load.lacks?.(seen) ?? [])]
   const result: TrialResult = {
     verdict: verdictOf(violations, lacking),
     ...about,
@@ -113,6 +120,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
     counts,
     rates,
     ...seen,
+    ...(nearEnd && { near: nearEnd.near }),
     findings: [...violations.map((violation) => found(violation, beganMs)), ...lacking],
   }
   return { result, history: history.map((operation) => shifted(operation, beganMs)) }
@@ -155,8 +163,9 @@ const isSlowByLoad = ({ workloads, recoveryMsMax }: TrialPlan, faults: readonly 
   workloads.some(({ overloads }) => overloads === true) &&
   faults.some(({ recoveryMs }) => (recoveryMs ?? 0) > recoveryMsMax)
 
-/** Returns whether a majority is there at any time, and clients repeat what was lost. */
-const isAlwaysServed = ({ store, workloads, nemeses }: TrialPlan): boolean =>
+/** Returns whether a majority is there at any time, and clients reach it and repeat what was lost. */
+const isAlwaysServed = ({ store, workloads, nemeses, hasNearCaches }: TrialPlan): boolean =>
+  hasNearCaches !== true &&
   store.features.includes('quorate') &&
   workloads.every(({ overloads, hasShortTimeouts }) => overloads !== true && hasShortTimeouts !== true) &&
   nemeses.every((nemesis) => nemesis.sparesMajority === true)

@@ -1,10 +1,14 @@
 // The context of workloads on real processes. Their clients all run in the process of the harness.
-import type { Random } from '@quorate/runtime'
+import type { ConnectOptions } from '@quorate/client'
+import { createRealRuntime, type Random } from '@quorate/runtime'
+import { createWebSocketNetwork } from '@quorate/transport'
+import { ClientHost } from '../lab/client-host.ts'
 import type { Machine } from '../lab/machine.ts'
 import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { Store } from '../store/store.ts'
 import { ClientGroup, type ClientWorld } from './clients.ts'
 import type { Operation } from './history.ts'
+import { clockOn, type NearClients, nearOptions } from './near-clients.ts'
 import { realClock } from './real-clock.ts'
 import type { WorkerClock, WorkloadClient } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
@@ -16,7 +20,10 @@ export interface ContextParts {
   readonly random: Random
   /** Default: real time. */
   readonly clock?: WorkerClock
-  readonly connect: () => Promise<WorkloadClient>
+  /** Only clients with a near cache have options. */
+  readonly connect: (options?: ConnectOptions) => Promise<WorkloadClient>
+  /** Missing in a run without near caches. */
+  readonly near?: NearClients | undefined
   /** Takes note of an operation that has ended, for the history, the rates and the page. */
   readonly record: (operation: Operation) => void
 }
@@ -35,14 +42,26 @@ export function openContext({
   clock = realClock,
   connect,
   record,
+  near,
 }: ContextParts): OpenContext {
   const seed = Math.floor(random.next() * CHANCE_MAX)
   const errors: unknown[] = []
   const world: ClientWorld = {
-    spawn: (name) => {
+    near,
+    spawn: (name, { isNear }) => {
       const own = new SeededRandom(seed, name)
-      const think = (meanMs: number): Promise<void> => clock.sleep(own.exponential(meanMs))
-      return { name, host: null, clock, random: own, connect, think }
+      const host = isNear
+        ? new ClientHost(name, createRealRuntime({ network: createWebSocketNetwork({}) }))
+        : null
+      const itsClock = host === null ? clock : clockOn(host, clock)
+      return {
+        name,
+        host,
+        clock: itsClock,
+        random: own,
+        connect: () => connect(host === null ? undefined : nearOptions(host)),
+        think: (meanMs) => itsClock.sleep(own.exponential(meanMs)),
+      }
     },
     record: (operation) => {
       // One page of a scan stands for many reads, which would distort rates and latencies.

@@ -1,0 +1,77 @@
+// What `--near` adds to a trial: faults of clients all the time, beside the rounds of the nemeses, and a count of what waited at gates.
+import type { Random } from '@quorate/runtime'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { checkNearFloor } from '../check/floor.ts'
+import { GateWaits } from '../check/gate-waits.ts'
+import type { Machine } from '../lab/machine.ts'
+import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
+import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
+import type { Store } from '../store/store.ts'
+import { countRelaxed, type Operation } from '../workload/history.ts'
+import { NearClients } from '../workload/near-clients.ts'
+import type { Finding, NearResult } from './result.ts'
+
+/** A key of a real workload is written up to 25 times a second. */
+const BURST_GAP_MS = 3
+/** Mean time between two faults of one kind, ms. */
+const FAULT_PAUSE_MS_MEAN = 4_000
+const LOOK_EVERY_MS = 1_000
+
+export class NearTrial {
+  readonly clients: NearClients = new NearClients(BURST_GAP_MS)
+  readonly #store: Pick<Store, 'statuses'>
+  readonly #machines: readonly Machine[]
+  readonly #random: SeededRandom
+  readonly #waits = new GateWaits()
+  /** How many faults took effect, by kind. */
+  readonly #faults: Record<string, number> = {}
+
+  constructor(store: Pick<Store, 'statuses'>, machines: readonly Machine[], random: Random) {
+    this.#store = store
+    this.#machines = machines
+    this.#random = new SeededRandom(Math.floor(random.next() * CHANCE_MAX), 'clients')
+  }
+
+  /** Hurts clients until `work` ends, heals them, and settles as `work` did. */
+  async during(work: Promise<void>): Promise<void> {
+    const ending = new AbortController()
+    const { signal } = ending
+    const loops = [this.#watch(signal), ...nearClientFaults.map((fault) => this.#repeat(fault, signal))]
+    await Promise.all([work.finally(() => ending.abort()), ...loops])
+  }
+
+  /** Returns the sums of the run, and what it had to show and did not. */
+  async end(history: readonly Operation[]): Promise<{ near: NearResult; lacks: Finding[] }> {
+    await this.#look()
+    const { lease, fromMemory } = countRelaxed(history)
+    const near = { lease, fromMemory, gateWaits: this.#waits.total, faults: this.#faults }
+    const lacks = checkNearFloor(near, near.gateWaits)
+    return { near, lacks: lacks.map(({ checker, message }) => ({ by: checker, message, operations: [] })) }
+  }
+
+  async #repeat(fault: ClientFault, signal: AbortSignal): Promise<void> {
+    const context = { hosts: this.clients.hosts, random: this.#random }
+    while (await rest(this.#random.exponential(FAULT_PAUSE_MS_MEAN), signal)) {
+      const given = fault.draw(context)
+      const effect = given === null ? null : fault.strike(context, given)
+      if (effect === null) continue
+      await rest(Number(given?.['for']), signal)
+      if ((await effect.proof()) !== null) this.#faults[fault.name] = (this.#faults[fault.name] ?? 0) + 1
+      await effect.heal()
+    }
+  }
+
+  async #watch(signal: AbortSignal): Promise<void> {
+    while (await rest(LOOK_EVERY_MS, signal)) await this.#look()
+  }
+
+  async #look(): Promise<void> {
+    // No node may answer while faults last.
+    const statuses = await this.#store.statuses?.(this.#machines).catch(() => [])
+    for (const status of statuses ?? []) this.#waits.observe(status)
+  }
+}
+
+/** Resolves with false as soon as the signal aborts. */
+const rest = (ms: number, signal: AbortSignal): Promise<boolean> =>
+  sleep(ms, true, { signal }).catch(() => false)

@@ -9,7 +9,7 @@ test('only an admin learns the token of a program that has delayed others', () =
     shards: [],
     near: { delays: [{ address: 'web:1', token: 'billing' }] },
   } as unknown as NodeStatus
-  const service = clientService({} as NodeParts, { status: () => status, tokenUses: () => [] })
+  const service = clientService({} as NodeParts, { status: () => status, tokenUses: () => undefined })
   const delays = (isAdmin: boolean): unknown =>
     (JSON.parse(service.statusJson(isAdmin)) as NodeStatus).near?.delays
   expect(delays(true)).toEqual([{ address: 'web:1', token: 'billing' }])

@@ -186,6 +186,7 @@ export class Gate {
     // The read has waited for rows meanwhile, and may show changes of a later leader, whose holders nobody here knows.
     if (this.#hasEnded)
       return this.#parts.replica.state.isRemembered ? read.refused('NOT_LEADER') : read.answers(answers)
+    if (this.#mark.phase === 'clear' && asker === null) return read.answers(answers)
     const inherited = this.#inherited.length > 0 && answers.some(this.#isYoung) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
     // A page ties its slots, and a slot that is leaving would not take the tie to its next shard.

@@ -116,7 +116,7 @@ class World {
         commitIndex: 1,
         matchIndexOf: () => 1,
       },
-      step: ({ to }: { readonly to: number }) => {
+      transferTo: (to: number) => {
         this.#leaving += 1
         if (this.#options.refusing?.has(to) === true) return
         this.leaders[shard] = to

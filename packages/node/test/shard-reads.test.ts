@@ -30,12 +30,14 @@ function waitingRead() {
     generation: 1,
     condition: 'live',
     isLeader: true,
+    raft: { currentTerm: 1 },
     state: stateOf(),
     leaderTime: () => 0,
     apply: { now: () => {} },
     step: () => {},
   }
   const host = {
+    now: () => 0,
     turn: { at: (_phase: string, run: () => void) => run() },
     store: {
       getMany: () => new Promise((resolve) => arrivals.push(() => resolve([]))),

@@ -30,3 +30,4 @@ export type {
   ShardStateOptions,
   ShardStats,
 } from './shard-state.ts'
+export { keyName } from './entries/key-name.ts'

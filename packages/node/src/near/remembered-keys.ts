@@ -1,5 +1,6 @@
 // The table of a shard's leader: which holders remember which keys, and which recalls an answer about a key has to wait for.
 import { type ScanSection, slotOf } from '@quorate/protocol'
+import { keyName } from '@quorate/state-machine'
 import type { Holder } from './holder.ts'
 import type { Recall } from './recall.ts'
 
@@ -24,8 +25,6 @@ export interface RememberedKey {
   writes: number
 }
 
-const nameOf = (key: Uint8Array): string =>
-  Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
 const bytesOf = ({ name, holders }: RememberedKey): number =>
   holders.size === 0 ? 0 : KEY_OVERHEAD_BYTES + name.length + holders.size * HOLDER_BYTES
 
@@ -46,12 +45,12 @@ export class RememberedKeys {
   }
 
   isRemembered(key: Uint8Array): boolean {
-    return (this.#keys.get(nameOf(key))?.holders.size ?? 0) > 0
+    return (this.#keys.get(keyName(key))?.holders.size ?? 0) > 0
   }
 
   /** Notes that the holder remembers the key. Returns false, and notes nothing, if a write of the key is under way. */
   grant(key: Uint8Array, holder: Holder, expiresAt: number): boolean {
-    const name = nameOf(key)
+    const name = keyName(key)
     let known = this.#keys.get(name)
     if (known === undefined) {
       known = { name, slot: slotOf(key), holders: new Set(), expiresAt, recalls: new Set(), writes: 0 }
@@ -71,7 +70,7 @@ export class RememberedKeys {
    * sync. This only saves time: the write recalls its keys again when it is applied.
    */
   writeBegins(keys: readonly Uint8Array[]): RememberedKey[] {
-    const written = this.isEmpty ? [] : keys.flatMap((key) => this.#keys.get(nameOf(key)) ?? [])
+    const written = this.isEmpty ? [] : keys.flatMap((key) => this.#keys.get(keyName(key)) ?? [])
     for (const known of written) {
       known.writes += 1
       this.#recall(known)
@@ -88,7 +87,7 @@ export class RememberedKeys {
 
   /** Recalls a key that may have changed. */
   recall(key: Uint8Array): void {
-    const known = this.#keys.get(nameOf(key))
+    const known = this.#keys.get(keyName(key))
     if (known !== undefined) this.#recall(known)
   }
 
@@ -97,7 +96,7 @@ export class RememberedKeys {
    * deadline, so an expired one is recalled here: before the first answer can show that it is gone.
    */
   awaitedFor(key: Uint8Array, clock: number): Recall[] {
-    const known = this.#keys.get(nameOf(key))
+    const known = this.#keys.get(keyName(key))
     if (known !== undefined && hasExpired(known, clock)) this.#recall(known)
     const own = known === undefined ? [] : [...known.recalls]
     if (this.#ties.size === 0) return own
@@ -107,7 +106,7 @@ export class RememberedKeys {
   /** Does the same for all keys that a page of this scan can show. */
   awaitedForScan({ slots, prefix }: ScanSection, clock: number): Recall[] {
     this.#recallExpired(clock)
-    const start = nameOf(prefix)
+    const start = keyName(prefix)
     return this.#awaitedIn((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0, start)
   }
 

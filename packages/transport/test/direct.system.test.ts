@@ -80,7 +80,7 @@ async function dialled(setting: Setting = {}): Promise<{ near: Side; far: Side }
 }
 
 async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await delay(1)
+  await vi.waitUntil(holds, { interval: 1, timeout: 60_000 })
 }
 
 /** Sends a frame each way, and returns how the two travelled. */
@@ -180,6 +180,7 @@ test('two sides that answer each other at once let timers and the disk run', asy
   for (const side of [near, far])
     side.react = () => void (side.frames.length < FRAMES_MAX && side.connection.send(Uint8Array.of(1)))
   near.connection.send(Uint8Array.of(1))
+  // The test does not wait for time to pass: a timer and a disk call must each complete while the frames still flow.
   await delay(1)
   await stat(import.meta.filename)
   expect(near.frames.length).toBeGreaterThan(0)

@@ -80,7 +80,7 @@ export interface QuorateCacheOptions {
   readonly admin: Admin
   readonly codec: Codec
   readonly bytes: BytesAs
-  /** Of reads that name none. */
+  /** A read has this consistency unless its own options name another. */
   readonly consistency: Consistency
   /** Reads use the client's near cache, if there is one. */
   readonly isNear: boolean

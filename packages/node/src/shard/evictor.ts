@@ -33,7 +33,7 @@ const SLACK = 1 / 32
 /** Part of the limit up to which pinned entries may grow by `replace`: the leader cannot know yet whether the replaced entry is pinned. */
 const GROWN_PART = 0.2
 
-/** So many victims in a row are spared because near caches have them. Then the shard has hardly any others, and they go too. */
+/** The evictor spares at most this many remembered victims in a row. After that it evicts them too, as the shard has hardly any others. */
 const SPARED_MAX = 4_096
 
 export class Evictor {

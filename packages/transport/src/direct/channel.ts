@@ -14,7 +14,7 @@ interface Receiver {
 
 /** The frames on their way in one direction. The receiver gets a prefix of them: a gap could hide a recall (docs/correctness.md, rule 28). */
 class Lane {
-  /** Of `#frames`. */
+  /** The total length of the frames in `#frames`. */
   bytes = 0
   readonly #frames: Uint8Array[] = []
   /** Null until the receiving end has opened. */

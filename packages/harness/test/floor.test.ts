@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { checkFloor, type RunSize } from '../src/check/floor.ts'
+import { checkFloor, floorFor, runFloor, type RunSize } from '../src/check/floor.ts'
 
 /** What a run has to reach, as docs/contributing/testing.md says it. */
 const enough: RunSize = {
@@ -12,6 +12,11 @@ const enough: RunSize = {
 
 describe('a run that did too little', () => {
   it('is none that did enough', () => expect(checkFloor(enough)).toEqual([]))
+
+  it('is judged in proportion to its length, but never without a fault', () => {
+    expect(floorFor(60)).toEqual(runFloor)
+    expect(floorFor(6)).toMatchObject({ simulatedSeconds: 6, completedOperations: 30, effectiveFaults: 1 })
+  })
 
   it.each(Object.keys(enough) as (keyof RunSize)[])('fails for its %s', (name) => {
     const little = { ...enough, [name]: enough[name] - 1 }

@@ -121,7 +121,7 @@ describe('a failing seed', () => {
 
 describe('the flags of the simulator', () => {
   it('all stand in the command that replays a seed', () => {
-    const flags = '--shards 2 --cache --moves --plans --slot-moves --near --workload a,b --seed 7'
+    const flags = '--time 10 --shards 2 --cache --moves --plans --slot-moves --near --workload a,b --seed 7'
     const { common } = parseSimArguments(flags.split(' '))
     expect(replayCommand({ ...common, seed: 7 })).toBe(`node packages/harness/dist/main-sim.js ${flags}`)
   })

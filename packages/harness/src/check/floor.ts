@@ -20,6 +20,18 @@ export const runFloor: RunSize = {
   durableWrites: 10,
 }
 
+/** Returns the floor of a run with this many seconds of load: a run shorter than usual has to do less in proportion. */
+export function floorFor(seconds: number): RunSize {
+  const part = (whole: number): number => Math.ceil(whole * Math.min(1, seconds / runFloor.simulatedSeconds))
+  return {
+    simulatedSeconds: seconds,
+    completedOperations: part(runFloor.completedOperations),
+    effectiveFaults: part(runFloor.effectiveFaults),
+    comparedStates: part(runFloor.comparedStates),
+    durableWrites: part(runFloor.durableWrites),
+  }
+}
+
 export function checkFloor(size: RunSize, floor: RunSize = runFloor): Violation[] {
   const names = Object.keys(floor) as (keyof RunSize)[]
   return names

@@ -16,12 +16,14 @@ export interface SimArguments {
 }
 
 export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-schedule] | --shrink N | --seeds A..B
-                [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--workload W] [--jobs J] [--twice] [--out DIR]
+                [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--workload W]
+                [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
   --schedule FILE   with exactly these faults, in place of those that the seed draws (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
   --shrink N        leaves out faults as long as the seed still fails; writes the schedule and a page to --out
   --seeds A..B      runs many and prints a summary
+  --time T          simulated seconds of load and faults in every run (default 60)
   --shards S        so many shards in every run (default: half of the seeds have 4, the others 1 to 64)
   --cache           every run evicts and loads through getOrSet (default: a third of the runs evict, and half use getOrSet)
   --moves           nodes come back at other addresses now and then, mostly all at once (default: they never do)
@@ -45,6 +47,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
       schedule: { type: 'string' },
       'print-schedule': { type: 'boolean', default: false },
       out: { type: 'string', default: '.' },
+      time: { type: 'string' },
       shards: { type: 'string' },
       cache: { type: 'boolean', default: false },
       moves: { type: 'boolean', default: false },
@@ -65,6 +68,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
   if (printsSchedule && (seed === undefined || twice))
     throw new Error('--print-schedule goes with --seed alone')
   const common = {
+    seconds: values.time === undefined ? undefined : positive('--time', values.time),
     shards: values.shards === undefined ? undefined : positive('--shards', values.shards),
     cache: values.cache,
     relocations: values.moves,
@@ -83,6 +87,7 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
 /** Returns the command that runs the seed again. */
 export function replayCommand(order: SeedOrder): string {
   const flags = [
+    order.seconds !== undefined && `--time ${order.seconds}`,
     order.shards !== undefined && `--shards ${order.shards}`,
     order.cache && '--cache',
     order.relocations && '--moves',

@@ -8,7 +8,7 @@ import { workloads } from '../workload/workloads.ts'
 /** Options for every seed of a command, in place of what each draws. */
 export interface CommonOrder extends Pick<
   RunOptions,
-  'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves' | 'near'
+  'seconds' | 'shards' | 'cache' | 'relocations' | 'plans' | 'slotMoves' | 'near'
 > {
   /** Names of workloads and paths of modules, with commas between them. */
   readonly workload?: string | undefined

@@ -1,6 +1,6 @@
 // One seed is one run: plan, boot, load and faults, healing, final reads, verdict. The same seed gives the same trace.
 import { Evictions } from '../check/evictions.ts'
-import { checkFloor, checkNearFloor } from '../check/floor.ts'
+import { checkFloor, checkNearFloor, floorFor } from '../check/floor.ts'
 import { checkLogClock } from '../check/log-clock.ts'
 import { checkShardOrder } from '../check/shard-order.ts'
 import type { Violation } from '../check/violation.ts'
@@ -210,7 +210,7 @@ class SeedRun {
     const { histories } = this.#clients
     const reads = countRelaxed([...histories.values()].flat())
     const near = this.#options.near === true ? checkNearFloor(reads, this.#always.gateWaits.total) : []
-    const size = checkFloor({
+    const size = {
       simulatedSeconds: this.#world.time.nowMs / 1000,
       // Other workloads, which a seed may or may not have, must not make up for this one, and neither must reads from memory.
       completedOperations: countAnswered(
@@ -219,8 +219,8 @@ class SeedRun {
       effectiveFaults: this.#nemesis.total,
       comparedStates: this.#always.compared.hashes,
       durableWrites: this.#always.compared.durable,
-    })
-    return [...size, ...near]
+    }
+    return [...checkFloor(size, floorFor(this.#plan.durationMs / 1_000)), ...near]
   }
 }
 

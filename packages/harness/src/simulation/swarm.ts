@@ -33,6 +33,8 @@ export interface RunPlan {
 
 /** What a run shall have, whatever its seed draws. */
 export interface RunWishes {
+  /** How long load and faults last, in simulated seconds. */
+  readonly seconds?: number | undefined
   /** The number of shards, in place of the one that the seed draws. */
   readonly shards?: number | undefined
   /** The cluster evicts, and clients load through `getOrSet`. */
@@ -55,6 +57,8 @@ export interface DrawnWorkload {
 }
 
 const DURATION_MS = 60_000
+/** In a run of another length, each source of faults makes at least this many attempts on average. */
+const ATTEMPTS_MEAN_MIN = 10
 
 /** Half of the runs have this many; the others draw 1 to the maximum, small numbers more often. */
 const SHARDS_USUAL = 4
@@ -94,7 +98,10 @@ export function planRun(seed: number, wishes: RunWishes = {}): RunPlan {
   const plan = wishes.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
   const near = new SeededRandom(seed, 'near-caches')
   const isNear = near.chance(NEAR_SHARE) || wishes.near === true
-  return isNear ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) } : plan
+  const whole = isNear
+    ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
+    : plan
+  return wishes.seconds === undefined ? whole : withDuration(whole, wishes.seconds * 1_000)
 }
 
 /** Draws the workloads of a run. Each has a stream of chance of its own, so that a new workload changes only the seeds that draw it. */
@@ -158,6 +165,19 @@ function withSlotMoves(plan: RunPlan, random: SeededRandom): RunPlan {
   const settings = { ...plan.settings, retireMs: RETIRE_MS }
   const slotPauseMsMean = random.between(...SLOT_PAUSE_MS_MEAN)
   return { ...withShards(plan, Math.max(2, plan.shards)), settings, slotPauseMsMean }
+}
+
+/** Returns the same plan with another length. A short run has its faults closer together, or it would often have none. */
+function withDuration(plan: RunPlan, durationMs: number): RunPlan {
+  const closer = (pauseMsMean: number): number => Math.min(pauseMsMean, durationMs / ATTEMPTS_MEAN_MIN)
+  const { faultPauseMsMean, operatorPauseMsMean, slotPauseMsMean } = plan
+  return {
+    ...plan,
+    durationMs,
+    faultPauseMsMean: closer(faultPauseMsMean),
+    ...(operatorPauseMsMean === undefined ? {} : { operatorPauseMsMean: closer(operatorPauseMsMean) }),
+    ...(slotPauseMsMean === undefined ? {} : { slotPauseMsMean: closer(slotPauseMsMean) }),
+  }
 }
 
 /** Returns the same plan with another number of shards, each of which has as many bytes as before. */

@@ -136,6 +136,9 @@ function liveOn(
     // recognise the copy.
     if (!world.weather.calm || !cluster.machines.every((other) => other === machine || other.hears(name)))
       return void world.process.schedule(SETTLE_POLL_MS, 'crash', last)
+    // The copy halts for good, and a plan may have shrunk a group to two voters since the fault began.
+    if (left === 0 && !cluster.bearsLossOf(name))
+      return void world.process.schedule(SETTLE_POLL_MS, 'crash', last)
     machine.crash(random.chance(0.5))
     if (left > 0) return void world.process.schedule(random.between(20, 200), 'restart', live)
     machine.restoreDirectory(copy)

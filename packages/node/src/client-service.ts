@@ -3,6 +3,7 @@ import { STATUS_TEXT_BYTES, statusText } from './report/status-text.ts'
 import type { DirId, GroupId } from '@quorate/protocol'
 import { LevelGate } from './access/level-gate.ts'
 import type { Service } from './doors/service.ts'
+import { leftWith } from './shard/left-with.ts'
 import { VersionRaises } from './shard/version-raises.ts'
 import type { NodeParts } from './life/node-parts.ts'
 import type { NodeStatus } from './status.ts'
@@ -25,7 +26,7 @@ export function clientService(parts: NodeParts, { status, tokenUses }: Reports):
     whereSlotWent: (slot, former) => whereSlotWent(parts, slot, former),
     leftWith: (slot, group) => {
       const state = parts.replicas.get(group)?.shard?.state
-      return state?.slotOwner(slot).state === 'gone' ? state.slotsLike(slot) : [slot]
+      return state === undefined ? [slot] : leftWith(slot, state, parts.map.map?.slots)
     },
     statusJson: (withTokens) => {
       const shown = withTokens ? status() : withoutTokenNames(status())

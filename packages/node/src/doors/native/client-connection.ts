@@ -1,16 +1,13 @@
 // One client's connection: first a hello, then requests to any group. Each is answered exactly once (rule 19).
 import {
-  type AdminRequest,
   agreeProtocol,
   type Answer,
   type ClientFrame,
   type ClientReply,
-  clientReplyBytesMax,
   clientRequestBytes,
   type ClientRequest,
   type CopyFrame,
   decodeClientFrame,
-  encodeServerFrame,
   type ErrorCode,
   FEATURE_CLUSTER_PLAN,
   FEATURE_COPIES,
@@ -21,37 +18,30 @@ import {
   FEATURE_SLOT_MOVES,
   FEATURE_TOKENS,
   FEATURE_TRANSACTIONS,
-  limits,
-  type NearNotice,
   offersOnlyOtherVersions,
-  type OperateFrame,
-  type OperationAnswer,
   passingCopy,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
-  REPLIES_HEADER_BYTES,
   type Right,
-  type ServerFrame,
   type ShardMap,
   type SlotForm,
 } from '@quorate/protocol'
 import { type Connection, messageOf } from '@quorate/runtime'
 import { admitWrite } from './admit-write.ts'
 import { CopyRequests } from './copy-requests.ts'
-import { answersFrameBytes, fitCommandAnswers } from './fit-answers.ts'
+import { fitCommandAnswers } from './fit-answers.ts'
 import type { MapFrames } from './map-frames.ts'
 import { MapAtClient } from './map-pushes.ts'
 import { NearRequests, type NearRequestsParts } from './near-requests.ts'
 import type { Access } from '../../access/access.ts'
-import type { Audit } from '../../access/audit.ts'
 import { type Caller, mayRead, readsAlike } from '../../access/caller.ts'
-import { isLook, shownToLooker } from '../../access/looking.ts'
 import type { TokenUses } from '../../access/token-uses.ts'
 import type { HotWatch } from '../../report/hot/hot-watch.ts'
-import { MembershipRefusedError } from '../../members/membership-request.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { Requester } from '../../requests.ts'
 import type { Turn } from '../../turn.ts'
+import { onlyHere, OperatorRequests, type OperatorRequestsParts } from './operator-requests.ts'
+import { Outbox, type Outgoing } from './outbox.ts'
 import { OwnSessions } from './own-sessions.ts'
 import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
@@ -59,10 +49,6 @@ import { SlotHints } from './slot-hints.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
 import type { RequestCounts } from '../../report/request-counts.ts'
 
-/** 32 MiB: answers to reads that may wait until one client takes them. Beyond, reads are refused as OVERLOADED. */
-const READ_ANSWER_BYTES = 33_554_432
-/** 64 MiB: answers of all kinds that may wait until one client takes them. Beyond, its connection is closed. */
-const CLIENT_BUFFER_BYTES = 67_108_864
 /** Unanswered requests of one connection, and 64 MiB of their sections and keys. Beyond, requests are refused as OVERLOADED. */
 const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
 
@@ -75,7 +61,7 @@ interface End {
   readonly denied: () => void
 }
 
-export interface ClientConnectionParts extends NearRequestsParts {
+export interface ClientConnectionParts extends NearRequestsParts, OperatorRequestsParts {
   readonly service: Service
   readonly turn: Turn
   /** The budget of all connections of this node. */
@@ -83,21 +69,16 @@ export interface ClientConnectionParts extends NearRequestsParts {
   readonly counts: RequestCounts
   /** Shared by all connections of this node. */
   readonly frames: MapFrames
-  /** Carries out a change of members. Resolves with its id, rejects with the reason. Null if clients may not ask for changes. */
-  readonly admin: ((request: AdminRequest) => Promise<number>) | null
   readonly access: Pick<Access, 'callerOf'>
   readonly hot: Pick<HotWatch, 'counts'>
-  readonly audit: Pick<Audit, 'tell' | 'operation'>
 }
 
 export class ClientConnection {
   readonly map: MapAtClient = new MapAtClient()
   readonly #connection: Connection
   readonly #parts: ClientConnectionParts
-  /** Replies and notices leave in this order, on which near caches rely. */
-  readonly #replies: (ClientReply | NearNotice)[] = []
-  /** Bytes that reads have added to `#replies`. */
-  #readBytes = 0
+  readonly #outbox: Outbox
+  readonly #operator: OperatorRequests
   readonly #budget: RequestBudget
   /** Null for a client that knows no hints. */
   #hints: SlotHints | null = null
@@ -109,19 +90,17 @@ export class ClientConnection {
   #near: NearRequests | null = null
   /** Null until it has said hello. */
   #caller: Caller | null = null
-  #closed = false
   readonly #connectedAt: number
   #done = 0
   #heardAt: number
-  /** When something was last sent, monotonic ms. */
-  #saidAt: number
 
   constructor(connection: Connection, parts: ClientConnectionParts) {
     this.#connection = connection
     this.#parts = parts
+    this.#outbox = new Outbox(connection, this, parts.service)
+    this.#operator = new OperatorRequests(connection, this.#outbox, parts)
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, parts.budget)
     this.#heardAt = parts.service.now()
-    this.#saidAt = this.#heardAt
     this.#connectedAt = this.#heardAt
   }
 
@@ -148,7 +127,7 @@ export class ClientConnection {
   }
 
   receive(bytes: Uint8Array): void {
-    if (this.#closed) return
+    if (this.#outbox.isClosed) return
     this.#heardAt = this.#parts.service.now()
     let frame: ClientFrame
     try {
@@ -162,13 +141,13 @@ export class ClientConnection {
     const caller = this.#caller
     if (caller === null) return this.#refuse('BAD_FRAME', 'the first frame is not a hello')
     if (frame.type === 'status')
-      return this.#send({
+      return this.#outbox.send({
         type: 'status',
         requestId: frame.requestId,
         json: this.#parts.service.statusJson(caller.rights.has('admin')),
       })
-    if (frame.type === 'admin') return this.#admin(frame, caller)
-    if (frame.type === 'operate') return this.#operate(frame, caller)
+    if (frame.type === 'admin') return this.#operator.admin(frame, caller)
+    if (frame.type === 'operate') return this.#operator.operate(frame, caller)
     if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
     if (frame.type === 'copy') return this.#copy(frame, caller)
     if (frame.type !== 'requests')
@@ -182,17 +161,17 @@ export class ClientConnection {
    * connection that every other client of a busy node wants to have, too.
    */
   reassure(before: number): void {
-    if (!this.#budget.idle && this.#saidAt <= before) this.#sendReplies([])
+    if (!this.#budget.idle && this.#outbox.saidAt <= before) this.#outbox.sendReplies([])
   }
 
   pushMap(map: ShardMap): void {
     this.map.pushed(map, this.#parts.service.now())
-    this.#sendBytes(this.#parts.frames.push(map, this.#slotForm))
+    this.#outbox.sendBytes(this.#parts.frames.push(map, this.#slotForm))
   }
 
   /** Called when tokens have changed: ends the connection if its own lets nobody in any more. */
   checkAccess(): void {
-    if (this.#caller === null || this.#closed) return
+    if (this.#caller === null || this.#outbox.isClosed) return
     const before = this.#caller
     this.#caller = this.#admit()
     if (this.#caller === null) return
@@ -203,8 +182,7 @@ export class ClientConnection {
 
   /** Called when the client is gone: later answers are dropped. */
   ended(): void {
-    this.#closed = true
-    this.#replies.length = 0
+    this.#outbox.close()
     this.#copies?.close()
     this.#near?.client.closed()
   }
@@ -239,7 +217,7 @@ export class ClientConnection {
       FEATURE_NEAR_CACHES |
       FEATURE_SLOT_MOVES
     const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
-    this.#sendBytes(this.#parts.frames.welcome(welcome, this.#slotForm))
+    this.#outbox.sendBytes(this.#parts.frames.welcome(welcome, this.#slotForm))
   }
 
   /** Finds out who is there. Returns null, and ends the connection, for somebody who is not let in. */
@@ -264,37 +242,6 @@ export class ClientConnection {
     this.#parts.audit.tell({ code: 'right_refused', by: name, from: this.#connection.remote, right })
   }
 
-  #admin({ requestId, request }: Extract<ClientFrame, { type: 'admin' }>, { name, rights }: Caller): void {
-    const answer = (change: number | null, reason: string): void =>
-      this.#send({ type: 'admin', requestId, change, reason })
-    const { admin } = this.#parts
-    // Tests do this from other machines, too, and have no token.
-    if (admin === null || (name !== null && !rights.has('admin'))) return answer(null, 'NOT_ALLOWED')
-    admin(request).then(
-      (change) => answer(change, ''),
-      (error: unknown) => answer(null, error instanceof MembershipRefusedError ? error.code : 'FAILED'),
-    )
-  }
-
-  #operate({ requestId, json }: OperateFrame, caller: Caller): void {
-    const answer = (text: string): void => this.#send({ type: 'operated', requestId, json: text })
-    const { audit, service } = this.#parts
-    const { remote, listensAt } = this.#connection
-    if (caller.rights.has('admin')) {
-      audit.operation(json, caller.name, remote)
-      void service.operate(json).then(answer)
-      return
-    }
-    const message = caller.name === null ? onlyHere(listensAt) : 'the token does not have the right admin'
-    // Whoever gives out tokens has said who may look: those with the right `admin`.
-    if (caller.name === null && isLook(json)) {
-      void service.operate(json).then((text) => answer(shownToLooker(text, message)))
-      return
-    }
-    this.#denied(caller, 'admin')
-    answer(JSON.stringify({ ok: false, code: 'NOT_ALLOWED', message } satisfies OperationAnswer))
-  }
-
   #copy({ requestId, question }: CopyFrame, caller: Caller): void {
     const { service, audit } = this.#parts
     const { remote, listensAt } = this.#connection
@@ -311,7 +258,7 @@ export class ClientConnection {
     })
     void this.#copies
       .answer(question, caller)
-      .then((answer) => this.#send({ type: 'copied', requestId, answer }))
+      .then((answer) => this.#outbox.send({ type: 'copied', requestId, answer }))
   }
 
   #nearOf({ name }: Caller): NearRequests {
@@ -331,7 +278,7 @@ export class ClientConnection {
     const own = ownCopyOf(request)
     const mayWait = (answers: readonly Answer[]): boolean => {
       this.#hints?.answered(request.section.group, own, answers)
-      return this.#mayWait(answers)
+      return this.#outbox.mayWait(answers)
     }
     const refused = (code: ErrorCode): void => {
       if (code === 'MOVED') this.#hints?.refused(request.section.group, own)
@@ -425,70 +372,23 @@ export class ClientConnection {
     this.#queue(reply)
   }
 
-  readonly #queue = (reply: ClientReply | NearNotice): void => {
-    if (this.#closed) return
-    this.#replies.push(reply)
+  readonly #queue = (reply: Outgoing): void => {
+    this.#outbox.queue(reply)
     this.#parts.turn.at('clients', this.#flush)
   }
 
-  /**
-   * Returns false if the answers of a read are too large for one frame, or for what may wait to be sent. The read is then refused, and the
-   * client asks for fewer keys at once.
-   */
-  #mayWait(answers: readonly Answer[]): boolean {
-    const bytes = answersFrameBytes(answers)
-    const waiting = this.#connection.bufferedBytes + this.#readBytes + bytes
-    if (bytes > limits.frameBytes || waiting > READ_ANSWER_BYTES) return false
-    this.#readBytes += bytes
-    return true
-  }
-
-  /** Sends all answers of the turn in one frame, or in more if they exceed its limit. */
+  /** Sends the answers of the turn, behind the hints and grants that the client needs for them. */
   readonly #flush = (): void => {
-    this.#readBytes = 0
     const hints = this.#hints?.take() ?? []
-    if (hints.length > 0) this.#send({ type: 'hints', hints })
-    for (const grants of this.#sessions.takeGrants()) this.#send({ type: 'grants', grants })
-    let batch: (ClientReply | NearNotice)[] = []
-    let bytes = REPLIES_HEADER_BYTES
-    for (const reply of this.#replies.splice(0)) {
-      const size = clientReplyBytesMax(reply)
-      if (batch.length > 0 && bytes + size > limits.frameBytes) {
-        this.#sendReplies(batch)
-        batch = []
-        bytes = REPLIES_HEADER_BYTES
-      }
-      batch.push(reply)
-      bytes += size
-    }
-    if (batch.length > 0) this.#sendReplies(batch)
-  }
-
-  #sendReplies(replies: readonly (ClientReply | NearNotice)[]): void {
-    this.#send({ type: 'replies', mapEpoch: this.map.epoch, replies })
-  }
-
-  #send(frame: Exclude<ServerFrame, { type: 'map' | 'welcome' }>): void {
-    if (!this.#closed) this.#sendBytes(encodeServerFrame(frame))
-  }
-
-  #sendBytes(frame: Uint8Array): void {
-    if (this.#closed) return
-    // A client that asks and does not read the answers would fill this node's memory. When its connection is closed, its requests count as
-    // open.
-    if (this.#connection.bufferedBytes > CLIENT_BUFFER_BYTES) return this.close()
-    this.#saidAt = this.#parts.service.now()
-    this.#connection.send(frame)
+    if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })
+    for (const grants of this.#sessions.takeGrants()) this.#outbox.send({ type: 'grants', grants })
+    this.#outbox.flush()
   }
 
   #refuse(code: ErrorCode, message: string): void {
-    this.#send({ type: 'unwelcome', code, message })
+    this.#outbox.send({ type: 'unwelcome', code, message })
     this.close()
   }
 }
-
-/** A port that is open at one address alone is not open at 127.0.0.1. */
-const onlyHere = (listensAt: string | undefined): string =>
-  `this node lets only programs on its own machine change the cluster: ${listensAt === undefined ? 'connect to 127.0.0.1 there' : 'go there'}, or start it with --allow-admin`
 
 const VERSIONS = `this node speaks versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`

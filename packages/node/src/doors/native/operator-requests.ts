@@ -1,0 +1,63 @@
+// Answers what one client asks as an operator: operations on the cluster, and the changes of members that tests make.
+import type { AdminRequest, ClientFrame, OperateFrame, OperationAnswer } from '@quorate/protocol'
+import type { Connection } from '@quorate/runtime'
+import type { Audit } from '../../access/audit.ts'
+import type { Caller } from '../../access/caller.ts'
+import { isLook, shownToLooker } from '../../access/looking.ts'
+import { MembershipRefusedError } from '../../members/membership-request.ts'
+import type { Service } from '../service.ts'
+import type { Outbox } from './outbox.ts'
+
+export interface OperatorRequestsParts {
+  readonly service: Pick<Service, 'operate'>
+  /** Carries out a change of members. Resolves with its id, rejects with the reason. Null if clients may not ask for changes. */
+  readonly admin: ((request: AdminRequest) => Promise<number>) | null
+  readonly audit: Pick<Audit, 'tell' | 'operation'>
+}
+
+export class OperatorRequests {
+  readonly #connection: Connection
+  readonly #outbox: Pick<Outbox, 'send'>
+  readonly #parts: OperatorRequestsParts
+
+  constructor(connection: Connection, outbox: Pick<Outbox, 'send'>, parts: OperatorRequestsParts) {
+    this.#connection = connection
+    this.#outbox = outbox
+    this.#parts = parts
+  }
+
+  admin({ requestId, request }: Extract<ClientFrame, { type: 'admin' }>, { name, rights }: Caller): void {
+    const answer = (change: number | null, reason: string): void =>
+      this.#outbox.send({ type: 'admin', requestId, change, reason })
+    const { admin } = this.#parts
+    // Tests do this from other machines, too, and have no token.
+    if (admin === null || (name !== null && !rights.has('admin'))) return answer(null, 'NOT_ALLOWED')
+    admin(request).then(
+      (change) => answer(change, ''),
+      (error: unknown) => answer(null, error instanceof MembershipRefusedError ? error.code : 'FAILED'),
+    )
+  }
+
+  operate({ requestId, json }: OperateFrame, caller: Caller): void {
+    const answer = (text: string): void => this.#outbox.send({ type: 'operated', requestId, json: text })
+    const { audit, service } = this.#parts
+    const { remote, listensAt } = this.#connection
+    if (caller.rights.has('admin')) {
+      audit.operation(json, caller.name, remote)
+      void service.operate(json).then(answer)
+      return
+    }
+    const message = caller.name === null ? onlyHere(listensAt) : 'the token does not have the right admin'
+    // Whoever gives out tokens has said who may look: those with the right `admin`.
+    if (caller.name === null && isLook(json)) {
+      void service.operate(json).then((text) => answer(shownToLooker(text, message)))
+      return
+    }
+    audit.tell({ code: 'right_refused', by: caller.name, from: remote, right: 'admin' })
+    answer(JSON.stringify({ ok: false, code: 'NOT_ALLOWED', message } satisfies OperationAnswer))
+  }
+}
+
+/** A port that is open at one address alone is not open at 127.0.0.1. */
+export const onlyHere = (listensAt: string | undefined): string =>
+  `this node lets only programs on its own machine change the cluster: ${listensAt === undefined ? 'connect to 127.0.0.1 there' : 'go there'}, or start it with --allow-admin`

@@ -1,11 +1,10 @@
 // Makes of a shard's answer what the user gets.
-import { QuorateError, type Value } from '@quorate/protocol'
+import { isPlaceholder, QuorateError, type Value } from '@quorate/protocol'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
 import type { Age, AppliedAnswer } from './calls/outcome.ts'
 import type { Seen } from './compound/seen.ts'
 import type { KeptValue, Reading } from './values/kept-value.ts'
-import { isPlaceholder } from './values/placeholder.ts'
 import { decodeUserValue } from './values/value.ts'
 
 export class ShownAnswers {

@@ -63,6 +63,7 @@ function rig(count: number, bytes: number, fetches: boolean): Rig {
     generation: () => 1,
     latest: () => rigged.latest,
     isAwaited: () => false,
+    isReported: () => false,
     applied: () => {},
     caughtUp: () => {},
     failed: (error) => {

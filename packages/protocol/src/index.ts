@@ -15,6 +15,7 @@ export { BadFrameError } from './bad-frame-error.ts'
 // Keys, the slots that they belong to, and values.
 export { assertKey, borrowKey, encodeKey } from './key.ts'
 export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
+export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './placeholder.ts'
 export { decodeValue, encodeValue, type Value } from './value.ts'
 export { VACANT } from './vacant.ts'
 

@@ -5,6 +5,7 @@ export type { ColdScan } from './eviction/cold-cursor.ts'
 export { type KeySeed, keySeedOf } from './entries/key-hash.ts'
 export type {
   AppliedEntry,
+  EntryChange,
   Frozen,
   Removal,
   ReplicatedState,

@@ -41,6 +41,28 @@ export interface Removal {
   readonly key: Uint8Array
 }
 
+/** What a key holds. A placeholder of `getOrSet` is an entry, but users see a miss. */
+export type EntryContent = 'nothing' | 'placeholder' | 'value'
+
+/** A change of one entry. Rows that a move copies or purges are no changes. `key` and `value` may be views of the log entry. */
+export interface EntryChange {
+  /** `counted`: by `incr`. `redated`: only the deadline has changed. */
+  readonly kind: 'set' | 'counted' | 'redated' | 'deleted' | 'expired' | 'evicted'
+  readonly key: Uint8Array
+  readonly slot: number
+  readonly version: number
+  /** The tagged value that the key has now; null if it has none. */
+  readonly value: Uint8Array | null
+  /** Log time, ms; 0 = none. */
+  readonly deadline: number
+  /** An entry that had expired counts until it is removed: a write that replaces it is the last that is heard of it. */
+  readonly before: EntryContent
+  readonly after: EntryContent
+  readonly deadlineBefore: number
+  /** The change before this one belongs to the same `transact`. */
+  readonly joinsPrevious: boolean
+}
+
 export interface RowChange extends RowKey {
   /** null deletes. */
   readonly value: Uint8Array | null
@@ -78,12 +100,13 @@ export interface ReplicatedState {
    * Applies the log entry after `appliedIndex`. `rows` are the values of `prefetch`'s keys in order (undefined = no row). Returns, for
    * each section of the payload in order, the answers to its commands in order. A bad command is no error, but gets a verdict. If `apply`
    * throws, an invariant is broken: that stops this replica, never the node. With `isAnswered` false (default true) the answers are not
-   * read, and need not be made.
+   * read, and need not be made. With `isReported` (default false) a shard lists its `changes`.
    */
   apply(
     entry: AppliedEntry,
     rows: readonly (Uint8Array | undefined)[],
     isAnswered?: boolean,
+    isReported?: boolean,
   ): readonly (readonly Answer[])[]
   /** Bytes of changed entries in memory, active and frozen. The host pauses apply at its limit. */
   readonly overlayBytes: number

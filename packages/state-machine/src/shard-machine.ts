@@ -16,7 +16,15 @@ import { decodeMachineHead, encodeMachineHead, type MachineHead } from './machin
 import { PageReads } from './reads/page-reads.ts'
 import { PointReads } from './reads/point-reads.ts'
 import { fillMissing, missingRows, type PreparedEntry, prepareEntry } from './apply/prepared-entry.ts'
-import type { AppliedEntry, Frozen, Removal, RowChange, RowKey, RowScan } from './replicated-state.ts'
+import type {
+  AppliedEntry,
+  EntryChange,
+  Frozen,
+  Removal,
+  RowChange,
+  RowKey,
+  RowScan,
+} from './replicated-state.ts'
 import { rowKind } from './rows/row-kind.ts'
 import { SessionTable } from './sessions/session-table.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
@@ -37,6 +45,7 @@ import { SlotTable } from './slots/slot-table.ts'
 export const HOT_BYTES_MAX = 67_108_864
 
 const noSeed = { low: 0, high: 0 }
+const noChanges: readonly EntryChange[] = []
 
 export class ShardMachine implements ShardState {
   readonly group: number
@@ -60,6 +69,7 @@ export class ShardMachine implements ShardState {
   #prepared: { readonly entry: PreparedEntry; readonly at: number } | null = null
   #scan: RowScan | null = null
   #removals: readonly Removal[] = []
+  #changes = noChanges
   /** The number of freezes, and below of releases; they differ by one while something is frozen. */
   #freezes = 0
   #releases = 0
@@ -158,6 +168,10 @@ export class ShardMachine implements ShardState {
     return this.#removals
   }
 
+  get changes(): readonly EntryChange[] {
+    return this.#changes
+  }
+
   get earliestDeadline(): number | null | 'unknown' {
     return this.#deadlines.earliest
   }
@@ -202,6 +216,7 @@ export class ShardMachine implements ShardState {
     entry: AppliedEntry,
     rows: readonly (Uint8Array | undefined)[],
     isAnswered = true,
+    isReported = false,
   ): readonly (readonly Answer[])[] {
     const { index, term, stamp } = entry
     if (this.#broken) broken(`group ${this.group}: applying behind an apply that failed`)
@@ -226,6 +241,7 @@ export class ShardMachine implements ShardState {
       fetched: prepared.fetched,
       deadlines: this.#deadlines,
       removals,
+      changes: isReported ? [] : null,
       isAnswered,
       seenBytes: 0,
     }
@@ -237,6 +253,7 @@ export class ShardMachine implements ShardState {
     this.#appliedTerm = term
     this.#broken = false
     this.#removals = removals
+    this.#changes = context.changes ?? noChanges
     for (const { cause } of removals) this.counts[cause === 'evicted' ? 'evictions' : 'expiries'] += 1
     this.#deadlines.trim()
     this.#rememberUnchanged(prepared)

@@ -5,7 +5,7 @@ import type { KeySeed } from './entries/key-hash.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
 import type { ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
-import type { Removal, ReplicatedState, RowScan } from './replicated-state.ts'
+import type { EntryChange, Removal, ReplicatedState, RowScan } from './replicated-state.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
 
 export interface ShardState extends ReplicatedState {
@@ -21,6 +21,8 @@ export interface ShardState extends ReplicatedState {
   lookAhead(): RowScan | null
   /** Entries that the newest `apply` removed by itself, in order. */
   readonly removals: readonly Removal[]
+  /** All changes of the newest `apply`, in the order of versions, if it was asked to report them. Copy what you keep. */
+  readonly changes: readonly EntryChange[]
   /**
    * Counts since this object was made, which are no part of the replicated state: keys that reads found and did not find, entries that
    * `evict` and `sweep` removed.

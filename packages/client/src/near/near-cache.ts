@@ -1,13 +1,12 @@
 // What this client keeps of the answers to its reads (docs/internals/near-cache.md). A kept answer serves three ways: a `lease` read takes it
 // while its holding is trusted, a `stale` read while it is young enough, and every other read tells the node its version.
 import { isUtf8 } from 'node:buffer'
-import { type GroupId, ownCopy } from '@quorate/protocol'
+import { type GroupId, isPlaceholder, ownCopy } from '@quorate/protocol'
 import type { Key } from '../api/options.ts'
 import type { NearWish } from '../calls/call.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { KeptValue } from '../values/kept-value.ts'
-import { isPlaceholder } from '../values/placeholder.ts'
 import type { Holding } from './holding.ts'
 
 /** Memory that an entry takes beside its key and value: its place in the map, its objects, and rounding up by the allocator. */

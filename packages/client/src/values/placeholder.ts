@@ -1,9 +1,5 @@
 // The value that a key has while a client loads the real one. The version of this entry is the fencing token of the fill lease.
-import type { Value } from '@quorate/protocol'
-
-/** No value begins so: 0xc1 is unused in MessagePack and cannot occur in UTF-8. */
-const MARK = Uint8Array.of(0xc1, ...new TextEncoder().encode('quorate fill'))
-const BYTES = MARK.byteLength + 8
+import { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK, type Value } from '@quorate/protocol'
 
 /**
  * Stands in the place of a lease's end where a loaded value could not be kept: whoever misses the key loads for itself, and does not wait
@@ -13,9 +9,9 @@ export const UNKEPT = -1
 
 /** Returns the placeholder of a fill lease that ends at `leaseUntil`, log time, ms. */
 export function placeholder(leaseUntil: number): Value {
-  const bytes = new Uint8Array(BYTES)
-  bytes.set(MARK)
-  new DataView(bytes.buffer).setFloat64(MARK.byteLength, leaseUntil)
+  const bytes = new Uint8Array(PLACEHOLDER_BYTES)
+  bytes.set(PLACEHOLDER_MARK)
+  new DataView(bytes.buffer).setFloat64(PLACEHOLDER_MARK.byteLength, leaseUntil)
   return { type: 'bytes', bytes }
 }
 
@@ -23,11 +19,5 @@ export function placeholder(leaseUntil: number): Value {
 export function leaseUntilIn(value: Value): number | null {
   if (value.type !== 'bytes' || !isPlaceholder(value.bytes)) return null
   const { buffer, byteOffset } = value.bytes
-  return new DataView(buffer, byteOffset).getFloat64(MARK.byteLength)
-}
-
-export function isPlaceholder(bytes: Uint8Array): boolean {
-  return (
-    bytes.byteLength === BYTES && bytes[0] === MARK[0] && MARK.every((byte, index) => bytes[index] === byte)
-  )
+  return new DataView(buffer, byteOffset).getFloat64(PLACEHOLDER_MARK.byteLength)
 }

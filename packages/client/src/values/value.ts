@@ -1,9 +1,9 @@
 // Turns a user's value into what travels, and back.
 import { messageOf } from '@quorate/runtime'
-import { QuorateError, VACANT, type Value, limits } from '@quorate/protocol'
+import { isPlaceholder, limits, QuorateError, VACANT, type Value } from '@quorate/protocol'
 import { type Codec, valueInvalid } from './codec.ts'
 import { createMsgpackCodec } from './msgpack.ts'
-import { isPlaceholder, placeholder } from './placeholder.ts'
+import { placeholder } from './placeholder.ts'
 import { plainData } from './plain-data.ts'
 import { isBytes } from './realm.ts'
 

@@ -18,6 +18,8 @@ export interface ApplyTarget {
   latest(): LogEntry | null
   /** Returns true if a requester waits for the answers of the log entry at `index`. */
   isAwaited(index: number): boolean
+  /** Returns true if somebody wants to hear what the next log entry changes. */
+  isReported(): boolean
   applied(entry: LogEntry, answers: readonly (readonly Answer[])[]): void
   /** Called whenever apply ends for now: all is applied, the share of this turn is used up, or it waits for rows or memory. */
   caughtUp(): void
@@ -116,13 +118,18 @@ export class ApplyLoop {
       const keys = state.prefetch(entry)
       if (state.scan !== null) return this.#lookUp(state.scan)
       if (keys.length > 0) return this.#fetch(entry, keys)
-      this.#target.applied(entry, state.apply(entry, [], this.#target.isAwaited(entry.index)))
+      this.#apply(entry, state, [])
       // The entry may have shown that this replica must not go on.
       if (this.#stopped) return
     }
     if (state.appliedIndex >= this.#commitIndex) this.#ahead = NONE
     this.#target.caughtUp()
     if (state.appliedIndex < this.#commitIndex) this.#host.turn.at('apply', this.#again)
+  }
+
+  #apply(entry: LogEntry, state: ReplicatedState, rows: readonly (Uint8Array | undefined)[]): void {
+    const target = this.#target
+    target.applied(entry, state.apply(entry, rows, target.isAwaited(entry.index), target.isReported()))
   }
 
   #entryAt(index: number): LogEntry {
@@ -142,7 +149,7 @@ export class ApplyLoop {
   #fetch(entry: LogEntry, keys: ReturnType<ReplicatedState['prefetch']>): void {
     const { group } = this.#target
     this.#read(this.#host.store.getMany(group, this.#target.generation(), keys), (state, rows) =>
-      this.#target.applied(entry, state.apply(entry, rows, this.#target.isAwaited(entry.index))),
+      this.#apply(entry, state, rows),
     )
   }
 

@@ -16,6 +16,8 @@ export interface ReplicaBehaviour {
   readsDropped(tag: number): void
   /** Everything up to `index` is applied: reads that waited for it can be answered. */
   appliedUpTo(index: number): void
+  /** Whether apply has to list the changes of the next log entry for `applied`. */
+  readonly wantsChanges?: boolean
   /** A committed entry was applied. */
   applied(entry: LogEntry): void
   /** The replica no longer serves: whatever waits in it has to be refused. */

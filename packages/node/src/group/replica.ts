@@ -92,6 +92,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       generation: () => this.generation,
       latest: () => this.#entries.latest,
       isAwaited: (index) => this.proposals.isAwaited(index),
+      isReported: () => this.behaviour?.wantsChanges === true,
       applied: (entry, answers) => this.#applied(entry, answers),
       caughtUp: () => this.#caughtUp(),
       failed: (error) => this.failed(error),

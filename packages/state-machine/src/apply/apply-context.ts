@@ -4,7 +4,7 @@ import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
 import { entryBytes, type Known, pinnedBytes } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { KnownEntries } from '../entries/known-entries.ts'
-import type { Removal } from '../replicated-state.ts'
+import type { EntryChange, Removal } from '../replicated-state.ts'
 import type { SessionTable } from '../sessions/session-table.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 
@@ -25,6 +25,8 @@ export interface ApplyContext {
   readonly deadlines: DeadlineIndex
   /** Entries that this log entry has removed so far. */
   readonly removals: Removal[]
+  /** The changes so far; null if the host has not asked for them. */
+  readonly changes: EntryChange[] | null
   /** False if nobody reads the answers, so that the common ones need not be made. */
   readonly isAnswered: boolean
   /** Bytes of values in the answers so far. */

@@ -4,6 +4,7 @@ import { limits, slotAt } from '@quorate/protocol'
 import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'
 import { applySet } from './apply-set.ts'
 import { isExpired } from '../entries/entry.ts'
+import { changeKinds, reportChange } from './entry-change.ts'
 import { evict } from './evict.ts'
 import { execute, isUnknownCommand, type SingleCommand } from './execute.ts'
 import { moveSlots, purgeRows, stageRows } from './move-slots.ts'
@@ -145,6 +146,7 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   if (execution.changed) {
     context.lastVersion += 1
     putEntry(place, before, execution.entry, context)
+    reportChange(changeKinds[command.op], place, before, execution.entry, context)
   }
   return execution.result
 }

@@ -3,9 +3,10 @@
  * is that of `execute` and `putEntry`: nothing shows which of the two ways a command took.
  */
 import { type CommandCursor, commandCondition } from '@quorate/protocol'
-import { type ApplyContext, storedEntry } from './apply-context.ts'
+import { type ApplyContext, knownEntry, storedEntry } from './apply-context.ts'
 import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
+import { contentOf, TAGGED_PLACEHOLDER_BYTES } from './entry-change.ts'
 import { deadlineAfter } from './execute.ts'
 import { keyName } from '../entries/key-name.ts'
 
@@ -39,6 +40,8 @@ export function applySet(
   const version = context.lastVersion + 1
   const deadline = ttl === 0 ? 0 : deadlineAfter(clock, ttl)
   const { isThere, low, high } = before
+  // Before the put, which may overwrite the old value.
+  if (context.changes !== null) reportSet(cursor, hash, slot, deadline, context)
   const after = active.put(
     own,
     bytes,
@@ -68,6 +71,33 @@ export function applySet(
   }
   context.lastVersion = version
   return true
+}
+
+function reportSet(
+  cursor: CommandCursor,
+  hash: number,
+  slot: number,
+  deadline: number,
+  context: ApplyContext,
+): void {
+  const { bytes, keyAt, keyLength, valueAt, valueLength } = cursor
+  const key = bytes.subarray(keyAt, keyAt + keyLength)
+  const value = bytes.subarray(valueAt, valueAt + valueLength)
+  const old =
+    before.valueLength === TAGGED_PLACEHOLDER_BYTES ? knownEntry({ key, hash, slot }, context) : null
+  const content = old === null ? 'value' : contentOf(old.value)
+  context.changes?.push({
+    kind: 'set',
+    key,
+    slot,
+    version: context.lastVersion + 1,
+    value,
+    deadline,
+    before: before.isThere ? content : 'nothing',
+    after: contentOf(value),
+    deadlineBefore: before.deadline,
+    joinsPrevious: false,
+  })
 }
 
 function noteRecord({ records }: EntryTable, ref: number): void {

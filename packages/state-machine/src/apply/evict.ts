@@ -2,6 +2,7 @@
 // a newer write survives.
 import { slotOf, type Victim } from '@quorate/protocol'
 import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'
+import { reportChange } from './entry-change.ts'
 
 export function evict(victims: readonly Victim[], context: ApplyContext): void {
   for (const { key, version } of victims) {
@@ -21,5 +22,6 @@ export function evict(victims: readonly Victim[], context: ApplyContext): void {
       key: key.slice(),
     })
     putEntry(place, before, null, context)
+    reportChange('evicted', place, before, null, context)
   }
 }

@@ -1,6 +1,7 @@
 // Removes expired entries (docs/internals/time.md): the first ones in (deadline, key) order, each as a change of its own.
 import { slotOf } from '@quorate/protocol'
 import { type ApplyContext, knownEntry, putEntry } from './apply-context.ts'
+import { reportChange } from './entry-change.ts'
 import { assert } from '../assert.ts'
 import { isExpired } from '../entries/entry.ts'
 import { nameKey } from '../entries/key-name.ts'
@@ -27,5 +28,6 @@ export function sweep(limit: number, context: ApplyContext): void {
       key,
     })
     putEntry(place, before, null, context)
+    reportChange('expired', place, before, null, context)
   }
 }

@@ -3,6 +3,7 @@ import type { Change, Command } from '@quorate/protocol'
 import { type Entry, isExpired, type Known, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type KeyPlace, knownEntry, putEntry } from './apply-context.ts'
+import { changeKinds, reportChange } from './entry-change.ts'
 import { execute, holds } from './execute.ts'
 
 interface LookedUpChange {
@@ -27,6 +28,7 @@ export function transact(
   })
   const failed = found.find(({ change, seen }) => !holds(change.condition, seen))
   if (failed !== undefined) return lost(failed.seen)
+  const first = context.lastVersion + 1
   for (const { change, place, before, seen } of found) {
     if (change.op === 'check') continue
     const execution = execute(change, seen, { version: context.lastVersion + 1, clock })
@@ -34,7 +36,9 @@ export function transact(
     context.lastVersion += 1
     const { entry } = execution
     const isKept = change.op === 'set' && change.keeps === true && entry !== null && seen !== null
-    putEntry(place, before, isKept ? withLifeOf(seen, place.key, entry) : entry, context)
+    const after = isKept ? withLifeOf(seen, place.key, entry) : entry
+    putEntry(place, before, after, context)
+    reportChange(changeKinds[change.op], place, before, after, context, context.lastVersion > first)
   }
   return { type: 'written', version: context.lastVersion }
 }

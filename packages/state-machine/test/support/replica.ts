@@ -35,6 +35,7 @@ export interface DelayedRead {
 export class Replica {
   readonly group: number
   state: ShardState
+  isReported = false
   readonly log: AppliedEntry[] = []
   readonly #hotBytesMax: number
   readonly #deadlineWindow: number
@@ -81,7 +82,7 @@ export class Replica {
     between?.()
     // The frame's memory is used again, so everything that the state keeps must be a copy.
     const payload = new Uint8Array(entry.payload)
-    const answers = structuredClone(this.state.apply({ ...entry, payload }, rows))
+    const answers = structuredClone(this.state.apply({ ...entry, payload }, rows, true, this.isReported))
     for (const row of rows) row?.fill(0xee)
     return answers
   }

@@ -19,6 +19,7 @@ function open(step: Step, options: ClientsOptions = {}) {
   const world: ClientWorld = {
     spawn: (name) => ({
       name,
+      isNear: false,
       host: null,
       clock: { nowMs: () => time.nowMs, sleep },
       random: new SeededRandom(1, name),

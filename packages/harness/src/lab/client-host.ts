@@ -25,6 +25,8 @@ export class ClientHost {
   readonly #connections = new Set<Connection>()
   #skew = RIGHT
   #isAsleep = false
+  #isKilled = false
+  #pausesEnded = 0
   /**
    * Invariant: a host sleeps or has wrong clocks, never both. A sleep with a wall clock that was set back is hidden from both clocks, and the
    * product makes no promise about that.
@@ -54,8 +56,24 @@ export class ClientHost {
     this.runtime = { clock, timers, network, random: base.random }
   }
 
+  get isKilled(): boolean {
+    return this.#isKilled
+  }
+
   get isSkewed(): boolean {
     return this.#skew !== RIGHT
+  }
+
+  /** Returns a function that tells whether the program has run without a pause since this call. */
+  watchPauses(): () => boolean {
+    const before = this.#pausesEnded
+    return () => !this.#program.isShut && this.#pausesEnded === before
+  }
+
+  /** Stops the program for good. */
+  kill(): void {
+    this.#isKilled = true
+    this.#program.shut()
   }
 
   /** Whether the host may have this fault of its clocks. */
@@ -74,6 +92,7 @@ export class ClientHost {
     return {
       met: paused.met,
       end: () => {
+        this.#pausesEnded += 1
         paused.end()
         if (!this.#program.isShut) this.resumed()
       },

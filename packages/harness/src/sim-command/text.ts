@@ -29,7 +29,7 @@ export function describeResult(result: SeedResult): string[] {
       `${counts.ok} ok, ${counts.fail} fail, ${counts.info} unknown`,
     `  workloads ${JSON.stringify(result.workloads)}`,
     `  faults ${JSON.stringify(faults)}`,
-    ...describeNear([result]).map((line) => `  ${line}`),
+    ...[...describeNear([result]), ...describeTally([result])].map((line) => `  ${line}`),
     ...violations.flatMap(({ checker, message, operations }) => [
       `  VIOLATION ${checker}: ${message}`,
       ...operations.map((operation) => `    ${describeOperation(operation)}`),
@@ -59,6 +59,7 @@ export function describeSums(results: readonly SeedResult[], realSeconds: number
     `of them read by lease ${total(({ relaxed }) => relaxed.lease)}, stale ${total(({ relaxed }) => relaxed.stale)} ` +
       `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}`,
     ...describeNear(results),
+    ...describeTally(results),
     `by workload: ${sumByName(results.map(({ workloads }) => workloads))}`,
     ...(total(({ slotsMoved }) => slotsMoved) > 0
       ? crashPointTable(results.map(({ crashPoints }) => crashPoints))
@@ -80,6 +81,12 @@ function describeNear(results: readonly SeedResult[]): string[] {
   return [
     `near caches in ${near.length} runs: ${line}; the least in one run: ${Math.floor(100 * share)} % and ${waits}`,
   ]
+}
+
+/** Returns no line if no workload has counted anything. */
+function describeTally(results: readonly SeedResult[]): string[] {
+  const tallies = results.map(({ tally }) => tally).filter((tally) => Object.keys(tally).length > 0)
+  return tallies.length === 0 ? [] : [sumByName(tallies)]
 }
 
 /** Adds up the counts of all runs: `crash 7, pause 3`. */

@@ -12,7 +12,7 @@ import {
 import type { Operation } from '../workload/history.ts'
 import { NearClients } from '../workload/near-clients.ts'
 import { isPlanned } from '../workload/plan.ts'
-import { type Load, withEvictions, type WorkloadContext } from '../workload/workload.ts'
+import { type Load, type Tally, tallyOf, withEvictions, type WorkloadContext } from '../workload/workload.ts'
 import type { AlwaysOn } from './always-on.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
@@ -99,6 +99,10 @@ export class ClientFleet {
     return findings.map(({ by, message }) => ({ checker: by, message, operations: [] }))
   }
 
+  tally(): Tally {
+    return tallyOf(this.#loads.values())
+  }
+
   /** Returns the name of a client that may die; null if there is none to spare: one of each group stays, so that there is load. */
   pickVictim(random: SeededRandom): string | null {
     // Most loyal clients wait for a leader that they cannot reach, and have sent nothing that could be lost.
@@ -162,12 +166,13 @@ export class ClientFleet {
   }
 
   /** Clients are `c1`, `c2`, ... whatever their workload, as the network and the check of the disks know them by such names. */
-  #spawn(role: string, { isLoyal, isNear }: ClientKind): SimulatedClient {
+  #spawn(role: string, kind: ClientKind): SimulatedClient {
+    const { isLoyal, isNear } = kind
     this.#spawned += 1
     const only = isLoyal ? this.#cluster.machines[this.#spawnedLoyal++ % LOYAL_NODES]?.name : undefined
     const name = only === undefined ? `c${this.#spawned}` : `c${this.#spawned}-at-${only}`
     this.#world.note(name, `is ${role}${isNear ? ', with a near cache' : ''}`)
-    return createSimulatedClient(name, this.#world, this.#cluster, only, isNear)
+    return createSimulatedClient(name, this.#world, this.#cluster, only, kind)
   }
 
   #answered(operation: Operation): void {

@@ -37,7 +37,7 @@ export class NearScene {
     for (const { name } of cluster.machines) cluster.startNode(name)
     if (!(await world.until(() => cluster.served(), BOOT_BUDGET_MS)))
       throw new Error('the cluster did not form')
-    const near = createSimulatedClient('c1', world, cluster, undefined, true)
+    const near = createSimulatedClient('c1', world, cluster, undefined, { isNear: true })
     const plain = createSimulatedClient('c2', world, cluster)
     const [reader, writer] = await world.time.until(Promise.all([near.connect(), plain.connect()]))
     if (reader === null || writer === null || near.host === null) throw new Error('a client found no node')

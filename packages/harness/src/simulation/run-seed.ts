@@ -14,6 +14,7 @@ import {
   type RelaxedCounts,
 } from '../workload/history.ts'
 import { isPlanned } from '../workload/plan.ts'
+import type { Tally } from '../workload/workload.ts'
 import { AlwaysOn } from './always-on.ts'
 import { ClientFleet } from './client-fleet.ts'
 import type { CrashPointCounts } from './crash-points.ts'
@@ -50,6 +51,8 @@ export interface SeedResult {
   readonly scanned: number
   /** How many operations of each workload were answered. */
   readonly workloads: Readonly<Record<string, number>>
+  /** What workloads have counted besides. */
+  readonly tally: Tally
   readonly relaxed: RelaxedCounts
   /** How many answers waited at a gate for near caches, at least. */
   readonly gateWaits: number
@@ -188,6 +191,7 @@ class SeedRun {
       evictions: this.#evictions.operations.length,
       scanned: seen.length - called.length,
       workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
+      tally: this.#clients.tally(),
       relaxed: countRelaxed(called),
       gateWaits: this.#always.gateWaits.total,
       faults: Object.fromEntries(this.#nemesis.counts),

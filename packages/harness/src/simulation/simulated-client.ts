@@ -2,8 +2,8 @@
 import { QuorateError } from '@quorate/protocol'
 import type { Network } from '@quorate/runtime'
 import { ClientHost } from '../lab/client-host.ts'
-import type { ClientProcess } from '../workload/clients.ts'
-import { clockOn, nearOptions } from '../workload/near-clients.ts'
+import type { ClientKind, ClientProcess } from '../workload/clients.ts'
+import { clockOn, optionsOn } from '../workload/near-clients.ts'
 import { connectQuorate, type QuorateWorkload } from '../workload/quorate-client.ts'
 import type { WorkerClock } from '../workload/worker.ts'
 import { createProcessNetwork } from './process-network.ts'
@@ -39,7 +39,7 @@ export function createSimulatedClient(
   world: World,
   cluster: SimulatedCluster,
   only?: string,
-  isNear = false,
+  { isNear = false, hasHost = false }: Partial<ClientKind> = {},
 ): SimulatedClient {
   const process = new SimulatedProcess(name, world.time)
   const network = following(cluster, createProcessNetwork(process, world.hub.networkFor(name), world))
@@ -50,14 +50,15 @@ export function createSimulatedClient(
     network: only === undefined ? network : reachingOnly(network, cluster.machine(only)),
   }
   const endpoints = endpointsOf(cluster, only)
-  const host = isNear ? new ClientHost(name, runtime) : null
-  const common = host === null ? { runtime } : nearOptions(host)
+  const host = isNear || hasHost ? new ClientHost(name, runtime) : null
+  const common = host === null ? { runtime } : optionsOn(host, isNear)
   const options = only === undefined ? common : { ...common, timeout: LOYAL_TIMEOUT_MS }
   const clock = host === null ? clockOf(process, world) : clockOn(host, clockOf(process, world))
   // The workload has random numbers apart from those of the client code.
   const random = new SeededRandom(world.seed, `${name}/workload`)
   return {
     name,
+    isNear,
     host,
     clock,
     random,

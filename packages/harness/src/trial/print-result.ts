@@ -8,7 +8,7 @@ const OPERATIONS_SHOWN = 12
 
 /** Prints the result for people, the verdict in the last line. */
 export function printResult({ result, history }: TrialEnd): void {
-  const { verdict, counts, rates, faults, near, findings } = result
+  const { verdict, counts, rates, faults, near, tally = {}, findings } = result
   printLine(`operations ok ${counts.ok}, failed ${counts.fail}, unknown ${counts.info}`)
   for (const [error, count] of countErrors(history)) printLine(`  ${error} ${count}`)
   printLine(
@@ -28,6 +28,7 @@ export function printResult({ result, history }: TrialEnd): void {
     )
     for (const [kind, count] of Object.entries(near.faults)) printLine(`${kind}: ${count} faults proved`)
   }
+  for (const [name, count] of Object.entries(tally)) printLine(`${name} ${count}`)
   for (const { by, message, operations } of findings.slice(0, FINDINGS_SHOWN)) {
     printLine(`${by}: ${message}`)
     for (const operation of operations.slice(0, OPERATIONS_SHOWN)) printLine(`  ${operation}`)

@@ -84,5 +84,7 @@ export interface TrialResult {
   readonly faults: readonly FaultRecord[]
   readonly leaders: readonly LeadingRecord[]
   readonly near?: NearResult
+  /** What workloads have counted besides operations. */
+  readonly tally?: Readonly<Record<string, number>>
   readonly findings: readonly Finding[]
 }

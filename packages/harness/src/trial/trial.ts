@@ -6,7 +6,7 @@ import { describeOperation, type Violation } from '../check/violation.ts'
 import type { Machine } from '../lab/machine.ts'
 import type { RealLab } from '../lab/real-lab.ts'
 import { openContext } from '../workload/context.ts'
-import type { Load, Workload } from '../workload/workload.ts'
+import { type Load, tallyOf, type Workload } from '../workload/workload.ts'
 import type { Nemesis } from '../nemesis/fault.ts'
 import { workloadClient } from '../store/client.ts'
 import type { Store } from '../store/store.ts'
@@ -94,7 +94,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   await (near?.during(hurting) ?? hurting)
   const during = rate.take()
   await sleep(calmMs)
-  const after = rate.take()
+  const rates = { before, during, after: rate.take() }
   const waitMs = isSlowByLoad(plan, faults.records) ? await untilServed() : 0
   if (waitMs > 0) progress(`without a fault all keys are served after ${waitMs.toFixed(0)} ms`)
   await Promise.all(loads.map((load) => load.stop()))
@@ -104,7 +104,6 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   const violations: Violation[] = []
   for (const load of loads) violations.push(...(await load.judge()))
   violations.push(...((await store.settle?.(machines, SETTLE_TIMEOUT_MS)) ?? []))
-  const rates = { before, during, after }
   const counts = countHistory(history)
   const seen = { faults: [...faults.records, ...steps.records], leaders: await leaders.end() }
   const gated =
@@ -121,6 +120,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
     rates,
     ...seen,
     ...(nearEnd && { near: nearEnd.near }),
+    tally: tallyOf(loads),
     findings: [...violations.map((violation) => found(violation, beganMs)), ...lacking],
   }
   return { result, history: history.map((operation) => shifted(operation, beganMs)) }

@@ -28,6 +28,8 @@ export interface ClientsOptions {
   readonly thinkMs?: number
   /** The clients shall stay with one node each. The simulator lets them reach no other; on real processes they are like any client. */
   readonly isLoyal?: boolean
+  /** Each client runs on a host that the workload can hurt, also without a near cache. Default false. */
+  readonly hasHosts?: boolean
   /** Stands between the steps and each client that is connected. Default: nothing does. */
   readonly wrap?: (client: WorkloadClient) => WorkloadClient
   /** What clients with a near cache read beside their steps. These reads are part of `history`. Default: nothing. */
@@ -57,6 +59,8 @@ export interface ClientWorld {
 export interface ClientKind {
   readonly isLoyal: boolean
   readonly isNear: boolean
+  /** A client with a near cache has a host in any case. */
+  readonly hasHost?: boolean
 }
 
 /** The kind of the clients that make the last reads. */
@@ -64,7 +68,8 @@ export const plainKind: ClientKind = { isLoyal: false, isNear: false }
 
 export interface ClientProcess {
   readonly name: string
-  /** Null for a client without a near cache. */
+  readonly isNear: boolean
+  /** Null for a client that has no faults of its own. */
   readonly host: ClientHost | null
   readonly clock: WorkerClock
   readonly random: SeededRandom
@@ -112,6 +117,7 @@ export class ClientGroup implements Clients {
       workers: 1,
       thinkMs: THINK_MS,
       isLoyal: false,
+      hasHosts: false,
       wrap: (client) => client,
       bursts: null,
       ...options,
@@ -131,9 +137,10 @@ export class ClientGroup implements Clients {
 
   /** Kills a client. Its operations under way may still happen, so they are recorded as unknown. */
   crash(client: RunningClient): void {
-    const { host } = client.process
-    if (this.running.delete(client)) this.#nearSurplus -= host === null ? -1 : 1
+    const { host, isNear } = client.process
+    if (this.running.delete(client)) this.#nearSurplus -= isNear ? 1 : -1
     if (host !== null) this.#world.near?.remove(host)
+    host?.kill()
     client.process.crash?.()
     for (const call of client.calls)
       this.#record({ ...call, ...unanswered('info', 'CLIENT_CRASHED'), returnMs: null })
@@ -162,7 +169,8 @@ export class ClientGroup implements Clients {
     this.#spawned += 1
     const isNear = this.#world.near !== undefined && this.#nearSurplus <= 0
     this.#nearSurplus += isNear ? 1 : -1
-    return this.#world.spawn(`${this.#name}-${this.#spawned}`, { isLoyal: this.options.isLoyal, isNear })
+    const { isLoyal, hasHosts } = this.options
+    return this.#world.spawn(`${this.#name}-${this.#spawned}`, { isLoyal, isNear, hasHost: hasHosts })
   }
 
   async #connect(process: ClientProcess): Promise<RunningClient | null> {
@@ -182,7 +190,8 @@ export class ClientGroup implements Clients {
       this.#watch(this.#repeat(client, this.#workerOf(client, name)))
     }
     const { near } = this.#world
-    if (near !== undefined && process.host !== null) near.add(process.host, this.#startBursts(client, near))
+    if (near !== undefined && process.isNear && process.host !== null)
+      near.add(process.host, this.#startBursts(client, near))
   }
 
   #startBursts(client: RunningClient, { gapMs }: NearClients): Bursts | null {
@@ -215,7 +224,8 @@ export class ClientGroup implements Clients {
     return {
       name,
       client: client.connection,
-      isNear: client.process.host !== null,
+      isNear: client.process.isNear,
+      host: client.process.host,
       clock: client.process.clock,
       random: client.process.random,
       run: (operation) => this.#run(client, name, operation),
@@ -230,10 +240,7 @@ export class ClientGroup implements Clients {
     plan: ShortPlan,
   ): Promise<Operation> {
     const isLease =
-      process.host !== null &&
-      plan.f === 'get' &&
-      plan.how === undefined &&
-      process.random.chance(LEASE_SHARE)
+      process.isNear && plan.f === 'get' && plan.how === undefined && process.random.chance(LEASE_SHARE)
     const planned: PlannedOperation = {
       argument: null,
       expectedVersion: null,

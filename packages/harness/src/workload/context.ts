@@ -2,13 +2,13 @@
 import type { ConnectOptions } from '@quorate/client'
 import { createRealRuntime, type Random } from '@quorate/runtime'
 import { createWebSocketNetwork } from '@quorate/transport'
-import { ClientHost } from '../lab/client-host.ts'
+import { ClientHost, type HostRuntime } from '../lab/client-host.ts'
 import type { Machine } from '../lab/machine.ts'
 import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { Store } from '../store/store.ts'
 import { ClientGroup, type ClientWorld } from './clients.ts'
 import type { Operation } from './history.ts'
-import { clockOn, type NearClients, nearOptions } from './near-clients.ts'
+import { clockOn, type NearClients, optionsOn } from './near-clients.ts'
 import { realClock } from './real-clock.ts'
 import type { WorkerClock, WorkloadClient } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
@@ -20,7 +20,9 @@ export interface ContextParts {
   readonly random: Random
   /** Default: real time. */
   readonly clock?: WorkerClock
-  /** Only clients with a near cache have options. */
+  /** Makes the runtime below the host of a client. Default: the real runtime. */
+  readonly runtime?: () => HostRuntime
+  /** Only clients on a host have options. */
   readonly connect: (options?: ConnectOptions) => Promise<WorkloadClient>
   /** Missing in a run without near caches. */
   readonly near?: NearClients | undefined
@@ -40,6 +42,7 @@ export function openContext({
   clients,
   random,
   clock = realClock,
+  runtime = () => createRealRuntime({ network: createWebSocketNetwork({}) }),
   connect,
   record,
   near,
@@ -48,18 +51,17 @@ export function openContext({
   const errors: unknown[] = []
   const world: ClientWorld = {
     near,
-    spawn: (name, { isNear }) => {
+    spawn: (name, { isNear, hasHost = false }) => {
       const own = new SeededRandom(seed, name)
-      const host = isNear
-        ? new ClientHost(name, createRealRuntime({ network: createWebSocketNetwork({}) }))
-        : null
+      const host = isNear || hasHost ? new ClientHost(name, runtime()) : null
       const itsClock = host === null ? clock : clockOn(host, clock)
       return {
         name,
+        isNear,
         host,
         clock: itsClock,
         random: own,
-        connect: () => connect(host === null ? undefined : nearOptions(host)),
+        connect: () => connect(host === null ? undefined : optionsOn(host, isNear)),
         think: (meanMs) => itsClock.sleep(own.exponential(meanMs)),
       }
     },

@@ -38,8 +38,9 @@ export class NearClients {
   }
 }
 
-/** Returns the options of a client with a near cache. */
-export function nearOptions({ runtime }: ClientHost): ConnectOptions {
+/** Returns the options of a client on a host, with or without a near cache. */
+export function optionsOn({ runtime }: ClientHost, isNear: boolean): ConnectOptions {
+  if (!isNear) return { runtime }
   const nearCacheBytes = CACHE_BYTES[runtime.random.next() < SCARCE_SHARE ? 'scarce' : 'ample']
   return { runtime, nearCacheBytes, consistency: 'lease' }
 }

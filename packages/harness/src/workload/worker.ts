@@ -1,4 +1,5 @@
 // One client of a workload, as its steps see it.
+import type { ClientHost } from '../lab/client-host.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Operation } from './history.ts'
 import type { PlannedOperation } from './plan.ts'
@@ -41,6 +42,8 @@ export interface Worker {
   readonly client: WorkloadClient
   /** The client has a near cache, and reads by lease unless a call says otherwise. */
   readonly isNear: boolean
+  /** Null unless the client has a near cache, or the workload has asked for hosts. */
+  readonly host: ClientHost | null
   /** A sleep on this clock never ends if the client crashes meanwhile. */
   readonly clock: WorkerClock
   readonly random: SeededRandom

@@ -59,7 +59,15 @@ export interface Load {
   judge(): Promise<readonly Violation[]>
   /** Returns what the run had to show besides, and did not: then it proves nothing. Called after `judge`. Default: nothing. */
   lacks?(during: Surroundings): readonly Finding[]
+  /** Returns counts that say how much the run has shown, for its summary. Called after `judge`. */
+  tally?(): Tally
 }
+
+export type Tally = Readonly<Record<string, number>>
+
+/** Returns the counts of all loads. Each name has to say which workload it belongs to. */
+export const tallyOf = (loads: Iterable<Load>): Tally =>
+  Object.fromEntries([...loads].flatMap((load) => Object.entries(load.tally?.() ?? {})))
 
 /** What went on while the workload ran on real processes; empty in the simulator. Times are ms since the workloads began. */
 export interface Surroundings {

@@ -19,10 +19,16 @@ export const levels = {
   stoppingNodes: 4,
   /** `mark` in logs, and leaders that wait for the near caches of their predecessors. */
   nearCaches: 5,
+  /** `lock` in logs. */
+  locks: 6,
+  /** Replicas keep their recent changes for watchers. */
+  watches: 6,
+  /** Published messages travel between nodes, which needs no plan. */
+  messages: 6,
 } as const
 
 /** The highest level that this version knows. */
-export const LEVEL = 5
+export const LEVEL = 6
 /** What 02fa112 knows, the release before. Nodes that know less are refused. */
 export const LEVEL_MIN = 3
 

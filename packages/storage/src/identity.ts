@@ -8,7 +8,7 @@ import { readSmallFile, replaceFile } from './small-file.ts'
 import type { DirectoryIdentity } from './storage.ts'
 
 /** The newest format that this program knows. Its fields are those of the first one. */
-const FORMAT = 3
+const FORMAT = 4
 /** A new directory stays open to the release before, until its node uses something that needs a higher format. */
 export const NEW_DIRECTORY_FORMAT = 2
 
@@ -88,7 +88,7 @@ function parse(text: string): Record<string, unknown> | null {
 function checked(parsed: Record<string, unknown>): NodeFile | null {
   const { format, dirId, clusterId, name, boot, logPosition, silentSince = null, checksum } = parsed
   if (
-    (format !== 1 && format !== 2 && format !== FORMAT) ||
+    (format !== 1 && format !== 2 && format !== 3 && format !== FORMAT) ||
     typeof dirId !== 'string' ||
     !/^[0-9a-f]{32}$/.test(dirId)
   )

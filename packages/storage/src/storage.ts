@@ -6,7 +6,7 @@ import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-stor
 /** The identity of a data directory, in `node.json`. It is written atomically, as the first of all files. */
 export interface DirectoryIdentity {
   /** 2 if transactions may be in the log, which 507e88b would skip; 1 only in its own directories. Versions refuse numbers that they do not know. */
-  readonly format: 1 | 2 | 3
+  readonly format: 1 | 2 | 3 | 4
   readonly dirId: string
   /** Null for a blank node. */
   readonly clusterId: string | null
@@ -53,8 +53,11 @@ export interface Storage {
   spoken(): Promise<void>
   /** Joins a cluster: writes `clusterId` into the identity and syncs it. */
   adoptCluster(clusterId: string): Promise<void>
-  /** Keeps older releases from opening the directory from now on: format 2 keeps 507e88b out, format 3 also 02fa112. Never lowers it. */
-  raiseFormat(format: 2 | 3): Promise<void>
+  /**
+   * Keeps older releases from opening the directory from now on: format 2 keeps 507e88b out, format 3 also 02fa112, and format 4 every release
+   * without locks and watches. Never lowers it.
+   */
+  raiseFormat(format: 2 | 3 | 4): Promise<void>
   /** Replaces a small file atomically (temporary file, sync, rename, sync of the directory), such as the cached map. */
   writeFile(name: string, bytes: Uint8Array): Promise<void>
   readFile(name: string): Uint8Array | null

@@ -271,7 +271,9 @@ export class NodeParts implements NodeContext {
     this.planBroadcast.sendPlan()
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
     const { level } = this.plan.record.plan
-    if (level >= levels.transactions) raiseFormat(this, level >= levels.nearCaches ? 3 : 2)
+    if (level >= levels.locks) raiseFormat(this, 4)
+    else if (level >= levels.nearCaches) raiseFormat(this, 3)
+    else if (level >= levels.transactions) raiseFormat(this, 2)
   }
 
   #followSlotMoves(): void {

@@ -136,8 +136,11 @@ export class PeerListener implements PairsListener {
 /**
  * Raises the format of the data directory, so that a release that would skip entries of its log refuses it. Format 2 is due once
  * transactions may come into a log: a peer is there that knows them, or the plan lets them in. Format 3 is due once the plan lets the marks
- * of near caches in. Until then a node can go back to the release before.
+ * of near caches in, and format 4 once it lets locks and watches in. Until then a node can go back to the release before.
  */
-export function raiseFormat({ storage, halt }: Pick<NodeContext, 'storage' | 'halt'>, format: 2 | 3): void {
+export function raiseFormat(
+  { storage, halt }: Pick<NodeContext, 'storage' | 'halt'>,
+  format: 2 | 3 | 4,
+): void {
   storage.raiseFormat(format).catch((error: unknown) => halt(asError(error)))
 }

@@ -88,14 +88,17 @@ test('a directory of 507e88b stays one that it opens until its format is raised,
   expect((await rig.open()).identity).toMatchObject({ format: 2, dirId: made.dirId, boot: 3 })
 })
 
-test('a new directory has format 2 until it is raised to 3, and a format is never lowered', async () => {
-  const rig = new Rig()
-  const storage = await rig.open()
-  expect(storage.identity.format).toBe(2)
-  await Promise.all([storage.raiseFormat(3), storage.raiseFormat(2)])
-  rig.world.crash({ powerLoss: true })
-  expect((await rig.open()).identity.format).toBe(3)
-})
+test.each([3, 4] as const)(
+  'a new directory has format 2 until it is raised to %i, never to be lowered',
+  async (format) => {
+    const rig = new Rig()
+    const storage = await rig.open()
+    expect(storage.identity.format).toBe(2)
+    await Promise.all([storage.raiseFormat(format), storage.raiseFormat(2)])
+    rig.world.crash({ powerLoss: true })
+    expect((await rig.open()).identity.format).toBe(format)
+  },
+)
 
 test('C7, G8: a small file is the old one or the new one after a crash at every boundary', async () => {
   for (let crashAt = 1; crashAt <= 8; crashAt += 1) {

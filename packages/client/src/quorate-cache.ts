@@ -1,11 +1,9 @@
 // The cache over its calls: keys and values in, results out.
 import {
   type Change as WireChange,
-  type Condition,
   type KeyCommandBody,
   QuorateError,
   type ShardMap,
-  type Value,
 } from '@quorate/protocol'
 import type { Admin } from './api/admin.ts'
 import { argumentInvalid } from './api/argument-invalid.ts'
@@ -17,7 +15,6 @@ import { keyBytes, keyName, keyText, prefixBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
 import {
   type CloseOptions,
-  type Consistency,
   type DelOptions,
   type IncrOptions,
   type Key,
@@ -26,7 +23,6 @@ import {
   type ScanOptions,
   type SetManyOptions,
   type SetOptions,
-  type TtlOption,
   type UnconditionalOptions,
   type UnconditionalSetOptions,
   type UpdateOptions,
@@ -40,53 +36,28 @@ import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { ReadBody } from './calls/user-body.ts'
-import type { Seen, SeenKey } from './compound/seen.ts'
-import type { Spans } from './compound/span.ts'
-import type { UpdateQueue } from './compound/update-queue.ts'
+import type { QuorateCacheOptions } from './cache-options.ts'
+import { KeyAccess } from './key-access.ts'
+import type { Seen } from './compound/seen.ts'
+import { increment } from './dispatch/increment.ts'
+import { settled, started } from './dispatch/started.ts'
 import { updateKey } from './compound/update.ts'
-import type { Calls } from './dispatch/calls.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { quiet } from './dispatch/quiet.ts'
 import type { AnswerMap } from './dispatch/user-call.ts'
-import type { Waiters } from './fill/waiters.ts'
 import { getOrSet, isStale } from './fill/get-or-set.ts'
-import { type Revalidations, leaseKeyOf } from './fill/revalidate.ts'
+import { leaseKeyOf } from './fill/revalidate.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
-import type { Events } from './observe/events.ts'
 import { healthOf } from './observe/health.ts'
 import { type AskStatus, askEveryNode } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
-import type { Topology } from './route/topology.ts'
-import type { ClientRuntime } from './runtime.ts'
 import { scanEntries } from './scan/scan.ts'
 import type { Codec } from './values/codec.ts'
-import { type BytesAs, checkedBytes, withBuffers } from './values/buffers.ts'
+import { checkedBytes, withBuffers } from './values/buffers.ts'
 import { type Reading, withFrozen } from './values/kept-value.ts'
-import { placeholder } from './values/placeholder.ts'
 import { isBytes } from './values/realm.ts'
 import { existed, lifeOf, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
 import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
-
-export interface QuorateCacheOptions {
-  readonly runtime: ClientRuntime
-  readonly calls: Calls
-  readonly topology: Topology
-  readonly operations: UserOperations
-  readonly events: Events
-  readonly spans: Spans
-  readonly revalidations: Revalidations
-  readonly waiters: Waiters
-  readonly queue: UpdateQueue
-  readonly admin: Admin
-  readonly codec: Codec
-  readonly bytes: BytesAs
-  /** A read has this consistency unless its own options name another. */
-  readonly consistency: Consistency
-  /** Reads use the client's near cache, if there is one. */
-  readonly isNear: boolean
-  readonly isFrozen: boolean
-  readonly timeoutMs: number
-}
 
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
@@ -97,6 +68,7 @@ export class QuorateCache implements Cache {
   readonly #operations: UserOperations
   readonly #codec: Codec
   readonly #shown: ShownAnswers
+  readonly #access: KeyAccess
   /** A read without options, made once: a read from memory is so cheap that one more object counts. */
   readonly #usualRead: ReadBody
   #closing: Promise<void> | null = null
@@ -106,6 +78,7 @@ export class QuorateCache implements Cache {
     this.#operations = options.operations
     this.#codec = options.codec
     this.#shown = new ShownAnswers(readingOf(options))
+    this.#access = new KeyAccess(this, this.#operations, this.#shown)
     this.#usualRead = this.#readBody(none)
     this.admin = options.admin
   }
@@ -140,20 +113,17 @@ export class QuorateCache implements Cache {
   set(key: Key, value: unknown, options: SetOptions = none): Promise<ConditionalResult> {
     try {
       const condition = conditionOf(options)
-      return this.#set(key, encodeUserValue(value, this.#codec), condition, options)
+      const encoded = encodeUserValue(value, this.#codec)
+      const evict = options.evict === false ? false : undefined
+      return this.#write(
+        key,
+        { op: 'set', value: encoded, condition, ttl: ttlOf(options), evict },
+        options,
+        written,
+      )
     } catch (error) {
       return Promise.reject(error)
     }
-  }
-
-  #set(
-    key: Key,
-    value: Value,
-    condition: Condition,
-    options: OperationOptions & TtlOption & Pick<SetOptions, 'evict'>,
-  ): Promise<ConditionalResult> {
-    const evict = options.evict === false ? false : undefined
-    return this.#write(key, { op: 'set', value, condition, ttl: ttlOf(options), evict }, options, written)
   }
 
   del(key: Key, options?: UnconditionalOptions): Promise<boolean>
@@ -198,19 +168,7 @@ export class QuorateCache implements Cache {
   }
 
   incr(key: Key, by = 1, options: IncrOptions = none): Promise<number> {
-    return started(() => {
-      if (!Number.isSafeInteger(by)) {
-        throw argumentInvalid(`incr adds a safe integer, not ${String(by)}`)
-      }
-      // `+ 0` turns -0 into 0: integers on the wire have no -0.
-      const count = { op: 'incr', by: by + 0 } as const
-      const ttl = ttlOf(options)
-      const body = ttl === 0 ? count : { ...count, begin: { ...zero, ttl } }
-      return this.#operations.run(key, body, options, ({ result }) => {
-        if (result.type === 'counted') return result.integer
-        throw result.type === 'overflow' ? overflow(by) : notANumber()
-      })
-    })
+    return started(() => increment(this.#operations, key, by, options))
   }
 
   async getMany<V = unknown, K extends Key = string>(
@@ -298,7 +256,7 @@ export class QuorateCache implements Cache {
     const checked = { ttl: ttl === undefined ? undefined : checkedTtl(ttl), attempts, evict }
     const timeoutMs = checkedTimeout(options.timeout, this.#options.timeoutMs)
     const bytes = keyBytes(key)
-    const access = this.#access<V>(bytes, options)
+    const access = this.#access.of<V>(bytes, options)
     const { spans, queue, runtime } = this.#options
     const update = { name: keyName(bytes), access, change, options: checked, queue, timers: runtime.timers }
     return spans.run({ timeoutMs, signal: options.signal }, (span) => updateKey(update, span))
@@ -344,11 +302,11 @@ export class QuorateCache implements Cache {
     const hit = remembered === null ? null : await remembered
     if (hit?.value !== undefined && !isStale(hit, times)) return hit.value
     const bytes = keyBytes(copied)
-    const access = this.#access<V>(bytes, options, body)
+    const access = this.#access.of<V>(bytes, options, body)
     const leaseKey = leaseKeyOf(bytes)
     const stale = (seen: Seen<V>): void => {
       if (leaseKey === null) return
-      const lease = this.#access(leaseKey, options)
+      const lease = this.#access.of(leaseKey, options)
       revalidations.start(seen, { key: bytes, access, lease, loader, times })
     }
     return spans.run({ timeoutMs: times.timeoutMs, signal: options.signal }, (span) =>
@@ -362,29 +320,6 @@ export class QuorateCache implements Cache {
       throw argumentInvalid('getOrSet reads linearizably or by lease, not stale')
     const isLease = (consistency ?? this.#options.consistency) === 'lease'
     return this.#readBody({ consistency: isLease ? 'lease' : 'linearizable' })
-  }
-
-  /** Returns what `update` and `getOrSet` do to their key. The user's `observer` hears of each of these operations. */
-  #access<V>(key: Uint8Array, { observer }: OperationOptions, read: ReadBody = linearizable): SeenKey<V> {
-    const heard = observer === undefined ? {} : { observer }
-    return {
-      // `runLast`: after `close` the span lets no new work begin, but releasing a lease may still have to read.
-      see: (share) =>
-        this.#operations.runLast(key, read, { ...share, ...heard }, this.#shown.seen as AnswerMap<Seen<V>>),
-      replace: ({ version }, value, share) =>
-        this.set(key, value, { ...share, ...heard, ...asSeen(version) }),
-      revalue: ({ version }, value, share) =>
-        this.transact([{ op: 'replace', key, value, ifVersion: version }], { ...share, ...heard }),
-      touch: ({ version }, ttl, share) => this.touch(key, ttl, { ...share, ...heard, ifVersion: version }),
-      hold: async ({ version }, { leaseMs, leaseUntil }, share) => {
-        const options = { ...share, ...heard, ttl: leaseMs }
-        return this.#set(key, placeholder(leaseUntil), conditionOf(asSeen(version)), options)
-      },
-      remove: async (version) => {
-        const condition = conditionOf({ ifVersion: version })
-        return this.#operations.runLast(key, { op: 'del', condition }, heard, this.#shown.conditional)
-      },
-    }
   }
 
   async status(options: OperationOptions = {}): Promise<readonly NodeReport[]> {
@@ -416,30 +351,6 @@ export class QuorateCache implements Cache {
   }
 }
 
-/** Starts an operation. An error before it starts rejects its promise, as later ones do. */
-function started<T>(start: () => Promise<T>): Promise<T> {
-  try {
-    return start()
-  } catch (error) {
-    return Promise.reject(error)
-  }
-}
-
-/** Returns the condition that the key has not changed since it had this version; 0 if there was no entry. */
-function asSeen(version: number): Pick<SetOptions, 'ifVersion' | 'ifAbsent'> {
-  return version === 0 ? { ifAbsent: true } : { ifVersion: version }
-}
-
-/** Resolves with the error of an operation in a batch: its keys fail by themselves. */
-async function settled<T>(promise: Promise<T>): Promise<T | QuorateError> {
-  try {
-    return await promise
-  } catch (error) {
-    if (error instanceof QuorateError) return error
-    throw error
-  }
-}
-
 function readingOf({ codec, bytes, isFrozen }: QuorateCacheOptions): Reading {
   const decoding = bytes === 'buffer' ? withBuffers(codec) : codec
   if (isFrozen) return { codec: withFrozen(decoding), data: 'share' }
@@ -449,19 +360,4 @@ function readingOf({ codec, bytes, isFrozen }: QuorateCacheOptions): Reading {
 function checkedFlag(flag: boolean, name: string): boolean {
   if (typeof flag === 'boolean') return flag
   throw argumentInvalid(`${name} is true or false, not ${String(flag)}`)
-}
-
-/** The command that begins a count with a ttl, if there is none yet. */
-const zero = { op: 'set', value: { type: 'integer', integer: 0 }, condition: { type: 'ifAbsent' } } as const
-
-const linearizable: ReadBody = { op: 'get', how: null, isNear: false }
-
-function notANumber(): QuorateError {
-  return new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is no integer', {
-    hint: 'only keys that were set to a safe integer, or never set, can be counted',
-  })
-}
-
-function overflow(by: number): QuorateError {
-  return new QuorateError('OVERFLOW', 'not-done', `adding ${by} would leave the safe integers`)
 }

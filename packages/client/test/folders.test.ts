@@ -21,6 +21,8 @@ const folders = [
   'admin',
   'fill',
   'shown-answers.ts',
+  'key-access.ts',
+  'cache-options.ts',
   'quorate-cache.ts',
   'connect',
   'index.ts',

@@ -1,0 +1,35 @@
+// The parts and settings of a `QuorateCache`. A keyspace with settings of its own shares the parts.
+import type { Admin } from './api/admin.ts'
+import type { Consistency } from './api/options.ts'
+import type { Spans } from './compound/span.ts'
+import type { UpdateQueue } from './compound/update-queue.ts'
+import type { Calls } from './dispatch/calls.ts'
+import type { UserOperations } from './dispatch/user-operations.ts'
+import type { Revalidations } from './fill/revalidate.ts'
+import type { Waiters } from './fill/waiters.ts'
+import type { Events } from './observe/events.ts'
+import type { Topology } from './route/topology.ts'
+import type { ClientRuntime } from './runtime.ts'
+import type { BytesAs } from './values/buffers.ts'
+import type { Codec } from './values/codec.ts'
+
+export interface QuorateCacheOptions {
+  readonly runtime: ClientRuntime
+  readonly calls: Calls
+  readonly topology: Topology
+  readonly operations: UserOperations
+  readonly events: Events
+  readonly spans: Spans
+  readonly revalidations: Revalidations
+  readonly waiters: Waiters
+  readonly queue: UpdateQueue
+  readonly admin: Admin
+  readonly codec: Codec
+  readonly bytes: BytesAs
+  /** A read has this consistency unless its own options name another. */
+  readonly consistency: Consistency
+  /** Reads use the client's near cache, if there is one. */
+  readonly isNear: boolean
+  readonly isFrozen: boolean
+  readonly timeoutMs: number
+}

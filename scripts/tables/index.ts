@@ -69,7 +69,7 @@ function logEvents(): string {
 function errorCodes(project: Project): string {
   const rows = membersOf(project, 'packages/protocol/src/errors.ts', 'errorCodes').map((error) => [
     code(error.name),
-    tagOf(error, 'outcome', /^(?:not-done|either)$/),
+    tagOf(error, 'outcome', /^(?:not-done|unknown|either)$/),
     textOf(error),
     tagOf(error, 'do'),
   ])

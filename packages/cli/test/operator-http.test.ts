@@ -42,6 +42,7 @@ const measures: NodeMeasures = {
       scan: { counts: [], sumMs: 0 },
     },
   },
+  locks: { held: 1, waiters: 2, grants: 3, renewals: 4, expiries: 0, missedTurns: 0 },
   near: {
     reads: 900,
     grants: 30,

@@ -26,7 +26,8 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
   group: ['heartbeat'],
   checkpoint: ['group'],
   near: ['group'],
-  shard: ['group', 'near'],
+  locks: ['group'],
+  shard: ['group', 'locks', 'near'],
   hosting: ['checkpoint', 'group', 'heartbeat', 'near', 'shard'],
   fitness: ['checkpoint', 'group', 'heartbeat'],
   members: ['fitness', 'group', 'heartbeat', 'hosting', 'links'],
@@ -45,7 +46,7 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
     'near',
   ],
   report: ['group', 'hosting', 'life', 'members'],
-  doors: ['access', 'members', 'near', 'report'],
+  doors: ['access', 'locks', 'members', 'near', 'report'],
   recover: ['members'],
 }
 

@@ -7,6 +7,7 @@ import type { Calls } from './dispatch/calls.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import type { Revalidations } from './fill/revalidate.ts'
 import type { Waiters } from './fill/waiters.ts'
+import type { Locks } from './locks/locks.ts'
 import type { Events } from './observe/events.ts'
 import type { Topology } from './route/topology.ts'
 import type { ClientRuntime } from './runtime.ts'
@@ -22,6 +23,7 @@ export interface QuorateCacheOptions {
   readonly spans: Spans
   readonly revalidations: Revalidations
   readonly waiters: Waiters
+  readonly locks: Locks
   readonly queue: UpdateQueue
   readonly admin: Admin
   readonly codec: Codec

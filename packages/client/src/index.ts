@@ -4,6 +4,7 @@ export type { Cache } from './api/cache.ts'
 export type { ClientEvents, Health, Listener, NodeReport, ShardHealth, TopologyView } from './api/cluster.ts'
 export type { GetOrSetOptions, Loader, LoaderContext, WhenAway } from './api/get-or-set-options.ts'
 export type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
+export type { LeadOptions, Lock, LockContext, LockedWork, Locking, LockOptions } from './api/lock.ts'
 export type {
   CloseOptions,
   ConnectOptions,

@@ -134,3 +134,16 @@ export const SETTLED_LOOK_MS = 500
 export const SETTLED_SILENCE_MS: number = limits.operationTimeoutMsMax
 /** How long a new token may be on its way to the nodes, ms. */
 export const TOKEN_MS = 1_000
+/**
+ * The `ttl` of a lock whose caller names none, ms. Its holder survives 2.5 s without the cluster, which is several elections, and has 11 s to
+ * stop after it has lost the lock.
+ */
+export const LOCK_TTL_MS = 15_000
+/** The longest finite `timeout` of a lock, ms: a timer can wait no longer. */
+export const LOCK_TIMEOUT_MS_MAX = 2_147_483_647
+/** How often a holder renews in the time for which it trusts one renewal. */
+export const LOCK_RENEWALS = 3
+/** A question about a lock is repeated at another node if its node has been silent for this long, ms. A short `ttl` has less time. */
+export const LOCK_SILENCE_MS = 500
+/** A connection on which claims wait asks for a sign of life after this much silence, ms. One question serves all its claims. */
+export const LOCK_PING_MS = 1_000

@@ -13,6 +13,7 @@ import { conditionOf } from './api/condition.ts'
 import { type GetOrSetOptions, type Loader, fillTimes } from './api/get-or-set-options.ts'
 import { keyBytes, keyName, keyText, prefixBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
+import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import {
   type CloseOptions,
   type DelOptions,
@@ -262,6 +263,17 @@ export class QuorateCache implements Cache {
     return spans.run({ timeoutMs, signal: options.signal }, (span) => updateKey(update, span))
   }
 
+  lock(name: Key, options?: LockOptions): Promise<Lock>
+  lock<Result>(name: Key, work: LockedWork<Result>): Promise<Result>
+  lock<Result>(name: Key, options: LockOptions | undefined, work: LockedWork<Result>): Promise<Result>
+  lock(name: Key, second?: LockOptions | LockedWork<unknown>, third?: LockedWork<unknown>): Promise<unknown> {
+    return this.#options.locks.lock(name, second, third)
+  }
+
+  lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions): Promise<void> {
+    return this.#options.locks.lead(name, work, options)
+  }
+
   keyspace<V>(prefix: string, options: KeyspaceOptions = {}): Keyspace<V> {
     checkedPrefix(prefix)
     const { ttl, codec, bytes, consistency, near = true, frozen = false } = options
@@ -341,7 +353,7 @@ export class QuorateCache implements Cache {
   async #close(): Promise<void> {
     this.#operations.close()
     this.#options.spans.close()
-    await this.#options.waiters.idle(CLOSE_LEASES_MS)
+    await Promise.all([this.#options.locks.close(), this.#options.waiters.idle(CLOSE_LEASES_MS)])
     await this.#options.calls.close()
     this.#options.events.emit('close', { type: 'close' })
   }

@@ -16,6 +16,7 @@ const folders = [
   'scan',
   'near',
   'link',
+  'locks',
   'dispatch',
   'compound',
   'admin',

@@ -281,6 +281,8 @@ export interface NodeMeasures {
   }
   /** The near caches of this node's clients. */
   readonly near: NearMeasures
+  /** The locks of this node's shards. */
+  readonly locks: LockFigures
   /** Bytes of changes in all shards that are in no checkpoint yet. */
   readonly overlayBytes: number
   /** Memory of the process and of its cached entries, in bytes. */
@@ -378,3 +380,23 @@ export interface RequestCount {
 
 /** A line of `/readyz`. Its name is `running`, `storage`, `cluster`, `map`, `copies`, `meta group`, or like `shard 3`. */
 export type ReadinessCheck = HealthCheck
+
+/** What a node's present replicas have done with locks, as leaders, since the node started. */
+export interface LockCounts {
+  /** Locks that were given to a claim. */
+  grants: number
+  /** Renewals that holders asked for. */
+  renewals: number
+  /** Locks that were taken from a holder that had stopped renewing. */
+  expiries: number
+  /** Grants that their waiter did not take in time. */
+  missedTurns: number
+}
+
+/** The metrics of locks. */
+export interface LockFigures extends Readonly<LockCounts> {
+  /** Locks that are held now, in the shards that the node leads. */
+  readonly held: number
+  /** Claims that wait there. */
+  readonly waiters: number
+}

@@ -26,6 +26,7 @@ it('a client that waits for a slow answer is never left in silence, and a node w
     clock: 1_000,
     write: () => expect.fail('nobody writes'),
     read: ({ answers }) => void (answer = () => answers([])),
+    locks: { table: null },
     relaxedRead: () => expect.fail('nobody asks for less than a linearizable read'),
   }
   const acceptor = new ClientAcceptor({

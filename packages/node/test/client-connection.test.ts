@@ -111,6 +111,7 @@ function connected(value?: Uint8Array): {
     return {
       leaderTime: isLeader ? NOW : null,
       clock: NOW - 1,
+      locks: { table: null },
       relaxedRead: (_read, _how, asker) => void askers.push(asker),
       read: ({ keys, answers, refused }) =>
         void open.push(() =>
@@ -159,6 +160,7 @@ function connected(value?: Uint8Array): {
     },
     counts,
     frames: new MapFrames(),
+    waiterBudget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     budget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     admin: null,
     hot: { counts: null },

@@ -34,6 +34,7 @@ function desk(
     leaderTime: 1,
     clock: 1,
     read: ({ answers }) => answers([]),
+    locks: { table: null },
     relaxedRead: () => expect.fail('a copy needs a linearizable read'),
     write: () => expect.fail('nobody writes'),
   }

@@ -52,6 +52,7 @@ function tell({ features, said = [] }: Options, ...requests: ClientRequest[]): S
     write: (_section, _header, requester) =>
       said === 'MOVED' ? requester.refused(said) : requester.answers(said),
     read: ({ answers, refused }) => (said === 'MOVED' ? refused(said) : answers(said)),
+    locks: { table: null },
     relaxedRead: () => expect.fail('nobody asks for less than a linearizable read'),
   }
   const wire = {
@@ -82,6 +83,7 @@ function tell({ features, said = [] }: Options, ...requests: ClientRequest[]): S
     },
     counts: new RequestCounts(),
     frames: new MapFrames(),
+    waiterBudget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     budget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     admin: null,
     hot: { counts: null },

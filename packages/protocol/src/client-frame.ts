@@ -2,6 +2,7 @@ import type { Answer, ReadSection, SessionId } from './command.ts'
 import type { CopyAnswer, CopyQuestion } from './copy.ts'
 import type { ErrorCode } from './errors.ts'
 import type { ClusterId, GroupId } from './identity.ts'
+import type { LockAnswersFrame, LockQuestionsFrame } from './lock.ts'
 import type { NearFrame, NearGrant, NearNotice, NearRead } from './near.ts'
 import type { ScanSection } from './scan.ts'
 import type { ShardMap } from './shard-map.ts'
@@ -23,6 +24,7 @@ export type ClientFrame =
   | OperateFrame
   /** What the client was given with its sessions. A node that told `FEATURE_TOKENS` gets them ahead of the first writes in them. */
   | { readonly type: 'claims'; readonly grants: readonly SessionGrant[] }
+  | LockQuestionsFrame
   | CopyFrame
   | NearFrame
 
@@ -125,6 +127,7 @@ export type ServerFrame =
   | { readonly type: 'grants'; readonly grants: readonly SessionGrant[] }
   /** The node's status document as JSON text. */
   | { readonly type: 'status'; readonly requestId: number; readonly json: string }
+  | LockAnswersFrame
   | OperatedFrame
   | CopiedFrame
   /** `change` is the id of the accepted change; null if it was refused, for `reason`. */

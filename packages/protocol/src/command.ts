@@ -1,4 +1,5 @@
 import type { GroupId } from './identity.ts'
+import type { LockClaim } from './lock.ts'
 import type { Page } from './scan.ts'
 import type { Value } from './value.ts'
 
@@ -75,6 +76,7 @@ export type Section =
   | PurgeSection
   | RaiseSection
   | MarkSection
+  | LockSection
 
 export interface CommandSection {
   readonly kind: 'commands'
@@ -139,6 +141,24 @@ export interface MarkSection {
   readonly kind: 'mark'
   readonly group: GroupId
   readonly isRemembered: boolean
+}
+
+/**
+ * The shard's leader grants a lock, hands it over or deletes it (docs/internals/locks.md). Nothing changes unless the key still has `version`
+ * and its slot still has `epoch`.
+ */
+export interface LockSection {
+  readonly kind: 'lock'
+  readonly group: GroupId
+  readonly key: Uint8Array
+  /** A slot that was away has another epoch, and its locks may have been renewed at another shard. */
+  readonly epoch: number
+  /** 0: the key has no entry. */
+  readonly version: number
+  /** The next holder; null deletes the entry. */
+  readonly claim: LockClaim | null
+  /** The former holder did not release the lock. Only watchers see the difference. */
+  readonly hasExpired: boolean
 }
 
 /** The shard's leader removes the first `limit` expired entries in (deadline, key) order, each with its own version. */

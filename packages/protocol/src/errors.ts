@@ -210,6 +210,24 @@ export const errorCodes = [
    * `--allow-admin`.
    */
   'NOT_ALLOWED',
+  /**
+   * Another program held the lock until the `timeout` of `lock` passed.
+   * @outcome not-done
+   * @do Try later, or wait longer. `get` of the lock's name shows the holder.
+   */
+  'LOCK_HELD',
+  /**
+   * The lock could not be renewed in time, or its key was deleted or overwritten. Another program may hold it now.
+   * @outcome unknown
+   * @do Stop the work, and take the lock again. Raise `ttl` if it recurs.
+   */
+  'LOCK_LOST',
+  /**
+   * The name of a lock is a key that has an ordinary value.
+   * @outcome not-done
+   * @do Give locks names of their own, or delete the key.
+   */
+  'NOT_A_LOCK',
 ] as const
 
 /** The stable code of a `QuorateError`. docs/guide/errors.md explains each code. */

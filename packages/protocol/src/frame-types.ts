@@ -25,6 +25,8 @@ export const clientFrameTypes = {
   forgotten: 0x09,
   /** `count u16` (at most 4,096), each `holder pos` */
   release: 0x0a,
+  /** `count u16` (at most 1,000), questions: see [Locks](packages/protocol/README.md#locks) */
+  locks: 0x0e,
 } as const
 
 export const serverFrameTypes = {
@@ -51,6 +53,8 @@ export const serverFrameTypes = {
   grants: 0x29,
   /** MessagePack `[requestId, answer, [fields]]` */
   copied: 0x2a,
+  /** `count u16` (at most 1,000), answers: see [Locks](packages/protocol/README.md#locks) */
+  locks: 0x2e,
 } as const
 
 export const peerFrameTypes = {

@@ -121,6 +121,7 @@ export {
   agreeProtocol,
   FEATURE_CLUSTER_PLAN,
   FEATURE_COPIES,
+  FEATURE_LOCKS,
   FEATURE_NEAR_CACHES,
   FEATURE_TOKENS,
   FEATURE_TRANSACTIONS,
@@ -133,6 +134,16 @@ export {
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
 } from './version.ts'
+export {
+  encodeLockValue,
+  isLockTtl,
+  type LockAnswer,
+  type LockClaim,
+  lockClaimIn,
+  type LockOutcome,
+  type LockQuestion,
+  type LockWish,
+} from './lock.ts'
 export { LEVEL, LEVEL_MIN, levelIn, levels, peerFeatures } from './levels.ts'
 
 // Copies of decoded bytes, for those who keep them.

@@ -33,6 +33,15 @@ export const limits = {
   nearWaitMs: 600,
   /** Holders that one `release` frame names. */
   releasedHolders: 4096,
+  /** The rates of two clocks may differ so much. The holder of a lock therefore trusts it for only this part of its `ttl`. */
+  lockClockRatio: 4,
+  lockTtlMsMin: 1_000,
+  /** A day. */
+  lockTtlMsMax: 86_400_000,
+  /** The name of a lock's holder, in UTF-8. */
+  lockHolderBytes: 255,
+  /** Questions about locks, or their answers, in one frame. */
+  lockQuestions: 1000,
   sessionWindow: 1024,
   /** Ten minutes of log clock. */
   sessionIdleMs: 600_000,

@@ -56,6 +56,11 @@ export const FEATURE_COPIES = 32_768
  * @sender node
  */
 export const FEATURE_NEAR_CACHES = 65_536
+/**
+ * The node accepts `locks`.
+ * @sender node
+ */
+export const FEATURE_LOCKS = 262_144
 
 /**
  * Returns the newest version that both sides speak, given the other's range; null if there is none: the caller refuses with

@@ -43,6 +43,12 @@ export const name = fc.oneof(
 )
 export const message = fc.oneof(fc.constant(''), name)
 
+export const lockClaim = fc.record({
+  id: fc.stringMatching(/^[0-9a-f]{32}$/),
+  ttl: fc.integer({ min: limits.lockTtlMsMin, max: limits.lockTtlMsMax }),
+  holder: fc.constantFrom('', 'web-1:4711', 'größer', 'x'.repeat(limits.lockHolderBytes)),
+})
+
 const keyTexts = ['__proto__', 'constructor', 'a', '{user1000}.following', '\u0000']
 export const key: fc.Arbitrary<Uint8Array> = fc.oneof(
   fc.constantFrom(...keyTexts).map((text) => new TextEncoder().encode(text)),
@@ -242,6 +248,18 @@ export const section: fc.Arbitrary<Section> = fc.oneof(
     }),
   },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('tick' as const), group }) },
+  {
+    weight: 1,
+    arbitrary: fc.record({
+      kind: fc.constant('lock' as const),
+      group,
+      key,
+      epoch: natural,
+      version: natural,
+      claim: fc.option(lockClaim),
+      hasExpired: fc.boolean(),
+    }),
+  },
   {
     weight: 1,
     arbitrary: fc.record({ kind: fc.constant('mark' as const), group, isRemembered: fc.boolean() }),

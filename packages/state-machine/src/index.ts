@@ -31,4 +31,5 @@ export type {
   ShardStateOptions,
   ShardStats,
 } from './shard-state.ts'
-export { keyName } from './entries/key-name.ts'
+export { keyName, nameKey } from './entries/key-name.ts'
+export type { LockChange } from './apply/lock-change.ts'

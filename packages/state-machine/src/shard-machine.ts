@@ -3,6 +3,7 @@ import type { Answer, ScanSection, SlotSeal, Victim } from '@quorate/protocol'
 import { CommandCursor } from '@quorate/protocol'
 import type { ApplyContext } from './apply/apply-context.ts'
 import { applySections } from './apply/apply-section.ts'
+import type { LockChange } from './apply/lock-change.ts'
 import { assert, broken } from './assert.ts'
 import { BadStateError } from './rows/bad-state-error.ts'
 import { ColdCursor, type ColdScan } from './eviction/cold-cursor.ts'
@@ -69,6 +70,7 @@ export class ShardMachine implements ShardState {
   #prepared: { readonly entry: PreparedEntry; readonly at: number } | null = null
   #scan: RowScan | null = null
   #removals: readonly Removal[] = []
+  #lockChanges: readonly LockChange[] = []
   #changes = noChanges
   /** The number of freezes, and below of releases; they differ by one while something is frozen. */
   #freezes = 0
@@ -172,6 +174,18 @@ export class ShardMachine implements ShardState {
     return this.#changes
   }
 
+  get lockChanges(): readonly LockChange[] {
+    return this.#lockChanges
+  }
+
+  get slotSteps(): number {
+    return this.#slots.steps
+  }
+
+  pinnedSlots(): readonly number[] {
+    return this.#slots.pinnedSlots()
+  }
+
   get earliestDeadline(): number | null | 'unknown' {
     return this.#deadlines.earliest
   }
@@ -241,6 +255,7 @@ export class ShardMachine implements ShardState {
       fetched: prepared.fetched,
       deadlines: this.#deadlines,
       removals,
+      lockChanges: [],
       changes: isReported ? [] : null,
       isAnswered,
       seenBytes: 0,
@@ -253,6 +268,7 @@ export class ShardMachine implements ShardState {
     this.#appliedTerm = term
     this.#broken = false
     this.#removals = removals
+    this.#lockChanges = context.lockChanges
     this.#changes = context.changes ?? noChanges
     for (const { cause } of removals) this.counts[cause === 'evicted' ? 'evictions' : 'expiries'] += 1
     this.#deadlines.trim()

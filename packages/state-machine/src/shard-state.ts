@@ -1,5 +1,6 @@
 // The replicated state of a shard, as its host sees it.
 import type { ScanSection, SlotSeal, Victim } from '@quorate/protocol'
+import type { LockChange } from './apply/lock-change.ts'
 import type { ColdScan } from './eviction/cold-cursor.ts'
 import type { KeySeed } from './entries/key-hash.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
@@ -21,6 +22,12 @@ export interface ShardState extends ReplicatedState {
   lookAhead(): RowScan | null
   /** Entries that the newest `apply` removed by itself, in order. */
   readonly removals: readonly Removal[]
+  /** Locks that the newest `apply` made, changed or removed, in order, also in slots that are not served. */
+  readonly lockChanges: readonly LockChange[]
+  /** Grows whenever slots begin or cease to be served here. No part of the replicated state. */
+  readonly slotSteps: number
+  /** Returns the slots that hold pinned entries, whatever their state, ascending. */
+  pinnedSlots(): readonly number[]
   /** All changes of the newest `apply`, in the order of versions, if it was asked to report them. Copy what you keep. */
   readonly changes: readonly EntryChange[]
   /**

@@ -148,6 +148,40 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   },
 ]
 
+const lockDefinitions: readonly MetricDefinition[] = [
+  of(
+    'gauge',
+    'quorate_locks_held',
+    'Locks that are held in the shards that this node leads',
+    ({ locks }) => locks.held,
+  ),
+  of('gauge', 'quorate_lock_waiters', 'Calls that wait for these locks', ({ locks }) => locks.waiters),
+  of(
+    'counter',
+    'quorate_lock_grants_total',
+    'Locks granted, including hand-overs',
+    ({ locks }) => locks.grants,
+  ),
+  of(
+    'counter',
+    'quorate_lock_renewals_total',
+    'Renewals that holders asked for',
+    ({ locks }) => locks.renewals,
+  ),
+  of(
+    'counter',
+    'quorate_lock_expiries_total',
+    'Locks taken from holders that had stopped renewing',
+    ({ locks }) => locks.expiries,
+  ),
+  of(
+    'counter',
+    'quorate_lock_missed_turns_total',
+    'Grants that the waiter did not take within a second',
+    ({ locks }) => locks.missedTurns,
+  ),
+]
+
 const nearDefinitions: readonly MetricDefinition[] = [
   of(
     'counter',
@@ -287,5 +321,6 @@ const shardDefinitions: readonly MetricDefinition[] = [
 export const metricDefinitions: readonly MetricDefinition[] = [
   ...nodeDefinitions,
   ...nearDefinitions,
+  ...lockDefinitions,
   ...shardDefinitions,
 ]

@@ -4,6 +4,7 @@ import type { Admin } from './admin.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './cluster.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Keyspace, KeyspaceOptions } from './keyspace.ts'
+import type { Locking } from './lock.ts'
 import type {
   CloseOptions,
   DelOptions,
@@ -36,7 +37,7 @@ declare global {
  * rejects with a `QuorateError`. If its `outcome` is `not-done`, the operation never takes effect; if it is `unknown`, the operation may
  * have happened (docs/guide/consistency.md, "Outcomes"). A failed read is always `not-done`.
  */
-export interface Cache extends AsyncDisposable {
+export interface Cache extends AsyncDisposable, Locking {
   /** Administers the cluster: drains and removes nodes, sets the number of copies, and manages tokens. */
   readonly admin: Admin
   /** Resolves with the value, or undefined on a miss. */

@@ -4,6 +4,7 @@ import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
+import type { Locking } from './lock.ts'
 import type {
   Consistency,
   DelOptions,
@@ -44,7 +45,7 @@ export interface KeyspaceOptions {
 }
 
 /** The operations of {@link Cache} under a key prefix, for values of one type. The type is not checked at run time. */
-export interface Keyspace<Value> {
+export interface Keyspace<Value> extends Locking {
   /** The prefix that is added to every key. */
   readonly prefix: string
   /** Resolves with the value, or undefined on a miss. */

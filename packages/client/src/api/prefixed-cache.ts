@@ -4,6 +4,7 @@ import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Keyspace } from './keyspace.ts'
+import type { LeadOptions, Lock, LockedWork, LockOptions } from './lock.ts'
 import {
   type DelOptions,
   type IncrOptions,
@@ -133,6 +134,18 @@ export class PrefixedCache<Value> implements Keyspace<Value> {
     return isBytes(prefix)
       ? unprefixed(this.#cache.scan<Value>(this.#behind(prefix), more), this.#prefixBytes.byteLength, limit)
       : unprefixed(this.#cache.scan<Value>(this.prefix + prefix, more), this.prefix.length, limit)
+  }
+
+  // The keyspace's `ttl` is for entries, and does not apply to locks.
+  lock(name: Key, options?: LockOptions): Promise<Lock>
+  lock<Result>(name: Key, work: LockedWork<Result>): Promise<Result>
+  lock<Result>(name: Key, options: LockOptions | undefined, work: LockedWork<Result>): Promise<Result>
+  lock(name: Key, ...rest: unknown[]): Promise<unknown> {
+    return this.#cache.lock(this.#key(name), ...(rest as []))
+  }
+
+  lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions): Promise<void> {
+    return this.#cache.lead(this.#key(name), work, options)
   }
 
   #withTtl<Options extends { readonly ttl?: number | undefined }>(options: Options): Options {

@@ -50,6 +50,9 @@ export function reactionTo(code: ErrorCode): Reaction {
     case 'UNSAFE':
     case 'MIXED_VERSIONS':
     case 'NOT_ALLOWED':
+    case 'LOCK_HELD':
+    case 'LOCK_LOST':
+    case 'NOT_A_LOCK':
       return 'end'
   }
 }
@@ -67,7 +70,7 @@ export function isFinal(code: ErrorCode): boolean {
  * Returns how long a call waits before its next attempt. The time doubles with each of the `failedRounds` through all nodes, or with each
  * further refusal for lack of room. `random` is from 0 to below 1.
  */
-export function backoffMs({ crowded }: Call, failedRounds: number, random: number): number {
+export function backoffMs({ crowded }: Pick<Call, 'crowded'>, failedRounds: number, random: number): number {
   const rounds = Math.max(failedRounds, Math.min(crowded - 1, CROWDED_ROUNDS_MAX))
   return (BACKOFF_MS_MIN + (BACKOFF_MS_MAX - BACKOFF_MS_MIN) * random) * 2 ** rounds
 }

@@ -12,6 +12,7 @@ import { MemoryReads } from '../dispatch/memory-reads.ts'
 import { UserOperations } from '../dispatch/user-operations.ts'
 import { Waiters } from '../fill/waiters.ts'
 import { Revalidations } from '../fill/revalidate.ts'
+import { Locks } from '../locks/locks.ts'
 import { NearCache } from '../near/near-cache.ts'
 import { Events } from '../observe/events.ts'
 import { QuorateCache } from '../quorate-cache.ts'
@@ -21,7 +22,7 @@ import { patientTimers } from '../time/patient-timers.ts'
 import { checkedBytes } from '../values/buffers.ts'
 import { resolveCodec } from '../values/value.ts'
 import { findCluster } from './bootstrap.ts'
-import { createDefaultRuntime } from './default-runtime.ts'
+import { createDefaultRuntime, processName } from './default-runtime.ts'
 import { parseTarget, type ConnectTarget } from './target.ts'
 
 /**
@@ -62,6 +63,8 @@ export async function connect(
     memory: near === null ? null : new MemoryReads(near, runtime),
     observer: options.observer,
   })
+  // A runtime of the caller's own may stand for another machine, as in a simulation.
+  const holder = options.runtime === undefined ? processName() : ''
   const spans = new Spans(runtime)
   const waiters = new Waiters(runtime)
   return new QuorateCache({
@@ -73,6 +76,7 @@ export async function connect(
     spans,
     revalidations: new Revalidations(spans, events, waiters),
     waiters,
+    locks: new Locks({ runtime, topology, links: calls.links, events, timeoutMs, holder }),
     queue: new UpdateQueue(),
     admin: new ClusterAdmin({ runtime, links: calls.links, topology, spans, timeoutMs }),
     codec,

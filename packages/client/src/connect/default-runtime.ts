@@ -1,4 +1,5 @@
 // The runtime of a client that was given none.
+import { hostname } from 'node:os'
 import { messageOf, createRealRuntime, type TlsOptions } from '@quorate/runtime'
 import { canBeBearer, createWebSocketNetwork, Credentials, isLoopback } from '@quorate/transport'
 import { argumentInvalid } from '../api/argument-invalid.ts'
@@ -44,6 +45,9 @@ export function createDefaultRuntime(
     }),
   })
 }
+
+/** Returns `host:pid`, short enough to name the holder of a lock. */
+export const processName = (): string => `${hostname().slice(0, 64)}:${process.pid}`
 
 function credentialsOf(tls: TlsOptions): Credentials {
   try {

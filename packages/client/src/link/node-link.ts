@@ -34,6 +34,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import type { LogTime } from '../time/not-after.ts'
 import { LATE_MS } from '../time/patient-timers.ts'
 import { claimFrames, Grants } from './grants.ts'
+import { LockChannel } from './lock-channel.ts'
 import { Outbox } from './outbox.ts'
 import { frameOf, packFrames } from './pack.ts'
 import { type Question, Questions } from './questions.ts'
@@ -84,6 +85,7 @@ const UNANSWERED = 'the node did not answer in time'
 
 export class NodeLink implements Destination {
   readonly address: string
+  readonly locks: LockChannel
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #deadlines: Deadlines
@@ -136,6 +138,7 @@ export class NodeLink implements Destination {
     this.#deadlines = deadlines
     this.#calls = calls
     this.#links = links
+    this.locks = new LockChannel(runtime, this)
     this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#late())
     this.#connection = runtime.network.dial(address, {
       opened: () => this.#connection.send(encodeHello(topology.clusterId)),
@@ -167,6 +170,12 @@ export class NodeLink implements Destination {
     }
     this.#lastRequestId += 1
     return this.#questions.ask(this.#lastRequestId, question, answered)
+  }
+
+  sendQuestion(frame: Uint8Array): void {
+    if (!this.isReady) return
+    this.#waitingSince ??= this.#runtime.clock.monotonicMs()
+    this.#connection.send(frame)
   }
 
   /** Closes a session. Calls `answered` when the node has replied or the link is closed. The link has to be ready. */
@@ -221,6 +230,7 @@ export class NodeLink implements Destination {
     this.formerHolders = this.#near?.close() ?? []
     this.release(this.formerHolders)
     this.#links.closed(this, { code, message: `${this.address}: ${reason}` })
+    this.locks.closed(code)
     this.#connection.close()
   }
 
@@ -280,6 +290,8 @@ export class NodeLink implements Destination {
       case 'grants':
         // A node that hears of this client's token later grants sessions that are in use already.
         return this.#grants.add(frame.grants.filter((grant) => !this.#links.granted(grant)))
+      case 'locks':
+        return this.locks.receive(frame.answers)
       case 'status':
       case 'operated':
         return this.#questions.answered(frame.requestId, frame.json)
@@ -301,6 +313,7 @@ export class NodeLink implements Destination {
     this.#state = 'ready'
     this.isSilent = false
     this.#questions.welcomed(features)
+    this.locks.welcomed(features)
     this.#links.welcomed(this)
     this.#armFlush()
   }
@@ -437,6 +450,7 @@ export class NodeLink implements Destination {
         if (call.awaits(request)) this.#calls.leftOpen(call, request, this.#closeCode, null)
     this.#reportUnsent(queued, this.#closeCode, this.#closeReason)
     this.#questions.closed(this.#closeCode, `${this.address}: ${this.#closeReason}`)
+    this.locks.closed(this.#closeCode)
     for (const answered of this.#closingSessions.values()) answered()
     this.#closingSessions.clear()
   }

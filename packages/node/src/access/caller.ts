@@ -19,6 +19,10 @@ export function mayRead({ rights, prefixes }: Caller, keys: readonly Uint8Array[
   return prefixes === null || keys.every((key) => isWithin(key, prefixes))
 }
 
+export function mayWrite({ rights, prefixes }: Caller, key: Uint8Array): boolean {
+  return rights.has('write') && (prefixes === null || isWithin(key, prefixes))
+}
+
 /** Returns true if both callers may read the same keys. */
 export function readsAlike(one: Caller, other: Caller): boolean {
   const text = ({ rights, prefixes }: Caller): string =>

@@ -9,6 +9,7 @@ import type {
   SectionHeader,
   ShardMap,
 } from '@quorate/protocol'
+import type { ShardLocks } from '../locks/shard-locks.ts'
 import type { NearAsker } from '../near/gate.ts'
 import type { NearClient } from '../near/near-client.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
@@ -68,6 +69,7 @@ export interface ServedShard {
   readonly leaderTime: number | null
   /** The log clock of the replica here, which may be far behind L. */
   readonly clock: number
+  readonly locks: Pick<ShardLocks, 'table'>
   /** Proposes a section that was validated, with the header that the validation returned. The shard keeps the bytes. */
   write(section: Uint8Array, header: SectionHeader, requester: Requester, client: NearClient | null): void
   /** Answers a linearizable read. */

@@ -107,6 +107,8 @@ export interface ReplicaHost {
   }
   /** True once every node knows moves of slots. Before that nothing of them may get into a log, as older replicas could not read it. */
   slotsMayMove(): boolean
+  /** The same for locks. */
+  mayLock(): boolean
   /** Monotonic ms. */
   now(): number
   /** Uniform in [0, 1). */

@@ -270,6 +270,7 @@ export class NodeParts implements NodeContext {
     this.pairs.acceptor.levelChanged()
     this.planBroadcast.sendPlan()
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
+    for (const { shard } of this.replicas.all()) shard?.locks.look()
     const { level } = this.plan.record.plan
     if (level >= levels.locks) raiseFormat(this, 4)
     else if (level >= levels.nearCaches) raiseFormat(this, 3)
@@ -308,6 +309,7 @@ export class NodeParts implements NodeContext {
       flight: this.flight,
       fitness: this.fitness,
       slotsMayMove: () => this.plan.record.plan.level >= levels.slotMoves,
+      mayLock: () => this.plan.record.plan.level >= levels.locks,
       now: this.now,
       draw: () => this.random.next(),
       leadershipChanged: (group) => this.#leadershipChanged(group),

@@ -125,7 +125,8 @@ export class Gate {
     client: NearClient | null,
   ): Requester {
     // The section will be in the log ahead of the entry that sets the mark, and so it is applied before the first grant.
-    if (this.#mark.phase === 'clear' || header.kind !== 'commands') return requester
+    if (this.#mark.phase === 'clear' || (header.kind !== 'commands' && header.kind !== 'lock'))
+      return requester
     const commands = keysByCommand(bytes)
     const written = this.#keys.writeBegins(commands.flat())
     return {
@@ -340,6 +341,7 @@ export class Gate {
 /** Returns the keys that each command of a validated section names. They are views of `bytes`. */
 function keysByCommand(bytes: Uint8Array): (readonly Uint8Array[])[] {
   const { section } = decodeSection(bytes)
+  if (section.kind === 'lock') return [[section.key]]
   if (section.kind !== 'commands') return []
   return section.commands.map((command) =>
     command.op === 'transact' ? command.changes.map(({ key }) => key) : [command.key],

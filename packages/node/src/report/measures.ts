@@ -3,7 +3,7 @@ import { RequestCounts } from './request-counts.ts'
 import { memoryStatus } from './memory-status.ts'
 import type { NodeParts } from '../life/node-parts.ts'
 import type { Hosted } from '../hosting/host-replica.ts'
-import type { NodeMeasures, ShardMeasures } from '../status.ts'
+import type { LockFigures, NodeMeasures, ShardMeasures } from '../status.ts'
 
 export interface ClientCounts {
   readonly connections: number
@@ -40,6 +40,7 @@ export function nodeMeasures(
       durations: clients?.counts.durations ?? noDurations,
     },
     near: parts.nearClients.measures,
+    locks: lockFigures(parts),
     overlayBytes: parts.memory.bytes,
     memory: memoryStatus(parts),
     clockAheadMs: parts.heard.clockAheadMs(),
@@ -114,4 +115,17 @@ const nothing: ShardMeasures = {
   sessions: 0,
   queuedBytes: 0,
   snapshotsInstalled: 0,
+}
+
+function lockFigures({ replicas }: NodeParts): LockFigures {
+  const all = [...replicas.all()].flatMap(({ shard }) => shard?.locks.figures ?? [])
+  const sum = (name: keyof LockFigures): number => all.reduce((total, figures) => total + figures[name], 0)
+  return {
+    held: sum('held'),
+    waiters: sum('waiters'),
+    grants: sum('grants'),
+    renewals: sum('renewals'),
+    expiries: sum('expiries'),
+    missedTurns: sum('missedTurns'),
+  }
 }

@@ -27,6 +27,8 @@ export const EVICT_IDLE_MS = 100
 const COMMAND_GROWTH = ENTRY_OVERHEAD_BYTES + 9 - 28
 /** The same for a change in a transaction, which has 8 bytes besides key and value. */
 const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
+/** What `admit` counts for a lock beside key and value: its section has 33 bytes more. */
+const LOCK_GROWTH = 33 + COMMAND_GROWTH
 
 /** Evictions begin above the limit and go on until the shard is so far below it, so that not every write causes one. */
 const SLACK = 1 / 32
@@ -109,6 +111,12 @@ export class Evictor {
       refused: (code) => (ended(), requester.refused(code)),
       open: (code) => (ended(), requester.open(code)),
     }
+  }
+
+  /** Returns false if `admit` will refuse a lock with so many bytes of key and value until other pinned entries have gone. */
+  hasRoomToPin(bytes: number): boolean {
+    const limit = this.#limit
+    return limit === 0 || this.#state.stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_PART
   }
 
   /** Evicts if that is necessary. Called when entries were applied, the role changed or a write was refused. */

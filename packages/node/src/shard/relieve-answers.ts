@@ -10,7 +10,8 @@ export function relief(
   bytes: Uint8Array,
 ): { readonly type: 'whole' } | { readonly type: 'acknowledgement'; readonly bytes: Uint8Array } | null {
   const { section } = decodeSection(bytes)
-  if (section.kind === 'closeSession') return { type: 'whole' }
+  // A lock stores no answer.
+  if (section.kind === 'closeSession' || section.kind === 'lock') return { type: 'whole' }
   if (section.kind !== 'commands' || section.ackedUpTo < 1) return null
   const { group, session, ackedUpTo, commands } = section
   const [first] = commands

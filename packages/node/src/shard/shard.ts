@@ -18,6 +18,7 @@ import { Evictor } from './evictor.ts'
 import { followRead, type ReadEnd } from './follow-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../group/host.ts'
+import { ShardLocks } from '../locks/shard-locks.ts'
 import type { NearAsker } from '../near/gate.ts'
 import { Gates } from '../near/gates.ts'
 import type { NearClient } from '../near/near-client.ts'
@@ -50,6 +51,7 @@ export class Shard implements ReplicaBehaviour {
   readonly replica: Replica<ShardState>
   /** The shard as moves of its slots see it. */
   readonly moving: MovingShard
+  readonly locks: ShardLocks
   readonly #host: ReplicaHost
   readonly #reads = new ReadQueue()
   /** Lease reads that wait until the commit index of their arrival is applied. */
@@ -77,6 +79,7 @@ export class Shard implements ReplicaBehaviour {
     this.replica = replica
     this.#gates = new Gates(host, replica, nearClients)
     this.moving = new HostedShard(host, replica, this.#gates, () => this.#foundingOf(host.map.map) !== null)
+    this.locks = new ShardLocks(host, this, this.moving)
     this.#hashes = hashes
     this.#sweeper = new Sweeper(host, replica, this.#propose)
     this.#evictor = new Evictor(host, replica, this.#propose, this.#gates)
@@ -102,6 +105,10 @@ export class Shard implements ReplicaBehaviour {
     return forecast(this.state.stats, maxBytes, this.#host.settings.shardBytesMin)
   }
 
+  hasRoomToPin(bytes: number): boolean {
+    return this.#evictor.hasRoomToPin(bytes)
+  }
+
   /** Called when the cluster may keep another number of bytes. */
   limitChanged(): void {
     this.#evictor.look()
@@ -120,7 +127,7 @@ export class Shard implements ReplicaBehaviour {
   ): void {
     const { replica } = this
     const gate = this.#gates.current
-    const deletesOnly = header.deletesOnly || header.kind !== 'commands'
+    const deletesOnly = header.deletesOnly || (header.kind !== 'commands' && !header.pins)
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
     if (gate === null) return requester.refused('NOT_LEADER')
     if (this.state.goneSlots > 0 && this.#haveGone(keysOf(bytes, header))) return requester.refused('MOVED')
@@ -219,6 +226,7 @@ export class Shard implements ReplicaBehaviour {
 
   roleChanged(): void {
     this.#gates.roleChanged()
+    this.locks.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
     this.#founding = false
     this.#sweeper.look()
@@ -238,6 +246,7 @@ export class Shard implements ReplicaBehaviour {
 
   applied(entry: LogEntry): void {
     this.#gates.applied()
+    this.locks.applied(entry.index)
     const { removals } = this.state
     if (removals.length > 0) this.#host.removed(this.replica.group, removals)
     if (entry.index % this.#host.settings.stateHashEvery === 0)
@@ -251,6 +260,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   ended(): void {
+    this.locks.stop()
     this.#gates.stop()
     this.#sweeper.stop()
     this.#evictor.stop()
@@ -259,6 +269,7 @@ export class Shard implements ReplicaBehaviour {
 
   /** Stops the timers, as the node ends. */
   close(): void {
+    this.locks.stop()
     this.#gates.stop()
     this.#sweeper.stop()
     this.#evictor.stop()

@@ -14,6 +14,7 @@ import { readScanSection, scanSectionBytes, writeScanSection } from '../scan-cod
 import { decodeAdmin, encodeAdmin } from './admin-codec.ts'
 import { decodeCopy, encodeCopy } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
+import { decodeLockQuestions, encodeLockQuestions } from './lock-codec.ts'
 import { decodeNearFrame, encodeNearFrame } from './near-codec.ts'
 import { unreachable } from '../unreachable.ts'
 
@@ -51,6 +52,8 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
       return decodableFrame(encodeAdmin(frame), decodeClientFrame)
     case 'claims':
       return encodeGrants(clientFrameTypes.claims, frame.grants)
+    case 'locks':
+      return encodeLockQuestions(frame)
     case 'copy':
       return decodableFrame(encodeCopy(frame), decodeClientFrame)
     case 'operate':
@@ -90,6 +93,8 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
       const fields = new FieldReader(unpackFrame(bytes), 2)
       return { type: 'operate', requestId: fields.natural(), json: fields.text(0, limits.operationBytes) }
     }
+    case clientFrameTypes.locks:
+      return decodeLockQuestions(bytes)
     case clientFrameTypes.copy:
       return decodeCopy(bytes)
     case clientFrameTypes.renew:

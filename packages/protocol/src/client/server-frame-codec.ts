@@ -18,6 +18,7 @@ import { decodeAdminAnswer, encodeAdminAnswer } from './admin-codec.ts'
 import { decodeCopied, encodeCopied } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
 import { decodeHints, encodeHints } from './hints-codec.ts'
+import { decodeLockAnswers, encodeLockAnswers } from './lock-codec.ts'
 import { noticeBytesMax, readNotice, RECALL, RENEWED, writeNotice } from './near-codec.ts'
 import { unreachable } from '../unreachable.ts'
 
@@ -41,13 +42,14 @@ const CODE_BYTES = 64
  * is for a map in it.
  */
 export function encodeServerFrame(frame: ServerFrame, form: SlotForm = 'runs'): Uint8Array {
+  if (frame.type === 'locks') return encodeLockAnswers(frame)
   if (frame.type === 'replies') return encodeReplies(frame.mapEpoch, frame.replies)
   if (frame.type === 'copied') return encodeCopied(frame)
   return decodableFrame(packServerFrame(frame, form), decodeServerFrame)
 }
 
 function packServerFrame(
-  frame: Exclude<ServerFrame, { type: 'replies' | 'copied' }>,
+  frame: Exclude<ServerFrame, { type: 'locks' | 'replies' | 'copied' }>,
   form: SlotForm,
 ): Uint8Array {
   switch (frame.type) {
@@ -90,6 +92,8 @@ export function decodeServerFrame(bytes: Uint8Array): ServerFrame {
     }
     case serverFrameTypes.replies:
       return decodeReplies(bytes)
+    case serverFrameTypes.locks:
+      return decodeLockAnswers(bytes)
     case serverFrameTypes.hints:
       return decodeHints(bytes)
     case serverFrameTypes.grants:

@@ -4,6 +4,7 @@ import { ByteReader } from '../bytes/byte-reader.ts'
 import type { Command, CommandSection, Section, SessionId, Victim } from '../command.ts'
 import { limits } from '../limits.ts'
 import { CommandCursor, startsCommands } from './command-cursor.ts'
+import { readLock } from './lock-section.ts'
 import {
   SECTION_HEADER_BYTES,
   SECTION_VERSION,
@@ -35,6 +36,7 @@ const leadersOnly: ReadonlySet<Section['kind']> = new Set([
   'purge',
   'raise',
   'mark',
+  'lock',
 ])
 
 /**
@@ -203,6 +205,7 @@ function headerOfOther(payload: Uint8Array, offset: number): SectionHeader {
   const { section, end } = decodeOther(payload, offset)
   const header = plainHeader(section.kind, section.group, 1, end - offset)
   if (section.kind === 'openSession') header.notAfterMax = section.notAfter
+  if (section.kind === 'lock') header.pins = section.version === 0
   if (section.kind === 'closeSession') header.session = section.session
   return header
 }
@@ -243,6 +246,8 @@ function readBody(reader: ByteReader, kind: OtherSection['kind'], group: number)
       return { kind, group, ...readPurge(reader) }
     case 'raise':
       return { kind, group, versions: reader.positive() }
+    case 'lock':
+      return { kind, group, ...readLock(reader) }
     case 'mark':
       return { kind, group, isRemembered: reader.flag() }
     default:
@@ -272,6 +277,8 @@ function readKind(reader: ByteReader): OtherSection['kind'] {
       return 'purge'
     case sectionKinds.raise:
       return 'raise'
+    case sectionKinds.lock:
+      return 'lock'
     case sectionKinds.mark:
       return 'mark'
     default:

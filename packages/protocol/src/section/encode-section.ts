@@ -4,6 +4,7 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import type { CommandSection, EvictSection, Section } from '../command.ts'
 import { limits } from '../limits.ts'
 import { commandBytes, writeCommand } from './command-layout.ts'
+import { lockBodyBytes, writeLock } from './lock-section.ts'
 import {
   COMMANDS_HEADER_BYTES,
   SECTION_HEADER_BYTES,
@@ -36,6 +37,8 @@ export function sectionBytes(section: Section): number {
       return SECTION_HEADER_BYTES + 8
     case 'mark':
       return SECTION_HEADER_BYTES + 1
+    case 'lock':
+      return SECTION_HEADER_BYTES + lockBodyBytes(section)
     case 'closeSession':
       return SECTION_HEADER_BYTES + SESSION_BYTES
     case 'found':
@@ -109,6 +112,9 @@ function writeBody(writer: ByteWriter, section: Section): void {
       return
     case 'purge':
       writePurge(writer, section)
+      return
+    case 'lock':
+      writeLock(writer, section)
       return
     case 'mark':
       writer.flag(section.isRemembered)

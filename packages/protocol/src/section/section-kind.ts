@@ -28,6 +28,7 @@ export const sectionKinds = {
   purge: 10,
   raise: 11,
   mark: 12,
+  lock: 13,
 } as const
 
 /** What the leader needs to know of a section whose body it only checks and copies. */
@@ -42,7 +43,7 @@ export interface SectionHeader {
   readonly session: SessionId | null
   /** Every command is a `del`: the section is admitted even if space is short. */
   readonly deletesOnly: boolean
-  /** One of the commands is a `set` with `evict: false`. */
+  /** One of the commands is a `set` with `evict: false`, or the section makes a new lock. */
   readonly pins: boolean
   /** One of the changes leaves an entry its pin, if it has one. */
   readonly keeps: boolean

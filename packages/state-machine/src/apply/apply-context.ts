@@ -7,6 +7,7 @@ import type { KnownEntries } from '../entries/known-entries.ts'
 import type { EntryChange, Removal } from '../replicated-state.ts'
 import type { SessionTable } from '../sessions/session-table.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
+import { type LockChange, reportLock } from './lock-change.ts'
 
 /** The state that a log entry changes. `lastVersion` is the counter while the log entry is applied. */
 export interface ApplyContext {
@@ -27,6 +28,7 @@ export interface ApplyContext {
   readonly removals: Removal[]
   /** The changes so far; null if the host has not asked for them. */
   readonly changes: EntryChange[] | null
+  readonly lockChanges: LockChange[]
   /** False if nobody reads the answers, so that the common ones need not be made. */
   readonly isAnswered: boolean
   /** Bytes of values in the answers so far. */
@@ -72,6 +74,9 @@ export function putEntry(
     (after?.high ?? 0) - (before?.high ?? 0),
     pinnedBytes(key, after) - pinnedBytes(key, before),
   )
+  const [wasPinned, pinnedValue] = [before?.pinned === true, after?.pinned === true ? after.value : null]
+  if (wasPinned || pinnedValue !== null)
+    reportLock(context.lockChanges, key, wasPinned, pinnedValue, after?.version ?? 0)
   const [deadlineBefore, deadlineAfter] = [before?.deadline ?? 0, after?.deadline ?? 0]
   if (deadlineBefore !== deadlineAfter)
     context.deadlines.replace(keyName(key), deadlineBefore, deadlineAfter, context.slots.isServed(slot))

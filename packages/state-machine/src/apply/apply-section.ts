@@ -7,6 +7,7 @@ import { isExpired } from '../entries/entry.ts'
 import { changeKinds, reportChange } from './entry-change.ts'
 import { evict } from './evict.ts'
 import { execute, isUnknownCommand, type SingleCommand } from './execute.ts'
+import { applyLock } from './lock.ts'
 import { moveSlots, purgeRows, stageRows } from './move-slots.ts'
 import type { PreparedCommands, PreparedEntry, PreparedSection } from './prepared-entry.ts'
 import type { Session } from '../sessions/session.ts'
@@ -53,6 +54,8 @@ function applySection(
       return [done(context)]
     case 'purge':
       return [done(context, purgeRows(section, context))]
+    case 'lock':
+      return [applyLock(section, context)]
     case 'mark':
       context.isRemembered = section.isRemembered
       return [done(context)]

@@ -8,6 +8,7 @@ import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { EntryTable } from '../entries/entry-table.ts'
 import { contentOf, TAGGED_PLACEHOLDER_BYTES } from './entry-change.ts'
 import { deadlineAfter } from './execute.ts'
+import { reportLock } from './lock-change.ts'
 import { keyName } from '../entries/key-name.ts'
 
 /** The entry before the command. Every command overwrites it. */
@@ -68,6 +69,10 @@ export function applySet(
   if (before.deadline !== deadline) {
     const name = keyName(bytes.subarray(keyAt, keyAt + keyLength))
     context.deadlines.replace(name, before.deadline, deadline)
+  }
+  if (pins || before.pinned) {
+    const value = pins ? bytes.subarray(valueAt, valueAt + valueLength) : null
+    reportLock(context.lockChanges, bytes.subarray(keyAt, keyAt + keyLength), before.pinned, value, version)
   }
   context.lastVersion = version
   return true

@@ -144,6 +144,7 @@ class PayloadWalk {
   #lookFor(section: Section): void {
     if (section.kind === 'sweep') this.sweeps += section.limit
     else if (section.kind === 'evict') for (const { key } of section.victims) this.#lookUp(key)
+    else if (section.kind === 'lock') this.#lookUp(section.key)
     else if (section.kind === 'purge') for (const key of section.keys) this.#lookUp(key)
     else if (section.kind === 'stage') {
       for (const key of section.absent) this.#lookUp(key)
@@ -212,6 +213,7 @@ function expiredFor(
   for (const section of sections) {
     if (section.group !== group) continue
     if (section.kind === 'evict') for (const { key } of section.victims) touched.add(keyName(key))
+    if (section.kind === 'lock') touched.add(keyName(section.key))
     if (section.kind !== 'commands') continue
     cursor.begin(section.at)
     while (cursor.next()) {

@@ -2,7 +2,7 @@
 import { broken } from '../assert.ts'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { addHash, type Hash } from '../hash.ts'
-import type { SlotSeal } from '@quorate/protocol'
+import { limits, type SlotSeal } from '@quorate/protocol'
 import type { RowChange } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import { decodeContentRow, encodeContentRow } from './slot-content.ts'
@@ -33,6 +33,8 @@ const noKey = new Uint8Array(0)
 export class SlotTable {
   readonly #ownership: SlotOwnership = new SlotOwnership()
   readonly #contents: SlotContents = new SlotContents()
+  /** Steps that have opened or closed slots. */
+  steps = 0
   #count = 0
   #bytes = 0
   #pinnedBytes = 0
@@ -83,7 +85,15 @@ export class SlotTable {
       else closed.push(slot)
       this.#countStrange(slot, isOpen ? -1 : 1)
     }
+    if (opened.length + closed.length > 0) this.steps += 1
     return { holds, opened, closed }
+  }
+
+  pinnedSlots(): number[] {
+    const slots: number[] = []
+    for (let slot = 0; slot < limits.slots && this.#pinnedBytes > 0; slot += 1)
+      if (this.#contents.has(slot) && this.#contents.of(slot).pinnedBytes > 0) slots.push(slot)
+    return slots
   }
 
   /** Returns number and hash of the slot's entries. */

@@ -4,13 +4,14 @@ import type {
   Change,
   Command,
   Condition,
+  LockSection,
   Position,
   Result,
   Section,
   SlotSeal,
   Value,
 } from '@quorate/protocol'
-import { encodeValue, slotOf } from '@quorate/protocol'
+import { encodeLockValue, encodeValue, slotOf } from '@quorate/protocol'
 import { makeEntry } from '../../src/entries/entry.ts'
 import type { AppliedEntry } from '../../src/index.ts'
 
@@ -159,6 +160,8 @@ export class Model {
       }
       case 'tick':
         return [this.#apply(0, { type: 'done' })]
+      case 'lock':
+        return [this.#lock(section)]
       case 'mark':
         this.isRemembered = section.isRemembered
         return [this.#apply(0, { type: 'done' })]
@@ -213,6 +216,26 @@ export class Model {
       case 'purge':
         return [this.#apply(0, this.#move(section))]
     }
+  }
+
+  #lock({ key, epoch, version, claim }: LockSection): Answer {
+    const owner = this.ownerOf(slotOf(key))
+    if (this.slots[slotOf(key)] !== epoch) return this.#refuse('MOVED', owner.epoch)
+    const name = nameOf(key)
+    const entry = this.entries[name]
+    const found =
+      entry === undefined || (entry.deadline !== 0 && entry.deadline <= this.clock) ? 0 : entry.version
+    if (found !== version)
+      return this.#apply(epoch, { type: 'lost', version: found, value: null, valueOmitted: found > 0 })
+    if (claim !== null) {
+      const token = this.#put(name, { type: 'bytes', bytes: encodeLockValue(claim) }, 0, true)
+      return this.#apply(epoch, { type: 'written', version: token })
+    }
+    if (found > 0) {
+      delete this.entries[name]
+      this.lastVersion += 1
+    }
+    return this.#apply(epoch, { type: 'deleted', existed: found > 0 })
   }
 
   #move(section: SlotSection): Result {

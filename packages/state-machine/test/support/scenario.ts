@@ -168,6 +168,15 @@ const section: fc.Arbitrary<Section> = fc.oneof(
   fc.record({ kind: fc.constant('closeSession' as const), group, session }),
   fc.nat(9).map((epoch) => foundSome(epoch)),
   fc.record({ kind: fc.constant('tick' as const), group }),
+  fc.record({
+    kind: fc.constant('lock' as const),
+    group,
+    key,
+    epoch: fc.oneof({ weight: 4, arbitrary: fc.constant(4) }, fc.nat(9)),
+    version: fc.oneof(fc.constant(0), fc.nat(12)),
+    claim: fc.option(fc.constant({ id: 'ab'.repeat(16), ttl: 1_000, holder: 'a' }), { freq: 3 }),
+    hasExpired: fc.boolean(),
+  }),
   fc.record({ kind: fc.constant('mark' as const), group, isRemembered: fc.boolean() }),
   {
     weight: 3,

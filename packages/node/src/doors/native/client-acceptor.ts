@@ -21,8 +21,13 @@ const CLIENT_SWEEP_MS = 60_000
 const REASSURE_MS = 200
 /** Unanswered requests of all connections together, and 256 MiB of their sections and keys. */
 const NODE_REQUESTS = { requests: 262_144, bytes: 268_435_456 }
+/** Claims of all connections together that wait for locks. */
+const NODE_WAITERS = { requests: 262_144, bytes: 268_435_456 }
 
-export interface ClientAcceptorParts extends Omit<ClientConnectionParts, 'budget' | 'counts' | 'frames'> {
+export interface ClientAcceptorParts extends Omit<
+  ClientConnectionParts,
+  'waiterBudget' | 'budget' | 'counts' | 'frames'
+> {
   readonly timers: Timers
   readonly tokenUses: TokenUses
 }
@@ -32,6 +37,7 @@ export class ClientAcceptor {
   readonly counts: RequestCounts = new RequestCounts()
   readonly #parts: ClientAcceptorParts
   readonly #budget = new RequestBudget(NODE_REQUESTS)
+  readonly #waiterBudget = new RequestBudget(NODE_WAITERS)
   readonly #clients = new Set<ClientConnection>()
   readonly #frames = new MapFrames()
   /** Tells the clients of newer maps. */
@@ -89,6 +95,7 @@ export class ClientAcceptor {
     const client = new ClientConnection(connection, {
       ...this.#parts,
       budget: this.#budget,
+      waiterBudget: this.#waiterBudget,
       counts: this.counts,
       frames: this.#frames,
     })

@@ -11,7 +11,9 @@ import {
   type ErrorCode,
   FEATURE_CLUSTER_PLAN,
   FEATURE_COPIES,
+  FEATURE_LOCKS,
   FEATURE_NEAR_CACHES,
+  type LockQuestion,
   FEATURE_PACKED_MAPS,
   FEATURE_RELAXED_READS,
   FEATURE_SCANS,
@@ -30,6 +32,7 @@ import { type Connection, messageOf } from '@quorate/runtime'
 import { admitWrite } from './admit-write.ts'
 import { CopyRequests } from './copy-requests.ts'
 import { fitCommandAnswers } from './fit-answers.ts'
+import { LockRequests, type LockRequestsParts } from './lock-requests.ts'
 import type { MapFrames } from './map-frames.ts'
 import { MapAtClient } from './map-pushes.ts'
 import { NearRequests, type NearRequestsParts } from './near-requests.ts'
@@ -61,7 +64,7 @@ interface End {
   readonly denied: () => void
 }
 
-export interface ClientConnectionParts extends NearRequestsParts, OperatorRequestsParts {
+export interface ClientConnectionParts extends LockRequestsParts, NearRequestsParts, OperatorRequestsParts {
   readonly service: Service
   readonly turn: Turn
   /** The budget of all connections of this node. */
@@ -86,6 +89,8 @@ export class ClientConnection {
   readonly #sessions = new OwnSessions()
   /** Null for a client that has asked for no copy, as most do. */
   #copies: CopyRequests | null = null
+  /** Null for a client that has asked for no lock. */
+  #locks: LockRequests | null = null
   /** Null for a client that has shown no near cache. */
   #near: NearRequests | null = null
   /** Null until it has said hello. */
@@ -148,6 +153,7 @@ export class ClientConnection {
       })
     if (frame.type === 'admin') return this.#operator.admin(frame, caller)
     if (frame.type === 'operate') return this.#operator.operate(frame, caller)
+    if (frame.type === 'locks') return this.#lock(frame.questions, caller)
     if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
     if (frame.type === 'copy') return this.#copy(frame, caller)
     if (frame.type !== 'requests')
@@ -176,6 +182,7 @@ export class ClientConnection {
     this.#caller = this.#admit()
     if (this.#caller === null) return
     if (!readsAlike(before, this.#caller)) this.#near?.client.endHolders()
+    this.#locks?.checkAccess(this.#caller)
     this.#sessions.known(this.#caller)
     this.#parts.turn.at('clients', this.#flush)
   }
@@ -183,6 +190,7 @@ export class ClientConnection {
   /** Called when the client is gone: later answers are dropped. */
   ended(): void {
     this.#outbox.close()
+    this.#locks?.closed()
     this.#copies?.close()
     this.#near?.client.closed()
   }
@@ -213,6 +221,7 @@ export class ClientConnection {
       FEATURE_CLUSTER_PLAN |
       FEATURE_TOKENS |
       FEATURE_TRANSACTIONS |
+      FEATURE_LOCKS |
       FEATURE_COPIES |
       FEATURE_NEAR_CACHES |
       FEATURE_SLOT_MOVES
@@ -240,6 +249,11 @@ export class ClientConnection {
   /** Notes that somebody wanted what his token does not allow. No key is named. */
   #denied({ name }: Caller, right: Right): void {
     this.#parts.audit.tell({ code: 'right_refused', by: name, from: this.#connection.remote, right })
+  }
+
+  #lock(questions: readonly LockQuestion[], caller: Caller): void {
+    this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#parts)
+    if (!this.#locks.receive(questions, caller)) this.#denied(caller, 'write')
   }
 
   #copy({ requestId, question }: CopyFrame, caller: Caller): void {

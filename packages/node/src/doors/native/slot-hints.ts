@@ -38,6 +38,10 @@ export class SlotHints {
     }
   }
 
+  refusedSlot(group: GroupId, slot: number): void {
+    this.#note(group, slot)
+  }
+
   /**
    * Returns where the noted slots went, as far as this node knows, and forgets them. Those that left together with one of them are told as
    * well: the client would be refused for each of them once.

@@ -1,0 +1,93 @@
+// Locks and election as their user sees them.
+import { isLockTtl, limits } from '@quorate/protocol'
+import { LOCK_TIMEOUT_MS_MAX, LOCK_TTL_MS } from '../limits.ts'
+import { argumentInvalid } from './argument-invalid.ts'
+import type { Key } from './options.ts'
+
+/** Options of `lead`. */
+export interface LeadOptions {
+  /**
+   * How long the cluster keeps the lock of a holder that has stopped renewing it, ms: 1,000 to a day. The client renews by itself, and gives up
+   * after a quarter of this time without an answer. Default 15,000.
+   */
+  readonly ttl?: number | undefined
+  /** Ends the wait. If a function runs under the lock, this also aborts the function's signal; the lock is kept until the function returns. */
+  readonly signal?: AbortSignal | undefined
+  /** The name that a read of the lock shows as `holder`, up to 255 bytes. Default: `host:pid`. */
+  readonly holder?: string | undefined
+}
+
+/** Options of `lock`. */
+export interface LockOptions extends LeadOptions {
+  /** How long to wait for the lock, ms. With 0 the call takes the lock only if it is free. Default: no limit. */
+  readonly timeout?: number | undefined
+}
+
+/** What the holder of a lock works with. */
+export interface LockContext {
+  /** The fencing token: the version of the lock's entry. It is higher than the token of every earlier holder. */
+  readonly token: number
+  /**
+   * Aborted when the lock is lost or released. `aborted` and `throwIfAborted()` look at the clock, so they are right after a pause of the
+   * program, too.
+   */
+  readonly signal: AbortSignal
+}
+
+/** A lock that this program has taken. */
+export interface Lock extends LockContext, AsyncDisposable {
+  /** Gives the lock back. Never rejects: if the cluster cannot be reached, the lock expires. You can call it again. */
+  release(): Promise<void>
+}
+
+/** Work that runs under a lock. */
+export type LockedWork<Result> = (context: LockContext) => Result | PromiseLike<Result>
+
+/** The operations on locks. The lock is the entry at the key `name` (docs/guide/locks.md). */
+export interface Locking {
+  /**
+   * Waits for the lock, behind all who asked before, and resolves with it. Call `release` when you are done. Rejects with `LOCK_HELD` if others
+   * hold the lock until the `timeout`, and with `NOT_A_LOCK` if the key has an ordinary value. Locks are not reentrant.
+   */
+  lock(name: Key, options?: LockOptions): Promise<Lock>
+  /**
+   * Waits for the lock, runs `work`, gives the lock back, and settles as `work` did. If the lock was lost before `work` ended, the call rejects
+   * with `LOCK_LOST` instead.
+   */
+  lock<Result>(name: Key, work: LockedWork<Result>): Promise<Result>
+  /** The same, with options. */
+  lock<Result>(name: Key, options: LockOptions | undefined, work: LockedWork<Result>): Promise<Result>
+  /**
+   * Runs `work` each time that this program becomes the leader, which means that it holds the lock `name`. `work` should run until its signal
+   * is aborted; when it returns, the program gives up the lead and waits for its next turn. Resolves when `options.signal` is aborted or the
+   * client is closed. Rejects if `work` throws while its signal is not aborted, or if the lock can never be taken.
+   */
+  lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions): Promise<void>
+}
+
+export interface LockSettings {
+  readonly ttl: number
+  readonly timeout: number
+  readonly holder: string
+  readonly signal: AbortSignal | undefined
+}
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
+export function lockSettings(options: LockOptions, usualHolder: string): LockSettings {
+  const { ttl = LOCK_TTL_MS, timeout = Infinity, holder = usualHolder, signal } = options
+  if (!isLockTtl(ttl))
+    throw argumentInvalid(
+      `the ttl of a lock is a whole number from ${limits.lockTtlMsMin} to ${limits.lockTtlMsMax} ms, not ${String(ttl)}`,
+    )
+  if (
+    timeout !== Infinity &&
+    !(typeof timeout === 'number' && timeout >= 0 && timeout <= LOCK_TIMEOUT_MS_MAX)
+  )
+    throw argumentInvalid(
+      `the timeout of a lock is 0 to ${LOCK_TIMEOUT_MS_MAX} ms, or Infinity, not ${String(timeout)}`,
+    )
+  if (typeof holder !== 'string' || Buffer.byteLength(holder) > limits.lockHolderBytes)
+    throw argumentInvalid(`holder is a text of up to ${limits.lockHolderBytes} bytes`)
+  // The round trip replaces half a surrogate pair, which no frame can carry.
+  return { ttl, timeout, holder: Buffer.from(holder).toString(), signal }
+}

@@ -1,0 +1,158 @@
+// One wish to hold one lock once: it waits, holds, and gives back (docs/internals/locks.md).
+import { type LockWish, QuorateError } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { LockSettings } from '../api/lock.ts'
+import { clientClosed, explain, timedOut } from '../calls/failures.ts'
+import type { Failure } from '../calls/outcome.ts'
+import type { Sent } from '../near/holding.ts'
+import { onAbort } from '../time/abort-listeners.ts'
+import { type Inquirer, Inquiry, type Verdict } from './inquiry.ts'
+import { Tenure, type TenureParts } from './tenure.ts'
+import { ageOf, trustMsOf } from './trust.ts'
+
+const ID_BYTES = 16
+/** After so many confirmations that came too late the claim gives up. It would otherwise keep a lock that it can never use. */
+const LATE_GRANTS_MAX = 5
+
+const heldByAnother: Failure = { code: 'LOCK_HELD', message: 'the lock is held by another' }
+export const waitAborted: Failure = { code: 'ABORTED', message: 'the signal ended the wait for the lock' }
+
+export interface ClaimParts extends TenureParts {
+  /** The client's `timeout`: bounds a release, and an attempt that does not wait. */
+  readonly timeoutMs: number
+  /** The claims that `close` has to end, or to wait for. */
+  readonly claims: Set<Claim>
+  /** Nothing may be asked any more. */
+  readonly isClosed: boolean
+}
+
+export class Claim implements Inquirer {
+  readonly key: Uint8Array
+  /** Rejects with a `QuorateError`, `not-done`. */
+  readonly granted: Promise<Tenure>
+  readonly #parts: ClaimParts
+  readonly #settings: LockSettings
+  readonly #id: string
+  readonly #inquiry: Inquiry
+  readonly #deadline: Timer | null
+  readonly #stopListening: (() => void) | null
+  #resolve: (tenure: Tenure) => void = () => {}
+  #reject: (error: QuorateError) => void = () => {}
+  /** The place in the queue; 0 until a leader has named one. */
+  #place = 0
+  #lateGrants = 0
+  #tenure: Tenure | null = null
+  #released: Promise<void> | null = null
+  #abandonRelease = (): void => {}
+
+  constructor(parts: ClaimParts, key: Uint8Array, settings: LockSettings) {
+    const { timers, random } = parts.runtime
+    const { timeout, signal } = settings
+    this.#parts = parts
+    this.key = key
+    this.#settings = settings
+    this.#id = Buffer.from(random.bytes(ID_BYTES)).toString('hex')
+    this.granted = new Promise((resolve, reject) => {
+      this.#resolve = resolve
+      this.#reject = reject
+    })
+    this.#inquiry = new Inquiry(parts, this)
+    this.#deadline =
+      timeout === Infinity ? null : timers.after(timeout || parts.timeoutMs, () => this.#timeOut())
+    this.#stopListening =
+      signal === undefined
+        ? null
+        : onAbort(signal, () => this.#giveUp({ ...waitAborted, cause: signal.reason }))
+    parts.claims.add(this)
+    this.#inquiry.ask()
+  }
+
+  wish(): LockWish {
+    const { ttl, holder, timeout } = this.#settings
+    return { type: 'acquire', id: this.#id, ttl, holder, place: this.#place, waits: timeout > 0 }
+  }
+
+  answered(verdict: Verdict, sent: Sent): void {
+    if (verdict.type === 'queued') this.#place = verdict.place
+    else if (verdict.type === 'held') this.#confirmed(verdict.token, sent)
+    else if (verdict.type === 'failed') this.#giveUp(verdict)
+    else {
+      // The leader has said that the claim neither holds nor waits, so there is nothing to give back.
+      this.#released = Promise.resolve()
+      this.#parts.claims.delete(this)
+      this.#giveUp(heldByAnother)
+    }
+  }
+
+  /** Gives the lock back, or leaves the queue. Resolves when the leader has confirmed it, or after the client's `timeout`. */
+  release(): Promise<void> {
+    this.#tenure?.release()
+    if (this.#parts.isClosed) return this.#released ?? Promise.resolve()
+    this.#released ??= new Promise((resolve) => {
+      const { runtime, claims, timeoutMs } = this.#parts
+      const end = (): void => {
+        timer.cancel()
+        inquiry.stop()
+        claims.delete(this)
+        resolve()
+      }
+      const wish = (): LockWish => ({ type: 'release', id: this.#id })
+      const inquiry = new Inquiry(this.#parts, { key: this.key, wish, answered: end })
+      const timer = runtime.timers.after(timeoutMs, end)
+      this.#abandonRelease = end
+      claims.add(this)
+      inquiry.ask()
+    })
+    return this.#released
+  }
+
+  /** Ends the claim because the client closes. Resolves as `release` does. */
+  close(): Promise<void> {
+    if (this.#tenure === null) this.#giveUp(clientClosed)
+    else this.#tenure.lose(clientClosed.message)
+    return this.release()
+  }
+
+  /** Stops asking for the release. The lock will expire. */
+  abandon(): void {
+    this.#abandonRelease()
+  }
+
+  #confirmed(token: number, sent: Sent): void {
+    const { ttl } = this.#settings
+    // The program gets the lock only with enough time left for the first renewal. Asking again renews.
+    if (ageOf(sent, this.#parts.runtime.clock) > trustMsOf(ttl) / 2) {
+      this.#lateGrants += 1
+      if (this.#lateGrants < LATE_GRANTS_MAX) return this.#inquiry.ask()
+      return this.#giveUp({
+        code: 'TIMEOUT',
+        message: `the cluster answers too slowly for a lock with a ttl of ${ttl} ms`,
+      })
+    }
+    this.#stopWaiting()
+    this.#tenure = new Tenure(this.#parts, { key: this.key, ttl, token, sent })
+    // A lost lock is not given back before the program releases it: the time until it expires is the program's to stop its work.
+    void this.#tenure.ended.then(() => this.#released === null && this.#parts.claims.delete(this))
+    this.#resolve(this.#tenure)
+  }
+
+  #timeOut(): void {
+    const { lastFailure } = this.#inquiry
+    this.#giveUp(
+      this.#place > 0 && lastFailure === null ? heldByAnother : explain(timedOut, lastFailure, 'not-done'),
+    )
+  }
+
+  /** The release also gives back a grant that is on its way. */
+  #giveUp({ code, message, cause }: Failure): void {
+    this.#stopWaiting()
+    this.#reject(new QuorateError(code, 'not-done', message, cause === undefined ? {} : { cause }))
+    void this.release()
+  }
+
+  #stopWaiting(): void {
+    this.#inquiry.stop()
+    this.#deadline?.cancel()
+    this.#stopListening?.()
+  }
+}

@@ -1,0 +1,186 @@
+// Puts one question about a lock to the leader of its shard, wherever that is, until the leader answers.
+import { type ErrorCode, type GroupId, type LockOutcome, type LockWish, slotOf } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { Failure } from '../calls/outcome.ts'
+import { backoffMs, reactionTo } from '../calls/refusal.ts'
+import { LOCK_SILENCE_MS, PROMPT_RETRIES_MAX } from '../limits.ts'
+import type { Links } from '../link/links.ts'
+import type { LockChannel } from '../link/lock-channel.ts'
+import type { Sent } from '../near/holding.ts'
+import type { Events } from '../observe/events.ts'
+import type { Topology } from '../route/topology.ts'
+import type { ClientRuntime } from '../runtime.ts'
+
+/** Earlier attempts stay open up to this number, so that a slow answer counts. */
+const OPEN_ATTEMPTS_MAX = 4
+/** A node that answers other questions gets so many times the usual patience. */
+const PATIENCE_ROUNDS = 4
+/** The backoff of a waiter doubles after so many backoffs: thousands of waiters must not keep a cluster from electing a leader. */
+const BACKOFFS_PER_ROUND = 4
+
+export interface InquiryParts {
+  readonly runtime: ClientRuntime
+  readonly topology: Topology
+  readonly links: Links
+  readonly events: Events
+  /** Returns a number above that of all earlier questions of this client. */
+  nextNumber(): number
+}
+
+export type Verdict = Exclude<LockOutcome, { type: 'refused' | 'turn' }>
+
+export interface Inquirer {
+  readonly key: Uint8Array
+  wish(): LockWish
+  /** `sent` is when the answered question left, or a moment before. After any verdict but `queued` the inquiry rests until the next `ask`. */
+  answered(verdict: Verdict, sent: Sent): void
+}
+
+interface Attempt extends Sent {
+  readonly number: number
+  readonly group: GroupId
+  readonly address: string
+  readonly channel: LockChannel
+}
+
+export class Inquiry {
+  /** Why the last attempt brought no verdict; null after a verdict. */
+  lastFailure: Failure | null = null
+  readonly #parts: InquiryParts
+  readonly #inquirer: Inquirer
+  readonly #patienceMs: number
+  /** The newest is last. */
+  readonly #attempts: Attempt[] = []
+  /** The attempt whose end begins the next one; null during a backoff and at rest. */
+  #newest: Attempt | null = null
+  #timer: Timer | null = null
+  #promptRetries = 0
+  #backoffs = 0
+
+  constructor(parts: InquiryParts, inquirer: Inquirer, patienceMs: number = LOCK_SILENCE_MS) {
+    this.#parts = parts
+    this.#inquirer = inquirer
+    this.#patienceMs = patienceMs
+  }
+
+  get isAsking(): boolean {
+    return this.#timer !== null
+  }
+
+  ask(): void {
+    const { runtime, topology, links } = this.#parts
+    const { key } = this.#inquirer
+    const group = topology.groupOf(slotOf(key))
+    const address = group === 0 ? null : topology.addressFor(group)
+    if (address === null) {
+      links.refresh.request()
+      this.lastFailure = links.lastFailure
+      return links.isUnwanted ? this.#unwanted() : this.#backOff()
+    }
+    const number = this.#parts.nextNumber()
+    const channel = links.to(address).locks
+    const attempt = { number, group, address, channel, ...this.#now() }
+    this.#newest = attempt
+    this.#attempts.push(attempt)
+    this.#forgetAllBut(OPEN_ATTEMPTS_MAX)
+    channel.ask({ ...this.#inquirer.wish(), number, group, key }, (outcome) =>
+      this.#answered(attempt, outcome),
+    )
+    this.#await(attempt, runtime.clock.monotonicMs(), PATIENCE_ROUNDS)
+  }
+
+  stop(): void {
+    this.#forgetAllBut(0)
+    this.#newest = null
+    this.#rest()
+  }
+
+  #now(): Sent {
+    const { clock } = this.#parts.runtime
+    return { sentAt: clock.monotonicMs(), sentAtWall: clock.wallMs() }
+  }
+
+  #await(attempt: Attempt, since: number, rounds: number): void {
+    this.#after(this.#patienceMs, () => {
+      const { runtime, topology } = this.#parts
+      if (attempt.channel.heardAt > since && rounds > 1)
+        return this.#await(attempt, runtime.clock.monotonicMs(), rounds - 1)
+      this.lastFailure = { code: 'TIMEOUT', message: `${attempt.address} did not answer in time` }
+      topology.avoid(attempt.group, attempt.address)
+      this.ask()
+    })
+  }
+
+  #answered(attempt: Attempt, outcome: LockOutcome): void {
+    // A leader keeps only the newest question of a waiter. But a lock that it has confirmed is held, whichever question it answered.
+    if (attempt !== this.#newest && outcome.type !== 'held') return
+    if (outcome.type === 'refused') return this.#refused(attempt, outcome.code, outcome.leader)
+    const { topology, events } = this.#parts
+    const { group, address } = attempt
+    this.lastFailure = null
+    this.#promptRetries = 0
+    this.#backoffs = 0
+    if (outcome.type === 'turn') return this.ask()
+    if (outcome.type === 'queued') {
+      this.#forgetAllBut(1)
+      this.#rest()
+    } else this.stop()
+    const isNews = outcome.type !== 'failed' && topology.leads(group, address)
+    this.#inquirer.answered(outcome, attempt)
+    // Last, as a listener may do anything.
+    if (isNews) events.emit('leader', { shard: group, address })
+  }
+
+  #refused({ group, address }: Attempt, code: ErrorCode, leader: string | null): void {
+    const { topology, links } = this.#parts
+    this.lastFailure = { code, message: `${address}: ${code}` }
+    if (code === 'NOT_ALLOWED' && links.isUnwanted) return this.#unwanted()
+    if (code === 'DISK_FULL') return this.#fail({ code, message: `${address} answered ${code}` })
+    const reaction = reactionTo(code)
+    const hasMoved = topology.groupOf(slotOf(this.#inquirer.key)) !== group
+    if ((reaction === 'remap' && !hasMoved) || links.connected.length === 0) links.refresh.request()
+    if (code !== 'MOVED' && (reaction !== 'later' || (leader !== null && leader !== address)))
+      topology.doesNotLead(group, address, leader)
+    const isPrompt = hasMoved || (reaction === 'elsewhere' && links.failedRounds === 0)
+    if (!isPrompt || this.#promptRetries >= PROMPT_RETRIES_MAX) return this.#backOff()
+    this.#promptRetries += 1
+    this.ask()
+  }
+
+  #unwanted(): void {
+    this.#fail(
+      this.#parts.links.lastFailure ?? { code: 'NOT_ALLOWED', message: 'no node lets this client in' },
+    )
+  }
+
+  #fail({ code, message }: Failure): void {
+    this.stop()
+    this.#inquirer.answered({ type: 'failed', code, message }, this.#now())
+  }
+
+  #backOff(): void {
+    const { links, runtime } = this.#parts
+    this.#newest = null
+    this.#promptRetries = 0
+    this.#backoffs += 1
+    // A holder has no time to lose.
+    const crowded =
+      this.#inquirer.wish().type === 'renew' ? 0 : Math.ceil(this.#backoffs / BACKOFFS_PER_ROUND)
+    this.#after(backoffMs({ crowded }, links.failedRounds, runtime.random.next()), () => this.ask())
+  }
+
+  #after(delayMs: number, then: () => void): void {
+    this.#rest()
+    this.#timer = this.#parts.runtime.timers.after(delayMs, then)
+  }
+
+  #rest(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+  }
+
+  #forgetAllBut(newest: number): void {
+    const older = this.#attempts.splice(0, Math.max(0, this.#attempts.length - newest))
+    for (const { channel, number } of older) channel.forget(number)
+  }
+}

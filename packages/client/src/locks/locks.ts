@@ -1,0 +1,199 @@
+// The locks of one client: `lock` in its two forms, `lead`, and their end when the client closes.
+import { QuorateError } from '@quorate/protocol'
+import { argumentInvalid } from '../api/argument-invalid.ts'
+import { keyBytes } from '../api/key.ts'
+import {
+  type LeadOptions,
+  type Lock,
+  type LockedWork,
+  type LockOptions,
+  lockSettings,
+  type LockSettings,
+} from '../api/lock.ts'
+import type { Key } from '../api/options.ts'
+import { clientClosed } from '../calls/failures.ts'
+import { CLOSE_LEASES_MS } from '../limits.ts'
+import type { Links } from '../link/links.ts'
+import type { Events } from '../observe/events.ts'
+import type { Topology } from '../route/topology.ts'
+import type { ClientRuntime } from '../runtime.ts'
+import { onAbort } from '../time/abort-listeners.ts'
+import { Claim, type ClaimParts, waitAborted } from './claim.ts'
+import { Renewals } from './renewals.ts'
+import type { Tenure } from './tenure.ts'
+
+/** `lead` asks again after this pause if the cluster was too slow to grant the lock, or its disks were full, ms. */
+const LEAD_PAUSE_MS = 1_000
+
+export interface LocksParts extends Pick<
+  ClaimParts,
+  'runtime' | 'topology' | 'links' | 'events' | 'timeoutMs'
+> {
+  /** The name of this program, for locks whose caller gives none. */
+  readonly holder: string
+}
+
+export class Locks implements ClaimParts {
+  readonly runtime: ClientRuntime
+  readonly topology: Topology
+  readonly links: Links
+  readonly events: Events
+  readonly timeoutMs: number
+  readonly renewals: Renewals
+  readonly claims: Set<Claim> = new Set()
+  isClosed = false
+  readonly #holder: string
+  readonly #closing = new AbortController()
+  #lastNumber = 0
+
+  constructor({ runtime, topology, links, events, timeoutMs, holder }: LocksParts) {
+    this.runtime = runtime
+    this.topology = topology
+    this.links = links
+    this.events = events
+    this.timeoutMs = timeoutMs
+    this.renewals = new Renewals(runtime.timers)
+    this.#holder = holder
+  }
+
+  nextNumber(): number {
+    this.#lastNumber += 1
+    return this.#lastNumber
+  }
+
+  /** Takes the arguments of all forms of `Cache.lock`. */
+  async lock(
+    name: Key,
+    second?: LockOptions | LockedWork<unknown>,
+    third?: LockedWork<unknown>,
+  ): Promise<unknown> {
+    if (typeof second === 'function' && third !== undefined)
+      throw argumentInvalid('the options of lock come before the function')
+    const [options = {}, work] = typeof second === 'function' ? [{}, second] : [second, third]
+    const settings = lockSettings(options, this.#holder)
+    if (work !== undefined) checkWork(work)
+    const claim = this.#claim(keyBytes(name), settings)
+    const tenure = await claim.granted
+    if (work !== undefined) return run(claim, tenure, settings, work)
+    const release = (): Promise<void> => claim.release()
+    return {
+      token: tenure.token,
+      signal: tenure.signal,
+      release,
+      [Symbol.asyncDispose]: release,
+    } satisfies Lock
+  }
+
+  async lead(name: Key, work: LockedWork<unknown>, options: LeadOptions = {}): Promise<void> {
+    const settings = { ...lockSettings(options, this.#holder), timeout: Infinity }
+    checkWork(work)
+    const key = keyBytes(name)
+    const isOver = (): boolean => this.#closing.signal.aborted || settings.signal?.aborted === true
+    if (this.#closing.signal.aborted) throw closed()
+    while (!isOver()) {
+      const claim = this.#claim(key, settings)
+      const tenure = await claim.granted.catch((error: QuorateError) => {
+        if (isOver() || error.code === 'TIMEOUT' || error.code === 'DISK_FULL') return null
+        throw error
+      })
+      if (tenure !== null) await lead(claim, tenure, settings, work)
+      else if (!isOver()) await this.#pause(LEAD_PAUSE_MS)
+    }
+  }
+
+  /** Aborts the signals of all holders and gives their locks back. Never rejects; locks whose release is not confirmed in time expire. */
+  async close(): Promise<void> {
+    this.#closing.abort()
+    if (this.claims.size > 0) {
+      const abandonAll = (): void => {
+        for (const claim of this.claims) claim.abandon()
+      }
+      const patience = this.runtime.timers.after(CLOSE_LEASES_MS, abandonAll)
+      const released = [...this.claims].map((claim) => claim.close())
+      this.isClosed = true
+      await Promise.all(released)
+      patience.cancel()
+    }
+    this.isClosed = true
+  }
+
+  #claim(key: Uint8Array, settings: LockSettings): Claim {
+    const { signal } = settings
+    if (this.#closing.signal.aborted) throw closed()
+    if (signal?.aborted === true)
+      throw new QuorateError(waitAborted.code, 'not-done', waitAborted.message, { cause: signal.reason })
+    return new Claim(this, key, settings)
+  }
+
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        timer.cancel()
+        stopListening()
+        resolve()
+      }
+      const timer = this.runtime.timers.after(ms, end)
+      const stopListening = onAbort(this.#closing.signal, end)
+    })
+  }
+}
+
+const closed = (): QuorateError => new QuorateError(clientClosed.code, 'not-done', clientClosed.message)
+
+function checkWork(work: unknown): void {
+  if (typeof work !== 'function')
+    throw argumentInvalid(`the work under a lock is a function, not ${typeof work}`)
+}
+
+/** Calls the work, unless its signal is aborted already. Passes an abort by the caller on to the work. */
+async function callWork<Result>(
+  tenure: Tenure,
+  { signal }: LockSettings,
+  work: LockedWork<Result>,
+): Promise<Result> {
+  if (signal?.aborted === true) tenure.interrupt(signal.reason)
+  tenure.signal.throwIfAborted()
+  const stopListening = signal && onAbort(signal, () => tenure.interrupt(signal.reason))
+  try {
+    return await work({ token: tenure.token, signal: tenure.signal })
+  } finally {
+    stopListening?.()
+  }
+}
+
+/** Runs the work of `lock`. A result that was made without the lock must not look like a success. */
+async function run<Result>(
+  claim: Claim,
+  tenure: Tenure,
+  settings: LockSettings,
+  work: LockedWork<Result>,
+): Promise<Result> {
+  try {
+    const result = await callWork(tenure, settings, work)
+    const { loss } = tenure
+    if (loss !== null) throw loss
+    return result
+  } catch (error) {
+    const { loss } = tenure
+    if (loss === null || error === loss) throw error
+    throw new QuorateError(loss.code, loss.outcome, loss.message, { cause: error })
+  } finally {
+    await claim.release()
+  }
+}
+
+/** Runs one term of `lead`. An error after the signal was aborted is how most work stops. */
+async function lead(
+  claim: Claim,
+  tenure: Tenure,
+  settings: LockSettings,
+  work: LockedWork<unknown>,
+): Promise<void> {
+  try {
+    await callWork(tenure, settings, work)
+  } catch (error) {
+    if (!tenure.signal.aborted) throw error
+  } finally {
+    await claim.release()
+  }
+}

@@ -1,0 +1,120 @@
+// The time in which a claim holds its lock: renews the lock, and aborts the holder's signal before anybody else can get it.
+import { type LockWish, QuorateError } from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import { LOCK_RENEWALS, LOCK_SILENCE_MS } from '../limits.ts'
+import type { Sent } from '../near/holding.ts'
+import { checkedSignal } from './checked-signal.ts'
+import { type Inquirer, Inquiry, type InquiryParts, type Verdict } from './inquiry.ts'
+import type { Renewals } from './renewals.ts'
+import { ageOf, trustMsOf } from './trust.ts'
+
+/** A renewal goes to another node after this part of the trusted time, so that a few attempts fit. */
+const PATIENCE_PART = 1 / 6
+
+export interface TenureParts extends InquiryParts {
+  readonly renewals: Renewals
+}
+
+export interface Granted {
+  readonly key: Uint8Array
+  readonly ttl: number
+  readonly token: number
+  /** The question that the leader answered with the grant. */
+  readonly sent: Sent
+}
+
+export class Tenure implements Inquirer {
+  readonly key: Uint8Array
+  readonly token: number
+  readonly signal: AbortSignal
+  /** Resolves when the lock is not renewed any more. */
+  readonly ended: Promise<void>
+  readonly #parts: TenureParts
+  readonly #controller = new AbortController()
+  readonly #inquiry: Inquiry
+  readonly #trustMs: number
+  readonly #stopRenewing: () => void
+  /** The newest question that a leader has confirmed. The time counts from its sending, as the answer may have travelled for any time. */
+  #confirmed: Sent
+  #timer: Timer | null = null
+  #isOver = false
+  #loss: QuorateError | null = null
+  #tellEnded = (): void => {}
+
+  constructor(parts: TenureParts, { key, ttl, token, sent }: Granted) {
+    this.#parts = parts
+    this.key = key
+    this.token = token
+    this.#confirmed = sent
+    this.#trustMs = trustMsOf(ttl)
+    this.ended = new Promise((resolve) => (this.#tellEnded = resolve))
+    this.signal = checkedSignal(this.#controller, () => this.#check())
+    this.#inquiry = new Inquiry(parts, this, Math.min(LOCK_SILENCE_MS, this.#trustMs * PATIENCE_PART))
+    this.#stopRenewing = parts.renewals.add(this.#trustMs / LOCK_RENEWALS, () => {
+      this.#check()
+      if (!this.#isOver && !this.#inquiry.isAsking) this.#inquiry.ask()
+    })
+    this.#watch()
+  }
+
+  /** Why the lock was lost; null while it is held, and if it was released in time. */
+  get loss(): QuorateError | null {
+    this.#check()
+    return this.#loss
+  }
+
+  wish(): LockWish {
+    return { type: 'renew', token: this.token }
+  }
+
+  answered(verdict: Verdict, sent: Sent): void {
+    if (verdict.type === 'held') this.#confirmed = sent
+    else
+      this.lose(
+        verdict.type === 'failed' ? verdict.message : 'it has expired, or its key was deleted or overwritten',
+      )
+  }
+
+  /** Aborts the signal, and keeps the lock while the holder stops its work. */
+  interrupt(reason: unknown): void {
+    this.#controller.abort(reason)
+  }
+
+  lose(why: string): void {
+    if (this.#isOver) return
+    this.#loss = new QuorateError('LOCK_LOST', 'unknown', `the lock is lost: ${why}`)
+    this.#end(this.#loss)
+  }
+
+  /** Ends the tenure, before the lock is given back. */
+  release(): void {
+    this.#check()
+    if (!this.#isOver) this.#end(new QuorateError('ABORTED', 'not-done', 'the lock was released'))
+  }
+
+  #end(reason: QuorateError): void {
+    this.#isOver = true
+    this.#timer?.cancel()
+    this.#stopRenewing()
+    this.#inquiry.stop()
+    this.#tellEnded()
+    this.#controller.abort(reason)
+  }
+
+  get #leftMs(): number {
+    return this.#trustMs - ageOf(this.#confirmed, this.#parts.runtime.clock)
+  }
+
+  #check(): void {
+    if (this.#isOver || this.#leftMs > 0) return
+    const why = this.#inquiry.lastFailure?.message ?? 'this program or the cluster stood still'
+    this.lose(`no renewal was confirmed for ${Math.round(this.#trustMs)} ms (${why})`)
+  }
+
+  #watch(): void {
+    this.#timer = this.#parts.runtime.timers.after(Math.max(1, this.#leftMs), () => {
+      this.#check()
+      if (!this.#isOver) this.#watch()
+    })
+  }
+}

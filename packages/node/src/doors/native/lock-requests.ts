@@ -1,0 +1,137 @@
+// The questions of one client about locks: checks each, hands it to its shard, and sends the answers of a turn together.
+import {
+  type ErrorCode,
+  type GroupId,
+  levels,
+  limits,
+  type LockAnswer,
+  type LockQuestion,
+  slotOf,
+} from '@quorate/protocol'
+import { type Caller, mayWrite } from '../../access/caller.ts'
+import type { LockTable, Renewal } from '../../locks/lock-table.ts'
+import { LockAsker, type LockReply } from '../../locks/waiter.ts'
+import type { Turn } from '../../turn.ts'
+import type { Service } from '../service.ts'
+import type { Outbox } from './outbox.ts'
+import { RequestBudget } from './request-budget.ts'
+import { SlotHints } from './slot-hints.ts'
+
+/** Claims of one connection that wait for locks. Beyond, `lock` fails as OVERLOADED. */
+const CONNECTION_WAITERS = { requests: 65_536, bytes: 67_108_864 }
+/** About what a renewal takes in memory beside its key, bytes. */
+const RENEWAL_BYTES = 256
+
+const notAllowed = {
+  type: 'failed',
+  code: 'NOT_ALLOWED',
+  message: 'the token does not give the right to write this key',
+} as const
+const mixedVersions = {
+  type: 'failed',
+  code: 'MIXED_VERSIONS',
+  message: 'a node is too old for locks',
+} as const
+
+export interface LockRequestsParts {
+  readonly service: Service
+  readonly turn: Turn
+  /** The budget of the waiters of all connections. Waiters are not requests: they would crowd those out, and need no signs of life. */
+  readonly waiterBudget: RequestBudget
+}
+
+export class LockRequests {
+  readonly #parts: LockRequestsParts
+  readonly #outbox: Pick<Outbox, 'send'>
+  /** The connection's budget of requests. */
+  readonly #budget: RequestBudget
+  readonly #asker: LockAsker
+  readonly #hints: SlotHints
+  readonly #answers: LockAnswer[] = []
+
+  constructor(outbox: Pick<Outbox, 'send'>, budget: RequestBudget, parts: LockRequestsParts) {
+    this.#parts = parts
+    this.#outbox = outbox
+    this.#budget = budget
+    this.#asker = new LockAsker(new RequestBudget(CONNECTION_WAITERS, parts.waiterBudget))
+    this.#hints = new SlotHints(parts.service)
+  }
+
+  /** Returns false if the caller lacked the right for a question. */
+  receive(questions: readonly LockQuestion[], caller: Caller): boolean {
+    this.#asker.heard()
+    if (questions.length === 0) this.#outbox.send({ type: 'locks', answers: [] })
+    const renewals = new Map<GroupId, Renewal[]>()
+    let isAllowed = true
+    for (const question of questions) {
+      const reply = this.#replyTo(question)
+      if (!mayWrite(caller, question.key)) {
+        isAllowed = false
+        reply.answer(notAllowed)
+      } else if (question.type !== 'renew') this.#ask(question, reply)
+      else if (renewals.get(question.group)?.push({ question, reply }) === undefined)
+        renewals.set(question.group, [{ question, reply }])
+    }
+    for (const [group, ofGroup] of renewals) this.#renew(group, ofGroup)
+    return isAllowed
+  }
+
+  /** Sends away the waiters whose keys the caller may not write any more. A holder hears of it at its next renewal. */
+  checkAccess(caller: Caller): void {
+    for (const waiter of this.#asker.waiters) {
+      if (mayWrite(caller, waiter.key)) continue
+      waiter.leave()
+      waiter.reply.answer(notAllowed)
+    }
+  }
+
+  /** Locks that the client holds stay: it may still be working, and renew them over another connection. */
+  closed(): void {
+    for (const waiter of this.#asker.waiters) waiter.leave()
+  }
+
+  #ask(question: Exclude<LockQuestion, { type: 'renew' }>, reply: LockReply): void {
+    const notYet = question.type === 'acquire' ? this.#parts.service.levelRefusal(levels.locks) : null
+    if (notYet === 'MIXED_VERSIONS') return reply.answer(mixedVersions)
+    const table = notYet ?? this.#tableOf(question.group)
+    if (typeof table === 'string') reply.refuse(table)
+    else table.ask(question, reply)
+  }
+
+  #renew(group: GroupId, renewals: readonly Renewal[]): void {
+    const table = this.#tableOf(group)
+    const bytes = renewals.reduce((sum, { question }) => sum + RENEWAL_BYTES + question.key.length, 0)
+    if (typeof table !== 'string' && this.#budget.take(bytes))
+      return table.renew(renewals, () => this.#budget.giveBack(bytes))
+    for (const { reply } of renewals) reply.refuse(typeof table === 'string' ? table : 'OVERLOADED')
+  }
+
+  #tableOf(group: GroupId): LockTable | ErrorCode {
+    const { service } = this.#parts
+    return service.shard(group)?.locks.table ?? (service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
+  }
+
+  #replyTo({ number, group, key }: LockQuestion): LockReply {
+    return {
+      number,
+      asker: this.#asker,
+      answer: (outcome) => this.#queue({ number, ...outcome }),
+      refuse: (code) => {
+        if (code === 'MOVED' || code === 'WRONG_SHARD') this.#hints.refusedSlot(group, slotOf(key))
+        this.#queue({ number, type: 'refused', code, leader: this.#parts.service.leaderHint(group) })
+      },
+    }
+  }
+
+  #queue(answer: LockAnswer): void {
+    this.#answers.push(answer)
+    this.#parts.turn.at('clients', this.#flush)
+  }
+
+  readonly #flush = (): void => {
+    const hints = this.#hints.take()
+    if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })
+    while (this.#answers.length > 0)
+      this.#outbox.send({ type: 'locks', answers: this.#answers.splice(0, limits.lockQuestions) })
+  }
+}

@@ -1,0 +1,370 @@
+// One lock at its shard's leader: who holds it until when, and who waits (docs/internals/locks.md).
+import {
+  type Answer,
+  type ErrorCode,
+  type LockClaim,
+  lockClaimIn,
+  type LockSection,
+  type LockWish,
+} from '@quorate/protocol'
+import type { Timer, Timers } from '@quorate/runtime'
+import type { LockChange } from '@quorate/state-machine'
+import type { ReadRequest, Requester } from '../requests.ts'
+import type { LockCounts } from '../status.ts'
+import { type LockReply, TURN_MS, type Waiter } from './waiter.ts'
+import { WaitingLine } from './waiting-line.ts'
+
+/** Pause after the shard has refused a read or a proposal of the leader's own, ms. */
+const RETRY_MS = 100
+
+/** The table that a keeper belongs to. */
+export interface KeeperTable {
+  readonly timers: Timers
+  readonly counts: LockCounts
+  /** Monotonic ms. */
+  now(): number
+  /** Makes a linearizable read that passes the gate. */
+  read(read: ReadRequest): void
+  propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void
+  /** Returns the limit that a new lock would exceed, in words; null if there is room. */
+  limitAgainst(key: Uint8Array, claim: LockClaim): string | null
+  /** Calls `advance` at the end of this turn. */
+  advanceSoon(keeper: LockKeeper): void
+  /** The keeper has nothing left to do, as the key is no lock. */
+  forget(keeper: LockKeeper): void
+}
+
+interface Held {
+  readonly token: number
+  readonly claim: LockClaim
+  /**
+   * Monotonic ms. Invariant (rule 30): at least `ttl` after this keeper met the entry, and after each renewal. Only an offer may end sooner,
+   * because no program has been told that it holds the lock.
+   */
+  expiresAt: number
+  isRenewed: boolean
+  /** The waiter that this keeper has given the lock, until the waiter asks for it. */
+  offeredTo: Waiter | null
+  /** Set once the keeper has decided to take the lock away. Nothing is renewed from then on. */
+  end: 'released' | 'expired' | null
+}
+
+export class LockKeeper {
+  readonly key: Uint8Array
+  /** The epoch of the key's slot. The keeper ends when the slot leaves. */
+  readonly epoch: number
+  readonly #table: KeeperTable
+  readonly #line = new WaitingLine()
+  /** The lock as of the applied index. Null if the key is no lock, undefined until a read has told. */
+  #held: Held | null | undefined
+  /** Counts the changes of `#held`. A read that began before a change must not undo it. */
+  #changes = 0
+  #reads = 0
+  /** The proposal under way, with the waiter that it gives the lock. There is at most one. */
+  #proposal: { readonly next: Waiter | null } | null = null
+  /** A grant that is applied, and not offered to its waiter yet. */
+  #granted: { readonly token: number; readonly waiter: Waiter } | null = null
+  /** Waiters whose newest question has had its read, and no answer yet. */
+  readonly #unanswered = new Set<Waiter>()
+  /** By claim: releases that are answered when the claim does not hold the lock. */
+  readonly #releases = new Map<string, LockReply>()
+  /** Until then the waiters of an earlier leader come back, and no waiter gets the lock. Monotonic ms, as is the next. */
+  readonly #gathersUntil: number
+  #pausedUntil = 0
+  #alarm: { readonly at: number; readonly timer: Timer } | null = null
+  #endCode: ErrorCode | null = null
+
+  constructor(table: KeeperTable, key: Uint8Array, epoch: number, gathersUntil: number) {
+    this.#table = table
+    this.key = key
+    this.epoch = epoch
+    this.#gathersUntil = gathersUntil
+    table.advanceSoon(this)
+  }
+
+  get isHeld(): boolean {
+    return this.#held !== null && this.#held !== undefined
+  }
+
+  get waiters(): number {
+    return this.#line.size
+  }
+
+  // Questions of clients.
+
+  acquire({ id, ttl, holder, place, waits }: Extract<LockWish, { type: 'acquire' }>, reply: LockReply): void {
+    const known = this.#line.get(id)
+    // The question was overtaken, on a connection that the client has given up.
+    if (known !== undefined && known.reply.number > reply.number) return
+    const waiter: Waiter = known ?? {
+      key: this.key,
+      claim: { id, ttl, holder },
+      place,
+      waits,
+      reply,
+      isGone: false,
+      leave: () => this.#remove(waiter),
+    }
+    if (known === undefined) this.#line.add(waiter)
+    waiter.reply.asker.delete(waiter)
+    waiter.reply = reply
+    this.#unanswered.delete(waiter)
+    if (reply.asker.add(waiter)) this.#confirm(waiter)
+    else
+      this.#fail(waiter, 'OVERLOADED', 'too many claims wait for locks, of this connection or at this node')
+  }
+
+  /** Renews the lock if it has this token. Call it only after a read that began after the question had arrived. */
+  renew(token: number): boolean {
+    const held = this.#held
+    if (held?.token !== token || held.end !== null) return false
+    held.expiresAt = this.#table.now() + held.claim.ttl
+    held.isRenewed = true
+    held.offeredTo = null
+    return true
+  }
+
+  /** Answers a renewal after a read of the key: the keeper may not know the lock yet, and the news of a loss has to pass the gate. */
+  renewAfterRead(token: number, reply: LockReply): void {
+    this.#read(reply.refuse, () => {
+      if (this.#held === undefined) reply.refuse('OVERLOADED')
+      else reply.answer(this.renew(token) ? { type: 'held', token } : { type: 'ended' })
+    })
+  }
+
+  release(id: string, reply: LockReply): void {
+    const waiter = this.#line.get(id)
+    if (waiter !== undefined) this.#remove(waiter)
+    const note = (): void => void this.#releases.set(id, reply)
+    if (this.#held?.claim.id === id) note()
+    else this.#read(reply.refuse, note)
+    this.#table.advanceSoon(this)
+  }
+
+  /** Reads the key, and tells the waiter if it holds the lock. `advance` gives every other answer. */
+  #confirm(waiter: Waiter): void {
+    const { reply, claim } = waiter
+    const refused = (code: ErrorCode): void => {
+      if (waiter.reply === reply) this.#remove(waiter)
+      reply.refuse(code)
+    }
+    this.#read(refused, (version) => {
+      if (this.#held?.claim.id === claim.id && this.renew(version)) {
+        this.#remove(waiter)
+        reply.answer({ type: 'held', token: version })
+      } else if (!waiter.isGone && waiter.reply === reply) this.#unanswered.add(waiter)
+    })
+  }
+
+  #remove(waiter: Waiter): void {
+    if (waiter.isGone) return
+    this.#line.delete(waiter)
+    this.#unanswered.delete(waiter)
+    waiter.reply.asker.delete(waiter)
+    if (this.#held?.offeredTo === waiter) this.#held.end ??= 'released'
+    this.#table.advanceSoon(this)
+  }
+
+  #fail(waiter: Waiter, code: ErrorCode, message: string): void {
+    this.#remove(waiter)
+    waiter.reply.answer({ type: 'failed', code, message })
+  }
+
+  // The entry.
+
+  /** Called by apply for each change of the lock's entry. */
+  changed(lock: LockChange['lock']): void {
+    this.#changes += 1
+    this.#held = lock && {
+      token: lock.version,
+      claim: lock.claim,
+      expiresAt: this.#table.now() + lock.claim.ttl,
+      isRenewed: false,
+      offeredTo: null,
+      end: null,
+    }
+    this.#table.advanceSoon(this)
+  }
+
+  /** Calls `seen` with the key's version, 0 if it has no entry. */
+  #read(refused: (code: ErrorCode) => void, seen: (version: number) => void): void {
+    const changes = this.#changes
+    const ended = (answer: Answer | ErrorCode): void => {
+      this.#reads -= 1
+      if (this.#endCode !== null) return refused(this.#endCode)
+      this.#table.advanceSoon(this)
+      if (typeof answer === 'string') return refused(answer)
+      if (answer.type === 'refused') return refused(answer.code)
+      const entry = answer.result.type === 'entry' ? answer.result : null
+      if (this.#held === undefined && this.#changes === changes) {
+        const claim = entry?.value.type === 'bytes' ? lockClaimIn(entry.value.bytes) : null
+        this.changed(entry && claim && { version: entry.version, claim })
+        if (entry !== null && claim === null)
+          for (const waiter of this.#line.all())
+            this.#fail(waiter, 'NOT_A_LOCK', 'the key has an ordinary value')
+      }
+      seen(entry?.version ?? 0)
+    }
+    this.#reads += 1
+    this.#table.read({
+      keys: [this.key],
+      answers: ([answer]) => ended(answer ?? 'OVERLOADED'),
+      refused: ended,
+    })
+  }
+
+  // Decisions.
+
+  /** Does what is due. It runs at the end of a turn, so never in the middle of an apply or of another call. */
+  advance(): void {
+    if (this.#endCode !== null) return
+    const now = this.#table.now()
+    if (now < this.#pausedUntil) return this.#wakeAt(this.#pausedUntil)
+    if (this.#granted !== null) this.#offer(this.#granted.token, this.#granted.waiter, now)
+    if (this.#proposal === null) this.#decide(now)
+    if (this.#held === undefined) return
+    // A copy, as a read that is answered at once may add its waiter again.
+    for (const waiter of Array.from(this.#unanswered)) this.#answer(waiter)
+    const isBusy = this.#proposal !== null || this.#reads + this.#line.size + this.#releases.size > 0
+    if (this.#held === null && !isBusy && now >= this.#gathersUntil) this.#table.forget(this)
+  }
+
+  #decide(now: number): void {
+    const held = this.#held
+    if (held === undefined) {
+      if (this.#reads === 0)
+        this.#read(
+          () => this.#pause(),
+          () => {},
+        )
+      return
+    }
+    for (const [id, reply] of this.#releases) {
+      if (held?.claim.id === id) held.end ??= 'released'
+      else if (this.#releases.delete(id)) reply.answer({ type: 'ended' })
+    }
+    if (held?.end === null) {
+      if (now < held.expiresAt) return this.#wakeAt(held.expiresAt)
+      this.#expire(held, now)
+    }
+    const next = this.#nextHolder(now)
+    if (held !== null || next !== null) this.#propose(held, next)
+  }
+
+  #expire(held: Held, now: number): void {
+    held.end = 'expired'
+    if (held.offeredTo === null) {
+      this.#table.counts.expiries += 1
+      return
+    }
+    this.#table.counts.missedTurns += 1
+    this.#remove(held.offeredTo)
+    // Other programs may stand still as well. They are all called now, so that they miss their turns together and not one after another.
+    for (const waiter of this.#line.all())
+      if (!waiter.reply.asker.isCalled) waiter.reply.asker.call(waiter, now)
+  }
+
+  #nextHolder(now: number): Waiter | null {
+    for (;;) {
+      const waiter = this.#line.first
+      if (now < this.#gathersUntil && waiter?.waits !== false) {
+        this.#wakeAt(this.#gathersUntil)
+        return null
+      }
+      if (waiter === undefined) return null
+      const { asker } = waiter.reply
+      if (asker.isSilent(now)) {
+        // When its program runs again, the waiter asks for the place that it had.
+        this.#remove(waiter)
+        asker.call(waiter, now)
+        continue
+      }
+      const limit = this.#held === null ? this.#table.limitAgainst(this.key, waiter.claim) : null
+      if (limit === null) return waiter
+      this.#fail(waiter, 'OVERLOADED', limit)
+    }
+  }
+
+  #propose(held: Held | null, next: Waiter | null): void {
+    const { key, epoch } = this
+    const ended = (answer: Answer | ErrorCode): void => {
+      this.#proposal = null
+      if (this.#endCode !== null) return
+      this.#table.advanceSoon(this)
+      if (typeof answer === 'string') return this.#notProposed(next, answer)
+      if (answer.type === 'refused') return this.#notProposed(next, answer.code)
+      if (answer.result.type === 'written' && next !== null)
+        this.#granted = { token: answer.result.version, waiter: next }
+      if (answer.result.type !== 'lost') return
+      // A user has written to the key.
+      this.#changes += 1
+      this.#held = undefined
+    }
+    this.#proposal = { next }
+    this.#table.propose(
+      {
+        key,
+        epoch,
+        version: held?.token ?? 0,
+        claim: next?.claim ?? null,
+        hasExpired: held?.end === 'expired',
+      },
+      { answers: ([answer]) => ended(answer ?? 'OVERLOADED'), refused: ended, open: ended },
+    )
+  }
+
+  #notProposed(next: Waiter | null, code: ErrorCode): void {
+    this.#pause()
+    if (next === null || next.isGone) return
+    this.#remove(next)
+    next.reply.refuse(code)
+  }
+
+  /** Gives the waiter that has just got the lock a short time to ask for it. */
+  #offer(token: number, waiter: Waiter, now: number): void {
+    const held = this.#held
+    this.#granted = null
+    this.#table.counts.grants += 1
+    if (held?.token !== token || held.isRenewed) return
+    held.offeredTo = waiter
+    held.expiresAt = now + TURN_MS
+    if (waiter.isGone) held.end = 'released'
+    else if (!this.#unanswered.has(waiter)) waiter.reply.asker.call(waiter, now)
+  }
+
+  #answer(waiter: Waiter): void {
+    const isNext = this.#proposal !== null && (this.#proposal.next ?? this.#line.first) === waiter
+    if (isNext) return
+    this.#unanswered.delete(waiter)
+    if (this.#held?.claim.id === waiter.claim.id && this.#held.end === null) return this.#confirm(waiter)
+    if (waiter.waits) return waiter.reply.answer({ type: 'queued', place: waiter.place })
+    this.#remove(waiter)
+    waiter.reply.answer({ type: 'ended' })
+  }
+
+  #pause(): void {
+    this.#pausedUntil = this.#table.now() + RETRY_MS
+  }
+
+  /** An alarm that comes too early stays: a renewal then costs no timer. */
+  #wakeAt(at: number): void {
+    if (this.#alarm !== null && this.#alarm.at <= at) return
+    this.#alarm?.timer.cancel()
+    const timer = this.#table.timers.after(Math.ceil(at - this.#table.now()), () => {
+      this.#alarm = null
+      this.#table.advanceSoon(this)
+    })
+    this.#alarm = { at, timer }
+  }
+
+  /** Sends all waiters away: the term has ended, or the slot has left. */
+  end(code: ErrorCode): void {
+    this.#endCode = code
+    this.#alarm?.timer.cancel()
+    for (const waiter of this.#line.all()) {
+      this.#remove(waiter)
+      waiter.reply.refuse(code)
+    }
+    for (const reply of this.#releases.values()) reply.refuse(code)
+  }
+}

@@ -1,0 +1,227 @@
+// The locks of a shard at its leader, for one term (docs/internals/locks.md).
+import {
+  encodeLockValue,
+  encodeSection,
+  type ErrorCode,
+  type LockClaim,
+  type LockQuestion,
+  type LockSection,
+  type RelaxedRead,
+  type SectionHeader,
+  slotOf,
+  validateSection,
+} from '@quorate/protocol'
+import type { Timer, Timers } from '@quorate/runtime'
+import { keyName, type LockChange, nameKey, type ShardState } from '@quorate/state-machine'
+import type { ReplicaHost } from '../group/host.ts'
+import type { Replica } from '../group/replica.ts'
+import type { ReadRequest, Requester } from '../requests.ts'
+import type { LockCounts } from '../status.ts'
+import { type KeeperTable, LockKeeper } from './lock-keeper.ts'
+import type { LockReply } from './waiter.ts'
+
+/** Locks that one shard holds at a time. */
+const SHARD_LOCKS_MAX = 100_000
+/** After an election or the arrival of slots, waiters have this long to come back before a lock is handed over, ms. */
+const GATHER_MS = 1_000
+/** A new leader begins to count for so many locks at a time, unless somebody asks for a lock sooner. */
+const ADOPTED_AT_ONCE = 256
+const ADOPT_MS = 20
+
+const lease: RelaxedRead = { consistency: 'lease' }
+
+/** The shard as its locks use it. */
+export interface LockedShard {
+  readonly replica: Replica<ShardState>
+  write(bytes: Uint8Array, header: SectionHeader, requester: Requester): void
+  relaxedRead(read: ReadRequest, how: RelaxedRead): void
+  /** Returns false if a pinned entry with so many bytes of key and value would exceed the part of the limit that such entries have. */
+  hasRoomToPin(bytes: number): boolean
+}
+
+export interface LockTableParts {
+  readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'now' | 'mayLock'>
+  readonly shard: LockedShard
+  /** Names of the keys that are locks, as far as the replica knows. */
+  readonly names: Set<string>
+  readonly counts: LockCounts
+}
+
+export interface Renewal {
+  readonly question: Extract<LockQuestion, { type: 'renew' }>
+  readonly reply: LockReply
+}
+
+export class LockTable implements KeeperTable {
+  readonly term: number
+  readonly timers: Timers
+  readonly counts: LockCounts
+  readonly #parts: LockTableParts
+  /** By the name of the key. Invariant: the slot of each is served, in the keeper's epoch. */
+  readonly #keepers = new Map<string, LockKeeper>()
+  readonly #due = new Set<LockKeeper>()
+  /** Names of locks that may have no keeper yet. */
+  #orphans: string[] = []
+  #adopting: Timer | null = null
+  /** Monotonic ms. */
+  #gathersUntil: number
+  #lastPlace = 0
+  #hasEnded = false
+
+  /** `ledSince` is when the replica began to serve its present slots as the leader, monotonic ms. */
+  constructor(parts: LockTableParts, ledSince: number) {
+    this.#parts = parts
+    this.term = parts.shard.replica.raft.currentTerm
+    this.timers = parts.host.timers
+    this.counts = parts.counts
+    this.#gathersUntil = ledSince + GATHER_MS
+    this.adopt(parts.names)
+  }
+
+  get figures(): { readonly held: number; readonly waiters: number } {
+    const figures = { held: 0, waiters: 0 }
+    for (const { isHeld, waiters } of this.#keepers.values()) {
+      figures.held += Number(isHeld)
+      figures.waiters += waiters
+    }
+    return figures
+  }
+
+  // Questions of clients.
+
+  ask(question: Exclude<LockQuestion, { type: 'renew' }>, reply: LockReply): void {
+    const keeper = this.#keeperOf(question.key, question.type === 'acquire' && question.place > 0)
+    if (keeper === null) reply.refuse('MOVED')
+    else if (question.type === 'release') keeper.release(question.id, reply)
+    else keeper.acquire({ ...question, place: question.place || this.#nextPlace() }, reply)
+  }
+
+  /**
+   * Renews locks after one read of no key. The read proves that this node still led after the questions had been sent, so every later leader
+   * begins to count later than the holders do (rule 30).
+   */
+  renew(renewals: readonly Renewal[], ended: () => void): void {
+    const refused = (code: ErrorCode): void => {
+      ended()
+      for (const { reply } of renewals) reply.refuse(code)
+    }
+    const answers = (): void => {
+      if (this.#hasEnded) return refused('NOT_LEADER')
+      ended()
+      this.counts.renewals += renewals.length
+      for (const { question, reply } of renewals) {
+        const { key, token } = question
+        const keeper = this.#keeperOf(key, false)
+        if (keeper === null) reply.refuse('MOVED')
+        else if (keeper.renew(token)) reply.answer({ type: 'held', token })
+        else keeper.renewAfterRead(token, reply)
+      }
+    }
+    this.read({ keys: [], answers, refused })
+  }
+
+  /** Returns a place behind all earlier ones. Places come from the leader's time, so those of different leaders and shards are in order, too. */
+  #nextPlace(): number {
+    const micros = Math.floor(this.#parts.shard.replica.leaderTime()) * 1_000
+    this.#lastPlace = Math.min(Math.max(this.#lastPlace + 1, micros), Number.MAX_SAFE_INTEGER)
+    return this.#lastPlace
+  }
+
+  /** Returns null if the key's slot is not served here. `hasWaited`: the asker had a place at an earlier leader. */
+  #keeperOf(key: Uint8Array, hasWaited: boolean): LockKeeper | null {
+    const name = keyName(key)
+    const known = this.#keepers.get(name)
+    if (known !== undefined) return known
+    const epoch = this.#epochOf(key)
+    if (epoch === null) return null
+    const isInherited = hasWaited || this.#parts.names.has(name)
+    const keeper = new LockKeeper(this, key, epoch, isInherited ? this.#gathersUntil : 0)
+    this.#keepers.set(name, keeper)
+    return keeper
+  }
+
+  #epochOf(key: Uint8Array): number | null {
+    const { state, epoch } = this.#parts.shard.replica.state.slotOwner(slotOf(key))
+    return state === 'owned' || state === 'leaving' ? epoch : null
+  }
+
+  // News from apply.
+
+  changed({ key, lock }: LockChange): void {
+    const keeper = lock === null ? this.#keepers.get(keyName(key)) : this.#keeperOf(key, false)
+    keeper?.changed(lock)
+  }
+
+  /** Called when slots have left or arrived. A lock that comes back gets a new keeper, which counts from the beginning. */
+  slotsChanged(): void {
+    for (const keeper of this.#keepers.values()) {
+      if (this.#epochOf(keeper.key) === keeper.epoch) continue
+      this.#keepers.delete(keyName(keeper.key))
+      keeper.end('MOVED')
+    }
+    this.#gathersUntil = this.now() + GATHER_MS
+    this.#orphans = []
+    this.adopt(this.#parts.names)
+  }
+
+  /** Gives these locks keepers, so that they expire even if nobody asks for them. */
+  adopt(names: Iterable<string>): void {
+    for (const name of names) if (!this.#keepers.has(name)) this.#orphans.push(name)
+    if (this.#orphans.length === 0) return
+    this.#adopting ??= this.timers.after(ADOPT_MS, () => {
+      this.#adopting = null
+      for (const name of this.#orphans.splice(-ADOPTED_AT_ONCE)) this.#keeperOf(nameKey(name), false)
+      this.adopt([])
+    })
+  }
+
+  end(code: ErrorCode): void {
+    this.#hasEnded = true
+    this.#adopting?.cancel()
+    for (const keeper of this.#keepers.values()) keeper.end(code)
+    this.#keepers.clear()
+  }
+
+  // For the keepers (`KeeperTable`).
+
+  now(): number {
+    return this.#parts.host.now()
+  }
+
+  read(read: ReadRequest): void {
+    this.#parts.shard.relaxedRead(read, lease)
+  }
+
+  propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void {
+    const { host, shard } = this.#parts
+    // An older replica could not read the section. A lock from a backup stays until a client's first lock raises the level.
+    if (!host.mayLock()) return requester.refused('OVERLOADED')
+    const bytes = encodeSection({ kind: 'lock', group: shard.replica.group, ...section })
+    shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)
+  }
+
+  limitAgainst(key: Uint8Array, claim: LockClaim): string | null {
+    const { names, shard } = this.#parts
+    if (names.size >= SHARD_LOCKS_MAX) return `the shard holds ${SHARD_LOCKS_MAX} locks`
+    if (shard.hasRoomToPin(key.length + encodeLockValue(claim).length)) return null
+    return 'locks and entries with evict: false fill their tenth of maxBytes'
+  }
+
+  advanceSoon(keeper: LockKeeper): void {
+    this.#due.add(keeper)
+    this.#parts.host.turn.at('propose', this.#advance)
+  }
+
+  forget(keeper: LockKeeper): void {
+    const name = keyName(keeper.key)
+    this.#keepers.delete(name)
+    this.#parts.names.delete(name)
+    keeper.end('NOT_LEADER')
+  }
+
+  readonly #advance = (): void => {
+    const due = [...this.#due]
+    this.#due.clear()
+    for (const keeper of due) keeper.advance()
+  }
+}

@@ -1,0 +1,81 @@
+// A claim that waits for a lock, and the connection over which it was made.
+import type { ErrorCode, LockClaim, LockOutcome } from '@quorate/protocol'
+
+/** A waiter whose turn has come must ask for the lock within this time, ms. Otherwise the next waiter gets the lock. */
+export const TURN_MS = 1_000
+
+/** Answers one question. */
+export interface LockReply {
+  /** The number of the question. */
+  readonly number: number
+  readonly asker: LockAsker
+  readonly answer: (outcome: Exclude<LockOutcome, { type: 'refused' }>) => void
+  readonly refuse: (code: ErrorCode) => void
+}
+
+/** Bounds what waits. */
+export interface WaiterBudget {
+  take(bytes: number): boolean
+  giveBack(bytes: number): void
+}
+
+/** About what a waiter takes in memory beside its key, bytes. */
+const WAITER_BYTES = 768
+
+export interface Waiter {
+  readonly key: Uint8Array
+  readonly claim: LockClaim
+  readonly place: number
+  readonly waits: boolean
+  /** Belongs to the newest question of the claim. */
+  reply: LockReply
+  isGone: boolean
+  /** Takes the waiter out of its queue, without an answer. */
+  readonly leave: () => void
+}
+
+/** One client's connection, as all queues of this node see it. */
+export class LockAsker {
+  readonly #budget: WaiterBudget
+  readonly #waiters = new Set<Waiter>()
+  /** When the client was first told to ask again since it was last heard, monotonic ms; null if it was not. */
+  #calledAt: number | null = null
+
+  constructor(budget: WaiterBudget) {
+    this.#budget = budget
+  }
+
+  get waiters(): ReadonlySet<Waiter> {
+    return this.#waiters
+  }
+
+  get isCalled(): boolean {
+    return this.#calledAt !== null
+  }
+
+  /** Returns false if there is no room for another waiter. */
+  add(waiter: Waiter): boolean {
+    if (!this.#budget.take(WAITER_BYTES + waiter.key.length)) return false
+    this.#waiters.add(waiter)
+    return true
+  }
+
+  delete(waiter: Waiter): void {
+    if (this.#waiters.delete(waiter)) this.#budget.giveBack(WAITER_BYTES + waiter.key.length)
+  }
+
+  heard(): void {
+    this.#calledAt = null
+  }
+
+  /** Tells one of this client's waiters to ask again. */
+  call(waiter: Waiter, now: number): void {
+    this.#calledAt ??= now
+    waiter.reply.answer({ type: 'turn' })
+  }
+
+  /** Returns true if the client has let a call pass: its program stands still, or is cut off. */
+  isSilent(now: number): boolean {
+    return this.#calledAt !== null && now >= this.#calledAt + TURN_MS
+  }
+}

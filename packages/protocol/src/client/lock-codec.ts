@@ -1,0 +1,131 @@
+// The frames about locks, in both directions.
+import assert from 'node:assert/strict'
+import { ByteReader } from '../bytes/byte-reader.ts'
+import { ByteWriter } from '../bytes/byte-writer.ts'
+import { type ErrorCode, errorCodes } from '../errors.ts'
+import { checkedFrame } from '../frame-length.ts'
+import { clientFrameTypes, serverFrameTypes } from '../frame-types.ts'
+import { limits } from '../limits.ts'
+import {
+  isLockTtl,
+  type LockAnswer,
+  type LockAnswersFrame,
+  type LockOutcome,
+  type LockQuestion,
+  type LockQuestionsFrame,
+  type LockWish,
+} from '../lock.ts'
+import { readLockKey, writeLockKey } from '../section/lock-section.ts'
+
+// On the wire a type is its position in these lists, from 1. Stable.
+const questionTypes = ['acquire', 'renew', 'release'] as const
+const answerTypes = ['held', 'queued', 'turn', 'ended', 'refused', 'failed'] as const
+const CODE_BYTES = 64
+const MESSAGE_BYTES = 1_024
+/** A guess of the length of a question or an answer. The writer grows if it is too low. */
+const USUAL_BYTES = 96
+
+export function encodeLockQuestions({ questions }: LockQuestionsFrame): Uint8Array {
+  const writer = begin(clientFrameTypes.locks, questions.length)
+  for (const question of questions) {
+    writer.u8(questionTypes.indexOf(question.type) + 1, 'question type')
+    writer.positive(question.number, 'number')
+    writer.u32(question.group, 'group')
+    writeLockKey(writer, question.key)
+    if (question.type === 'renew') writer.positive(question.token, 'token')
+    else writer.identity(question.id, 'claim')
+    if (question.type !== 'acquire') continue
+    assert.ok(isLockTtl(question.ttl), `a lock for ${question.ttl} ms`)
+    writer.u32(question.ttl, 'ttl')
+    writer.text(question.holder, limits.lockHolderBytes, 'holder')
+    writer.natural(question.place, 'place')
+    writer.flag(question.waits)
+  }
+  return checkedFrame(writer.finish())
+}
+
+/** The keys are copies. */
+export function decodeLockQuestions(bytes: Uint8Array): LockQuestionsFrame {
+  const questions = readList(bytes, (reader): LockQuestion => {
+    const type = questionTypes[reader.u8() - 1] ?? reader.fail('an unknown question about a lock')
+    const head = { number: reader.positive(), group: reader.u32(), key: new Uint8Array(readLockKey(reader)) }
+    return { ...head, ...readWish(reader, type) }
+  })
+  return { type: 'locks', questions }
+}
+
+function readWish(reader: ByteReader, type: LockWish['type']): LockWish {
+  if (type === 'renew') return { type, token: reader.positive() }
+  const id = reader.identity()
+  if (type === 'release') return { type, id }
+  const ttl = reader.u32()
+  if (!isLockTtl(ttl)) reader.fail('the ttl of a lock out of range')
+  return {
+    type,
+    id,
+    ttl,
+    holder: reader.text(limits.lockHolderBytes),
+    place: reader.natural(),
+    waits: reader.flag(),
+  }
+}
+
+export function encodeLockAnswers({ answers }: LockAnswersFrame): Uint8Array {
+  const writer = begin(serverFrameTypes.locks, answers.length)
+  for (const answer of answers) {
+    writer.u8(answerTypes.indexOf(answer.type) + 1, 'answer type')
+    writer.positive(answer.number, 'number')
+    if (answer.type === 'held') writer.positive(answer.token, 'token')
+    if (answer.type === 'queued') writer.positive(answer.place, 'place')
+    if ('code' in answer) writer.text(answer.code, CODE_BYTES, 'code')
+    if (answer.type === 'refused') writer.text(answer.leader ?? '', limits.addressBytes, 'leader')
+    if (answer.type === 'failed') writer.text(answer.message, MESSAGE_BYTES, 'message')
+  }
+  return checkedFrame(writer.finish())
+}
+
+export function decodeLockAnswers(bytes: Uint8Array): LockAnswersFrame {
+  const answers = readList(bytes, (reader): LockAnswer => {
+    const type = answerTypes[reader.u8() - 1] ?? reader.fail('an unknown answer about a lock')
+    return { number: reader.positive(), ...readOutcome(reader, type) }
+  })
+  return { type: 'locks', answers }
+}
+
+function readOutcome(reader: ByteReader, type: LockOutcome['type']): LockOutcome {
+  switch (type) {
+    case 'held':
+      return { type, token: reader.positive() }
+    case 'queued':
+      return { type, place: reader.positive() }
+    case 'turn':
+    case 'ended':
+      return { type }
+    case 'refused':
+      return { type, code: readCode(reader), leader: reader.text(limits.addressBytes) || null }
+    case 'failed':
+      return { type, code: readCode(reader), message: reader.text(MESSAGE_BYTES) }
+  }
+}
+
+function readCode(reader: ByteReader): ErrorCode {
+  const text = reader.text(CODE_BYTES)
+  return errorCodes.find((code) => code === text) ?? reader.fail('an unknown error code')
+}
+
+function begin(frameType: number, count: number): ByteWriter {
+  assert.ok(count <= limits.lockQuestions, `${count} locks in a frame`)
+  const writer = new ByteWriter(USUAL_BYTES * (count + 1))
+  writer.u8(frameType, 'frame type')
+  writer.u16(count, 'count')
+  return writer
+}
+
+function readList<Item>(bytes: Uint8Array, read: (reader: ByteReader) => Item): Item[] {
+  const reader = new ByteReader(bytes, 1)
+  const length = reader.u16()
+  if (length > limits.lockQuestions) reader.fail('a number of locks out of range')
+  const items = Array.from({ length }, () => read(reader))
+  reader.end()
+  return items
+}

@@ -18,6 +18,7 @@ export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
 export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './placeholder.ts'
 export { decodeValue, encodeValue, type Value } from './value.ts'
 export { VACANT } from './vacant.ts'
+export { Glob } from './glob.ts'
 
 // Writes: commands, the sections in which they travel and lie in the log, and their answers.
 export type * from './command.ts'

@@ -1,0 +1,75 @@
+// Redis's patterns for keys and channels: `*`, `?`, `[abc]`, `[^a-z]`, and `\` in front of one of these.
+
+/** A byte, a set with a bit for each byte, or null for any bytes, also none. */
+type Part = number | Uint8Array | null
+
+const SET_BYTES = 32
+const anyByte = new Uint8Array(SET_BYTES).fill(0xff)
+
+export class Glob {
+  readonly #parts: Part[] = []
+  /** Bytes of the shortest text that matches. */
+  readonly #shortest: number
+
+  constructor(pattern: Uint8Array) {
+    const parts = this.#parts
+    const found = Buffer.from(pattern)
+      .toString('latin1')
+      .matchAll(/\\([^])|\[(\^?)((?:\\[^]|[^\]\\])*)\]?|([^])/g)
+    for (const [, literal, not, set, one] of found) {
+      if (set !== undefined) parts.push(setOf(set, not === '^'))
+      else if (one !== '*') parts.push(one === '?' ? anyByte : byteOf(literal ?? one))
+      // Several stars are one.
+      else if (parts.at(-1) !== null) parts.push(null)
+    }
+    this.#shortest = parts.filter((part) => part !== null).length
+  }
+
+  /** The bytes with which every matching text begins. */
+  get head(): Uint8Array {
+    const end = this.#parts.findIndex((part) => typeof part !== 'number')
+    return Uint8Array.from(this.#parts.slice(0, end === -1 ? undefined : end), Number)
+  }
+
+  /**
+   * Backtracks to the last star only, since more bytes for an earlier star would change nothing. A match therefore takes at most the square
+   * of the text's length in steps, and never exponential time.
+   */
+  matches(text: Uint8Array): boolean {
+    if (text.length < this.#shortest) return false
+    const parts = this.#parts
+    let [at, next, star, taken] = [0, 0, -1, 0]
+    while (at < text.length) {
+      const part = parts[next]
+      if (part === null) {
+        star = next
+        taken = at
+        next += 1
+      } else if (part !== undefined && fits(part, text[at] ?? 0)) {
+        at += 1
+        next += 1
+      } else if (star === -1) return false
+      else {
+        taken += 1
+        at = taken
+        next = star + 1
+      }
+    }
+    return next === parts.length || (parts[next] === null && next + 1 === parts.length)
+  }
+}
+
+const fits = (part: number | Uint8Array, byte: number): boolean =>
+  typeof part === 'number' ? part === byte : ((part[byte >> 3] ?? 0) & (1 << (byte & 7))) !== 0
+
+const byteOf = (character = ''): number => character.charCodeAt(0)
+
+function setOf(members: string, isNot: boolean): Uint8Array {
+  const set = new Uint8Array(SET_BYTES)
+  for (const [, a, b, c, d] of members.matchAll(/(?:\\([^])|([^]))(?:-(?:\\([^])|([^])))?/g)) {
+    const [one, other] = [byteOf(a ?? b), byteOf(c ?? d ?? a ?? b)]
+    for (let byte = Math.min(one, other); byte <= Math.max(one, other); byte += 1)
+      set[byte >> 3] = (set[byte >> 3] ?? 0) | (1 << (byte & 7))
+  }
+  return isNot ? set.map((bits) => ~bits) : set
+}

@@ -43,6 +43,15 @@ const measures: NodeMeasures = {
     },
   },
   locks: { held: 1, waiters: 2, grants: 3, renewals: 4, expiries: 0, missedTurns: 0 },
+  pubsub: {
+    subscriptions: 0,
+    published: 0,
+    notifications: 0,
+    delivered: 0,
+    dropped: 0,
+    slowSubscribers: 0,
+    waitingBytes: 0,
+  },
   near: {
     reads: 900,
     grants: 30,

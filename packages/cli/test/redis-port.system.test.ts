@@ -41,6 +41,7 @@ async function open(
       clientAddress: addressOf(node),
       admits: (token) => node.admits(token),
       measures: () => node.measures(),
+      openMessages: (token, listener) => node.openMessages(token, listener),
     },
     log: (event) => void events.push(event),
   })

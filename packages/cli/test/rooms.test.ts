@@ -22,6 +22,7 @@ const ground = [
 const rooms: Readonly<Record<string, readonly string[]>> = {
   heartbeat: [],
   access: [],
+  pubsub: ['access'],
   links: ['access', 'heartbeat'],
   group: ['heartbeat'],
   checkpoint: ['group'],
@@ -44,6 +45,7 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
     'members',
     'moving',
     'near',
+    'pubsub',
   ],
   report: ['group', 'hosting', 'life', 'members'],
   doors: ['access', 'locks', 'members', 'near', 'report'],

@@ -38,6 +38,7 @@ function play(node: Partial<QuorateNode>, openHttp?: Port['open']) {
       throw new Error('not asked for here')
     },
     admits: () => true,
+    openMessages: () => expect.unreachable(),
     tokenName: () => null,
     clients: () => [],
     hotKeys: () => forever,

@@ -45,6 +45,7 @@ export async function startDoor({
     host: '127.0.0.1',
     port: 0,
     connect: async () => through(await connect(node.clientAddress, { codec: redisCodec })),
+    openMessages: (token, listener) => node.openMessages(token, listener),
     ownAddress: node.clientAddress,
     placeOf: () => ({ host: '127.0.0.1', port }),
     failed: (error) => {

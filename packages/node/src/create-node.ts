@@ -2,6 +2,8 @@
 import {
   type AdminRequest,
   type MapNode,
+  type MessageClient,
+  type MessageListener,
   defaultShards,
   faultOfMaxBytes,
   type Operation,
@@ -30,6 +32,7 @@ import type { MemorySizes } from './group/memory-sizes.ts'
 import { NodeParts } from './life/node-parts.ts'
 import { OwnAddresses } from './life/own-address.ts'
 import { memoryShortage, ownMemorySizes } from './life/own-memory.ts'
+import { BrokerClient } from './pubsub/broker-client.ts'
 import { nodeStatus } from './report/node-status.ts'
 import { type CompleteOptions, completeOptions } from './life/complete-options.ts'
 import { handOver, transferLeadership } from './fitness/hand-over.ts'
@@ -225,6 +228,10 @@ class Node implements QuorateNode {
     this.#tokenUses.note(caller.name)
     if (right === undefined || caller.name === null) return true
     return caller.rights.has(right) && caller.prefixes === null
+  }
+
+  openMessages(token: string | undefined, listener: MessageListener): MessageClient {
+    return new BrokerClient(this.#running().broker, this.#access, token, listener)
   }
 
   tokenName(token: string): string | null {
@@ -441,6 +448,7 @@ class Node implements QuorateNode {
     this.#clients?.close()
     this.#parts?.router.close()
     this.#parts?.slotMover.close()
+    this.#parts?.broker.close()
     this.#parts?.pairs.close()
     this.#parts?.replicas.close()
     this.#turn.stop()

@@ -1,4 +1,12 @@
-import type { Labels, Operation, OperationAnswer, Right, SlotMove } from '@quorate/protocol'
+import type {
+  Labels,
+  MessageClient,
+  MessageListener,
+  Operation,
+  OperationAnswer,
+  Right,
+  SlotMove,
+} from '@quorate/protocol'
 import type { Network, PemSource, Runtime, TlsOptions } from '@quorate/runtime'
 import type { Removal, SlotOwner } from '@quorate/state-machine'
 import type { OpenStateStore } from '@quorate/storage'
@@ -67,6 +75,11 @@ export interface NodeOptions {
   }
   /** Without tokens, lets clients on other machines change the cluster. Default: only clients on the node's own machine may. */
   readonly allowAdmin?: boolean
+  /**
+   * Switches keyspace notifications for Redis clients on in the whole cluster, with the letters of Redis's `notify-keyspace-events`, for
+   * example `KEA`. Default: none.
+   */
+  readonly redisNotify?: string
   /** Clock, timers, random numbers, disk and network. Default: the real ones, over WebSocket. */
   readonly runtime?: Runtime
   /** Lets clients ask for changes of members (`admin` frames). For fault tests only, as there is no authorisation. */
@@ -145,6 +158,11 @@ export interface QuorateNode {
    * node that requires no tokens returns true for every right.
    */
   admits(token: string | undefined, right?: Right): boolean
+  /**
+   * Opens pub/sub for one connection of the port for Redis clients. Throws if the node is not started.
+   * @internal
+   */
+  openMessages(token: string | undefined, listener: MessageListener): MessageClient
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

@@ -283,6 +283,8 @@ export interface NodeMeasures {
   readonly near: NearMeasures
   /** The locks of this node's shards. */
   readonly locks: LockFigures
+  /** Pub/sub of Redis clients. */
+  readonly pubsub: PubSubMeasures
   /** Bytes of changes in all shards that are in no checkpoint yet. */
   readonly overlayBytes: number
   /** Memory of the process and of its cached entries, in bytes. */
@@ -299,6 +301,24 @@ export interface NodeMeasures {
   readonly peers: readonly { readonly name: string; readonly heardMsAgo: number | null }[]
   /** One item for each replica on this node. */
   readonly shards: readonly ShardMeasures[]
+}
+
+/** The metrics of pub/sub. The counts begin when the node starts. */
+export interface PubSubMeasures {
+  /** Subscriptions of this node's clients. */
+  readonly subscriptions: number
+  /** Messages that this node's clients have published. */
+  readonly published: number
+  /** Keyspace notifications that this node has made as a leader. */
+  readonly notifications: number
+  /** Messages for this node's subscribers, counted once for each subscription. */
+  readonly delivered: number
+  /** Messages that a peer did not confirm before its link broke, and notifications that found no room. */
+  readonly dropped: number
+  /** Subscribers that were disconnected because they did not read. */
+  readonly slowSubscribers: number
+  /** Bytes of messages that wait for their turn, or for the slowest peer. */
+  readonly waitingBytes: number
 }
 
 /** The metrics of near caches, counted since the process started. */

@@ -118,4 +118,8 @@ export const peerFrameTypes = {
   slotAnswer: 0x57,
   /** MessagePack `[[dirId, silent ms, ...]]`, from the meta group's leader to its members of level 4 */
   silences: 0x58,
+  /** `stream pos, sequence pos, count u32`, [posts](packages/protocol/README.md#posts); to peers of level 6 */
+  posts: 0x59,
+  /** `stream pos, sequence nat`: the receiver's `posts` are carried out up to this frame */
+  posted: 0x5a,
 } as const

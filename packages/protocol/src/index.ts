@@ -83,6 +83,11 @@ export { channelOf, channels, travelsOn } from './peer/channel.ts'
 export type * from './slot-question.ts'
 export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 
+// Pub/sub: what nodes post to each other, and what a door asks of its node.
+export * from './pubsub/post.ts'
+export type * from './pubsub/message-client.ts'
+export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pubsub/keyspace-events.ts'
+
 // The shard map: which group has a slot, and which nodes host a group.
 export type * from './shard-map.ts'
 export { decodeShardMap, emptyShardMap, encodeShardMap, type SlotForm } from './map/shard-map-codec.ts'

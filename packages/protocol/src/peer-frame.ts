@@ -1,11 +1,12 @@
 import type { Configuration, Message } from '@quorate/raft'
 import type { ClusterId, DirId, GroupId } from './identity.ts'
 import type { SlotMove } from './operator/slot-move.ts'
+import type { PostFrame } from './pubsub/post.ts'
 import type { ShardMap } from './shard-map.ts'
 import type { SlotAnswer, SlotQuestion } from './slot-question.ts'
 
 /**
- * The three connections of a link: one for what is small and urgent, one for log entries, one for snapshots. peer/channel.ts says which
+ * The three connections of a link: one for what is small and urgent, one for log entries, one for snapshots and pub/sub. peer/channel.ts says which
  * frame travels on which.
  */
 export type Channel = 'control' | 'append' | 'bulk'
@@ -56,6 +57,7 @@ export type PeerFrame =
       readonly clientAddress: string
     }
   | SnapshotFrame
+  | PostFrame
   | {
       readonly type: 'stateHash'
       readonly group: GroupId

@@ -36,6 +36,8 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   slotRequest: ['control'],
   slotAnswer: ['control', 'bulk'],
   snapshotChunk: ['bulk'],
+  posts: ['bulk'],
+  posted: ['bulk'],
 }
 
 test('a frame travels on one of the three connections, a probe on each, a greeting or its answer on none', () => {

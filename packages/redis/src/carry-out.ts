@@ -6,11 +6,13 @@ import { bitCountCommands } from './commands/bit-counts.ts'
 import { bitFieldCommands } from './commands/bit-fields.ts'
 import { bitCommands } from './commands/bits.ts'
 import { clusterCommands } from './commands/cluster.ts'
+import { configCommands } from './commands/config.ts'
 import { connectionCommands } from './commands/connection.ts'
 import { counterCommands } from './commands/counters.ts'
 import { describing } from './commands/describe.ts'
 import { inspectingCommands } from './commands/inspect.ts'
 import { keyCommands } from './commands/keys.ts'
+import { pubsubCommands } from './commands/pubsub.ts'
 import { Refused } from './commands/read-argument.ts'
 import { scanCommands } from './commands/scans.ts'
 import { scriptCommands } from './commands/scripts.ts'
@@ -21,7 +23,7 @@ import { type Carrier, transactionCommands } from './commands/transactions.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { failureOf } from './failure-of.ts'
 import { COMMAND_BYTES_MAX } from './protocol/command-reader.ts'
-import { Failure, Missing, NO_REPLY, type Reply, Status } from './protocol/reply.ts'
+import { Failure, Missing, NO_REPLY, Pushes, type Reply, Status } from './protocol/reply.ts'
 import { TEXT_BYTES_MAX } from './values.ts'
 
 const carrier: Carrier = { run: runCommand, keysOf: (command) => keysOf(command) }
@@ -29,6 +31,8 @@ const carrier: Carrier = { run: runCommand, keysOf: (command) => keysOf(command)
 /** Every command that the port serves, except QUIT. `npm run fix` lists them in docs/guide/from-redis.md. */
 export const commands: Commands = {
   ...connectionCommands,
+  ...configCommands,
+  ...pubsubCommands,
   ...describing(() => commands),
   ...sentinelCommands,
   ...severalKeysCommands,
@@ -47,8 +51,6 @@ export const commands: Commands = {
 /** The kind of data that a family of missing commands needs, so that an error in the log of a library explains itself. */
 const families = new Map(
   Object.entries({
-    'pub/sub':
-      'subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe publish spublish pubsub',
     hashes: 'hdel hexists hget hgetall hincrby hincrbyfloat hkeys hlen hmget hmset hscan hset hsetnx hvals',
     sets: 'sadd scard sdiff sinter sismember smismember smembers smove spop srandmember srem sscan sunion',
     'sorted sets': 'zadd zcard zcount zincrby zrange zrangebyscore zrank zrem zremrangebyscore zscore',
@@ -70,6 +72,11 @@ export function onlyKeyOf(command: readonly Buffer[]): string | null {
   const keys = keysOf(command) ?? []
   return keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null
 }
+
+export const pubsubPartOf = ([name]: readonly Buffer[]): Command['pubsub'] => commandOf(nameOf(name))?.pubsub
+
+const changesSubscriptions = (command: readonly Buffer[]): boolean =>
+  pubsubPartOf(command)?.endsWith('subscribe') === true
 
 /** Returns the names of the keys that a command is about; null for one that is about more than that. */
 const keysOf = ([name, ...given]: readonly Buffer[]): readonly Buffer[] | null =>
@@ -96,6 +103,11 @@ const tooLarge = new Failure(`ERR a value has at most ${TEXT_BYTES_MAX} bytes`)
 const wrongKey = new Failure(`ERR a key has 1 to ${limits.keyBytes} bytes`)
 const tooLong = new Failure(`ERR a transaction has at most ${QUEUED_BYTES_MAX} bytes`)
 
+const notInTransaction = new Failure('ERR Command not allowed inside a transaction')
+
+/** Besides the commands that change subscriptions, a subscriber of RESP2 may send these. */
+const whileListening = new Set(['ping', 'reset'])
+
 /** These commands are carried out at once also between MULTI and EXEC. */
 const unqueued = new Set(['multi', 'exec', 'discard', 'watch', 'reset'])
 
@@ -105,15 +117,26 @@ export async function carryOut(given: readonly Buffer[], context: Context): Prom
   const isSkipped = client.replies === 'skip'
   if (isSkipped) client.replies = 'on'
   const reply = await carryOutOrKeep(given, context)
+  if (reply instanceof Pushes) return reply
   return isSkipped || client.replies !== 'on' ? NO_REPLY : reply
 }
 
 /** Carries a command out, or keeps it for the transaction that its client has begun. */
 async function carryOutOrKeep(given: readonly Buffer[], context: Context): Promise<Reply> {
   const { queue } = context.client
+  if (context.subscriber.onlyListens && !changesSubscriptions(given) && !whileListening.has(nameOf(given[0])))
+    return (
+      faultOf(given) ??
+      new Failure(
+        `ERR Can't execute '${nameOf(given[0])}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
+      )
+    )
   if (queue === null || unqueued.has(nameOf(given[0]))) return runCommand(given, context)
   queue.bytes += given.reduce((sum, { length }) => sum + length, given.length * ARGUMENT_BYTES)
-  const fault = queue.bytes > QUEUED_BYTES_MAX ? tooLong : faultOf(given)
+  const fault =
+    queue.bytes > QUEUED_BYTES_MAX
+      ? tooLong
+      : (faultOf(given) ?? (changesSubscriptions(given) ? notInTransaction : null))
   if (fault !== null) {
     queue.isSpoiled = true
     return fault

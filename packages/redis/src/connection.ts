@@ -1,13 +1,13 @@
 // One connection: reads commands, and sends the answers in the same order.
 import type { Socket } from 'node:net'
 import { type Cache, QuorateError } from '@quorate/client'
-import { carryOut, onlyKeyOf } from './carry-out.ts'
+import { carryOut, onlyKeyOf, pubsubPartOf } from './carry-out.ts'
 import type { Caches } from './caches.ts'
 import { type ClientState, type Context, newClient } from './context.ts'
 import { failureOf } from './failure-of.ts'
 import { FIRST_COMMAND_MS } from './front.ts'
-import type { Layout } from './layout.ts'
-import type { DoorFacts } from './node-facts.ts'
+import type { Layout, Run } from './layout.ts'
+import type { DoorFacts, ListedClient } from './node-facts.ts'
 import { inOwnSlots } from './own-slots.ts'
 import { Pipeline } from './pipeline.ts'
 import {
@@ -17,10 +17,11 @@ import {
   strangersLimits,
   WebRequestError,
 } from './protocol/command-reader.ts'
-import { encodeReply, Failure, Missing, OK, type Reply } from './protocol/reply.ts'
+import { bytesOf, encodeReply, Failure, Missing, OK, type Reply } from './protocol/reply.ts'
 import { WEB_ANSWER } from './protocol/web-request.ts'
+import { Subscriber, type SubscriberParts } from './subscriber.ts'
 
-export interface ConnectionParts extends Pick<Context, 'turns' | 'cursors' | 'now'> {
+export interface ConnectionParts extends Pick<Context, 'turns' | 'cursors' | 'now'>, SubscriberParts {
   readonly caches: Caches
   readonly layoutOf: (cache: Cache) => Layout
   readonly plainLayoutOf: (cache: Cache) => Layout
@@ -60,7 +61,8 @@ const NOTHING = Buffer.alloc(0)
 /** Bytes that are shown of the name of a command that is not there. */
 const SHOWN_BYTES = 64
 /** Other arguments than the name of a part may be secrets. */
-const HAS_PARTS = /^(?:client|cluster|command|config|function|memory|object|script|sentinel|xgroup|xinfo)$/
+const HAS_PARTS =
+  /^(?:client|cluster|command|config|function|memory|object|pubsub|script|sentinel|xgroup|xinfo)$/
 
 /** Returns the name in a form that is fit for a log, whatever was sent. */
 function missingName([name = NOTHING, part = NOTHING]: readonly Buffer[]): string {
@@ -79,7 +81,10 @@ export class Connection {
   readonly #parts: ConnectionParts
   readonly #reader = new CommandReader()
   readonly #client: ClientState
+  readonly #subscriber: Subscriber
   #token: string | null = null
+  /** Commands that were read, and those that are answered. */
+  #read = 0
   #done = 0
   #context: readonly [cache: Cache, context: Context] | null = null
   #hasEntered = false
@@ -94,6 +99,7 @@ export class Connection {
     this.#parts = parts
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     this.#client = newClient(id, address, parts.now(), () => void socket.destroy())
+    this.#subscriber = new Subscriber(socket, this.#client, parts)
     socket.setNoDelay(true)
     const silence = setTimeout(() => {
       if (!this.#hasEntered) socket.destroy()
@@ -110,12 +116,13 @@ export class Connection {
       .on('error', () => undefined)
       .on('close', () => {
         clearTimeout(silence)
+        this.#subscriber.unsubscribeAll()
         this.#leave()
       })
   }
 
-  get client(): ClientState {
-    return this.#client
+  get listed(): ListedClient {
+    return { ...this.#client, count: (kind) => this.#subscriber.count(kind) }
   }
 
   /** Null before it gave one. */
@@ -135,10 +142,7 @@ export class Connection {
     this.#socket.pause()
     try {
       for (let command = this.#next(); command !== null; command = this.#next()) {
-        const given = command
-        // Between MULTI and EXEC the order is that of the client.
-        const key = this.#client.queue === null ? onlyKeyOf(given) : null
-        await this.#pipeline.add(key, () => this.#answer(given))
+        await this.#begin(command)
         if (this.#socket.writableNeedDrain) await this.#drained()
         if (this.#hasQuit) return this.#discard()
         if (this.#socket.destroyed || this.#isStopping) return
@@ -156,6 +160,21 @@ export class Connection {
     }
     if (this.#hasEnded) return this.#finish()
     if (!this.#isStopping) this.#socket.resume()
+  }
+
+  /** Resolves as soon as the next command may begin. */
+  #begin(command: readonly Buffer[]): Promise<void> {
+    this.#read += 1
+    const number = this.#read
+    const run = (): Promise<Reply> => this.#answer(command)
+    // Between MULTI and EXEC the order is that of the client.
+    if (this.#client.queue !== null) return this.#pipeline.add(null, run)
+    const lane = pubsubPartOf(command)
+    if (lane === undefined) return this.#pipeline.add(onlyKeyOf(command), run)
+    return this.#pipeline.addInLane(lane, bytesOf(command), () => {
+      if (lane === 'subscribe') this.#subscriber.pushes.holdUntil(number)
+      return run()
+    })
   }
 
   /** Reads on behind AUTH and HELLO only once they are answered, so that it is known who sends the next command. */
@@ -209,7 +228,10 @@ export class Connection {
       this.#socket.cork()
       setImmediate(() => this.#socket.uncork())
     }
+    const { pushes } = this.#subscriber
+    pushes.write()
     this.#socket.write(bytes)
+    pushes.replied(this.#done)
     if (this.#hasQuit) this.#socket.end()
     return bytes.length
   }
@@ -230,16 +252,18 @@ export class Connection {
     const wanted = name?.toLowerCase()
     if (wanted === 'quit') {
       this.#hasQuit = true
+      this.#subscriber.unsubscribeAll()
       return OK
     }
     if (this.#socket.destroyed) return null
     const before = this.#token
-    const token = tokenIn(wanted, given)
+    const token = this.#subscriber.onlyListens ? undefined : tokenIn(wanted, given)
     if (token !== undefined) this.#leave(token)
     // Clients send some commands of their own first, and would wait a second for each if the node were asked whether it knows them now.
     if (this.#isStranger) return NO_TOKEN
     try {
       const cache = await this.#enter()
+      if (token !== undefined) this.#subscriber.changeToken(token)
       const reply = await carryOut(command, this.#contextOf(cache))
       if (reply instanceof Missing) this.#parts.missing(missingName(command))
       return reply
@@ -268,6 +292,8 @@ export class Connection {
     const { turns, cursors, now, layoutOf, plainLayoutOf, factsFor } = this.#parts
     const door = factsFor(this.#token)
     const layout = (): Layout => layoutOf(cache)
+    const ownRuns = (): readonly Run[] => layout().own?.runs ?? []
+    if (door.isCluster) this.#subscriber.ownRuns = ownRuns
     return {
       turns,
       cursors,
@@ -276,7 +302,8 @@ export class Connection {
       layout,
       plainLayout: () => plainLayoutOf(cache),
       client: this.#client,
-      cache: door.isCluster ? inOwnSlots(cache, () => layout().own?.runs ?? []) : cache,
+      subscriber: this.#subscriber,
+      cache: door.isCluster ? inOwnSlots(cache, ownRuns) : cache,
     }
   }
 

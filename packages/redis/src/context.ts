@@ -1,8 +1,10 @@
 // The things that a command needs besides its arguments.
 import type { Layout } from './layout.ts'
 import type { DoorFacts, KnownClient } from './node-facts.ts'
+import type { Outgoing } from './outgoing.ts'
 import type { Reply, Version } from './protocol/reply.ts'
 import type { Store, Watched } from './store.ts'
+import type { Subscriber } from './subscriber.ts'
 import type { Turns } from './turns.ts'
 
 /** One client: it changes with some of its commands. */
@@ -51,6 +53,9 @@ export interface Context {
   /** A script has sent the command. */
   readonly isInScript?: true
   readonly client: ClientState
+  readonly subscriber: Subscriber
+  /** Keeps the messages of a transaction or a script until it has committed. */
+  readonly outgoing?: Outgoing
   /** Lets the changes of one key that begin here wait for each other. */
   readonly turns: Turns
   readonly cursors: Cursors
@@ -83,6 +88,8 @@ export interface Command {
   readonly keys?: 'all' | 'all but the first' | 'every second' | 'first two' | 'counted'
   /** It is about more than some keys: everything in a database, or which one it is. */
   readonly isWide?: true
+  /** Its part in pub/sub. Such a command takes effect in the order of its call, and then only waits for other nodes. */
+  readonly pubsub?: 'subscribe' | 'unsubscribe' | 'publish'
   readonly run: Run
 }
 

@@ -7,6 +7,8 @@ import { OpenScans } from './cursors.ts'
 import { createFront, type FrontTls } from './front.ts'
 import { type LayoutParts, Layouts } from './layout.ts'
 import { type NodeNumbers, noNumbers } from './node-facts.ts'
+import { PushWriter } from './pushes.ts'
+import type { SubscriberParts } from './subscriber.ts'
 import { Turns } from './turns.ts'
 
 export interface RedisDoor {
@@ -22,6 +24,8 @@ export interface RedisDoorOptions extends Omit<LayoutParts, 'isAway'>, Partial<P
   readonly host: string
   readonly port: number
   readonly connect: Connect
+  readonly openMessages: SubscriberParts['openMessages']
+  readonly tooSlow?: SubscriberParts['tooSlow']
   /** Returns false while clients need a token. Missing: they need none. */
   readonly admitsAnybody?: () => boolean
   /** Returns the address of a node for clients that are not in cluster mode. Default: `placeOf`. */
@@ -46,7 +50,7 @@ export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoo
   const { host, port, connect, tls = null, bound, ownAddress, placeOf, failed } = options
   const { admitsAnybody = () => true, isAway = () => false } = options
   const { plainPlaceOf = placeOf, isCluster = false, numbers = () => noNumbers, masters = [] } = options
-  const { missing = () => undefined } = options
+  const { missing = () => undefined, tooSlow = () => undefined, openMessages } = options
   const layouts = new Layouts({ ownAddress, placeOf, isAway })
   const plainLayouts = new Layouts({ ownAddress, placeOf: plainPlaceOf, isAway })
   const connections = new Set<Connection>()
@@ -61,11 +65,14 @@ export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoo
       numbers,
       port: (server.address() as AddressInfo).port,
       connections: () => connections.size,
-      clients: () => [...connections].filter((one) => one.token === token).map(({ client }) => client),
+      clients: () => [...connections].filter((one) => one.token === token).map(({ listed }) => listed),
     }),
     turns: new Turns(),
     cursors: new OpenScans(),
     now: () => Date.now(),
+    pushWriter: new PushWriter(),
+    openMessages,
+    tooSlow,
     missing,
     failed,
   }

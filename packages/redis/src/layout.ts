@@ -11,6 +11,9 @@ export interface Run {
 export const slotsIn = (runs: readonly Run[]): number =>
   runs.reduce((sum, { first, last }) => sum + last - first + 1, 0)
 
+export const hasSlot = (runs: readonly Run[], slot: number): boolean =>
+  runs.some(({ first, last }) => first <= slot && slot <= last)
+
 export interface Place {
   /** 40 digits, as Redis has them. */
   readonly id: string

@@ -1,4 +1,5 @@
 // Facts of a port for Redis clients and of its node, for the commands with which tools ask for them.
+import type { TopicKind } from '@quorate/protocol'
 import type { Version } from './protocol/reply.ts'
 
 /** Numbers of the whole cluster, as far as this node knows it. */
@@ -39,13 +40,18 @@ export interface KnownClient {
   readonly end: () => void
 }
 
+/** A client with the number of its subscriptions of each kind. */
+export interface ListedClient extends KnownClient {
+  readonly count: (kind: TopicKind) => number
+}
+
 export interface DoorFacts {
   /** True for a port whose clients ask each node for its own slots. */
   readonly isCluster: boolean
   readonly port: number
   readonly numbers: () => NodeNumbers
   /** The connected clients that gave the same token as the one that asks. */
-  readonly clients: () => readonly KnownClient[]
+  readonly clients: () => readonly ListedClient[]
   /** All connected clients. */
   readonly connections: () => number
   /** Names under which clients may ask this port for the address of a server, as they ask Redis Sentinel. */

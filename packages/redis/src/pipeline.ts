@@ -1,12 +1,15 @@
 // The commands that one client has sent and not seen answered. Commands about one key are carried out in their order, and commands about
 // different keys at the same time, as if the client had used a connection for each. A command about more than one key waits for all in
-// front of it.
+// front of it. Commands of pub/sub wait likewise, but not for their own kind.
 
 /** Commands of one client that are carried out at one time: so many at first, and more as long as the answers are short. */
 const UNDER_WAY = 16
 const UNDER_WAY_MAX = 256
 /** Bytes that the answers to these commands may take together, judged by the last one. */
 const ANSWERS_BYTES = 16 * 1_048_576
+
+/** Bytes of the commands in one lane that may be under way. */
+const LANE_BYTES = 4_194_304
 
 export class Pipeline<Reply> {
   readonly #send: (reply: Reply) => number
@@ -16,6 +19,8 @@ export class Pipeline<Reply> {
   #answered: Promise<void> = Promise.resolve()
   #underWay = 0
   #underWayMax = UNDER_WAY
+  /** The lane of the newest commands, with their bytes since it was last empty; null after any other command. */
+  #lane: { readonly name: string; bytes: number } | null = null
 
   /** `send` returns the bytes of a reply. */
   constructor(send: (reply: Reply) => number) {
@@ -24,6 +29,7 @@ export class Pipeline<Reply> {
 
   /** Resolves as soon as the next command may be given. `run` must not reject. */
   async add(key: string | null, run: () => Promise<Reply>): Promise<void> {
+    this.#lane = null
     if (key === null) {
       await this.#answered
       this.#answer(run())
@@ -32,6 +38,22 @@ export class Pipeline<Reply> {
     const reply = this.#after(key, run)
     this.#answer(reply)
     if (this.#underWay >= this.#underWayMax) await this.#answered
+  }
+
+  /**
+   * As `add`, for a command that keeps its order among the commands of its lane without waiting for them. It waits for all others: a
+   * subscriber may read what its publisher has written before.
+   */
+  async addInLane(name: string, bytes: number, run: () => Promise<Reply>): Promise<void> {
+    if (this.#lane?.name !== name) {
+      await this.#answered
+      this.#lane = { name, bytes: 0 }
+    }
+    this.#lane.bytes += bytes
+    this.#answer(run())
+    if (this.#underWay < this.#underWayMax && this.#lane.bytes < LANE_BYTES) return
+    this.#lane = null
+    await this.#answered
   }
 
   /** Commands that wait for their answer. */

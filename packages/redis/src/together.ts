@@ -6,6 +6,7 @@ import { Refused } from './commands/read-argument.ts'
 import type { Context } from './context.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { lookAtOnce, type Looks } from './look.ts'
+import { Outgoing } from './outgoing.ts'
 import { Failure } from './protocol/reply.ts'
 import { whileThereIsRoom } from './room.ts'
 import type { Watched } from './store.ts'
@@ -38,22 +39,24 @@ export async function together<Result>(
   let looks = nothing
   for (let pauseMs = 1; now() < endsAt; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
     const pending = new PendingTransaction(cache, now, looks)
-    const result = await run({ ...context, cache: pending })
+    const outgoing = new Outgoing()
+    const result = await run({ ...context, cache: pending, outgoing })
+    const committed = (): Promise<Result> => outgoing.release(context.outgoing).then(() => result)
     const changes = pending.changes(watched)
     if (changes === null) return null
-    if (changes.length === 0) return result
+    if (changes.length === 0) return committed()
     checkSlots(changes.map(({ key }) => key as Buffer))
     const needed = changes.filter(isConditional).map(({ key }) => key as Buffer)
     if (changes.every(({ op }) => op === 'check')) {
       // Reads alone go without the log, so that a token without the right to write can have them.
-      if (pending.sawOneMoment(needed)) return result
+      if (pending.sawOneMoment(needed)) return committed()
     } else {
       const write = (options?: OperationOptions): Promise<Transacted> => cache.transact(changes, options)
       const locked = changes.find((one) => one.op === 'set' && one.evict === false)
       const { applied } = await (locked === undefined
         ? write()
         : whileThereIsRoom(cache, locked.key as Buffer, write))
-      if (applied) return result
+      if (applied) return committed()
       await pause(Math.random() * pauseMs)
     }
     // The next `run` finds its answers there. So a transaction that only reads comes to its end, however often others write.

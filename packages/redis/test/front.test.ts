@@ -21,6 +21,7 @@ async function talk(
     host: '127.0.0.1',
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
+    openMessages: () => expect.unreachable(),
     ownAddress: '',
     placeOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,

@@ -1,5 +1,5 @@
 // Libraries and tools ask about the server before they use it. Without any of these answers one of them stops.
-import type { ShardMap } from '@quorate/protocol'
+import type { MessageClient, ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { carryOut } from '../src/carry-out.ts'
 import { type Context, newClient } from '../src/context.ts'
@@ -20,6 +20,11 @@ const layout = new Layouts({
   isAway: () => false,
 }).of(map)
 
+/** Every channel has one subscriber on this node, and three in the cluster. */
+const messages: Pick<MessageClient, 'subscribers'> = {
+  subscribers: async (_, channels, scope) => channels.map(() => (scope === 'node' ? 1 : 3)),
+}
+
 function contextOf(door: Partial<Context['door']> = {}): Context {
   const client = newClient(7, '10.0.0.9:1234', 0)
   const facts: Context['door'] = {
@@ -27,12 +32,13 @@ function contextOf(door: Partial<Context['door']> = {}): Context {
     port: 7450,
     numbers: () => ({ ...noNumbers, keys: 100 }),
     connections: () => 3,
-    clients: () => [client],
+    clients: () => [{ ...client, count: () => 0 }],
     masters: [],
     ...door,
   }
   const layouts = { layout: () => layout, plainLayout: () => layout }
-  return { client, door: facts, ...layouts, now: () => 5_000 } as unknown as Context
+  const subscriber = { count: () => 0, client: messages }
+  return { client, subscriber, door: facts, ...layouts, now: () => 5_000 } as unknown as Context
 }
 
 async function ask(context: Context, ...words: readonly string[]): Promise<string> {
@@ -90,6 +96,16 @@ it('CLIENT names connections in the form that libraries read', async () => {
   for (const field of 'idle sub psub multi qbuf qbuf-free obl argv-mem oll omem tot-mem'.split(' '))
     expect(line).toMatch(new RegExp(` ${field}=-?\\d+ `))
   expect(await ask(context, 'CLIENT', 'LIST')).toBe(line)
+})
+
+it('in cluster mode the numbers of subscribers add up over the nodes', async () => {
+  const counts = async (isCluster: boolean, part: string): Promise<unknown> =>
+    (await ask(contextOf({ isCluster }), 'PUBSUB', part, 'bar', 'foo')).match(/:\d/g)
+  expect(await counts(false, 'NUMSUB')).toEqual([':3', ':3'])
+  expect(await counts(false, 'SHARDNUMSUB')).toEqual([':3', ':3'])
+  expect(await counts(true, 'NUMSUB')).toEqual([':1', ':1'])
+  // This node has the slot of `bar`, and the other node has the slot of `foo`.
+  expect(await counts(true, 'SHARDNUMSUB')).toEqual([':3', ':0'])
 })
 
 it('StackExchange.Redis takes a server for a cluster only at the port for those', async () => {

@@ -29,6 +29,7 @@ beforeAll(async () => {
     host: '127.0.0.1',
     port: 0,
     connect: () => Promise.resolve(cluster),
+    openMessages: () => expect.unreachable(),
     ownAddress: '',
     placeOf: () => ({ host: '127.0.0.1', port }),
     failed: () => undefined,

@@ -24,6 +24,10 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   http_listening: { level: 'info', means: 'the operator port is open' },
   redis_listening: { level: 'info', means: 'the Redis port is open' },
   redis_door_fault: { level: 'error', means: 'a Redis command hit an internal error' },
+  redis_subscriber_slow: {
+    level: 'warn',
+    means: 'the Redis client at `from` left 32 MiB of messages unread, and was disconnected',
+  },
   redis_command_missing: {
     level: 'info',
     means: 'a Redis client sent an unsupported `command`; logged once for each',

@@ -318,9 +318,32 @@ const shardDefinitions: readonly MetricDefinition[] = [
   ),
 ]
 
+const ofPubsub = (
+  type: MetricDefinition['type'],
+  name: string,
+  help: string,
+  field: keyof NodeMeasures['pubsub'],
+): MetricDefinition => of(type, `quorate_pubsub_${name}`, help, ({ pubsub }) => pubsub[field])
+
+const pubsubDefinitions: readonly MetricDefinition[] = [
+  ofPubsub('gauge', 'subscriptions', 'Subscriptions of Redis clients on this node', 'subscriptions'),
+  ofPubsub('counter', 'published_total', 'Messages that clients of this node published', 'published'),
+  ofPubsub('counter', 'notifications_total', 'Keyspace notifications made as a leader', 'notifications'),
+  ofPubsub('counter', 'delivered_total', 'Messages for subscribers on this node', 'delivered'),
+  ofPubsub('counter', 'dropped_total', 'Messages given up at a broken link or for lack of room', 'dropped'),
+  ofPubsub(
+    'counter',
+    'slow_subscribers_total',
+    'Subscribers disconnected for not reading',
+    'slowSubscribers',
+  ),
+  ofPubsub('gauge', 'waiting_bytes', 'Messages that wait for their turn or for a peer', 'waitingBytes'),
+]
+
 export const metricDefinitions: readonly MetricDefinition[] = [
   ...nodeDefinitions,
   ...nearDefinitions,
   ...lockDefinitions,
+  ...pubsubDefinitions,
   ...shardDefinitions,
 ]

@@ -1,6 +1,7 @@
 // The settings of `quorate serve`.
 import type { NodeSettings } from '@quorate/node'
-import { type Command, Option } from 'commander'
+import { parseKeyspaceEvents } from '@quorate/protocol'
+import { type Command, InvalidArgumentError, Option } from 'commander'
 import {
   integerBetween,
   parseAge,
@@ -33,6 +34,7 @@ export interface ServeFlags extends TlsFlags, TuningFlags {
   readonly redisCluster?: string
   readonly redisAdvertise?: readonly { name: string; address: string }[]
   readonly redisSentinel?: readonly string[]
+  readonly redisNotify?: string
   readonly insecureNetwork?: boolean
   readonly allowAdmin?: boolean
   readonly allowOrigin?: readonly string[]
@@ -86,6 +88,14 @@ export const logSettings: readonly Setting[] = [
     standard: 'info',
   },
 ]
+
+function parseEvents(text: string): string {
+  if (parseKeyspaceEvents(text) === null)
+    throw new InvalidArgumentError(
+      "Give the letters of Redis's notify-keyspace-events, for example KEA or Ex.",
+    )
+  return text
+}
 
 const parseNames = (text: string): string[] => text.split(',').map((name) => parseNodeName(name.trim()))
 
@@ -173,6 +183,13 @@ const placeSettings: readonly Setting[] = [
     variable: 'QUORATE_REDIS_SENTINEL',
     parse: parseNames,
     inFile: 'list',
+  },
+  {
+    path: 'redisNotify',
+    flags: '--redis-notify <events>',
+    description: 'keyspace notifications for Redis clients, as KEA or Ex (default: off)',
+    variable: 'QUORATE_REDIS_NOTIFY',
+    parse: parseEvents,
   },
   {
     path: 'insecureNetwork',

@@ -58,6 +58,7 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
     ...(memory === undefined ? {} : { memory }),
     allowOrigins: flags.allowOrigin ?? [],
     ...(replaceAfter === undefined ? {} : { replaceAfter }),
+    redisNotify: flags.redisNotify ?? '',
     settings: settingsOf(flags),
     ...(tls === null ? {} : { tls }),
     ...(flags.tokens === true ? { tokens: { admin: adminToken.secret } } : {}),

@@ -50,7 +50,7 @@ function readAnswer(bytes: Buffer, start: number, isRough: boolean): Read | null
     return bytes.length < end + length + 2 ? null : { text: quoted(text), end: end + length + 2 }
   }
   // An editor may take a space away from the end of a line.
-  if (type !== '*' && type !== '%') return { text: (type + line).replace(/ $/, String.raw`\x20`), end }
+  if (!'*%>'.includes(type)) return { text: (type + line).replace(/ $/, String.raw`\x20`), end }
   const parts: string[] = []
   let next = end
   for (let left = type === '%' ? 2 * length : length; left > 0; left -= 1) {
@@ -60,11 +60,13 @@ function readAnswer(bytes: Buffer, start: number, isRough: boolean): Read | null
     next = part.end
   }
   const text = (isRough ? parts.toSorted() : parts).join(', ')
-  return { text: type === '%' ? `{${text}}` : `[${text}]`, end: next }
+  return { text: type === '%' ? `{${text}}` : `${type === '>' ? 'push ' : ''}[${text}]`, end: next }
 }
 
 export class RespClient {
   readonly #socket: Socket
+  /** What has arrived after the last answer. */
+  #rest = Buffer.alloc(0)
 
   private constructor(socket: Socket) {
     this.#socket = socket
@@ -82,13 +84,25 @@ export class RespClient {
       Buffer.concat([Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]),
     )
     this.#socket.write(Buffer.concat([Buffer.from(`*${words.length}\r\n`), ...parts]))
-    let bytes = Buffer.alloc(0)
+    return this.next(isRough, words.join(' '))
+  }
+
+  /** Resolves with the next answer or message. `what` names it in the error. */
+  async next(isRough: boolean = false, what: string = 'a message'): Promise<string> {
+    const known = this.#take(isRough)
+    if (known !== null) return known
     for await (const more of this.#socket.iterator({ destroyOnReturn: false })) {
-      bytes = Buffer.concat([bytes, more as Buffer])
-      const answer = readAnswer(bytes, 0, isRough)
-      if (answer !== null) return answer.text
+      this.#rest = Buffer.concat([this.#rest, more as Buffer])
+      const answer = this.#take(isRough)
+      if (answer !== null) return answer
     }
-    throw new Error(`the server ended the connection at ${words.join(' ')}`)
+    throw new Error(`the server ended the connection at ${what}`)
+  }
+
+  #take(isRough: boolean): string | null {
+    const answer = readAnswer(this.#rest, 0, isRough)
+    this.#rest = this.#rest.subarray(answer?.end ?? 0)
+    return answer?.text ?? null
   }
 
   close(): void {

@@ -5,6 +5,8 @@ import { RespClient, wordsOf } from './resp-client.ts'
 export const answersFile: string = fileURLToPath(new URL('../../../redis/suite/answers.txt', import.meta.url))
 
 const PORT_MARK = 'port: '
+/** Stands in the place of a command: nothing is sent, and the next message is read. */
+const NEXT = '...'
 const COMMAND = /^(?<rough>~?)(?<client>2?)> (?<command>.+)$/
 
 /** The server whose answers are written: Redis, or Quorate's port, which may answer differently where the table has a line for it. */
@@ -37,7 +39,8 @@ export async function replay(table: string, port: number, side: Side): Promise<s
       }
       const { rough, client = '', command } = COMMAND.exec(line)?.groups ?? {}
       if (command === undefined) continue
-      const answer = await (await clientOf(client)).ask(wordsOf(command), rough === '~')
+      const asker = await clientOf(client)
+      const answer = await (command === NEXT ? asker.next() : asker.ask(wordsOf(command), rough === '~'))
       const isOther = side === 'port' && lines[at + 2]?.startsWith(PORT_MARK)
       if (isOther) lines[at + 2] = PORT_MARK + answer
       else lines[at + 1] = answer

@@ -7,7 +7,7 @@ import {
   type QuorateNode,
   type SlotOwner,
 } from '@quorate/node'
-import type { Operation, OperationAnswer, SlotMove } from '@quorate/protocol'
+import type { MessageClient, MessageListener, Operation, OperationAnswer, SlotMove } from '@quorate/protocol'
 import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } from '@quorate/runtime'
 import { createMemoryStateWorld, type MemoryStateWorld } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
@@ -277,6 +277,11 @@ export class SimulatedMachine {
   /** Returns the open moves of slots, as far as this node has heard of them. */
   slotMoves(): readonly SlotMove[] {
     return this.#asked?.slotMoves() ?? []
+  }
+
+  /** Opens pub/sub as a port for Redis clients does; null if the node cannot be asked. */
+  openMessages(listener: MessageListener): MessageClient | null {
+    return this.#asked?.openMessages(undefined, listener) ?? null
   }
 
   /** The node, if it can be asked. */

@@ -1,5 +1,5 @@
 // The interface between a replica and its node. Each member is the part that does the work; all replicas of the node share it.
-import type { DirId, GroupId, PeerFrame, ShardMap } from '@quorate/protocol'
+import type { ChannelMessage, DirId, GroupId, PeerFrame, ShardMap } from '@quorate/protocol'
 import type { Input, Raft, RaftImage } from '@quorate/raft'
 import type { Removal, ReplicatedState } from '@quorate/state-machine'
 import type { StateStore } from '@quorate/storage'
@@ -76,6 +76,8 @@ export interface ReplicaHost {
   readonly map: Places
   /** Sends a frame to a node. The frame is lost if the node is null or cannot be reached. */
   readonly peers: { send(node: DirId | null, frame: PeerFrame): void }
+  /** `events` are the bits of the keyspace notifications that are switched on. */
+  readonly broker: { readonly events: number; notify(message: ChannelMessage): void }
   readonly heard: Pick<HeardPeers, 'clockOf'>
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>
   readonly quiet: Pick<

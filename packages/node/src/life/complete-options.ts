@@ -1,6 +1,7 @@
 // Completes the options of an embedded node: by default it runs on the real disk, clock and network, and is a cluster of its own.
 import process from 'node:process'
 import zlib from 'node:zlib'
+import { parseKeyspaceEvents } from '@quorate/protocol'
 import { createRealRuntime } from '@quorate/runtime'
 import { openLevelStateStore } from '@quorate/storage'
 import { readAddress } from '@quorate/transport'
@@ -16,6 +17,8 @@ export type CompleteOptions = NodeOptions &
   Required<Pick<NodeOptions, Completed>> & {
     /** Whether the node is a cluster of its own, since no other node was named. */
     readonly isAlone: boolean
+    /** The bits of `redisNotify`. */
+    readonly events: number
     readonly certificates: readonly OwnCertificate[]
   }
 
@@ -27,11 +30,15 @@ export function completeOptions(options: NodeOptions): CompleteOptions {
   for (const one of ['allowOrigins', 'tls'] as const)
     if (options.runtime !== undefined && options[one] !== undefined)
       throw new RangeError(`${one} is for the default network, and this node was given a runtime`)
+  const events = parseKeyspaceEvents(options.redisNotify ?? '')
+  if (events === null)
+    throw new RangeError("keyspace notifications take Redis's letters, for example KEA or Ex")
   const isAlone = bootstrap === undefined && join === undefined
   const first = isAlone ? [{ name, address: peerListen }] : (bootstrap ?? [])
   return {
     ...options,
     isAlone,
+    events,
     listen: written(options.listen ?? ANY_LOOPBACK_PORT),
     peerListen,
     ...(advertise === undefined ? {} : { advertise: written(advertise) }),

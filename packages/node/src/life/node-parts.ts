@@ -40,6 +40,7 @@ import { PlanHolder } from '../members/plan-holder.ts'
 import { SlotMovesHolder } from '../members/slot-moves-holder.ts'
 import { SlotMover } from '../moving/slot-mover.ts'
 import { NearClients } from '../near/near-clients.ts'
+import { Broker } from '../pubsub/broker.ts'
 import type { NodeSettings } from '../settings.ts'
 import type { Turn } from '../turn.ts'
 import { AfterLoad } from './after-load.ts'
@@ -103,6 +104,7 @@ export class NodeParts implements NodeContext {
   readonly quiet: QuietGroups<NodeReplica>
   readonly listener: PeerListener
   readonly pairs: Pairs
+  readonly broker: Broker
 
   // Replicas and their state on disk.
   readonly reclaimer: Reclaimer
@@ -169,6 +171,7 @@ export class NodeParts implements NodeContext {
     this.quiet = new QuietGroups<NodeReplica>(this)
     this.listener = new PeerListener(this)
     this.pairs = new Pairs(this)
+    this.broker = new Broker(this, this.options.events)
 
     this.reclaimer = new Reclaimer(this)
     this.checkpointer = new Checkpointer(this)
@@ -247,6 +250,7 @@ export class NodeParts implements NodeContext {
     // Behind all that steps replicas, so that the heartbeats no longer say that a replica leads which has just stepped down.
     this.pairs.tick()
     this.joining.tick(now)
+    this.broker.tick()
   }
 
   /** Called at each tick for each replica that waits for something; `skip` keeps the tick from its core. */
@@ -269,6 +273,7 @@ export class NodeParts implements NodeContext {
   #followPlan(): void {
     this.pairs.acceptor.levelChanged()
     this.planBroadcast.sendPlan()
+    this.broker.checkRights()
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
     for (const { shard } of this.replicas.all()) shard?.locks.look()
     const { level } = this.plan.record.plan
@@ -300,6 +305,7 @@ export class NodeParts implements NodeContext {
       journal: this.journal,
       map: this.map,
       peers: this.pairs,
+      broker: this.broker,
       heard: this.heard,
       rounds: this.rounds,
       quiet: this.quiet,

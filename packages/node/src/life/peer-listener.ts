@@ -17,6 +17,7 @@ import type { PlanBroadcast } from '../members/plan-broadcast.ts'
 import type { PlanHolder } from '../members/plan-holder.ts'
 import type { SlotMovesHolder } from '../members/slot-moves-holder.ts'
 import type { SlotMover } from '../moving/slot-mover.ts'
+import type { Broker } from '../pubsub/broker.ts'
 import { haltIfForGood } from './directory-refused-error.ts'
 import type { Joining } from './joining.ts'
 
@@ -33,6 +34,7 @@ export interface PeerListenerParts extends Pick<NodeContext, 'storage' | 'event'
   readonly balancer: LeaderBalancer
   readonly router: OperationRouter
   readonly slotMover: SlotMover
+  readonly broker: Broker
 }
 
 export class PeerListener implements PairsListener {
@@ -91,6 +93,10 @@ export class PeerListener implements PairsListener {
       case 'slotAnswer':
         if (this.#isMember(peer)) parts.slotMover.received(peer, frame)
         return
+      case 'posts':
+      case 'posted':
+        if (this.#isMember(peer)) parts.broker.office.received(peer, caller.hello.boot, frame)
+        return
       case 'hello':
       case 'welcome':
       case 'unwelcome':
@@ -107,6 +113,7 @@ export class PeerListener implements PairsListener {
     raiseFormat(this.#parts, 2)
     joining.arrived(caller)
     planBroadcast.met(caller.hello.dirId)
+    this.#parts.broker.linksChanged()
   }
 
   linked(peer: DirId, mapEpoch: number): void {
@@ -114,6 +121,7 @@ export class PeerListener implements PairsListener {
     const { map, epoch } = this.#parts.map
     if (map !== null && mapEpoch < epoch) pairs.send(peer, { type: 'map', map })
     planBroadcast.met(peer)
+    this.#parts.broker.linksChanged()
   }
 
   refused(code: PeerRefusal, message: string): void {

@@ -114,6 +114,12 @@ export class Pairs {
   /** Returns the level that the peer told; null if it is not connected. */
   readonly levelOf = (peer: DirId): number | null => this.acceptor.levelOf(peer)
 
+  /** Returns the peer's boot if the links in both directions are up, and the peer knows this level; null otherwise. */
+  linkedBoot(peer: DirId, level: number): number | null {
+    const boot = this.#peers.get(peer)?.link.boot ?? null
+    return boot !== null && (this.acceptor.levelOf(peer, boot) ?? -1) >= level ? boot : null
+  }
+
   broadcast(frame: PeerFrame): void {
     for (const peer of this.#peers.values()) peer.link.send(frame)
   }

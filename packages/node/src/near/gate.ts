@@ -14,7 +14,7 @@ import type { Removal, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
-import { HeldAnswers, ofOthers } from './held-answers.ts'
+import { type HeldAnswer, HeldAnswers, ofOthers } from './held-answers.ts'
 import type { Holder } from './holder.ts'
 import { Mark } from './mark.ts'
 import type { NearClient } from './near-client.ts'
@@ -141,6 +141,11 @@ export class Gate {
       refused: (code) => (this.#keys.writeEnded(written), requester.refused(code)),
       open: (code) => (this.#keys.writeEnded(written), requester.open(code)),
     }
+  }
+
+  /** Holds news of the log entry that was just applied, until no near cache has an old value of the keys that its commands have changed. */
+  pass(commands: readonly (readonly Uint8Array[])[], news: HeldAnswer): void {
+    this.#held.hold([...this.#recallNamed(commands), ...this.#inherited], news)
   }
 
   /**

@@ -41,6 +41,7 @@ export function nodeMeasures(
     },
     near: parts.nearClients.measures,
     locks: lockFigures(parts),
+    pubsub: parts.broker.measures,
     overlayBytes: parts.memory.bytes,
     memory: memoryStatus(parts),
     clockAheadMs: parts.heard.clockAheadMs(),

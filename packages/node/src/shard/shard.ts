@@ -25,6 +25,7 @@ import type { NearClient } from '../near/near-client.ts'
 import type { NearClients } from '../near/near-clients.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
 import type { MovingShard } from './moving-shard.ts'
+import { Notifier } from './notifier.ts'
 import { relief } from './relieve-answers.ts'
 import { ReadQueue, TimedReads } from './read-queue.ts'
 import type { Replica } from '../group/replica.ts'
@@ -65,6 +66,7 @@ export class Shard implements ReplicaBehaviour {
   readonly #sweeper: Sweeper
   readonly #evictor: Evictor
   readonly #gates: Gates
+  readonly #notifier: Notifier
   #founding = false
   /** The shard has had slots, now or earlier. */
   #isFounded = false
@@ -80,6 +82,7 @@ export class Shard implements ReplicaBehaviour {
     this.#gates = new Gates(host, replica, nearClients)
     this.moving = new HostedShard(host, replica, this.#gates, () => this.#foundingOf(host.map.map) !== null)
     this.locks = new ShardLocks(host, this, this.moving)
+    this.#notifier = new Notifier(host, this.#gates)
     this.#hashes = hashes
     this.#sweeper = new Sweeper(host, replica, this.#propose)
     this.#evictor = new Evictor(host, replica, this.#propose, this.#gates)
@@ -244,9 +247,14 @@ export class Shard implements ReplicaBehaviour {
     if (round !== null) this.#host.rounds.ended(round.round, round.count)
   }
 
+  get wantsChanges(): boolean {
+    return this.#notifier.wantsChanges
+  }
+
   applied(entry: LogEntry): void {
     this.#gates.applied()
     this.locks.applied(entry.index)
+    this.#notifier.applied(this.state)
     const { removals } = this.state
     if (removals.length > 0) this.#host.removed(this.replica.group, removals)
     if (entry.index % this.#host.settings.stateHashEvery === 0)

@@ -20,6 +20,8 @@ export function travelsOn(frame: PeerFrame, channel: Channel): boolean {
     case 'messages':
       return channel !== 'bulk' && frame.messages.every((message) => channelOf(message) === channel)
     case 'snapshotChunk':
+    case 'posts':
+    case 'posted':
       return channel === 'bulk'
     case 'heartbeat':
     case 'heartbeatAnswer':

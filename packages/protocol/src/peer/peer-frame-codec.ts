@@ -32,6 +32,7 @@ import {
   encodeSlotAnswer,
   encodeSlotRequest,
 } from './slot-question-codec.ts'
+import { decodePosted, decodePosts, encodePostFrame } from './post-codec.ts'
 import { decodeProbe, decodeProgress, encodeProbe, encodeProgress } from './progress-codec.ts'
 import {
   decodeSnapshotAnswer,
@@ -105,6 +106,9 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
       return decodableFrame(encodeSlotRequest(frame), decodeSlotRequest)
     case 'slotAnswer':
       return encodeSlotAnswer(frame)
+    case 'posts':
+    case 'posted':
+      return encodePostFrame(frame)
     default:
       return unreachable(frame)
   }
@@ -160,6 +164,10 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
       return decodeSlotRequest(bytes)
     case peerFrameTypes.slotAnswer:
       return decodeSlotAnswer(bytes)
+    case peerFrameTypes.posts:
+      return decodePosts(bytes)
+    case peerFrameTypes.posted:
+      return decodePosted(bytes)
     default:
       throw new BadFrameError('an unknown type of peer frame')
   }

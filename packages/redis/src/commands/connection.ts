@@ -1,6 +1,7 @@
 // Commands about the connection and the server. Clients send some of them before anything else, and some only look whether they fail.
+import { topicKinds } from '@quorate/protocol'
 import { type Commands, type Context, newClient, prefixOf } from '../context.ts'
-import type { KnownClient } from '../node-facts.ts'
+import type { ListedClient } from '../node-facts.ts'
 import { OK, Pairs, type Reply, Status } from '../protocol/reply.ts'
 import { info, modeOf, REDIS_VERSION } from './info.ts'
 import { databaseIn, missing, optionsOf, Refused, syntaxError, wordOf } from './read-argument.ts'
@@ -39,12 +40,18 @@ function hello([version, ...rest]: readonly Buffer[], { client, door }: Context)
 
 /** Libraries want every field. Those that mean nothing here are 0. */
 const NOTHING =
-  'idle=0 flags=N sub=0 psub=0 ssub=0 multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd=client user=default redir=-1'
+  'multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 obl=0 oll=0 omem=0 tot-mem=0 events=r cmd=client user=default redir=-1'
 
-function lineOf({ id, address, name, library, version, prefix, since }: KnownClient, now: number): string {
+const typeOf = ({ count }: ListedClient): string =>
+  topicKinds.some((kind) => count(kind) > 0) ? 'pubsub' : 'normal'
+
+function lineOf(client: ListedClient, now: number): string {
+  const { id, address, name, library, version, prefix, since, count } = client
+  const flags = typeOf(client) === 'pubsub' ? 'P' : 'N'
+  const subscriptions = `sub=${count('channel')} psub=${count('pattern')} ssub=${count('sharded')}`
   const database = /\d+/.exec(prefix.toString('latin1'))?.[0] ?? '0'
   const age = Math.floor((now - since) / 1_000)
-  return `id=${id} addr=${address} name=${name} age=${age} db=${database} ${NOTHING} resp=${version} lib-name=${library}\n`
+  return `id=${id} addr=${address} name=${name} age=${age} db=${database} idle=0 flags=${flags} ${subscriptions} ${NOTHING} resp=${version} lib-name=${library}\n`
 }
 
 /** The old form names an address and ends any client; the new one has conditions, and spares the client that asks. */
@@ -56,13 +63,16 @@ function kill(given: readonly Buffer[], { client, door }: Context): Reply {
     found.end()
     return OK
   }
-  const options = optionsOf(given, { ID: 'value', ADDR: 'value', SKIPME: 'value' } as const)
+  const options = optionsOf(given, { ID: 'value', ADDR: 'value', SKIPME: 'value', TYPE: 'value' } as const)
   if (options.size === 0) return syntaxError()
-  const [id, from, spared] = ['ID', 'ADDR', 'SKIPME'].map((name) => options.get(name)?.toString())
+  const [id, from, spared, type] = ['ID', 'ADDR', 'SKIPME', 'TYPE'].map((name) =>
+    options.get(name)?.toString(),
+  )
   const ended = door
     .clients()
     .filter((one) => id === undefined || String(one.id) === id)
     .filter((one) => from === undefined || one.address === from)
+    .filter((one) => type === undefined || typeOf(one) === type.toLowerCase())
     .filter((one) => one.id !== client.id || spared?.toLowerCase() === 'no')
   for (const one of ended) one.end()
   return ended.length
@@ -93,7 +103,7 @@ function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
     case 'NO-TOUCH':
       return OK
     case 'INFO':
-      return lineOf(client, now())
+      return lineOf({ ...client, count: (kind) => context.subscriber.count(kind) }, now())
     case 'KILL':
       return kill(rest, context)
     case 'REPLY':
@@ -101,6 +111,7 @@ function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
     case 'LIST':
       return door
         .clients()
+        .filter((one) => wordOf(rest[0]) !== 'TYPE' || typeOf(one) === wordOf(rest[1]).toLowerCase())
         .map((one) => lineOf(one, now()))
         .join('')
     default:
@@ -109,7 +120,11 @@ function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
 }
 
 export const connectionCommands: Commands = {
-  ping: { arguments: [0, 1], run: ([text]) => text ?? new Status('PONG') },
+  ping: {
+    arguments: [0, 1],
+    run: ([text], { subscriber }) =>
+      subscriber.onlyListens ? ['pong', text ?? ''] : (text ?? new Status('PONG')),
+  },
   echo: { arguments: [1, 1], run: ([text = null]) => text },
   hello: { arguments: [0, Infinity], run: hello },
   // The door has changed the token; a wrong one ends here.
@@ -124,19 +139,13 @@ export const connectionCommands: Commands = {
   },
   reset: {
     arguments: [0, 0],
-    run: (_, { client }) => {
+    run: (_, { client, subscriber }) => {
+      subscriber.unsubscribeAll()
       Object.assign(client, newClient(client.id, client.address, client.since, client.end))
       return new Status('RESET')
     },
   },
   client: { arguments: [1, Infinity], run: about },
-  config: {
-    arguments: [1, Infinity],
-    run: ([part]) => {
-      if (wordOf(part) === 'GET') return new Pairs([])
-      throw new Refused('ERR settings belong to the node, which reads them when it starts')
-    },
-  },
   info: { arguments: [0, Infinity], run: info },
   role: { arguments: [0, 0], run: () => ['master', 0, []] },
   time: {

@@ -24,7 +24,7 @@ function described(name: string, command: Command): Reply {
   const places = placesOf(command)
   // The keys of scripts stand behind their number.
   const flags = [
-    reads.has(name) ? 'readonly' : 'write',
+    command.pubsub === undefined ? (reads.has(name) ? 'readonly' : 'write') : 'pubsub',
     ...(/^(?:eval|fcall)/.test(name) ? ['movablekeys'] : []),
   ]
   const arity = min === max ? min + 1 : -(min + 1)

@@ -79,6 +79,9 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
 /** Scripts that clients may call by their SHA1 alone. The oldest are forgotten, and sent again. */
 const SCRIPTS_MAX = 1_000
 
+/** The commands without keys that a script may call. */
+const keyless = new Set(['select', 'publish', 'spublish'])
+
 const hashOf = (script: Buffer): string => createHash('sha1').update(script).digest('hex')
 
 class Scripts {
@@ -130,7 +133,7 @@ class Scripts {
   #call(command: readonly Buffer[], context: Context): Promise<Reply> {
     const name = (command[0] ?? NOTHING).toString('latin1').toLowerCase()
     const isAboutKeys = !name.startsWith('eval') && (this.#carrier.keysOf(command)?.length ?? 0) > 0
-    if (!isAboutKeys && name !== 'select')
+    if (!isAboutKeys && !keyless.has(name))
       throw new Refused('ERR a script calls only commands about keys here')
     return this.#carrier.run(command, context)
   }

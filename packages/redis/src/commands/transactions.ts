@@ -4,6 +4,7 @@ import { slotOf, VACANT } from '@quorate/protocol'
 import { type Commands, type Context, keyOf, prefixOf, type Queue } from '../context.ts'
 import { failureOf } from '../failure-of.ts'
 import { look, nameOf } from '../look.ts'
+import { Outgoing } from '../outgoing.ts'
 import { bytesOf, Failure, NO_LIST, OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
 import type { Store, Watched, WatchedKey } from '../store.ts'
 import { checkSlots, together } from '../together.ts'
@@ -90,10 +91,13 @@ async function exec(context: Context, carrier: Carrier): Promise<Reply> {
   const { queue } = context.client
   if (queue === null) throw new Refused('ERR EXEC without MULTI')
   context.client.queue = null
+  // Messages wait for the keys of all slots.
+  const outgoing = new Outgoing()
   try {
-    return await carryOut(queue, context, carrier)
+    return await carryOut(queue, { ...context, outgoing }, carrier)
   } finally {
     unwatch(context)
+    await outgoing.release()
   }
 }
 

@@ -15,6 +15,7 @@ export type Reply =
   | Status
   | Failure
   | Pairs
+  | Pushes
   | Decimal
   | typeof NO_LIST
   | typeof NO_REPLY
@@ -48,6 +49,19 @@ export class Pairs {
     this.entries = entries
   }
 }
+
+/** Messages, or confirmations of subscriptions: a push each for a client of RESP3, and a list each for another one. */
+export class Pushes {
+  readonly lists: readonly (readonly Reply[])[]
+
+  constructor(lists: readonly (readonly Reply[])[]) {
+    this.lists = lists
+  }
+}
+
+/** Returns a view of the bytes. */
+export const bufferOf = (bytes: Uint8Array): Buffer =>
+  Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
 
 /** Stands in the place of a list that is not there. */
 export const NO_LIST: unique symbol = Symbol('no list')
@@ -99,10 +113,19 @@ function write(reply: Reply, version: Version, pieces: (string | Buffer)[]): voi
     const { entries } = reply
     pieces.push(version === 3 ? `%${entries.length}\r\n` : `*${2 * entries.length}\r\n`)
     for (const each of entries.flat()) write(each, version, pieces)
-  } else {
-    pieces.push(`*${reply.length}\r\n`)
-    for (const each of reply) write(each, version, pieces)
-  }
+  } else if (reply instanceof Pushes)
+    for (const list of reply.lists) writeList(version === 3 ? '>' : '*', list, version, pieces)
+  else writeList('*', reply, version, pieces)
+}
+
+function writeList(
+  type: string,
+  list: readonly Reply[],
+  version: Version,
+  pieces: (string | Buffer)[],
+): void {
+  pieces.push(`${type}${list.length}\r\n`)
+  for (const each of list) write(each, version, pieces)
 }
 
 function writeText(text: Buffer, pieces: (string | Buffer)[]): void {

@@ -1,0 +1,222 @@
+// One connection's use of pub/sub: its subscriptions, and the checks of its rights and of the bounds.
+import {
+  type ChannelMessage,
+  Glob,
+  limits,
+  type MessageClient,
+  type MessageListener,
+  type PreparedMessage,
+  QuorateError,
+  TOPIC_BYTES_MAX,
+  type TopicKind,
+  topicKinds,
+  type TopicScope,
+} from '@quorate/protocol'
+import type { Access } from '../access/access.ts'
+import { type Caller, readsAlike } from '../access/caller.ts'
+import type { Broker } from './broker.ts'
+import { mayList, mayPublish, mayReceive, maySetEvents, maySubscribe } from './channel-rights.ts'
+import type { Job } from './jobs.ts'
+import { topicPost } from './post-office.ts'
+import { idOf, type Receiver, type Topic } from './topics.ts'
+
+/** Subscriptions of one kind for one connection, and names in one command. They begin or end in one turn, which heartbeats wait for. */
+const NAMES_MAX = 50_000
+
+/** Stands for a token that the node does not know, or no longer knows. */
+const nobody: Caller = { name: null, sealKey: null, rights: new Set(), prefixes: [] }
+
+const notAllowed = (what: string): QuorateError =>
+  new QuorateError('NOT_ALLOWED', 'not-done', `the token may not ${what}`)
+
+function checkCount(count: number): void {
+  if (count <= NAMES_MAX) return
+  throw new QuorateError(
+    'OVERLOADED',
+    'not-done',
+    `a connection or a command has at most ${NAMES_MAX} channels`,
+  )
+}
+
+function checkName(name: Uint8Array): void {
+  if (name.length <= TOPIC_BYTES_MAX) return
+  const reason = `a channel or a pattern has at most ${TOPIC_BYTES_MAX} bytes`
+  throw new QuorateError('ARGUMENT_INVALID', 'not-done', reason)
+}
+
+export class BrokerClient implements MessageClient, Receiver {
+  readonly #broker: Broker
+  readonly #access: Pick<Access, 'callerOf'>
+  readonly #listener: MessageListener
+  readonly #own: Readonly<Record<TopicKind, Map<string, Topic>>> = {
+    channel: new Map(),
+    pattern: new Map(),
+    sharded: new Map(),
+  }
+  #token: string | undefined
+  /** The rights by which messages are delivered. Invariant: current while the client has subscriptions. */
+  #reader = nobody
+
+  constructor(
+    broker: Broker,
+    access: Pick<Access, 'callerOf'>,
+    token: string | undefined,
+    listener: MessageListener,
+  ) {
+    this.#broker = broker
+    this.#access = access
+    this.#token = token
+    this.#listener = listener
+  }
+
+  count(kind: TopicKind): number {
+    return this.#own[kind].size
+  }
+
+  names(kind: TopicKind): Uint8Array[] {
+    return [...this.#own[kind].values()].map(({ name }) => name)
+  }
+
+  subscribe(kind: TopicKind, names: readonly Uint8Array[]): number[] {
+    const { topics, office, subscribers } = this.#broker
+    const own = this.#own[kind]
+    const caller = this.#caller()
+    checkCount(names.length)
+    for (const name of names) checkName(name)
+    const added = names.filter((name) => !own.has(idOf(name)))
+    checkCount(own.size + added.length)
+    topics.checkRoom(kind, added)
+    if (!added.every((name) => maySubscribe(caller, kind, name))) throw notAllowed('read this channel')
+    this.#reader = caller
+    subscribers.add(this)
+    return names.map((name) => {
+      if (own.has(idOf(name))) return own.size
+      const topic = topics.join(kind, name, this)
+      office.broadcast(topicPost(topic))
+      return own.set(topic.id, topic).size
+    })
+  }
+
+  unsubscribe(kind: TopicKind, names: readonly Uint8Array[]): number[] {
+    const { topics, office, subscribers } = this.#broker
+    const own = this.#own[kind]
+    checkCount(names.length)
+    const counts = names.map((name) => {
+      const topic = own.get(idOf(name))
+      if (topic === undefined) return own.size
+      own.delete(topic.id)
+      topics.leave(topic, this)
+      office.broadcast(topicPost(topic))
+      return own.size
+    })
+    if (topicKinds.every((one) => this.count(one) === 0)) subscribers.delete(this)
+    return counts
+  }
+
+  unsubscribeAll(): void {
+    for (const kind of topicKinds) this.unsubscribe(kind, this.names(kind))
+  }
+
+  settled(): Promise<void> {
+    return this.#broker.settled()
+  }
+
+  async publish(message: ChannelMessage): Promise<number> {
+    this.#admit(message)
+    return this.#broker.publish(message)
+  }
+
+  async prepare(message: ChannelMessage): Promise<PreparedMessage> {
+    const broker = this.#broker
+    this.#admit(message)
+    await broker.informed()
+    const topics = await broker.run(broker.topics.matching(message))
+    return { receivers: broker.subscribersOf(topics, 'cluster'), send: () => broker.publish(message) }
+  }
+
+  async topics(kind: TopicKind, pattern: Uint8Array | null, scope: TopicScope): Promise<Uint8Array[]> {
+    if (pattern !== null) checkName(pattern)
+    await this.#broker.informed()
+    return this.#broker.run(this.#list(kind, pattern === null ? null : new Glob(pattern), scope))
+  }
+
+  async subscribers(kind: TopicKind, names: readonly Uint8Array[], scope: TopicScope): Promise<number[]> {
+    const broker = this.#broker
+    const caller = this.#caller()
+    checkCount(names.length)
+    if (!names.every((name) => mayList(caller, name))) throw notAllowed('read this channel')
+    await broker.informed()
+    return names.map((name) => {
+      const topic = broker.topics.find(kind, name)
+      return topic === undefined ? 0 : broker.subscribersOf([topic], scope)
+    })
+  }
+
+  async events(): Promise<number> {
+    await this.#broker.informed()
+    return this.#broker.events
+  }
+
+  async setEvents(events: number): Promise<void> {
+    const before = await this.events()
+    if (maySetEvents(this.#caller())) return this.#broker.setEvents(events)
+    // Libraries set what they need at each start. That must not fail for their tokens if an operator has set it already.
+    if (events !== before) throw notAllowed('change the notifications of all keys')
+  }
+
+  changeToken(token: string | undefined): void {
+    this.#token = token
+    this.checkRights()
+  }
+
+  /** Ends the connection if it has a subscription that its token no longer allows, as Redis does. */
+  checkRights(): void {
+    const caller = this.#caller()
+    const before = this.#reader
+    this.#reader = caller
+    if (readsAlike(caller, before)) return
+    const isAllowed = (kind: TopicKind): boolean =>
+      this.names(kind).every((name) => maySubscribe(caller, kind, name))
+    if (topicKinds.every(isAllowed)) return
+    this.unsubscribeAll()
+    this.#listener.expelled()
+  }
+
+  receive(message: ChannelMessage, pattern: Uint8Array | null): void {
+    if (!mayReceive(this.#reader, message)) return
+    const { counts } = this.#broker
+    if (this.#listener.deliver(message, pattern)) counts.delivered += 1
+    else {
+      counts.slowSubscribers += 1
+      this.unsubscribeAll()
+    }
+  }
+
+  #admit(message: ChannelMessage): void {
+    checkName(message.channel)
+    if (message.payload.length > limits.valueBytes)
+      throw new QuorateError(
+        'VALUE_TOO_LARGE',
+        'not-done',
+        `a message has at most ${limits.valueBytes} bytes`,
+      )
+    if (!mayPublish(this.#caller(), message.channel)) throw notAllowed('write to this channel')
+    this.#broker.checkRoom(message)
+  }
+
+  *#list(kind: TopicKind, glob: Glob | null, scope: TopicScope): Job<Uint8Array[]> {
+    const caller = this.#caller()
+    const names: Uint8Array[] = []
+    for (const topic of this.#broker.topics.all(kind)) {
+      const isWanted = mayList(caller, topic.name) && (glob?.matches(topic.name) ?? true)
+      if (isWanted && this.#broker.subscribersOf([topic], scope) > 0) names.push(topic.name)
+      yield
+    }
+    return names
+  }
+
+  #caller(): Caller {
+    const caller = this.#access.callerOf({ remote: '', token: this.#token })
+    return 'code' in caller ? nobody : caller
+  }
+}

@@ -1,0 +1,230 @@
+// Pub/sub of one node: gives each message to the subscribers here, and to the peers that have subscribers (docs/internals/pubsub.md).
+import {
+  type ChannelMessage,
+  type DirId,
+  levels,
+  limits,
+  QuorateError,
+  type TopicScope,
+} from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
+import type { PubSubMeasures } from '../status.ts'
+import { EventSetting } from './event-setting.ts'
+import { type Job, Jobs } from './jobs.ts'
+import { PostOffice, type PostOfficeParts, type PostTargets } from './post-office.ts'
+import type { PostPeer } from './post-peer.ts'
+import { postBytes } from './post-stream.ts'
+import { type Topic, Topics } from './topics.ts'
+
+/** 64 MiB of messages may wait in a node for their turn or for a peer. Beyond, a publisher is refused. */
+const WAITING_BYTES_MAX = 67_108_864
+/** Notifications cannot be refused, and are dropped beyond half of that, which leaves room for publishers. */
+const NOTIFICATION_BYTES_MAX = WAITING_BYTES_MAX / 2
+/** Clients wait for the links during the first second of a node. They reconnect at once after a restart, and would lose messages. */
+const START_TICKS = 1_000 / limits.heartbeatMs
+/** Subscribers that get a message between two looks at the clock. */
+const RECEIVERS_PER_STEP = 64
+
+export interface BrokerParts extends PostOfficeParts, Pick<NodeContext, 'now' | 'clock'> {
+  readonly pairs: PostOfficeParts['pairs'] & { levelOf(peer: DirId): number | null }
+}
+
+/** The topics that a message has matched, and the number of its receivers on this node. */
+interface Delivery {
+  readonly topics: Topic[]
+  readonly here: number
+}
+
+interface Spread extends Delivery {
+  /** The message went to a peer whose topics were not known. */
+  readonly isBlind: boolean
+  readonly confirmed: Promise<PostPeer[]>
+}
+
+const bytesOf = (message: ChannelMessage): number => postBytes({ type: 'message', message })
+const stops = (): QuorateError => new QuorateError('CLOSED', 'unknown', 'the node stops')
+
+export class Broker implements PostTargets {
+  readonly topics: Topics = new Topics()
+  readonly jobs: Jobs
+  readonly setting: EventSetting
+  readonly office: PostOffice
+  readonly counts: Record<Exclude<keyof PubSubMeasures, 'subscriptions' | 'waitingBytes'>, number> = {
+    published: 0,
+    notifications: 0,
+    delivered: 0,
+    dropped: 0,
+    slowSubscribers: 0,
+  }
+  /** The clients that have subscriptions. */
+  readonly subscribers: Set<{ checkRights(): void }> = new Set()
+  readonly #parts: BrokerParts
+  /** The work of clients that waits for the links of a node that has just started; null afterwards. */
+  #early: [job: Job, bytes: number][] | null = []
+  #ticks = 0
+  /** Rejects the calls whose jobs have not run. */
+  readonly #unfinished = new Set<(error: Error) => void>()
+  #isClosed = false
+
+  /** `events`: the keyspace events of this node's own setting. */
+  constructor(parts: BrokerParts, events: number) {
+    this.#parts = parts
+    this.jobs = new Jobs(parts)
+    this.setting = new EventSetting(events)
+    this.office = new PostOffice(parts, this)
+    if (events !== 0) this.office.open()
+  }
+
+  /** The keyspace events that are switched on. */
+  get events(): number {
+    return this.setting.current(this.office.peers)
+  }
+
+  get measures(): PubSubMeasures {
+    return { ...this.counts, subscriptions: this.topics.subscriptions, waitingBytes: this.#waitingBytes }
+  }
+
+  get #waitingBytes(): number {
+    return this.jobs.bytes + this.office.bytes
+  }
+
+  tick(): void {
+    this.#ticks += 1
+    this.office.tick()
+    this.#endStart()
+  }
+
+  linksChanged(): void {
+    this.office.followLinks()
+    this.#endStart()
+  }
+
+  /** Called when tokens may have changed. */
+  checkRights(): void {
+    for (const subscriber of this.subscribers) subscriber.checkRights()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.office.close()
+    for (const reject of this.#unfinished) reject(stops())
+  }
+
+  /** @throws QuorateError `OVERLOADED` */
+  checkRoom(message: ChannelMessage): void {
+    if (this.#waitingBytes + bytesOf(message) <= WAITING_BYTES_MAX) return
+    const reason = `at most ${WAITING_BYTES_MAX} bytes of messages wait in a node`
+    throw new QuorateError('OVERLOADED', 'not-done', reason)
+  }
+
+  /** Resolves with the number of receivers, when the peers with receivers have confirmed the message or are out of reach. */
+  async publish(message: ChannelMessage): Promise<number> {
+    this.counts.published += 1
+    const { here, confirmed, ...sent } = await this.run(this.#spread(message), bytesOf(message))
+    const peers = await confirmed
+    // A peer that was not current has sent its topics before its confirmation.
+    const topics = sent.isBlind ? await this.run(this.topics.matching(message)) : sent.topics
+    return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), here)
+  }
+
+  /** Publishes a keyspace notification. Nobody waits for it, so the shard never slows down. */
+  notify(message: ChannelMessage): void {
+    this.counts.notifications += 1
+    if (this.#waitingBytes > NOTIFICATION_BYTES_MAX) this.counts.dropped += 1
+    else this.jobs.add(this.#notify(message), bytesOf(message))
+  }
+
+  *deliver(message: ChannelMessage): Job<Delivery> {
+    const topics = yield* this.topics.matching(message)
+    let here = 0
+    for (const { receivers, glob, name } of topics)
+      for (const receiver of receivers) {
+        receiver.receive(message, glob === null ? null : name)
+        here += 1
+        if (here % RECEIVERS_PER_STEP === 0) yield
+      }
+    return { topics, here }
+  }
+
+  subscribersOf(topics: readonly Topic[], scope: TopicScope): number {
+    const here = topics.reduce((sum, { receivers }) => sum + receivers.size, 0)
+    const peers = scope === 'node' ? [] : this.office.reached
+    return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), here)
+  }
+
+  /** Resolves when every peer within reach has carried out this node's posts so far. */
+  async settled(): Promise<void> {
+    await this.run(nothing())
+    await this.office.confirmedBy(this.office.reached)
+  }
+
+  /** Resolves when the peers that have just come within reach have told their topics and their setting. */
+  async informed(): Promise<void> {
+    await this.run(nothing())
+    const peers = await this.office.confirmedBy(this.office.reached.filter(({ isCurrent }) => !isCurrent))
+    // Their posts have arrived before their confirmations, and wait among the jobs.
+    if (peers.length > 0) await this.run(nothing())
+  }
+
+  async setEvents(events: number): Promise<void> {
+    const { pairs, clock } = this.#parts
+    const isOld = (peer: DirId): boolean => (pairs.levelOf(peer) ?? levels.messages) < levels.messages
+    if (events !== 0 && this.office.members.some(isOld)) {
+      const reason = 'a node runs an older release, and would not tell of the keys that it leads'
+      throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
+    }
+    const order = this.setting.next(events, clock.wallMs())
+    this.setting.offer(order)
+    this.office.broadcast(order)
+    await this.settled()
+  }
+
+  /** Runs a client's job after all jobs before it. */
+  run<Result>(job: Job<Result>, bytes = 0): Promise<Result> {
+    if (this.#isClosed) return Promise.reject(stops())
+    this.office.open()
+    const unfinished = this.#unfinished
+    return new Promise((resolve, reject) => {
+      function* answer(): Job {
+        resolve(yield* job)
+        unfinished.delete(reject)
+      }
+      unfinished.add(reject)
+      if (this.#early === null) this.jobs.add(answer(), bytes)
+      else this.#early.push([answer(), bytes])
+      this.#endStart()
+    })
+  }
+
+  *#spread(message: ChannelMessage): Job<Spread> {
+    const { topics, here } = yield* this.deliver(message)
+    const peers = this.#forward(message, topics)
+    const isBlind = peers.some(({ isCurrent }) => !isCurrent)
+    return { topics, here, isBlind, confirmed: this.office.confirmedBy(peers) }
+  }
+
+  *#notify(message: ChannelMessage): Job {
+    this.#forward(message, (yield* this.deliver(message)).topics)
+  }
+
+  /** Posts the message to the peers that may have subscribers, and returns these peers. */
+  #forward(message: ChannelMessage, topics: readonly Topic[]): PostPeer[] {
+    const peers = this.office.reached.filter((peer) => !peer.isCurrent || peer.subscribersOf(topics) > 0)
+    for (const peer of peers) this.office.put(peer, { type: 'message', message })
+    return peers
+  }
+
+  #endStart(): void {
+    if (this.#early === null) return
+    const { map, pairs } = this.#parts
+    const isLinked = (peer: DirId): boolean => pairs.linkedBoot(peer, 0) !== null
+    if (this.#ticks < START_TICKS && (map.map === null || !this.office.members.every(isLinked))) return
+    for (const [job, bytes] of this.#early) this.jobs.add(job, bytes)
+    this.#early = null
+  }
+}
+
+/** A job that only waits for its turn. */
+function* nothing(): Job {
+  yield
+}

@@ -1,0 +1,35 @@
+// Rights for channels. A channel counts as a key of the same name; a keyspace notification counts as the key that it is about.
+import { type ChannelMessage, Glob, startsWith, type TopicKind } from '@quorate/protocol'
+import { type Caller, mayRead } from '../access/caller.ts'
+
+/** All channels of notifications begin so. */
+const NOTIFICATIONS = Buffer.from('__key')
+/** In database 0, the rest of such a channel is the stored key. */
+const KEYSPACE = Buffer.from('__keyspace@0__:')
+
+export const mayPublish = ({ rights, prefixes }: Caller, channel: Uint8Array): boolean =>
+  rights.has('write') && (prefixes?.some((prefix) => startsWith(channel, prefix)) ?? true)
+
+export const mayReceive = (caller: Caller, { key, channel }: ChannelMessage): boolean =>
+  mayRead(caller, [key ?? channel])
+
+/** Returns true if the topic can bring a message that the caller may receive. Each message is checked again. */
+export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name: Uint8Array): boolean {
+  if (!rights.has('read')) return false
+  if (prefixes === null) return true
+  const head = kind === 'pattern' ? new Glob(name).head : name
+  const reaches = (text: Uint8Array, prefix: Uint8Array): boolean =>
+    startsWith(text, prefix) || (kind === 'pattern' && startsWith(prefix, text))
+  if (prefixes.some((prefix) => reaches(head, prefix))) return true
+  if (!startsWith(head, KEYSPACE)) return reaches(head, NOTIFICATIONS)
+  return prefixes.some((prefix) => reaches(head.subarray(KEYSPACE.length), prefix))
+}
+
+/** Returns true if the caller may learn that the channel has subscribers. The name of a keyspace channel shows a key. */
+export const mayList = (caller: Caller, channel: Uint8Array): boolean =>
+  mayRead(caller, [channel]) ||
+  (startsWith(channel, KEYSPACE) && mayRead(caller, [channel.subarray(KEYSPACE.length)]))
+
+/** The setting of notifications affects the subscribers of all keys. */
+export const maySetEvents = ({ rights, prefixes }: Caller): boolean =>
+  rights.has('admin') || (rights.has('write') && prefixes === null)

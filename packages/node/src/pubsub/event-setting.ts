@@ -1,0 +1,41 @@
+// The keyspace events that are switched on. Every leader has to know them, although a library sends `CONFIG SET` to one node only.
+import type { Post } from '@quorate/protocol'
+
+type EventsPost = Extract<Post, { type: 'events' }>
+
+export class EventSetting {
+  /** This node's own setting. */
+  readonly #own: number
+  /** The newest `CONFIG SET` that this node has heard of. */
+  #order: EventsPost | null = null
+
+  constructor(own: number) {
+    this.#own = own
+  }
+
+  /** The posts with which a stream begins. */
+  get posts(): EventsPost[] {
+    return [{ type: 'events', stamp: 0, events: this.#own }, ...(this.#order === null ? [] : [this.#order])]
+  }
+
+  /** Returns the events of the newest order; without an order, those that any node's own setting has. */
+  current(peers: Iterable<{ readonly events: number }>): number {
+    if (this.#order !== null) return this.#order.events
+    let all = this.#own
+    for (const { events } of peers) all |= events
+    return all
+  }
+
+  /** Returns an order that wins over all known orders. The wall clock ranks it against orders that this node has not heard of. */
+  next(events: number, wallMs: number): EventsPost {
+    return { type: 'events', stamp: Math.max(Math.floor(wallMs), (this.#order?.stamp ?? 0) + 1), events }
+  }
+
+  /** Returns true if the order is now the newest. All nodes break a tie alike. */
+  offer(order: EventsPost): boolean {
+    const { stamp, events } = this.#order ?? { stamp: 0, events: 0 }
+    if (order.stamp < stamp || (order.stamp === stamp && order.events <= events)) return false
+    this.#order = order
+    return true
+  }
+}

@@ -1,0 +1,220 @@
+// Keeps a stream of posts to and from each peer within reach (docs/internals/pubsub.md). It does nothing until somebody uses pub/sub.
+import {
+  type ChannelMessage,
+  type DirId,
+  levels,
+  type PeerFrame,
+  type Post,
+  type PostFrame,
+  type ShardMap,
+  topicKinds,
+} from '@quorate/protocol'
+import type { NodeContext } from '../context.ts'
+import type { EventSetting } from './event-setting.ts'
+import type { Job, Jobs } from './jobs.ts'
+import { PostPeer } from './post-peer.ts'
+import { postBytes, PostStream } from './post-stream.ts'
+import type { Topic, Topics } from './topics.ts'
+
+export interface PostOfficeParts extends Pick<NodeContext, 'self' | 'turn'> {
+  readonly map: { readonly map: ShardMap | null }
+  readonly pairs: {
+    send(peer: DirId, frame: PeerFrame): void
+    /** Returns the peer's boot if the links in both directions are up, and the peer knows this level; null otherwise. */
+    linkedBoot(peer: DirId, level: number): number | null
+  }
+}
+
+/** The other parts of pub/sub that the streams feed. */
+export interface PostTargets {
+  readonly topics: Topics
+  readonly jobs: Jobs
+  readonly setting: EventSetting
+  readonly counts: { dropped: number }
+  /** Gives a message to the subscribers on this node. */
+  deliver(message: ChannelMessage): Job<unknown>
+}
+
+export const topicPost = ({ kind, name, receivers }: Topic): Post => ({
+  type: 'topic',
+  kind,
+  name,
+  count: receivers.size,
+})
+
+export class PostOffice {
+  readonly #parts: PostOfficeParts
+  readonly #targets: PostTargets
+  readonly #peers = new Map<DirId, PostPeer>()
+  #lastStream = 0
+  #phase: 'unused' | 'open' | 'closed' = 'unused'
+
+  constructor(parts: PostOfficeParts, targets: PostTargets) {
+    this.#parts = parts
+    this.#targets = targets
+  }
+
+  /** All peers that have used pub/sub with this node, also those that are out of reach now. */
+  get peers(): Iterable<PostPeer> {
+    return this.#peers.values()
+  }
+
+  get reached(): PostPeer[] {
+    return [...this.peers].filter(({ out }) => out !== null)
+  }
+
+  /** Bytes that wait for the slowest peer. The streams share their messages. */
+  get bytes(): number {
+    let most = 0
+    for (const { out } of this.peers) most = Math.max(most, out?.bytes ?? 0)
+    return most
+  }
+
+  /** The other members of the cluster. */
+  get members(): DirId[] {
+    const { map, self } = this.#parts
+    return (map.map?.nodes ?? []).map(({ dirId }) => dirId).filter((dirId) => dirId !== self)
+  }
+
+  /** Begins to keep streams. */
+  open(): void {
+    if (this.#phase !== 'unused') return
+    this.#phase = 'open'
+    this.followLinks()
+  }
+
+  close(): void {
+    this.#phase = 'closed'
+    for (const peer of this.peers) this.#endStream(peer)
+  }
+
+  put(peer: PostPeer, post: Post): void {
+    peer.out?.put(post)
+    this.#parts.turn.at('peers', this.#flush)
+  }
+
+  broadcast(post: Post): void {
+    for (const peer of this.peers) this.put(peer, post)
+  }
+
+  /** Resolves, when each of these peers has carried out all posts so far or is out of reach, with the peers that have. */
+  confirmedBy(peers: readonly PostPeer[]): Promise<PostPeer[]> {
+    return new Promise((resolve) => {
+      const confirmed: PostPeer[] = []
+      let left = peers.length
+      if (left === 0) resolve(confirmed)
+      for (const peer of peers) {
+        const receipt = (isConfirmed: boolean): void => {
+          if (isConfirmed) confirmed.push(peer)
+          left -= 1
+          if (left === 0) resolve(confirmed)
+        }
+        if (peer.out === null) receipt(false)
+        else peer.out.whenConfirmed(receipt)
+      }
+    })
+  }
+
+  tick(): void {
+    for (const peer of this.peers) {
+      if (peer.out?.tick() === true) this.#parts.turn.at('peers', this.#flush)
+      if (peer.out?.isSilent === true) this.#endStream(peer)
+    }
+    this.followLinks()
+  }
+
+  /** Begins a stream to each peer that has come within reach, and ends the streams to the others. */
+  followLinks(): void {
+    if (this.#phase !== 'open') return
+    const members = new Set(this.members)
+    for (const peer of this.peers) if (!members.has(peer.dirId)) this.#forget(peer)
+    for (const dirId of members) {
+      const boot = this.#parts.pairs.linkedBoot(dirId, levels.messages)
+      const peer = boot === null ? this.#peers.get(dirId) : this.#peerOf(dirId, boot)
+      if (peer === undefined) continue
+      if (boot === null) this.#endStream(peer)
+      else if (peer.out === null) this.#beginStream(peer)
+    }
+  }
+
+  /** Handles a frame of a member. */
+  received(dirId: DirId, boot: number, frame: PostFrame): void {
+    this.open()
+    const peer = this.#peerOf(dirId, boot)
+    if (frame.type === 'posted') {
+      if (frame.stream === peer.out?.number) peer.out.confirmed(frame.sequence)
+    } else if (peer.accepts(frame)) {
+      const bytes = frame.posts.reduce((sum, post) => sum + postBytes(post), 0)
+      return this.#targets.jobs.add(this.#carryOut(peer, frame), bytes)
+    } else if (frame.stream === peer.in.stream) peer.isOwed = true
+    this.#parts.turn.at('peers', this.#flush)
+  }
+
+  *#carryOut(peer: PostPeer, { stream, sequence, posts }: Extract<PostFrame, { type: 'posts' }>): Job {
+    if (sequence === 1) {
+      peer.forgetTopics()
+      this.put(peer, { type: 'current', stream })
+    }
+    for (const post of posts) {
+      // A newer process of the peer has taken its place, and the topics of this process would stay for ever.
+      if (this.#peers.get(peer.dirId) !== peer) return
+      if (post.type === 'message') yield* this.#targets.deliver(post.message)
+      else if (post.type === 'topic') peer.told(post)
+      else if (post.type === 'current') peer.currentFor = post.stream
+      else if (post.stamp === 0) peer.events = post.events
+      // An order is passed on, since its sender may not reach every node.
+      else if (this.#targets.setting.offer(post)) this.broadcast(post)
+      yield
+    }
+    if (stream !== peer.in.stream) return
+    peer.in.done = sequence
+    peer.isOwed = true
+    this.#parts.turn.at('peers', this.#flush)
+  }
+
+  #peerOf(dirId: DirId, boot: number): PostPeer {
+    const known = this.#peers.get(dirId)
+    if (known?.boot === boot) return known
+    if (known !== undefined) this.#forget(known)
+    const peer = new PostPeer(dirId, boot, this.#targets.topics)
+    this.#peers.set(dirId, peer)
+    return peer
+  }
+
+  #forget(peer: PostPeer): void {
+    this.#endStream(peer)
+    peer.forgetTopics()
+    this.#peers.delete(peer.dirId)
+  }
+
+  #beginStream(peer: PostPeer): void {
+    const { setting, topics } = this.#targets
+    this.#lastStream += 1
+    const out = new PostStream(this.#lastStream)
+    peer.out = out
+    for (const post of setting.posts) this.put(peer, post)
+    for (const kind of topicKinds)
+      for (const topic of topics.all(kind)) if (topic.receivers.size > 0) out.put(topicPost(topic))
+    if (peer.in.stream > 0) out.put({ type: 'current', stream: peer.in.stream })
+  }
+
+  /** Messages that the peer may have got are never sent in another stream: it would deliver them twice. */
+  #endStream(peer: PostPeer): void {
+    const { out } = peer
+    peer.out = null
+    this.#targets.counts.dropped += out?.end() ?? 0
+  }
+
+  readonly #flush = (): void => {
+    const { pairs } = this.#parts
+    for (const peer of this.peers) {
+      const { dirId, boot, out, isOwed } = peer
+      // Another process of the peer counts its streams anew, and an older release would end the link.
+      if (pairs.linkedBoot(dirId, levels.messages) !== boot) continue
+      for (const frame of out?.take() ?? []) pairs.send(dirId, frame)
+      // After the posts, so that a peer whose first frame is confirmed has this node's topics.
+      if (isOwed) pairs.send(dirId, { type: 'posted', stream: peer.in.stream, sequence: peer.in.done })
+      peer.isOwed = false
+    }
+  }
+}

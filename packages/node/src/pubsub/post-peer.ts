@@ -1,0 +1,60 @@
+// One process of a peer as pub/sub knows it: the stream to it, the stream from it, and the topics that it has subscribers for.
+import type { DirId, Post, PostFrame } from '@quorate/protocol'
+import type { PostStream } from './post-stream.ts'
+import type { Topic, Topics } from './topics.ts'
+
+export class PostPeer {
+  readonly dirId: DirId
+  readonly boot: number
+  /** The stream to the peer; null while the peer is out of reach. */
+  out: PostStream | null = null
+  /** The stream from the peer: its number, the last frame that was accepted, and the last frame that was carried out. */
+  readonly in = { stream: 0, accepted: 0, done: 0 }
+  /** The peer waits for a `posted`. */
+  isOwed = false
+  /** The keyspace events that the peer's own setting switches on. */
+  events = 0
+  /** The stream of this node that the peer's last `current` named. */
+  currentFor = 0
+  readonly #topics: Topics
+  readonly #counts = new Map<Topic, number>()
+
+  constructor(dirId: DirId, boot: number, topics: Topics) {
+    this.dirId = dirId
+    this.boot = boot
+    this.#topics = topics
+  }
+
+  /** False while the peer may have topics that it has not told, after a start or a broken link. It then gets every message. */
+  get isCurrent(): boolean {
+    return this.currentFor === this.out?.number
+  }
+
+  subscribersOf(topics: readonly Topic[]): number {
+    return topics.reduce((sum, topic) => sum + (this.#counts.get(topic) ?? 0), 0)
+  }
+
+  /** Returns true for the next frame of the stream, or the first frame of a newer stream. No frame is accepted twice or out of order. */
+  accepts({ stream, sequence }: PostFrame): boolean {
+    if (stream > this.in.stream && sequence === 1) Object.assign(this.in, { stream, accepted: 0, done: 0 })
+    if (stream !== this.in.stream || sequence !== this.in.accepted + 1) return false
+    this.in.accepted = sequence
+    return true
+  }
+
+  told({ kind, name, count }: Extract<Post, { type: 'topic' }>): void {
+    const found = this.#topics.find(kind, name)
+    const known = found !== undefined && this.#counts.has(found) ? found : null
+    if (count > 0) this.#counts.set(known ?? this.#topics.peerJoined(kind, name), count)
+    else if (known !== null) {
+      this.#counts.delete(known)
+      this.#topics.peerLeft(known)
+    }
+  }
+
+  forgetTopics(): void {
+    for (const topic of this.#counts.keys()) this.#topics.peerLeft(topic)
+    this.#counts.clear()
+    this.currentFor = 0
+  }
+}

@@ -1,0 +1,127 @@
+// The sending side of a stream of posts to one peer. It numbers the frames, keeps a window of them in flight, and repeats those that the
+// peer has not confirmed: a link drops frames when it breaks, and while a snapshot fills the connection.
+import { limits, type Post, type PostFrame } from '@quorate/protocol'
+
+/** 1 MiB in flight, so that messages leave room for snapshots on their connection, and a peer never has more than this to work off. */
+const WINDOW_BYTES = 1_048_576
+/** A frame takes further posts until it has 128 KiB. */
+const FRAME_BYTES = 131_072
+/** What a post costs besides its names and its payload, in memory and in work. */
+const POST_BYTES = 128
+/** Frames are repeated after 250 ms without a confirmation. */
+const REPEAT_TICKS = 250 / limits.heartbeatMs
+/** The stream is given up after 5 s without any answer. */
+const SILENT_TICKS = limits.operationTimeoutMsDefault / limits.heartbeatMs
+
+/** Called once: with true when the peer has carried the posts out, with false if the stream ends before. */
+export type Receipt = (isConfirmed: boolean) => void
+
+interface Batch {
+  readonly sequence: number
+  readonly posts: Post[]
+  readonly receipts: Receipt[]
+  bytes: number
+}
+
+export function postBytes(post: Post): number {
+  if (post.type === 'topic') return POST_BYTES + post.name.length
+  if (post.type !== 'message') return POST_BYTES
+  const { channel, payload, key } = post.message
+  return POST_BYTES + channel.length + payload.length + (key?.length ?? 0)
+}
+
+export class PostStream {
+  readonly number: number
+  /** The frames that are not confirmed. Invariant: their sequences have no gap, and end with `#lastSequence`. */
+  readonly #batches: Batch[] = []
+  #lastSequence = 0
+  /** The highest sequence that was ever sent. Such a frame takes no further posts, as the peer may have it already. */
+  #sealed = 0
+  /** The highest sequence that was sent since the last repetition. */
+  #sent = 0
+  #bytes = 0
+  #stuckTicks = 0
+  #silentTicks = 0
+
+  constructor(number: number) {
+    this.number = number
+  }
+
+  /** Bytes of the posts that are not confirmed. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  get isSilent(): boolean {
+    return this.#silentTicks >= SILENT_TICKS
+  }
+
+  put(post: Post): void {
+    let batch = this.#batches.at(-1)
+    if (batch === undefined || batch.sequence <= this.#sealed || batch.bytes >= FRAME_BYTES) {
+      this.#lastSequence += 1
+      batch = { sequence: this.#lastSequence, posts: [], receipts: [], bytes: 0 }
+      this.#batches.push(batch)
+    }
+    const bytes = postBytes(post)
+    batch.posts.push(post)
+    batch.bytes += bytes
+    this.#bytes += bytes
+  }
+
+  /** Asks for a receipt for all posts so far. */
+  whenConfirmed(receipt: Receipt): void {
+    const last = this.#batches.at(-1)
+    if (last === undefined) receipt(true)
+    else last.receipts.push(receipt)
+  }
+
+  /** Returns the frames that may leave now, and counts them as sent. */
+  take(): PostFrame[] {
+    const frames: PostFrame[] = []
+    let flying = 0
+    for (const { sequence, posts, bytes } of this.#batches) {
+      if (flying >= WINDOW_BYTES) break
+      flying += bytes
+      if (sequence <= this.#sent) continue
+      frames.push({ type: 'posts', stream: this.number, sequence, posts })
+      this.#sent = sequence
+    }
+    this.#sealed = Math.max(this.#sealed, this.#sent)
+    return frames
+  }
+
+  /** Handles an answer. An answer without progress still shows that the peer is at work. */
+  confirmed(sequence: number): void {
+    this.#silentTicks = 0
+    const upTo = Math.min(sequence, this.#sealed)
+    for (
+      let first = this.#batches[0];
+      first !== undefined && first.sequence <= upTo;
+      first = this.#batches[0]
+    ) {
+      this.#batches.shift()
+      this.#bytes -= first.bytes
+      this.#stuckTicks = 0
+      for (const receipt of first.receipts) receipt(true)
+    }
+  }
+
+  /** Returns true if frames have to be sent again. It counts ticks, not time: if this process stalls, its peer is not silent. */
+  tick(): boolean {
+    if (this.#batches.length === 0) return false
+    this.#silentTicks += 1
+    this.#stuckTicks += 1
+    if (this.#stuckTicks % REPEAT_TICKS !== 0) return false
+    this.#sent = 0
+    return true
+  }
+
+  /** Gives up the posts that are not confirmed. Returns how many of them are messages. */
+  end(): number {
+    const batches = this.#batches.splice(0)
+    this.#bytes = 0
+    for (const { receipts } of batches) for (const receipt of receipts) receipt(false)
+    return batches.flatMap(({ posts }) => posts).filter(({ type }) => type === 'message').length
+  }
+}

@@ -1,0 +1,119 @@
+// The channels and patterns that have subscribers, on this node or on a peer.
+import { type ChannelMessage, Glob, QuorateError, type TopicKind } from '@quorate/protocol'
+import type { Job } from './jobs.ts'
+
+/** Bounds for the subscriptions of one node's clients. Patterns have less room, because every message is matched against all of them. */
+const bounds = {
+  channels: { count: 200_000, bytes: 33_554_432 },
+  patterns: { count: 10_000, bytes: 262_144 },
+} as const
+
+const familyOf = (kind: TopicKind): keyof typeof bounds => (kind === 'pattern' ? 'patterns' : 'channels')
+
+export const idOf = (name: Uint8Array): string =>
+  Buffer.from(name.buffer, name.byteOffset, name.length).toString('latin1')
+
+export interface Receiver {
+  receive(message: ChannelMessage, pattern: Uint8Array | null): void
+}
+
+export interface Topic {
+  readonly kind: TopicKind
+  readonly id: string
+  readonly name: Uint8Array
+  /** Null unless the topic is a pattern. */
+  readonly glob: Glob | null
+  /** The subscribers on this node. */
+  readonly receivers: Set<Receiver>
+  /** The peers that have subscribers. Invariant: a topic is in the table exactly while it has receivers or peers. */
+  peers: number
+}
+
+export class Topics {
+  readonly #tables: Readonly<Record<TopicKind, Map<string, Topic>>> = {
+    channel: new Map(),
+    pattern: new Map(),
+    sharded: new Map(),
+  }
+  readonly #used = { channels: { count: 0, bytes: 0 }, patterns: { count: 0, bytes: 0 } }
+
+  /** The subscriptions of this node's clients. */
+  get subscriptions(): number {
+    return this.#used.channels.count + this.#used.patterns.count
+  }
+
+  find(kind: TopicKind, name: Uint8Array): Topic | undefined {
+    return this.#tables[kind].get(idOf(name))
+  }
+
+  all(kind: TopicKind): Iterable<Topic> {
+    return this.#tables[kind].values()
+  }
+
+  /** Returns the topics whose subscribers get the message. */
+  *matching({ kind, channel }: ChannelMessage): Job<Topic[]> {
+    const exact = this.find(kind, channel)
+    const found = exact === undefined ? [] : [exact]
+    if (kind === 'sharded') return found
+    for (const topic of this.all('pattern')) {
+      if (topic.glob?.matches(channel) === true) found.push(topic)
+      yield
+    }
+    return found
+  }
+
+  /** @throws QuorateError `OVERLOADED` unless there is room for subscriptions to all these names. */
+  checkRoom(kind: TopicKind, names: readonly Uint8Array[]): void {
+    const family = familyOf(kind)
+    const [used, { count, bytes }] = [this.#used[family], bounds[family]]
+    const wanted = names.reduce((sum, { length }) => sum + length, 0)
+    if (used.count + names.length <= count && used.bytes + wanted <= bytes) return
+    const bound = `${count} subscriptions to ${family}, whose names have at most ${bytes} bytes together`
+    throw new QuorateError('OVERLOADED', 'not-done', `a node takes at most ${bound}`)
+  }
+
+  /** Adds a receiver that the topic does not have. */
+  join(kind: TopicKind, name: Uint8Array, receiver: Receiver): Topic {
+    const topic = this.#open(kind, name)
+    topic.receivers.add(receiver)
+    this.#count(topic, 1)
+    return topic
+  }
+
+  leave(topic: Topic, receiver: Receiver): void {
+    if (topic.receivers.delete(receiver)) this.#count(topic, -1)
+    this.#closeIfUnused(topic)
+  }
+
+  peerJoined(kind: TopicKind, name: Uint8Array): Topic {
+    const topic = this.#open(kind, name)
+    topic.peers += 1
+    return topic
+  }
+
+  peerLeft(topic: Topic): void {
+    topic.peers -= 1
+    this.#closeIfUnused(topic)
+  }
+
+  #count({ kind, name }: Topic, change: 1 | -1): void {
+    const used = this.#used[familyOf(kind)]
+    used.count += change
+    used.bytes += change * name.length
+  }
+
+  #open(kind: TopicKind, name: Uint8Array): Topic {
+    const id = idOf(name)
+    const known = this.#tables[kind].get(id)
+    if (known !== undefined) return known
+    const glob = kind === 'pattern' ? new Glob(name) : null
+    // The name is copied, as it may be a view of a large command.
+    const topic = { kind, id, name: new Uint8Array(name), glob, receivers: new Set<Receiver>(), peers: 0 }
+    this.#tables[kind].set(id, topic)
+    return topic
+  }
+
+  #closeIfUnused({ kind, id, receivers, peers }: Topic): void {
+    if (receivers.size === 0 && peers === 0) this.#tables[kind].delete(id)
+  }
+}

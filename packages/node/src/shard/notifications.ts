@@ -1,0 +1,54 @@
+// Turns the change of an entry into Redis's keyspace notifications.
+import { type ChannelMessage, keyspaceEvents } from '@quorate/protocol'
+import type { EntryChange } from '@quorate/state-machine'
+
+/** The events, each with the bit that switches it on. */
+const classes = {
+  new: keyspaceEvents.new,
+  set: keyspaceEvents.string,
+  incrby: keyspaceEvents.string,
+  expire: keyspaceEvents.generic,
+  persist: keyspaceEvents.generic,
+  del: keyspaceEvents.generic,
+  expired: keyspaceEvents.expired,
+  evicted: keyspaceEvents.evicted,
+}
+type KeyEvent = keyof typeof classes
+
+/** The port for Redis clients stores the keys of all databases but the first with this prefix. */
+const DATABASE = /^\0db(\d{1,2})\0/
+
+/** `clock` is the log time of the change. A placeholder counts as a missing key. */
+function eventsOf({ kind, before, after, deadline, deadlineBefore }: EntryChange, clock: number): KeyEvent[] {
+  // A write may replace an expired entry before a sweep has removed it.
+  const hasExpired = before === 'value' && deadlineBefore !== 0 && deadlineBefore <= clock
+  const wasThere = before === 'value' && !hasExpired
+  const events: KeyEvent[] = hasExpired ? ['expired'] : []
+  if (after !== 'value') return wasThere ? [kind === 'evicted' ? kind : 'del'] : events
+  if (kind === 'redated') return [deadline === 0 ? 'persist' : 'expire']
+  if (!wasThere) events.push('new')
+  events.push(kind === 'counted' ? 'incrby' : 'set')
+  if (deadline !== 0 && deadline !== deadlineBefore) events.push('expire')
+  return events
+}
+
+/** Returns the messages for the events that are switched on in `wanted`. They share no memory with the change. */
+export function notificationsOf(change: EntryChange, clock: number, wanted: number): ChannelMessage[] {
+  const events = eventsOf(change, clock).filter((event) => (wanted & classes[event]) !== 0)
+  if (events.length === 0) return []
+  const key = Buffer.from(change.key)
+  const [prefix = '', database = '0'] = (key[0] === 0 ? DATABASE.exec(key.toString('latin1')) : null) ?? []
+  const name = key.subarray(prefix.length)
+  const messages: ChannelMessage[] = []
+  for (const event of events) {
+    if ((wanted & keyspaceEvents.keyspace) !== 0) {
+      const channel = Buffer.concat([Buffer.from(`__keyspace@${database}__:`), name])
+      messages.push({ kind: 'channel', channel, payload: Buffer.from(event), key })
+    }
+    if ((wanted & keyspaceEvents.keyevent) !== 0) {
+      const channel = Buffer.from(`__keyevent@${database}__:${event}`)
+      messages.push({ kind: 'channel', channel, payload: name, key })
+    }
+  }
+  return messages
+}

@@ -1,0 +1,107 @@
+// The frames of pub/sub between nodes.
+import assert from 'node:assert/strict'
+import { ByteReader } from '../bytes/byte-reader.ts'
+import { ByteWriter } from '../bytes/byte-writer.ts'
+import { checkedFrame } from '../frame-length.ts'
+import { peerFrameTypes } from '../frame-types.ts'
+import { limits } from '../limits.ts'
+import { KEYSPACE_EVENTS_MAX } from '../pubsub/keyspace-events.ts'
+import { type Post, type PostFrame, TOPIC_BYTES_MAX, type TopicKind, topicKinds } from '../pubsub/post.ts'
+import { unreachable } from '../unreachable.ts'
+
+const postTypes = { message: 1, topic: 2, events: 3, current: 4 } as const
+/** `type u8, stream pos, sequence, count u32`. */
+const HEADER_BYTES = 21
+
+export function encodePostFrame(frame: PostFrame): Uint8Array {
+  const writer = new ByteWriter(HEADER_BYTES)
+  writer.u8(peerFrameTypes[frame.type], 'frame type')
+  writer.positive(frame.stream, 'stream')
+  if (frame.type === 'posted') writer.natural(frame.sequence, 'sequence')
+  else {
+    writer.positive(frame.sequence, 'sequence')
+    writer.u32(frame.posts.length, 'posts')
+    for (const post of frame.posts) writePost(writer, post)
+  }
+  return checkedFrame(writer.finish())
+}
+
+export function decodePosts(bytes: Uint8Array): PostFrame {
+  const reader = new ByteReader(bytes, 1)
+  const [stream, sequence] = [reader.positive(), reader.positive()]
+  const posts: Post[] = []
+  for (let left = reader.u32(); left > 0; left -= 1) posts.push(readPost(reader))
+  reader.end()
+  return { type: 'posts', stream, sequence, posts }
+}
+
+export function decodePosted(bytes: Uint8Array): PostFrame {
+  const reader = new ByteReader(bytes, 1)
+  const [stream, sequence] = [reader.positive(), reader.natural()]
+  reader.end()
+  return { type: 'posted', stream, sequence }
+}
+
+function writePost(writer: ByteWriter, post: Post): void {
+  writer.u8(postTypes[post.type], 'post type')
+  switch (post.type) {
+    case 'message': {
+      const { kind, channel, key, payload } = post.message
+      writer.u8(topicKinds.indexOf(kind), 'kind')
+      writeName(writer, channel, TOPIC_BYTES_MAX)
+      writeName(writer, key ?? new Uint8Array(0), limits.keyBytes)
+      assert.ok(payload.length <= limits.valueBytes, 'a payload is no longer than a value')
+      writer.u32(payload.length, 'payload')
+      return writer.raw(payload)
+    }
+    case 'topic':
+      writer.u8(topicKinds.indexOf(post.kind), 'kind')
+      writeName(writer, post.name, TOPIC_BYTES_MAX)
+      return writer.u32(post.count, 'subscribers')
+    case 'events':
+      writer.natural(post.stamp, 'stamp')
+      return writer.u16(post.events, 'events')
+    case 'current':
+      return writer.positive(post.stream, 'stream')
+    default:
+      return unreachable(post)
+  }
+}
+
+function readPost(reader: ByteReader): Post {
+  switch (reader.u8()) {
+    case postTypes.message: {
+      const kind = readKind(reader)
+      if (kind === 'pattern') return reader.fail('a message to a pattern')
+      const channel = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
+      const key = readBytes(reader, reader.u16(), limits.keyBytes)
+      const payload = readBytes(reader, reader.u32(), limits.valueBytes)
+      return { type: 'message', message: { kind, channel, payload, key: key.length === 0 ? null : key } }
+    }
+    case postTypes.topic: {
+      const kind = readKind(reader)
+      const name = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
+      return { type: 'topic', kind, name, count: reader.u32() }
+    }
+    case postTypes.events: {
+      const [stamp, events] = [reader.natural(), reader.u16()]
+      if (stamp > limits.logTimeMsMax || events > KEYSPACE_EVENTS_MAX) reader.fail('events out of range')
+      return { type: 'events', stamp, events }
+    }
+    case postTypes.current:
+      return { type: 'current', stream: reader.positive() }
+    default:
+      return reader.fail('an unknown type of post')
+  }
+}
+
+function writeName(writer: ByteWriter, name: Uint8Array, bytesMax: number): void {
+  assert.ok(name.length <= bytesMax, 'a name is within its limit')
+  writer.u16(name.length, 'name')
+  writer.raw(name)
+}
+
+const readKind = (reader: ByteReader): TopicKind => topicKinds[reader.u8()] ?? reader.fail('an unknown kind')
+
+const readBytes = (reader: ByteReader, length: number, bytesMax: number): Uint8Array =>
+  length > bytesMax ? reader.fail('bytes above their limit') : reader.copy(length)

@@ -1,0 +1,33 @@
+// Random frames of pub/sub.
+import fc from 'fast-check'
+import { type Post, type PostFrame, topicKinds } from '../src/index.ts'
+import { natural, positive } from './arbitraries.ts'
+
+const bytes = fc.uint8Array({ maxLength: 20 })
+const message = fc.record({
+  kind: fc.constantFrom('channel' as const, 'sharded' as const),
+  channel: bytes,
+  payload: bytes,
+  key: fc.option(fc.uint8Array({ minLength: 1, maxLength: 20 })),
+})
+const post: fc.Arbitrary<Post> = fc.oneof(
+  fc.record({ type: fc.constant('message' as const), message }),
+  fc.record({
+    type: fc.constant('topic' as const),
+    kind: fc.constantFrom(...topicKinds),
+    name: bytes,
+    count: fc.nat(),
+  }),
+  fc.record({ type: fc.constant('events' as const), stamp: fc.nat(), events: fc.nat(16_383) }),
+  fc.record({ type: fc.constant('current' as const), stream: positive }),
+)
+
+export const postFrame: fc.Arbitrary<PostFrame> = fc.oneof(
+  fc.record({
+    type: fc.constant('posts' as const),
+    stream: positive,
+    sequence: positive,
+    posts: fc.array(post, { maxLength: 4 }),
+  }),
+  fc.record({ type: fc.constant('posted' as const), stream: positive, sequence: natural }),
+)

@@ -1,0 +1,31 @@
+// CONFIG. Clients can read and change one setting, `notify-keyspace-events`; all others are flags of the node.
+import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
+import type { Commands, Context } from '../context.ts'
+import { matcherOf } from '../glob.ts'
+import { OK, Pairs, type Reply } from '../protocol/reply.ts'
+import { Refused, wordOf } from './read-argument.ts'
+
+const EVENTS = 'notify-keyspace-events'
+
+const lowerOf = (word: Buffer | undefined): string => wordOf(word).toLowerCase()
+
+async function config([part, ...given]: readonly Buffer[], { subscriber }: Context): Promise<Reply> {
+  const wanted = wordOf(part)
+  if (wanted === 'GET') {
+    const isAsked = given.some((pattern) => matcherOf(Buffer.from(lowerOf(pattern)))(Buffer.from(EVENTS)))
+    return new Pairs(isAsked ? [[EVENTS, formatKeyspaceEvents(await subscriber.client.events())]] : [])
+  }
+  const [name, value] = given
+  if (wanted !== 'SET' || lowerOf(name) !== EVENTS || given.length > 2)
+    throw new Refused('ERR settings belong to the node, which reads them when it starts')
+  if (value === undefined) throw new Refused("ERR wrong number of arguments for 'config|set' command")
+  const events = parseKeyspaceEvents(value.toString('latin1'))
+  if (events === null)
+    throw new Refused(
+      `ERR CONFIG SET failed (possibly related to argument '${EVENTS}') - Invalid event class character. Use 'Ag$lshzxeKEtmdn'.`,
+    )
+  await subscriber.client.setEvents(events)
+  return OK
+}
+
+export const configCommands: Commands = { config: { arguments: [1, Infinity], run: config } }

@@ -1,0 +1,118 @@
+// SUBSCRIBE, PUBLISH and their relatives. The node routes the messages (docs/internals/pubsub.md).
+import { type ChannelMessage, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
+import type { Command, Commands, Context } from '../context.ts'
+import { hasSlot } from '../layout.ts'
+import { bufferOf, Pushes, type Reply, Status } from '../protocol/reply.ts'
+import { missing, Refused, wordOf } from './read-argument.ts'
+
+const NOTHING = Buffer.alloc(0)
+
+/** Redis counts channels and patterns together, and sharded channels apart. */
+function othersOf(kind: TopicKind, { subscriber }: Context): number {
+  if (kind === 'sharded') return 0
+  return subscriber.count(kind === 'channel' ? 'pattern' : 'channel')
+}
+
+const subscribe = (word: string, kind: TopicKind): Command => ({
+  arguments: [1, Infinity],
+  pubsub: 'subscribe',
+  run: async (names, context) => {
+    const { client, isGone } = context.subscriber
+    if (isGone) return null
+    const others = othersOf(kind, context)
+    const counts = client.subscribe(kind, names)
+    await client.settled()
+    return new Pushes(counts.map((count, at) => [word, names[at] ?? null, others + count]))
+  },
+})
+
+const unsubscribe = (word: string, kind: TopicKind): Command => ({
+  arguments: [0, Infinity],
+  pubsub: 'unsubscribe',
+  run: async (given, context) => {
+    const { client } = context.subscriber
+    const others = othersOf(kind, context)
+    const names = given.length > 0 ? given : client.names(kind).map(bufferOf)
+    const counts = names.length > 0 ? client.unsubscribe(kind, names) : [0]
+    await client.settled()
+    return new Pushes(counts.map((count, at) => [word, names[at] ?? null, others + count]))
+  },
+})
+
+const publish = (kind: ChannelMessage['kind']): Command => ({
+  arguments: [2, 2],
+  pubsub: 'publish',
+  run: async ([channel = NOTHING, payload = NOTHING], { subscriber: { client }, outgoing }) => {
+    const message = { kind, channel, payload, key: null }
+    if (outgoing === undefined) return client.publish(message)
+    const prepared = await client.prepare(message)
+    outgoing.add(prepared, channel.length + payload.length)
+    return prepared.receivers
+  },
+})
+
+/**
+ * Clients in cluster mode add up the answers of all nodes. On their port a node therefore counts only its own subscribers, and for sharded
+ * channels all subscribers of the channels in its slots.
+ */
+const scopeOf = (kind: TopicKind, { door }: Context): TopicScope =>
+  door.isCluster && kind !== 'sharded' ? 'node' : 'cluster'
+
+const answersFor = (kind: TopicKind, name: Uint8Array, { door, layout }: Context): boolean =>
+  !door.isCluster || kind !== 'sharded' || hasSlot(layout().own?.runs ?? [], slotOf(name))
+
+async function channels(kind: TopicKind, pattern: Buffer | undefined, context: Context): Promise<Reply> {
+  const names = await context.subscriber.client.topics(kind, pattern ?? null, scopeOf(kind, context))
+  return names.filter((name) => answersFor(kind, name, context)).map(bufferOf)
+}
+
+async function subscribers(kind: TopicKind, names: readonly Buffer[], context: Context): Promise<Reply> {
+  const counts = await context.subscriber.client.subscribers(kind, names, scopeOf(kind, context))
+  return names.flatMap((name, at) => [name, answersFor(kind, name, context) ? (counts[at] ?? 0) : 0])
+}
+
+const HELP = [
+  'PUBSUB <subcommand> [<arg> [value] [opt] ...]. Subcommands are:',
+  'CHANNELS [<pattern>], SHARDCHANNELS [<pattern>]',
+  '    Lists the channels that have subscribers.',
+  'NUMSUB [<channel> ...], SHARDNUMSUB [<channel> ...]',
+  '    Counts the subscribers of each channel, without those of patterns.',
+  'NUMPAT',
+  '    Counts the patterns that have subscribers.',
+]
+
+async function inspect([part, ...given]: readonly Buffer[], context: Context): Promise<Reply> {
+  const word = wordOf(part)
+  const kind = word.startsWith('SHARD') ? 'sharded' : 'channel'
+  switch (word) {
+    case 'CHANNELS':
+    case 'SHARDCHANNELS':
+      if (given.length <= 1) return channels(kind, given[0], context)
+      throw new Refused(
+        `ERR unknown subcommand or wrong number of arguments for '${String(part)}'. Try PUBSUB HELP.`,
+      )
+    case 'NUMSUB':
+    case 'SHARDNUMSUB':
+      return subscribers(kind, given, context)
+    case 'NUMPAT':
+    case 'HELP':
+      if (given.length > 0)
+        throw new Refused(`ERR wrong number of arguments for 'pubsub|${word.toLowerCase()}' command`)
+      if (word === 'HELP') return HELP.map((line) => new Status(line))
+      return (await context.subscriber.client.topics('pattern', null, scopeOf('pattern', context))).length
+    default:
+      return missing(`ERR unknown subcommand '${String(part)}'. Try PUBSUB HELP.`)
+  }
+}
+
+export const pubsubCommands: Commands = {
+  subscribe: subscribe('subscribe', 'channel'),
+  psubscribe: subscribe('psubscribe', 'pattern'),
+  ssubscribe: subscribe('ssubscribe', 'sharded'),
+  unsubscribe: unsubscribe('unsubscribe', 'channel'),
+  punsubscribe: unsubscribe('punsubscribe', 'pattern'),
+  sunsubscribe: unsubscribe('sunsubscribe', 'sharded'),
+  publish: publish('channel'),
+  spublish: publish('sharded'),
+  pubsub: { arguments: [1, Infinity], run: inspect },
+}

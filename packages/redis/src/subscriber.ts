@@ -1,0 +1,85 @@
+// The pub/sub side of one connection: its client at the node, and the way of messages to its socket.
+import type { Socket } from 'node:net'
+import {
+  type ChannelMessage,
+  type MessageClient,
+  type MessageListener,
+  slotOf,
+  type TopicKind,
+  topicKinds,
+} from '@quorate/protocol'
+import { hasSlot, type Run } from './layout.ts'
+import type { Version } from './protocol/reply.ts'
+import { PushQueue, type PushWriter } from './pushes.ts'
+
+export interface SubscriberParts {
+  readonly openMessages: (token: string | undefined, listener: MessageListener) => MessageClient
+  readonly pushWriter: PushWriter
+  /** Called with the address of a subscriber that is disconnected because it does not read. */
+  readonly tooSlow: (address: string) => void
+}
+
+export class Subscriber implements MessageListener {
+  readonly pushes: PushQueue
+  /** On the port for cluster mode, returns this node's slots. Programs subscribe at every node there, and expect each notification once. */
+  ownRuns: (() => readonly Run[]) | null = null
+  readonly #socket: Socket
+  readonly #parts: SubscriberParts
+  readonly #state: { readonly version: Version; readonly address: string }
+  #client: MessageClient | null = null
+  #token: string | undefined
+
+  constructor(
+    socket: Socket,
+    state: { readonly version: Version; readonly address: string },
+    parts: SubscriberParts,
+  ) {
+    this.#socket = socket
+    this.#state = state
+    this.#parts = parts
+    this.pushes = new PushQueue(socket, parts.pushWriter)
+  }
+
+  get client(): MessageClient {
+    return (this.#client ??= this.#parts.openMessages(this.#token, this))
+  }
+
+  /** True while a client of RESP2 has subscriptions. It could not tell a reply from a message, so most commands are refused. */
+  get onlyListens(): boolean {
+    return (
+      this.#client !== null && this.#state.version === 2 && topicKinds.some((kind) => this.count(kind) > 0)
+    )
+  }
+
+  /** True once the connection has ended. A subscription that began afterwards would never end. */
+  get isGone(): boolean {
+    return this.#socket.destroyed
+  }
+
+  count(kind: TopicKind): number {
+    return this.#client?.count(kind) ?? 0
+  }
+
+  /** Called when the node has accepted another token. */
+  changeToken(token: string): void {
+    this.#token = token
+    this.#client?.changeToken(token)
+  }
+
+  unsubscribeAll(): void {
+    this.#client?.unsubscribeAll()
+  }
+
+  deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean {
+    const { key } = message
+    if (key !== null && this.ownRuns !== null && !hasSlot(this.ownRuns(), slotOf(key))) return true
+    if (this.pushes.add(message, pattern, this.#state.version)) return true
+    this.#parts.tooSlow(this.#state.address)
+    this.#socket.destroy()
+    return false
+  }
+
+  expelled(): void {
+    this.#socket.destroy()
+  }
+}

@@ -18,6 +18,7 @@ import { pageCost } from './page-cost.ts'
 import { pagePictures } from './page-pictures.ts'
 import { presets } from './presets.ts'
 import { redisAnswers } from './redis-answers.ts'
+import { redisPackages } from './redis-packages.ts'
 import { redisSuite } from './redis-suite.ts'
 import { shardChanges } from './shards.ts'
 import { slowClock } from './slow-clock.ts'
@@ -40,6 +41,7 @@ const checks = [
   ownClients,
   redisAnswers,
   redisSuite,
+  redisPackages,
   simulatedDrain,
   near,
   nearControls,

@@ -9,6 +9,8 @@ import type {
 } from '@quorate/client'
 import { limits, QuorateError, type Result } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
+import { once } from 'node:events'
+import type { Grant } from '../src/workload/lock-history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
 import type { Outcome, WorkerClock, WorkloadClient } from '../src/workload/worker.ts'
 
@@ -29,7 +31,14 @@ export interface Flaws {
   readonly ignoresLeases?: boolean
   /** Returns whether a transaction leaves out its change of this key. */
   readonly tears?: (key: string) => boolean
+  /** A lock goes to the next in line after this time, and its holder is not told. */
+  readonly takesLocksAfterMs?: number
+  /** Nobody is woken when a lock is given back. */
+  readonly forgetsWaiters?: boolean
 }
+
+type Work = (grant: Grant) => Promise<void>
+type Abortable = { readonly signal: AbortSignal }
 
 const LEASE = 'lease of a loader'
 const LATENCY_MS = 2
@@ -39,6 +48,8 @@ export class MemoryStore {
   readonly #clock: WorkerClock
   readonly #random = createSeededRandom(1)
   readonly #flaws: Flaws
+  /** By lock: wakes those who wait. */
+  readonly #waiters = new Map<string, (() => void)[]>()
   #version = 0
   /** The log clock. It stands still during an operation. */
   #t = 0
@@ -127,7 +138,39 @@ export class MemoryStore {
       transact: (async (changes: readonly Change<number>[]) => this.#transact(changes)) as Cache['transact'],
       getOrSet: ((key: string, loader: Loader<number>, options: GetOrSetOptions) =>
         this.#fill(key, loader, options)) as Cache['getOrSet'],
+      lock: ((key: string, { signal }: Abortable, work?: Work) =>
+        work === undefined ? this.#lock(key, signal) : this.#withLock(key, signal, work)) as Cache['lock'],
+      lead: async (key: string, work: Work, { signal }: Abortable) => {
+        while (!signal.aborted) await this.#withLock(key, signal, work)
+      },
     }
+  }
+
+  /** A lock lasts until it is given back. */
+  async #lock(key: string, signal: AbortSignal): Promise<Grant & { release(): Promise<void> }> {
+    const aborted = this.read(key) === undefined ? null : once(signal, 'abort')
+    while (this.read(key) !== undefined) {
+      const waiters = this.#waiters.get(key) ?? []
+      this.#waiters.set(key, waiters)
+      await Promise.race([aborted, new Promise<void>((resolve) => void waiters.push(resolve))])
+      signal.throwIfAborted()
+    }
+    const token = this.write(key, 'lock')
+    const release = async (): Promise<void> => {
+      if (this.read(key)?.version !== token) return
+      this.#delete(key, {})
+      if (this.#flaws.forgetsWaiters !== true)
+        for (const wake of this.#waiters.get(key)?.splice(0) ?? []) wake()
+    }
+    const { takesLocksAfterMs } = this.#flaws
+    if (takesLocksAfterMs !== undefined) void this.#clock.sleep(takesLocksAfterMs).then(release)
+    return { token, signal: new AbortController().signal, release }
+  }
+
+  async #withLock(key: string, signal: AbortSignal, work: Work): Promise<void> {
+    const lock = await this.#lock(key, signal)
+    await work(lock)
+    await lock.release()
   }
 
   async *#scan(prefix: string, options: OperationOptions = {}): AsyncGenerator {
@@ -177,8 +220,8 @@ export class MemoryStore {
   /** The store knows only conditions that name a version. */
   #transact(changes: readonly Change<number>[]): { applied: boolean; version: number } {
     this.#tick()
-    const applied = changes.every(
-      ({ key, ifVersion = 0 }) => (this.read(key as string)?.version ?? 0) === ifVersion,
+    const applied = changes.every(({ key, ifAbsent, ifVersion = ifAbsent === true ? 0 : undefined }) =>
+      [undefined, this.read(key as string)?.version ?? 0].includes(ifVersion),
     )
     if (applied)
       for (const change of changes)

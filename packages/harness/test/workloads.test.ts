@@ -2,6 +2,7 @@
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
+import type { HostRuntime } from '../src/lab/client-host.ts'
 import { openContext } from '../src/workload/context.ts'
 import type { Surroundings, Workload } from '../src/workload/workload.ts'
 import { workloads } from '../src/workload/workloads.ts'
@@ -91,6 +92,8 @@ const broken: readonly (readonly [workload: string, what: string, Flaws])[] = [
   ['scan', 'leaves keys out of scans', { hides: (key) => key.startsWith('key-') }],
   ['transfers', 'applies a part of a transaction', { tears: (key) => key.endsWith('3') }],
   ['fills', 'lets two load at a time', { ignoresLeases: true }],
+  ['locks', 'takes a lock from a holder that it has not told', { takesLocksAfterMs: 100 }],
+  ['locks', 'forgets those who wait', { forgetsWaiters: true }],
   [
     'large',
     'cuts long values',
@@ -137,6 +140,8 @@ async function findings(workload: Workload, flaws: Flaws): Promise<readonly stri
     clients: workload.name === 'overload' ? 1 : CLIENTS,
     random: createSeededRandom(1),
     clock,
+    // Clients of this store use no network.
+    runtime: () => ({ clock: time.clock, timers: time.timers, random: createSeededRandom(1) }) as HostRuntime,
     connect: async () => store.connect(),
     record: (operation) => void history.push(operation),
   })

@@ -1,5 +1,5 @@
-// A control: shows that the checkers see an old value from a near cache, and where the product's promise about clocks ends.
-import { describeOperation } from '../check/violation.ts'
+// A control: shows that the checkers see an old value from a near cache and two holders of a lock, and where the product's promise about clocks ends.
+import { describeOperation, type Violation } from '../check/violation.ts'
 import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { printLine } from '../process/report.ts'
@@ -11,22 +11,31 @@ const CASES = [
 
 export const slowClock: NamedRun = checkRun({
   name: 'slow-clock',
-  about: 'simulated, a control: a near cache whose clocks are over four times too slow has to be `illegal`',
+  about:
+    'simulated, a control: a near cache or a lock on clocks over four times too slow has to be `illegal`',
   flags: {},
   check: async () => {
     // The simulator brings the whole node with it, which every other run would have to load, too.
     const { readWithSlowClock } = await import('../simulation/near-scene.ts')
+    const { holdWithSlowClock } = await import('../simulation/lock-scene.ts')
+    const scenes = { reader: readWithSlowClock, holder: holdWithSlowClock }
     const failures: string[] = []
-    for (const { slowdown, expected } of CASES) {
-      const violations = await readWithSlowClock(1 / slowdown)
-      const found = violations.length === 0 ? 'ok' : 'illegal'
-      printLine(`the reader's clocks are ${slowdown} times too slow: ${found}`)
-      for (const { checker, message, operations } of violations) {
-        printLine(`  ${checker}: ${message}`)
-        for (const operation of operations) printLine(`    ${describeOperation(operation)}`)
+    for (const [who, play] of Object.entries(scenes))
+      for (const { slowdown, expected } of CASES) {
+        const violations = await play(1 / slowdown)
+        const found = violations.length === 0 ? 'ok' : 'illegal'
+        const line = `the ${who}'s clocks are ${slowdown} times too slow: ${found}`
+        printLine(line)
+        printViolations(violations)
+        if (found !== expected) failures.push(`${line}, expected ${expected}`)
       }
-      if (found !== expected) failures.push(`${slowdown} times too slow is ${found}, expected ${expected}`)
-    }
     return failures
   },
 })
+
+function printViolations(violations: readonly Violation[]): void {
+  for (const { checker, message, operations } of violations) {
+    printLine(`  ${checker}: ${message}`)
+    for (const operation of operations) printLine(`    ${describeOperation(operation)}`)
+  }
+}

@@ -1,7 +1,9 @@
 // A writer and a client with a near cache on a simulated cluster, for histories that are made step by step instead of by a seed.
+import type { Cache } from '@quorate/client'
 import { judgeHistory } from '../check/judge.ts'
 import type { Violation } from '../check/violation.ts'
 import type { ClientHost } from '../lab/client-host.ts'
+import { cacheOf } from '../workload/cache-of.ts'
 import type { Operation } from '../workload/history.ts'
 import type { ShortPlan, WorkloadClient } from '../workload/worker.ts'
 import { createSimulatedClient } from './simulated-client.ts'
@@ -42,6 +44,10 @@ export class NearScene {
     const [reader, writer] = await world.time.until(Promise.all([near.connect(), plain.connect()]))
     if (reader === null || writer === null || near.host === null) throw new Error('a client found no node')
     return new NearScene(world, near.host, { reader, writer })
+  }
+
+  cacheOf(role: Role): Cache {
+    return cacheOf(this.#clients[role])
   }
 
   /** Calls the operation at once, and lets time pass until a moment after its end. */

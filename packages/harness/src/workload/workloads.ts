@@ -4,6 +4,7 @@ import { combined } from './combined.ts'
 import { fills } from './fills.ts'
 import { keyedWorkload } from './keyed.ts'
 import { large } from './large.ts'
+import { locks } from './locks.ts'
 import { overload } from './overload.ts'
 import { readers } from './readers.ts'
 import { scan } from './scan.ts'
@@ -53,6 +54,7 @@ export const workloads: readonly Workload[] = [
   scan,
   transfers,
   fills,
+  locks,
   large,
   overload,
   keyedWorkload(

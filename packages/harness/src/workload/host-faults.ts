@@ -1,0 +1,87 @@
+// Faults of clients that a workload brings itself, because only the workload knows whom a fault hurts most. They are the same in both worlds,
+// and in the simulator they follow from the seed, not from the schedule.
+import type { ClientHost } from '../lab/client-host.ts'
+import type { Effect } from '../nemesis/fault.ts'
+import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
+import type { Arguments } from '../schedule/argument.ts'
+import type { Tally, WorkloadContext } from './workload.ts'
+
+const GAP_MS_MEAN = 600
+/** Faults heal this soon after `stop`, and no timer outlives the run for longer. */
+const LOOK_MS = 100
+const PREFERRED_SHARE = 0.7
+/** A real node's clock may run at three times its rate, and a client's clock may be four times slower than that. */
+const REAL_RATE_MIN = 0.75
+/** Every run has these faults, however short it is. */
+const NEEDED = ['client-clock', 'client-pause']
+
+export class HostFaults {
+  /** The workload adds the hosts of its clients. */
+  readonly hosts: Set<ClientHost> = new Set()
+  readonly #context: WorkloadContext
+  readonly #preferred: () => readonly ClientHost[]
+  /** How many faults took effect, by kind. */
+  readonly #counts = new Map<string, number>()
+  readonly #active = new Map<Promise<void>, string>()
+  #isStopped = false
+
+  /** `preferred` returns the hosts that most faults should hit at this moment. */
+  constructor(context: WorkloadContext, preferred: () => readonly ClientHost[]) {
+    this.#context = context
+    this.#preferred = preferred
+  }
+
+  get counts(): Tally {
+    return Object.fromEntries(this.#counts)
+  }
+
+  /** The needed kinds of faults that have not taken effect. */
+  get missing(): string[] {
+    return NEEDED.filter((kind) => !this.#counts.has(kind))
+  }
+
+  /** Hurts hosts until `stop`. Resolves when all faults are healed. */
+  async run(): Promise<void> {
+    const { random } = this.#context
+    while (!this.#isStopped) {
+      const kinds = new Set(this.#active.values())
+      const kind = this.missing.find((name) => !kinds.has(name))
+      this.#strike(nearClientFaults.find(({ name }) => name === kind) ?? random.pick(nearClientFaults))
+      await this.#rest(kind === undefined ? random.exponential(GAP_MS_MEAN) : LOOK_MS)
+    }
+    await Promise.all(this.#active.keys())
+  }
+
+  stop(): void {
+    this.#isStopped = true
+  }
+
+  #strike(fault: ClientFault): void {
+    const { random, keepsTime } = this.#context
+    const preferred = random.chance(PREFERRED_SHARE) ? this.#preferred() : []
+    const living = (preferred.length > 0 ? preferred : [...this.hosts]).filter(({ isKilled }) => !isKilled)
+    const context = { hosts: new Set(living), random }
+    const drawn = fault.draw(context)
+    if (drawn === null) return
+    const effect = fault.strike(context, keepsTime ? withRealRate(drawn) : drawn)
+    if (effect === null) return
+    const healed: Promise<void> = this.#heal(fault.name, effect, Number(drawn['for'])).then(
+      () => void this.#active.delete(healed),
+    )
+    this.#active.set(healed, fault.name)
+  }
+
+  async #heal(kind: string, effect: Effect, afterMs: number): Promise<void> {
+    await this.#rest(afterMs)
+    if ((await effect.proof()) !== null) this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
+    await effect.heal()
+  }
+
+  async #rest(ms: number): Promise<void> {
+    for (let leftMs = ms; leftMs > 0 && !this.#isStopped; leftMs -= LOOK_MS)
+      await this.#context.clock.sleep(Math.min(leftMs, LOOK_MS))
+  }
+}
+
+const withRealRate = (given: Arguments): Arguments =>
+  'rate' in given ? { ...given, rate: Math.max(REAL_RATE_MIN, Number(given['rate'])) } : given

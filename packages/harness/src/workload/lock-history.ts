@@ -1,0 +1,117 @@
+// Records what the holders of locks do and see, and plays the resource outside the cluster to which they write.
+import type { LockEvent, LockFact } from '../check/locks.ts'
+import type { ClientHost } from '../lab/client-host.ts'
+import type { Tally } from './workload.ts'
+import type { WorkerClock } from './worker.ts'
+
+export interface Grant {
+  readonly token: number
+  readonly signal: AbortSignal
+}
+
+export interface Hold extends Grant {
+  readonly lock: string
+  /** Unique in the run. */
+  readonly name: string
+  readonly host: ClientHost
+  /** Returns whether the signal owes its event: the event has not come, and no pause has kept the program's timers from firing. */
+  readonly isUnheard: () => boolean
+}
+
+export interface Claim {
+  readonly lock: string
+  readonly client: string
+  readonly host: ClientHost
+  /** Returns whether the program has run without a pause since it asked. */
+  readonly hasRun: () => boolean
+}
+
+export class LockHistory {
+  readonly events: LockEvent[] = []
+  readonly #clock: Pick<WorkerClock, 'nowMs'>
+  readonly #hasExactTimers: boolean
+  /** The holds that have not left. A hold of a program that has crashed stays until the next hold begins. */
+  readonly #open = new Set<Hold>()
+  /** By lock: the highest token that the resource outside has seen, and the client that began last. */
+  readonly #highest = new Map<string, number>()
+  readonly #lastClient = new Map<string, string>()
+  readonly #counts = { holds: 0, 'hand-overs': 0, 'take-overs': 0, 'checked writes': 0, 'fenced writes': 0 }
+
+  /** Real timers may be late, so only a world with exact timers can demand the `abort` event in time. */
+  constructor(clock: Pick<WorkerClock, 'nowMs'>, hasExactTimers: boolean) {
+    this.#clock = clock
+    this.#hasExactTimers = hasExactTimers
+  }
+
+  /** A *take-over* is a hold that began while an earlier holder had not given the lock back. A *fenced* write was refused for its token. */
+  get counts(): Tally {
+    return this.#counts
+  }
+
+  holders(): ClientHost[] {
+    return [...this.#open].map(({ host }) => host)
+  }
+
+  /** To be called in the turn in which the program gets the lock. Looks at the signal of every other holder, as its program could now. */
+  begin({ lock, client, host, hasRun }: Claim, { token, signal }: Grant): Hold {
+    this.#counts.holds += 1
+    if ((this.#lastClient.get(lock) ?? client) !== client) this.#counts['hand-overs'] += 1
+    this.#lastClient.set(lock, client)
+    const name = `${client}#${this.#counts.holds}`
+    this.#note(lock, { type: 'began', hold: name, token })
+    const others = [...this.#open].filter((other) => other.lock === lock)
+    if (others.length > 0) this.#counts['take-overs'] += 1
+    for (const other of others) {
+      // A look may fire the event, so this comes first.
+      if (this.#hasExactTimers && other.isUnheard()) this.#note(lock, { type: 'unheard', hold: other.name })
+      if (this.isAborted(other) && other.host.isKilled) this.leave(other)
+    }
+    let isHeard = signal.aborted
+    signal.addEventListener('abort', () => (isHeard = true))
+    const hold = { lock, name, host, token, signal, isUnheard: () => !isHeard && hasRun() }
+    this.#open.add(hold)
+    return hold
+  }
+
+  isAborted({ lock, name, signal }: Hold): boolean {
+    const isAborted = signal.aborted
+    this.#note(lock, { type: 'looked', hold: name, isAborted })
+    return isAborted
+  }
+
+  /** To be called before the program gives the lock back. */
+  leave(hold: Hold): void {
+    this.#open.delete(hold)
+    this.#note(hold.lock, { type: 'left', hold: hold.name })
+  }
+
+  writeOutside({ lock, name, token }: Hold): void {
+    const isAccepted = token >= (this.#highest.get(lock) ?? 0)
+    if (isAccepted) this.#highest.set(lock, token)
+    else this.#counts['fenced writes'] += 1
+    this.#note(lock, { type: 'offered', hold: name, isAccepted })
+  }
+
+  /** Notes the answer to a transaction that checked the token, and was called when the history had `since` events. */
+  transacted(
+    { lock, token }: Hold,
+    { applied, version }: { applied: boolean; version: number },
+    since: number,
+  ): void {
+    this.#counts[applied ? 'checked writes' : 'fenced writes'] += 1
+    if (applied) this.stored(lock, token, version)
+    else this.saw(lock, version, since)
+  }
+
+  stored(lock: string, token: number, version: number): void {
+    this.#note(lock, { type: 'stored', token, version })
+  }
+
+  saw(lock: string, version: number, since: number): void {
+    this.#note(lock, { type: 'saw', version, since })
+  }
+
+  #note(lock: string, fact: LockFact): void {
+    this.events.push({ ...fact, lock, atMs: this.#clock.nowMs() })
+  }
+}

@@ -1,0 +1,141 @@
+// Clients take turns at few locks, while they stand still, sleep, crash, are cut off and have wrong clocks. check/locks.ts has the rules.
+import { checkLocks } from '../check/locks.ts'
+import { type Violation, violationsOf } from '../check/violation.ts'
+import { cacheOf } from './cache-of.ts'
+import { HostFaults } from './host-faults.ts'
+import { LockHistory } from './lock-history.ts'
+import { drawLockPlan } from './lock-plan.ts'
+import { guardedKey, LockTurn, unlessFailed } from './lock-turn.ts'
+import type { Worker } from './worker.ts'
+import { lackUnless, type Load, type Tally, type Workload, type WorkloadContext } from './workload.ts'
+
+/** The tags put the locks into slots that the simulator's operators move. */
+const LOCKS = ['{key-0}lock', '{key-1}lock', '{key-2}lock']
+/** In one client, where they share a connection and may wait for the same lock. */
+const CALLERS = 2
+const THINK_MS = 3
+const READERS = 2
+/** After healing, every waiter has had its turn within this time, although some locks have to run out first. */
+const DRAIN_MS = 30_000
+/** A lock that nobody renews is gone within this time: the longest `ttl`, counted anew after a change of leader or two. */
+const LEFT_MS = 15_000
+const LOOK_MS = 100
+
+const violation = violationsOf('locks')
+
+export const locks: Workload = {
+  name: 'locks',
+  about: 'locks and elections, whose holders pause, crash, are cut off and have wrong clocks',
+  needs: ['quorate'],
+  simulated: { clients: 4 },
+  start: (context) => new LockLoad(context).start(),
+}
+
+class LockLoad {
+  readonly #context: WorkloadContext
+  readonly #history: LockHistory
+  readonly #faults: HostFaults
+  readonly #turns = new Set<LockTurn>()
+
+  constructor(context: WorkloadContext) {
+    this.#context = context
+    this.#history = new LockHistory(context.clock, !context.keepsTime)
+    this.#faults = new HostFaults(context, () => this.#history.holders())
+  }
+
+  async start(): Promise<Load> {
+    const context = this.#context
+    const hurting = this.#faults.run()
+    const [holders, readers] = await Promise.all([
+      context.repeat('locks', (worker) => this.#take(worker), {
+        workers: CALLERS,
+        thinkMs: THINK_MS,
+        hasHosts: true,
+      }),
+      context.repeat('locks-reader', (worker) => this.#read(worker, worker.random.pick(LOCKS)), {
+        count: READERS,
+      }),
+    ])
+    let drained: Promise<unknown> = Promise.resolve()
+    return {
+      // Waiters keep their places, and `judge` waits for them: that may take longer than a run allows for `stop`.
+      stop: async () => {
+        this.#faults.stop()
+        for (const turn of this.#turns) turn.hurry()
+        drained = holders.stop()
+        drained.catch(() => {})
+        await Promise.all([hurting, readers.stop()])
+      },
+      judge: async () => {
+        const stuck = await this.#drain()
+        if (stuck.length === 0) await drained
+        const left = await readers.once((worker) => this.#findLeft(worker))
+        return [...checkLocks(this.#history.events), ...stuck, ...left]
+      },
+      lacks: () => [
+        ...lackUnless((this.#history.counts['hand-overs'] ?? 0) > 0, 'locks', 'no lock changed hands'),
+        ...this.#faults.missing.flatMap((kind) => lackUnless(false, 'locks', `no ${kind} took effect`)),
+      ],
+      tally: () => this.#tally(),
+    }
+  }
+
+  async #take(worker: Worker): Promise<void> {
+    const { host, random } = worker
+    if (host === null) throw new Error(`${worker.name} has no host`)
+    this.#faults.hosts.add(host)
+    const turn = new LockTurn(worker, host, drawLockPlan(LOCKS, random), this.#history)
+    this.#turns.add(turn)
+    await turn.run()
+    this.#turns.delete(turn)
+  }
+
+  /** Reads the lock's entry and what its holders wrote, which also shows writes whose answer was lost. Resolves with whether the lock is free. */
+  async #read({ client, run }: Worker, lock: string): Promise<boolean> {
+    const history = this.#history
+    const { seen } = await run({ f: 'get', key: guardedKey(lock) })
+    if (typeof seen?.version === 'number') history.stored(lock, Number(seen.value), seen.version)
+    const since = history.events.length
+    const entry = cacheOf(client).getEntry(lock)
+    const version = await unlessFailed(entry.then((found) => found?.version ?? 0))
+    if (version !== undefined) history.saw(lock, version, since)
+    return version === 0
+  }
+
+  /** Waits until every living client has had its turn. Reports and aborts the turns that do not end. */
+  async #drain(): Promise<Violation[]> {
+    const living = (): LockTurn[] => [...this.#turns].filter(({ claim }) => !claim.host.isKilled)
+    await this.#until(DRAIN_MS, async () => living().length === 0)
+    return living().map((turn) => {
+      turn.abort()
+      const { client, lock } = turn.claim
+      return violation(
+        `${lock}: ${client} still waits ${DRAIN_MS} ms after healing: ${JSON.stringify(turn.plan)}`,
+      )
+    })
+  }
+
+  async #findLeft(worker: Worker): Promise<Violation[]> {
+    const areFree = await Promise.all(
+      LOCKS.map((lock) => this.#until(LEFT_MS, () => this.#read(worker, lock))),
+    )
+    return LOCKS.filter((_, at) => areFree[at] !== true).map((lock) =>
+      violation(`${lock}: its entry is still there, or cannot be read, ${LEFT_MS} ms after the last holder`),
+    )
+  }
+
+  async #until(budgetMs: number, isDone: () => Promise<boolean>): Promise<boolean> {
+    const { clock } = this.#context
+    const deadlineMs = clock.nowMs() + budgetMs
+    while (!(await isDone())) {
+      if (clock.nowMs() > deadlineMs) return false
+      await clock.sleep(LOOK_MS)
+    }
+    return true
+  }
+
+  #tally(): Tally {
+    const counts = Object.entries({ ...this.#history.counts, ...this.#faults.counts })
+    return Object.fromEntries(counts.map(([name, count]) => [`lock ${name}`, count]))
+  }
+}

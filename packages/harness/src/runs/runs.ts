@@ -8,6 +8,7 @@ import { eviction } from './eviction.ts'
 import { firstGet } from './first-get.ts'
 import { firstStart } from './first-start.ts'
 import { install } from './install.ts'
+import { lockFigures } from './locks.ts'
 import { sharedMachines } from './machines.ts'
 import { nearControls } from './near-controls/near-controls.ts'
 import { near } from './near/near.ts'
@@ -46,6 +47,7 @@ const checks = [
   near,
   nearControls,
   slowClock,
+  lockFigures,
 ]
 
 export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks]

@@ -1,0 +1,141 @@
+// Measures locks on real processes: how fast a lock goes round among those who wait, and what waiting costs the log (docs/guide/locks.md).
+import { type Cache, connect } from '@quorate/client'
+import { setMaxListeners } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { checkRun } from '../command/check-run.ts'
+import { amount, count, text } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { UsageError } from '../process/refusal.ts'
+import { printLine } from '../process/report.ts'
+import { QuorateCluster } from '../store/quorate-cluster.ts'
+import { atLeast, atMost, type Figure, formatFigures, missesOf } from './near/figure.ts'
+
+const START_MS = 60_000
+
+interface Sizes {
+  readonly programs: number
+  readonly seconds: number
+  readonly idleSeconds: number
+}
+
+export const lockFigures: NamedRun = checkRun({
+  name: 'locks',
+  about: 'locks: hand-overs a second among those who wait, and log entries while nothing happens',
+  flags: {
+    waiters: text('how many calls wait, for each measurement', '10,100,10000'),
+    programs: count('clients, among which the calls are spread', 10),
+    seconds: amount('how long the lock goes round', 8),
+    idleSeconds: amount('how long one holds the lock while all others wait', 8),
+  },
+  check: async ({ waiters, ...sizes }, directory) => {
+    const crowds = waiters.split(',').map(Number)
+    if (!crowds.every((size) => Number.isInteger(size) && size > 0))
+      throw new UsageError('--waiters takes whole numbers from 1 on, such as 10,100')
+    const cluster = await QuorateCluster.open({ nodes: 3, shards: 1, directory })
+    const misses: string[] = []
+    try {
+      await cluster.start(START_MS)
+      for (const size of crowds) {
+        const figures = await measure(cluster, size, sizes)
+        printLine(`${formatFigures(`${size.toLocaleString('en')} wait`, figures)}\n`)
+        misses.push(...missesOf(figures))
+      }
+    } finally {
+      await cluster.kill()
+    }
+    return misses
+  },
+})
+
+async function measure(cluster: QuorateCluster, size: number, sizes: Sizes): Promise<Figure[]> {
+  const { programs, seconds, idleSeconds } = sizes
+  const open = (): Promise<Cache> => connect(cluster.endpoints)
+  const [owner, ...caches] = await Promise.all([
+    open(),
+    ...Array.from({ length: Math.min(size, programs) }, open),
+  ])
+  try {
+    const name = `lock-${size}`
+    const first = await owner.lock(name)
+    const crowd = new Crowd(name)
+    await Promise.all(caches.map((cache, at) => crowd.join(cache, Math.ceil((size - at) / caches.length))))
+    const before = await entriesOf(cluster)
+    await sleep(idleSeconds * 1_000)
+    const idle = (await entriesOf(cluster)) - before
+    const early = crowd.holds
+    const startMs = performance.now()
+    await first.release()
+    await sleep(seconds * 1_000)
+    const rate = crowd.holds / ((performance.now() - startMs) / 1_000)
+    await crowd.leave()
+    return [
+      atLeast('hand-overs', rate, 1, '/s'),
+      atMost(`log entries in ${idleSeconds} s without a hand-over`, idle, 0, ''),
+      atMost('grants beside a holder, or out of turn', early + crowd.wrong, 0, ''),
+    ]
+  } finally {
+    await Promise.all([owner, ...caches].map((cache) => cache.close()))
+  }
+}
+
+/** Returns how many entries all groups have committed. */
+async function entriesOf(cluster: QuorateCluster): Promise<number> {
+  const statuses = await cluster.waitFor(
+    'every node answers',
+    START_MS,
+    ({ length }) => length === cluster.machines.length,
+  )
+  const committed = new Map<number, number>()
+  for (const { group, commitIndex } of statuses.flatMap(({ shards }) => shards))
+    committed.set(group, Math.max(commitIndex, committed.get(group) ?? 0))
+  return [...committed.values()].reduce((sum, index) => sum + index, 0)
+}
+
+/** Callers that give the lock back as soon as they have it, and then wait again. */
+class Crowd {
+  holds = 0
+  /** Grants whose token did not grow, or that overtook an earlier call of the same client. */
+  wrong = 0
+  readonly #name: string
+  readonly #leaving = new AbortController()
+  readonly #callers: Promise<void>[] = []
+  readonly #errors: unknown[] = []
+  #token = 0
+
+  constructor(name: string) {
+    this.#name = name
+    setMaxListeners(0, this.#leaving.signal)
+  }
+
+  /** Resolves when the leader has got the calls. */
+  async join(cache: Cache, callers: number): Promise<void> {
+    const turns = { asked: 0, granted: 0 }
+    for (let caller = 0; caller < callers; caller += 1) this.#callers.push(this.#repeat(cache, turns))
+    await cache.get(`${this.#name}-behind-the-calls`, { timeout: START_MS })
+  }
+
+  /** Rejects if a call has failed. */
+  async leave(): Promise<void> {
+    this.#leaving.abort()
+    await Promise.all(this.#callers)
+    if (this.#errors.length > 0) throw this.#errors[0]
+  }
+
+  async #repeat(cache: Cache, turns: { asked: number; granted: number }): Promise<void> {
+    const { signal } = this.#leaving
+    try {
+      while (!signal.aborted) {
+        turns.asked += 1
+        const turn = turns.asked
+        const lock = await cache.lock(this.#name, { signal })
+        this.holds += 1
+        if (turn < turns.granted || lock.token <= this.#token) this.wrong += 1
+        turns.granted = turn
+        this.#token = lock.token
+        await lock.release()
+      }
+    } catch (error) {
+      if (!signal.aborted) this.#errors.push(error)
+    }
+  }
+}

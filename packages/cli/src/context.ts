@@ -4,6 +4,8 @@ import type {
   CodecName,
   ConditionalResult,
   Entry,
+  Lock,
+  LockOptions,
   NodeReport,
   QuorateError,
   ReadOptions,
@@ -88,6 +90,7 @@ export interface Cache {
     prefix: Uint8Array,
     options: CallOptions & Pick<ScanOptions, 'limit' | 'slots'>,
   ): AsyncIterable<ScannedKey>
+  lock(name: string, options: LockOptions): Promise<Lock>
   shardMap(): ShardMap
   status(options: CallOptions): Promise<readonly NodeReport[]>
   close(): Promise<void>

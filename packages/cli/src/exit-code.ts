@@ -21,6 +21,14 @@ export const exitCodes = {
   needsCare: 7,
   /** `rebalance plan` or `--dry-run` found something to change. */
   changes: 10,
+  /** `lock` did not run its command, because another program held the lock. If the command runs, `lock` exits as the command does. */
+  lockHeld: 75,
+  /** `lock` lost its lock, and has stopped the command. */
+  lockLost: 76,
+  /** `lock` could not start its command. */
+  commandUnusable: 126,
+  /** `lock` did not find its command. */
+  commandNotFound: 127,
   /** Ctrl-C, or a forced stop. */
   interrupted: 130,
 } as const
@@ -77,6 +85,8 @@ export function exitCodeOf(error: unknown): ExitCode {
   // Commander throws for `--help` and `--version` too, with exit code 0.
   if (error instanceof CommanderError) return error.exitCode === 0 ? exitCodes.done : exitCodes.usage
   if (!(error instanceof QuorateError)) return exitCodes.failed
+  if (error.code === 'LOCK_HELD') return exitCodes.lockHeld
+  if (error.code === 'LOCK_LOST') return exitCodes.lockLost
   if (error.outcome === 'unknown') return exitCodes.unknown
   if (unreachable.has(error.code)) return exitCodes.cannotConnect
   if (error.code === 'STALE') return exitCodes.notFound

@@ -17,6 +17,7 @@ import { addHealth } from './commands/health.ts'
 import { addHot } from './commands/hot.ts'
 import { addIncr } from './commands/incr.ts'
 import { addLocate } from './commands/locate.ts'
+import { addLock } from './commands/lock.ts'
 import { addMoves } from './commands/moves.ts'
 import { addNode } from './commands/node.ts'
 import { addNodes } from './commands/nodes.ts'
@@ -45,7 +46,7 @@ import { visibleText } from './visible.ts'
 export type { CliContext } from './context.ts'
 
 const running = [addDev, addServe, addConfig, addCertificate]
-const data = [addGet, addSet, addDel, addIncr, addTouch, addPersist, addScan, addBackup, addRestore]
+const data = [addGet, addSet, addDel, addIncr, addTouch, addPersist, addScan, addLock, addBackup, addRestore]
 const reading = [
   addStatus,
   addHealth,

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, w
 import { writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { type CopiedEntry, limits } from '@quorate/protocol'
+import { encodeLockValue, type CopiedEntry, limits } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { BackupWriter } from '../src/backup/backup-writer.ts'
 import { openDestination } from '../src/backup/destination.ts'
@@ -53,6 +53,10 @@ describe('which entries', () => {
     expect(taken(restoredSelectionOf({ prefix: [''] }))).toHaveLength(entries.length)
     // What is never evicted and never ends is data, as a counter is.
     expect(restoredSelectionOf({})(entry('count', { pinned: true }))).toBeNull()
+    const bytes = encodeLockValue({ id: 'ab'.repeat(16), ttl: 1_000, holder: '' })
+    expect(restoredSelectionOf({})(entry('held', { pinned: true, value: Uint8Array.of(0, ...bytes) }))).toBe(
+      'locks',
+    )
   })
 })
 

@@ -1,5 +1,13 @@
 // The command line without a cluster: a terminal that remembers what was written, and a cache that is a map.
-import type { ConditionalResult, NodeReport, ReadOptions, ScanOptions, ShardMap } from '@quorate/client'
+import type {
+  ConditionalResult,
+  Lock,
+  LockOptions,
+  NodeReport,
+  ReadOptions,
+  ScanOptions,
+  ShardMap,
+} from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { QuorateError } from '@quorate/protocol'
 import type {
@@ -94,6 +102,18 @@ export class FakeCache implements Cache {
     const found = [...this.entries].filter(([key]) => key.startsWith(Buffer.from(prefix).toString()))
     for (const [key, { value, version, expiresAt }] of found.slice(0, limit))
       yield { key: Buffer.from(key, key.startsWith('\u00ff') ? 'latin1' : 'utf8'), value, version, expiresAt }
+  }
+  /** The locks that were taken. A test lets one be lost by its controller. */
+  readonly locks: { options: LockOptions; controller: AbortController; isReleased: boolean }[] = []
+  async lock(_name: string, options: LockOptions): Promise<Lock> {
+    this.failIfTold()
+    const lock = { options, controller: new AbortController(), isReleased: false }
+    this.locks.push(lock)
+    const release = async (): Promise<void> => {
+      lock.isReleased = true
+      lock.controller.abort()
+    }
+    return { token: 41, signal: lock.controller.signal, release, [Symbol.asyncDispose]: release }
   }
   map: ShardMap = shardMap([])
   shardMap(): ShardMap {

@@ -1,6 +1,7 @@
 // What the scenarios of locks share.
 import type { Lock, LockOptions } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
+import { onTestFinished } from 'vitest'
 import { NearWorld, type Program } from './near-world.ts'
 
 export const NAME = '{job}lock'
@@ -14,12 +15,28 @@ export interface Wait {
   endedAt: number
 }
 
-/** Returns a cluster in which `holder` holds the lock, and a second program. */
+let calm: Promise<NearWorld> | null = null
+
+/** Returns the one cluster of all tests that hurt no node, as a start takes longer than most of them. */
+export const calmWorld = (): Promise<NearWorld> => (calm ??= NearWorld.start())
+
+/** Starts a program that ends with the test, and leaves no lock behind. */
+export async function programIn(near: NearWorld): Promise<Program> {
+  const program = await near.program()
+  onTestFinished(async () => {
+    if (near !== (await calm) || !program.process.alive) return
+    program.process.resume()
+    await near.wait(program.cache.close())
+  })
+  return program
+}
+
+/** Returns a cluster in which `holder` holds the lock, and a second program. With options the cluster is the test's own. */
 export async function holding(
-  options: Parameters<typeof NearWorld.start>[0] = {},
+  options?: Parameters<typeof NearWorld.start>[0],
 ): Promise<{ near: NearWorld; holder: Program; other: Program; lock: Lock }> {
-  const near = await NearWorld.start(options)
-  const [holder, other] = [await near.program(), await near.program()]
+  const near = await (options === undefined ? calmWorld() : NearWorld.start(options))
+  const [holder, other] = [await programIn(near), await programIn(near)]
   return { near, holder, other, lock: await near.wait(holder.cache.lock(NAME, { ttl: TTL })) }
 }
 

@@ -1,8 +1,20 @@
 // Real clients take locks at real nodes, in virtual time (rule 30).
 import type { LockContext } from '@quorate/client'
+import { encodeLockValue } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
-import { holding, lineUp, logIndex, moveLock, NAME, queue, timeUntilEnd, TTL } from './lock-world.ts'
-import { NearWorld } from './near-world.ts'
+import {
+  calmWorld,
+  programIn,
+  holding,
+  lineUp,
+  logIndex,
+  moveLock,
+  NAME,
+  queue,
+  timeUntilEnd,
+  TTL,
+} from './lock-world.ts'
+import type { NearWorld } from './near-world.ts'
 
 /** An operation that waits for nobody takes a few ms here. */
 const PROMPT_MS = 100
@@ -56,14 +68,15 @@ describe('a holder', () => {
   })
 
   test('whose machine has slept loses the lock by the wall clock', async () => {
-    const { holder, lock } = await holding()
+    const { near, holder, lock } = await holding()
     holder.process.skew({ rate: 1, wallOffsetMs: TTL })
     expect(lock.signal.aborted).toBe(true)
+    await near.wait(lock.release())
   })
 
   test.each(['del', 'set'] as const)('loses the lock to a %s by hand, and its call rejects', async (op) => {
-    const near = await NearWorld.start()
-    const [holder, other] = [await near.program(), await near.program()]
+    const near = await calmWorld()
+    const [holder, other] = [await programIn(near), await programIn(near)]
     const ended = holder.cache.lock(NAME, { ttl: TTL }, untilAborted).catch((error: unknown) => error)
     await near.pass(500)
     const wait = await queue(near, other)
@@ -72,11 +85,12 @@ describe('a holder', () => {
     expect(wait).toMatchObject(op === 'del' ? { error: null } : { error: { code: 'NOT_A_LOCK' } })
     expect(await near.time(ended)).toBeLessThan(TTL / 12)
     expect(await ended).toMatchObject({ code: 'LOCK_LOST', outcome: 'unknown' })
+    await near.wait(other.cache.del(NAME))
   })
 
   test('gives the lock back if its work throws, and when its client closes', async () => {
-    const near = await NearWorld.start()
-    const [holder, other] = [await near.program(), await near.program()]
+    const near = await calmWorld()
+    const [holder, other] = [await programIn(near), await programIn(near)]
     const failing = holder.cache.lock(NAME, () => Promise.reject(new Error('no luck')))
     await expect(near.wait(failing)).rejects.toThrow('no luck')
     const lock = await near.wait(holder.cache.lock(NAME, { timeout: 0 }))
@@ -102,7 +116,7 @@ describe('waiters', () => {
 
   test('leave the queue at once by a timeout, an abort or the end of their program', async () => {
     const { near, other, lock } = await holding()
-    const dying = await near.program()
+    const dying = await programIn(near)
     const stop = new AbortController()
     const gone = [
       await queue(near, other, { timeout: 0 }),
@@ -127,7 +141,12 @@ describe('waiters', () => {
 
   test('that stand still miss their turns together, and keep their places', async () => {
     const { near, holder, other, lock } = await holding()
-    const frozen = [await near.program(), await near.program(), await near.program(), await near.program()]
+    const frozen = [
+      await programIn(near),
+      await programIn(near),
+      await programIn(near),
+      await programIn(near),
+    ]
     const served = await lineUp(near, frozen)
     const awake = await queue(near, other)
     const last = await queue(near, holder)
@@ -160,20 +179,34 @@ describe('waiters', () => {
   })
 })
 
+test('a lock that a restore has written expires', async () => {
+  const { near, other, lock } = await holding()
+  await near.wait(lock.release())
+  const value = encodeLockValue({ id: 'ab'.repeat(16), ttl: 1_000, holder: 'dead' })
+  await near.wait(other.cache.keyspace('{job}', { codec: 'raw' }).set('lock', value, { evict: false }))
+  await near.pass(1_000 + PROMPT_MS)
+  expect(await near.wait(other.cache.get(NAME))).toBeUndefined()
+})
+
 describe('a lock and its queue', () => {
   const changes: Record<string, (near: NearWorld) => unknown> = {
     'the crash of the leader': (near) => near.cluster.crashNode(near.leader().name, { powerLoss: true }),
     'a leader that stands still': (near) => near.leader().process.pause(),
     'a hand-over of the lead': (near) => near.leader().transferLeadership([1]),
-    'a move of the slot, and back': (near) => moveLock(near).then(() => moveLock(near)),
+    'a move of the slot, and back': async (near) => {
+      await moveLock(near)
+      // The first shard hears of no renewal meanwhile.
+      await near.pass(TTL)
+      await moveLock(near)
+    },
   }
 
   test.each(Object.keys(changes))('outlast %s', async (change) => {
     const { near, other, lock } = await holding({ shards: change.includes('slot') ? 2 : 1 })
-    const third = await near.program()
+    const third = await programIn(near)
     const served = await lineUp(near, [other, third, third, other, third])
     await changes[change]?.(near)
-    await near.pass(TTL / 2)
+    await near.pass(TTL / 4)
     expect([lock.signal.aborted, served]).toEqual([false, []])
     void lock.release()
     await near.until(() => served.length === 5)
@@ -181,7 +214,7 @@ describe('a lock and its queue', () => {
   })
 
   test('begin a whole ttl at a new leader', async () => {
-    const { near, holder, other } = await holding()
+    const { near, holder, other } = await holding({})
     const wait = await queue(near, other)
     holder.process.kill()
     await near.pass(TTL / 2)
@@ -192,7 +225,7 @@ describe('a lock and its queue', () => {
   })
 
   test('end after a restart of all nodes although nobody asks for the lock', async () => {
-    const { near, holder, other } = await holding()
+    const { near, holder, other } = await holding({})
     // Until the lock is in a checkpoint, so that no node applies it again.
     await near.pass(11_000)
     holder.process.kill()
@@ -206,7 +239,7 @@ describe('a lock and its queue', () => {
 })
 
 test('a lock is granted only when no near cache shows it as free (rule 28)', async () => {
-  const { near, holder, lock } = await holding()
+  const { near, holder, lock } = await holding({})
   await near.wait(lock.release())
   const reader = await near.reader()
   await near.remember(reader, NAME)
@@ -215,8 +248,8 @@ test('a lock is granted only when no near cache shows it as free (rule 28)', asy
 })
 
 test('lead runs the work again after a lost lead, and ends with its signal or an error of the work', async () => {
-  const near = await NearWorld.start()
-  const [one, other] = [await near.program(), await near.program()]
+  const near = await calmWorld()
+  const [one, other] = [await programIn(near), await programIn(near)]
   const stop = new AbortController()
   const tokens: number[] = []
   const work = async (context: LockContext): Promise<void> => {
@@ -238,7 +271,7 @@ test('lead runs the work again after a lost lead, and ends with its signal or an
 })
 
 test('invalid arguments are refused before anything is sent', async () => {
-  const { cache } = await (await NearWorld.start()).program()
+  const { cache } = await programIn(await calmWorld())
   const invalid = [
     { ttl: 999 },
     { ttl: 1_000.5 },

@@ -1,5 +1,5 @@
 // Which entries go into a backup, and which come out of one.
-import { type CopiedEntry, startsWith } from '@quorate/protocol'
+import { type CopiedEntry, lockClaimIn, startsWith } from '@quorate/protocol'
 
 export interface SelectionFlags {
   /** Beginnings of keys; all keys if there is none. */
@@ -17,7 +17,7 @@ export type LeftOut = 'keys' | 'sessions' | 'locks'
 export const SESSION_PREFIXES: readonly string[] = ['session:', 'ended/session:', 'sess:']
 
 /** Returns why an entry is left out; null if it is taken. */
-export type Selection = (entry: Pick<CopiedEntry, 'key' | 'pinned' | 'expiresAt'>) => LeftOut | null
+export type Selection = (entry: Pick<CopiedEntry, 'key' | 'value' | 'pinned' | 'expiresAt'>) => LeftOut | null
 
 export function selectionOf({ prefix = [], except = [] }: SelectionFlags): Selection {
   const wanted = prefix.map((text) => Buffer.from(text))
@@ -37,7 +37,8 @@ export function restoredSelectionOf(flags: SelectionFlags): Selection {
     const why = named(entry)
     if (why !== null) return why
     if (sessions(entry) === null) return 'sessions'
-    // That is how locks are written, also those of Redis clients: they may not be evicted, and end by themselves.
-    return entry.pinned && entry.expiresAt > 0 ? 'locks' : null
+    if (!entry.pinned) return null
+    // Locks that programs make by `set`, as Redis clients do, end by their deadline.
+    return entry.expiresAt > 0 || lockClaimIn(entry.value.subarray(1)) !== null ? 'locks' : null
   }
 }

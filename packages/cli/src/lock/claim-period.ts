@@ -1,0 +1,55 @@
+// Decides which of several hosts runs a periodic command (decision 41).
+import { limits } from '@quorate/protocol'
+import type { Cache, CallOptions } from '../context.ts'
+import { HintedError } from '../exit-code.ts'
+
+/** A run is due after this part of the period: cron starts a little earlier in one hour than in the hour before. */
+const DUE_PART = 0.9
+/** The record of a start lives for so many periods, so that it is still there if the log clock jumps. */
+const KEPT_PERIODS = 2
+
+export interface Period {
+  /** The name of the lock. */
+  readonly name: string
+  readonly periodMs: number
+  /** This host's time. */
+  readonly wallMs: number
+}
+
+/** The value of the key `NAME:once`. */
+interface Start {
+  /** The time of the host that started the command. */
+  readonly startedAt: number
+  /** The time to live that the key was given. */
+  readonly keptMs: number
+}
+
+/**
+ * Records a start and resolves with true if a run is due. It must be due by the cluster's clock, and by this host's clock as well: cron on a
+ * host whose clock is an hour late asks for the run of an hour ago.
+ */
+export async function claimPeriod(
+  cache: Pick<Cache, 'getEntry' | 'set'>,
+  call: CallOptions,
+  { name, periodMs, wallMs }: Period,
+): Promise<boolean> {
+  const key = `${name}:once`
+  const last = await cache.getEntry(key, call)
+  if (last !== undefined) {
+    if (!isStart(last.value))
+      throw new HintedError(`the key ${key} has a value of its own`, 'give the lock another name')
+    const { startedAt, keptMs } = last.value
+    if (Math.min(wallMs - startedAt, keptMs - (last.ttl ?? 0)) < DUE_PART * periodMs) return false
+  }
+  const start: Start = { startedAt: wallMs, keptMs: Math.min(KEPT_PERIODS * periodMs, limits.ttlMs) }
+  const condition = last === undefined ? { ifAbsent: true } : { ifVersion: last.version }
+  const written = await cache.set(key, start, { ...call, ...condition, ttl: start.keptMs, evict: false })
+  // The record has expired since it was read, and no other host has written one.
+  if (!written.applied && written.version === 0) return claimPeriod(cache, call, { name, periodMs, wallMs })
+  return written.applied
+}
+
+function isStart(value: unknown): value is Start {
+  const { startedAt, keptMs } = (value ?? {}) as Partial<Record<keyof Start, unknown>>
+  return typeof startedAt === 'number' && typeof keptMs === 'number'
+}

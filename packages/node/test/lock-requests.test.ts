@@ -1,0 +1,87 @@
+// The door in front of the locks: rights, versions and the bound on waiters.
+import type { ErrorCode, LockAnswer, LockQuestion } from '@quorate/protocol'
+import { expect, test } from 'vitest'
+import type { Caller } from '../src/access/caller.ts'
+import { LockRequests, type LockRequestsParts } from '../src/doors/native/lock-requests.ts'
+import { RequestBudget } from '../src/doors/native/request-budget.ts'
+import { type KeeperTable, LockKeeper } from '../src/locks/lock-keeper.ts'
+import type { LockTable } from '../src/locks/lock-table.ts'
+
+const text = (value: string): Uint8Array => new TextEncoder().encode(value)
+const writer = (prefix: string): Caller => ({
+  name: 'app',
+  rights: new Set(['write']),
+  sealKey: null,
+  prefixes: [text(prefix)],
+})
+const about = { group: 1, key: text('jobs/a') }
+
+const acquire = (number: number): LockQuestion => ({
+  ...about,
+  number,
+  type: 'acquire',
+  id: String(number).padStart(32, '0'),
+  ttl: 1_000,
+  holder: '',
+  place: number,
+  waits: true,
+})
+
+/** Returns a door with room for two waiters, in front of a lock whose reads never end. */
+function openDoor(levelRefusal: ErrorCode | null = null): {
+  door: LockRequests
+  keeper: LockKeeper
+  answers: LockAnswer[]
+} {
+  const keeper = new LockKeeper(
+    { advanceSoon: () => {}, read: () => {} } as unknown as KeeperTable,
+    about.key,
+    1,
+    0,
+  )
+  const table: Pick<LockTable, 'ask'> = {
+    ask: (question, reply) => (question.type === 'acquire' ? keeper.acquire(question, reply) : undefined),
+  }
+  const parts = {
+    service: { levelRefusal: () => levelRefusal, shard: () => ({ locks: { table } }) },
+    turn: { at: (_: string, work: () => void) => work() },
+    waiterBudget: new RequestBudget({ requests: 2, bytes: 100_000 }),
+  } as unknown as LockRequestsParts
+  const answers: LockAnswer[] = []
+  const budget = new RequestBudget({ requests: 9, bytes: 100_000 })
+  const door = new LockRequests(
+    { send: (frame) => void (frame.type === 'locks' && answers.push(...frame.answers)) },
+    budget,
+    parts,
+  )
+  return { door, keeper, answers }
+}
+
+test('every question needs the right to write the key, and a waiter that loses the right leaves the queue', () => {
+  const { door, keeper, answers } = openDoor()
+  const renew: LockQuestion = { ...about, number: 2, type: 'renew', token: 5 }
+  const release: LockQuestion = { ...about, number: 3, type: 'release', id: 'ab'.repeat(16) }
+  expect(door.receive([acquire(1), renew, release], writer('other/'))).toBe(false)
+  expect(door.receive([acquire(4)], { ...writer('jobs/'), rights: new Set(['read']) })).toBe(false)
+  expect(door.receive([acquire(5)], writer('jobs/'))).toBe(true)
+  expect(keeper.waiters).toBe(1)
+  door.checkAccess(writer('other/'))
+  expect(keeper.waiters).toBe(0)
+  expect(answers).toMatchObject(
+    [1, 2, 3, 4, 5].map((number) => ({ number, type: 'failed', code: 'NOT_ALLOWED' })),
+  )
+})
+
+test('a waiter beyond the bound fails, a repeated question takes no room, and a closed connection leaves none behind', () => {
+  const { door, keeper, answers } = openDoor()
+  door.receive([acquire(1), acquire(2), { ...acquire(2), number: 3 }, acquire(4)], writer('jobs/'))
+  expect([keeper.waiters, answers]).toMatchObject([2, [{ number: 4, type: 'failed', code: 'OVERLOADED' }]])
+  door.closed()
+  expect(keeper.waiters).toBe(0)
+})
+
+test('no lock is taken while a node is too old', () => {
+  const { door, keeper, answers } = openDoor('MIXED_VERSIONS')
+  door.receive([acquire(1)], writer('jobs/'))
+  expect([keeper.waiters, answers]).toMatchObject([0, [{ type: 'failed', code: 'MIXED_VERSIONS' }]])
+})

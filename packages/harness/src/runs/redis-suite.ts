@@ -13,7 +13,17 @@ import { UsageError } from '../process/refusal.ts'
 import { printLine } from '../process/report.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
 
-const FILES = ['type/string', 'type/incr', 'expire', 'keyspace', 'protocol', 'scan', 'quit', 'multi']
+const FILES = [
+  'type/string',
+  'type/incr',
+  'expire',
+  'keyspace',
+  'protocol',
+  'scan',
+  'quit',
+  'multi',
+  'pubsub',
+]
 /** What needs a switch of Redis's own, a replica, or its files. */
 const TAGS = '-needs:debug -slow -needs:repl -needs:save -needs:config-maxmemory'
 const SERVED_TIMEOUT_MS = 30_000

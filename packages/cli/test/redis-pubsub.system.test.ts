@@ -78,6 +78,22 @@ test('pipelined commands keep their order, and no message precedes its subscript
   ).toMatch(/^subscribe a :1 message a 1 (?::1 message a 2|message a 2 :1) :1 unsubscribe a :0 :0$/)
 })
 
+test('a command with many channels is confirmed in order, before the command after it', async () => {
+  const names = Array.from({ length: 1_200 }, (_, at) => `c${at}`)
+  const answers = await new Client(everything).ask(
+    `SUBSCRIBE ${names.join(' ')}`,
+    'SUBSCRIBE last',
+    'UNSUBSCRIBE',
+    'UNSUBSCRIBE c1',
+  )
+  const all = [...names, 'last']
+  expect(answers.split(/ ?(?:un)?subscribe /).slice(1)).toEqual([
+    ...all.map((name, at) => `${name} :${at + 1}`),
+    ...all.map((name, at) => `${name} :${names.length - at}`),
+    'c1 :0',
+  ])
+})
+
 test('a message leaves only after the writes before it, in a pipeline and in a transaction over two slots', async () => {
   const [subscriber, publisher] = [new Client(everything), new Client(everything)]
   await subscriber.ask('SUBSCRIBE done __keyevent@0__:set')

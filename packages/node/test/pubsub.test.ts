@@ -66,13 +66,14 @@ test('a node of the release before gets no frame, and keeps notifications from b
 })
 
 test('a subscription beyond a bound is refused whole, and its room comes back', () => {
-  const { client } = world()
+  const { client, turn } = world(5)
   expect(() => client.subscribe('channel', [Buffer.from('a'), Buffer.alloc(2_049)])).toThrow('2048 bytes')
   expect(() => client.subscribe('pattern', names(10_001))).toThrow('10000 subscriptions to patterns')
   expect(() => client.subscribe('channel', Array(50_001).fill(Buffer.from('a')))).toThrow('50000 channels')
   expect([client.count('channel'), client.count('pattern')]).toEqual([0, 0])
   client.subscribe('pattern', names(10_000))
   client.unsubscribeAll()
+  while (turn());
   expect(client.subscribe('pattern', names(1))).toEqual([1])
 })
 

@@ -23,7 +23,7 @@ import { type Carrier, transactionCommands } from './commands/transactions.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { failureOf } from './failure-of.ts'
 import { COMMAND_BYTES_MAX } from './protocol/command-reader.ts'
-import { Failure, Missing, NO_REPLY, Pushes, type Reply, Status } from './protocol/reply.ts'
+import { Confirmations, Failure, Missing, NO_REPLY, type Reply, Status } from './protocol/reply.ts'
 import { TEXT_BYTES_MAX } from './values.ts'
 
 const carrier: Carrier = { run: runCommand, keysOf: (command) => keysOf(command) }
@@ -117,7 +117,7 @@ export async function carryOut(given: readonly Buffer[], context: Context): Prom
   const isSkipped = client.replies === 'skip'
   if (isSkipped) client.replies = 'on'
   const reply = await carryOutOrKeep(given, context)
-  if (reply instanceof Pushes) return reply
+  if (reply instanceof Confirmations) return reply
   return isSkipped || client.replies !== 'on' ? NO_REPLY : reply
 }
 

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { type Cache, QuorateError } from '@quorate/client'
 import { carryOut, onlyKeyOf, pubsubPartOf } from './carry-out.ts'
 import type { Caches } from './caches.ts'
+import { mayTakeSteps } from './commands/pubsub.ts'
 import { type ClientState, type Context, newClient } from './context.ts'
 import { failureOf } from './failure-of.ts'
 import { FIRST_COMMAND_MS } from './front.ts'
@@ -56,6 +57,9 @@ const LINGER_MS = 5_000
 const IDLE_MS = 60_000
 /** How long commands under way may take while the port closes. */
 const STOP_MS = 1_000
+
+/** An argument of pub/sub counts as so many bytes more, so that a pipeline begins a thousand subscriptions at a time at most. */
+const ARGUMENT_COST_BYTES = 4_096
 
 const NOTHING = Buffer.alloc(0)
 /** Bytes that are shown of the name of a command that is not there. */
@@ -171,7 +175,8 @@ export class Connection {
     if (this.#client.queue !== null) return this.#pipeline.add(null, run)
     const lane = pubsubPartOf(command)
     if (lane === undefined) return this.#pipeline.add(onlyKeyOf(command), run)
-    return this.#pipeline.addInLane(lane, bytesOf(command), () => {
+    const bytes = mayTakeSteps(command) ? Infinity : bytesOf(command) + command.length * ARGUMENT_COST_BYTES
+    return this.#pipeline.addInLane(lane, bytes, () => {
       if (lane === 'subscribe') this.#subscriber.pushes.holdUntil(number)
       return run()
     })

@@ -20,11 +20,17 @@ import type { Job } from './jobs.ts'
 import { topicPost } from './post-office.ts'
 import { idOf, type Receiver, type Topic } from './topics.ts'
 
-/** Subscriptions of one kind for one connection, and names in one command. They begin or end in one turn, which heartbeats wait for. */
+/** Subscriptions of one kind for one connection, and names in one call: the node goes through them in one turn. */
 const NAMES_MAX = 50_000
 
 /** Stands for a token that the node does not know, or no longer knows. */
 const nobody: Caller = { name: null, sealKey: null, rights: new Set(), prefixes: [] }
+
+const noTopics = (): Readonly<Record<TopicKind, Map<string, Topic>>> => ({
+  channel: new Map(),
+  pattern: new Map(),
+  sharded: new Map(),
+})
 
 const notAllowed = (what: string): QuorateError =>
   new QuorateError('NOT_ALLOWED', 'not-done', `the token may not ${what}`)
@@ -44,15 +50,13 @@ function checkName(name: Uint8Array): void {
   throw new QuorateError('ARGUMENT_INVALID', 'not-done', reason)
 }
 
-export class BrokerClient implements MessageClient, Receiver {
+export class BrokerClient implements MessageClient {
   readonly #broker: Broker
   readonly #access: Pick<Access, 'callerOf'>
   readonly #listener: MessageListener
-  readonly #own: Readonly<Record<TopicKind, Map<string, Topic>>> = {
-    channel: new Map(),
-    pattern: new Map(),
-    sharded: new Map(),
-  }
+  #own = noTopics()
+  /** Stands for this client in the topics of `#own`. An earlier receiver is deaf, and on its way out of its topics. */
+  #receiver = this.#newReceiver()
   #token: string | undefined
   /** The rights by which messages are delivered. Invariant: current while the client has subscriptions. */
   #reader = nobody
@@ -91,7 +95,7 @@ export class BrokerClient implements MessageClient, Receiver {
     subscribers.add(this)
     return names.map((name) => {
       if (own.has(idOf(name))) return own.size
-      const topic = topics.join(kind, name, this)
+      const topic = topics.join(kind, name, this.#receiver)
       office.broadcast(topicPost(topic))
       return own.set(topic.id, topic).size
     })
@@ -100,12 +104,11 @@ export class BrokerClient implements MessageClient, Receiver {
   unsubscribe(kind: TopicKind, names: readonly Uint8Array[]): number[] {
     const { topics, office, subscribers } = this.#broker
     const own = this.#own[kind]
-    checkCount(names.length)
     const counts = names.map((name) => {
       const topic = own.get(idOf(name))
       if (topic === undefined) return own.size
       own.delete(topic.id)
-      topics.leave(topic, this)
+      topics.leave(topic, this.#receiver)
       office.broadcast(topicPost(topic))
       return own.size
     })
@@ -114,7 +117,12 @@ export class BrokerClient implements MessageClient, Receiver {
   }
 
   unsubscribeAll(): void {
-    for (const kind of topicKinds) this.unsubscribe(kind, this.names(kind))
+    if (!this.#broker.subscribers.delete(this)) return
+    const topics = topicKinds.map((kind) => this.#own[kind].values())
+    // There may be too many for one turn.
+    this.#broker.jobs.add(this.#leave(topics, this.#receiver), 0)
+    this.#own = noTopics()
+    this.#receiver = this.#newReceiver()
   }
 
   settled(): Promise<void> {
@@ -182,7 +190,25 @@ export class BrokerClient implements MessageClient, Receiver {
     this.#listener.expelled()
   }
 
-  receive(message: ChannelMessage, pattern: Uint8Array | null): void {
+  #newReceiver(): Receiver {
+    const receiver: Receiver = {
+      receive: (message, pattern) => {
+        if (receiver === this.#receiver) this.#receive(message, pattern)
+      },
+    }
+    return receiver
+  }
+
+  *#leave(topics: readonly Iterable<Topic>[], receiver: Receiver): Job {
+    for (const ofKind of topics)
+      for (const topic of ofKind) {
+        this.#broker.topics.leave(topic, receiver)
+        this.#broker.office.broadcast(topicPost(topic))
+        yield
+      }
+  }
+
+  #receive(message: ChannelMessage, pattern: Uint8Array | null): void {
     if (!mayReceive(this.#reader, message)) return
     const { counts } = this.#broker
     if (this.#listener.deliver(message, pattern)) counts.delivered += 1

@@ -43,6 +43,6 @@ export interface MessageClient {
   setEvents(events: number): Promise<void>
   /** The connection has shown another token. */
   changeToken(token: string | undefined): void
-  /** Ends all subscriptions. The client stays usable. */
+  /** Ends all subscriptions: no further message is delivered. The client stays usable. */
   unsubscribeAll(): void
 }

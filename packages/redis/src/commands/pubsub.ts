@@ -1,11 +1,17 @@
 // SUBSCRIBE, PUBLISH and their relatives. The node routes the messages (docs/internals/pubsub.md).
-import { type ChannelMessage, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
+import { type ChannelMessage, QuorateError, slotOf, type TopicKind, type TopicScope } from '@quorate/protocol'
 import type { Command, Commands, Context } from '../context.ts'
+import { failureOf } from '../failure-of.ts'
 import { hasSlot } from '../layout.ts'
-import { bufferOf, Pushes, type Reply, Status } from '../protocol/reply.ts'
+import { bufferOf, Confirmations, encodeReply, Pushes, type Reply, Status } from '../protocol/reply.ts'
 import { missing, Refused, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
+const NAMES_PER_STEP = 500
+
+/** Returns true if a command of pub/sub may take several steps. The commands after it have to wait, or its counts would be off. */
+export const mayTakeSteps = (command: readonly Buffer[]): boolean =>
+  command.length === 1 || command.length > NAMES_PER_STEP
 
 /** Redis counts channels and patterns together, and sharded channels apart. */
 function othersOf(kind: TopicKind, { subscriber }: Context): number {
@@ -13,29 +19,52 @@ function othersOf(kind: TopicKind, { subscriber }: Context): number {
   return subscriber.count(kind === 'channel' ? 'pattern' : 'channel')
 }
 
+/**
+ * Changes subscriptions, and returns the confirmations. A library that reconnects names all its channels in one command, and heartbeats
+ * must not wait for that: the names are taken in steps, with a turn of the node in between.
+ */
+async function confirmed(
+  word: string,
+  kind: TopicKind,
+  names: readonly Buffer[],
+  context: Context,
+  change: (some: readonly Buffer[]) => readonly number[],
+): Promise<Reply> {
+  const { subscriber, client } = context
+  const others = othersOf(kind, context)
+  const parts: Buffer[] = []
+  for (let first = 0; first < Math.max(names.length, 1) && !subscriber.isGone; first += NAMES_PER_STEP) {
+    const some = names.slice(first, first + NAMES_PER_STEP)
+    try {
+      const lists = change(some).map((count, at) => [word, some[at] ?? null, others + count])
+      parts.push(encodeReply(new Pushes(lists), client.version))
+      await subscriber.client.settled()
+    } catch (error) {
+      if (parts.length === 0 || !(error instanceof QuorateError)) throw error
+      // The client has to hear of the subscriptions that it has got.
+      parts.push(encodeReply(failureOf(error), client.version))
+      break
+    }
+  }
+  return new Confirmations(parts)
+}
+
 const subscribe = (word: string, kind: TopicKind): Command => ({
   arguments: [1, Infinity],
   pubsub: 'subscribe',
-  run: async (names, context) => {
-    const { client, isGone } = context.subscriber
-    if (isGone) return null
-    const others = othersOf(kind, context)
-    const counts = client.subscribe(kind, names)
-    await client.settled()
-    return new Pushes(counts.map((count, at) => [word, names[at] ?? null, others + count]))
-  },
+  run: (names, context) =>
+    confirmed(word, kind, names, context, (some) => context.subscriber.client.subscribe(kind, some)),
 })
 
 const unsubscribe = (word: string, kind: TopicKind): Command => ({
   arguments: [0, Infinity],
   pubsub: 'unsubscribe',
-  run: async (given, context) => {
+  run: (given, context) => {
     const { client } = context.subscriber
-    const others = othersOf(kind, context)
     const names = given.length > 0 ? given : client.names(kind).map(bufferOf)
-    const counts = names.length > 0 ? client.unsubscribe(kind, names) : [0]
-    await client.settled()
-    return new Pushes(counts.map((count, at) => [word, names[at] ?? null, others + count]))
+    return confirmed(word, kind, names, context, (some) =>
+      some.length > 0 ? client.unsubscribe(kind, some) : [0],
+    )
   },
 })
 

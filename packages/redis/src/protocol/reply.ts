@@ -16,6 +16,7 @@ export type Reply =
   | Failure
   | Pairs
   | Pushes
+  | Confirmations
   | Decimal
   | typeof NO_LIST
   | typeof NO_REPLY
@@ -56,6 +57,15 @@ export class Pushes {
 
   constructor(lists: readonly (readonly Reply[])[]) {
     this.lists = lists
+  }
+}
+
+/** The answer to a command that changes subscriptions, encoded already. A client gets it even if it wants no answers. */
+export class Confirmations {
+  readonly parts: readonly Buffer[]
+
+  constructor(parts: readonly Buffer[]) {
+    this.parts = parts
   }
 }
 
@@ -108,6 +118,7 @@ function write(reply: Reply, version: Version, pieces: (string | Buffer)[]): voi
   else if (reply instanceof Status) pieces.push(`+${oneLine(reply.text)}\r\n`)
   else if (reply instanceof Failure) pieces.push(`-${oneLine(reply.text)}\r\n`)
   else if (reply === NO_LIST) pieces.push(version === 3 ? '_\r\n' : '*-1\r\n')
+  else if (reply instanceof Confirmations) pieces.push(...reply.parts)
   else if (reply instanceof Decimal) writeDecimal(reply.value, version, pieces)
   else if (reply instanceof Pairs) {
     const { entries } = reply

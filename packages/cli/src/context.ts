@@ -13,6 +13,9 @@ import type {
   ScanOptions,
   ShardMap,
   TtlOption,
+  Watch,
+  WatchOptions,
+  WatchTarget,
 } from '@quorate/client'
 import type { Command } from 'commander'
 import type { Access } from './access.ts'
@@ -90,6 +93,7 @@ export interface Cache {
     prefix: Uint8Array,
     options: CallOptions & Pick<ScanOptions, 'limit' | 'slots'>,
   ): AsyncIterable<ScannedKey>
+  watch(target: WatchTarget<Uint8Array>, options: WatchOptions): Watch<unknown, Uint8Array>
   lock(name: string, options: LockOptions): Promise<Lock>
   shardMap(): ShardMap
   status(options: CallOptions): Promise<readonly NodeReport[]>

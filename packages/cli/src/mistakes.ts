@@ -14,6 +14,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
   'incr KEY BY': ['incrby', 'count'],
   'touch KEY TTL': ['expire', 'pexpire'],
   scan: ['keys', 'list', 'ls', 'prefix'],
+  watch: ['follow', 'tail'],
   dev: ['start', 'up', 'run'],
   status: ['info', 'cluster', 'ping', 'members'],
   top: ['monitor', 'stats'],

@@ -35,6 +35,7 @@ import { addStatus } from './commands/status.ts'
 import { addToken } from './commands/token.ts'
 import { addTop } from './commands/top.ts'
 import { addPersist, addTouch } from './commands/touch.ts'
+import { addWatch } from './commands/watch.ts'
 import { tidyEnvironment } from './config/environment.ts'
 import { addLeadingOptions } from './client-options.ts'
 import type { AddCommand, CliContext } from './context.ts'
@@ -46,7 +47,19 @@ import { visibleText } from './visible.ts'
 export type { CliContext } from './context.ts'
 
 const running = [addDev, addServe, addConfig, addCertificate]
-const data = [addGet, addSet, addDel, addIncr, addTouch, addPersist, addScan, addLock, addBackup, addRestore]
+const data = [
+  addGet,
+  addSet,
+  addDel,
+  addIncr,
+  addTouch,
+  addPersist,
+  addScan,
+  addWatch,
+  addLock,
+  addBackup,
+  addRestore,
+]
 const reading = [
   addStatus,
   addHealth,

@@ -103,6 +103,9 @@ export class FakeCache implements Cache {
     for (const [key, { value, version, expiresAt }] of found.slice(0, limit))
       yield { key: Buffer.from(key, key.startsWith('\u00ff') ? 'latin1' : 'utf8'), value, version, expiresAt }
   }
+  watch: Cache['watch'] = () => {
+    throw new Error('nothing can be watched here')
+  }
   /** The locks that were taken. A test lets one be lost by its controller. */
   readonly locks: { options: LockOptions; controller: AbortController; isReleased: boolean }[] = []
   async lock(_name: string, options: LockOptions): Promise<Lock> {

@@ -52,6 +52,7 @@ const measures: NodeMeasures = {
     slowSubscribers: 0,
     waitingBytes: 0,
   },
+  watches: { streams: 2, changes: 30, gaps: 1, windowBytes: 4096 },
   near: {
     reads: 900,
     grants: 30,

@@ -28,8 +28,9 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
   checkpoint: ['group'],
   near: ['group'],
   locks: ['group'],
-  shard: ['group', 'locks', 'near'],
-  hosting: ['checkpoint', 'group', 'heartbeat', 'near', 'shard'],
+  watch: ['group', 'near'],
+  shard: ['group', 'locks', 'near', 'watch'],
+  hosting: ['checkpoint', 'group', 'heartbeat', 'near', 'shard', 'watch'],
   fitness: ['checkpoint', 'group', 'heartbeat'],
   members: ['fitness', 'group', 'heartbeat', 'hosting', 'links'],
   moving: ['shard'],
@@ -46,9 +47,10 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
     'moving',
     'near',
     'pubsub',
+    'watch',
   ],
   report: ['group', 'hosting', 'life', 'members'],
-  doors: ['access', 'locks', 'members', 'near', 'report'],
+  doors: ['access', 'locks', 'members', 'near', 'report', 'watch'],
   recover: ['members'],
 }
 

@@ -25,6 +25,7 @@ export type {
 } from './api/options.ts'
 export type { Change, ChangeCondition, Transacted } from './api/transaction.ts'
 export type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
+export type { Watch, WatchEvent, WatchOptions, WatchTarget } from './api/watch.ts'
 export { isWriteRefused } from './calls/failures.ts'
 export { connect } from './connect/connect.ts'
 export type { CommandTrace, RetryTrace } from './observe/traces.ts'

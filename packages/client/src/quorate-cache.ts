@@ -36,6 +36,7 @@ import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
+import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
 import type { ReadBody } from './calls/user-body.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { KeyAccess } from './key-access.ts'
@@ -231,6 +232,12 @@ export class QuorateCache implements Cache {
     })
   }
 
+  watch<V = unknown>(target: WatchTarget, options?: WatchOptions): Watch<V>
+  watch<V = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<V, Uint8Array>
+  watch(target: WatchTarget<Key>, options: WatchOptions = none): Watch<unknown, Key> {
+    return this.#options.watches.open(target, options, (key, value) => this.#shown.valueOf(key, value))
+  }
+
   async delMany<K extends Key = string>(
     keys: Iterable<K>,
     options: OperationOptions = {},
@@ -351,6 +358,7 @@ export class QuorateCache implements Cache {
   }
 
   async #close(): Promise<void> {
+    this.#options.watches.close()
     this.#operations.close()
     this.#options.spans.close()
     await Promise.all([this.#options.locks.close(), this.#options.waiters.idle(CLOSE_LEASES_MS)])

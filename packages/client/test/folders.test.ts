@@ -21,6 +21,7 @@ const folders = [
   'compound',
   'admin',
   'fill',
+  'watch',
   'shown-answers.ts',
   'key-access.ts',
   'cache-options.ts',

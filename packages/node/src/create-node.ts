@@ -391,6 +391,7 @@ class Node implements QuorateNode {
       }),
       tokenUses: this.#tokenUses,
       nearClients: parts.nearClients,
+      watches: parts.watches,
       hot,
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,

@@ -254,8 +254,21 @@ export interface ShardStatus {
   readonly servesReads: boolean
 }
 
+/** Watches on a node. The counts are since the process started. */
+export interface WatchMeasures {
+  /** Open streams. A watch has one at each shard that it covers. */
+  readonly streams: number
+  /** Changes sent, counted once for each stream. */
+  readonly changes: number
+  /** Streams that could not go on without a gap. */
+  readonly gaps: number
+  /** Memory of the recent changes that replicas keep for watches. */
+  readonly windowBytes: number
+}
+
 /** The metrics of a node at one moment, for a program that exports them. */
 export interface NodeMeasures {
+  readonly watches: WatchMeasures
   /** Version of the shard map on this node. */
   readonly mapEpoch: number
   /** True while the disk is so full that writes are refused. */

@@ -14,6 +14,7 @@ import type { ServedShard } from '../src/doors/service.ts'
 import { Turn } from '../src/turn.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
+import { noWatches, unwatched } from './support/no-watches.ts'
 
 /** A client takes a node for dead that says nothing for so long, ms. */
 const SILENCE_MS = 500
@@ -27,10 +28,12 @@ it('a client that waits for a slow answer is never left in silence, and a node w
     write: () => expect.fail('nobody writes'),
     read: ({ answers }) => void (answer = () => answers([])),
     locks: { table: null },
+    watch: unwatched,
     relaxedRead: () => expect.fail('nobody asks for less than a linearizable read'),
   }
   const acceptor = new ClientAcceptor({
     nearClients: bareNearClients(),
+    watches: noWatches,
     timers: time.timers,
     turn: new Turn(time.timers, (error) => {
       throw error

@@ -24,6 +24,7 @@ import type { NearAsker } from '../src/near/gate.ts'
 import { Turn } from '../src/turn.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
+import { noWatches, unwatched } from './support/no-watches.ts'
 
 const NOW = 1_000_000
 const OWN = 1
@@ -112,6 +113,7 @@ function connected(value?: Uint8Array): {
       leaderTime: isLeader ? NOW : null,
       clock: NOW - 1,
       locks: { table: null },
+      watch: unwatched,
       relaxedRead: (_read, _how, asker) => void askers.push(asker),
       read: ({ keys, answers, refused }) =>
         void open.push(() =>
@@ -142,6 +144,7 @@ function connected(value?: Uint8Array): {
   }
   const connection = new ClientConnection(wire, {
     nearClients: bareNearClients(),
+    watches: noWatches,
     turn,
     service: {
       identity: () => ({ name: 'n1', boot: 1, clusterId: map.clusterId }),

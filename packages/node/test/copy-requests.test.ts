@@ -5,6 +5,7 @@ import { anyAdmin } from '../src/access/access.ts'
 import type { Caller } from '../src/access/caller.ts'
 import { CopyRequests } from '../src/doors/native/copy-requests.ts'
 import type { RaisedVersions, ServedShard, ShardCopy } from '../src/doors/service.ts'
+import { unwatched } from './support/no-watches.ts'
 
 const slots = new Uint8Array(2048).fill(0xff)
 const begin: CopyQuestion = { type: 'begin', group: 1, slots }
@@ -35,6 +36,7 @@ function desk(
     clock: 1,
     read: ({ answers }) => answers([]),
     locks: { table: null },
+    watch: unwatched,
     relaxedRead: () => expect.fail('a copy needs a linearizable read'),
     write: () => expect.fail('nobody writes'),
   }

@@ -7,6 +7,7 @@ import type { Replica } from '../src/group/replica.ts'
 import type { StateHashes } from '../src/group/state-hashes.ts'
 import { Shard } from '../src/shard/shard.ts'
 import { bareNearClients } from './support/near-clients.ts'
+import { noWatches } from './support/no-watches.ts'
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)
 
@@ -51,6 +52,7 @@ function shardWith({ gone, isSettled = true }: World): { readonly shard: Shard; 
     replica as unknown as Replica<ShardState>,
     {} as unknown as StateHashes,
     bareNearClients(),
+    noWatches,
   )
   return { shard, taken }
 }

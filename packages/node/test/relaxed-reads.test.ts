@@ -8,6 +8,7 @@ import type { Replica } from '../src/group/replica.ts'
 import { Shard } from '../src/shard/shard.ts'
 import type { StateHashes } from '../src/group/state-hashes.ts'
 import { bareNearClients } from './support/near-clients.ts'
+import { noWatches } from './support/no-watches.ts'
 
 const NOW = 10_000
 const LEADER_TIME = 900
@@ -105,6 +106,7 @@ function shardOf(world: World): Shard {
     replica as unknown as Replica<ShardState>,
     {} as unknown as StateHashes,
     bareNearClients(),
+    noWatches,
   )
 }
 

@@ -8,6 +8,7 @@ import type { Replica } from '../src/group/replica.ts'
 import { Shard } from '../src/shard/shard.ts'
 import type { StateHashes } from '../src/group/state-hashes.ts'
 import { bareNearClients } from './support/near-clients.ts'
+import { noWatches } from './support/no-watches.ts'
 
 const found: readonly Answer[] = []
 
@@ -49,6 +50,7 @@ function waitingRead() {
     replica as unknown as Replica<ShardState>,
     {} as unknown as StateHashes,
     bareNearClients(),
+    noWatches,
   )
   const outcome = new Promise<readonly Answer[] | ErrorCode>((resolve) => {
     shard.read({ keys: [Uint8Array.of(1)], answers: resolve, refused: resolve })

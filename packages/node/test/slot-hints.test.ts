@@ -22,6 +22,7 @@ import { RequestCounts } from '../src/report/request-counts.ts'
 import { Turn } from '../src/turn.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
+import { noWatches, unwatched } from './support/no-watches.ts'
 
 const NOW = 1_000_000
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))
@@ -53,6 +54,7 @@ function tell({ features, said = [] }: Options, ...requests: ClientRequest[]): S
       said === 'MOVED' ? requester.refused(said) : requester.answers(said),
     read: ({ answers, refused }) => (said === 'MOVED' ? refused(said) : answers(said)),
     locks: { table: null },
+    watch: unwatched,
     relaxedRead: () => expect.fail('nobody asks for less than a linearizable read'),
   }
   const wire = {
@@ -63,6 +65,7 @@ function tell({ features, said = [] }: Options, ...requests: ClientRequest[]): S
   }
   const connection = new ClientConnection(wire, {
     nearClients: bareNearClients(),
+    watches: noWatches,
     turn: new Turn(timers, (error) => {
       throw error
     }),

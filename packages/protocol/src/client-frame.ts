@@ -6,6 +6,7 @@ import type { LockAnswersFrame, LockQuestionsFrame } from './lock.ts'
 import type { NearFrame, NearGrant, NearNotice, NearRead } from './near.ts'
 import type { ScanSection } from './scan.ts'
 import type { ShardMap } from './shard-map.ts'
+import type { WatchNotice, WatchRequest } from './watch.ts'
 
 /** From client to node. The first frame of a connection is `hello`; after any other the node closes it. */
 export type ClientFrame =
@@ -27,6 +28,7 @@ export type ClientFrame =
   | LockQuestionsFrame
   | CopyFrame
   | NearFrame
+  | WatchRequest
 
 /** Proves to any node that a session was opened with the token of this connection. */
 export interface SessionGrant {
@@ -130,6 +132,7 @@ export type ServerFrame =
   | LockAnswersFrame
   | OperatedFrame
   | CopiedFrame
+  | WatchNotice
   /** `change` is the id of the accepted change; null if it was refused, for `reason`. */
   | {
       readonly type: 'admin'

@@ -77,6 +77,7 @@ export type Section =
   | RaiseSection
   | MarkSection
   | LockSection
+  | WatchedSection
 
 export interface CommandSection {
   readonly kind: 'commands'
@@ -159,6 +160,13 @@ export interface LockSection {
   readonly claim: LockClaim | null
   /** The former holder did not release the lock. Only watchers see the difference. */
   readonly hasExpired: boolean
+}
+
+/** While this bit is set, every replica keeps its recent changes for watchers (docs/internals/watch.md). Travels in a log entry of its own. */
+export interface WatchedSection {
+  readonly kind: 'watched'
+  readonly group: GroupId
+  readonly isWatched: boolean
 }
 
 /** The shard's leader removes the first `limit` expired entries in (deadline, key) order, each with its own version. */

@@ -25,6 +25,13 @@ export const clientFrameTypes = {
   forgotten: 0x09,
   /** `count u16` (at most 4,096), each `holder pos` */
   release: 0x0a,
+  /**
+   * `stream nat, group u32, credit pos, flags u8` (1 prefix, 2 renewals), `key` (a prefix may be empty), origin:
+   * see [Watches](packages/protocol/README.md#watches)
+   */
+  watch: 0x0b,
+  /** `stream nat` */
+  unwatch: 0x0c,
   /** `count u16` (at most 1,000), questions: see [Locks](packages/protocol/README.md#locks) */
   locks: 0x0e,
 } as const
@@ -53,6 +60,12 @@ export const serverFrameTypes = {
   grants: 0x29,
   /** MessagePack `[requestId, answer, [fields]]` */
   copied: 0x2a,
+  /** `stream nat`, a reach, `t nat, count u32`, records: see [Watches](packages/protocol/README.md#watches) */
+  changes: 0x2b,
+  /** `stream nat, hasBegun bool`; if so a reach, `hasSlots bool, [bitmap]`; if it has ended `why text, hasLeader bool, [leader text]` */
+  stream: 0x2c,
+  /** `count u16`, each `group u32` and a reach */
+  progress: 0x2d,
   /** `count u16` (at most 1,000), answers: see [Locks](packages/protocol/README.md#locks) */
   locks: 0x2e,
 } as const

@@ -52,6 +52,14 @@ export { copiedEntryBytes } from './client/copy-codec.ts'
 // Frames between a client and a node.
 export type * from './client-frame.ts'
 export type * from './near.ts'
+export type * from './watch.ts'
+export { isAfter, slotOfFilter } from './watch.ts'
+export {
+  encodeWatchBatch,
+  encodeWatchRecord,
+  WATCH_RECORDS_BYTES_MAX,
+  watchBatchFrame,
+} from './client/watch-codec.ts'
 export {
   clientRequestBytes,
   decodeClientFrame,
@@ -129,6 +137,7 @@ export {
   FEATURE_COPIES,
   FEATURE_LOCKS,
   FEATURE_NEAR_CACHES,
+  FEATURE_WATCHES,
   FEATURE_TOKENS,
   FEATURE_TRANSACTIONS,
   FEATURE_PACKED_MAPS,

@@ -21,7 +21,7 @@ export const levels = {
   nearCaches: 5,
   /** `lock` in logs. */
   locks: 6,
-  /** Replicas keep their recent changes for watchers. */
+  /** `watched` in logs: replicas keep their recent changes for watchers. */
   watches: 6,
   /** Published messages travel between nodes, which needs no plan. */
   messages: 6,

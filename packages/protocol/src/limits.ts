@@ -42,6 +42,10 @@ export const limits = {
   lockHolderBytes: 255,
   /** Questions about locks, or their answers, in one frame. */
   lockQuestions: 1000,
+  /** A node tells each connection with watches so often how far its shards have come. */
+  watchProgressMs: 1000,
+  /** Streams of watches on one node. A watch of a prefix has one for each shard. */
+  watchStreams: 262_144,
   sessionWindow: 1024,
   /** Ten minutes of log clock. */
   sessionIdleMs: 600_000,

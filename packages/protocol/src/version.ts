@@ -57,6 +57,11 @@ export const FEATURE_COPIES = 32_768
  */
 export const FEATURE_NEAR_CACHES = 65_536
 /**
+ * The node accepts `watch` and `unwatch`.
+ * @sender node
+ */
+export const FEATURE_WATCHES = 131_072
+/**
  * The node accepts `locks`.
  * @sender node
  */

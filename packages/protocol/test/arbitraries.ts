@@ -266,6 +266,10 @@ export const section: fc.Arbitrary<Section> = fc.oneof(
   },
   {
     weight: 1,
+    arbitrary: fc.record({ kind: fc.constant('watched' as const), group, isWatched: fc.boolean() }),
+  },
+  {
+    weight: 1,
     arbitrary: fc.record({
       kind: fc.constant('sweep' as const),
       group,

@@ -32,6 +32,7 @@ import {
   shardMap,
   value,
 } from './arbitraries.ts'
+import { watchNotice, watchRequest } from './watch-arbitraries.ts'
 
 /** Milliseconds, some with a fraction. */
 const milliseconds = fc.oneof(natural, fc.double({ min: 0, max: 2 ** 50, noNaN: true }).map(Math.abs))
@@ -128,6 +129,7 @@ const notice: fc.Arbitrary<NearNotice> = fc.oneof(
 )
 
 export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
+  watchRequest,
   fc.oneof(
     fc.record({ type: fc.constant('renew' as const), renewal: positive, reads: natural }),
     fc.record({ type: fc.constant('forgotten' as const), upTo: positive }),
@@ -221,6 +223,7 @@ const grants = fc.array(fc.record({ session: fc.record({ group, version: natural
 })
 
 export const serverFrame: fc.Arbitrary<ServerFrame> = fc.oneof(
+  { weight: 2, arbitrary: watchNotice },
   {
     weight: 2,
     arbitrary: fc.record({ type: fc.constant('copied' as const), requestId: natural, answer: copyAnswer }),

@@ -140,6 +140,7 @@ describe('validateSection', () => {
     { kind: 'sweep', group: 1, limit: 9 },
     { kind: 'mark', group: 1, isRemembered: true },
     { kind: 'lock', group: 1, key: text('k'), epoch: 1, version: 3, claim: null, hasExpired: false },
+    { kind: 'watched', group: 1, isWatched: true },
     { kind: 'raise', group: 1, versions: 4_294_967_296 },
     { kind: 'evict', group: 1, victims: [{ key: text('k'), version: 3 }] },
   ])('refuses a $kind section of a client and takes it from a log', (leaders) => {

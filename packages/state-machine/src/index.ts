@@ -12,6 +12,7 @@ export type {
   RowChange,
   RowKey,
   RowScan,
+  SlotChange,
 } from './replicated-state.ts'
 export { rowKind } from './rows/row-kind.ts'
 export { createScrub, type Scrub } from './scrub.ts'

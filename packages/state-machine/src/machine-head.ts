@@ -17,16 +17,21 @@ export interface MachineHead {
   readonly sessionHash: Hash
   /** The mark of near caches (`ShardState.isRemembered`). */
   readonly isRemembered: boolean
+  readonly isWatched: boolean
 }
 
-const MACHINE_FORMAT = 1
-/** The same fields, of a shard with the mark. A shard without it keeps the format that every release reads. */
-const REMEMBERED_MACHINE_FORMAT = 2
+/**
+ * All formats have the same fields, and say which of the shard's two bits are set: none (the format that every release reads), the mark,
+ * `isWatched`, both. No flipped bit turns one of them into another.
+ */
+const MACHINE_FORMATS: readonly number[] = [1, 2, 4, 7]
+const REMEMBERED = 1
+const WATCHED = 2
 const MACHINE_BYTES = 69
 
 export function encodeMachineHead(head: MachineHead): Uint8Array {
   const row = rowWriter(MACHINE_BYTES)
-  row.u8(head.isRemembered ? REMEMBERED_MACHINE_FORMAT : MACHINE_FORMAT)
+  row.u8(MACHINE_FORMATS[(head.isRemembered ? REMEMBERED : 0) + (head.isWatched ? WATCHED : 0)] ?? 0)
   row.u32(head.group)
   row.number(head.clock)
   row.number(head.lastVersion)
@@ -44,8 +49,8 @@ export function encodeMachineHead(head: MachineHead): Uint8Array {
 export function decodeMachineHead(bytes: Uint8Array): MachineHead {
   const row = rowReader(bytes, 'machine head')
   const format = row.u8()
-  if (format !== MACHINE_FORMAT && format !== REMEMBERED_MACHINE_FORMAT)
-    throw new BadStateError(`machine head: format ${format}`)
+  const bits = MACHINE_FORMATS.indexOf(format)
+  if (bits < 0) throw new BadStateError(`machine head: format ${format}`)
   const head = {
     group: row.u32(),
     clock: row.number(),
@@ -56,7 +61,8 @@ export function decodeMachineHead(bytes: Uint8Array): MachineHead {
     entryBytes: row.number(),
     slotHash: { low: row.u32(), high: row.u32() },
     sessionHash: { low: row.u32(), high: row.u32() },
-    isRemembered: format === REMEMBERED_MACHINE_FORMAT,
+    isRemembered: (bits & REMEMBERED) !== 0,
+    isWatched: (bits & WATCHED) !== 0,
   }
   row.end()
   return head

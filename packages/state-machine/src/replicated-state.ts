@@ -1,4 +1,4 @@
-import type { Answer } from '@quorate/protocol'
+import type { Answer, MoveStep } from '@quorate/protocol'
 
 /** A committed log entry as apply sees it. */
 export interface AppliedEntry {
@@ -61,6 +61,17 @@ export interface EntryChange {
   readonly deadlineBefore: number
   /** The change before this one belongs to the same `transact`. */
   readonly joinsPrevious: boolean
+}
+
+/** A step of a move, or the founding of the shard. */
+export interface SlotChange {
+  readonly step: MoveStep | 'found'
+  readonly move: number
+  /** Slots that the step has made the shard serve, and stop serving. Both are empty for `found`. */
+  readonly opened: readonly number[]
+  readonly closed: readonly number[]
+  /** For `accept`: the source's version counter when it had frozen the slots. */
+  readonly sourceVersion: number
 }
 
 export interface RowChange extends RowKey {

@@ -169,13 +169,14 @@ class ShardScrub implements Scrub {
   }
 
   #compareHead(machine: Uint8Array): void {
-    const { clock, lastVersion, isRemembered } = decodeMachineHead(machine)
+    const { clock, lastVersion, isRemembered, isWatched } = decodeMachineHead(machine)
     // Each head has one encoding, so equal bytes are equal heads.
     const rebuilt = encodeMachineHead({
       group: this.#group,
       clock,
       lastVersion,
       isRemembered,
+      isWatched,
       ...this.#totals,
     })
     if (rebuilt.some((byte, at) => byte !== machine[at]))

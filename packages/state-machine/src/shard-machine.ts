@@ -25,6 +25,7 @@ import type {
   RowChange,
   RowKey,
   RowScan,
+  SlotChange,
 } from './replicated-state.ts'
 import { rowKind } from './rows/row-kind.ts'
 import { SessionTable } from './sessions/session-table.ts'
@@ -64,6 +65,7 @@ export class ShardMachine implements ShardState {
   #clock = 0
   #lastVersion = 0
   #isRemembered = false
+  #isWatched = false
   readonly #cursor: CommandCursor = new CommandCursor()
   readonly #keys: LookedUpKeys = new LookedUpKeys()
   /** The newest prefetch, and the applied index at that moment. */
@@ -72,6 +74,7 @@ export class ShardMachine implements ShardState {
   #removals: readonly Removal[] = []
   #lockChanges: readonly LockChange[] = []
   #changes = noChanges
+  #slotChange: SlotChange | null = null
   /** The number of freezes, and below of releases; they differ by one while something is frozen. */
   #freezes = 0
   #releases = 0
@@ -106,6 +109,10 @@ export class ShardMachine implements ShardState {
 
   get isRemembered(): boolean {
     return this.#isRemembered
+  }
+
+  get isWatched(): boolean {
+    return this.#isWatched
   }
 
   /** The number of checkpoints that were released. */
@@ -186,6 +193,10 @@ export class ShardMachine implements ShardState {
     return this.#slots.pinnedSlots()
   }
 
+  get slotChange(): SlotChange | null {
+    return this.#slotChange
+  }
+
   get earliestDeadline(): number | null | 'unknown' {
     return this.#deadlines.earliest
   }
@@ -249,6 +260,8 @@ export class ShardMachine implements ShardState {
       clock: this.#clock,
       lastVersion: this.#lastVersion,
       isRemembered: this.#isRemembered,
+      isWatched: this.#isWatched,
+      slotChange: null,
       slots: this.#slots,
       sessions: this.#sessions,
       known: this.#known,
@@ -263,6 +276,8 @@ export class ShardMachine implements ShardState {
     const answers = applySections(prepared, context)
     this.#lastVersion = context.lastVersion
     this.#isRemembered = context.isRemembered
+    this.#isWatched = context.isWatched
+    this.#slotChange = context.slotChange
     this.#clock = context.clock
     this.#appliedIndex = index
     this.#appliedTerm = term
@@ -385,6 +400,7 @@ export class ShardMachine implements ShardState {
     const sessions = this.#sessions.hash()
     // Without the mark the hash is that of releases that know no mark.
     const numbers = [this.group, this.#clock, this.#lastVersion, ...(this.#isRemembered ? [1] : [])]
+    if (this.#isWatched) numbers.push(2)
     return hashText(hashOf([...numbers, slots.low, slots.high, sessions.low, sessions.high], []))
   }
 
@@ -401,6 +417,7 @@ export class ShardMachine implements ShardState {
       slotHash: this.#slots.hash(),
       sessionHash: this.#sessions.hash(),
       isRemembered: this.#isRemembered,
+      isWatched: this.#isWatched,
     }
   }
 
@@ -424,6 +441,7 @@ export class ShardMachine implements ShardState {
     this.#clock = head.clock
     this.#lastVersion = head.lastVersion
     this.#isRemembered = head.isRemembered
+    this.#isWatched = head.isWatched
     // Each head has one encoding, so equal bytes are equal heads.
     const rebuilt = encodeMachineHead(this.#head())
     if (rebuilt.some((byte, at) => byte !== checkpoint.machine[at])) {

@@ -6,7 +6,7 @@ import type { KeySeed } from './entries/key-hash.ts'
 import type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 import type { CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
 import type { ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
-import type { EntryChange, Removal, ReplicatedState, RowScan } from './replicated-state.ts'
+import type { EntryChange, Removal, ReplicatedState, RowScan, SlotChange } from './replicated-state.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
 
 export interface ShardState extends ReplicatedState {
@@ -30,6 +30,8 @@ export interface ShardState extends ReplicatedState {
   pinnedSlots(): readonly number[]
   /** All changes of the newest `apply`, in the order of versions, if it was asked to report them. Copy what you keep. */
   readonly changes: readonly EntryChange[]
+  /** What the newest `apply` did to the slots; null if it had no such section. */
+  readonly slotChange: SlotChange | null
   /**
    * Counts since this object was made, which are no part of the replicated state: keys that reads found and did not find, entries that
    * `evict` and `sweep` removed.
@@ -72,6 +74,8 @@ export interface ShardState extends ReplicatedState {
   slotContent(slot: number): SlotSeal & { readonly bytes: number }
   /** The mark of near caches: a leader up to `appliedIndex` may have let clients remember keys (docs/internals/near-cache.md). */
   readonly isRemembered: boolean
+  /** Somebody watches the shard, or did lately, so its replicas keep their recent changes (docs/internals/watch.md). */
+  readonly isWatched: boolean
   /** How many slots are `gone`: other shards have them, or are about to, and their rows are still here. */
   readonly goneSlots: number
   /** Returns all slots that have left, or come, together with this one, ascending. */

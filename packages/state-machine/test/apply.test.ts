@@ -5,7 +5,7 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BadStateError, createShardState, rowKind } from '../src/index.ts'
 import { commandsEntry, foundAll, foundFor, GROUP, payloadOf, Replica } from './support/replica.ts'
-import { plain } from './support/model.ts'
+import { plain } from './support/plain.ts'
 
 const key = new TextEncoder().encode('k')
 const otherKey = new TextEncoder().encode('other')

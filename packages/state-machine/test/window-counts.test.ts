@@ -3,7 +3,7 @@
 import type { Answer, Command, Section } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { plain } from './support/model.ts'
+import { plain } from './support/plain.ts'
 import { commandsEntry, foundFor, GROUP, Replica } from './support/replica.ts'
 
 const key = new TextEncoder().encode('requests')

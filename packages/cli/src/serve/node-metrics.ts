@@ -345,5 +345,24 @@ export const metricDefinitions: readonly MetricDefinition[] = [
   ...nearDefinitions,
   ...lockDefinitions,
   ...pubsubDefinitions,
+  of(
+    'gauge',
+    'quorate_watch_streams',
+    'Open streams of watches; a watch has one at each shard that it covers',
+    ({ watches }) => watches.streams,
+  ),
+  of('counter', 'quorate_watch_changes_total', 'Changes sent to watchers', ({ watches }) => watches.changes),
+  of(
+    'counter',
+    'quorate_watch_gaps_total',
+    'Streams of watches that could not go on without a gap',
+    ({ watches }) => watches.gaps,
+  ),
+  of(
+    'gauge',
+    'quorate_watch_window_bytes',
+    'Memory of the recent changes that replicas keep for watches',
+    ({ watches }) => watches.windowBytes,
+  ),
   ...shardDefinitions,
 ]

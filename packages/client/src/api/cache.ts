@@ -21,6 +21,7 @@ import type {
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
 import type { Change, Transacted } from './transaction.ts'
+import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
 
 // The types that `await using` needs, as `@types/node` declares them: programs without that package compile too.
 declare global {
@@ -117,6 +118,16 @@ export interface Cache extends AsyncDisposable, Locking {
     prefix: Uint8Array,
     options?: ScanOptions,
   ): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
+  /**
+   * Tells each change of a key, or of all keys with a prefix: `for await (const change of cache.watch({ prefix: 'user:' }))`. The changes
+   * of a key come in order, each once, also when leaders change and slots move. If changes were left out, a `gap` says so
+   * (docs/guide/watch.md). The watch begins at once, has no timeout, and ends without an error at `signal` or `close`.
+   * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws `NOT_ALLOWED`, `MIXED_VERSIONS`, `OVERLOADED`
+   * at a node's limit of watches, and the error of a key or value that cannot be decoded.
+   */
+  watch<Value = unknown>(target: WatchTarget, options?: WatchOptions): Watch<Value>
+  /** Watches a key or prefix of bytes. Keys are told as bytes. */
+  watch<Value = unknown>(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
   /** Deletes each key separately. Resolves, per key, with whether it existed or with an error. A failed key does not reject the promise. */
   delMany<K extends Key = string>(
     keys: Iterable<K>,

@@ -21,6 +21,7 @@ import type {
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
 import type { Change, Transacted } from './transaction.ts'
+import type { Watch, WatchOptions, WatchTarget } from './watch.ts'
 
 /** Options of {@link Cache.keyspace}. */
 export interface KeyspaceOptions {
@@ -99,4 +100,8 @@ export interface Keyspace<Value> extends Locking {
   scan(prefix?: string, options?: ScanOptions): AsyncGenerator<Scanned<Value>, void, undefined>
   /** Iterates over the keyspace's entries whose keys begin with these bytes. Keys are returned as bytes. */
   scan(prefix: Uint8Array, options?: ScanOptions): AsyncGenerator<Scanned<Value, Uint8Array>, void, undefined>
+  /** Tells each change of one of the keyspace's keys, or of those with a prefix; `{ prefix: '' }` means all. See {@link Cache.watch}. */
+  watch(target: WatchTarget, options?: WatchOptions): Watch<Value>
+  /** Watches a key or prefix of bytes. Keys are told as bytes. */
+  watch(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
 }

@@ -21,6 +21,7 @@ import {
 } from './options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './results.ts'
 import type { Change, Transacted } from './transaction.ts'
+import { checkedTarget, unprefixedWatch, type Watch, type WatchOptions, type WatchTarget } from './watch.ts'
 
 /** @throws QuorateError `KEY_INVALID`, `not-done`, for a prefix that no key can begin with. */
 export function checkedPrefix(prefix: string): void {
@@ -146,6 +147,15 @@ export class PrefixedCache<Value> implements Keyspace<Value> {
 
   lead(name: Key, work: LockedWork<unknown>, options?: LeadOptions): Promise<void> {
     return this.#cache.lead(this.#key(name), work, options)
+  }
+
+  watch(target: WatchTarget, options?: WatchOptions): Watch<Value>
+  watch(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
+  watch(target: WatchTarget<Key>, options?: WatchOptions): Watch<Value, Key> {
+    const { name, isPrefix } = checkedTarget(target)
+    const prefix = isBytes(name) ? this.#behind(name) : this.prefix + name
+    const own = isPrefix ? { prefix } : { key: this.#key(name) }
+    return unprefixedWatch(this.#cache.watch<Value>(own as WatchTarget, options), prefix.length - name.length)
   }
 
   #withTtl<Options extends { readonly ttl?: number | undefined }>(options: Options): Options {

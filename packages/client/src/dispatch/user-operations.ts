@@ -287,7 +287,7 @@ export class UserOperations implements CallOwner {
       slots: section.slots,
     } as const
     this.#tell(options, { ...event, attempts })
-    return { page: pageIn(result), section, t: position.t }
+    return { page: pageIn(result), section, t: position.t, version: position.version }
   }
 
   async #endOf(call: PageCall, signal: AbortSignal | undefined): Promise<PageEnd> {

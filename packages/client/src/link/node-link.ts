@@ -39,6 +39,7 @@ import { Outbox } from './outbox.ts'
 import { frameOf, packFrames } from './pack.ts'
 import { type Question, Questions } from './questions.ts'
 import { faultOf } from './reply-fault.ts'
+import { WatchLink } from './watch-link.ts'
 
 /** The reports of a link on attempts. Each call that was enqueued is reported once, unless it ended or went elsewhere before. */
 export interface AttemptEvents {
@@ -86,6 +87,7 @@ const UNANSWERED = 'the node did not answer in time'
 export class NodeLink implements Destination {
   readonly address: string
   readonly locks: LockChannel
+  readonly watches: WatchLink
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #deadlines: Deadlines
@@ -139,6 +141,10 @@ export class NodeLink implements Destination {
     this.#calls = calls
     this.#links = links
     this.locks = new LockChannel(runtime, this)
+    this.watches = new WatchLink(runtime.timers, {
+      send: (frame) => this.#connection.send(frame),
+      silent: () => this.#giveUp('TIMEOUT', 'the node is silent'),
+    })
     this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#late())
     this.#connection = runtime.network.dial(address, {
       opened: () => this.#connection.send(encodeHello(topology.clusterId)),
@@ -231,6 +237,7 @@ export class NodeLink implements Destination {
     this.release(this.formerHolders)
     this.#links.closed(this, { code, message: `${this.address}: ${reason}` })
     this.locks.closed(code)
+    this.watches.closed(code)
     this.#connection.close()
   }
 
@@ -295,6 +302,11 @@ export class NodeLink implements Destination {
       case 'status':
       case 'operated':
         return this.#questions.answered(frame.requestId, frame.json)
+      case 'begun':
+      case 'changes':
+      case 'ended':
+      case 'progress':
+        return this.watches.notice(frame)
       case 'admin':
       case 'copied':
         // This client sends no requests that are answered so.
@@ -314,6 +326,7 @@ export class NodeLink implements Destination {
     this.isSilent = false
     this.#questions.welcomed(features)
     this.locks.welcomed(features)
+    this.watches.welcomed(features)
     this.#links.welcomed(this)
     this.#armFlush()
   }
@@ -451,6 +464,7 @@ export class NodeLink implements Destination {
     this.#reportUnsent(queued, this.#closeCode, this.#closeReason)
     this.#questions.closed(this.#closeCode, `${this.address}: ${this.#closeReason}`)
     this.locks.closed(this.#closeCode)
+    this.watches.closed(this.#closeCode)
     for (const answered of this.#closingSessions.values()) answered()
     this.#closingSessions.clear()
   }

@@ -10,6 +10,8 @@ export interface ShownPage {
   readonly section: ScanSection
   /** Time of the log clock when the page was read, ms. */
   readonly t: number
+  /** The shard's version counter at that moment. */
+  readonly version: number
 }
 
 export interface ScanWalk<Shown> {

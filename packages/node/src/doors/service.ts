@@ -13,6 +13,7 @@ import type { ShardLocks } from '../locks/shard-locks.ts'
 import type { NearAsker } from '../near/gate.ts'
 import type { NearClient } from '../near/near-client.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
+import type { ShardWatch } from '../watch/shard-watch.ts'
 
 export interface Service {
   identity(): { readonly name: string; readonly boot: number; readonly clusterId: string | null }
@@ -70,6 +71,7 @@ export interface ServedShard {
   /** The log clock of the replica here, which may be far behind L. */
   readonly clock: number
   readonly locks: Pick<ShardLocks, 'table'>
+  readonly watch: Pick<ShardWatch, 'join' | 'leave' | 'told'>
   /** Proposes a section that was validated, with the header that the validation returned. The shard keeps the bytes. */
   write(section: Uint8Array, header: SectionHeader, requester: Requester, client: NearClient | null): void
   /** Answers a linearizable read. */

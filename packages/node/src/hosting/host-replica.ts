@@ -11,6 +11,7 @@ import { Replica } from '../group/replica.ts'
 import { StateHashes } from '../group/state-hashes.ts'
 import type { NearClients } from '../near/near-clients.ts'
 import { Shard } from '../shard/shard.ts'
+import type { Watches } from '../watch/watches.ts'
 import { restoreState } from './restore-state.ts'
 
 export interface Hosted {
@@ -27,6 +28,7 @@ export interface HostReplicaParts {
   readonly storage: Storage
   readonly checkpointer: Checkpointer
   readonly nearClients: NearClients
+  readonly watches: Watches
   readonly joining: { readonly clusterId: string | null }
   /** Monotonic ms of the process start. */
   readonly startedAt: number
@@ -62,7 +64,9 @@ export async function hostReplica(
   const replica = new Replica(host, { ...start, raft, state, generation, firstIndex })
   const hashes = new StateHashes(host, replica)
   const shard =
-    group === META_GROUP ? null : new Shard(host, replica as Replica<ShardState>, hashes, parts.nearClients)
+    group === META_GROUP
+      ? null
+      : new Shard(host, replica as Replica<ShardState>, hashes, parts.nearClients, parts.watches)
   if (shard !== null) replica.behaviour = shard
   const sender = new SnapshotSender(host, replica, parts, newSnapshotId)
   const receiver = new SnapshotReceiver(host, replica, parts, (identity, fresh) =>

@@ -43,6 +43,7 @@ import { NearClients } from '../near/near-clients.ts'
 import { Broker } from '../pubsub/broker.ts'
 import type { NodeSettings } from '../settings.ts'
 import type { Turn } from '../turn.ts'
+import { Watches } from '../watch/watches.ts'
 import { AfterLoad } from './after-load.ts'
 import { Announcer } from './announcer.ts'
 import type { CompleteOptions } from './complete-options.ts'
@@ -111,6 +112,7 @@ export class NodeParts implements NodeContext {
   readonly checkpointer: Checkpointer
   readonly flight: FlightRecorder
   readonly nearClients: NearClients
+  readonly watches: Watches
   readonly host: ReplicaHost
   readonly replicas: Replicas
   readonly scrubber: Scrubber
@@ -177,6 +179,7 @@ export class NodeParts implements NodeContext {
     this.checkpointer = new Checkpointer(this)
     this.flight = new FlightRecorder(this)
     this.nearClients = new NearClients(this)
+    this.watches = new Watches(this)
     this.host = this.#replicaHost()
     this.replicas = new Replicas(this)
     this.scrubber = new Scrubber(this)
@@ -283,6 +286,7 @@ export class NodeParts implements NodeContext {
   }
 
   #followSlotMoves(): void {
+    this.watches.heardOf(this.slotMoves.moves)
     this.planBroadcast.sendSlotMoves()
     this.slotMover.tick()
   }

@@ -261,6 +261,15 @@ export class Gate {
     return Math.max(TABLE_BYTES_MIN, TABLES_BYTES / (this.#parts.host.map.map?.groups.length ?? 1))
   }
 
+  // Watches.
+
+  /** Calls `leave` when no near cache contradicts any change that is applied by now; never, if the term ends first. */
+  passAll(leave: () => void): void {
+    if (this.#hasEnded) return
+    const recalls = this.#keys.isEmpty ? this.#inherited : [...this.#keys.awaitedForAll(), ...this.#inherited]
+    this.#held.hold(recalls, { leave, abandon: () => {} })
+  }
+
   // Slots and the lead go elsewhere.
 
   /**

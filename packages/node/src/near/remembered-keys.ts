@@ -110,6 +110,11 @@ export class RememberedKeys {
     return this.#awaitedIn((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0, start)
   }
 
+  /** Returns every open recall. */
+  awaitedForAll(): Recall[] {
+    return this.#awaitedIn(() => true, '')
+  }
+
   /** Recalls all keys of these slots. Returns every open recall in them. */
   recallSlots(slots: readonly number[]): Recall[] {
     const leaving = new Set(slots)

@@ -42,6 +42,7 @@ export function nodeMeasures(
     near: parts.nearClients.measures,
     locks: lockFigures(parts),
     pubsub: parts.broker.measures,
+    watches: { ...parts.watches.counts },
     overlayBytes: parts.memory.bytes,
     memory: memoryStatus(parts),
     clockAheadMs: parts.heard.clockAheadMs(),

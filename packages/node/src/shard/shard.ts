@@ -35,6 +35,8 @@ import { readStale } from './stale-read.ts'
 import type { StateHashes } from '../group/state-hashes.ts'
 import { forecast } from './shrinking.ts'
 import { Sweeper } from './sweeper.ts'
+import { ShardWatch } from '../watch/shard-watch.ts'
+import type { Watches } from '../watch/watches.ts'
 
 /** 16 MiB: encoded commands of one group that may wait in memory for the next log entry. */
 const QUEUED_BYTES = 16_777_216
@@ -53,6 +55,7 @@ export class Shard implements ReplicaBehaviour {
   /** The shard as moves of its slots see it. */
   readonly moving: MovingShard
   readonly locks: ShardLocks
+  readonly watch: ShardWatch
   readonly #host: ReplicaHost
   readonly #reads = new ReadQueue()
   /** Lease reads that wait until the commit index of their arrival is applied. */
@@ -76,6 +79,7 @@ export class Shard implements ReplicaBehaviour {
     replica: Replica<ShardState>,
     hashes: StateHashes,
     nearClients: NearClients,
+    watches: Watches,
   ) {
     this.#host = host
     this.replica = replica
@@ -83,6 +87,7 @@ export class Shard implements ReplicaBehaviour {
     this.moving = new HostedShard(host, replica, this.#gates, () => this.#foundingOf(host.map.map) !== null)
     this.locks = new ShardLocks(host, this, this.moving)
     this.#notifier = new Notifier(host, this.#gates)
+    this.watch = new ShardWatch({ host, replica, gates: this.#gates, watches })
     this.#hashes = hashes
     this.#sweeper = new Sweeper(host, replica, this.#propose)
     this.#evictor = new Evictor(host, replica, this.#propose, this.#gates)
@@ -230,6 +235,7 @@ export class Shard implements ReplicaBehaviour {
   roleChanged(): void {
     this.#gates.roleChanged()
     this.locks.roleChanged()
+    this.watch.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
     this.#founding = false
     this.#sweeper.look()
@@ -248,13 +254,14 @@ export class Shard implements ReplicaBehaviour {
   }
 
   get wantsChanges(): boolean {
-    return this.#notifier.wantsChanges
+    return this.#notifier.wantsChanges || this.watch.wantsChanges
   }
 
   applied(entry: LogEntry): void {
     this.#gates.applied()
     this.locks.applied(entry.index)
     this.#notifier.applied(this.state)
+    this.watch.applied()
     const { removals } = this.state
     if (removals.length > 0) this.#host.removed(this.replica.group, removals)
     if (entry.index % this.#host.settings.stateHashEvery === 0)
@@ -270,6 +277,7 @@ export class Shard implements ReplicaBehaviour {
   ended(): void {
     this.locks.stop()
     this.#gates.stop()
+    this.watch.stop()
     this.#sweeper.stop()
     this.#evictor.stop()
     this.#refuseReads('REPLICA_STOPPED')
@@ -279,6 +287,7 @@ export class Shard implements ReplicaBehaviour {
   close(): void {
     this.locks.stop()
     this.#gates.stop()
+    this.watch.stop()
     this.#sweeper.stop()
     this.#evictor.stop()
   }

@@ -17,6 +17,7 @@ import { decodeGrants, encodeGrants } from './grants-codec.ts'
 import { decodeLockQuestions, encodeLockQuestions } from './lock-codec.ts'
 import { decodeNearFrame, encodeNearFrame } from './near-codec.ts'
 import { unreachable } from '../unreachable.ts'
+import { decodeWatchRequest, encodeWatchRequest } from './watch-codec.ts'
 
 /** `type u8 | mapEpoch f64 | count u32`. */
 export const REQUESTS_HEADER_BYTES = 13
@@ -65,6 +66,9 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
     case 'forgotten':
     case 'release':
       return encodeNearFrame(frame)
+    case 'watch':
+    case 'unwatch':
+      return encodeWatchRequest(frame)
     default:
       return unreachable(frame)
   }
@@ -103,6 +107,10 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
       return decodeNearFrame('forgotten', bytes)
     case clientFrameTypes.release:
       return decodeNearFrame('release', bytes)
+    case clientFrameTypes.watch:
+      return decodeWatchRequest('watch', bytes)
+    case clientFrameTypes.unwatch:
+      return decodeWatchRequest('unwatch', bytes)
     default:
       throw new BadFrameError('an unknown type of client frame')
   }

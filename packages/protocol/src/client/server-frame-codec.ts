@@ -21,6 +21,8 @@ import { decodeHints, encodeHints } from './hints-codec.ts'
 import { decodeLockAnswers, encodeLockAnswers } from './lock-codec.ts'
 import { noticeBytesMax, readNotice, RECALL, RENEWED, writeNotice } from './near-codec.ts'
 import { unreachable } from '../unreachable.ts'
+import { decodeWatchNotice, encodeWatchNotice } from './watch-codec.ts'
+import type { WatchNotice } from '../watch.ts'
 
 /** `type u8 | mapEpoch f64 | count u32`. */
 export const REPLIES_HEADER_BYTES = 13
@@ -45,11 +47,12 @@ export function encodeServerFrame(frame: ServerFrame, form: SlotForm = 'runs'): 
   if (frame.type === 'locks') return encodeLockAnswers(frame)
   if (frame.type === 'replies') return encodeReplies(frame.mapEpoch, frame.replies)
   if (frame.type === 'copied') return encodeCopied(frame)
+  if ('stream' in frame || frame.type === 'progress') return encodeWatchNotice(frame)
   return decodableFrame(packServerFrame(frame, form), decodeServerFrame)
 }
 
 function packServerFrame(
-  frame: Exclude<ServerFrame, { type: 'locks' | 'replies' | 'copied' }>,
+  frame: Exclude<ServerFrame, { type: 'locks' | 'replies' | 'copied' } | WatchNotice>,
   form: SlotForm,
 ): Uint8Array {
   switch (frame.type) {
@@ -115,6 +118,10 @@ export function decodeServerFrame(bytes: Uint8Array): ServerFrame {
     }
     case serverFrameTypes.copied:
       return decodeCopied(bytes)
+    case serverFrameTypes.changes:
+    case serverFrameTypes.stream:
+    case serverFrameTypes.progress:
+      return decodeWatchNotice(bytes)
     default:
       throw new BadFrameError('an unknown type of server frame')
   }

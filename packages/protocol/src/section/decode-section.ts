@@ -37,6 +37,7 @@ const leadersOnly: ReadonlySet<Section['kind']> = new Set([
   'raise',
   'mark',
   'lock',
+  'watched',
 ])
 
 /**
@@ -248,6 +249,8 @@ function readBody(reader: ByteReader, kind: OtherSection['kind'], group: number)
       return { kind, group, versions: reader.positive() }
     case 'lock':
       return { kind, group, ...readLock(reader) }
+    case 'watched':
+      return { kind, group, isWatched: reader.flag() }
     case 'mark':
       return { kind, group, isRemembered: reader.flag() }
     default:
@@ -279,6 +282,8 @@ function readKind(reader: ByteReader): OtherSection['kind'] {
       return 'raise'
     case sectionKinds.lock:
       return 'lock'
+    case sectionKinds.watched:
+      return 'watched'
     case sectionKinds.mark:
       return 'mark'
     default:

@@ -36,6 +36,7 @@ export function sectionBytes(section: Section): number {
     case 'raise':
       return SECTION_HEADER_BYTES + 8
     case 'mark':
+    case 'watched':
       return SECTION_HEADER_BYTES + 1
     case 'lock':
       return SECTION_HEADER_BYTES + lockBodyBytes(section)
@@ -115,6 +116,9 @@ function writeBody(writer: ByteWriter, section: Section): void {
       return
     case 'lock':
       writeLock(writer, section)
+      return
+    case 'watched':
+      writer.flag(section.isWatched)
       return
     case 'mark':
       writer.flag(section.isRemembered)

@@ -29,6 +29,7 @@ export const sectionKinds = {
   raise: 11,
   mark: 12,
   lock: 13,
+  watched: 14,
 } as const
 
 /** What the leader needs to know of a section whose body it only checks and copies. */

@@ -4,7 +4,7 @@ import type { DeadlineIndex } from '../deadlines/deadline-index.ts'
 import { entryBytes, type Known, pinnedBytes } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { KnownEntries } from '../entries/known-entries.ts'
-import type { EntryChange, Removal } from '../replicated-state.ts'
+import type { EntryChange, Removal, SlotChange } from '../replicated-state.ts'
 import type { SessionTable } from '../sessions/session-table.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import { type LockChange, reportLock } from './lock-change.ts'
@@ -18,6 +18,9 @@ export interface ApplyContext {
   clock: number
   lastVersion: number
   isRemembered: boolean
+  isWatched: boolean
+  /** A step of a move travels alone, so a log entry has at most one. */
+  slotChange: SlotChange | null
   readonly slots: SlotTable
   readonly sessions: SessionTable
   readonly known: KnownEntries

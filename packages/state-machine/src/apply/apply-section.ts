@@ -38,6 +38,7 @@ function applySection(
       return [done(context)]
     case 'found':
       context.slots.found(section.slots, section.epoch)
+      context.slotChange = { step: 'found', move: 0, opened: [], closed: [], sourceVersion: 0 }
       return [done(context)]
     case 'tick':
       return [done(context)]
@@ -58,6 +59,9 @@ function applySection(
       return [applyLock(section, context)]
     case 'mark':
       context.isRemembered = section.isRemembered
+      return [done(context)]
+    case 'watched':
+      context.isWatched = section.isWatched
       return [done(context)]
     case 'raise':
       context.lastVersion += section.versions

@@ -31,7 +31,7 @@ function acceptSlots({ move, slots, seals, lastVersion, clock }: MoveSection, co
     const [sealed, here] = [seals[at], context.slots.seal(slot)]
     return here.count === sealed?.count && here.low === sealed.low && here.high === sealed.high
   })
-  const holds = stepSlots('accept', move, complete, context)
+  const holds = stepSlots('accept', move, complete, context, lastVersion)
   if (holds.length > 0) {
     // No version of a key goes back, and nothing that has expired at the source comes back.
     context.lastVersion = Math.max(context.lastVersion, lastVersion)
@@ -117,10 +117,13 @@ function stepSlots(
   step: SlotStep,
   move: number,
   slots: readonly number[],
-  { slots: table, deadlines }: ApplyContext,
+  context: ApplyContext,
+  sourceVersion = 0,
 ): readonly number[] {
+  const { slots: table, deadlines } = context
   const { holds, opened, closed } = table.step(step, move, slots)
   if (closed.length > 0) deadlines.setAside(closed)
   if (opened.length > 0) deadlines.takeBack(opened)
+  if (step !== 'purge' && step !== 'break') context.slotChange = { step, move, opened, closed, sourceVersion }
   return holds
 }

@@ -14,6 +14,7 @@ import type {
 import { encodeLockValue, encodeValue, slotOf } from '@quorate/protocol'
 import { makeEntry } from '../../src/entries/entry.ts'
 import type { AppliedEntry } from '../../src/index.ts'
+import { plain } from './plain.ts'
 
 interface ModelEntry {
   readonly value: Value
@@ -65,6 +66,7 @@ export class Model {
   clock = 0
   lastVersion = 0
   isRemembered = false
+  isWatched = false
   entries: Record<string, ModelEntry> = {}
   /** Entries that the newest log entry swept and evicted. */
   removals: {
@@ -164,6 +166,9 @@ export class Model {
         return [this.#lock(section)]
       case 'mark':
         this.isRemembered = section.isRemembered
+        return [this.#apply(0, { type: 'done' })]
+      case 'watched':
+        this.isWatched = section.isWatched
         return [this.#apply(0, { type: 'done' })]
       case 'raise':
         this.lastVersion += section.versions
@@ -464,6 +469,7 @@ export class Model {
       clock: this.clock,
       lastVersion: this.lastVersion,
       isRemembered: this.isRemembered,
+      isWatched: this.isWatched,
       entries: sorted(this.entries),
       sessions: sorted(this.sessions),
       owners: sorted(this.owners),
@@ -481,20 +487,4 @@ export class Model {
   #position(epoch: number): Position {
     return { epoch, version: this.lastVersion, t: this.clock }
   }
-}
-
-/** Returns a text for plain data that does not depend on the order of fields or the class of bytes. */
-export function plain(data: unknown): string {
-  return JSON.stringify(normal(data))
-}
-
-function normal(data: unknown): unknown {
-  if (data instanceof Uint8Array)
-    return `${data.length} bytes ${Buffer.from(data)
-      .toString('base64')
-      .replace(/(....)\1+/g, '$1*')}`
-  if (Array.isArray(data)) return data.map(normal)
-  if (typeof data !== 'object' || data === null) return data
-  const fields = Object.entries(data).toSorted(([left], [right]) => (left < right ? -1 : 1))
-  return Object.fromEntries(fields.map(([name, value]) => [name, normal(value)]))
 }

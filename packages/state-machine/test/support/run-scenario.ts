@@ -2,7 +2,8 @@
 import { type Answer, type Section, slotOf, type Victim } from '@quorate/protocol'
 import { expect } from 'vitest'
 import type { AppliedEntry, CheckpointRow, ReadStep, RowScan } from '../../src/index.ts'
-import { Model, nameOf, plain } from './model.ts'
+import { Model, nameOf } from './model.ts'
+import { plain } from './plain.ts'
 import { type DelayedRead, foundFor, GROUP, payloadOf, Replica } from './replica.ts'
 import { allKeys, type Step } from './scenario.ts'
 
@@ -158,6 +159,7 @@ export class Run {
     expect(state.clock).toBe(this.model.clock)
     expect(state.lastVersion).toBe(this.model.lastVersion)
     expect(state.isRemembered).toBe(this.model.isRemembered)
+    expect(state.isWatched).toBe(this.model.isWatched)
     expect(state.stats).toEqual({
       slots: Object.keys(this.model.slots).length,
       keys: this.model.entriesOf('served').length,

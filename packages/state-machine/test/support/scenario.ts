@@ -178,6 +178,7 @@ const section: fc.Arbitrary<Section> = fc.oneof(
     hasExpired: fc.boolean(),
   }),
   fc.record({ kind: fc.constant('mark' as const), group, isRemembered: fc.boolean() }),
+  fc.record({ kind: fc.constant('watched' as const), group, isWatched: fc.boolean() }),
   {
     weight: 3,
     arbitrary: fc.record({

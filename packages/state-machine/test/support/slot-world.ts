@@ -6,7 +6,8 @@
 import type { Answer, Section, SlotSeal, StagedEntry } from '@quorate/protocol'
 import { expect } from 'vitest'
 import { createScrub } from '../../src/index.ts'
-import { nameOf, plain } from './model.ts'
+import { nameOf } from './model.ts'
+import { plain } from './plain.ts'
 import { Run } from './run-scenario.ts'
 import { counterOf, CountingClients, Dice, type Event, othersOf, slots } from './slot-clients.ts'
 

@@ -20,6 +20,7 @@ import {
   FEATURE_SLOT_MOVES,
   FEATURE_TOKENS,
   FEATURE_TRANSACTIONS,
+  FEATURE_WATCHES,
   offersOnlyOtherVersions,
   passingCopy,
   PROTOCOL_VERSION_MAX,
@@ -49,6 +50,7 @@ import { OwnSessions } from './own-sessions.ts'
 import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
 import { SlotHints } from './slot-hints.ts'
+import { WatchRequests, type WatchRequestsParts } from './watch-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
 import type { RequestCounts } from '../../report/request-counts.ts'
 
@@ -66,6 +68,7 @@ interface End {
 
 export interface ClientConnectionParts extends LockRequestsParts, NearRequestsParts, OperatorRequestsParts {
   readonly service: Service
+  readonly watches: WatchRequestsParts['watches']
   readonly turn: Turn
   /** The budget of all connections of this node. */
   readonly budget: RequestBudget
@@ -81,6 +84,7 @@ export class ClientConnection {
   readonly #connection: Connection
   readonly #parts: ClientConnectionParts
   readonly #outbox: Outbox
+  readonly #watches: WatchRequests
   readonly #operator: OperatorRequests
   readonly #budget: RequestBudget
   /** Null for a client that knows no hints. */
@@ -103,6 +107,7 @@ export class ClientConnection {
     this.#connection = connection
     this.#parts = parts
     this.#outbox = new Outbox(connection, this, parts.service)
+    this.#watches = new WatchRequests(connection, this.#outbox, parts)
     this.#operator = new OperatorRequests(connection, this.#outbox, parts)
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, parts.budget)
     this.#heardAt = parts.service.now()
@@ -126,9 +131,9 @@ export class ClientConnection {
     uses.note(this.#caller?.name ?? null, this.#heardAt)
   }
 
-  /** Monotonic ms since which nothing has come and nothing is unanswered; null while something is. */
+  /** Monotonic ms since which nothing has come; null while a request is unanswered or a watch is open. */
   get idleSince(): number | null {
-    return this.#budget.idle ? this.#heardAt : null
+    return this.#budget.idle && this.#watches.isIdle ? this.#heardAt : null
   }
 
   receive(bytes: Uint8Array): void {
@@ -156,6 +161,7 @@ export class ClientConnection {
     if (frame.type === 'locks') return this.#lock(frame.questions, caller)
     if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
     if (frame.type === 'copy') return this.#copy(frame, caller)
+    if (frame.type === 'watch' || frame.type === 'unwatch') return this.#watches.receive(frame, caller)
     if (frame.type !== 'requests')
       return this.#nearOf(caller).receive(frame) ? undefined : this.#refuse('BAD_FRAME', 'an unknown recall')
     this.map.told(frame.mapEpoch, this.#parts.service.map(), this.#heardAt)
@@ -184,6 +190,7 @@ export class ClientConnection {
     if (!readsAlike(before, this.#caller)) this.#near?.client.endHolders()
     this.#locks?.checkAccess(this.#caller)
     this.#sessions.known(this.#caller)
+    this.#watches.checkAccess(this.#caller)
     this.#parts.turn.at('clients', this.#flush)
   }
 
@@ -192,6 +199,7 @@ export class ClientConnection {
     this.#outbox.close()
     this.#locks?.closed()
     this.#copies?.close()
+    this.#watches.close()
     this.#near?.client.closed()
   }
 
@@ -224,6 +232,7 @@ export class ClientConnection {
       FEATURE_LOCKS |
       FEATURE_COPIES |
       FEATURE_NEAR_CACHES |
+      FEATURE_WATCHES |
       FEATURE_SLOT_MOVES
     const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
     this.#outbox.sendBytes(this.#parts.frames.welcome(welcome, this.#slotForm))

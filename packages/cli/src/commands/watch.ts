@@ -1,0 +1,102 @@
+// `quorate watch [PREFIX]`
+import { isUtf8 } from 'node:buffer'
+import { QuorateError, type Watch, type WatchEvent } from '@quorate/client'
+import { integerBetween } from '../arguments.ts'
+import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
+import type { AddCommand, CliContext } from '../context.ts'
+import { exitCodes } from '../exit-code.ts'
+import { examples } from '../help.ts'
+import { formatValue, keyName, nameLine, toJson, toYaml } from '../output.ts'
+import { visibleLine } from '../visible.ts'
+
+interface WatchFlags extends ClientOptions {
+  readonly key?: true
+  readonly current?: true
+  readonly cursor?: string
+  readonly renewals?: true
+  readonly limit?: number
+}
+
+type Told = WatchEvent<unknown, Uint8Array>
+
+export const addWatch: AddCommand = (program, context, finish) => {
+  addClientOptions(program.command('watch [prefix]'))
+    .description('print each change of the keys with a prefix, until Ctrl-C; --timeout applies to the start')
+    .option('--key', 'watch only the key of this name')
+    .option('--current', 'print all entries first, and again after a gap')
+    .option('--cursor <text>', 'go on after the change that had this cursor in the JSON output')
+    .option('--renewals', 'also print changes that only prolong a time to live')
+    .option(
+      '--limit <n>',
+      'stop after this many entries and changes',
+      integerBetween(1, Number.MAX_SAFE_INTEGER),
+    )
+    .addHelpText(
+      'after',
+      examples(
+        ['quorate watch user:', 'a line for each change'],
+        ['quorate watch user: --current -o jsonl', 'all entries, then their changes, with cursors'],
+        ['quorate watch --key settings --limit 1', 'wait for the next change of one key'],
+      ),
+    )
+    .action(async (prefix: string | undefined, options: WatchFlags) => {
+      finish(
+        await withCache(context, options, async (cache, { timeout, signal }) => {
+          const { current, cursor, renewals } = options
+          const name = new TextEncoder().encode(prefix ?? '')
+          const watch = cache.watch(options.key ? { key: name } : { prefix: name }, {
+            current,
+            cursor,
+            renewals,
+            signal,
+          })
+          await readyWithin(watch, timeout)
+          if (!options.key && prefix?.includes('*'))
+            context.err('hint: watch takes what keys begin with, no pattern\n')
+          if (context.screen.errIsTerminal) context.err('watching; Ctrl-C ends it\n')
+          await printEvents(context, options, watch)
+          return exitCodes.done
+        }),
+      )
+    })
+}
+
+/** A watch waits for ever, and a script should hear that the cluster is down. */
+function readyWithin({ ready }: Pick<Watch, 'ready'>, timeoutMs: number): Promise<void> {
+  return new Promise((resolve, reject) => {
+    const hint = '"quorate health" shows whether every shard has a leader'
+    const timer = setTimeout(
+      () => reject(new QuorateError('TIMEOUT', 'not-done', 'the watch did not begin in time', { hint })),
+      timeoutMs,
+    )
+    void ready.then(resolve, reject).finally(() => clearTimeout(timer))
+  })
+}
+
+async function printEvents(
+  context: CliContext,
+  options: WatchFlags,
+  events: AsyncIterable<Told>,
+): Promise<void> {
+  let left = options.limit ?? Infinity
+  for await (const event of events) {
+    context.out(await textOf(context, options, event))
+    if (event.type === 'gap' && options.output === 'name') context.err('gap: changes may be missing\n')
+    if ('key' in event) left -= 1
+    if (left === 0 || !(await context.wantsMore())) return
+  }
+}
+
+async function textOf(context: CliContext, { output }: WatchFlags, event: Told): Promise<string> {
+  if (output === 'table') return `${visibleLine(lineOf(event))}\n`
+  if (output === 'name') return 'key' in event ? nameLine(context, keyName(event.key)) : ''
+  const record =
+    'key' in event ? { ...event, key: isUtf8(event.key) ? keyName(event.key) : event.key } : event
+  // The output has no end, so `json` is a line for each event, too.
+  return output === 'yaml' ? toYaml([record]) : `${toJson(record)}\n`
+}
+
+function lineOf(event: Told): string {
+  if (event.type === 'set') return `set ${keyName(event.key)} ${event.version} ${formatValue(event.value)}`
+  return event.type === 'gone' ? `${event.why} ${keyName(event.key)} ${event.version}` : event.type
+}

@@ -1,0 +1,88 @@
+// What `watch` takes and tells (docs/guide/watch.md).
+import { isBytes } from '../values/realm.ts'
+import { argumentInvalid } from './argument-invalid.ts'
+import type { Key } from './options.ts'
+
+/** All keys that begin with `prefix`, or one key. A watch that is given bytes tells keys as bytes. */
+export type WatchTarget<K extends Key = string> =
+  | { readonly prefix: K; readonly key?: undefined }
+  | { readonly key: K; readonly prefix?: undefined }
+
+export interface WatchOptions {
+  /** Tell all entries first, then `current`, and do so again after each `gap`. With a `cursor`, this happens only after a `gap`. */
+  readonly current?: boolean | undefined
+  /** Go on after the change that had this cursor. It must come from a watch of the same key or prefix. */
+  readonly cursor?: string | undefined
+  /** Also tell changes that only prolong or remove a time to live. */
+  readonly renewals?: boolean | undefined
+  /** Ends the iteration, without an error. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export type WatchEvent<Value = unknown, K extends Key = string> =
+  | {
+      readonly type: 'set'
+      readonly key: K
+      readonly value: Value
+      readonly version: number
+      /** Milliseconds that the entry had left when the node sent it, at least 1. Missing if it never expires. */
+      readonly ttl?: number
+      readonly cursor: string
+    }
+  | {
+      readonly type: 'gone'
+      readonly key: K
+      readonly version: number
+      readonly why: 'deleted' | 'expired' | 'evicted'
+      readonly cursor: string
+    }
+  /** All entries have been told. An entry that was not told since the start or the last `gap` does not exist. */
+  | { readonly type: 'current' }
+  /** Changes may have been left out. Every write that begins from now on is told. */
+  | { readonly type: 'gap' }
+
+/** A watch that has begun. Iterate over it once; leaving the loop ends it. */
+export interface Watch<Value = unknown, K extends Key = string> extends AsyncIterableIterator<
+  WatchEvent<Value, K>
+> {
+  /** Resolves when every write that begins from then on will be told. Rejects if the watch ends before. */
+  readonly ready: Promise<void>
+  /** The cursor after all events that the loop has taken. It also advances while nothing changes, so prefer it for quiet keys. */
+  readonly cursor: string
+  /** Ends the watch, as leaving the loop does. */
+  return(): Promise<IteratorResult<WatchEvent<Value, K>>>
+}
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, unless the target has either a key or a prefix. */
+export function checkedTarget(target: WatchTarget<Key>): { readonly name: Key; readonly isPrefix: boolean } {
+  const { key, prefix } = (target as typeof target | null | undefined) ?? {}
+  const name = key ?? prefix
+  if ((typeof name === 'string' || isBytes(name)) && (key === undefined) !== (prefix === undefined))
+    return { name, isPrefix: key === undefined }
+  throw argumentInvalid(
+    'watch takes either { prefix } or { key }',
+    "for example cache.watch({ prefix: 'user:' })",
+  )
+}
+
+/** Returns the watch of a keyspace: without the first `length` units of each key, and without the key that is no more than those. */
+export function unprefixedWatch<Value>(watch: Watch<Value, Key>, length: number): Watch<Value, Key> {
+  const own: Watch<Value, Key> = {
+    ready: watch.ready,
+    get cursor() {
+      return watch.cursor
+    },
+    next: async () => {
+      for (;;) {
+        const next = await watch.next()
+        if (next.done === true || !('key' in next.value)) return next
+        // In place: a copy would make the text of the cursor, which few programs ask for.
+        const { key } = Object.assign(next.value, { key: next.value.key.slice(length) })
+        if (key.length > 0) return next
+      }
+    },
+    return: () => watch.return(),
+    [Symbol.asyncIterator]: () => own,
+  }
+  return own
+}

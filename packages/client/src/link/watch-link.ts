@@ -1,0 +1,129 @@
+// The streams of watches on one connection (docs/internals/watch.md, "In the client").
+import {
+  encodeClientFrame,
+  type ErrorCode,
+  FEATURE_WATCHES,
+  type GroupId,
+  limits,
+  type StreamEnd,
+  type WatchNotice,
+  type WatchProgress,
+  type WatchRequest,
+} from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { ClientRuntime } from '../runtime.ts'
+
+/** A node is given up when so many of its signs of life in a row are missing. Counted in timers, so that a stall here blames no node. */
+const MISSED_MAX = 3
+
+export type StreamWish = Omit<Extract<WatchRequest, { type: 'watch' }>, 'type' | 'stream'>
+
+/** Hears of one stream. Nothing follows `ended`. */
+export interface StreamListener {
+  begun(head: WatchProgress, served: Uint8Array | null): void
+  changes(notice: Extract<WatchNotice, { type: 'changes' }>): void
+  progress(upTo: WatchProgress): void
+  ended(why: StreamEnd, leader: string | null): void
+}
+
+export interface WatchLinkOwner {
+  send(frame: Uint8Array): void
+  /** The node has streams of this client, and says nothing. */
+  silent(): void
+}
+
+interface Opened {
+  readonly wish: StreamWish
+  readonly listener: StreamListener
+  hasBegun: boolean
+}
+
+export class WatchLink {
+  readonly #timers: ClientRuntime['timers']
+  readonly #owner: WatchLinkOwner
+  readonly #streams = new Map<number, Opened>()
+  #lastStream = 0
+  /** Null while the node takes no requests. */
+  #knowsWatches: boolean | null = null
+  #timer: Timer | null = null
+  #missed = 0
+
+  constructor(timers: ClientRuntime['timers'], owner: WatchLinkOwner) {
+    this.#timers = timers
+    this.#owner = owner
+  }
+
+  /** Asks for a stream, as soon as the node takes requests. Returns a function that ends it; the listener then hears no more. */
+  open(wish: StreamWish, listener: StreamListener): () => void {
+    this.#lastStream += 1
+    const stream = this.#lastStream
+    this.#streams.set(stream, { wish, listener, hasBegun: false })
+    if (this.#knowsWatches !== null) this.#ask(stream, wish)
+    this.#arm()
+    return () => {
+      if (this.#take(stream) !== undefined && this.#knowsWatches === true)
+        this.#owner.send(encodeClientFrame({ type: 'unwatch', stream }))
+    }
+  }
+
+  welcomed(features: number): void {
+    this.#knowsWatches = (features & FEATURE_WATCHES) !== 0
+    for (const [stream, { wish }] of this.#streams) this.#ask(stream, wish)
+  }
+
+  notice(notice: WatchNotice): void {
+    this.#missed = 0
+    if (notice.type === 'progress') return this.#progress(notice.shards)
+    if (notice.type === 'ended') return this.#take(notice.stream)?.listener.ended(notice.why, notice.leader)
+    const opened = this.#streams.get(notice.stream)
+    if (opened === undefined) return
+    if (notice.type === 'changes') return opened.listener.changes(notice)
+    opened.hasBegun = true
+    opened.listener.begun(notice.head, notice.served)
+  }
+
+  /** Ends all streams, as the connection has ended. */
+  closed(code: ErrorCode): void {
+    this.#knowsWatches = null
+    for (const stream of Array.from(this.#streams.keys()))
+      this.#take(stream)?.listener.ended(code === 'NOT_ALLOWED' ? code : 'CANNOT_CONNECT', null)
+  }
+
+  #ask(stream: number, wish: StreamWish): void {
+    if (this.#knowsWatches === false) {
+      // Never before `open` has returned.
+      this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
+      return
+    }
+    this.#owner.send(encodeClientFrame({ type: 'watch', stream, ...wish }))
+  }
+
+  #progress(shards: readonly (WatchProgress & { readonly group: GroupId })[]): void {
+    const byGroup = new Map(shards.map((shard) => [shard.group, shard]))
+    for (const { wish, listener, hasBegun } of this.#streams.values()) {
+      const upTo = byGroup.get(wish.group)
+      if (hasBegun && upTo !== undefined) listener.progress(upTo)
+    }
+  }
+
+  #take(stream: number): Opened | undefined {
+    const opened = this.#streams.get(stream)
+    this.#streams.delete(stream)
+    if (this.#streams.size > 0) return opened
+    this.#timer?.cancel()
+    this.#timer = null
+    this.#missed = 0
+    return opened
+  }
+
+  #arm(): void {
+    this.#timer ??= this.#timers.after(limits.watchProgressMs, () => {
+      this.#timer = null
+      this.#missed += 1
+      // The streams look for another node, while this connection may still open.
+      if (this.#knowsWatches === null) this.closed('CANNOT_CONNECT')
+      else if (this.#missed >= MISSED_MAX) this.#owner.silent()
+      else this.#arm()
+    })
+  }
+}

@@ -1,0 +1,89 @@
+// The scan of a watch with `current`, and which changes it makes needless (docs/internals/watch.md, "Current entries").
+import {
+  type GroupId,
+  limits,
+  type ScannedEntry,
+  slotOf,
+  slotOfFilter,
+  type WatchedChange,
+  type WatchFilter,
+} from '@quorate/protocol'
+import type { Topology } from '../route/topology.ts'
+import type { PageWish } from '../scan/page-call.ts'
+import type { ShownPage } from '../scan/scan.ts'
+import { SlotsLeft } from '../scan/slots-left.ts'
+
+export class CurrentEntries {
+  /** The shards that pages have come from. */
+  readonly shards: Set<GroupId> = new Set()
+  readonly #filter: WatchFilter
+  readonly #left: SlotsLeft
+  /** For each slot the version of the page that finished it; infinite until one has. */
+  readonly #finishedAt: Float64Array
+  /** For a slot in which pages ended: the last key and the version of each of these pages, in order. */
+  readonly #ends = new Map<number, { readonly last: Uint8Array; readonly version: number }[]>()
+  /** The entries of the newest page that have not been told, the last one first. */
+  #entries: ScannedEntry[] = []
+  #t = 0
+  #isDone = false
+
+  constructor(filter: WatchFilter) {
+    const slot = slotOfFilter(filter)
+    this.#filter = filter
+    this.#left = new SlotsLeft(filter.key, slot === null ? undefined : [slot, slot])
+    this.#finishedAt = new Float64Array(slot === null ? limits.slots : 1).fill(Infinity)
+  }
+
+  /** Returns the page to ask for; null if all have come. */
+  wish(topology: Topology): PageWish | null {
+    const { place } = this.#left
+    if (place === null || this.#isDone) return null
+    const { key: prefix, isPrefix } = this.#filter
+    // A key is the first of all keys that begin with it.
+    const limit = isPrefix ? limits.scanEntries : 1
+    return {
+      prefix,
+      slot: place.slot,
+      sectionFor: (group) => ({
+        group,
+        slots: this.#left.of(group, topology),
+        after: place.after,
+        prefix,
+        limit,
+      }),
+    }
+  }
+
+  shown({ page: { entries, next }, section, t, version }: ShownPage): void {
+    const { key, isPrefix } = this.#filter
+    this.shards.add(section.group)
+    this.#t = t
+    this.#entries = entries.filter((entry) => isPrefix || entry.key.length === key.length).toReversed()
+    this.#isDone = !isPrefix
+    this.#left.shown(section.slots, next)
+    const finishedAt = this.#finishedAt
+    if (finishedAt.length === 1) {
+      if (this.#isDone || this.#left.place === null) finishedAt[0] = version
+    } else {
+      for (let slot = 0; slot < (next?.slot ?? limits.slots); slot += 1)
+        if (((section.slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0) finishedAt[slot] = version
+    }
+    if (next === null || next.after.length === 0) return
+    const ends = this.#ends.get(next.slot) ?? []
+    ends.push({ last: next.after, version })
+    this.#ends.set(next.slot, ends)
+  }
+
+  /** Takes the next entry of the newest page, with the log time at which it was read. */
+  take(): { readonly entry: ScannedEntry; readonly t: number } | null {
+    const entry = this.#entries.pop()
+    return entry === undefined ? null : { entry, t: this.#t }
+  }
+
+  /** Whether the change is newer than the page that has passed its key. A later page shows every change that is taken before it is asked for. */
+  isNews({ key, version }: WatchedChange): boolean {
+    const slot = slotOf(key)
+    const end = this.#ends.get(slot)?.find(({ last }) => Buffer.compare(key, last) <= 0)
+    return version > (end?.version ?? this.#finishedAt[this.#finishedAt.length === 1 ? 0 : slot] ?? Infinity)
+  }
+}

@@ -1,0 +1,92 @@
+// The cursor of a watch: where the stream of each shard goes on. Its text is made only when a program asks for it.
+import { crc32 } from 'node:zlib'
+import type { ClusterId, GroupId, WatchFilter, WatchOrigin } from '@quorate/protocol'
+import { argumentInvalid } from '../api/argument-invalid.ts'
+
+export interface ShardCursor {
+  readonly group: GroupId
+  /** Every map from this epoch on has the shard, unless it is retired. */
+  readonly knownAt: number
+  readonly origin: WatchOrigin
+}
+
+export interface Cursor {
+  /** A hash of the cluster's id. */
+  readonly cluster: number
+  /** Empty if a watch cannot go on from here without a gap. */
+  readonly shards: readonly ShardCursor[]
+}
+
+const FORMAT = 'w1'
+const RADIX = 36
+
+export const clusterHash = (clusterId: ClusterId | null): number => crc32(clusterId ?? '')
+const filterHash = ({ key, isPrefix }: WatchFilter): string => crc32(key, Number(isPrefix)).toString(RADIX)
+
+/** Returns `w1_CLUSTER_FILTER_SHARD…_CHECKSUM`. A shard is its group, `knownAt`, and a position, a move, or nothing for its birth. */
+export function cursorText({ cluster, shards }: Cursor, filter: WatchFilter): string {
+  const fields = shards.map(({ group, knownAt, origin }) => {
+    const place = origin.type === 'after' ? [origin.version, origin.index] : []
+    const numbers = [group, knownAt, ...(origin.type === 'arrival' ? [origin.move] : place)]
+    return numbers.map((number) => number.toString(RADIX)).join('-')
+  })
+  const text = [FORMAT, cluster.toString(RADIX), filterHash(filter), ...fields].join('_')
+  return `${text}_${crc32(text).toString(RADIX)}`
+}
+
+/** @throws QuorateError `ARGUMENT_INVALID`, `not-done`, for a text that no watch of this key or prefix has made. */
+export function parseCursor(text: unknown, filter: WatchFilter): Cursor {
+  const fields = typeof text === 'string' ? text.split('_') : []
+  const checksum = fields.pop()
+  const [format, cluster = '', ofFilter, ...shards] = fields
+  if (format !== FORMAT || checksum !== crc32(fields.join('_')).toString(RADIX)) throw damaged()
+  if (ofFilter !== filterHash(filter))
+    throw argumentInvalid('the cursor belongs to a watch of another key or prefix', HINT)
+  return { cluster: numberIn(cluster), shards: shards.map(parseShard) }
+}
+
+function parseShard(field: string): ShardCursor {
+  const [group = 0, knownAt, first, index] = field.split('-').map(numberIn)
+  if (group === 0 || group >= 2 ** 32 || knownAt === undefined) throw damaged()
+  if (first === undefined) return { group, knownAt, origin: { type: 'birth' } }
+  if (index !== undefined) return { group, knownAt, origin: { type: 'after', version: first, index } }
+  if (first === 0) throw damaged()
+  return { group, knownAt, origin: { type: 'arrival', move: first } }
+}
+
+function numberIn(text: string): number {
+  const number = Number.parseInt(text, RADIX)
+  if (!Number.isSafeInteger(number)) throw damaged()
+  return number
+}
+
+const HINT = 'pass a cursor as a watch of the same key or prefix gave it, or watch without one'
+const damaged = (): Error => argumentInvalid('the cursor is damaged, or is no cursor', HINT)
+
+/** The cursors of a watch, one after the other. They share their memory, so that a change costs the same with any number of shards. */
+export class CursorTrail {
+  /** The cursors of all shards, then newer ones of single shards. Invariant: a list is only appended to. */
+  #steps: ShardCursor[] = []
+  #shards = 0
+
+  reset(shards: readonly ShardCursor[]): void {
+    this.#steps = [...shards]
+    this.#shards = shards.length
+  }
+
+  step(shard: ShardCursor): void {
+    if (this.#steps.length > 2 * this.#shards + 64) this.reset(newest(this.#steps))
+    this.#steps.push(shard)
+  }
+
+  /** Returns a function that lists the shards as they are now, whenever it is called. */
+  hold(): () => ShardCursor[] {
+    const steps = this.#steps
+    const { length } = steps
+    return () => newest(steps.slice(0, length))
+  }
+}
+
+const newest = (steps: readonly ShardCursor[]): ShardCursor[] => [
+  ...new Map(steps.map((step) => [step.group, step])).values(),
+]

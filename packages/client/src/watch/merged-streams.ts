@@ -1,0 +1,172 @@
+// The streams of one watch as one sequence, in which the changes of each key keep their order while its slot moves (rule 29;
+// docs/internals/watch.md, "Moves of slots").
+import {
+  type GroupId,
+  type ShardMap,
+  slotOfFilter,
+  type WatchedChange,
+  type WatchedMove,
+} from '@quorate/protocol'
+import { CursorTrail, type ShardCursor } from './cursor.ts'
+import { ShardStream, type StreamOwner, type StreamParts } from './shard-stream.ts'
+
+export interface Taken {
+  readonly record: WatchedChange | WatchedMove
+  /** The log time at which it was sent. */
+  readonly t: number
+}
+
+export class MergedStreams {
+  readonly trail: CursorTrail = new CursorTrail()
+  readonly #parts: StreamParts
+  readonly #owner: StreamOwner
+  /** A watch of one slot follows the slot; any other has a stream from every shard. */
+  readonly #slot: number | null
+  readonly #streams = new Map<GroupId, ShardStream>()
+  /** The streams that have something to take, in the order of their turns. */
+  readonly #due = new Set<ShardStream>()
+  /** The stream of the last record. Its batch is finished first, so that nothing comes between the changes of a `transact`. */
+  #inTurn: ShardStream | null = null
+  #batchesTaken = 0
+  readonly #retired = new Set<GroupId>()
+  /** Streams have come or gone since the trail was last reset. */
+  #isReshaped = true
+
+  constructor(shards: readonly ShardCursor[], parts: StreamParts, owner: StreamOwner) {
+    this.#parts = parts
+    this.#owner = owner
+    this.#slot = slotOfFilter(owner.filter)
+    for (const shard of shards) this.#add(shard)
+    this.#note(null)
+  }
+
+  get all(): ShardStream[] {
+    return [...this.#streams.values()]
+  }
+
+  /** True between two batches, and so never within a `transact`. */
+  get isBetweenBatches(): boolean {
+    return this.#inTurn?.next === undefined
+  }
+
+  /** True for a shard that is newer than the map, and will have a stream. */
+  awaits(group: GroupId): boolean {
+    return this.#slot === null && !this.#streams.has(group) && !this.#retired.has(group)
+  }
+
+  heard(stream: ShardStream): void {
+    if (!stream.isEmpty) this.#due.add(stream)
+  }
+
+  stop(): void {
+    for (const stream of this.#streams.values()) stream.stop()
+  }
+
+  /**
+   * Adds the shards that are new in the map, and drops those that are retired. If a retired shard had changes that were not taken, the
+   * arrival of their slots at another shard shows it. Returns false if no stream is left.
+   */
+  follow(map: ShardMap): boolean {
+    const mapped = new Set(shardsIn(map))
+    for (const stream of this.#streams.values())
+      if (map.epoch >= stream.knownAt && !mapped.has(stream.group) && stream.isEmpty) {
+        this.#retired.add(stream.group)
+        this.#drop(stream)
+      }
+    for (const group of this.#slot === null ? mapped : [])
+      if (!this.#streams.has(group)) this.#add({ group, knownAt: map.epoch, origin: { type: 'birth' } })
+    this.#note(null)
+    return this.#streams.size > 0
+  }
+
+  /** Takes the next record that may be told. Returns null if there is none yet, and `gap` if the order cannot be kept. */
+  take(): Taken | 'gap' | null {
+    const taken = this.#inTurn === null ? null : this.#takeFrom(this.#inTurn)
+    if (taken !== null) return taken
+    this.#inTurn = null
+    // The end of one stream's batch may be what another stream waits for.
+    for (let before = -1; before !== this.#batchesTaken;) {
+      before = this.#batchesTaken
+      for (const stream of this.#due) {
+        const next = this.#takeFrom(stream)
+        if (next !== null) return next
+      }
+    }
+    return null
+  }
+
+  /** Returns null at the end of a batch, which passes the turn on, and at an arrival that has to wait. */
+  #takeFrom(stream: ShardStream): Taken | 'gap' | null {
+    const { next: record, t } = stream
+    if (record?.type === 'arrived' && !this.#mayGoOn(stream)) return this.#waitFor(record)
+    if (record?.type === 'left' && record.other === 0 && this.#slot !== null) return 'gap'
+    stream.take()
+    if (record === undefined) {
+      this.#batchesTaken += 1
+      this.#due.delete(stream)
+      this.heard(stream)
+    } else if ('slots' in record) this.#moved(stream, record)
+    this.#note(stream)
+    if (record === undefined) return null
+    this.#inTurn = stream
+    return { record, t }
+  }
+
+  /** Slots may arrive once their source has told all that happened to them there, including their own arrival there. */
+  #mayGoOn({ group, next }: ShardStream): boolean {
+    if (next?.type !== 'arrived' || next.other === group) return true
+    const source = this.#streams.get(next.other)
+    if (source === undefined) return false
+    if (source.version > next.sourceVersion) return true
+    // An arrival takes no version. A step of this move, or of a later one, shows that the source is past the arrival of these slots.
+    const ahead = source.next?.type === 'arrived' ? source.next : source
+    return ahead.version >= next.sourceVersion && Math.max(ahead.move, source.move) >= next.move
+  }
+
+  /** Returns `gap` if the source will never tell what the arrival waits for. */
+  #waitFor({ other, move }: WatchedMove): 'gap' | null {
+    const { topology, links } = this.#parts
+    if (other === 0) return 'gap'
+    if (this.#streams.has(other) || topology.map?.groups.some(({ group }) => group === other) === true)
+      return null
+    if (topology.epoch >= move) return 'gap'
+    links.refresh.request()
+    return null
+  }
+
+  #moved(stream: ShardStream, { type, other, move }: WatchedMove): void {
+    if (this.#slot === null) {
+      if (!this.#streams.has(other)) this.#parts.links.refresh.request()
+    } else if (type === 'arrived') {
+      for (const former of this.#streams.values()) if (former !== stream) this.#drop(former)
+    } else {
+      // The source keeps its stream until the slot has arrived, as the move may be undone.
+      this.#add({ group: other, knownAt: move, origin: { type: 'arrival', move } })
+    }
+  }
+
+  #add(shard: ShardCursor): void {
+    const former = this.#streams.get(shard.group)
+    if (former !== undefined) this.#drop(former)
+    this.#streams.set(shard.group, new ShardStream(shard, this.#parts, this.#owner))
+    this.#isReshaped = true
+  }
+
+  #drop(stream: ShardStream): void {
+    stream.stop()
+    this.#streams.delete(stream.group)
+    this.#due.delete(stream)
+    if (this.#inTurn === stream) this.#inTurn = null
+    this.#isReshaped = true
+  }
+
+  /** Makes the trail show where the streams are. */
+  #note(advanced: ShardStream | null): void {
+    if (this.#isReshaped) this.trail.reset(this.all.map(({ cursor }) => cursor))
+    else if (advanced !== null) this.trail.step(advanced.cursor)
+    this.#isReshaped = false
+  }
+}
+
+export const shardsIn = ({ groups }: ShardMap): GroupId[] =>
+  groups.flatMap(({ group }) => (group === 0 ? [] : group))

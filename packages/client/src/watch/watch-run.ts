@@ -1,0 +1,367 @@
+// One watch from its start to its end: it begins, tells the current entries if asked to, tells changes, and begins again after a gap.
+import {
+  QuorateError,
+  type ScannedEntry,
+  slotOfFilter,
+  type Value,
+  type WatchedChange,
+  type WatchFilter,
+} from '@quorate/protocol'
+import type { Timer } from '@quorate/runtime'
+import type { Key } from '../api/options.ts'
+import type { Watch, WatchEvent } from '../api/watch.ts'
+import { isFinal } from '../calls/refusal.ts'
+import { BACKOFF_MS_MAX } from '../limits.ts'
+import type { PageWish } from '../scan/page-call.ts'
+import type { ShownPage } from '../scan/scan.ts'
+import { CurrentEntries } from './current-entries.ts'
+import { clusterHash, type Cursor, cursorText, type ShardCursor } from './cursor.ts'
+import { MergedStreams, shardsIn } from './merged-streams.ts'
+import type { ShardStream, StreamOwner, StreamParts } from './shard-stream.ts'
+import { Start } from './start.ts'
+
+/** How often a watch looks at the map while nothing else happens. */
+const LOOK_MS = 1_000
+/** Records that a scan lets pass between two pages at most, so that busy keys cannot keep it from its end. */
+const RECORDS_BETWEEN_PAGES = 4_000
+
+export interface WatchRunParts extends StreamParts {
+  readonly page: (wish: PageWish, signal: AbortSignal) => Promise<ShownPage>
+  /** Called once, when the watch has ended. */
+  readonly ended: (run: WatchRun) => void
+}
+
+export interface WatchWish {
+  readonly filter: WatchFilter
+  readonly current: boolean
+  readonly cursor: Cursor | null
+  readonly keyOf: (key: Uint8Array) => Key
+  /** Returns undefined for a placeholder. */
+  readonly valueOf: (key: Uint8Array, value: Value) => unknown
+}
+
+type Told = WatchEvent<unknown, Key>
+type Settlers<T> = { readonly resolve: (value: T) => void; readonly reject: (error: unknown) => void }
+
+/** Tells entries until `current`. No record is taken while a page is under way: the page might be older than a change that was dropped. */
+interface Scan {
+  readonly entries: CurrentEntries
+  readonly abort: AbortController
+  isAsking: boolean
+  /** Records taken since the last page. */
+  passed: number
+  /** All pages have come, and the streams were asked to catch up with them. */
+  isCatchingUp: boolean
+}
+
+export class WatchRun implements Watch<unknown, Key>, StreamOwner {
+  readonly ready: Promise<void>
+  readonly filter: WatchFilter
+  readonly #wish: WatchWish
+  readonly #parts: WatchRunParts
+  /** Null once `ready` is settled. */
+  #readiness: Settlers<void> | null = null
+  /** The cursor that the streams will go on from when there is a map. */
+  #given: Cursor | null
+  /** Null while there is no map, before another try, and after the end. */
+  #streams: MergedStreams | null = null
+  /** Not null until streams that began `now` fit together. */
+  #start: Start | null = null
+  #scan: Scan | null = null
+  /** A `gap` is told as soon as the new streams are ready. */
+  #hasGap = false
+  #mapEpoch = 0
+  #timer: Timer | null = null
+  /** Calls of `next` that wait. */
+  readonly #takers: Settlers<IteratorResult<Told>>[] = []
+  #end: { error: unknown } | 'done' | null = null
+  /** The cursor at the end. */
+  #lastCursor: string | null = null
+
+  constructor(wish: WatchWish, parts: WatchRunParts) {
+    this.#wish = wish
+    this.#parts = parts
+    this.filter = wish.filter
+    this.#given = wish.cursor
+    this.ready = new Promise((resolve, reject) => (this.#readiness = { resolve, reject }))
+    // The iteration throws the same error, and most programs only iterate.
+    this.ready.catch(() => undefined)
+  }
+
+  get isNew(): boolean {
+    return this.#readiness !== null
+  }
+
+  get cursor(): string {
+    return this.#lastCursor ?? this.#holdCursor()()
+  }
+
+  [Symbol.asyncIterator](): this {
+    return this
+  }
+
+  next(): Promise<IteratorResult<Told>> {
+    return new Promise((resolve, reject) => {
+      this.#takers.push({ resolve, reject })
+      this.#serve()
+    })
+  }
+
+  async return(): Promise<IteratorResult<Told>> {
+    this.stop(new QuorateError('ABORTED', 'not-done', 'the watch was ended before it was ready'))
+    return { done: true, value: undefined }
+  }
+
+  /** Ends the iteration without an error. `ready` rejects with `reason` unless it has resolved. */
+  stop(reason: unknown): void {
+    this.#finish('done', reason)
+  }
+
+  /** Begins the streams if there are none, and lets them follow the map. */
+  readonly look = (): void => {
+    if (this.#end !== null) return
+    const { topology, links } = this.#parts
+    const { map } = topology
+    this.#lookAfter(map === null ? BACKOFF_MS_MAX : LOOK_MS)
+    if (map === null) {
+      if (!links.isUnwanted) return links.refresh.request()
+      return this.failed(
+        new QuorateError('NOT_ALLOWED', 'not-done', links.lastFailure?.message ?? 'not allowed'),
+      )
+    }
+    const isNewMap = map.epoch !== this.#mapEpoch
+    this.#mapEpoch = map.epoch
+    const streams = this.#streams
+    if (streams === null) return this.#begin()
+    if (this.#start === null) {
+      if (!streams.follow(map)) return this.lost()
+    } else if (isNewMap && this.#shardsNow().join() !== streams.all.map(({ group }) => group).join()) {
+      this.#stopStreams()
+      return this.#begin()
+    }
+    this.#advance()
+  }
+
+  // Reports of the streams (`StreamOwner`).
+
+  heard(stream: ShardStream): void {
+    this.#streams?.heard(stream)
+    this.#advance()
+  }
+
+  lost(): void {
+    const wasStarting = this.#start !== null
+    this.#stopStreams()
+    if (!wasStarting) {
+      this.#hasGap = true
+      return this.#begin()
+    }
+    // Nothing was promised yet. Most likely the map is behind a move.
+    this.#parts.links.refresh.request()
+    this.#lookAfter(BACKOFF_MS_MAX)
+  }
+
+  failed(error: unknown): void {
+    this.#finish({ error }, error)
+  }
+
+  #begin(): void {
+    const { topology } = this.#parts
+    const given = this.#given
+    this.#given = null
+    if (given !== null && given.shards.length > 0 && given.cluster === clusterHash(topology.clusterId)) {
+      this.#streams = new MergedStreams(given.shards, this.#parts, this)
+      return this.look()
+    }
+    this.#hasGap ||= given !== null
+    const now = (group: number): ShardCursor => ({ group, knownAt: topology.epoch, origin: { type: 'now' } })
+    const shards = this.#shardsNow().map(now)
+    if (shards.length === 0) return this.#parts.links.refresh.request()
+    this.#streams = new MergedStreams(shards, this.#parts, this)
+    this.#start = new Start(this.#streams)
+  }
+
+  #shardsNow(): number[] {
+    const { topology } = this.#parts
+    const slot = slotOfFilter(this.filter)
+    if (slot !== null) return [topology.groupOf(slot)].filter((group) => group !== 0)
+    return topology.map === null ? [] : shardsIn(topology.map)
+  }
+
+  /** Does what needs no call of `next`, as a program may wait for `ready` first. */
+  #advance(): void {
+    const streams = this.#streams
+    if (streams === null) return
+    const state = this.#start?.advance()
+    if (state === 'gap') return this.lost()
+    if (state === 'uncovered') this.#parts.links.refresh.request()
+    if (state === 'ready') {
+      this.#start = null
+      streams.trail.reset(streams.all.map(({ cursor }) => cursor))
+      if (this.#wish.current) {
+        const entries = new CurrentEntries(this.filter)
+        this.#scan = {
+          entries,
+          abort: new AbortController(),
+          isAsking: false,
+          passed: 0,
+          isCatchingUp: false,
+        }
+      }
+    }
+    if (this.#start !== null) return
+    if (this.#readiness !== null && streams.all.every(({ head }) => head !== null)) {
+      this.#readiness.resolve()
+      this.#readiness = null
+    }
+    this.#serve()
+  }
+
+  #serve(): void {
+    while (this.#takers.length > 0) {
+      const end = this.#end
+      if (end !== null) {
+        this.#end = 'done'
+        if (end === 'done') this.#takers.shift()?.resolve({ done: true, value: undefined })
+        else this.#takers.shift()?.reject(end.error)
+        continue
+      }
+      try {
+        const value = this.#nextEvent()
+        if (value === null) return
+        this.#takers.shift()?.resolve({ done: false, value })
+      } catch (error) {
+        this.failed(error)
+      }
+    }
+  }
+
+  /** Returns null if there is nothing to tell yet. Throws for a key or value that cannot be decoded. */
+  #nextEvent(): Told | null {
+    const streams = this.#streams
+    const scan = this.#scan
+    if (streams === null || this.#start !== null || scan?.isAsking === true) return null
+    if (this.#hasGap) {
+      this.#hasGap = false
+      return { type: 'gap' }
+    }
+    for (let next = scan?.entries.take() ?? null; next !== null; next = scan?.entries.take() ?? null) {
+      const event = this.#setEvent(next.entry, next.t)
+      if (event !== null) return event
+    }
+    for (;;) {
+      const isScanDue = scan !== null && scan.passed >= RECORDS_BETWEEN_PAGES && streams.isBetweenBatches
+      const taken = isScanDue ? null : streams.take()
+      if (taken === 'gap') this.lost()
+      if (taken === 'gap' || (taken === null && scan === null)) return null
+      if (taken === null) {
+        const event = scan === null ? null : this.#goOn(scan, streams)
+        if (event !== null || !isScanDue || scan.isAsking) return event
+        continue
+      }
+      const { record, t } = taken
+      if (scan !== null) scan.passed += 1
+      if ('slots' in record || scan?.entries.isNews(record) === false) continue
+      const event = record.type === 'set' ? this.#setEvent(record, t) : this.#goneEvent(record)
+      if (event !== null) return event
+    }
+  }
+
+  /** Asks for the next page. After the last one, returns `current` once every stream has passed its pages: from there a cursor needs no scan. */
+  #goOn(scan: Scan, streams: MergedStreams): Told | null {
+    scan.passed = 0
+    const wish = scan.entries.wish(this.#parts.topology)
+    if (wish !== null) {
+      void this.#ask(scan, wish)
+      return null
+    }
+    const { all } = streams
+    if (!scan.isCatchingUp) for (const stream of all) stream.confirm()
+    scan.isCatchingUp = true
+    if (!all.every(({ isAtHead }) => isAtHead)) return null
+    if ([...scan.entries.shards].some((group) => streams.awaits(group))) return null
+    this.#scan = null
+    return { type: 'current' }
+  }
+
+  async #ask(scan: Scan, wish: PageWish): Promise<void> {
+    scan.isAsking = true
+    try {
+      scan.entries.shown(await this.#parts.page(wish, scan.abort.signal))
+    } catch (error) {
+      if (this.#scan !== scan) return
+      if (!(error instanceof QuorateError) || isFinal(error.code)) return this.failed(error)
+      // The next look asks again. At once, a call that fails without an attempt would never let the event loop turn.
+      scan.isAsking = false
+      return
+    }
+    scan.isAsking = false
+    this.#serve()
+  }
+
+  #setEvent({ key, version, value: stored, expiresAt }: ScannedEntry, t: number): Told | null {
+    const value = this.#wish.valueOf(key, stored)
+    if (value === undefined) return null
+    const cursor = this.#holdCursor()
+    return {
+      type: 'set',
+      key: this.#wish.keyOf(key),
+      value,
+      version,
+      ...(expiresAt === 0 ? {} : { ttl: Math.max(1, expiresAt - t) }),
+      get cursor() {
+        return cursor()
+      },
+    }
+  }
+
+  #goneEvent({ key, version, why }: Extract<WatchedChange, { type: 'gone' }>): Told {
+    const cursor = this.#holdCursor()
+    return {
+      type: 'gone',
+      key: this.#wish.keyOf(key),
+      version,
+      why,
+      get cursor() {
+        return cursor()
+      },
+    }
+  }
+
+  /** Returns a function that makes the text of the cursor as it is now. Before `current`, and before a `gap` is told, it leads to a gap. */
+  #holdCursor(): () => string {
+    const { filter } = this
+    const given = this.#given
+    if (given !== null) return () => cursorText(given, filter)
+    const isWhole = this.#start === null && this.#scan === null && !this.#hasGap
+    const shards = isWhole ? this.#streams?.trail.hold() : undefined
+    const { clusterId } = this.#parts.topology
+    return () => cursorText({ cluster: clusterHash(clusterId), shards: shards?.() ?? [] }, filter)
+  }
+
+  #lookAfter(ms: number): void {
+    this.#timer?.cancel()
+    this.#timer = this.#parts.runtime.timers.after(ms, this.look)
+  }
+
+  #stopStreams(): void {
+    const scan = this.#scan
+    this.#streams?.stop()
+    this.#streams = null
+    this.#start = null
+    this.#scan = null
+    scan?.abort.abort()
+  }
+
+  #finish(end: { error: unknown } | 'done', reason: unknown): void {
+    if (this.#end !== null) return
+    this.#lastCursor = this.cursor
+    this.#end = end
+    this.#stopStreams()
+    this.#timer?.cancel()
+    this.#readiness?.reject(reason)
+    this.#readiness = null
+    this.#parts.ended(this)
+    this.#serve()
+  }
+}

@@ -1,0 +1,73 @@
+// The watches of one client.
+import { QuorateError } from '@quorate/protocol'
+import { argumentInvalid } from '../api/argument-invalid.ts'
+import { keyBytes, keyText, prefixBytes } from '../api/key.ts'
+import type { Key } from '../api/options.ts'
+import { checkedTarget, type Watch, type WatchOptions, type WatchTarget } from '../api/watch.ts'
+import { clientClosed } from '../calls/failures.ts'
+import type { UserOperations } from '../dispatch/user-operations.ts'
+import type { Events } from '../observe/events.ts'
+import { onAbort } from '../time/abort-listeners.ts'
+import { isBytes } from '../values/realm.ts'
+import { parseCursor } from './cursor.ts'
+import type { StreamParts } from './shard-stream.ts'
+import { WatchRun, type WatchWish } from './watch-run.ts'
+
+export interface WatchesParts extends StreamParts {
+  readonly operations: Pick<UserOperations, 'page'>
+  readonly events: Pick<Events, 'on'>
+}
+
+export class Watches {
+  readonly #parts: WatchesParts
+  /** Each watch that has not ended, with the function that takes its listeners off. */
+  readonly #runs = new Map<WatchRun, () => void>()
+  #isClosed = false
+
+  constructor(parts: WatchesParts) {
+    this.#parts = parts
+  }
+
+  /** @throws QuorateError `ARGUMENT_INVALID` or `KEY_INVALID`, `not-done`. */
+  open(target: WatchTarget<Key>, options: WatchOptions, valueOf: WatchWish['valueOf']): Watch<unknown, Key> {
+    const { name, isPrefix } = checkedTarget(target)
+    const { current = false, renewals = false, signal } = options
+    if (typeof current !== 'boolean' || typeof renewals !== 'boolean')
+      throw argumentInvalid('current and renewals are true or false')
+    const filter = { key: isPrefix ? prefixBytes(name) : keyBytes(name), isPrefix, renewals }
+    const cursor = options.cursor === undefined ? null : parseCursor(options.cursor, filter)
+    const keyOf = isBytes(name) ? (key: Uint8Array): Key => key : keyText
+    const { operations, events } = this.#parts
+    const run = new WatchRun(
+      { filter, current, cursor, keyOf, valueOf },
+      { ...this.#parts, page: (wish, abort) => operations.page(wish, { signal: abort }), ended: this.#ended },
+    )
+    const aborted = (): void =>
+      run.stop(new QuorateError('ABORTED', 'not-done', 'the watch was aborted', { cause: signal?.reason }))
+    if (this.#isClosed) run.failed(closed())
+    else if (signal?.aborted === true) aborted()
+    else {
+      const stops = [
+        events.on('topology', run.look),
+        ...(signal === undefined ? [] : [onAbort(signal, aborted)]),
+      ]
+      this.#runs.set(run, () => {
+        for (const stop of stops) stop()
+      })
+      run.look()
+    }
+    return run
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const run of this.#runs.keys()) run.stop(closed())
+  }
+
+  readonly #ended = (run: WatchRun): void => {
+    this.#runs.get(run)?.()
+    this.#runs.delete(run)
+  }
+}
+
+const closed = (): QuorateError => new QuorateError(clientClosed.code, 'not-done', clientClosed.message)

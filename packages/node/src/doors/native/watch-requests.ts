@@ -1,0 +1,157 @@
+// The streams of one client: who may have them, how much is sent on each, and when they end (docs/internals/watch.md).
+import {
+  type GroupId,
+  levels,
+  limits,
+  type StreamEnd,
+  watchBatchFrame,
+  type WatchFilter,
+  type WatchOrigin,
+  type WatchProgress,
+  type WatchRequest,
+} from '@quorate/protocol'
+import type { Connection } from '@quorate/runtime'
+import type { Audit } from '../../access/audit.ts'
+import { type Caller, mayRead } from '../../access/caller.ts'
+import type { Batch, Watcher } from '../../watch/watcher.ts'
+import type { Watches } from '../../watch/watches.ts'
+import type { ServedShard, Service } from '../service.ts'
+import type { Outbox } from './outbox.ts'
+
+/** 4 MiB: bytes that a stream gets for one request at most, whatever the client asks for. */
+const STREAM_CREDIT_BYTES = 4_194_304
+/** 8 MiB: with more unread on a connection its streams end, and the client goes on from the window later. */
+const UNREAD_BYTES = 8_388_608
+
+export interface WatchRequestsParts {
+  readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'levelRefusal'>
+  readonly audit: Pick<Audit, 'tell'>
+  readonly watches: Pick<Watches, 'counts' | 'serves'>
+}
+
+type Asked = Extract<WatchRequest, { type: 'watch' }>
+
+class Stream implements Watcher {
+  readonly id: number
+  readonly group: GroupId
+  readonly filter: WatchFilter
+  readonly origin: WatchOrigin
+  readonly shard: ServedShard
+  readonly #owner: WatchRequests
+  credit: number
+  hasEnded = false
+
+  constructor({ stream, group, filter, origin, credit }: Asked, shard: ServedShard, owner: WatchRequests) {
+    this.id = stream
+    this.group = group
+    this.filter = filter
+    this.origin = origin
+    this.shard = shard
+    this.#owner = owner
+    this.credit = Math.min(credit, STREAM_CREDIT_BYTES)
+  }
+
+  begun(head: WatchProgress, served: Uint8Array | null): void {
+    this.#owner.outbox.send({ type: 'begun', stream: this.id, head, served })
+  }
+
+  tell(batch: Batch): void {
+    if (!this.hasEnded) this.#owner.tell(this, batch)
+  }
+
+  end(why: StreamEnd): void {
+    if (!this.hasEnded) this.#owner.end(this, why)
+  }
+}
+
+export class WatchRequests {
+  readonly outbox: Pick<Outbox, 'send' | 'sendBytes'>
+  readonly #connection: Connection
+  readonly #parts: WatchRequestsParts
+  readonly #streams = new Map<number, Stream>()
+
+  constructor(connection: Connection, outbox: WatchRequests['outbox'], parts: WatchRequestsParts) {
+    this.#connection = connection
+    this.outbox = outbox
+    this.#parts = parts
+  }
+
+  get isIdle(): boolean {
+    return this.#streams.size === 0
+  }
+
+  receive(request: WatchRequest, caller: Caller): void {
+    const known = this.#streams.get(request.stream)
+    if (known !== undefined) this.#forget(known)
+    if (request.type === 'unwatch') return
+    const { service, watches } = this.#parts
+    const { group } = request
+    const refuse = (why: StreamEnd): void => this.#ended(request.stream, group, why)
+    if (!this.#allows(caller, request.filter)) return refuse('NOT_ALLOWED')
+    const shard = service.shard(group)
+    if (shard === null) return refuse(service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
+    const notYet = service.levelRefusal(levels.watches)
+    if (notYet !== null) return refuse(notYet)
+    if (watches.counts.streams >= limits.watchStreams) return refuse('full')
+    const stream = new Stream(request, shard, this)
+    this.#streams.set(stream.id, stream)
+    watches.counts.streams += 1
+    watches.serves(this, true)
+    const answers = (): void => (stream.hasEnded ? undefined : shard.watch.join(stream))
+    shard.read({ keys: [], answers, refused: (code) => stream.end(code) }, null)
+  }
+
+  /** Ends the streams that the caller's token no longer allows. */
+  checkAccess(caller: Caller): void {
+    for (const stream of this.#streams.values())
+      if (!this.#allows(caller, stream.filter)) stream.end('NOT_ALLOWED')
+  }
+
+  close(): void {
+    for (const stream of this.#streams.values()) this.#forget(stream)
+  }
+
+  /** Tells how far each shard has come. Without that, the position of a quiet prefix would fall out of a busy shard's window. */
+  tick(): void {
+    const shards = new Map<GroupId, WatchProgress & { group: GroupId }>()
+    for (const { group, shard } of this.#streams.values()) {
+      const told = shards.has(group) ? null : shard.watch.told
+      if (told !== null) shards.set(group, { group, ...told })
+    }
+    this.outbox.send({ type: 'progress', shards: [...shards.values()] })
+  }
+
+  tell(stream: Stream, { bytes, changes }: Batch): void {
+    if (stream.credit <= 0) return stream.end('more')
+    if (this.#connection.bufferedBytes > UNREAD_BYTES) return stream.end('OVERLOADED')
+    stream.credit -= bytes.length
+    this.#parts.watches.counts.changes += changes
+    this.outbox.sendBytes(watchBatchFrame(stream.id, bytes))
+  }
+
+  end(stream: Stream, why: StreamEnd): void {
+    this.#forget(stream)
+    if (why === 'gap') this.#parts.watches.counts.gaps += 1
+    this.#ended(stream.id, stream.group, why)
+  }
+
+  #ended(stream: number, group: GroupId, why: StreamEnd): void {
+    this.outbox.send({ type: 'ended', stream, why, leader: this.#parts.service.leaderHint(group) })
+  }
+
+  #forget(stream: Stream): void {
+    const { watches } = this.#parts
+    stream.hasEnded = true
+    stream.shard.watch.leave(stream)
+    this.#streams.delete(stream.id)
+    watches.counts.streams -= 1
+    if (this.isIdle) watches.serves(this, false)
+  }
+
+  #allows(caller: Caller, { key }: WatchFilter): boolean {
+    if (mayRead(caller, [key])) return true
+    const from = this.#connection.remote
+    this.#parts.audit.tell({ code: 'right_refused', by: caller.name, from, right: 'read' })
+    return false
+  }
+}

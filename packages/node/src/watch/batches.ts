@@ -1,0 +1,39 @@
+// Cuts records into the batches that frames carry.
+import { encodeWatchBatch, WATCH_RECORDS_BYTES_MAX, type WatchProgress } from '@quorate/protocol'
+import type { Batch } from './watcher.ts'
+import type { KeptRecord } from './window.ts'
+
+/** A batch ends with the change, or the `transact`, that reaches so many bytes. */
+const BATCH_BYTES = 65_536
+
+export const isSameTransact = (one: KeptRecord | undefined, other: KeptRecord | undefined): boolean =>
+  one?.type === 'change' && other?.type === 'change' && one.begunAt === other.begunAt
+
+/**
+ * Returns at least one batch; the last one reaches `upTo`. Returns null if a `transact` does not fit a frame, which takes several megabytes
+ * of values whose time to live it has changed.
+ */
+export function batchesOf(
+  records: readonly KeptRecord[],
+  upTo: WatchProgress,
+  t: number,
+  encode: (kept: KeptRecord) => Uint8Array,
+): Batch[] | null {
+  const batches: Batch[] = []
+  let encoded: Uint8Array[] = []
+  let [bytes, changes] = [0, 0]
+  for (const [at, kept] of records.entries()) {
+    const record = encode(kept)
+    encoded.push(record)
+    bytes += record.length
+    if (kept.type === 'change') changes += 1
+    if (bytes > WATCH_RECORDS_BYTES_MAX) return null
+    const next = records[at + 1]
+    if (next === undefined || bytes < BATCH_BYTES || isSameTransact(kept, next)) continue
+    batches.push({ bytes: encodeWatchBatch(kept, t, encoded), changes })
+    encoded = []
+    bytes = 0
+    changes = 0
+  }
+  return [...batches, { bytes: encodeWatchBatch(upTo, t, encoded), changes }]
+}

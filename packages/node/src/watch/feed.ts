@@ -1,0 +1,206 @@
+// What a shard's leader tells its watchers, in one term and from one window (docs/internals/watch.md, "At the leader").
+import {
+  encodeWatchRecord,
+  isAfter,
+  limits,
+  slotOfFilter,
+  type StreamEnd,
+  type WatchPosition,
+  type WatchProgress,
+} from '@quorate/protocol'
+import type { ShardState } from '@quorate/state-machine'
+import type { Replica } from '../group/replica.ts'
+import type { Gate } from '../near/gate.ts'
+import type { Turn } from '../turn.ts'
+import { batchesOf, isSameTransact } from './batches.ts'
+import { Topic, Topics } from './topics.ts'
+import type { Watcher } from './watcher.ts'
+import type { Watches } from './watches.ts'
+import type { KeptRecord, Window } from './window.ts'
+
+/** One turn replays about so many records of the window, some milliseconds of work; other watchers wait for the next turn (rule 20). */
+const REPLAY_STEPS = 20_000
+/** So many bytes of a record that is sent count as one more step. */
+const STEP_BYTES = 256
+
+export interface FeedParts {
+  readonly turn: Pick<Turn, 'at'>
+  readonly replica: Pick<Replica<ShardState>, 'group' | 'state' | 'leaderTime'>
+  readonly gate: Pick<Gate, 'passAll'>
+  readonly window: Window
+  readonly watches: Pick<Watches, 'moveOf'>
+}
+
+/** A watcher that is about to begin, with what the shard's state said when the head was taken. */
+interface Joiner {
+  readonly watcher: Watcher
+  readonly from: WatchPosition | StreamEnd
+  readonly served: Uint8Array | null
+}
+
+export class Feed {
+  readonly parts: FeedParts
+  readonly #topics = new Topics()
+  /** All watchers that have not ended: those in `#topics`, in `#joining` and at the gate. */
+  readonly #watchers = new Set<Watcher>()
+  readonly #joining = new Set<Watcher>()
+  /** Invariant: everything up to here has passed the gate, and has been sent to every watcher in `#topics`. */
+  #told: WatchProgress
+  #isAtGate = false
+
+  constructor(parts: FeedParts) {
+    this.parts = parts
+    this.#told = parts.window.head
+  }
+
+  get isEmpty(): boolean {
+    return this.#watchers.size === 0
+  }
+
+  /** Null while no stream has begun. */
+  get told(): WatchProgress | null {
+    return this.#topics.isEmpty ? null : this.#told
+  }
+
+  join(watcher: Watcher): void {
+    this.#watchers.add(watcher)
+    this.#joining.add(watcher)
+    this.wake()
+  }
+
+  leave(watcher: Watcher): void {
+    this.#watchers.delete(watcher)
+    this.#joining.delete(watcher)
+    this.#topics.remove(watcher)
+  }
+
+  end(why: StreamEnd): void {
+    for (const watcher of this.#watchers) watcher.end(why)
+  }
+
+  /** Tells what is new at the end of the turn. */
+  wake(): void {
+    const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.parts.window.head, this.#told))
+    if (isDue) this.parts.turn.at('clients', this.#advance)
+  }
+
+  /** Only one stretch of the window is at the gate at a time, so that no change overtakes another (rule 28). */
+  readonly #advance = (): void => {
+    if (this.#isAtGate || this.isEmpty) return
+    const { head } = this.parts.window
+    const joiners = this.#takeJoiners(head)
+    this.#isAtGate = true
+    this.parts.gate.passAll(() => {
+      this.#isAtGate = false
+      this.#tellUpTo(head)
+      this.#begin(joiners, head)
+      this.wake()
+    })
+  }
+
+  #takeJoiners(head: WatchProgress): Joiner[] {
+    let served: Uint8Array | undefined
+    const joiners = [...this.#joining].map((watcher): Joiner => {
+      const slot = slotOfFilter(watcher.filter)
+      const from = this.#startOf(watcher, slot, head)
+      if (slot !== null || watcher.origin.type !== 'now') return { watcher, from, served: null }
+      served ??= servedSlots(this.parts.replica.state)
+      return { watcher, from, served }
+    })
+    this.#joining.clear()
+    return joiners
+  }
+
+  #startOf({ origin }: Watcher, slot: number | null, head: WatchProgress): Joiner['from'] {
+    const { window, replica } = this.parts
+    switch (origin.type) {
+      case 'now':
+        return slot === null || replica.state.slotOwner(slot).state === 'owned' ? head : 'MOVED'
+      case 'after':
+        // No leader has told what this one has not applied. Such a position is of a history that a recovery has lost.
+        return isAfter(origin, head) ? 'gap' : origin
+      case 'birth':
+        return window.birth ?? 'gap'
+      case 'arrival': {
+        if (slot === null) return 'BAD_FRAME'
+        const { lastMove, epoch } = replica.state.slotOwner(slot)
+        const hasNotCome = lastMove === origin.move && epoch !== origin.move
+        return hasNotCome ? head : (window.beforeArrival(slot, origin.move) ?? 'gap')
+      }
+    }
+  }
+
+  #tellUpTo(head: WatchProgress): void {
+    const { window } = this.parts
+    const from = this.#told
+    this.#told = head
+    if (this.#topics.isEmpty) return
+    if (window.hasAllAfter(from))
+      for (const [{ watchers }, records] of this.#topics.wanting(window.between(from, head)))
+        this.#send(watchers, records, head)
+    else for (const { watchers } of this.#topics.all()) for (const watcher of watchers) watcher.end('gap')
+  }
+
+  #begin(joiners: readonly Joiner[], head: WatchProgress): void {
+    let steps = 0
+    for (const { watcher, from, served } of joiners) {
+      if (watcher.hasEnded) continue
+      if (typeof from === 'string') watcher.end(from)
+      else if (!this.parts.window.hasAllAfter(from)) watcher.end('gap')
+      else if (steps >= REPLAY_STEPS) this.#joining.add(watcher)
+      else {
+        watcher.begun(head, served)
+        steps += this.#replay(watcher, from, head)
+      }
+    }
+  }
+
+  /** Tells the watcher what it has missed, and adds it to its topic if that was all. Returns the steps that it took. */
+  #replay(watcher: Watcher, from: WatchPosition, head: WatchProgress): number {
+    const topic = new Topic(watcher.filter)
+    const records: KeptRecord[] = []
+    let [looked, bytes] = [0, 0]
+    let last: KeptRecord | undefined
+    let upTo = head
+    for (const kept of this.parts.window.between(from, head)) {
+      if (
+        last !== undefined &&
+        (looked >= REPLAY_STEPS || bytes >= watcher.credit) &&
+        !isSameTransact(last, kept)
+      ) {
+        upTo = last
+        break
+      }
+      last = kept
+      looked += 1
+      if (!topic.wants(kept)) continue
+      records.push(kept)
+      if (kept.type === 'change') bytes += kept.encoded.length
+    }
+    this.#send([watcher], records, upTo)
+    if (upTo !== head) watcher.end('more')
+    if (!watcher.hasEnded) this.#topics.add(watcher)
+    return looked + bytes / STEP_BYTES
+  }
+
+  #send(watchers: Iterable<Watcher>, records: readonly KeptRecord[], upTo: WatchProgress): void {
+    const batches = batchesOf(records, upTo, this.parts.replica.leaderTime(), this.#encode)
+    for (const watcher of watchers)
+      if (batches === null) watcher.end('gap')
+      else for (const batch of batches) watcher.tell(batch)
+  }
+
+  readonly #encode = (kept: KeptRecord): Uint8Array => {
+    if (kept.type === 'change') return kept.encoded
+    const { record, isUndone } = kept
+    const move = this.parts.watches.moveOf(record.move)
+    const other = (record.type === 'arrived' ? move?.from : move?.to) ?? 0
+    return encodeWatchRecord({ ...record, other: isUndone ? this.parts.replica.group : other })
+  }
+}
+
+function servedSlots(state: ShardState): Uint8Array {
+  const bitmap = new Uint8Array(limits.slots / 8)
+  for (const slot of state.slotsIn('owned')) bitmap[slot >> 3] = (bitmap[slot >> 3] ?? 0) | (1 << (slot & 7))
+  return bitmap
+}

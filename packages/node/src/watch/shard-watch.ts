@@ -1,0 +1,148 @@
+// What a replica of a shard does for watches in all its roles: it keeps a window while that is wanted, and has a feed while it leads.
+import { encodeSection, isAfter, type StreamEnd, type WatchProgress } from '@quorate/protocol'
+import type { ShardState, SlotChange } from '@quorate/state-machine'
+import type { ReplicaHost } from '../group/host.ts'
+import type { Replica } from '../group/replica.ts'
+import type { Gates } from '../near/gates.ts'
+import { Feed } from './feed.ts'
+import type { Watcher } from './watcher.ts'
+import { WINDOW_MS, WINDOWS_BYTES, type Watches } from './watches.ts'
+import { Window } from './window.ts'
+
+export interface ShardWatchParts {
+  readonly host: Pick<ReplicaHost, 'turn' | 'now'>
+  readonly replica: Replica<ShardState>
+  readonly gates: Pick<Gates, 'current'>
+  readonly watches: Watches
+}
+
+/** After these steps entries may be missing, or be back, without a change that says so. */
+const breaking: ReadonlySet<SlotChange['step']> = new Set(['found', 'fence', 'own'])
+
+export class ShardWatch {
+  readonly #parts: ShardWatchParts
+  #window: Window | null = null
+  /** The part of the node's sum that is this window's. */
+  #countedBytes = 0
+  #feed: Feed | null = null
+  /** When slots were last on their way here, monotonic ms. Their watchers may follow, and this shard may have no others. */
+  #arrivingAt = -Infinity
+  /** When the replica last had a watcher or did not lead, monotonic ms. */
+  #wantedAt: number
+  #isProposing = false
+
+  constructor(parts: ShardWatchParts) {
+    this.#parts = parts
+    this.#wantedAt = parts.host.now()
+  }
+
+  get wantsChanges(): boolean {
+    return this.#window !== null || this.#parts.replica.state.isWatched
+  }
+
+  /** The position up to which all streams that have begun here were told; null if there are none. */
+  get told(): WatchProgress | null {
+    return this.#feed?.told ?? null
+  }
+
+  /** Called after each log entry, and after the gate has seen it. */
+  applied(): void {
+    const { host, replica, watches } = this.#parts
+    const { state } = replica
+    const step = state.slotChange?.step
+    const isArriving = (step === 'expect' || step === 'accept') && watches.mayBeUsed
+    if (!isArriving && !this.wantsChanges) return
+    const now = host.now()
+    if (isArriving) this.#arrivingAt = now
+    if (step !== undefined && breaking.has(step)) return this.#replace(Window.after(state))
+    // A snapshot has replaced the state if the indexes do not follow each other.
+    if (this.#window?.head.index !== state.appliedIndex - 1) this.#replace(new Window(state))
+    this.#window?.applied(state, now)
+    this.#trim(now)
+    this.#feed?.wake()
+  }
+
+  /** Takes a watcher after a linearizable read, so that the head of the window is not behind anything that the client knows. */
+  join(watcher: Watcher): void {
+    const { host, replica, gates, watches } = this.#parts
+    const { state } = replica
+    const gate = gates.current
+    const window = this.#window
+    if (gate === null || state.appliedTerm !== gate.term) return watcher.end('NOT_LEADER')
+    this.#wantedAt = host.now()
+    if (!state.isWatched) this.#propose(true)
+    // No stream begins before all replicas will keep its changes. The client asks again.
+    if (this.#isProposing || window?.head.index !== state.appliedIndex) return watcher.end('OVERLOADED')
+    this.#feed ??= new Feed({ turn: host.turn, replica, gate, window, watches })
+    this.#feed.join(watcher)
+  }
+
+  leave(watcher: Watcher): void {
+    this.#feed?.leave(watcher)
+  }
+
+  roleChanged(): void {
+    if (this.#feed?.parts.gate !== this.#parts.gates.current) this.#endFeed('NOT_LEADER')
+  }
+
+  /** Called every second while there is a window. */
+  tick(now: number): void {
+    const { replica } = this.#parts
+    if (!replica.isLeader || this.#feed?.isEmpty === false) this.#wantedAt = now
+    this.#trim(now)
+    if (replica.state.isWatched) {
+      if (now - this.#wantedAt >= WINDOW_MS) this.#propose(false)
+    } else if (now - this.#arrivingAt >= WINDOW_MS) this.#replace(null)
+  }
+
+  stop(): void {
+    this.#endFeed('REPLICA_STOPPED')
+    this.#replace(null)
+  }
+
+  #trim(now: number): void {
+    const { watches } = this.#parts
+    const window = this.#window
+    if (window === null) return
+    const { told } = this
+    const bytesMax = watches.roomFor(this.#countedBytes)
+    // Records that wait for their turn or at the gate stay, unless they alone are too many.
+    window.trim((oldest) =>
+      told !== null && isAfter(oldest, told)
+        ? window.bytes > WINDOWS_BYTES
+        : window.bytes > bytesMax || now - oldest.at > WINDOW_MS,
+    )
+    this.#count(window.bytes)
+  }
+
+  #count(bytes: number): void {
+    this.#parts.watches.counts.windowBytes += bytes - this.#countedBytes
+    this.#countedBytes = bytes
+  }
+
+  #replace(window: Window | null): void {
+    this.#endFeed('gap')
+    this.#window = window
+    this.#count(0)
+    this.#parts.watches.keeps(this, window !== null)
+  }
+
+  #endFeed(why: StreamEnd): void {
+    this.#feed?.end(why)
+    this.#feed = null
+  }
+
+  #propose(isWatched: boolean): void {
+    if (this.#isProposing) return
+    this.#isProposing = true
+    const { host, replica } = this.#parts
+    const done = (): void => void (this.#isProposing = false)
+    replica.proposals.enqueue({
+      bytes: encodeSection({ kind: 'watched', group: replica.group, isWatched }),
+      requester: { answers: done, refused: done, open: done },
+      // Apply reports nothing of the entry that sets the bit, so that entry must change nothing else.
+      isAlone: true,
+    })
+    host.turn.at('propose', replica.proposeQueued)
+  }
+}

@@ -1,0 +1,87 @@
+// The watchers of one shard, grouped by what they want. A change finds its topics without a look at the others.
+import { slotOfFilter, type WatchFilter } from '@quorate/protocol'
+import { keyName } from '@quorate/state-machine'
+import type { Watcher } from './watcher.ts'
+import type { KeptRecord } from './window.ts'
+
+/** All watchers with the same filter. */
+export class Topic {
+  readonly watchers: Set<Watcher> = new Set()
+  /** One character for each byte of the key or prefix. */
+  readonly name: string
+  readonly slot: number | null
+  readonly #filter: WatchFilter
+
+  constructor(filter: WatchFilter) {
+    this.name = keyName(filter.key)
+    this.slot = slotOfFilter(filter)
+    this.#filter = filter
+  }
+
+  wants(kept: KeptRecord): boolean {
+    if (kept.type === 'move') return this.slot === null || kept.record.slots.includes(this.slot)
+    if (kept.isRenewal && !this.#filter.renewals) return false
+    return this.#filter.isPrefix ? kept.name.startsWith(this.name) : kept.name === this.name
+  }
+
+  has({ isPrefix, renewals }: WatchFilter): boolean {
+    return isPrefix === this.#filter.isPrefix && renewals === this.#filter.renewals
+  }
+}
+
+export class Topics {
+  /** By the length of the name, then by the name. Invariant: no map, list or topic in here is empty. */
+  readonly #byLength = new Map<number, Map<string, Topic[]>>()
+
+  get isEmpty(): boolean {
+    return this.#byLength.size === 0
+  }
+
+  add(watcher: Watcher): void {
+    const { filter } = watcher
+    const name = keyName(filter.key)
+    const named = this.#byLength.get(name.length) ?? new Map<string, Topic[]>()
+    const topics = named.get(name) ?? []
+    const topic = topics.find((one) => one.has(filter)) ?? new Topic(filter)
+    if (topic.watchers.size === 0) this.#byLength.set(name.length, named.set(name, [...topics, topic]))
+    topic.watchers.add(watcher)
+  }
+
+  remove(watcher: Watcher): void {
+    const name = keyName(watcher.filter.key)
+    const named = this.#byLength.get(name.length)
+    const topics = named?.get(name)
+    if (named === undefined || topics === undefined) return
+    for (const { watchers } of topics) watchers.delete(watcher)
+    const left = topics.filter(({ watchers }) => watchers.size > 0)
+    if (left.length > 0) named.set(name, left)
+    else named.delete(name)
+    if (named.size === 0) this.#byLength.delete(name.length)
+  }
+
+  all(): Topic[] {
+    return [...this.#byLength.values()].flatMap((named) => [...named.values()].flat())
+  }
+
+  /** Returns the records that each topic wants, in their order. Topics that want none are left out. */
+  wanting(records: Iterable<KeptRecord>): Map<Topic, KeptRecord[]> {
+    const sorted = new Map<Topic, KeptRecord[]>()
+    const offer = (topics: readonly Topic[], kept: KeptRecord): void => {
+      for (const topic of topics) {
+        if (!topic.wants(kept)) continue
+        const wanted = sorted.get(topic)
+        if (wanted === undefined) sorted.set(topic, [kept])
+        else wanted.push(kept)
+      }
+    }
+    for (const kept of records) {
+      if (kept.type === 'move') offer(this.all(), kept)
+      else
+        for (const [length, named] of this.#byLength)
+          if (length <= kept.name.length) offer(named.get(kept.name.slice(0, length)) ?? none, kept)
+    }
+    return sorted
+  }
+}
+
+const none: readonly Topic[] = []

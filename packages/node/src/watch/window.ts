@@ -1,0 +1,193 @@
+// The recent changes of one replica of a shard, from which a stream goes on (docs/internals/watch.md, "The window").
+import {
+  decodeValue,
+  encodeWatchRecord,
+  type GoneReason,
+  isAfter,
+  limits,
+  type WatchedMove,
+  type WatchPosition,
+  type WatchProgress,
+} from '@quorate/protocol'
+import { type EntryChange, keyName, type ShardState, type SlotChange } from '@quorate/state-machine'
+
+/** Memory that a record takes beside its bytes and its name. */
+const RECORD_OVERHEAD_BYTES = 250
+
+interface Kept extends WatchProgress {
+  /** When it was applied here, monotonic ms. */
+  readonly at: number
+}
+
+export interface KeptChange extends Kept {
+  readonly type: 'change'
+  /** One character for each byte of the key. */
+  readonly name: string
+  readonly encoded: Uint8Array
+  /** The change only prolongs a time to live. */
+  readonly isRenewal: boolean
+  /** The version of the first change of its `transact`, or its own. */
+  readonly begunAt: number
+}
+
+/** The other shard of the move is looked up when the record is sent: a follower may apply a step before its node hears of the move. */
+export interface KeptMove extends Kept {
+  readonly type: 'move'
+  readonly record: Omit<WatchedMove, 'other'>
+  readonly isUndone: boolean
+}
+
+export type KeptRecord = KeptChange | KeptMove
+
+export type WindowState = Pick<
+  ShardState,
+  'appliedIndex' | 'lastVersion' | 'clock' | 'changes' | 'slotChange' | 'slotOwner' | 'stats'
+>
+
+const bytesOf = (kept: KeptRecord): number =>
+  RECORD_OVERHEAD_BYTES +
+  (kept.type === 'change' ? kept.encoded.length + kept.name.length : 8 * kept.record.slots.length)
+
+export class Window {
+  /** In the order of positions. The places before `#first` have been dropped, and are empty. */
+  #records: (KeptRecord | undefined)[] = []
+  #first = 0
+  #bytes = 0
+  /** Invariant: the window has every record after this position. */
+  #floor: WatchPosition
+  #head: WatchProgress
+  #isWhole: boolean
+
+  /** Begins with the log entry that was just applied. Call `applied` for that entry, too. */
+  constructor(state: WindowState) {
+    const [first] = state.changes
+    const version = first === undefined ? state.lastVersion : first.version - 1
+    this.#floor = { version, index: state.appliedIndex - 1 }
+    this.#head = { ...this.#floor, move: newestMove(state) }
+    this.#isWhole = state.lastVersion === 0 && state.stats.slots === 0
+  }
+
+  /** Begins after the log entry that was just applied: no stream may go on from before it. */
+  static after(state: WindowState): Window {
+    const window = new Window(state)
+    window.#floor = { version: state.lastVersion, index: state.appliedIndex }
+    window.#head = { ...window.#head, ...window.#floor }
+    window.#isWhole = false
+    return window
+  }
+
+  get head(): WatchProgress {
+    return this.#head
+  }
+
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** The position before the shard's first slot came; null if the window does not reach back so far. */
+  get birth(): WatchPosition | null {
+    return this.#isWhole ? this.#floor : null
+  }
+
+  hasAllAfter(position: WatchPosition): boolean {
+    return !isAfter(this.#floor, position)
+  }
+
+  /** Takes the changes of the log entry that was just applied. */
+  applied(state: WindowState, now: number): void {
+    const { appliedIndex: index, lastVersion: version, slotChange } = state
+    const stepped = slotChange === null || slotChange.move > limits.moveMax ? 0 : slotChange.move
+    this.#head = { version, index, move: Math.max(this.#head.move, stepped) }
+    let begunAt = 0
+    for (const change of state.changes) {
+      if (!change.joinsPrevious) begunAt = change.version
+      this.#keepChange(change, begunAt, state.clock, now)
+    }
+    if (slotChange !== null) this.#keepMove(slotChange, now)
+    // A watch that began while the shard was empty must not be told what happened here before.
+    if (slotChange !== null && slotChange.closed.length > 0 && state.stats.slots === 0) this.#isWhole = false
+  }
+
+  #keepChange(change: EntryChange, begunAt: number, clock: number, at: number): void {
+    const { key, version, value, deadline, deadlineBefore } = change
+    const isSet = value !== null && change.after === 'value'
+    // Users have never seen a placeholder, so its end is no news.
+    if (!isSet && change.before !== 'value') return
+    const { index, move } = this.#head
+    const encoded = encodeWatchRecord(
+      isSet
+        ? { type: 'set', version, index, key, value: decodeValue(value), expiresAt: deadline }
+        : { type: 'gone', version, index, key, why: reasonOf(change, clock) },
+    )
+    const isLonger = deadline === 0 || (deadlineBefore !== 0 && deadline > deadlineBefore)
+    const isRenewal = change.kind === 'redated' && isLonger
+    this.#keep({ type: 'change', version, index, move, at, name: keyName(key), encoded, isRenewal, begunAt })
+  }
+
+  #keepMove({ step, move, opened, closed, sourceVersion }: SlotChange, at: number): void {
+    const [type, slots] = opened.length > 0 ? (['arrived', opened] as const) : (['left', closed] as const)
+    if (slots.length === 0) return
+    const { version, index } = this.#head
+    const record = { type, version, index, move, sourceVersion, slots }
+    this.#keep({ type: 'move', ...this.#head, at, record, isUndone: step === 'thaw' })
+  }
+
+  #keep(kept: KeptRecord): void {
+    this.#records.push(kept)
+    this.#bytes += bytesOf(kept)
+  }
+
+  /** Yields the records after `from`, up to and with `to`. */
+  *between(from: WatchPosition, to: WatchPosition): Generator<KeptRecord> {
+    let [low, high] = [this.#first, this.#records.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (isAfter(this.#records[middle] ?? from, from)) high = middle
+      else low = middle + 1
+    }
+    for (let kept = this.#records[low]; kept !== undefined && !isAfter(kept, to); kept = this.#records[++low])
+      yield kept
+  }
+
+  /** Returns the position just before this move brought the slot; null if the window has no such record. */
+  beforeArrival(slot: number, move: number): WatchPosition | null {
+    const found = this.#records.findLast(
+      (kept) =>
+        kept?.type === 'move' &&
+        kept.record.type === 'arrived' &&
+        kept.record.move === move &&
+        kept.record.slots.includes(slot),
+    )
+    return found === undefined ? null : { version: found.version, index: found.index - 1 }
+  }
+
+  /** Drops the oldest record again and again, while `isDue` says so. */
+  trim(isDue: (oldest: KeptRecord) => boolean): void {
+    for (let kept = this.#records[this.#first]; kept !== undefined && isDue(kept);) {
+      this.#bytes -= bytesOf(kept)
+      this.#floor = { version: kept.version, index: kept.index }
+      this.#isWhole = false
+      this.#records[this.#first] = undefined
+      this.#first += 1
+      kept = this.#records[this.#first]
+    }
+    if (2 * this.#first <= this.#records.length) return
+    this.#records = this.#records.slice(this.#first)
+    this.#first = 0
+  }
+}
+
+/** A placeholder may take the place of a value, most often of one that has expired and is not swept yet. No sweep will report that value. */
+function reasonOf({ kind, deadlineBefore }: EntryChange, clock: number): GoneReason {
+  if (kind === 'expired' || kind === 'evicted') return kind
+  return deadlineBefore !== 0 && deadlineBefore <= clock ? 'expired' : 'deleted'
+}
+
+function newestMove(state: WindowState): number {
+  let newest = 0
+  for (let slot = 0; slot < limits.slots; slot += 1) {
+    const { lastMove } = state.slotOwner(slot)
+    if (lastMove <= limits.moveMax) newest = Math.max(newest, lastMove)
+  }
+  return newest
+}

@@ -1,0 +1,14 @@
+// Stand-ins for tests of shards and connections in which nobody watches.
+import { expect } from 'vitest'
+import type { ServedShard } from '../../src/doors/service.ts'
+import { Watches } from '../../src/watch/watches.ts'
+
+const unexpected = (): never => expect.fail('nobody watches')
+
+export const noWatches: Watches = new Watches({
+  now: () => 0,
+  timers: { after: unexpected, endOfTurn: unexpected },
+  plan: { record: { plan: { level: 1 } } },
+})
+
+export const unwatched: ServedShard['watch'] = { join: unexpected, leave: unexpected, told: null }

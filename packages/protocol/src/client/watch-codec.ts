@@ -1,0 +1,213 @@
+// The frames of watches. A record is encoded once, and a batch of records once for all streams that want it.
+import { ByteReader } from '../bytes/byte-reader.ts'
+import { ByteWriter } from '../bytes/byte-writer.ts'
+import { passingBytes } from '../bytes/own-bytes.ts'
+import { errorCodes } from '../errors.ts'
+import { checkedFrame } from '../frame-length.ts'
+import { clientFrameTypes, serverFrameTypes } from '../frame-types.ts'
+import { limits } from '../limits.ts'
+import { SLOT_BITS_BYTES } from '../section/section-kind.ts'
+import { readValue, valueLength, writeValue } from '../value.ts'
+import type {
+  StreamEnd,
+  WatchNotice,
+  WatchOrigin,
+  WatchProgress,
+  WatchRecord,
+  WatchRequest,
+} from '../watch.ts'
+
+/** The place in each list is the number on the wire. */
+const origins = ['now', 'after', 'birth', 'arrival'] as const
+const recordKinds = ['set', 'deleted', 'expired', 'evicted', 'arrived', 'left'] as const
+const streamEnds: readonly StreamEnd[] = ['more', 'gap', 'full', ...errorCodes]
+const IS_PREFIX = 1
+const RENEWALS = 2
+/** Enough for the fixed fields of any frame or record here. */
+const FIELDS_BYTES = 64
+/** `type u8 | stream f64`. */
+const STREAM_HEAD_BYTES = 9
+
+/** The records of one `changes` frame have at most so many bytes. */
+export const WATCH_RECORDS_BYTES_MAX: number = limits.frameBytes - FIELDS_BYTES
+
+export function encodeWatchRequest(request: WatchRequest): Uint8Array {
+  const writer = new ByteWriter(FIELDS_BYTES + limits.keyBytes)
+  writer.u8(clientFrameTypes[request.type], 'frame type')
+  writer.natural(request.stream, 'stream')
+  if (request.type === 'unwatch') return writer.finish()
+  const { group, filter, origin, credit } = request
+  writer.u32(group, 'group')
+  writer.positive(credit, 'credit')
+  writer.u8((filter.isPrefix ? IS_PREFIX : 0) | (filter.renewals ? RENEWALS : 0), 'flags')
+  writeKey(writer, filter.key)
+  writer.u8(origins.indexOf(origin.type), 'origin')
+  if (origin.type === 'arrival') writer.positive(origin.move, 'move')
+  if (origin.type === 'after') {
+    writer.natural(origin.version, 'version')
+    writer.natural(origin.index, 'index')
+  }
+  return writer.finish()
+}
+
+export function decodeWatchRequest(type: WatchRequest['type'], bytes: Uint8Array): WatchRequest {
+  const reader = new ByteReader(bytes, 1)
+  const stream = reader.natural()
+  const request = type === 'unwatch' ? { type, stream } : readWatch(reader, stream)
+  reader.end()
+  return request
+}
+
+function readWatch(reader: ByteReader, stream: number): WatchRequest {
+  const group = reader.u32()
+  const credit = reader.positive()
+  const flags = reader.flags(IS_PREFIX | RENEWALS)
+  const isPrefix = (flags & IS_PREFIX) !== 0
+  const filter = { key: readKey(reader, isPrefix ? 0 : 1), isPrefix, renewals: (flags & RENEWALS) !== 0 }
+  return { type: 'watch', stream, group, filter, origin: readOrigin(reader), credit }
+}
+
+function readOrigin(reader: ByteReader): WatchOrigin {
+  const type = origins[reader.u8()] ?? reader.fail('an unknown origin')
+  if (type === 'after') return { type, version: reader.natural(), index: reader.natural() }
+  return type === 'arrival' ? { type, move: reader.positive() } : { type }
+}
+
+export function encodeWatchRecord(record: WatchRecord): Uint8Array {
+  const writer = new ByteWriter(FIELDS_BYTES)
+  writer.u8(recordKinds.indexOf(record.type === 'gone' ? record.why : record.type), 'kind of record')
+  writer.natural(record.version, 'version')
+  writer.natural(record.index, 'index')
+  if ('slots' in record) {
+    writer.positive(record.move, 'move')
+    writer.u32(record.other, 'other shard')
+    writer.natural(record.sourceVersion, 'sourceVersion')
+    writer.u16(record.slots.length, 'slots')
+    for (const slot of record.slots) writer.u16(slot, 'slot')
+    return writer.finish()
+  }
+  writeKey(writer, record.key)
+  if (record.type === 'set') {
+    writer.natural(record.expiresAt, 'expiresAt')
+    writer.u32(valueLength(record.value), 'value length')
+    writeValue(writer, record.value)
+  }
+  return writer.finish()
+}
+
+function readRecord(reader: ByteReader): WatchRecord {
+  const kind = recordKinds[reader.u8()] ?? reader.fail('an unknown kind of record')
+  const version = reader.natural()
+  const index = reader.natural()
+  if (kind === 'arrived' || kind === 'left') {
+    const [move, other, sourceVersion] = [reader.positive(), reader.u32(), reader.natural()]
+    const slots = Array.from({ length: reader.u16() }, () => reader.u16())
+    if (slots.some((slot) => slot >= limits.slots)) reader.fail('a slot out of range')
+    return { type: kind, version, index, move, other, sourceVersion, slots }
+  }
+  const key = readKey(reader, 1)
+  if (kind !== 'set') return { type: 'gone', version, index, key, why: kind }
+  const expiresAt = reader.natural()
+  return { type: kind, version, index, key, expiresAt, value: readValue(reader, reader.u32(), 'copy') }
+}
+
+/** Encodes what a `changes` frame has behind its stream. `records` come from `encodeWatchRecord`. */
+export function encodeWatchBatch(upTo: WatchProgress, t: number, records: readonly Uint8Array[]): Uint8Array {
+  const writer = new ByteWriter(records.reduce((sum, { length }) => sum + length, FIELDS_BYTES))
+  writeProgress(writer, upTo)
+  writer.natural(t, 't')
+  writer.u32(records.length, 'records')
+  for (const record of records) writer.raw(record)
+  return writer.finish()
+}
+
+/** Returns the `changes` frame that gives a batch to one stream. */
+export function watchBatchFrame(stream: number, batch: Uint8Array): Uint8Array {
+  const frame = passingBytes(STREAM_HEAD_BYTES + batch.length)
+  frame[0] = serverFrameTypes.changes
+  new DataView(frame.buffer, frame.byteOffset).setFloat64(1, stream, true)
+  frame.set(batch, STREAM_HEAD_BYTES)
+  return checkedFrame(frame)
+}
+
+export function encodeWatchNotice(notice: WatchNotice): Uint8Array {
+  if (notice.type === 'changes') {
+    const records = notice.records.map(encodeWatchRecord)
+    return watchBatchFrame(notice.stream, encodeWatchBatch(notice.upTo, notice.t, records))
+  }
+  const writer = new ByteWriter(FIELDS_BYTES)
+  if (notice.type === 'progress') {
+    writer.u8(serverFrameTypes.progress, 'frame type')
+    writer.u16(notice.shards.length, 'shards')
+    for (const shard of notice.shards) {
+      writer.u32(shard.group, 'group')
+      writeProgress(writer, shard)
+    }
+    return writer.finish()
+  }
+  writer.u8(serverFrameTypes.stream, 'frame type')
+  writer.natural(notice.stream, 'stream')
+  writer.flag(notice.type === 'begun')
+  if (notice.type === 'begun') {
+    writeProgress(writer, notice.head)
+    writer.flag(notice.served !== null)
+    if (notice.served !== null) writer.raw(notice.served)
+  } else {
+    writer.text(notice.why, FIELDS_BYTES, 'why')
+    writer.flag(notice.leader !== null)
+    if (notice.leader !== null) writer.text(notice.leader, limits.addressBytes, 'leader')
+  }
+  return writer.finish()
+}
+
+export function decodeWatchNotice(bytes: Uint8Array): WatchNotice {
+  const reader = new ByteReader(bytes)
+  const notice = readNotice(reader)
+  reader.end()
+  return notice
+}
+
+function readNotice(reader: ByteReader): WatchNotice {
+  const type = reader.u8()
+  if (type === serverFrameTypes.progress) {
+    const shard = (): WatchProgress & { group: number } => ({ group: reader.u32(), ...readProgress(reader) })
+    return { type: 'progress', shards: Array.from({ length: reader.u16() }, shard) }
+  }
+  const stream = reader.natural()
+  if (type === serverFrameTypes.changes) {
+    const [upTo, t] = [readProgress(reader), reader.natural()]
+    const records: WatchRecord[] = []
+    for (let left = reader.u32(); left > 0; left -= 1) records.push(readRecord(reader))
+    return { type: 'changes', stream, upTo, t, records }
+  }
+  if (reader.flag()) {
+    const head = readProgress(reader)
+    return { type: 'begun', stream, head, served: reader.flag() ? reader.copy(SLOT_BITS_BYTES) : null }
+  }
+  const word = reader.text(FIELDS_BYTES)
+  const why = streamEnds.find((end) => end === word) ?? reader.fail('an unknown end of a stream')
+  return { type: 'ended', stream, why, leader: reader.flag() ? reader.text(limits.addressBytes) : null }
+}
+
+function writeProgress(writer: ByteWriter, { version, index, move }: WatchProgress): void {
+  writer.natural(version, 'version')
+  writer.natural(index, 'index')
+  writer.natural(move, 'move')
+}
+
+const readProgress = (reader: ByteReader): WatchProgress => ({
+  version: reader.natural(),
+  index: reader.natural(),
+  move: reader.natural(),
+})
+
+function writeKey(writer: ByteWriter, key: Uint8Array): void {
+  writer.u16(key.length, 'key length')
+  writer.raw(key)
+}
+
+function readKey(reader: ByteReader, lengthMin: number): Uint8Array {
+  const length = reader.u16()
+  if (length < lengthMin || length > limits.keyBytes) reader.fail('a key length out of range')
+  return reader.copy(length)
+}

@@ -143,7 +143,7 @@ export const LOCK_TTL_MS = 15_000
 export const LOCK_TIMEOUT_MS_MAX = 2_147_483_647
 /** How often a holder renews in the time for which it trusts one renewal. */
 export const LOCK_RENEWALS = 3
-/** A question about a lock is repeated at another node if its node has been silent for this long, ms. A short `ttl` has less time. */
+/** A holder or a waiter asks another node if its node has been silent for this long, ms. The holder of a short `ttl` has less time. */
 export const LOCK_SILENCE_MS = 500
 /** A connection on which claims wait asks for a sign of life after this much silence, ms. One question serves all its claims. */
 export const LOCK_PING_MS = 1_000

@@ -81,6 +81,11 @@ export class Links implements LinkEvents {
     return link
   }
 
+  /** Lets claims that wait at other nodes follow a shard's new leader. */
+  followLeader(shard: number, address: string): void {
+    for (const link of this.#links.values()) if (link.address !== address) link.locks.ledBy(shard, address)
+  }
+
   /** Shows grants to all nodes that take requests now. */
   claim(grants: readonly SessionGrant[]): void {
     for (const link of this.#links.values()) if (link.isReady) link.claim(grants)

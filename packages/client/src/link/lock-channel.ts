@@ -3,6 +3,7 @@ import {
   encodeClientFrame,
   type ErrorCode,
   FEATURE_LOCKS,
+  type GroupId,
   limits,
   type LockAnswer,
   type LockOutcome,
@@ -20,6 +21,7 @@ export interface LockWire {
 }
 
 interface Open {
+  readonly group: GroupId
   readonly answered: (outcome: LockOutcome) => void
   /** The node has said `queued`, and says nothing more until the claim's turn. */
   isQueued: boolean
@@ -47,7 +49,7 @@ export class LockChannel {
 
   /** Sends the question at the end of the turn, together with all others. `answered` is never called before this returns. */
   ask(question: LockQuestion, answered: Open['answered']): void {
-    this.#open.set(question.number, { answered, isQueued: false })
+    this.#open.set(question.number, { group: question.group, answered, isQueued: false })
     this.#unsent.set(question.number, question)
     this.#flushSoon()
   }
@@ -66,6 +68,12 @@ export class LockChannel {
     this.heardAt = this.#runtime.clock.monotonicMs()
     this.#pingedAt = null
     for (const answer of answers) this.#answer(answer.number, answer)
+  }
+
+  /** Sends the waiters of a shard to another node, which has answered as the shard's leader. */
+  ledBy(shard: GroupId, leader: string): void {
+    for (const [number, { group }] of this.#queued())
+      if (group === shard) this.#answer(number, { type: 'refused', code: 'NOT_LEADER', leader })
   }
 
   closed(code: ErrorCode): void {
@@ -126,7 +134,16 @@ export class LockChannel {
       return this.#send([])
     }
     if (now - this.#pingedAt >= WELCOME_TIMEOUT_MS) this.#wire.suspect(this.#pingedAt)
-    for (const [number, { isQueued }] of Array.from(this.#open))
-      if (isQueued) this.#answer(number, { type: 'refused', code: 'TIMEOUT', leader: null })
+    // One waiter of each shard looks for a new leader, and the others follow it. Thousands of questions would only slow a busy node further.
+    const asked = new Set<GroupId>()
+    for (const [number, { group }] of this.#queued()) {
+      if (asked.has(group)) continue
+      asked.add(group)
+      this.#answer(number, { type: 'refused', code: 'TIMEOUT', leader: null })
+    }
+  }
+
+  #queued(): (readonly [number, Open])[] {
+    return [...this.#open].filter(([, { isQueued }]) => isQueued)
   }
 }

@@ -4,6 +4,7 @@ import type { Timer } from '@quorate/runtime'
 import type { LockSettings } from '../api/lock.ts'
 import { clientClosed, explain, timedOut } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
+import { ATTEMPTS_PER_DEADLINE, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { type Inquirer, Inquiry, type Verdict } from './inquiry.ts'
@@ -67,6 +68,11 @@ export class Claim implements Inquirer {
     this.#inquiry.ask()
   }
 
+  /** A waiter has to find a new leader before that leader hands the lock over. A first question can wait, and a busy node needs no repeats. */
+  get patienceMs(): number {
+    return this.#place > 0 ? LOCK_SILENCE_MS : this.#parts.timeoutMs / ATTEMPTS_PER_DEADLINE
+  }
+
   wish(): LockWish {
     const { ttl, holder, timeout } = this.#settings
     return { type: 'acquire', id: this.#id, ttl, holder, place: this.#place, waits: timeout > 0 }
@@ -97,7 +103,12 @@ export class Claim implements Inquirer {
         resolve()
       }
       const wish = (): LockWish => ({ type: 'release', id: this.#id })
-      const inquiry = new Inquiry(this.#parts, { key: this.key, wish, answered: end })
+      const inquiry = new Inquiry(this.#parts, {
+        key: this.key,
+        patienceMs: this.patienceMs,
+        wish,
+        answered: end,
+      })
       const timer = runtime.timers.after(timeoutMs, end)
       this.#abandonRelease = end
       claims.add(this)

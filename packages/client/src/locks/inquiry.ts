@@ -3,7 +3,7 @@ import { type ErrorCode, type GroupId, type LockOutcome, type LockWish, slotOf }
 import type { Timer } from '@quorate/runtime'
 import type { Failure } from '../calls/outcome.ts'
 import { backoffMs, reactionTo } from '../calls/refusal.ts'
-import { LOCK_SILENCE_MS, PROMPT_RETRIES_MAX } from '../limits.ts'
+import { PROMPT_RETRIES_MAX } from '../limits.ts'
 import type { Links } from '../link/links.ts'
 import type { LockChannel } from '../link/lock-channel.ts'
 import type { Sent } from '../near/holding.ts'
@@ -31,6 +31,8 @@ export type Verdict = Exclude<LockOutcome, { type: 'refused' | 'turn' }>
 
 export interface Inquirer {
   readonly key: Uint8Array
+  /** The question is repeated at another node if its node has been silent for this long, ms. */
+  readonly patienceMs: number
   wish(): LockWish
   /** `sent` is when the answered question left, or a moment before. After any verdict but `queued` the inquiry rests until the next `ask`. */
   answered(verdict: Verdict, sent: Sent): void
@@ -48,7 +50,6 @@ export class Inquiry {
   lastFailure: Failure | null = null
   readonly #parts: InquiryParts
   readonly #inquirer: Inquirer
-  readonly #patienceMs: number
   /** The newest is last. */
   readonly #attempts: Attempt[] = []
   /** The attempt whose end begins the next one; null during a backoff and at rest. */
@@ -57,10 +58,9 @@ export class Inquiry {
   #promptRetries = 0
   #backoffs = 0
 
-  constructor(parts: InquiryParts, inquirer: Inquirer, patienceMs: number = LOCK_SILENCE_MS) {
+  constructor(parts: InquiryParts, inquirer: Inquirer) {
     this.#parts = parts
     this.#inquirer = inquirer
-    this.#patienceMs = patienceMs
   }
 
   get isAsking(): boolean {
@@ -101,7 +101,7 @@ export class Inquiry {
   }
 
   #await(attempt: Attempt, since: number, rounds: number): void {
-    this.#after(this.#patienceMs, () => {
+    this.#after(this.#inquirer.patienceMs, () => {
       const { runtime, topology } = this.#parts
       if (attempt.channel.heardAt > since && rounds > 1)
         return this.#await(attempt, runtime.clock.monotonicMs(), rounds - 1)

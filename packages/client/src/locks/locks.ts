@@ -54,6 +54,7 @@ export class Locks implements ClaimParts {
     this.timeoutMs = timeoutMs
     this.renewals = new Renewals(runtime.timers)
     this.#holder = holder
+    events.on('leader', ({ shard, address }) => links.followLeader(shard, address))
   }
 
   nextNumber(): number {

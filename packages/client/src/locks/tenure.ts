@@ -27,6 +27,7 @@ export class Tenure implements Inquirer {
   readonly key: Uint8Array
   readonly token: number
   readonly signal: AbortSignal
+  readonly patienceMs: number
   /** Resolves when the lock is not renewed any more. */
   readonly ended: Promise<void>
   readonly #parts: TenureParts
@@ -49,12 +50,14 @@ export class Tenure implements Inquirer {
     this.#trustMs = trustMsOf(ttl)
     this.ended = new Promise((resolve) => (this.#tellEnded = resolve))
     this.signal = checkedSignal(this.#controller, () => this.#check())
-    this.#inquiry = new Inquiry(parts, this, Math.min(LOCK_SILENCE_MS, this.#trustMs * PATIENCE_PART))
+    this.patienceMs = Math.min(LOCK_SILENCE_MS, this.#trustMs * PATIENCE_PART)
+    this.#inquiry = new Inquiry(parts, this)
     this.#stopRenewing = parts.renewals.add(this.#trustMs / LOCK_RENEWALS, () => {
       this.#check()
       if (!this.#isOver && !this.#inquiry.isAsking) this.#inquiry.ask()
     })
     this.#watch()
+    this.#renewIfLate()
   }
 
   /** Why the lock was lost; null while it is held, and if it was released in time. */
@@ -68,8 +71,10 @@ export class Tenure implements Inquirer {
   }
 
   answered(verdict: Verdict, sent: Sent): void {
-    if (verdict.type === 'held') this.#confirmed = sent
-    else
+    if (verdict.type === 'held') {
+      this.#confirmed = sent
+      this.#renewIfLate()
+    } else
       this.lose(
         verdict.type === 'failed' ? verdict.message : 'it has expired, or its key was deleted or overwritten',
       )
@@ -99,6 +104,11 @@ export class Tenure implements Inquirer {
     this.#inquiry.stop()
     this.#tellEnded()
     this.#controller.abort(reason)
+  }
+
+  /** A slow answer has used up much of its time, and the next regular renewal may be almost a whole interval away. */
+  #renewIfLate(): void {
+    if (this.#trustMs - this.#leftMs > this.#trustMs / LOCK_RENEWALS / 2) this.#inquiry.ask()
   }
 
   get #leftMs(): number {

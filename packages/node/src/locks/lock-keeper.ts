@@ -6,6 +6,7 @@ import {
   lockClaimIn,
   type LockSection,
   type LockWish,
+  type Result,
 } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
 import type { LockChange } from '@quorate/state-machine'
@@ -49,6 +50,11 @@ interface Held {
   end: 'released' | 'expired' | null
 }
 
+interface Reader {
+  readonly refused: (code: ErrorCode) => void
+  readonly seen: (version: number) => void
+}
+
 export class LockKeeper {
   readonly key: Uint8Array
   /** The epoch of the key's slot. The keeper ends when the slot leaves. */
@@ -59,6 +65,8 @@ export class LockKeeper {
   #held: Held | null | undefined
   /** Counts the changes of `#held`. A read that began before a change must not undo it. */
   #changes = 0
+  /** Those who need the next read, and the number of reads under way. */
+  readonly #readers: Reader[] = []
   #reads = 0
   /** The proposal under way, with the waiter that it gives the lock. There is at most one. */
   #proposal: { readonly next: Waiter | null } | null = null
@@ -186,24 +194,27 @@ export class LockKeeper {
     this.#table.advanceSoon(this)
   }
 
-  /** Calls `seen` with the key's version, 0 if it has no entry. */
-  #read(refused: (code: ErrorCode) => void, seen: (version: number) => void): void {
+  /** Calls `seen` with the key's version, 0 if it has no entry. The questions of one turn share a read, however many they are. */
+  #read(refused: Reader['refused'], seen: Reader['seen']): void {
+    this.#readers.push({ refused, seen })
+    this.#table.advanceSoon(this)
+  }
+
+  #beginRead(): void {
+    const readers = this.#readers.splice(0)
     const changes = this.#changes
+    const refuse = (code: ErrorCode): void => {
+      for (const { refused } of readers) refused(code)
+    }
     const ended = (answer: Answer | ErrorCode): void => {
       this.#reads -= 1
-      if (this.#endCode !== null) return refused(this.#endCode)
+      if (this.#endCode !== null) return refuse(this.#endCode)
       this.#table.advanceSoon(this)
-      if (typeof answer === 'string') return refused(answer)
-      if (answer.type === 'refused') return refused(answer.code)
+      if (typeof answer === 'string') return refuse(answer)
+      if (answer.type === 'refused') return refuse(answer.code)
       const entry = answer.result.type === 'entry' ? answer.result : null
-      if (this.#held === undefined && this.#changes === changes) {
-        const claim = entry?.value.type === 'bytes' ? lockClaimIn(entry.value.bytes) : null
-        this.changed(entry && claim && { version: entry.version, claim })
-        if (entry !== null && claim === null)
-          for (const waiter of this.#line.all())
-            this.#fail(waiter, 'NOT_A_LOCK', 'the key has an ordinary value')
-      }
-      seen(entry?.version ?? 0)
+      if (this.#held === undefined && this.#changes === changes) this.#learn(entry)
+      for (const { seen } of readers) seen(entry?.version ?? 0)
     }
     this.#reads += 1
     this.#table.read({
@@ -213,19 +224,29 @@ export class LockKeeper {
     })
   }
 
+  #learn(entry: Extract<Result, { type: 'entry' }> | null): void {
+    const claim = entry?.value.type === 'bytes' ? lockClaimIn(entry.value.bytes) : null
+    this.changed(entry && claim && { version: entry.version, claim })
+    if (entry === null || claim !== null) return
+    for (const waiter of this.#line.all()) this.#fail(waiter, 'NOT_A_LOCK', 'the key has an ordinary value')
+  }
+
   // Decisions.
 
   /** Does what is due. It runs at the end of a turn, so never in the middle of an apply or of another call. */
   advance(): void {
+    if (this.#readers.length > 0) this.#beginRead()
+    // The read may have shown that the replica leads no more.
     if (this.#endCode !== null) return
     const now = this.#table.now()
     if (now < this.#pausedUntil) return this.#wakeAt(this.#pausedUntil)
     if (this.#granted !== null) this.#offer(this.#granted.token, this.#granted.waiter, now)
     if (this.#proposal === null) this.#decide(now)
     if (this.#held === undefined) return
-    // A copy, as a read that is answered at once may add its waiter again.
-    for (const waiter of Array.from(this.#unanswered)) this.#answer(waiter)
-    const isBusy = this.#proposal !== null || this.#reads + this.#line.size + this.#releases.size > 0
+    for (const waiter of this.#unanswered) this.#answer(waiter)
+    const isBusy =
+      this.#proposal !== null ||
+      this.#reads + this.#readers.length + this.#line.size + this.#releases.size > 0
     if (this.#held === null && !isBusy && now >= this.#gathersUntil) this.#table.forget(this)
   }
 
@@ -366,5 +387,6 @@ export class LockKeeper {
       waiter.reply.refuse(code)
     }
     for (const reply of this.#releases.values()) reply.refuse(code)
+    for (const { refused } of this.#readers.splice(0)) refused(code)
   }
 }

@@ -158,8 +158,11 @@ export class LockKeeper {
     }
     this.#read(refused, (version) => {
       if (this.#held?.claim.id === claim.id && this.renew(version)) {
-        this.#remove(waiter)
+        const current = this.#line.get(claim.id)
+        if (current !== undefined) this.#remove(current)
         reply.answer({ type: 'held', token: version })
+        // A client that was told `queued` at a newer question listens to that question only, and a renewed lock is not offered.
+        if (current !== undefined && current.reply !== reply) current.reply.answer({ type: 'turn' })
       } else if (!waiter.isGone && waiter.reply === reply) this.#unanswered.add(waiter)
     })
   }

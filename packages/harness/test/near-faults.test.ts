@@ -28,13 +28,6 @@ async function scene(
   return { near, reader, writer }
 }
 
-/** Lets nothing pass between these hosts and the other nodes. */
-function cutOff({ cluster, world }: NearWorld, ...hosts: string[]): void {
-  const others = cluster.machines.map(({ name }) => name).filter((name) => !hosts.includes(name))
-  const severs = (from: string, to: string): boolean => hosts.includes(from) && others.includes(to)
-  world.hub.partition((from, to) => severs(from, to) || severs(to, from))
-}
-
 /** Tells whether a read that begins now is answered from memory. */
 function remembers({ cache, events }: Program, key: string): boolean {
   const before = events.length
@@ -51,7 +44,7 @@ async function change(near: NearWorld, wanted: PlanChange): Promise<void> {
 test('a deposed leader that is cut off together with its reader renews nothing', async () => {
   const { near, reader, writer } = await scene('k')
   const former = near.leader().name
-  cutOff(near, former, reader.process.name)
+  near.cutOff(former, reader.process.name)
   await near.pass(100)
   expect(remembers(reader, 'k')).toBe(true)
   await near.wait(writer.cache.set('k', 'new'))
@@ -62,7 +55,7 @@ test('a hand-over that a reader does not hear of leaves the wait to the next lea
   const { near, reader, writer } = await scene('k')
   const former = near.leader()
   await near.wait(reader.cache.get('fresh'))
-  cutOff(near, reader.process.name)
+  near.cutOff(reader.process.name)
   former.transferLeadership([1])
   await near.until(() => near.cluster.served() && near.leader() !== former)
   expect(remembers(reader, 'k')).toBe(true)
@@ -75,7 +68,7 @@ test('a slot moves only when no near cache has its keys', async () => {
   const slot = slotOf(Buffer.from('k'))
   const to = reader.events.at(-1)?.group === 1 ? 2 : 1
   await near.wait(reader.cache.get('{k}fresh'))
-  cutOff(near, reader.process.name)
+  near.cutOff(reader.process.name)
   await change(near, { shards: { do: 'move', to, slots: [slot] } })
   await near.until(() => near.leader(to).slotOwner(to, slot)?.state !== 'none')
   expect(remembers(reader, 'k')).toBe(true)
@@ -89,7 +82,7 @@ test('a read misses an expired entry only when a slow reader has lost it', async
   const entry = await near.wait(writer.cache.getEntry('k'))
   await near.pass((entry?.ttl ?? 0) - 200)
   await near.wait(reader.cache.get('fresh'))
-  cutOff(near, reader.process.name)
+  near.cutOff(reader.process.name)
   await near.pass(220)
   expect(remembers(reader, 'k')).toBe(true)
   expect(await near.wait(writer.cache.get('k'))).toBeUndefined()

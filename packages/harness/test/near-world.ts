@@ -103,6 +103,13 @@ export class NearWorld {
       }
   }
 
+  /** Lets nothing pass between these hosts and the other nodes. */
+  cutOff(...hosts: string[]): void {
+    const others = this.cluster.machines.map(({ name }) => name).filter((name) => !hosts.includes(name))
+    const severs = (from: string, to: string): boolean => hosts.includes(from) && others.includes(to)
+    this.world.hub.partition((from, to) => severs(from, to) || severs(to, from))
+  }
+
   leader(group = 1): SimulatedMachine {
     return this.cluster.machine(
       this.cluster.leaders().find((found) => found.group === group)?.leader ?? 'nobody',

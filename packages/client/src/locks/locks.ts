@@ -152,10 +152,9 @@ async function callWork<Result>(
   { signal }: LockSettings,
   work: LockedWork<Result>,
 ): Promise<Result> {
-  if (signal?.aborted === true) tenure.interrupt(signal.reason)
-  tenure.signal.throwIfAborted()
-  const stopListening = signal && onAbort(signal, () => tenure.interrupt(signal.reason))
+  const stopListening = signal && tenure.follow(signal)
   try {
+    tenure.signal.throwIfAborted()
     return await work({ token: tenure.token, signal: tenure.signal })
   } finally {
     stopListening?.()

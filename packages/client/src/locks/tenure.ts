@@ -3,6 +3,7 @@ import { type LockWish, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { LOCK_RENEWALS, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
+import { onAbort } from '../time/abort-listeners.ts'
 import { checkedSignal } from './checked-signal.ts'
 import { type Inquirer, Inquiry, type InquiryParts, type Verdict } from './inquiry.ts'
 import type { Renewals } from './renewals.ts'
@@ -38,6 +39,8 @@ export class Tenure implements Inquirer {
   /** The newest question that a leader has confirmed. The time counts from its sending, as the answer may have travelled for any time. */
   #confirmed: Sent
   #timer: Timer | null = null
+  /** The caller's signal. It may be the signal of another lock, which a look aborts before any timer does. */
+  #outer: AbortSignal | null = null
   #isOver = false
   #loss: QuorateError | null = null
   #tellEnded = (): void => {}
@@ -49,7 +52,10 @@ export class Tenure implements Inquirer {
     this.#confirmed = sent
     this.#trustMs = trustMsOf(ttl)
     this.ended = new Promise((resolve) => (this.#tellEnded = resolve))
-    this.signal = checkedSignal(this.#controller, () => this.#check())
+    this.signal = checkedSignal(this.#controller, () => {
+      this.#check()
+      this.#checkOuter()
+    })
     this.patienceMs = Math.min(LOCK_SILENCE_MS, this.#trustMs * PATIENCE_PART)
     this.#inquiry = new Inquiry(parts, this)
     this.#stopRenewing = parts.renewals.add(this.#trustMs / LOCK_RENEWALS, () => {
@@ -80,9 +86,14 @@ export class Tenure implements Inquirer {
       )
   }
 
-  /** Aborts the signal, and keeps the lock while the holder stops its work. */
-  interrupt(reason: unknown): void {
-    this.#controller.abort(reason)
+  /** Aborts the signal when `outer` is aborted, and keeps the lock while the holder stops its work. Returns the function that undoes this. */
+  follow(outer: AbortSignal): () => void {
+    this.#outer = outer
+    const stopListening = onAbort(outer, () => this.#checkOuter())
+    return () => {
+      this.#outer = null
+      stopListening()
+    }
   }
 
   lose(why: string): void {
@@ -119,6 +130,10 @@ export class Tenure implements Inquirer {
     if (this.#isOver || this.#leftMs > 0) return
     const why = this.#inquiry.lastFailure?.message ?? 'this program or the cluster stood still'
     this.lose(`no renewal was confirmed for ${Math.round(this.#trustMs)} ms (${why})`)
+  }
+
+  #checkOuter(): void {
+    if (this.#outer?.aborted === true) this.#controller.abort(this.#outer.reason)
   }
 
   #watch(): void {

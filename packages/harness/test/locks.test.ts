@@ -179,6 +179,22 @@ describe('waiters', () => {
   })
 })
 
+test('a watcher sees each holder, and whether a lock was released or has expired', async () => {
+  const { near, holder, other, lock } = await holding()
+  const watch = other.cache.watch({ key: NAME })
+  await near.wait(watch.ready)
+  await near.wait(lock.release())
+  const { token } = await near.wait(holder.cache.lock(NAME, { ttl: 1_000, holder: 'dying' }))
+  holder.process.kill()
+  const changes = watch[Symbol.asyncIterator]()
+  const next = async (): Promise<unknown> => (await near.wait(changes.next())).value
+  expect([await next(), await next(), await next()]).toMatchObject([
+    { type: 'gone', why: 'deleted' },
+    { type: 'set', version: token, value: { holder: 'dying' } },
+    { type: 'gone', why: 'expired' },
+  ])
+})
+
 test('a lock that a restore has written expires', async () => {
   const { near, other, lock } = await holding()
   await near.wait(lock.release())

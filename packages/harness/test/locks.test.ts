@@ -114,6 +114,20 @@ describe('waiters', () => {
     expect([logIndex(near), served]).toEqual([before + 5, [0, 1, 2, 3]])
   })
 
+  test('that ask again and again pass the lock on in about the time of a write', async () => {
+    const { near, holder, other, lock } = await holding()
+    const repeat = async (rounds: number, step: () => Promise<unknown>): Promise<void> => {
+      for (let round = 0; round < rounds; round += 1) await step()
+    }
+    const writesMs = await near.time(repeat(40, () => other.cache.set('{job}out', 1)))
+    const turns = [holder, other, holder, other].map(({ cache }) =>
+      repeat(10, () => cache.lock(NAME, () => {})),
+    )
+    void lock.release()
+    const ms = await near.time(Promise.all(turns))
+    expect(ms).toBeLessThan(2 * writesMs)
+  })
+
   test('leave the queue at once by a timeout, an abort or the end of their program', async () => {
     const { near, other, lock } = await holding()
     const dying = await programIn(near)

@@ -112,7 +112,7 @@ export function isWrite(operation: Operation): boolean {
   return operation.f !== 'get' && operation.applied
 }
 
-export function groupBy<One extends Operation, Name>(
+export function groupBy<One, Name>(
   operations: readonly One[],
   nameOf: (operation: One) => Name,
 ): Map<Name, One[]> {

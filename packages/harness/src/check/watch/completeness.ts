@@ -1,0 +1,129 @@
+/**
+ * Checks that a stream leaves nothing out. Gaps cut it into parts, and each part has to be without a hole from its first change of a slot
+ * to its last. A gap excuses only what was called before the watcher took the gap: a program that reads its keys again after a gap must not
+ * miss a later write.
+ */
+import type { Operation } from '../../workload/history.ts'
+import { type Violation, violationsOf } from '../violation.ts'
+import type { KeyChange, KeyLedger, Ledger } from './ledger.ts'
+import { describeChange, isChange, type Stream, type ToldChange } from './stream.ts'
+
+/** The checker of violations that may still go away: the watcher lacks the end of its stream, which may be on its way. */
+export const BEHIND = 'watch-end'
+
+const violation = violationsOf('watch')
+const behind = violationsOf(BEHIND)
+
+/** The events between two gaps. */
+interface Part {
+  /** Each write that is called after this time has to be told as a change. Infinity while the scan of `current` lasts. */
+  sinceMs: number
+  isScanning: boolean
+  readonly told: Map<string, ToldChange[]>
+  /** The last version of each key that came before `current`. */
+  readonly scanned: Map<string, number>
+  /** The first and the last version of each slot that came as a change. */
+  readonly slots: Map<number, { readonly first: number; last: number }>
+}
+
+/** Returns the first violation of each key in each part. `finalReads` has an answered read for each key that could be read. */
+export function checkCompleteness(
+  stream: Stream,
+  ledger: Ledger,
+  finalReads: ReadonlyMap<string, Operation>,
+): Violation[] {
+  const parts = partsOf(stream, ledger)
+  return parts.flatMap((part) => {
+    const isEnd = stream.isOpen && part === parts.at(-1)
+    if (isEnd && part.sinceMs === Infinity)
+      return [behind(`${stream.name} still waits for \`${stream.hasCurrent ? 'current' : 'ready'}\``)]
+    return stream.keys.flatMap((key) => {
+      const place = { stream, part, key, ledger: ledger.of(key) }
+      const read = isEnd ? finalReads.get(key) : undefined
+      return findHole(place, isEnd) ?? checkScan(place) ?? (read && compareEnd(place, read)) ?? []
+    })
+  })
+}
+
+function partsOf(stream: Stream, ledger: Ledger): Part[] {
+  const begin = (atMs: number): Part => ({
+    sinceMs: stream.hasCurrent ? Infinity : atMs,
+    isScanning: stream.hasCurrent,
+    told: new Map(stream.keys.map((key) => [key, []])),
+    scanned: new Map(),
+    slots: new Map(),
+  })
+  let part = begin(stream.readyMs)
+  const parts = [part]
+  for (const heard of stream.heard) {
+    if (heard.told.type === 'gap') parts.push((part = begin(heard.atMs)))
+    if (heard.told.type === 'current') [part.sinceMs, part.isScanning] = [heard.atMs, false]
+    if (!isChange(heard) || !part.told.has(heard.told.key)) continue
+    const { key, version } = heard.told
+    part.told.get(key)?.push(heard.told)
+    const { slot } = ledger.of(key)
+    if (part.isScanning) part.scanned.set(key, version)
+    else part.slots.set(slot, { first: part.slots.get(slot)?.first ?? version, last: version })
+  }
+  return parts
+}
+
+/** One key in one part of a stream. */
+interface Place {
+  readonly stream: Stream
+  readonly part: Part
+  readonly key: string
+  readonly ledger: KeyLedger
+}
+
+function findHole({ stream, part, key, ledger }: Place, isEnd: boolean): Violation | undefined {
+  const told = part.told.get(key) ?? []
+  const versions = new Set(told.map(({ version }) => version))
+  const slot = part.slots.get(ledger.slot)
+  const first = Math.min(told[0]?.version ?? Infinity, slot?.first ?? Infinity)
+  const last = Math.max(told.at(-1)?.version ?? 0, slot?.last ?? 0)
+  const isDue = ({ version, earliestMs }: KeyChange): boolean => version > first || earliestMs > part.sinceMs
+  for (let at = ledger.indexOfFirst(isDue); ; at += 1) {
+    const change = ledger.changes[at]
+    if (change === undefined || (change.version > last && !isEnd)) return undefined
+    if (versions.has(change.version) || (change.renews !== 'no' && !stream.hasRenewals)) continue
+    const message = `${stream.name} was not told ${describeChange(change)}, and no gap says so`
+    return (change.version > last ? behind : violation)(message, ...evidenceOf(change))
+  }
+}
+
+/** Checks that the entries before `current` are no older than the call of `watch`, and that the changes join them. */
+function checkScan({ stream, part, key, ledger }: Place): Violation | undefined {
+  if (!stream.hasCurrent || part.isScanning) return undefined
+  const wrong = (change: KeyChange): Violation =>
+    violation(`${stream.name} was told \`current\` without ${describeChange(change)}`, ...evidenceOf(change))
+  const called = ledger.changes.slice(
+    0,
+    ledger.indexOfFirst(({ earliestMs }) => earliestMs >= stream.openedMs),
+  )
+  const floor = called.findLast(({ acknowledgedMs }) => acknowledgedMs < stream.openedMs)
+  const scanned = part.scanned.get(key)
+  if (scanned !== undefined) {
+    const missed = called.findLast(
+      ({ renews, acknowledgedMs }) => renews === 'no' && acknowledgedMs < stream.openedMs,
+    )
+    return missed !== undefined && missed.version > scanned ? wrong(missed) : undefined
+  }
+  if (floor !== undefined && !ledger.mayBeAbsent(floor, part.sinceMs)) return wrong(floor)
+  // The scan says that the key is absent, and so the key was absent right before its first change.
+  const next = part.told.get(key)?.[0]?.version
+  if (next === undefined) return undefined
+  const before = ledger.changes[ledger.indexOfFirst(({ version }) => version >= next) - 1]
+  return before === undefined || ledger.mayBeAbsent(before, Infinity, next) ? undefined : wrong(before)
+}
+
+/** Compares the last thing that the watcher knows of the key with the final read. */
+function compareEnd({ stream, part, key }: Place, read: Operation): Violation | undefined {
+  const last = part.told.get(key)?.at(-1)
+  if (last === undefined && !stream.hasCurrent) return undefined
+  const [believed, found] = [last?.type === 'set' ? last.value : null, read.seen?.value ?? null]
+  if (believed === found) return undefined
+  return behind(`${stream.name} ends with ${String(believed)} at ${key}, which has ${String(found)}`, read)
+}
+
+const evidenceOf = ({ write }: KeyChange): Operation[] => (write === undefined ? [] : [write])

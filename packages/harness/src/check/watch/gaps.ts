@@ -1,0 +1,31 @@
+// A gap is always allowed, so a store that tells nothing but gaps would pass. These bounds say how rare gaps have to be.
+import type { LeadingRecord } from '../../trial/result.ts'
+import type { Surroundings } from '../../workload/workload.ts'
+
+const META_GROUP = '0'
+
+/** Counts the times that a shard got a leader of a later term. */
+export function countLeaderChanges(leaders: readonly LeadingRecord[]): number {
+  const terms = new Map<string, number>()
+  let changes = 0
+  for (const { group, term } of leaders.flatMap(({ leading }) => leading)) {
+    const before = terms.get(group)
+    if (group === META_GROUP || (before !== undefined && term <= before)) continue
+    if (before !== undefined) changes += 1
+    terms.set(group, term)
+  }
+  return changes
+}
+
+/** Returns why there are too many gaps; null if there are not. */
+export function tooManyGaps(
+  gaps: number,
+  watchers: number,
+  { faults, leaders }: Surroundings,
+): string | null {
+  if (gaps === 0) return null
+  if (faults.length === 0) return `${gaps} gaps without a fault, expected none`
+  const changes = countLeaderChanges(leaders)
+  if (gaps < watchers * changes) return null
+  return `${gaps} gaps for ${watchers} watchers and ${changes} changes of leader, expected fewer than one for each watcher and change`
+}

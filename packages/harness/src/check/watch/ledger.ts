@@ -1,0 +1,234 @@
+/**
+ * Works out which changes took place, from the acknowledged writes and from what any watcher or reader saw. A change that nobody
+ * acknowledged needs a cause of its own: a write of unknown outcome, or a time to live. All streams are judged by this one ledger, so
+ * watchers have to agree on the unknown writes.
+ *
+ * The workload makes that possible: each `set` has a value of its own (a transaction gives it to all its keys), only counters hold numbers,
+ * and each `touch` prolongs a time to live.
+ */
+import { groupBy, type Operation } from '../../workload/history.ts'
+import { slotsOf } from '../../workload/key-slots.ts'
+import { type Violation, violationsOf } from '../violation.ts'
+import { describeChange, isChange, type Stream, type ToldChange, type ToldGone } from './stream.ts'
+
+const violation = violationsOf('watch')
+
+export interface KeyChange {
+  readonly key: string
+  readonly version: number
+  /** Missing if the entry was set. */
+  readonly why?: ToldGone['why']
+  /** Missing if the entry is gone, and for a renewal that nobody saw. */
+  value?: unknown
+  readonly hasTtl: boolean
+  /** `maybe`: either an unknown `set`, or an unknown `touch` after it. */
+  readonly renews: 'yes' | 'no' | 'maybe'
+  /** The change did not happen before this time. Ascends with the versions of a slot. */
+  earliestMs: number
+  /** Infinity if no client had an answer. */
+  readonly acknowledgedMs: number
+  readonly write?: Operation
+}
+
+/** The first time that somebody saw a change. */
+interface Sighting {
+  readonly told: ToldChange
+  readonly by: string
+  readonly atMs: number
+}
+
+export class Ledger {
+  readonly violations: Violation[] = []
+  readonly #keys = new Map<string, KeyLedger>()
+
+  /** The history has a `set` for each key of a transaction, and the evictions that the store has reported. */
+  constructor(keys: readonly string[], history: readonly Operation[], streams: readonly Stream[]) {
+    const operations = groupBy(history, ({ key }) => key)
+    for (const key of keys) this.#keys.set(key, new KeyLedger(key, operations.get(key) ?? []))
+    for (const sighting of firstSightings(history, streams)) {
+      const problem = this.#keys.get(sighting.told.key)?.enter(sighting) ?? null
+      if (problem !== null) this.violations.push(problem)
+    }
+    for (const ledger of this.#keys.values()) ledger.sort()
+    for (const ledgers of groupBy([...this.#keys.values()], ({ slot }) => slot).values()) {
+      let earliestMs = -Infinity
+      for (const change of ledgers.flatMap(({ changes }) => changes).toSorted(byVersion))
+        change.earliestMs = earliestMs = Math.max(earliestMs, change.earliestMs)
+    }
+  }
+
+  of(key: string): KeyLedger {
+    const ledger = this.#keys.get(key)
+    if (ledger === undefined) throw new Error(`the workload has no key ${key}`)
+    return ledger
+  }
+}
+
+export class KeyLedger {
+  readonly slot: number
+  /** Ascending by version, once the ledger is complete. */
+  readonly changes: KeyChange[] = []
+  readonly #byVersion = new Map<number, KeyChange>()
+  readonly #setsByValue: ReadonlyMap<unknown, Operation>
+  /** The version that each `set` is known to have got. */
+  readonly #placed = new Map<Operation, number>()
+  /** Writes of unknown outcome that explain no change yet, in the order of their calls. */
+  readonly #unknown: Operation[]
+  readonly #canExpire: boolean
+
+  constructor(key: string, operations: readonly Operation[]) {
+    this.slot = slotsOf([key])[0] ?? 0
+    this.#setsByValue = new Map(operations.filter(({ f }) => f === 'set').map((set) => [set.argument, set]))
+    this.#unknown = operations
+      .filter(({ type, f }) => type === 'info' && f !== 'get' && f !== 'set')
+      .toSorted((left, right) => left.callMs - right.callMs)
+    this.#canExpire = operations.some(({ ttl }) => ttl !== undefined)
+    for (const write of operations) if (write.type === 'ok' && write.applied) this.#acknowledge(write)
+  }
+
+  at(version: number): KeyChange | undefined {
+    return this.#byVersion.get(version)
+  }
+
+  /** Returns the index of the first change that meets a condition which, once met, holds for all later changes. */
+  indexOfFirst(isMet: (change: KeyChange) => boolean): number {
+    let [low, high] = [0, this.changes.length]
+    while (low < high) {
+      const middle = (low + high) >> 1
+      const change = this.changes[middle]
+      if (change !== undefined && isMet(change)) high = middle
+      else low = middle + 1
+    }
+    return low
+  }
+
+  /** Returns whether the key may have been absent at some time after this change, and no later than `byMs`. */
+  mayBeAbsent(since: KeyChange, byMs: number, belowVersion = Infinity): boolean {
+    if (this.#unknown.some(({ f, callMs }) => f === 'del' && callMs <= byMs)) return true
+    for (let at = this.indexOfFirst(({ version }) => version >= since.version); ; at += 1) {
+      const change = this.changes[at]
+      if (change === undefined || change.earliestMs > byMs || change.version >= belowVersion) return false
+      // An expired entry is absent before a sweep gives its end a version.
+      if (change.why !== undefined || change.hasTtl) return true
+    }
+  }
+
+  /** Takes the sightings in the order of versions. Returns a violation if nothing explains the sighting. */
+  enter(sighting: Sighting): Violation | null {
+    const { told, by } = sighting
+    const known = this.at(told.version)
+    const problem = known === undefined ? this.#explain(sighting) : this.#compare(known, told)
+    if (problem === null) return null
+    const write = known?.write ?? (told.type === 'set' ? this.#setsByValue.get(told.value) : undefined)
+    return violation(`${by} saw ${describeChange(told)}, ${problem}`, ...(write === undefined ? [] : [write]))
+  }
+
+  sort(): void {
+    this.changes.sort(byVersion)
+  }
+
+  #acknowledge(write: Operation): void {
+    const { f, key, seen, position, ttl, callMs, returnMs } = write
+    const version = seen?.version ?? position?.version
+    // Two touches in one millisecond give the same deadline, and the second one changes nothing.
+    if (version === undefined || this.#byVersion.has(version)) return
+    if (f === 'set') this.#placed.set(write, version)
+    this.#add({
+      key,
+      version,
+      ...(f === 'del' || f === 'evict' ? { why: f === 'del' ? 'deleted' : 'evicted' } : {}),
+      ...(f === 'set' || f === 'incr' ? { value: seen?.value } : {}),
+      hasTtl: ttl !== undefined,
+      renews: f === 'touch' ? 'yes' : 'no',
+      earliestMs: callMs,
+      // A replica reports an eviction before any client may see it.
+      acknowledgedMs: f === 'evict' ? Infinity : (returnMs ?? Infinity),
+      write,
+    })
+  }
+
+  #compare(known: KeyChange, told: ToldChange): string | null {
+    if (told.type === 'gone') return told.why === known.why ? null : `but that is ${describeChange(known)}`
+    if (known.renews === 'yes' && known.value === undefined) {
+      if (!this.#mayHold(told.value, told.version)) return 'a renewal of a value that the key did not have'
+      known.value = told.value
+    }
+    if (known.why !== undefined || told.value !== known.value) return `but that is ${describeChange(known)}`
+    return told.hasTtl === known.hasTtl ? null : `${told.hasTtl ? 'with' : 'without'} a time to live`
+  }
+
+  /** Enters a change that no client had an answer for. */
+  #explain({ told, atMs }: Sighting): string | null {
+    const { key, version } = told
+    const change = { key, version, hasTtl: false, renews: 'no', acknowledgedMs: Infinity } as const
+    if (told.type === 'gone' && told.why !== 'deleted') {
+      if (told.why === 'evicted') return 'which no replica has reported'
+      if (!this.#canExpire) return 'though the key never had a time to live'
+      this.#add({ ...change, why: 'expired', earliestMs: -Infinity })
+      return null
+    }
+    if (told.type === 'gone' || typeof told.value === 'number') {
+      const write = this.#takeUnknown(told.type === 'gone' ? 'del' : 'incr', atMs)
+      if (write === undefined) return 'which no write of unknown outcome is left to explain'
+      const effect = told.type === 'gone' ? { why: told.why } : { value: told.value }
+      this.#add({ ...change, ...effect, earliestMs: write.callMs, write })
+      return null
+    }
+    const write = this.#setsByValue.get(told.value)
+    if (write === undefined || write.callMs > atMs) return 'which nobody had written'
+    if (write.type === 'fail') return 'from a write that failed'
+    const set = { ...change, value: told.value, hasTtl: write.ttl !== undefined, earliestMs: write.callMs }
+    const placed = this.#placed.get(write)
+    if (placed === undefined) {
+      this.#placed.set(write, version)
+      const mayRenew = this.#unknown.some(({ f, callMs }) => f === 'touch' && callMs <= atMs)
+      return this.#compare(this.#add({ ...set, renews: mayRenew ? 'maybe' : 'no', write }), told)
+    }
+    const touch = this.#mayHold(told.value, version) ? this.#takeUnknown('touch', atMs) : undefined
+    if (touch === undefined) return `but that write has the version ${placed}`
+    return this.#compare(this.#add({ ...set, renews: 'yes', write: touch }), told)
+  }
+
+  /** Returns whether the key may have had this value right before the version. */
+  #mayHold(value: unknown, version: number): boolean {
+    const set = this.#setsByValue.get(value)
+    if (set === undefined || set.type === 'fail') return false
+    const placed = this.#placed.get(set)
+    if (placed === undefined) return true
+    const isBetween = (other: KeyChange): boolean => other.version > placed && other.version < version
+    return placed < version && !this.changes.some((other) => other.renews !== 'yes' && isBetween(other))
+  }
+
+  #takeUnknown(kind: Operation['f'], byMs: number): Operation | undefined {
+    const at = this.#unknown.findIndex(({ f, callMs }) => f === kind && callMs <= byMs)
+    return at === -1 ? undefined : this.#unknown.splice(at, 1)[0]
+  }
+
+  #add(change: KeyChange): KeyChange {
+    this.changes.push(change)
+    this.#byVersion.set(change.version, change)
+    return change
+  }
+}
+
+const byVersion = (left: { version: number }, right: { version: number }): number =>
+  left.version - right.version
+
+/** Returns the first sighting of each different change, ascending by version. */
+function firstSightings(history: readonly Operation[], streams: readonly Stream[]): Sighting[] {
+  const first = new Map<string, Sighting>()
+  const note = (sighting: Sighting): void => {
+    const { told, atMs } = sighting
+    const name = `${describeChange(told)} ${told.type === 'set' && told.hasTtl}`
+    if (atMs < (first.get(name)?.atMs ?? Infinity)) first.set(name, sighting)
+  }
+  for (const { name, heard } of streams)
+    for (const one of heard) if (isChange(one)) note({ ...one, by: name })
+  for (const { process, type, f, key, seen, expiresAt, returnMs } of history) {
+    if (type !== 'ok' || f !== 'get' || seen === null || seen.version === null) continue
+    const { value, version } = seen
+    const told = { type: 'set', key, version, value, hasTtl: expiresAt !== undefined } as const
+    note({ told, by: process, atMs: returnMs ?? Infinity })
+  }
+  return [...first.values()].toSorted((left, right) => byVersion(left.told, right.told))
+}

@@ -1,0 +1,77 @@
+// Judges what watchers were told, by the writes and reads of the same run.
+import { groupBy, type Operation } from '../../workload/history.ts'
+import { type Violation, violationsOf } from '../violation.ts'
+import { checkCompleteness } from './completeness.ts'
+import { Ledger } from './ledger.ts'
+import { checkOrder, type Transactions } from './order.ts'
+import { describeChange, type Heard, isChange, type Stream, type ToldChange } from './stream.ts'
+
+const violation = violationsOf('watch')
+
+/** One lost change is missing in every stream. */
+const VIOLATIONS_MAX = 10
+
+export interface WatchRecord {
+  readonly keys: readonly string[]
+  /** As the ledger needs it, with the final reads. */
+  readonly history: readonly Operation[]
+  readonly streams: readonly Stream[]
+  readonly finalReads: ReadonlyMap<string, Operation>
+}
+
+export function checkWatches({ keys, history, streams, finalReads }: WatchRecord): Violation[] {
+  const ledger = new Ledger(keys, history, streams)
+  const transactions = transactionsOf(history)
+  return [
+    ...ledger.violations,
+    ...streams.flatMap((stream) => checkOrder(stream, ledger, transactions)),
+    ...checkReadsAfterEvents(history, streams, ledger),
+    ...streams.flatMap((stream) => checkCompleteness(stream, ledger, finalReads)),
+  ].slice(0, VIOLATIONS_MAX)
+}
+
+function transactionsOf(history: readonly Operation[]): Transactions {
+  const sets = groupBy(
+    history.filter(({ f }) => f === 'set'),
+    ({ argument }) => argument,
+  )
+  return new Map(
+    [...sets]
+      .filter(([, { length }]) => length > 1)
+      .map(([value, all]) => [value, all.map(({ key }) => key)]),
+  )
+}
+
+/** Checks that no client reads an older version of a key after any watcher has been told of a newer one, not even from a near cache. */
+function checkReadsAfterEvents(
+  history: readonly Operation[],
+  streams: readonly Stream[],
+  ledger: Ledger,
+): Violation[] {
+  const events = groupBy(
+    streams.flatMap(({ heard }) => heard.filter(isChange)),
+    ({ told }) => told.key,
+  )
+  const reads = history.filter(({ type, f, how }) => type === 'ok' && f === 'get' && how !== 'stale')
+  return [...groupBy(reads, ({ key }) => key)].flatMap(([key, ofKey]) => {
+    const heard = (events.get(key) ?? []).toSorted((left, right) => left.atMs - right.atMs)
+    let next = 0
+    let newest: ToldChange | undefined
+    for (const read of ofKey.toSorted((left, right) => left.callMs - right.callMs)) {
+      for (let one: Heard<ToldChange> | undefined; (one = heard[next]) && one.atMs < read.callMs; next += 1)
+        if (one.told.version > (newest?.version ?? 0)) newest = one.told
+      if (newest !== undefined && isOlder(read, newest, ledger))
+        return [
+          violation(`a read is older than ${describeChange(newest)}, which a watcher had been told`, read),
+        ]
+    }
+    return []
+  })
+}
+
+function isOlder({ key, seen, returnMs }: Operation, told: ToldChange, ledger: Ledger): boolean {
+  const version = seen?.version ?? null
+  if (version !== null) return version < told.version
+  const change = ledger.of(key).at(told.version)
+  return change !== undefined && !ledger.of(key).mayBeAbsent(change, returnMs ?? Infinity)
+}

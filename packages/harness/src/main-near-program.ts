@@ -1,13 +1,13 @@
 // A process of the run `near`: its clients carry out the orders of runs/near/program.ts. A failure ends the process.
 import type { Cache } from '@quorate/client'
+import { takeOrders } from './process/ordered-process.ts'
 import { leaseClient, Rememberer } from './runs/near/clients.ts'
 import type { Order } from './runs/near/program.ts'
 
 let caches: readonly Cache[] = []
 let rememberers: readonly Rememberer[] = []
 
-process.on('message', (order: Order) => void carryOut(order).then((answer) => process.send?.(answer)))
-process.on('disconnect', () => process.exit(0))
+takeOrders(carryOut)
 
 async function carryOut(order: Order): Promise<number> {
   switch (order.do) {

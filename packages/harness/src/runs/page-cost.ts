@@ -3,13 +3,13 @@
 import { connect, type Cache } from '@quorate/client'
 import type { Picture } from '@quorate/page'
 import { setMaxListeners } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../command/check-run.ts'
 import { amount, count, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { browserPackages } from '../process/browser.ts'
+import { cpuTicks } from '../process/cpu-time.ts'
 import { type DevCluster, nodeUrlAt, startDev } from '../process/dev-cluster.ts'
 import { desktop, DevTools } from '../process/devtools.ts'
 import { printLine } from '../process/report.ts'
@@ -117,13 +117,6 @@ async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: numb
     )
   }
   await cache.close()
-}
-
-/** Sums `utime` and `stime` of proc(5), which follow the name of the program in brackets. */
-function cpuTicks(pids: readonly number[]): number {
-  return pids
-    .flatMap((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ').slice(11, 13))
-    .reduce((sum: number, ticks) => sum + Number(ticks), 0)
 }
 
 /** Resolves with the number of operations. */

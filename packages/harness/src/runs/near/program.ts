@@ -1,7 +1,5 @@
 // A process with clients in it, which can be stopped and killed. main-near-program.ts is its other side.
-import { type ChildProcess, fork } from 'node:child_process'
-import { once } from 'node:events'
-import { killAtExit } from '../../process/restartable.ts'
+import { OrderedProcess } from '../../process/ordered-process.ts'
 
 /** Every client of the process carries the order out. */
 export type Order =
@@ -25,10 +23,8 @@ interface Crowd {
   readonly isNear?: boolean
 }
 
-export class Program {
-  readonly #child: ChildProcess = fork(new URL('../../main-near-program.js', import.meta.url))
-  readonly #exit: Promise<unknown> = once(this.#child, 'exit')
-
+/** Answers `count` with the number of increments, and other orders with 0. */
+export class Program extends OrderedProcess<Order, number> {
   /** Starts up to `processes` processes, which share the clients evenly. */
   static start(
     endpoints: readonly string[],
@@ -37,29 +33,11 @@ export class Program {
     const count = Math.min(clients, processes)
     return Promise.all(
       Array.from({ length: count }, async (_, index) => {
-        const program = new Program()
-        killAtExit(program.#child)
+        const program = new Program(new URL('../../main-near-program.js', import.meta.url))
         await program.ask({ do: 'connect', endpoints, clients: Math.ceil((clients - index) / count), isNear })
         return program
       }),
     )
-  }
-
-  /** Resolves when the order is carried out: for `count` with the number of increments, otherwise with 0. */
-  async ask(order: Order): Promise<number> {
-    this.#child.send(order)
-    const answer = await Promise.race([once(this.#child, 'message'), this.#exit.then(() => null)])
-    if (answer === null) throw new Error(`a program has ended during "${order.do}"`)
-    return Number(answer[0])
-  }
-
-  signal(name: 'SIGSTOP' | 'SIGKILL'): void {
-    this.#child.kill(name)
-  }
-
-  async kill(): Promise<void> {
-    this.signal('SIGKILL')
-    await this.#exit
   }
 
   /** Closes the clients first, so that no later write waits for them. */

@@ -1,8 +1,21 @@
 // A gap is always allowed, so a store that tells nothing but gaps would pass. These bounds say how rare gaps have to be.
 import type { LeadingRecord } from '../../trial/result.ts'
 import type { Surroundings } from '../../workload/workload.ts'
+import type { Stream } from './stream.ts'
 
 const META_GROUP = '0'
+
+/** Counts the gaps, except those that a watcher has caused by stopping before `current`: a cursor cannot continue a scan. */
+export function countGaps({ heard, hasCurrent }: Stream): number {
+  let [gaps, isScanning] = [0, hasCurrent]
+  for (const [at, { told }] of heard.entries()) {
+    if (told.type === 'current') isScanning = false
+    if (told.type !== 'gap') continue
+    if (!isScanning || heard[at - 1]?.told.type !== 'resumed') gaps += 1
+    isScanning = hasCurrent
+  }
+  return gaps
+}
 
 /** Counts the times that a shard got a leader of a later term. */
 export function countLeaderChanges(leaders: readonly LeadingRecord[]): number {

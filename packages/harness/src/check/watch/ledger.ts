@@ -103,7 +103,7 @@ export class KeyLedger {
   }
 
   /** Returns whether the key may have been absent at some time after this change, and no later than `byMs`. */
-  mayBeAbsent(since: KeyChange, byMs: number, belowVersion = Infinity): boolean {
+  mayBeAbsent(since: KeyChange, byMs: number, belowVersion: number = Infinity): boolean {
     if (this.#unknown.some(({ f, callMs }) => f === 'del' && callMs <= byMs)) return true
     for (let at = this.indexOfFirst(({ version }) => version >= since.version); ; at += 1) {
       const change = this.changes[at]

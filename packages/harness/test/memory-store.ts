@@ -13,6 +13,7 @@ import { once } from 'node:events'
 import type { Grant } from '../src/workload/lock-history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
 import type { Outcome, WorkerClock, WorkloadClient } from '../src/workload/worker.ts'
+import { MemoryWatches } from './memory-watches.ts'
 
 interface Entry {
   readonly value: string | number
@@ -35,6 +36,8 @@ export interface Flaws {
   readonly takesLocksAfterMs?: number
   /** Nobody is woken when a lock is given back. */
   readonly forgetsWaiters?: boolean
+  /** Returns whether watchers are not told the change of this version. */
+  readonly mutes?: (version: number) => boolean
 }
 
 type Work = (grant: Grant) => Promise<void>
@@ -50,6 +53,7 @@ export class MemoryStore {
   readonly #flaws: Flaws
   /** By lock: wakes those who wait. */
   readonly #waiters = new Map<string, (() => void)[]>()
+  readonly #watches = new MemoryWatches()
   #version = 0
   /** The log clock. It stands still during an operation. */
   #t = 0
@@ -83,15 +87,14 @@ export class MemoryStore {
     if (f === 'get' || loses || (found === undefined && (f === 'del' || f === 'touch' || f === 'persist')))
       return { ...this.#answer(), ...expiresAt, ...(how === 'stale' && { age: 0 }), applied: false, seen }
     if (f === 'del') {
-      this.entries.delete(key)
-      this.#version += 1
+      this.#remove(key, 'deleted')
       return { ...this.#answer(), applied: true, seen: { value: null, version: null } }
     }
     const isRedated = f === 'touch' || f === 'persist'
     const value = f === 'incr' ? Number(seen.value) + Number(argument) : isRedated ? seen.value : argument
     // A counter keeps the end that it began with.
     const left = f === 'incr' && found?.expiresAt !== undefined ? found.expiresAt - this.#t : ttl
-    const version = this.write(key, value ?? '', left)
+    const version = this.write(key, value ?? '', left, isRedated)
     return { ...this.#answer(), applied: true, seen: { value: isRedated ? null : value, version } }
   }
 
@@ -100,15 +103,32 @@ export class MemoryStore {
     return entry?.expiresAt !== undefined && entry.expiresAt <= this.#t ? undefined : entry
   }
 
-  write(key: string, value: string | number, ttl?: number): number {
+  write(key: string, value: string | number, ttl?: number, isRenewal = false): number {
     this.#version += 1
     const deadline = ttl === undefined ? {} : { expiresAt: this.#t + ttl }
     this.entries.set(key, { value, version: this.#version, ...deadline })
+    const change = {
+      type: 'set',
+      key,
+      value,
+      version: this.#version,
+      ...(ttl === undefined ? {} : { ttl }),
+    } as const
+    if (this.#flaws.mutes?.(this.#version) !== true) this.#watches.tell(change, isRenewal)
     return this.#version
+  }
+
+  #remove(key: string, why: 'deleted' | 'expired'): void {
+    this.entries.delete(key)
+    this.#version += 1
+    this.#watches.tell({ type: 'gone', key, version: this.#version, why })
   }
 
   #tick(): void {
     this.#t = Math.floor(this.#clock.nowMs())
+    // Only watchers can tell whether expired entries are swept.
+    if (!this.#watches.isUsed) return
+    for (const key of this.entries.keys()) if (this.read(key) === undefined) this.#remove(key, 'expired')
   }
 
   #answer(): Pick<Outcome, 'type' | 'position' | 'shard' | 'error'> {
@@ -126,6 +146,7 @@ export class MemoryStore {
       status: async () => [],
       shardMap: () => ({ slots: new Uint32Array(limits.slots).fill(1) }) as ReturnType<Cache['shardMap']>,
       scan: scan as Cache['scan'],
+      watch: this.#watches.watch.bind(this.#watches) as Cache['watch'],
       get: (async (key: string, options: OperationOptions) => this.#look(key, options).value) as Cache['get'],
       set: (async (key: string, value: number, options: OperationOptions & { ttl?: number }) => {
         this.#tick()

@@ -1,6 +1,6 @@
 // The checker of watches passes what a right store may tell, and names each kind of wrong stream.
 import { describe, expect, it } from 'vitest'
-import { countLeaderChanges, tooManyGaps } from '../src/check/watch/gaps.ts'
+import { countGaps, countLeaderChanges, tooManyGaps } from '../src/check/watch/gaps.ts'
 import type { Heard, Stream, ToldGone } from '../src/check/watch/stream.ts'
 import { checkWatches } from '../src/check/watch/watches.ts'
 import type { FaultRecord } from '../src/trial/result.ts'
@@ -265,6 +265,11 @@ describe('gaps', () => {
   })
   const leaders = [led(1, 1, 1), led(2, 1, 1), led(2), led(2, 3, 1), led(2, 1, 2)]
   const faults = [{} as FaultRecord]
+
+  it('do not count where the watcher has stopped within a scan', () => {
+    expect(countGaps(stream([y, resumed, gap(50), y, resumed, gap(60)], late))).toBe(0)
+    expect(countGaps(stream([y, gap(50), y, current(55), z, resumed, gap(60)], late))).toBe(2)
+  })
 
   it('count against the new terms of shards, not of the meta group or of a deposed leader', () => {
     expect(countLeaderChanges(leaders)).toBe(2)

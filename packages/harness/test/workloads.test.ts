@@ -90,6 +90,7 @@ const broken: readonly (readonly [workload: string, what: string, Flaws])[] = [
   ['set', 'leaves elements out of scans', { hides: (key) => key.endsWith('7') }],
   // One key alone may be deleted whenever a scan comes by.
   ['scan', 'leaves keys out of scans', { hides: (key) => key.startsWith('key-') }],
+  ['watch', 'keeps one change in a hundred from its watchers', { mutes: (version) => version % 100 === 0 }],
   ['transfers', 'applies a part of a transaction', { tears: (key) => key.endsWith('3') }],
   ['fills', 'lets two load at a time', { ignoresLeases: true }],
   ['locks', 'takes a lock from a holder that it has not told', { takesLocksAfterMs: 100 }],

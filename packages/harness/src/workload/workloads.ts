@@ -10,6 +10,7 @@ import { readers } from './readers.ts'
 import { scan } from './scan.ts'
 import { set } from './set.ts'
 import { transfers } from './transfers.ts'
+import { watch } from './watch.ts'
 import { windows } from './windows.ts'
 import type { Workload } from './workload.ts'
 
@@ -55,6 +56,7 @@ export const workloads: readonly Workload[] = [
   transfers,
   fills,
   locks,
+  watch,
   large,
   overload,
   keyedWorkload(

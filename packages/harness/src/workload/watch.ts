@@ -1,0 +1,141 @@
+// Clients write keys of several slots while others watch them. check/watch/ judges what the watchers were told.
+import { violationsOf, type Violation } from '../check/violation.ts'
+import { BEHIND } from '../check/watch/completeness.ts'
+import { countGaps, countLeaderChanges, tooManyGaps } from '../check/watch/gaps.ts'
+import type { Stream, Told } from '../check/watch/stream.ts'
+import { checkWatches } from '../check/watch/watches.ts'
+import type { Clients } from './clients.ts'
+import type { Operation } from './history.ts'
+import { watchedKeys, WatchWriter } from './watch-writes.ts'
+import { Watchers } from './watchers.ts'
+import type { Worker } from './worker.ts'
+import { lackUnless, withEvictions, type Workload, type WorkloadContext } from './workload.ts'
+
+/**
+ * `resumers` of the watchers go from client to client. On real processes all clients share the harness's process, so few writers keep it
+ * busy enough.
+ */
+const SIZES = {
+  real: { watchers: 50, resumers: 10, writers: 4, thinkMs: 50, readShare: 0.02 },
+  simulated: { watchers: 4, resumers: 1, writers: 2, thinkMs: 5, readShare: 0.1 },
+} as const
+
+/** After the last write, entries have to expire and slow watchers to catch up. The judge looks so often, with this pause before each look. */
+const LOOKS_MAX = 10
+const LOOK_MS = 2_000
+/** A run has to tell each watcher so many changes on average. */
+const CHANGES_PER_WATCHER_MIN = 3
+
+const violation = violationsOf('watch')
+
+export const watch: Workload = {
+  name: 'watch',
+  about: 'watchers are told each change once and in order, or a gap',
+  needs: ['quorate'],
+  simulated: { share: 0.25, judgesEvictions: true },
+  start: async (context) => {
+    const isReal = context.slowdown === 1
+    const size = SIZES[isReal ? 'real' : 'simulated']
+    const [writer, watchers] = [new WatchWriter(), new Watchers(context, size.readShare)]
+    const bursts = { keys: () => watchedKeys }
+    const writing = await context.repeat('watch-writer', writer.step, {
+      count: size.writers,
+      thinkMs: size.thinkMs,
+      bursts,
+    })
+    const watching = await context.repeat('watcher', watchers.step, {
+      count: size.watchers - size.resumers,
+      // Bursts of twenty more near caches would leave no CPU for the watchers.
+      bursts: isReal ? null : bursts,
+    })
+    const resuming = Promise.all(
+      Array.from({ length: size.resumers }, (_, index) =>
+        watchers.resumeAgainAndAgain(`resumer-${index + 1}`),
+      ),
+    )
+    // `judge` awaits it.
+    resuming.catch(() => {})
+    const count = (...types: Told['type'][]): number => countTold(watchers.streams, types)
+    const gaps = (): number => watchers.streams.reduce((sum, stream) => sum + countGaps(stream), 0)
+    let leaderChanges = 0
+    return {
+      // The watchers go on until `judge` has seen them arrive at the final reads.
+      stop: async () => {
+        await writing.stop()
+        watchers.drain()
+      },
+      judge: async () => {
+        const history = (): Operation[] => [...writing.history, ...watching.history, ...writer.transacted]
+        const violations = await judgeAtRest(context, writing, watchers, history)
+        watchers.end()
+        await Promise.all([watching.stop(), resuming])
+        return [...watchers.failures.map((failure) => violation(failure)), ...violations]
+      },
+      lacks: (during) => {
+        leaderChanges = countLeaderChanges(during.leaders)
+        const changes = count('set', 'gone')
+        // The simulator does not tell its faults, and many of them are meant to lose the window of changes.
+        const excess = isReal ? tooManyGaps(gaps(), size.watchers, during) : null
+        return [
+          ...lackUnless(
+            changes >= CHANGES_PER_WATCHER_MIN * size.watchers,
+            'watch',
+            `watchers were told only ${changes} changes`,
+          ),
+          ...lackUnless(
+            watchers.streams.some(({ isOpen }) => isOpen),
+            'watch',
+            'no watch lasted until the final reads',
+          ),
+          ...lackUnless(!isReal || count('resumed') > 0, 'watch', 'no watcher resumed from a cursor'),
+          ...lackUnless(!isReal || count('current') > 0, 'watch', 'no watcher was told `current`'),
+          ...lackUnless(excess === null, 'watch-gaps', excess ?? ''),
+        ]
+      },
+      tally: () => ({
+        watches: watchers.streams.length,
+        'watch events': count('set', 'gone'),
+        'watch scans': count('current'),
+        'watch resumes': count('resumed'),
+        'watch gaps': gaps(),
+        ...(isReal ? { 'watch leader changes': leaderChanges } : {}),
+      }),
+    }
+  },
+}
+
+/** Reads all keys and judges, again and again while the only fault is that a watcher has not arrived at these reads yet. */
+function judgeAtRest(
+  context: WorkloadContext,
+  clients: Clients,
+  watchers: Watchers,
+  history: () => Operation[],
+): Promise<Violation[]> {
+  return clients.once(async (worker) => {
+    for (let look = 1; ; look += 1) {
+      await watchers.markOpen(LOOK_MS)
+      const finalReads = await readAll(worker)
+      const { streams } = watchers
+      const violations = checkWatches({
+        keys: watchedKeys,
+        history: withEvictions(history(), context),
+        streams,
+        finalReads,
+      })
+      if (finalReads.size < watchedKeys.length)
+        violations.push(
+          violationsOf(BEHIND)(`${watchedKeys.length - finalReads.size} keys could not be read at the end`),
+        )
+      const mayPass = violations.length > 0 && violations.every(({ checker }) => checker === BEHIND)
+      if (!mayPass || look === LOOKS_MAX) return violations
+    }
+  })
+}
+
+async function readAll({ run }: Worker): Promise<Map<string, Operation>> {
+  const reads = await Promise.all(watchedKeys.map((key) => run({ f: 'get', key })))
+  return new Map(reads.filter(({ type }) => type === 'ok').map((read) => [read.key, read]))
+}
+
+const countTold = (streams: readonly Stream[], types: readonly Told['type'][]): number =>
+  streams.reduce((sum, { heard }) => sum + heard.filter(({ told }) => types.includes(told.type)).length, 0)

@@ -1,0 +1,182 @@
+// The watchers of the workload `watch`. Each draws what it watches and how it behaves, and records all that it is told.
+import type { Cache, WatchEvent, WatchTarget } from '@quorate/client'
+import { QuorateError } from '@quorate/protocol'
+import { setMaxListeners } from 'node:events'
+import type { Heard, Stream, Told } from '../check/watch/stream.ts'
+import type { SeededRandom } from '../simulation/seeded-random.ts'
+import { cacheOf } from './cache-of.ts'
+import { families, WATCH_PREFIX, watchedKeys } from './watch-writes.ts'
+import type { Worker, WorkerClock, WorkloadClient } from './worker.ts'
+import type { WorkloadContext } from './workload.ts'
+
+/** Half of the watches last until the end. The others end after about this time, so that new watches begin under faults. */
+const WATCH_MS_MEAN = 8_000
+/** A watcher that resumes stops after about this time, and stays away for up to `AWAY_MS_MAX`. */
+const RESUME_MS_MEAN = 4_000
+const AWAY_MS_MAX = 1_500
+const SLOW_SHARE = 0.25
+/** A slow watcher stands still for up to this time, about once in as much time. */
+const STALL_MS = 3_000
+const RECONNECT_MS = 500
+/** Long enough that the history shows a read as called after the event. */
+const MOMENT_MS = 0.001
+
+interface Watched extends Stream {
+  readonly target: WatchTarget
+  readonly heard: Heard[]
+  readyMs: number
+  isOpen: boolean
+  /** The clock of the process that listens. Null while nobody does. */
+  listener: WorkerClock | null
+}
+
+/** A process that listens. */
+interface Listener extends Pick<Worker, 'clock' | 'random'> {
+  readonly cache: Cache
+  readonly run?: Worker['run']
+}
+
+export class Watchers {
+  readonly streams: Watched[] = []
+  /** The errors with which watches have ended. No fault may end a watch. */
+  readonly failures: string[] = []
+  readonly #context: WorkloadContext
+  /** The share of events after which a watcher reads the key. */
+  readonly #readShare: number
+  /** All watchers are told the same, and a long run could not keep a copy for each. */
+  readonly #told = new Map<string, Told>()
+  readonly #ending = new AbortController()
+  #isDraining = false
+
+  constructor(context: WorkloadContext, readShare: number) {
+    // Every watch listens to this signal.
+    setMaxListeners(0, this.#ending.signal)
+    this.#context = context
+    this.#readShare = readShare
+  }
+
+  /** Watches in the worker's client, until the watch's time is over or the workload ends. */
+  readonly step = async (worker: Worker): Promise<void> => {
+    const { name, client, clock, random, run } = worker
+    if (this.#isDraining) return clock.sleep(RECONNECT_MS)
+    const untilMs = random.chance(0.5) ? Infinity : clock.nowMs() + random.exponential(WATCH_MS_MEAN)
+    await this.#listen(this.#draw(name, random), { cache: cacheOf(client), clock, random, run }, untilMs)
+  }
+
+  /** Follows one stream through many clients: each stops after a while, and the next one goes on from the last cursor. */
+  async resumeAgainAndAgain(name: string): Promise<void> {
+    const { clock, random } = this.#context
+    let stream: Watched | undefined
+    let cursor: string | undefined
+    while (!this.#ending.signal.aborted) {
+      const client = await this.#connect()
+      if (client === null) continue
+      stream ??= this.#draw(name, random)
+      if (cursor !== undefined) stream.heard.push({ told: { type: 'resumed' }, atMs: clock.nowMs() })
+      // One client in four stops at once, which is often within the scan of `current`, or within what it has to catch up.
+      const untilMs = clock.nowMs() + (random.chance(0.25) ? 0 : random.exponential(RESUME_MS_MEAN))
+      cursor = await this.#listen(stream, { cache: cacheOf(client), clock, random }, untilMs, cursor)
+      await client.close()
+      if (cursor === undefined) return
+      if (!this.#isDraining) await clock.sleep(random.between(0, AWAY_MS_MAX))
+    }
+  }
+
+  /** From now on watchers only listen: they neither stall, nor read, nor stop. */
+  drain(): void {
+    this.#isDraining = true
+  }
+
+  /** Finds out which streams somebody still listens to. The clock of a client that has crashed wakes nobody. */
+  async markOpen(waitMs: number): Promise<void> {
+    for (const stream of this.streams)
+      void stream.listener?.sleep(MOMENT_MS).then(() => (stream.isOpen = stream.listener !== null))
+    await this.#context.clock.sleep(waitMs)
+  }
+
+  end(): void {
+    this.#ending.abort()
+  }
+
+  #draw(watcher: string, random: SeededRandom): Watched {
+    const prefix = random.pick([
+      WATCH_PREFIX,
+      WATCH_PREFIX,
+      `${WATCH_PREFIX}${random.below(2)}`,
+      random.pick(families),
+    ])
+    const key = random.chance(0.2) ? random.pick(watchedKeys) : null
+    const stream: Watched = {
+      name: `watch ${this.streams.length + 1} of ${watcher}`,
+      target: key === null ? { prefix } : { key },
+      keys: key === null ? watchedKeys.filter((one) => one.startsWith(prefix)) : [key],
+      hasCurrent: random.chance(0.5),
+      hasRenewals: random.chance(0.3),
+      openedMs: this.#context.clock.nowMs(),
+      readyMs: Infinity,
+      heard: [],
+      isOpen: false,
+      listener: null,
+    }
+    this.streams.push(stream)
+    return stream
+  }
+
+  /** Records events until the first change after `untilMs`, and resolves with its cursor. Without a cursor the watch is over for good. */
+  async #listen(
+    stream: Watched,
+    { cache, clock, random, run }: Listener,
+    untilMs: number,
+    cursor?: string,
+  ): Promise<string | undefined> {
+    const { signal } = this.#ending
+    const { target, hasCurrent: current, hasRenewals: renewals } = stream
+    const watch = cache.watch(target, { current, renewals, cursor, signal })
+    const noteReady = (): void => void (stream.readyMs = Math.min(stream.readyMs, clock.nowMs()))
+    // The loop below gets the same error.
+    watch.ready.then(noteReady, () => {})
+    const nextStall = (): number => clock.nowMs() + random.exponential(STALL_MS)
+    let stallAtMs = random.chance(SLOW_SHARE) ? nextStall() : Infinity
+    stream.listener = clock
+    try {
+      for await (const event of watch) {
+        stream.heard.push({ told: this.#shared(event), atMs: clock.nowMs() })
+        if (this.#isDraining || (event.type !== 'set' && event.type !== 'gone')) continue
+        if (clock.nowMs() >= untilMs) return event.cursor
+        if (run !== undefined && random.chance(this.#readShare)) {
+          await clock.sleep(MOMENT_MS)
+          await run({ f: 'get', key: event.key })
+        }
+        if (clock.nowMs() < stallAtMs) continue
+        await clock.sleep(random.between(0, STALL_MS))
+        stallAtMs = nextStall()
+      }
+      if (!signal.aborted) this.failures.push(`${stream.name} ended by itself`)
+    } catch (error) {
+      if (!(error instanceof QuorateError) && error !== signal.reason) throw error
+      if (!signal.aborted) this.failures.push(`${stream.name} ended with ${String(error)}`)
+    } finally {
+      stream.listener = null
+    }
+    return undefined
+  }
+
+  #shared(event: WatchEvent): Told {
+    const told = toldOf(event)
+    const name = JSON.stringify(told)
+    if (!this.#told.has(name)) this.#told.set(name, told)
+    return this.#told.get(name) ?? told
+  }
+
+  /** Resolves with null, after a pause, if no node answers. */
+  #connect(): Promise<WorkloadClient | null> {
+    return this.#context.connect().catch(() => this.#context.clock.sleep(RECONNECT_MS).then(() => null))
+  }
+}
+
+function toldOf(event: WatchEvent): Told {
+  if (event.type === 'current' || event.type === 'gap') return { type: event.type }
+  const { key, version } = event
+  if (event.type === 'gone') return { type: 'gone', key, version, why: event.why }
+  return { type: 'set', key, version, value: event.value, hasTtl: event.ttl !== undefined }
+}

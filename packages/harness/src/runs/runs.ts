@@ -24,6 +24,7 @@ import { redisSuite } from './redis-suite.ts'
 import { shardChanges } from './shards.ts'
 import { slowClock } from './slow-clock.ts'
 import { upgrade } from './upgrade.ts'
+import { watchFigures } from './watch/watch.ts'
 
 /** Trials whose steps a script gives. */
 const scripted = [elastic, shardChanges, upgrade, eviction, backup]
@@ -44,6 +45,7 @@ const checks = [
   redisSuite,
   redisPackages,
   simulatedDrain,
+  watchFigures,
   near,
   nearControls,
   slowClock,

@@ -1,0 +1,161 @@
+/**
+ * Measures what a thousand watchers of one prefix cost (docs/guide/watch.md), beside a second cluster that never sees a watcher.
+ *
+ * In real use the watchers have machines of their own; here they need more CPU than the node that serves them. Most of them therefore
+ * share one process, the crowd, which is stopped (SIGSTOP) during a round. The node sends as always, the kernel keeps the frames, and after
+ * the round the crowd has to have every change. Ten watchers in the harness's process, spread over the order of joining, note the delays.
+ */
+import path from 'node:path'
+import { checkRun } from '../../command/check-run.ts'
+import { amount, count, text, toggle } from '../../command/flags.ts'
+import type { NamedRun } from '../../command/named-run.ts'
+import { OrderedProcess } from '../../process/ordered-process.ts'
+import { UsageError } from '../../process/refusal.ts'
+import { printLine } from '../../process/report.ts'
+import { percentile } from '../../trial/percentile.ts'
+import { atLeast, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
+import { Audience, type AudienceOrder } from './audience.ts'
+import { Site } from './site.ts'
+
+const PROBES = 10
+const OTHER_SHARD_SHARE_MIN = 0.95
+
+interface Sizes {
+  readonly watchers: number
+  readonly rounds: number
+  readonly seconds: number
+  readonly writers: number
+}
+
+interface Stage {
+  readonly watched: Site
+  readonly plain: Site
+  readonly crowd: OrderedProcess<AudienceOrder, number[]>
+  readonly probes: Audience
+}
+
+export const watchFigures: NamedRun = checkRun({
+  name: 'watch',
+  about: 'many watchers of one prefix: CPU for each delivered change, delays, and writes of another shard',
+  flags: {
+    watchers: count('clients that watch, each over its own connection', 1_000, PROBES),
+    rates: text('changes a second, for each measurement', '10,50'),
+    rounds: count('rounds of each measurement; the median counts', 5),
+    seconds: amount('how long a round lasts', 1.5),
+    writers: count('writes to the other shard that are under way at a time', 16),
+    apart: toggle('another node leads the other shard'),
+  },
+  check: async ({ rates: listed, apart, ...sizes }, directory) => {
+    const rates = listed.split(',').map(Number)
+    if (!rates.every((rate) => rate > 0))
+      throw new UsageError(`--rates takes numbers above 0, not "${listed}"`)
+    const stage: Stage = {
+      watched: await Site.start(path.join(directory, 'watched'), apart),
+      plain: await Site.start(path.join(directory, 'plain'), apart),
+      crowd: new OrderedProcess(new URL('../../main-watch-crowd.js', import.meta.url)),
+      probes: new Audience(),
+    }
+    const misses: string[] = []
+    try {
+      await join(stage, sizes.watchers)
+      for (const rate of rates) {
+        // The writes come first, because their first round warms the nodes up.
+        const writes = await measureOtherShard(stage, rate, sizes)
+        const figures = [...(await measureDelivery(stage, rate, sizes)), ...writes]
+        printLine(`${formatFigures(`${sizes.watchers} watchers, ${rate} changes a second`, figures)}\n`)
+        misses.push(...missesOf(figures).map((miss) => `at ${rate} changes a second, ${miss}`))
+      }
+    } finally {
+      await Promise.all([stage.crowd.kill(), stage.probes.close()])
+      await Promise.all([stage.watched.end(), stage.plain.end()])
+    }
+    return misses
+  },
+})
+
+async function join({ watched, crowd, probes }: Stage, watchers: number): Promise<void> {
+  const { endpoints } = watched.cluster
+  for (let probe = 0; probe < PROBES; probe += 1) {
+    await crowd.ask({ do: 'join', endpoints, clients: Math.ceil((watchers - probe) / PROBES) - 1 })
+    await probes.ask({ do: 'join', endpoints, clients: 1 })
+  }
+}
+
+/** Changes watched keys for one round, and resolves when every watcher has them all. `beside` runs for as long as the changes. */
+async function round<Beside>(
+  { watched, crowd, probes }: Stage,
+  { rate, seconds, isCrowdStopped }: { rate: number; seconds: number; isCrowdStopped: boolean },
+  beside?: () => Promise<Beside>,
+) {
+  if (isCrowdStopped) crowd.signal('SIGSTOP')
+  const [writeMs, result] = await Promise.all([watched.change(rate, seconds), beside?.()])
+  const order = { do: 'collect', changes: writeMs.length } as const
+  const probeDelays = await probes.ask(order)
+  crowd.signal('SIGCONT')
+  return { writeMs, result, probeDelays, crowdDelays: await crowd.ask(order) }
+}
+
+async function measureDelivery(stage: Stage, rate: number, { rounds, seconds }: Sizes): Promise<Figure[]> {
+  const { watched, plain } = stage
+  const stopped = []
+  for (let index = 0; index < rounds; index += 1)
+    stopped.push(await round(stage, { rate, seconds, isCrowdStopped: true }))
+
+  // The CPU is taken while the crowd reads, because waking a reader costs the sender something.
+  const length = rounds * seconds
+  const before = { watched: watched.cpuMs(), plain: plain.cpuMs() }
+  const running = await round(stage, { rate, seconds: length, isCrowdStopped: false }, () =>
+    plain.change(rate, length),
+  )
+  const cpuMs = watched.cpuMs() - before.watched - (plain.cpuMs() - before.plain)
+  const delays = [...running.probeDelays, ...running.crowdDelays]
+  return [
+    shown('CPU of the leader for each delivered change', (1_000 * cpuMs) / delays.length, 'µs'),
+    shown('CPU of the leader for all watchers', cpuMs / (10 * length), '% of a core'),
+    ...percentiles(
+      'from the call of `set` to its answer',
+      stopped.flatMap(({ writeMs }) => writeMs),
+    ),
+    ...percentiles(
+      'from the call of `set` to the event',
+      stopped.flatMap(({ probeDelays }) => probeDelays),
+    ),
+    ...percentiles('the same while all watchers run on this machine', delays),
+  ]
+}
+
+const percentiles = (what: string, times: readonly number[]): Figure[] =>
+  [50, 99].map((percent) => shown(`${what}, p${percent}`, percentile(times, percent / 100), 'ms'))
+
+async function measureOtherShard(
+  stage: Stage,
+  rate: number,
+  { rounds, seconds, writers }: Sizes,
+): Promise<Figure[]> {
+  const { watched, plain } = stage
+  const [beside, alone]: [number[], number[]] = [[], []]
+  const sides = [
+    async () => {
+      const write = (): Promise<number> => watched.writeOtherShard(writers, seconds)
+      beside.push((await round(stage, { rate, seconds, isCrowdStopped: true }, write)).result ?? NaN)
+    },
+    async () => {
+      stage.crowd.signal('SIGSTOP')
+      const [writes] = await Promise.all([
+        plain.writeOtherShard(writers, seconds),
+        plain.change(rate, seconds),
+      ])
+      stage.crowd.signal('SIGCONT')
+      alone.push(writes)
+    },
+  ]
+  // Round 0 does not count. The order changes each round, so that a drift of the machine hits both sides.
+  for (let index = 0; index <= rounds; index += 1)
+    for (const side of index % 2 === 0 ? sides : sides.toReversed()) await side()
+  const [withWatchers, without] = [percentile(beside.slice(1), 0.5), percentile(alone.slice(1), 0.5)]
+  return [
+    shown('writes of another shard', withWatchers, '/s'),
+    shown('writes of another shard without watchers', without, '/s'),
+    atLeast('share of the rate without watchers', withWatchers / without, OTHER_SHARD_SHARE_MIN, ''),
+  ]
+}

@@ -58,7 +58,7 @@ const IDLE_MS = 60_000
 /** How long commands under way may take while the port closes. */
 const STOP_MS = 1_000
 
-/** An argument of pub/sub counts as so many bytes more, so that a pipeline begins a thousand subscriptions at a time at most. */
+/** Added to the size of each argument of a pub/sub command, so that a pipeline begins at most a thousand subscriptions at a time. */
 const ARGUMENT_COST_BYTES = 4_096
 
 const NOTHING = Buffer.alloc(0)
@@ -121,6 +121,7 @@ export class Connection {
       .on('close', () => {
         clearTimeout(silence)
         this.#subscriber.unsubscribeAll()
+        this.#subscriber.pushes.end()
         this.#leave()
       })
   }

@@ -1,6 +1,6 @@
 // The commands that one client has sent and not seen answered. Commands about one key are carried out in their order, and commands about
 // different keys at the same time, as if the client had used a connection for each. A command about more than one key waits for all in
-// front of it. Commands of pub/sub wait likewise, but not for their own kind.
+// front of it. Commands of pub/sub do so too, except that a series of one kind, for example of PUBLISH, runs in a lane without waiting.
 
 /** Commands of one client that are carried out at one time: so many at first, and more as long as the answers are short. */
 const UNDER_WAY = 16
@@ -41,8 +41,8 @@ export class Pipeline<Reply> {
   }
 
   /**
-   * As `add`, for a command that keeps its order among the commands of its lane without waiting for them. It waits for all others: a
-   * subscriber may read what its publisher has written before.
+   * Like `add`, for a command that keeps its order within its lane without waiting. It does wait for all earlier commands outside the lane,
+   * because a subscriber may read the keys that the publisher wrote before its message.
    */
   async addInLane(name: string, bytes: number, run: () => Promise<Reply>): Promise<void> {
     if (this.#lane?.name !== name) {

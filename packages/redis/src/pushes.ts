@@ -1,34 +1,87 @@
-// Writes published messages to subscribers, between the replies to their commands.
+// Writes published messages to subscribers, between the replies to their commands, and bounds the memory of unread messages.
 import type { Socket } from 'node:net'
 import type { ChannelMessage } from '@quorate/protocol'
 import { bufferOf, encodeReply, Pushes, type Version } from './protocol/reply.ts'
 
-/** 32 MiB that a subscriber has not read, as in Redis's `client-output-buffer-limit pubsub`. Beyond, its connection is closed. */
-export const UNREAD_BYTES_MAX = 33_554_432
+/** A subscriber may leave 32 MiB unread, as with Redis's `client-output-buffer-limit pubsub`. Beyond that, its connection is closed. */
+const UNREAD_BYTES_MAX = 33_554_432
+/** 256 MiB of memory for the unread messages of all subscribers of a port. Beyond that, the subscribers furthest behind are closed. */
+const PORT_BYTES_MAX = 268_435_456
+/** The memory that a message takes besides its bytes: once, and for each subscriber that has not read it. */
+const PUSH_BYTES = 256
+const HOLDER_BYTES = 64
 /** A write to a socket is a system call, and a message may have thousands of subscribers: the node gets its turn after this time. */
 const SLICE_MS = 4
 
-/** Shared by the connections of a port: encodes a message once for all its subscribers, and spreads the writes over several turns. */
+/** An encoded message. Its subscribers share it, so a message for thousands of subscribers counts once. */
+interface Push {
+  readonly bytes: Uint8Array
+  /** The queues whose sockets have not yet handed the message to the kernel. */
+  holders: number
+}
+
+/** Shared by the connections of a port: encodes each message once, counts its memory, and spreads the writes over several turns. */
 export class PushWriter {
+  readonly #bytesMax: number
+  /** The queues that have had a message and have not ended. */
+  readonly #queues = new Set<PushQueue>()
   readonly #due = new Set<PushQueue>()
+  #bytes = 0
   #isScheduled = false
   /** The subscribers of a topic get a message one after the other, so the last encoding is the only one worth keeping. */
   #last: {
     readonly message: ChannelMessage
     readonly pattern: Uint8Array | null
-    readonly bytes: Partial<Record<Version, Buffer>>
+    readonly pushes: Partial<Record<Version, Push>>
   } | null = null
 
-  encode(message: ChannelMessage, pattern: Uint8Array | null, version: Version): Buffer {
-    if (this.#last?.message !== message || this.#last.pattern !== pattern)
-      this.#last = { message, pattern, bytes: {} }
-    return (this.#last.bytes[version] ??= encodeReply(pushOf(message, pattern), version))
+  constructor(bytesMax: number = PORT_BYTES_MAX) {
+    this.#bytesMax = bytesMax
   }
 
-  writeSoon(queue: PushQueue): void {
+  /** The memory of all unread messages. */
+  get bytes(): number {
+    return this.#bytes
+  }
+
+  /** Returns the encoded message, and counts it until `release`. */
+  hold(message: ChannelMessage, pattern: Uint8Array | null, version: Version): Push {
+    if (this.#last?.message !== message || this.#last.pattern !== pattern)
+      this.#last = { message, pattern, pushes: {} }
+    const push = (this.#last.pushes[version] ??= {
+      bytes: unpooled(encodeReply(pushOf(message, pattern), version)),
+      holders: 0,
+    })
+    this.#bytes += costOf(push)
+    push.holders += 1
+    return push
+  }
+
+  release(push: Push): void {
+    push.holders -= 1
+    this.#bytes -= costOf(push)
+  }
+
+  /** Called after a queue has taken a message. May close that queue or others. */
+  added(queue: PushQueue): void {
+    this.#queues.add(queue)
     this.#due.add(queue)
     if (!this.#isScheduled) setImmediate(this.#write)
     this.#isScheduled = true
+    if (this.#bytes > this.#bytesMax) this.#makeRoom()
+  }
+
+  ended(queue: PushQueue): void {
+    this.#queues.delete(queue)
+    this.#due.delete(queue)
+  }
+
+  /** Frees an eighth of the room, so that the next message does not have to sort the queues again. */
+  #makeRoom(): void {
+    for (const queue of [...this.#queues].toSorted((one, other) => other.bytes - one.bytes)) {
+      if (this.#bytes <= this.#bytesMax - this.#bytesMax / 8) return
+      queue.giveUp()
+    }
   }
 
   readonly #write = (): void => {
@@ -43,25 +96,54 @@ export class PushWriter {
   }
 }
 
+/** Returns the memory that one more holder adds. The first holder pays for the message itself. */
+const costOf = ({ bytes, holders }: Push): number =>
+  HOLDER_BYTES + (holders === 0 ? PUSH_BYTES + bytes.length : 0)
+
+/** Node cuts short buffers from a pool. One unread message of 50 bytes would keep the pool's whole block in memory. */
+function unpooled(bytes: Buffer): Buffer {
+  if (bytes.length === bytes.buffer.byteLength) return bytes
+  const own = Buffer.allocUnsafeSlow(bytes.length)
+  bytes.copy(own)
+  return own
+}
+
 function pushOf({ kind, channel, payload }: ChannelMessage, pattern: Uint8Array | null): Pushes {
   const head =
     pattern === null ? [kind === 'sharded' ? 'smessage' : 'message'] : ['pmessage', bufferOf(pattern)]
   return new Pushes([[...head, bufferOf(channel), bufferOf(payload)]])
 }
 
-/** The messages for one connection that are not written yet. */
+/** A message with the number of the reply that has to precede it. */
+interface Queued {
+  readonly push: Push
+  readonly after: number
+}
+
+/** The messages that one connection has not read. */
 export class PushQueue {
   readonly #socket: Socket
   readonly #writer: PushWriter
-  /** Each message with the number of the reply that has to precede it. Invariant: these numbers never fall. */
-  readonly #waiting: { readonly bytes: Buffer; readonly after: number }[] = []
+  readonly #fellBehind: () => void
+  /** The messages that are not written yet. Invariant: `after` never falls. */
+  readonly #waiting: Queued[] = []
+  /** The batches of messages that the socket still buffers. */
+  readonly #written = new Set<readonly Queued[]>()
   #bytes = 0
   #replies = 0
   #after = 0
+  #hasEnded = false
 
-  constructor(socket: Socket, writer: PushWriter) {
+  /** `fellBehind` is called at most once, and has to close the connection. */
+  constructor(socket: Socket, writer: PushWriter, fellBehind: () => void) {
     this.#socket = socket
     this.#writer = writer
+    this.#fellBehind = fellBehind
+  }
+
+  /** Bytes of the messages in `#waiting` and `#written`. */
+  get bytes(): number {
+    return this.#bytes
   }
 
   /** Keeps further messages back until this reply is written: a client must read the confirmation of a subscription first. */
@@ -69,14 +151,15 @@ export class PushQueue {
     this.#after = reply
   }
 
-  /** Returns false if the client has too much unread. */
+  /** Returns false if the queue has ended, which this message may have caused. */
   add(message: ChannelMessage, pattern: Uint8Array | null, version: Version): boolean {
-    const bytes = this.#writer.encode(message, pattern, version)
-    if (this.#socket.writableLength + this.#bytes + bytes.length > UNREAD_BYTES_MAX) return false
-    this.#waiting.push({ bytes, after: this.#after })
-    this.#bytes += bytes.length
-    this.#writer.writeSoon(this)
-    return true
+    if (this.#hasEnded) return false
+    const push = this.#writer.hold(message, pattern, version)
+    this.#waiting.push({ push, after: this.#after })
+    this.#bytes += push.bytes.length
+    if (this.#bytes > UNREAD_BYTES_MAX) this.giveUp()
+    else this.#writer.added(this)
+    return !this.#hasEnded
   }
 
   /** Called after each reply, with its number. */
@@ -89,12 +172,38 @@ export class PushQueue {
   write(): void {
     if (this.#waiting.length === 0) return
     const held = this.#waiting.findIndex(({ after }) => after > this.#replies)
+    if (held === 0) return
+    const batch = this.#waiting.splice(0, held === -1 ? Infinity : held)
     const socket = this.#socket
-    socket.cork()
-    for (const { bytes } of this.#waiting.splice(0, held === -1 ? Infinity : held)) {
-      this.#bytes -= bytes.length
-      if (socket.writable) socket.write(bytes)
+    if (!socket.writable) return this.#release(batch)
+    this.#written.add(batch)
+    const flushed = (): void => {
+      if (this.#written.delete(batch)) this.#release(batch)
     }
+    const last = batch.at(-1)
+    socket.cork()
+    for (const one of batch) socket.write(one.push.bytes, one === last ? flushed : undefined)
     socket.uncork()
+  }
+
+  /** Ends the queue and its connection. Dropping only some messages would leave a gap that the subscriber cannot see. */
+  giveUp(): void {
+    this.end()
+    this.#fellBehind()
+  }
+
+  /** Called when the connection has closed. */
+  end(): void {
+    this.#hasEnded = true
+    this.#writer.ended(this)
+    for (const batch of [this.#waiting.splice(0), ...this.#written]) this.#release(batch)
+    this.#written.clear()
+  }
+
+  #release(batch: readonly Queued[]): void {
+    for (const { push } of batch) {
+      this.#bytes -= push.bytes.length
+      this.#writer.release(push)
+    }
   }
 }

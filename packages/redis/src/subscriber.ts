@@ -1,4 +1,4 @@
-// The pub/sub side of one connection: its client at the node, and the way of messages to its socket.
+// The pub/sub side of one connection: its client at the node, and the queue of messages for its socket.
 import type { Socket } from 'node:net'
 import {
   type ChannelMessage,
@@ -37,14 +37,14 @@ export class Subscriber implements MessageListener {
     this.#socket = socket
     this.#state = state
     this.#parts = parts
-    this.pushes = new PushQueue(socket, parts.pushWriter)
+    this.pushes = new PushQueue(socket, parts.pushWriter, () => this.#fellBehind())
   }
 
   get client(): MessageClient {
     return (this.#client ??= this.#parts.openMessages(this.#token, this))
   }
 
-  /** True while a client of RESP2 has subscriptions. It could not tell a reply from a message, so most commands are refused. */
+  /** True while a client of RESP2 has subscriptions. Such a client cannot tell a reply from a message, so most commands are refused. */
   get onlyListens(): boolean {
     return (
       this.#client !== null && this.#state.version === 2 && topicKinds.some((kind) => this.count(kind) > 0)
@@ -73,13 +73,16 @@ export class Subscriber implements MessageListener {
   deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean {
     const { key } = message
     if (key !== null && this.ownRuns !== null && !hasSlot(this.ownRuns(), slotOf(key))) return true
-    if (this.pushes.add(message, pattern, this.#state.version)) return true
-    this.#parts.tooSlow(this.#state.address)
-    this.#socket.destroy()
-    return false
+    return this.pushes.add(message, pattern, this.#state.version)
   }
 
   expelled(): void {
+    this.#socket.destroy()
+  }
+
+  #fellBehind(): void {
+    this.#parts.tooSlow(this.#state.address)
+    this.#client?.fellBehind()
     this.#socket.destroy()
   }
 }

@@ -26,7 +26,7 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   redis_door_fault: { level: 'error', means: 'a Redis command hit an internal error' },
   redis_subscriber_slow: {
     level: 'warn',
-    means: 'the Redis client at `from` left 32 MiB of messages unread, and was disconnected',
+    means: 'the Redis client at `from` left too many messages unread, and was disconnected',
   },
   redis_command_missing: {
     level: 'info',

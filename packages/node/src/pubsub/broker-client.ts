@@ -20,7 +20,7 @@ import type { Job } from './jobs.ts'
 import { topicPost } from './post-office.ts'
 import { idOf, type Receiver, type Topic } from './topics.ts'
 
-/** Subscriptions of one kind for one connection, and names in one call: the node goes through them in one turn. */
+/** Bounds a connection's subscriptions of one kind, and the names in one call, because the node checks them all in one turn. */
 const NAMES_MAX = 50_000
 
 /** Stands for a token that the node does not know, or no longer knows. */
@@ -55,7 +55,7 @@ export class BrokerClient implements MessageClient {
   readonly #access: Pick<Access, 'callerOf'>
   readonly #listener: MessageListener
   #own = noTopics()
-  /** Stands for this client in the topics of `#own`. An earlier receiver is deaf, and on its way out of its topics. */
+  /** Stands for this client in the topics of `#own`. `unsubscribeAll` replaces it; the old receiver ignores messages until a job removes it. */
   #receiver = this.#newReceiver()
   #token: string | undefined
   /** The rights by which messages are delivered. Invariant: current while the client has subscriptions. */
@@ -125,6 +125,11 @@ export class BrokerClient implements MessageClient {
     this.#receiver = this.#newReceiver()
   }
 
+  fellBehind(): void {
+    this.#broker.counts.slowSubscribers += 1
+    this.unsubscribeAll()
+  }
+
   settled(): Promise<void> {
     return this.#broker.settled()
   }
@@ -168,7 +173,7 @@ export class BrokerClient implements MessageClient {
   async setEvents(events: number): Promise<void> {
     const before = await this.events()
     if (maySetEvents(this.#caller())) return this.#broker.setEvents(events)
-    // Libraries set what they need at each start. That must not fail for their tokens if an operator has set it already.
+    // Libraries send `CONFIG SET` at each start, with a program's token. The command succeeds if an operator has made the same setting.
     if (events !== before) throw notAllowed('change the notifications of all keys')
   }
 
@@ -210,12 +215,7 @@ export class BrokerClient implements MessageClient {
 
   #receive(message: ChannelMessage, pattern: Uint8Array | null): void {
     if (!mayReceive(this.#reader, message)) return
-    const { counts } = this.#broker
-    if (this.#listener.deliver(message, pattern)) counts.delivered += 1
-    else {
-      counts.slowSubscribers += 1
-      this.unsubscribeAll()
-    }
+    if (this.#listener.deliver(message, pattern)) this.#broker.counts.delivered += 1
   }
 
   #admit(message: ChannelMessage): void {

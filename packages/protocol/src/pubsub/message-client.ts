@@ -3,7 +3,7 @@ import type { ChannelMessage, TopicKind } from './post.ts'
 
 /** Calls from the node to one connection. They must not throw. */
 export interface MessageListener {
-  /** `pattern` is the subscribed pattern that matched. Returns false if the connection has too much unread, and has closed. */
+  /** `pattern` is the subscribed pattern that matched. Returns false if the connection does not take the message. */
   deliver(message: ChannelMessage, pattern: Uint8Array | null): boolean
   /** The token may no longer read what the connection has subscribed to. The subscriptions have ended. */
   expelled(): void
@@ -34,7 +34,7 @@ export interface MessageClient {
   publish(message: ChannelMessage): Promise<number>
   /** For a transaction, which sends its messages only after it has committed. */
   prepare(message: ChannelMessage): Promise<PreparedMessage>
-  /** Returns the topics with subscribers that this client may subscribe to, and that match the pattern if there is one. */
+  /** Returns the topics with subscribers whose names this client may learn, and that match the pattern if there is one. */
   topics(kind: TopicKind, pattern: Uint8Array | null, scope: TopicScope): Promise<Uint8Array[]>
   /** Returns the number of subscribers for each name. */
   subscribers(kind: TopicKind, names: readonly Uint8Array[], scope: TopicScope): Promise<number[]>
@@ -45,4 +45,6 @@ export interface MessageClient {
   changeToken(token: string | undefined): void
   /** Ends all subscriptions: no further message is delivered. The client stays usable. */
   unsubscribeAll(): void
+  /** The door has closed the connection because of its unread messages. Counts that, and ends all subscriptions. */
+  fellBehind(): void
 }

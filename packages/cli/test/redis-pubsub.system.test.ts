@@ -109,6 +109,14 @@ test('a message leaves only after the writes before it, in a pipeline and in a t
   expect((await subscriber.ask()).replaceAll(/message \S+ /g, '')).toBe('foo 1 bar 2')
 })
 
+test('the messages of a transaction keep the order of its commands, whichever slot commits first', async () => {
+  const [subscriber, publisher] = [new Client(everything), new Client(everything)]
+  await subscriber.ask('SUBSCRIBE turns')
+  const script = `EVAL "redis.call('SET', KEYS[1], 1) redis.call('PUBLISH', 'turns', ARGV[1])" 1`
+  await publisher.ask('MULTI', `${script} foo 1`, `${script} bar 2`, 'PUBLISH turns 3', 'EXEC')
+  expect((await subscriber.ask()).replaceAll('message turns ', '')).toBe('1 2 3')
+})
+
 test('a token reaches only its own channels, and hears only of its own keys', async () => {
   const reader = new Client(await tokenFor('reader', ['read'], ['app:']))
   const writer = new Client(everything)

@@ -2,26 +2,35 @@
 import type { PreparedMessage } from '@quorate/protocol'
 import { Refused } from './commands/read-argument.ts'
 
-/** 16 MiB for the messages of one transaction, each counted with 128 bytes more. */
+/** 16 MiB for the messages of one transaction, where each message counts 128 bytes extra. */
 const BYTES_MAX = 16_777_216
 const MESSAGE_BYTES = 128
 
 export class Outgoing {
-  readonly #messages: PreparedMessage[] = []
+  /** The place in MULTI of the command that runs now. Slots commit in any order, but messages leave in the order of their commands. */
+  place: number
+  readonly #outer: Outgoing | undefined
+  readonly #messages: { readonly message: PreparedMessage; readonly place: number }[] = []
   #bytes = 0
+
+  /** `outer` belongs to the MULTI of which this transaction is one part. */
+  constructor(outer?: Outgoing) {
+    this.#outer = outer
+    this.place = outer?.place ?? 0
+  }
 
   /** @throws Refused */
   add(message: PreparedMessage, bytes: number): void {
     this.#bytes += bytes + MESSAGE_BYTES
     if (this.#bytes > BYTES_MAX) throw new Refused(`ERR a transaction publishes at most ${BYTES_MAX} bytes`)
-    this.#messages.push(message)
+    this.#messages.push({ message, place: this.place })
   }
 
-  /** Sends the messages, or hands them to the MULTI of which this transaction is one part. */
-  async release(outer?: Outgoing): Promise<void> {
-    const messages = this.#messages.splice(0)
-    if (outer !== undefined) for (const message of messages) outer.#messages.push(message)
+  /** Sends the messages, or hands them to the outer MULTI. */
+  async release(): Promise<void> {
+    const messages = this.#messages.splice(0).toSorted((one, other) => one.place - other.place)
+    if (this.#outer !== undefined) for (const one of messages) this.#outer.#messages.push(one)
     // A node that stops loses messages, but the client still has to learn that its transaction has committed.
-    else if (messages.length > 0) await Promise.allSettled(messages.map((message) => message.send()))
+    else if (messages.length > 0) await Promise.allSettled(messages.map(({ message }) => message.send()))
   }
 }

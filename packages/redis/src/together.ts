@@ -39,9 +39,9 @@ export async function together<Result>(
   let looks = nothing
   for (let pauseMs = 1; now() < endsAt; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
     const pending = new PendingTransaction(cache, now, looks)
-    const outgoing = new Outgoing()
+    const outgoing = new Outgoing(context.outgoing)
     const result = await run({ ...context, cache: pending, outgoing })
-    const committed = (): Promise<Result> => outgoing.release(context.outgoing).then(() => result)
+    const committed = (): Promise<Result> => outgoing.release().then(() => result)
     const changes = pending.changes(watched)
     if (changes === null) return null
     if (changes.length === 0) return committed()

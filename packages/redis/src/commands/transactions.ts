@@ -91,7 +91,7 @@ async function exec(context: Context, carrier: Carrier): Promise<Reply> {
   const { queue } = context.client
   if (queue === null) throw new Refused('ERR EXEC without MULTI')
   context.client.queue = null
-  // Messages wait for the keys of all slots.
+  // Messages leave after the last slot has committed.
   const outgoing = new Outgoing()
   try {
     return await carryOut(queue, { ...context, outgoing }, carrier)
@@ -102,18 +102,22 @@ async function exec(context: Context, carrier: Carrier): Promise<Reply> {
 }
 
 /** Keys of one slot change at one moment. Where there are more, each slot has a moment of its own, and nothing may be watched. */
-async function carryOut(queue: Queue, context: Context, { run, keysOf }: Carrier): Promise<Reply> {
+async function carryOut(queue: Queue, context: Context, carrier: Carrier): Promise<Reply> {
   const { client } = context
   const { watched } = client
   if (queue.isSpoiled) return new Failure('EXECABORT Transaction discarded because of previous errors.')
   const { commands } = queue
   let at = context
   const keys = commands.map((command) => {
-    const own = keysOf(command)?.map((name) => keyOf(at, name)) ?? null
+    const own = carrier.keysOf(command)?.map((name) => keyOf(at, name)) ?? null
     at = { ...at, client: { ...client, prefix: prefixAfter(command, at.client.prefix) } }
     return own
   })
   const replies: Reply[] = []
+  const run = (place: number, own: Context): Promise<Reply> => {
+    if (own.outgoing !== undefined) own.outgoing.place = place
+    return carrier.run(commands[place] ?? [], own)
+  }
   const runGroup = async (places: readonly number[]): Promise<boolean> => {
     const end = await together<readonly Reply[]>(
       context,
@@ -121,7 +125,7 @@ async function carryOut(queue: Queue, context: Context, { run, keysOf }: Carrier
         const answers: Reply[] = []
         let bytes = 0
         for (const place of places) {
-          const answer = await run(commands[place] ?? [], own)
+          const answer = await run(place, own)
           bytes += bytesOf(answer)
           if (bytes > REPLY_BYTES_MAX)
             throw new Refused(`ERR the answers have more than ${REPLY_BYTES_MAX} bytes together`)
@@ -158,7 +162,7 @@ async function carryOut(queue: Queue, context: Context, { run, keysOf }: Carrier
     }
   }
   for (const step of steps)
-    if (typeof step === 'number') replies[step] = await run(commands[step] ?? [], context)
+    if (typeof step === 'number') replies[step] = await run(step, context)
     else await Promise.all(step.map(runPart))
   return replies
 }

@@ -1,11 +1,11 @@
 // The bounds of pub/sub in one node. Several nodes are tested in packages/harness/test/pubsub.test.ts.
-import { type ChannelMessage, parseKeyspaceEvents } from '@quorate/protocol'
+import { type ChannelMessage, parseKeyspaceEvents, type Post } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
 import { anyAdmin } from '../src/access/access.ts'
 import { Broker, type BrokerParts } from '../src/pubsub/broker.ts'
 import { BrokerClient } from '../src/pubsub/broker-client.ts'
-import { maySubscribe } from '../src/pubsub/channel-rights.ts'
+import { mayList, mayReceive, maySubscribe } from '../src/pubsub/channel-rights.ts'
 import { PostStream } from '../src/pubsub/post-stream.ts'
 import { notificationsOf } from '../src/shard/notifications.ts'
 
@@ -16,8 +16,18 @@ const messageOf = (bytes: number): ChannelMessage => ({
   key: null,
 })
 
-/** Returns a node with one peer of this level, whose clock gains 1 ms at each look. `turn` runs one turn. */
-function world(level = 6): { client: BrokerClient; turn: () => boolean; sent: unknown[] } {
+interface World {
+  readonly broker: Broker
+  readonly client: BrokerClient
+  /** Opens another client. */
+  readonly open: (heard?: () => void) => BrokerClient
+  /** Runs one turn, and returns false if there was no work. */
+  readonly turn: () => boolean
+  readonly sent: unknown[]
+}
+
+/** Returns a node whose clock gains 1 ms at each look. Its one peer has this level, or is not linked if the level is -1. */
+function world(level = 6): World {
   const work = new Set<() => void>()
   const sent: unknown[] = []
   let now = 0
@@ -33,7 +43,6 @@ function world(level = 6): { client: BrokerClient; turn: () => boolean; sent: un
       linkedBoot: (_: string, needed: number) => (level >= needed ? 1 : null),
     },
   }
-  const listener = { deliver: () => true, expelled: () => {} }
   const broker = new Broker(parts as unknown as BrokerParts, 0)
   const turn = (): boolean => {
     const due = [...work]
@@ -41,7 +50,12 @@ function world(level = 6): { client: BrokerClient; turn: () => boolean; sent: un
     for (const run of due) run()
     return due.length > 0
   }
-  return { client: new BrokerClient(broker, { callerOf: () => anyAdmin }, undefined, listener), turn, sent }
+  const open = (heard = (): void => {}): BrokerClient =>
+    new BrokerClient(broker, { callerOf: () => anyAdmin }, undefined, {
+      deliver: () => (heard(), true),
+      expelled: () => {},
+    })
+  return { broker, client: open(), open, turn, sent }
 }
 
 const names = (count: number): Buffer[] => Array.from({ length: count }, (_, at) => Buffer.from(`*${at}`))
@@ -54,6 +68,38 @@ test('a message that meets many patterns is matched over many turns', async () =
   while (turn()) turns += 1
   expect(turns).toBeGreaterThan(50)
   expect(await published).toBe(1)
+})
+
+test('a client that subscribes anew while a message is being delivered does not get it twice', () => {
+  const { client, open, turn } = world(5)
+  let heard = 0
+  const first = open(() => (heard += 1))
+  for (const one of [first, ...Array.from({ length: 640 }, () => open())])
+    one.subscribe('channel', [Buffer.from('c')])
+  void client.publish(messageOf(1))
+  turn()
+  expect(heard).toBe(1)
+  first.unsubscribeAll()
+  first.subscribe('channel', [Buffer.from('c')])
+  while (turn());
+  expect(heard).toBe(1)
+})
+
+test.each([
+  ['begins another stream', 1],
+  ['has restarted', 2],
+])('the topics of a peer that %s are forgotten over many turns', (_, boot) => {
+  const { broker, turn } = world()
+  const posts = names(300).map((name): Post => ({ type: 'topic', kind: 'channel', name, count: 1 }))
+  const known = (): number => [...broker.topics.all('channel')].length
+  broker.office.received('peer', 1, { type: 'posts', stream: 1, sequence: 1, posts })
+  while (turn());
+  expect(known()).toBe(300)
+  broker.office.received('peer', boot, { type: 'posts', stream: 2, sequence: 1, posts: [] })
+  turn()
+  expect(known()).toBeGreaterThan(250)
+  while (turn());
+  expect(known()).toBe(0)
 })
 
 test('a node of the release before gets no frame, and keeps notifications from being switched on', async () => {
@@ -77,8 +123,11 @@ test('a subscription beyond a bound is refused whole, and its room comes back', 
   expect(client.subscribe('pattern', names(1))).toEqual([1])
 })
 
-test('publishers are refused while 64 MiB wait for a peer', async () => {
-  const { client, turn } = world()
+test.each([
+  ['a peer', 6],
+  ['the links of a node that has just started', -1],
+])('publishers are refused while 64 MiB wait for %s', async (_, level) => {
+  const { client, turn } = world(level)
   const large = messageOf(1_048_576)
   for (let count = 0; count < 63; count += 1) void client.publish(large)
   while (turn());
@@ -109,6 +158,21 @@ test.each([
     expect(all.filter((name) => maySubscribe(caller, kind, Buffer.from(name)))).toEqual(allowed)
   },
 )
+
+test('a token hears only the notifications of its own keys', () => {
+  const caller = { ...anyAdmin, prefixes: [Buffer.from('app:')] }
+  const channel = Buffer.from('__keyevent@0__:set')
+  const hears = (key: string): boolean =>
+    mayReceive(caller, { ...messageOf(1), channel, key: Buffer.from(key) })
+  expect(['app:1', 'secret'].filter(hears)).toEqual(['app:1'])
+})
+
+test('a token whose prefix begins like the channels of notifications learns no other keys from their names', () => {
+  const caller = { ...anyAdmin, prefixes: [Buffer.from('_')] }
+  const all = ['_own', '__keyspace@0__:_own', '__keyspace@0__:secret', '__keyspace@1__:secret']
+  expect(all.filter((name) => mayList(caller, Buffer.from(name)))).toEqual(all.slice(0, 2))
+  expect(all.filter((name) => mayList(anyAdmin, Buffer.from(name)))).toEqual(all)
+})
 
 test.each<[Partial<EntryChange>, string]>([
   [{ deadlineBefore: 100 }, 'expired new set'],

@@ -16,11 +16,11 @@ import type { PostPeer } from './post-peer.ts'
 import { postBytes } from './post-stream.ts'
 import { type Topic, Topics } from './topics.ts'
 
-/** 64 MiB of messages may wait in a node for their turn or for a peer. Beyond, a publisher is refused. */
+/** 64 MiB of messages may wait in a node for their turn or for a peer. Beyond that, publishers are refused. */
 const WAITING_BYTES_MAX = 67_108_864
-/** Notifications cannot be refused, and are dropped beyond half of that, which leaves room for publishers. */
+/** Notifications cannot be refused, so they are dropped. They may fill half of the room, and leave the rest to publishers. */
 const NOTIFICATION_BYTES_MAX = WAITING_BYTES_MAX / 2
-/** Clients wait for the links during the first second of a node. They reconnect at once after a restart, and would lose messages. */
+/** In a node's first second, commands wait for its links. Clients reconnect at once after a restart, and would otherwise lose messages. */
 const START_TICKS = 1_000 / limits.heartbeatMs
 /** Subscribers that get a message between two looks at the clock. */
 const RECEIVERS_PER_STEP = 64
@@ -61,8 +61,9 @@ export class Broker implements PostTargets {
   readonly #parts: BrokerParts
   /** The work of clients that waits for the links of a node that has just started; null afterwards. */
   #early: [job: Job, bytes: number][] | null = []
+  #earlyBytes = 0
   #ticks = 0
-  /** Rejects the calls whose jobs have not run. */
+  /** For each call whose job has not finished, the function that rejects the call when the node stops. */
   readonly #unfinished = new Set<(error: Error) => void>()
   #isClosed = false
 
@@ -85,7 +86,7 @@ export class Broker implements PostTargets {
   }
 
   get #waitingBytes(): number {
-    return this.jobs.bytes + this.office.bytes
+    return this.#earlyBytes + this.jobs.bytes + this.office.bytes
   }
 
   tick(): void {
@@ -137,12 +138,16 @@ export class Broker implements PostTargets {
   *deliver(message: ChannelMessage): Job<Delivery> {
     const topics = yield* this.topics.matching(message)
     let here = 0
-    for (const { receivers, glob, name } of topics)
-      for (const receiver of receivers) {
+    for (const { receivers, glob, name } of topics) {
+      // A copy: a client that has got the message and subscribes anew between two steps would come up again.
+      const present = [...receivers]
+      for (const receiver of present) {
+        if (!receivers.has(receiver)) continue
         receiver.receive(message, glob === null ? null : name)
         here += 1
         if (here % RECEIVERS_PER_STEP === 0) yield
       }
+    }
     return { topics, here }
   }
 
@@ -191,7 +196,10 @@ export class Broker implements PostTargets {
       }
       unfinished.add(reject)
       if (this.#early === null) this.jobs.add(answer(), bytes)
-      else this.#early.push([answer(), bytes])
+      else {
+        this.#early.push([answer(), bytes])
+        this.#earlyBytes += bytes
+      }
       this.#endStart()
     })
   }
@@ -221,6 +229,7 @@ export class Broker implements PostTargets {
     if (this.#ticks < START_TICKS && (map.map === null || !this.office.members.every(isLinked))) return
     for (const [job, bytes] of this.#early) this.jobs.add(job, bytes)
     this.#early = null
+    this.#earlyBytes = 0
   }
 }
 

@@ -2,9 +2,11 @@
 import { type ChannelMessage, Glob, startsWith, type TopicKind } from '@quorate/protocol'
 import { type Caller, mayRead } from '../access/caller.ts'
 
-/** All channels of notifications begin so. */
+/** The beginning of every channel of notifications. */
 const NOTIFICATIONS = Buffer.from('__key')
-/** In database 0, the rest of such a channel is the stored key. */
+/** The beginning of the channels that are named after a key. */
+const ANY_KEYSPACE = Buffer.from('__keyspace@')
+/** In database 0, the rest of the channel's name is the stored key. */
 const KEYSPACE = Buffer.from('__keyspace@0__:')
 
 export const mayPublish = ({ rights, prefixes }: Caller, channel: Uint8Array): boolean =>
@@ -26,9 +28,10 @@ export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name
 }
 
 /** Returns true if the caller may learn that the channel has subscribers. The name of a keyspace channel shows a key. */
-export const mayList = (caller: Caller, channel: Uint8Array): boolean =>
-  mayRead(caller, [channel]) ||
-  (startsWith(channel, KEYSPACE) && mayRead(caller, [channel.subarray(KEYSPACE.length)]))
+export function mayList(caller: Caller, channel: Uint8Array): boolean {
+  if (startsWith(channel, KEYSPACE)) return mayRead(caller, [channel.subarray(KEYSPACE.length)])
+  return mayRead(caller, [channel]) && (caller.prefixes === null || !startsWith(channel, ANY_KEYSPACE))
+}
 
 /** The setting of notifications affects the subscribers of all keys. */
 export const maySetEvents = ({ rights, prefixes }: Caller): boolean =>

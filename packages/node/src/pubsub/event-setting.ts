@@ -4,9 +4,9 @@ import type { Post } from '@quorate/protocol'
 type EventsPost = Extract<Post, { type: 'events' }>
 
 export class EventSetting {
-  /** This node's own setting. */
+  /** This node's own setting, from `--redis-notify`. */
   readonly #own: number
-  /** The newest `CONFIG SET` that this node has heard of. */
+  /** The newest order that this node has heard of. An order is the post for a `CONFIG SET`. */
   #order: EventsPost | null = null
 
   constructor(own: number) {
@@ -18,7 +18,7 @@ export class EventSetting {
     return [{ type: 'events', stamp: 0, events: this.#own }, ...(this.#order === null ? [] : [this.#order])]
   }
 
-  /** Returns the events of the newest order; without an order, those that any node's own setting has. */
+  /** Returns the events of the newest order; without an order, the union of the nodes' own settings. */
   current(peers: Iterable<{ readonly events: number }>): number {
     if (this.#order !== null) return this.#order.events
     let all = this.#own

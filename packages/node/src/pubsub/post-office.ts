@@ -97,7 +97,7 @@ export class PostOffice {
     for (const peer of this.peers) this.put(peer, post)
   }
 
-  /** Resolves, when each of these peers has carried out all posts so far or is out of reach, with the peers that have. */
+  /** Waits until each peer has confirmed all posts so far or is out of reach. Resolves with the peers that have confirmed. */
   confirmedBy(peers: readonly PostPeer[]): Promise<PostPeer[]> {
     return new Promise((resolve) => {
       const confirmed: PostPeer[] = []
@@ -152,17 +152,17 @@ export class PostOffice {
 
   *#carryOut(peer: PostPeer, { stream, sequence, posts }: Extract<PostFrame, { type: 'posts' }>): Job {
     if (sequence === 1) {
-      peer.forgetTopics()
+      yield* peer.forgetTopics()
       this.put(peer, { type: 'current', stream })
     }
     for (const post of posts) {
-      // A newer process of the peer has taken its place, and the topics of this process would stay for ever.
+      // The peer has restarted or left. Its remaining posts are outdated.
       if (this.#peers.get(peer.dirId) !== peer) return
       if (post.type === 'message') yield* this.#targets.deliver(post.message)
       else if (post.type === 'topic') peer.told(post)
       else if (post.type === 'current') peer.currentFor = post.stream
       else if (post.stamp === 0) peer.events = post.events
-      // An order is passed on, since its sender may not reach every node.
+      // A `CONFIG SET` is passed on, because its sender may not reach every node.
       else if (this.#targets.setting.offer(post)) this.broadcast(post)
       yield
     }
@@ -183,7 +183,7 @@ export class PostOffice {
 
   #forget(peer: PostPeer): void {
     this.#endStream(peer)
-    peer.forgetTopics()
+    this.#targets.jobs.add(peer.forgetTopics(), 0)
     this.#peers.delete(peer.dirId)
   }
 
@@ -209,10 +209,10 @@ export class PostOffice {
     const { pairs } = this.#parts
     for (const peer of this.peers) {
       const { dirId, boot, out, isOwed } = peer
-      // Another process of the peer counts its streams anew, and an older release would end the link.
+      // The frames are only for this process of the peer: a new process numbers its streams anew, and an older release would end the link.
       if (pairs.linkedBoot(dirId, levels.messages) !== boot) continue
       for (const frame of out?.take() ?? []) pairs.send(dirId, frame)
-      // After the posts, so that a peer whose first frame is confirmed has this node's topics.
+      // The confirmation follows the posts, so that the peer has this node's topics when its first frame is confirmed.
       if (isOwed) pairs.send(dirId, { type: 'posted', stream: peer.in.stream, sequence: peer.in.done })
       peer.isOwed = false
     }

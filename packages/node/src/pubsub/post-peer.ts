@@ -1,5 +1,6 @@
 // One process of a peer as pub/sub knows it: the stream to it, the stream from it, and the topics that it has subscribers for.
 import type { DirId, Post, PostFrame } from '@quorate/protocol'
+import type { Job } from './jobs.ts'
 import type { PostStream } from './post-stream.ts'
 import type { Topic, Topics } from './topics.ts'
 
@@ -25,7 +26,7 @@ export class PostPeer {
     this.#topics = topics
   }
 
-  /** False while the peer may have topics that it has not told, after a start or a broken link. It then gets every message. */
+  /** False while the peer may have topics that it has not told, after a start or a broken link. Such a peer gets every message. */
   get isCurrent(): boolean {
     return this.currentFor === this.out?.number
   }
@@ -42,6 +43,7 @@ export class PostPeer {
     return true
   }
 
+  /** Records the peer's new count of subscribers for a topic. */
   told({ kind, name, count }: Extract<Post, { type: 'topic' }>): void {
     const found = this.#topics.find(kind, name)
     const known = found !== undefined && this.#counts.has(found) ? found : null
@@ -52,9 +54,13 @@ export class PostPeer {
     }
   }
 
-  forgetTopics(): void {
-    for (const topic of this.#counts.keys()) this.#topics.peerLeft(topic)
-    this.#counts.clear()
+  /** A job, because a peer may have 200,000 topics. */
+  *forgetTopics(): Job {
     this.currentFor = 0
+    for (const topic of this.#counts.keys()) {
+      this.#counts.delete(topic)
+      this.#topics.peerLeft(topic)
+      yield
+    }
   }
 }

@@ -10,7 +10,7 @@ const ANY_CHANNEL = keyspaceEvents.keyspace | keyspaceEvents.keyevent
 export class Notifier {
   readonly #host: Pick<ReplicaHost, 'broker'>
   readonly #gates: Pick<Gates, 'current'>
-  /** The notifications of log entries that wait at the gate, or after an entry that does. A recall ends within 600 ms. */
+  /** The notifications of log entries that wait at the gate, or behind such an entry. No recall takes longer than 600 ms. */
   readonly #held = new Set<{ readonly messages: readonly ChannelMessage[]; hasPassed: boolean }>()
 
   constructor(host: Pick<ReplicaHost, 'broker'>, gates: Pick<Gates, 'current'>) {

@@ -35,7 +35,7 @@ test('no change is lost or repeated when the leader crashes, is cut off, or all 
   near.cluster.crashNode(name, { powerLoss: false })
   await near.pass(1_200)
   near.cluster.startNode(name)
-  await near.until(() => near.cluster.converged() || near.cluster.served())
+  await near.until(() => near.cluster.served())
   await near.pass(1_000)
   // The watcher hears nothing from its leader any more, not even that the connection has ended.
   sever(near, [near.leader().name])

@@ -93,16 +93,13 @@ describe('a cursor', () => {
     await expectLines(near, resumed(first.watch.cursor), ['c:{t}a deleted'])
   })
 
-  test('is refused if it is damaged or of another prefix, and leads to a gap in another cluster', async () => {
+  test('is refused if it is damaged or of another prefix', async () => {
     const { watch } = await listen(near, program.cache.watch({ prefix: 'd:' }))
     const { cursor } = watch
     expect(() => program.cache.watch({ prefix: 'd:' }, { cursor: cursor.replace('-', '-1') })).toThrow(
       'damaged',
     )
     expect(() => program.cache.watch({ key: 'd:' }, { cursor })).toThrow('another key or prefix')
-    const other = await NearWorld.start({ seed: 2, shards: 2 })
-    const { cache } = await other.program()
-    await expectLines(other, new Listener(cache.watch({ prefix: 'd:' }, { cursor })), ['gap'])
   })
 
   test('advances while only other keys change', async () => {

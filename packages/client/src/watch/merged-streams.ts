@@ -28,6 +28,8 @@ export class MergedStreams {
   /** The stream of the last record. Its batch is finished first, so that nothing comes between the changes of a `transact`. */
   #inTurn: ShardStream | null = null
   #batchesTaken = 0
+  /** The map that the streams fit; null if they may not. */
+  #followed: ShardMap | null = null
   readonly #retired = new Set<GroupId>()
   /** Streams have come or gone since the trail was last reset. */
   #isReshaped = true
@@ -67,15 +69,17 @@ export class MergedStreams {
    * arrival of their slots at another shard shows it. Returns false if no stream is left.
    */
   follow(map: ShardMap): boolean {
+    if (map === this.#followed) return true
     const mapped = new Set(shardsIn(map))
-    for (const stream of this.#streams.values())
-      if (map.epoch >= stream.knownAt && !mapped.has(stream.group) && stream.isEmpty) {
-        this.#retired.add(stream.group)
-        this.#drop(stream)
-      }
+    const retired = this.all.filter(({ group, knownAt }) => map.epoch >= knownAt && !mapped.has(group))
+    for (const stream of retired.filter(({ isEmpty }) => isEmpty)) {
+      this.#retired.add(stream.group)
+      this.#drop(stream)
+    }
     for (const group of this.#slot === null ? mapped : [])
       if (!this.#streams.has(group)) this.#add({ group, knownAt: map.epoch, origin: { type: 'birth' } })
     this.#note(null)
+    if (retired.length === 0) this.#followed = map
     return this.#streams.size > 0
   }
 
@@ -149,6 +153,7 @@ export class MergedStreams {
     const former = this.#streams.get(shard.group)
     if (former !== undefined) this.#drop(former)
     this.#streams.set(shard.group, new ShardStream(shard, this.#parts, this.#owner))
+    this.#followed = null
     this.#isReshaped = true
   }
 

@@ -1,5 +1,6 @@
 // What a shard's leader tells its watchers, in one term and from one window (docs/internals/watch.md, "At the leader").
 import {
+  encodeWatchBatch,
   encodeWatchRecord,
   isAfter,
   limits,
@@ -75,6 +76,11 @@ export class Feed {
   }
 
   end(why: StreamEnd): void {
+    // The next leader may have got its state a moment ago, later than the last progress that a quiet stream has heard of.
+    if (why !== 'gap') {
+      const batch = { bytes: encodeWatchBatch(this.#told, this.parts.replica.state.clock, []), changes: 0 }
+      for (const { watchers } of this.#topics.all()) for (const watcher of watchers) watcher.tell(batch)
+    }
     for (const watcher of this.#watchers) watcher.end(why)
   }
 

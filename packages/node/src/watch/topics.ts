@@ -19,7 +19,7 @@ export class Topic {
   }
 
   wants(kept: KeptRecord): boolean {
-    if (kept.type === 'move') return this.slot === null || kept.record.slots.includes(this.slot)
+    if (kept.type === 'move') return this.slot === null || kept.slots.has(this.slot)
     if (kept.isRenewal && !this.#filter.renewals) return false
     return this.#filter.isPrefix ? kept.name.startsWith(this.name) : kept.name === this.name
   }

@@ -13,6 +13,10 @@ import { type EntryChange, keyName, type ShardState, type SlotChange } from '@qu
 
 /** Memory that a record takes beside its bytes and its name. */
 const RECORD_OVERHEAD_BYTES = 250
+const SLOT_BYTES = 40
+/** Small records share chunks of this size, and larger ones have memory of their own. */
+const CHUNK_BYTES = 16_384
+const SHARED_BYTES_MAX = 2_048
 
 interface Kept extends WatchProgress {
   /** When it was applied here, monotonic ms. */
@@ -34,6 +38,8 @@ export interface KeptChange extends Kept {
 export interface KeptMove extends Kept {
   readonly type: 'move'
   readonly record: Omit<WatchedMove, 'other'>
+  /** The slots of the record, for the topics of single keys, of which there may be very many. */
+  readonly slots: ReadonlySet<number>
   readonly isUndone: boolean
 }
 
@@ -46,7 +52,7 @@ export type WindowState = Pick<
 
 const bytesOf = (kept: KeptRecord): number =>
   RECORD_OVERHEAD_BYTES +
-  (kept.type === 'change' ? kept.encoded.length + kept.name.length : 8 * kept.record.slots.length)
+  (kept.type === 'change' ? kept.encoded.length + kept.name.length : SLOT_BYTES * kept.slots.size)
 
 export class Window {
   /** In the order of positions. The places before `#first` have been dropped, and are empty. */
@@ -57,6 +63,8 @@ export class Window {
   #floor: WatchPosition
   #head: WatchProgress
   #isWhole: boolean
+  /** The rest of the newest chunk. */
+  #free: Uint8Array = new Uint8Array(0)
 
   /** Begins with the log entry that was just applied. Call `applied` for that entry, too. */
   constructor(state: WindowState) {
@@ -114,14 +122,26 @@ export class Window {
     // Users have never seen a placeholder, so its end is no news.
     if (!isSet && change.before !== 'value') return
     const { index, move } = this.#head
-    const encoded = encodeWatchRecord(
+    const passing = encodeWatchRecord(
       isSet
         ? { type: 'set', version, index, key, value: decodeValue(value), expiresAt: deadline }
         : { type: 'gone', version, index, key, why: reasonOf(change, clock) },
     )
+    const encoded = this.#ownCopy(passing)
     const isLonger = deadline === 0 || (deadlineBefore !== 0 && deadline > deadlineBefore)
     const isRenewal = change.kind === 'redated' && isLonger
     this.#keep({ type: 'change', version, index, move, at, name: keyName(key), encoded, isRenewal, begunAt })
+  }
+
+  /** The encoder's memory is a piece of a slab that frames share. Kept for minutes, each piece could pin a hundred times its size. */
+  #ownCopy(bytes: Uint8Array): Uint8Array {
+    const { length } = bytes
+    if (length > SHARED_BYTES_MAX) return length === bytes.buffer.byteLength ? bytes : bytes.slice()
+    if (length > this.#free.length) this.#free = new Uint8Array(CHUNK_BYTES)
+    const copy = this.#free.subarray(0, length)
+    copy.set(bytes)
+    this.#free = this.#free.subarray(length)
+    return copy
   }
 
   #keepMove({ step, move, opened, closed, sourceVersion }: SlotChange, at: number): void {
@@ -129,7 +149,7 @@ export class Window {
     if (slots.length === 0) return
     const { version, index } = this.#head
     const record = { type, version, index, move, sourceVersion, slots }
-    this.#keep({ type: 'move', ...this.#head, at, record, isUndone: step === 'thaw' })
+    this.#keep({ type: 'move', ...this.#head, at, record, slots: new Set(slots), isUndone: step === 'thaw' })
   }
 
   #keep(kept: KeptRecord): void {
@@ -156,7 +176,7 @@ export class Window {
         kept?.type === 'move' &&
         kept.record.type === 'arrived' &&
         kept.record.move === move &&
-        kept.record.slots.includes(slot),
+        kept.slots.has(slot),
     )
     return found === undefined ? null : { version: found.version, index: found.index - 1 }
   }

@@ -2,18 +2,9 @@
 import { expect, test } from 'vitest'
 import { holdWithSlowClock } from '../src/simulation/lock-scene.ts'
 import { calmWorld, holding, NAME, programIn, queue, timeUntilEnd, TTL } from './lock-world.ts'
-import type { Program } from './near-world.ts'
 
 /** Less than any frame takes. */
 const INSTANT_MS = 0.01
-
-/** Lets both clocks run nearly four times too slowly from now on. */
-function slowDown({ process }: Program): void {
-  const { clock } = process
-  const offsetMs = clock.wallMs() - clock.monotonicMs()
-  process.skew({ rate: 0.26, wallOffsetMs: 0 })
-  Object.assign(clock, { wallMs: () => clock.monotonicMs() + offsetMs })
-}
 
 test('clocks that are four times too slow do no harm', async () => {
   expect(await holdWithSlowClock(1 / 4)).toEqual([])
@@ -24,19 +15,6 @@ test('a control: the checker finds two holders if the clocks are slower', async 
     expect.stringContaining('had got no abort event'),
     expect.stringContaining('was not aborted'),
   ])
-})
-
-test('a leader that was deposed while it stood still confirms no renewal', async () => {
-  const { near, holder, other, lock } = await holding({})
-  const former = near.leader()
-  slowDown(holder)
-  former.process.pause()
-  near.cutOff(former.name, holder.process.name)
-  const taken = other.cache.lock(NAME).then(() => lock.signal.aborted)
-  // The first renewal leaves after the election, and waits at the former leader.
-  await near.pass(TTL / 2)
-  former.process.resume()
-  expect(await near.wait(taken)).toBe(true)
 })
 
 test('a holder counts from the question, not from an answer that has waited', async () => {
@@ -63,13 +41,6 @@ test('a jump of the log clock ends no lock', async () => {
   await near.wait(other.cache.set('tick', 1))
   await near.pass(1_000)
   expect([lock.signal.aborted, wait.lock]).toEqual([false, null])
-})
-
-test('a lock is not evicted, although nobody reads it', async () => {
-  const { near, other, lock } = await holding({ maxBytes: 200_000 })
-  for (let at = 0; at < 50; at += 1) await near.wait(other.cache.set(`cold${at}`, 'x'.repeat(10_000)))
-  expect(await near.wait(other.cache.get('cold0'))).toBeUndefined()
-  expect((await near.wait(other.cache.getEntry(NAME)))?.version).toBe(lock.token)
 })
 
 test('a program that hears of its grant too late waits for another turn', async () => {

@@ -10,7 +10,7 @@ import type { Readable, Writable } from 'node:stream'
 import { afterAll, afterEach, expect, it } from 'vitest'
 import { freePorts } from '../src/process/free-ports.ts'
 
-/** Counts once for each line of its input, and prints the count. */
+/** Counts once for each line of its input, under a lock, and prints the count as its watch tells it. */
 const APPLICATION = `
 import { connect } from '@quorate/client'
 import { createNode } from '@quorate/node'
@@ -18,7 +18,15 @@ import { createInterface } from 'node:readline'
 const node = createNode(JSON.parse(process.argv[1]))
 await node.start()
 const cache = await connect(node.endpoint, { timeout: 30_000 })
-for await (const _ of createInterface({ input: process.stdin })) console.log(await cache.incr('count'))
+for await (const _ of createInterface({ input: process.stdin })) {
+  const watch = cache.watch({ key: 'count' })
+  await watch.ready
+  await cache.lock('counting', () => cache.incr('count'))
+  for await (const { value } of watch) {
+    console.log(value)
+    break
+  }
+}
 await cache.close()
 await node.stop()
 `

@@ -33,6 +33,20 @@ afterAll(async () => {
   removeWorkDirectory(directory)
 })
 
+test('locks and watches are refused while a node is of the release, whichever node leads', async () => {
+  const refusal = { code: 'MIXED_VERSIONS' }
+  for (const leader of ['n3', 'n1']) {
+    await cluster.waitFor(`${leader} leads`, TIMEOUT_MS, (statuses) => {
+      const others = statuses.filter(({ id }) => id !== leader).flatMap(({ shards }) => shards)
+      const led = others.filter(({ group, role }) => group > 0 && role === 'leader')
+      for (const { group } of led) cache.admin.transferLeader(group, leader).catch(() => {})
+      return led.length === 0
+    })
+    await expect(cache.lock('lock')).rejects.toMatchObject(refusal)
+    await expect(cache.watch({ prefix: '' }).ready).rejects.toMatchObject(refusal)
+  }
+})
+
 test('another limit of bytes waits until the last node is upgraded, and then keeps older ones out', async () => {
   // What the release knows, too, is there meanwhile.
   expect((await cache.admin.pause()).paused).toBe(true)

@@ -22,7 +22,12 @@ const project = (name: string, kind: 'unit' | 'system') => ({
     ...(kind === 'system'
       ? { fileParallelism: false, sequence: { groupOrder: 1 }, testTimeout: 120_000, hookTimeout: 90_000 }
       : // Properties compute for seconds; on a busy machine that is no failure.
-        { testTimeout: 60_000, setupFiles: [propertySeed], isolate: CHANGE_THEIR_PROCESS.has(name) }),
+        {
+          testTimeout: 60_000,
+          hookTimeout: 60_000,
+          setupFiles: [propertySeed],
+          isolate: CHANGE_THEIR_PROCESS.has(name),
+        }),
   },
 })
 

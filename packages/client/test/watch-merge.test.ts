@@ -9,10 +9,11 @@ import {
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
-import type { Watch, WatchTarget } from '../src/index.ts'
+import type { Watch, WatchOptions, WatchTarget } from '../src/index.ts'
 import type { StreamListener, StreamWish } from '../src/link/watch-link.ts'
 import { Events } from '../src/observe/events.ts'
 import { Topology } from '../src/route/topology.ts'
+import type { PageWish } from '../src/scan/page-call.ts'
 import { Watches, type WatchesParts } from '../src/watch/watches.ts'
 
 const key = new TextEncoder().encode('k')
@@ -40,12 +41,14 @@ class Scene {
   readonly watch: Watch
   readonly open = new Map<number, { wish: StreamWish; listener: StreamListener }>()
   isReady = false
+  /** A scan finds the key at this version, in one page of shard 1. */
+  pageVersion = 0
   readonly #clusterId: string
   readonly #topology = new Topology([])
   readonly #events = new Events()
   readonly #told: (number | string)[] = []
 
-  constructor(target: WatchTarget, cursor?: string, clusterId = 'c') {
+  constructor(target: WatchTarget, options: WatchOptions = {}, clusterId = 'c') {
     this.#clusterId = clusterId
     const open = (wish: StreamWish, listener: StreamListener): (() => void) => {
       this.open.set(wish.group, { wish, listener })
@@ -63,12 +66,18 @@ class Scene {
       links,
       topology: this.#topology,
       events: this.#events,
+      operations: { page: async (wish: PageWish) => this.#page(wish) },
     } as unknown as WatchesParts)
-    this.watch = watches.open(target, { cursor }, () => 'value') as Watch
+    this.watch = watches.open(target, options, () => 'value') as Watch
     this.watch.ready.then(
       () => (this.isReady = true),
       () => undefined,
     )
+  }
+
+  #page({ sectionFor }: PageWish): object {
+    const version = this.pageVersion
+    return { page: { entries: [set(version)], next: null }, section: sectionFor(1), t: 0, version }
   }
 
   static async ready(target: WatchTarget): Promise<Scene> {
@@ -200,8 +209,8 @@ test('a stream asks for no more while its loop does not read, and a gap is told 
 
 test('a cursor of another cluster leads to a gap', async () => {
   const { cursor } = (await Scene.ready({ key: 'k' })).watch
-  expect(new Scene({ key: 'k' }, cursor).open.get(1)?.wish.origin.type).toBe('after')
-  const other = new Scene({ key: 'k' }, cursor, 'another')
+  expect(new Scene({ key: 'k' }, { cursor }).open.get(1)?.wish.origin.type).toBe('after')
+  const other = new Scene({ key: 'k' }, { cursor }, 'another')
   void other.loop()
   other.beginAll()
   expect(await other.told()).toEqual(['gap'])
@@ -219,4 +228,27 @@ test.each([
   }
   await expect(scene.watch.ready).rejects.toMatchObject({ code })
   await expect(scene.loop()).rejects.toMatchObject({ code })
+})
+
+test('a gap at one shard waits until the transact of another is told whole', async () => {
+  const scene = await Scene.ready({ prefix: '' })
+  scene.send(1, set(1), set(2, 0, Uint8Array.of(1)))
+  expect((await scene.watch.next()).value).toMatchObject({ version: 1 })
+  scene.end(2, 'gap')
+  void scene.loop()
+  expect(await scene.told()).toEqual([2])
+  scene.beginAll()
+  expect(await scene.told()).toEqual([2, 'gap'])
+})
+
+test('`current` waits for a stream that is behind the page, and no older change follows it', async () => {
+  const scene = new Scene({ prefix: '' }, { current: true })
+  scene.beginAll()
+  scene.pageVersion = 5
+  void scene.loop()
+  await scene.told()
+  for (const group of [1, 2, 3]) scene.begin(group, group === 1 ? 6 : 0, () => false)
+  expect(await scene.told()).toEqual([5])
+  scene.send(1, set(4), set(5), set(6))
+  expect(await scene.told()).toEqual([5, 6, 'current'])
 })

@@ -51,6 +51,12 @@ export class MergedStreams {
     return this.#inTurn?.next === undefined
   }
 
+  /** True if `take` returns a change of the same batch as the last record. */
+  get hasChangeInTurn(): boolean {
+    const next = this.#inTurn?.next
+    return next !== undefined && 'key' in next
+  }
+
   /** True for a shard that is newer than the map, and will have a stream. */
   awaits(group: GroupId): boolean {
     return this.#slot === null && !this.#streams.has(group) && !this.#retired.has(group)

@@ -70,6 +70,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #scan: Scan | null = null
   /** A `gap` is told as soon as the new streams are ready. */
   #hasGap = false
+  /** A stream is lost, and the watch first tells the rest of the batch in turn: a gap must not cut a `transact`. */
+  #isLost = false
   #mapEpoch = 0
   #timer: Timer | null = null
   /** Calls of `next` that wait. */
@@ -151,6 +153,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
 
   lost(): void {
     const wasStarting = this.#start !== null
+    this.#isLost = !wasStarting && this.#streams?.hasChangeInTurn === true
+    if (this.#isLost) return
     this.#stopStreams()
     if (!wasStarting) {
       this.#hasGap = true
@@ -251,7 +255,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
     for (;;) {
       const isScanDue = scan !== null && scan.passed >= RECORDS_BETWEEN_PAGES && streams.isBetweenBatches
-      const taken = isScanDue ? null : streams.take()
+      const hasToBeginAgain = this.#isLost && !streams.hasChangeInTurn
+      const taken = hasToBeginAgain ? 'gap' : isScanDue ? null : streams.take()
       if (taken === 'gap') this.lost()
       if (taken === 'gap' || (taken === null && scan === null)) return null
       if (taken === null) {

@@ -13,18 +13,16 @@ import { lackUnless, withEvictions, type Workload, type WorkloadContext } from '
 
 /**
  * `resumers` of the watchers go from client to client. On real processes all clients share the harness's process, so few writers keep it
- * busy enough.
+ * busy enough. A run has to tell `changesMin` changes; all watchers of a short seed may have drawn single keys.
  */
 const SIZES = {
-  real: { watchers: 50, resumers: 10, writers: 4, thinkMs: 50, readShare: 0.02 },
-  simulated: { watchers: 4, resumers: 1, writers: 2, thinkMs: 5, readShare: 0.1 },
+  real: { watchers: 50, resumers: 10, writers: 4, thinkMs: 50, readShare: 0.02, changesMin: 500 },
+  simulated: { watchers: 4, resumers: 1, writers: 2, thinkMs: 5, readShare: 0.1, changesMin: 1 },
 } as const
 
 /** After the last write, entries have to expire and slow watchers to catch up. The judge looks so often, with this pause before each look. */
 const LOOKS_MAX = 10
 const LOOK_MS = 2_000
-/** A run has to tell each watcher so many changes on average. */
-const CHANGES_PER_WATCHER_MIN = 3
 
 const violation = violationsOf('watch')
 
@@ -77,11 +75,7 @@ export const watch: Workload = {
         // The simulator does not tell its faults, and many of them are meant to lose the window of changes.
         const excess = isReal ? tooManyGaps(gaps(), size.watchers, during) : null
         return [
-          ...lackUnless(
-            changes >= CHANGES_PER_WATCHER_MIN * size.watchers,
-            'watch',
-            `watchers were told only ${changes} changes`,
-          ),
+          ...lackUnless(changes >= size.changesMin, 'watch', `watchers were told only ${changes} changes`),
           ...lackUnless(
             watchers.streams.some(({ isOpen }) => isOpen),
             'watch',

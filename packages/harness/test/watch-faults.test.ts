@@ -25,6 +25,18 @@ async function expectValues(
   expect(listener.values).toEqual(values)
 }
 
+test('the next leader tells a cursor what it has applied as a follower', async () => {
+  const near = await NearWorld.start()
+  const { cache } = await near.program()
+  const { watch } = await listen(near, cache.watch({ key: 'k' }))
+  await watch.return()
+  await near.wait(cache.set('k', 1))
+  // The followers apply the change before any of them leads.
+  await near.until(() => near.cluster.converged())
+  near.cluster.crashNode(near.leader().name, { powerLoss: false })
+  await expectLines(near, new Listener(cache.watch({ key: 'k' }, { cursor: watch.cursor })), ['k=1'])
+})
+
 test('no change is lost or repeated when the leader crashes, is cut off, or all nodes restart', async () => {
   const near = await NearWorld.start()
   const [writer, program] = [await near.program(), await near.program()]

@@ -66,7 +66,13 @@ class Leader {
       proposals: { enqueue },
       proposeQueued: () => {},
     }
-    this.watches = new Watches({ now, timers, plan: { record: { plan: { level: 6 } } } })
+    this.watches = new Watches({
+      now,
+      timers,
+      turn,
+      effort: undefined,
+      plan: { record: { plan: { level: 6 } } },
+    })
     this.watch = new ShardWatch({
       host: { turn, now },
       replica,

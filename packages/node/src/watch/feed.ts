@@ -12,7 +12,6 @@ import {
 import type { ShardState } from '@quorate/state-machine'
 import type { Replica } from '../group/replica.ts'
 import type { Gate } from '../near/gate.ts'
-import type { Turn } from '../turn.ts'
 import { batchesOf, isSameTransact } from './batches.ts'
 import { Topic, Topics } from './topics.ts'
 import type { Watcher } from './watcher.ts'
@@ -25,11 +24,10 @@ const REPLAY_STEPS = 20_000
 const STEP_BYTES = 256
 
 export interface FeedParts {
-  readonly turn: Pick<Turn, 'at'>
   readonly replica: Pick<Replica<ShardState>, 'group' | 'state' | 'leaderTime'>
   readonly gate: Pick<Gate, 'passAll'>
   readonly window: Window
-  readonly watches: Pick<Watches, 'moveOf'>
+  readonly watches: Pick<Watches, 'moveOf' | 'pace'>
 }
 
 /** A watcher that is about to begin, with what the shard's state said when the head was taken. */
@@ -84,10 +82,10 @@ export class Feed {
     for (const watcher of this.#watchers) watcher.end(why)
   }
 
-  /** Tells what is new at the end of the turn. */
+  /** Tells what is new at the end of the turn, or after the node's pause. */
   wake(): void {
     const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.parts.window.head, this.#told))
-    if (isDue) this.parts.turn.at('clients', this.#advance)
+    if (isDue) this.parts.watches.pace.soon(this.#advance)
   }
 
   /** Only one stretch of the window is at the gate at a time, so that no change overtakes another (rule 28). */
@@ -98,7 +96,7 @@ export class Feed {
     this.#isAtGate = true
     this.parts.gate.passAll(() => {
       this.#isAtGate = false
-      this.#tellUpTo(head)
+      this.parts.watches.pace.wave(() => this.#tellUpTo(head))
       this.#begin(joiners, head)
       this.wake()
     })

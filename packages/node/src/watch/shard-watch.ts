@@ -73,7 +73,7 @@ export class ShardWatch {
     if (!state.isWatched) this.#propose(true)
     // No stream begins before all replicas will keep its changes. The client asks again.
     if (this.#isProposing || window?.head.index !== state.appliedIndex) return watcher.end('OVERLOADED')
-    this.#feed ??= new Feed({ turn: host.turn, replica, gate, window, watches })
+    this.#feed ??= new Feed({ replica, gate, window, watches })
     this.#feed.join(watcher)
   }
 

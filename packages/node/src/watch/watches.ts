@@ -1,8 +1,8 @@
-// What the watches of all shards and connections of a node share: memory, a timer, counts, and the shards of recent moves.
+// What the watches of all shards and connections of a node share: memory, time, counts, and the shards of recent moves.
 import { type GroupId, levels, limits, type SlotMove } from '@quorate/protocol'
-import type { Timer, Timers } from '@quorate/runtime'
-import type { NodeContext } from '../context.ts'
+import type { Timer } from '@quorate/runtime'
 import type { WatchMeasures } from '../status.ts'
+import { Pace, type PaceParts } from './pace.ts'
 
 /** Five minutes: a window keeps a change for so long, and outlives the last watcher by as much, so that a program can restart. */
 export const WINDOW_MS = 300_000
@@ -11,8 +11,7 @@ export const WINDOWS_BYTES = 67_108_864
 /** Moves whose shards are remembered. */
 const MOVES_MAX = 4_096
 
-export interface WatchesParts extends Pick<NodeContext, 'now'> {
-  readonly timers: Timers
+export interface WatchesParts extends PaceParts {
   readonly plan: { readonly record: { readonly plan: { readonly level: number } } }
 }
 
@@ -27,6 +26,7 @@ export class Watches {
     gaps: 0,
     windowBytes: 0,
   }
+  readonly pace: Pace
   readonly #parts: WatchesParts
   /** The replicas that have a window, and the connections that have streams. */
   readonly #keepers = new Set<Ticked>()
@@ -38,6 +38,7 @@ export class Watches {
 
   constructor(parts: WatchesParts) {
     this.#parts = parts
+    this.pace = new Pace(parts)
   }
 
   /** False in a cluster in which nobody can have watched yet. */
@@ -82,6 +83,7 @@ export class Watches {
       this.#timer ??= this.#parts.timers.after(limits.watchProgressMs, this.#tick)
       return
     }
+    this.pace.stop()
     this.#timer?.cancel()
     this.#timer = null
   }

@@ -8,6 +8,8 @@ const unexpected = (): never => expect.fail('nobody watches')
 export const noWatches: Watches = new Watches({
   now: () => 0,
   timers: { after: unexpected, endOfTurn: unexpected },
+  turn: { at: unexpected },
+  effort: undefined,
   plan: { record: { plan: { level: 1 } } },
 })
 

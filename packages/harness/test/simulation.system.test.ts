@@ -20,6 +20,7 @@ const orders: readonly SeedOrder[] = [
   { seed: 1270 },
   { seed: 576 },
   { seed: 6 },
+  { seed: 1001, seconds: 10, shards: 1, near: true, workload: 'locks' },
 ]
 const results = new Map<number, SeedResult>()
 
@@ -54,6 +55,11 @@ it.each([58, 59])(
 
 it('a workload of one’s own runs in the simulator as it is written for real processes', () => {
   expect(resultOf(58).workloads['tickets']).toBeGreaterThan(100)
+})
+
+it('clients with near caches and holders of locks keep every promise while they stand still', () => {
+  expect(resultOf(1001).gateWaits).toBeGreaterThanOrEqual(20)
+  expect(resultOf(1001).workloads['locks']).toBeGreaterThan(0)
 })
 
 it('slots move between shards that come and go all the time, and two seeds keep every promise', () => {

@@ -7,7 +7,7 @@ const unexpected = (): never => expect.fail('nobody watches')
 
 export const noWatches: Watches = new Watches({
   now: () => 0,
-  timers: { after: unexpected, endOfTurn: unexpected },
+  timers: { after: unexpected },
   turn: { at: unexpected },
   effort: undefined,
   plan: { record: { plan: { level: 1 } } },

@@ -6,7 +6,8 @@ import { Redis } from 'ioredis'
 import { nodes, passed, until } from './sides.mjs'
 
 const [listening, publishing] = nodes.slice(0, 2).map((connection) => new RedisPubSub({ connection }))
-const observer = new Redis(nodes[2])
+// Asks the publisher's node: another node may count a subscription of which the publisher's node has not heard yet.
+const observer = new Redis(nodes[1])
 const schema = buildSchema(
   'type Query { id: ID } type Result { id: ID } type Subscription { somethingChanged: Result }',
 )

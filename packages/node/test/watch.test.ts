@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { createShardState } from '@quorate/state-machine'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { Caller } from '../src/access/caller.ts'
 import { Outbox } from '../src/doors/native/outbox.ts'
 import { WatchRequests, type WatchRequestsParts } from '../src/doors/native/watch-requests.ts'
@@ -244,4 +244,18 @@ test('a node refuses a stream beyond its limit', async () => {
   const leader = await Leader.watched()
   leader.watches.counts.streams = limits.watchStreams
   expect(await leader.ask(1, 2)).toEqual(['full'])
+})
+
+test('a change waits for the pause of the node, and leaves in a wave that the node times', async () => {
+  const leader = await Leader.watched()
+  const { pace, counts } = leader.watches
+  const soon = vi.spyOn(pace, 'soon').mockImplementation(() => {})
+  const wave = vi.spyOn(pace, 'wave').mockImplementation(() => {})
+  leader.set('a:1')
+  expect(soon).toHaveBeenCalledOnce()
+  soon.mock.calls[0]?.[0]()
+  expect(wave).toHaveBeenCalledOnce()
+  expect(counts.changes).toBe(0)
+  wave.mock.calls[0]?.[0]()
+  expect(counts.changes).toBe(1)
 })

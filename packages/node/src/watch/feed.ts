@@ -20,7 +20,7 @@ import type { KeptRecord, Window } from './window.ts'
 
 /** One turn replays about so many records of the window, some milliseconds of work; other watchers wait for the next turn (rule 20). */
 const REPLAY_STEPS = 20_000
-/** So many bytes of a record that is sent count as one more step. */
+/** A replay counts one more step each time it has sent this many bytes. */
 const STEP_BYTES = 256
 
 export interface FeedParts {

@@ -48,7 +48,7 @@ export class OperatorRequests {
       return
     }
     const message = caller.name === null ? onlyHere(listensAt) : 'the token does not have the right admin'
-    // Whoever gives out tokens has said who may look: those with the right `admin`.
+    // Only a caller without a token may look without the right `admin`. With tokens, the operator has chosen who may look.
     if (caller.name === null && isLook(json)) {
       void service.operate(json).then((text) => answer(shownToLooker(text, message)))
       return

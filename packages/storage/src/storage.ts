@@ -5,7 +5,7 @@ import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-stor
 
 /** The identity of a data directory, in `node.json`. It is written atomically, as the first of all files. */
 export interface DirectoryIdentity {
-  /** 2 if transactions may be in the log, which 507e88b would skip; 1 only in its own directories. Versions refuse numbers that they do not know. */
+  /** Says which releases may open the directory (see `raiseFormat`). Only 507e88b wrote 1. A release refuses a number that it does not know. */
   readonly format: 1 | 2 | 3 | 4
   readonly dirId: string
   /** Null for a blank node. */

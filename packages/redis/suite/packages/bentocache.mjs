@@ -13,7 +13,8 @@ const [one, other] = nodes.slice(0, 2).map((connection) => {
     .useBus(redisBusDriver({ connection }))
   return new BentoCache({ default: 'multitier', stores: { multitier } })
 })
-const observer = new Redis(nodes[2])
+// Asks the publisher's node: another node may count a subscription of which the publisher's node has not heard yet.
+const observer = new Redis(nodes[0])
 const key = 'user:1'
 await Promise.all([one.get({ key }), other.get({ key })])
 await until(async () => {

@@ -16,6 +16,7 @@ const CANARY_BYTES = 65_536
 const HALT_MS_MAX = 5_000
 /** A node whose write has just found no space takes some time to end. */
 const ENDING_MS_MAX = 2_000
+const NO_SPACE = 'No space left on device'
 /** Smaller than anything that a store writes at once. */
 const PIECE_BYTES = 4_096
 const FLIPS = 8
@@ -70,6 +71,7 @@ export class RealDisks implements Disks {
       end: async () => {
         fs.rmSync(file, { force: true })
         if (await ends(machine, ENDING_MS_MAX)) machine.start()
+        else void restartIfOutOfSpace(machine)
       },
     }
   }
@@ -113,6 +115,15 @@ export class RealDisks implements Disks {
       },
     }
   }
+}
+
+/**
+ * Starts the node again if its current process ends for lack of space, as a service manager would. That can happen long after the disk has
+ * room again: LevelDB keeps the error of a failed compaction, and reports it at the next write.
+ */
+export async function restartIfOutOfSpace(machine: Machine): Promise<void> {
+  const exitCode = await machine.ended()
+  if (exitCode !== null && machine.lastLog(1).includes(NO_SPACE)) machine.start()
 }
 
 /** Loses what a killed node has not synced. Resolves with the proof: a file that was written just before is gone. */

@@ -87,10 +87,12 @@ export abstract class Restartable {
     for (const child of this.#children) child.kill(name)
   }
 
-  /** Resolves once the program has ended, by itself or not. */
-  async ended(): Promise<void> {
+  /** Resolves once the program has ended, with its exit code. The code is null if a signal ended the program, or if it did not run. */
+  async ended(): Promise<number | null> {
     const [first] = this.#children
-    if (first !== undefined) await once(first, 'exit')
+    if (first === undefined) return null
+    await once(first, 'exit')
+    return first.exitCode
   }
 
   /** Returns the last lines of the log, which usually say why the program ended. */

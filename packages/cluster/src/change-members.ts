@@ -14,6 +14,13 @@ export const META_REPLICAS_MAX = 5
 export const metaReplicas = (nodes: number): number =>
   nodes >= META_REPLICAS_MAX ? META_REPLICAS_MAX : Math.min(nodes, 3)
 
+/**
+ * Returns how many members the planner wants for the meta group. On three or four machines they are three, however many nodes there are, as
+ * two of five would share a machine (decision 22).
+ */
+export const metaCopies = (nodes: number, machines: number): number =>
+  Math.max(3, metaReplicas(machines >= 3 ? machines : nodes))
+
 /** The changed map, with its epoch not yet raised; or why nothing changes. */
 export type ChangeResult = { readonly map: ShardMap } | { readonly refused: Refusal }
 

@@ -1,5 +1,5 @@
 // Tells which nodes stand on one machine, by their label `host` and by the host in their addresses.
-import type { ClusterPlan, DirId, MapNode } from '@quorate/protocol'
+import type { ClusterPlan, DirId, MapGroup, MapNode } from '@quorate/protocol'
 import { isSuperseded } from './superseded.ts'
 
 /**
@@ -25,6 +25,40 @@ export function machinesOf(
   const machineOf = (node: MapNode): string | null =>
     labelOf(node) ?? (isSuperseded(node, nodes) ? null : machineAt(hostIn(node.peerAddress)))
   return new Map(nodes.map((node) => [node.dirId, machineOf(node)]))
+}
+
+/** Counts the machines of these nodes. A node whose machine nothing tells counts as a machine of its own. */
+export const countMachines = (nodes: readonly DirId[], machines: ReadonlyMap<DirId, string | null>): number =>
+  new Set(nodes.map((node) => machines.get(node) ?? node)).size
+
+/** Returns each machine that has several copies of the group, with the names of their nodes. */
+export function sharedMachines(
+  { replicas }: MapGroup,
+  nodes: readonly MapNode[],
+  labels: ClusterPlan['labels'],
+): { readonly machine: string; readonly nodes: readonly string[] }[] {
+  const machines = machinesOf(nodes, labels)
+  const names = new Map<string, string[]>()
+  for (const { dirId, name } of nodes) {
+    const machine = machines.get(dirId)
+    if (machine != null && replicas.some(({ node }) => node === dirId))
+      names.set(machine, [...(names.get(machine) ?? []), name])
+  }
+  return [...names].flatMap(([machine, some]) => (some.length > 1 ? [{ machine, nodes: some }] : []))
+}
+
+/**
+ * Returns the nodes of a bootstrap list with which the cluster is formed: the first on each machine. `open` places shards without a look at
+ * machines, and older versions must apply it alike, so the other nodes join afterwards and get their share from the planner. With fewer
+ * machines than `copies`, copies have to share machines anyway, and all nodes form the cluster.
+ */
+export function foundersAmong<Listed extends { readonly address: string }>(
+  listed: readonly Listed[],
+  copies: number,
+): readonly Listed[] {
+  const hosts = listed.map(({ address }) => hostIn(address))
+  const first = listed.filter((_, at) => hosts[at] === null || hosts.indexOf(hosts[at] ?? null) === at)
+  return first.length >= copies ? first : listed
 }
 
 /**

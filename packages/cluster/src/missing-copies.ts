@@ -9,7 +9,8 @@ import {
   type ShardMap,
 } from '@quorate/protocol'
 import { copyHolders } from './arriving-nodes.ts'
-import { metaReplicas } from './change-members.ts'
+import { metaCopies } from './change-members.ts'
+import { countMachines, machinesOf } from './machines.ts'
 import { oddAtMost } from './plan-copies.ts'
 import { isSuperseded } from './superseded.ts'
 
@@ -136,7 +137,9 @@ class Copies {
   }
 
   wantedOf({ group }: MapGroup): number {
-    return group === META_GROUP ? Math.max(3, metaReplicas(this.#hosts.length)) : this.#plan.copies
+    if (group !== META_GROUP) return this.#plan.copies
+    const machines = machinesOf(this.#map.nodes, this.#plan.labels)
+    return metaCopies(this.#hosts.length, countMachines(this.#hosts, machines))
   }
 
   /** Returns whether a group gets more copies than the `count` that it has now. */

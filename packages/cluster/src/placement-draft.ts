@@ -3,7 +3,7 @@ import type { ClusterPlan, DirId, GroupId, MapGroup, ShardMap } from '@quorate/p
 import { sameMembers } from './members.ts'
 import { score } from './placement.ts'
 import type { PlacementViews, PlannedMove } from './placement-plan.ts'
-import { flawOf, kindsOf, LABELS_FLAW, MAJORITY_FLAW, type Spot, spotsOf } from './spread.ts'
+import { flawOf, kindsOf, LABELS_FLAW, MACHINE_FLAW, type Spot, spotsOf } from './spread.ts'
 import { isSuperseded } from './superseded.ts'
 
 /** A node, with what is known of it. */
@@ -68,7 +68,7 @@ export class PlacementDraft {
   waits: string | null = null
 
   constructor(map: ShardMap, groups: readonly MapGroup[], plan: ClusterPlan, views: PlacementViews) {
-    this.leastFlaw = views.spreadOverMachines ? MAJORITY_FLAW : LABELS_FLAW
+    this.leastFlaw = views.spreadOverMachines ? MACHINE_FLAW : LABELS_FLAW
     const drained = new Set([...plan.drained, ...map.leaving])
     const spots = spotsOf(map.nodes, plan.labels)
     const kindOf = kindsOf(spots)

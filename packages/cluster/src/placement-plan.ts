@@ -12,7 +12,7 @@ export interface PlacementViews {
   /** Returns true if this replica is damaged and must be made anew. */
   readonly isCondemned: (group: GroupId, node: DirId) => boolean
   /**
-   * Whether copies may move because most of a shard are on one machine by its address. False while a node is heard whose version knows only
+   * Whether copies may move because two of a shard are on one machine by its address. False while a node is heard whose version knows only
    * labels: it may lead next, and would move them back for an even load.
    */
   readonly spreadOverMachines: boolean

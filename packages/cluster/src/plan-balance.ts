@@ -1,6 +1,6 @@
 // Plans moves that spread copies over zones and hosts, and then replicas over nodes.
 import { exchanged, type PlacementDraft, type Shard, type Site } from './placement-draft.ts'
-import { flawOf, isWorse, MAJORITY_FLAW } from './spread.ts'
+import { flawOf } from './spread.ts'
 
 /** Least difference that causes a move. Each move lowers the sum of squares, so that none is ever undone. */
 const DIFFERENCE_MIN = 2
@@ -118,11 +118,7 @@ function fittingShard(
     const { members } = shard
     if (members.includes(to) || !isMovable(shard)) continue
     const flawWith = (nodes: readonly Site[]): number => flawOf(nodes, members.length)
-    if (
-      from.kind !== to.kind &&
-      isWorse(flawWith(exchanged(members, from, to)), flawWith(members), MAJORITY_FLAW)
-    )
-      continue
+    if (from.kind !== to.kind && flawWith(exchanged(members, from, to)) > flawWith(members)) continue
     // What is not copied yet moves for nothing. What came last goes last: it may be there because an operator has moved it.
     const rank = draft.isFree(shard, from, to) ? -1 : (shard.incarnations.get(from.dirId) ?? Infinity)
     if (best !== null && rank >= least) continue

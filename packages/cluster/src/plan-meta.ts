@@ -1,6 +1,6 @@
-// Plans which nodes host the meta group: three, or five once the cluster has five (docs/internals/shards.md, "Placement of replicas").
+// Plans which nodes host the meta group: three, or five once the cluster has five machines (docs/internals/shards.md, "Placement of replicas").
 import { type ClusterPlan, type DirId, META_GROUP, type ShardMap } from '@quorate/protocol'
-import { metaReplicas } from './change-members.ts'
+import { metaCopies } from './change-members.ts'
 import { spreadShards } from './plan-balance.ts'
 import { addCopies, removeCopies, repairShards } from './plan-copies.ts'
 import { emptyNodes } from './plan-orders.ts'
@@ -15,7 +15,10 @@ export function planMetaMembers(map: ShardMap, plan: ClusterPlan, views: Placeme
   const group = map.groups.find((one) => one.group === META_GROUP)
   if (group === undefined || group.change !== null) return null
   const draft = new PlacementDraft(map, [group], plan, views)
-  const copies = Math.max(3, metaReplicas(draft.sites.filter(({ mayHost }) => mayHost).length))
+  const hosts = draft.sites.filter(({ mayHost }) => mayHost)
+  // An older node counts only nodes. As the next leader it would add the members again that this one removes.
+  const machines = views.spreadOverMachines ? new Set(hosts.map(({ machine }) => machine)).size : hosts.length
+  const copies = metaCopies(hosts.length, machines)
   const nobodyLeaves = removeLeaving(draft, map.leaving, copies)
   if (nobodyLeaves && !plan.paused) {
     repairShards(draft, copies)

@@ -48,16 +48,9 @@ export function kindsOf(spots: readonly Spot[]): (spot: Spot) => number {
 /** Larger than the pairs among the replicas of a group, so that what matters more decides first. */
 const WEIGHT = 1_024
 
-/**
- * What a better spread has to mend before a copy moves for it: something that labels say, or also that a majority is on one machine by its
- * address. Two of five copies on such a machine are no reason, as the loss of it is borne.
- */
+/** What a better spread has to mend before a copy moves for it: something that labels say, or also two copies on one machine by its address. */
 export const LABELS_FLAW: number = WEIGHT ** 2
-export const MAJORITY_FLAW: number = WEIGHT
-
-/** Returns true if one flaw is worse than another by something that a copy would move for. */
-export const isWorse = (flaw: number, than: number, by: number): boolean =>
-  Math.floor(flaw / by) > Math.floor(than / by)
+export const MACHINE_FLAW = 1
 
 /**
  * Returns how much is wrong with the spread; 0 = nothing. First comes what labels say: by how many replicas a zone exceeds what it may hold without

@@ -1,9 +1,9 @@
-// Copies are spread over machines that only addresses tell: a majority is never on one where that can be, and nothing is held up for it.
+// Copies are spread over machines that only addresses tell: two are never on one where that can be, and nothing is held up for it.
 import type { ClusterPlan, DirId, Labels, MapNode } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { placeReplicas } from '../src/index.ts'
-import { machinesOf } from '../src/machines.ts'
+import { foundersAmong, machinesOf } from '../src/machines.ts'
 import { dirId, hostsOf, mapOf, shardsOf, upTo, World } from './placement-world.ts'
 
 const SHARDS = 8
@@ -70,17 +70,31 @@ it('a leader of an older version and one of today never move the same copy back 
   expect(together(world, machines)).toEqual(Array(SHARDS).fill(1))
 })
 
-it('an upgrade moves little more than the shards that would lose their majority with one machine', () => {
-  const any = fc.array(fc.nat(4), { minLength: 5, maxLength: 10 })
+it('copies share no machine if there are enough machines, and an upgrade moves little more than the copies that did', () => {
+  const any = fc.array(fc.nat(6), { minLength: 5, maxLength: 10 })
   fc.assert(
     fc.property(any, fc.constantFrom(3 as const, 5 as const), (machines, copies) => {
       const world = founded(machines, { copies })
-      const inDanger = together(world, machines).filter((most) => most * 2 > copies).length
+      const shared = together(world, machines).filter((most) => most > 1).length
       // An exchange may leave nodes with uneven loads, for which a few others move.
-      expect(world.settle().moves.length).toBeLessThanOrEqual(inDanger === 0 ? 0 : 2 * inDanger + 2)
+      expect(world.settle().moves.length).toBeLessThanOrEqual(shared === 0 ? 0 : 2 * shared + 2)
+      expect(Math.max(...together(world, machines)) === 1).toBe(new Set(machines).size >= copies)
     }),
     { numRuns: 50 },
   )
+})
+
+it.each([
+  ['the first node of each machine', 'a:1 a:2 b:1 b:2 c:1 C:2', 'a:1 b:1 c:1'],
+  ['all nodes, on fewer machines than copies', 'a:1 a:2 b:1 b:2', 'a:1 a:2 b:1 b:2'],
+  [
+    'all nodes on loopback',
+    'localhost:1 localhost:2 [::1]:3 [::1]:4',
+    'localhost:1 localhost:2 [::1]:3 [::1]:4',
+  ],
+])('a cluster is formed by %s', (_, listed, founders) => {
+  const nodes = listed.split(' ').map((address) => ({ address }))
+  expect(foundersAmong(nodes, 3).map(({ address }) => address)).toEqual(founders.split(' '))
 })
 
 it('a machine that only an address tells holds up neither repairs, copies, drains nor orders', () => {

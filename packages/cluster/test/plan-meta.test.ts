@@ -34,6 +34,20 @@ describe('the members of the meta group', () => {
       expect(settle(metaOf(nodes + 1, [1]))).toHaveLength(size)
   })
 
+  it.each([
+    [[1, 1, 2, 2, 3, 3], 3],
+    [[1, 1, 2, 2, 3, 3, 4, 4], 3],
+    [[1, 1, 2, 2, 3, 4, 5], 5],
+  ])('are each on a machine of their own, where nodes stand on %j', (machines, size) => {
+    const world = metaOf(machines.length, [1, 2, 3, 4, 5]).standOn(machines)
+    world.isUpgraded = false
+    expect(planOf(world)).toBe(null)
+    world.isUpgraded = true
+    const members = settle(world)
+    expect(members).toHaveLength(size)
+    expect(new Set(machines.filter((_, at) => members.includes(dirId(at + 1)))).size).toBe(size)
+  })
+
   it('leave drained nodes if others can take their place', () => {
     const world = metaOf(4, [1, 2, 3])
     world.plan = { ...world.plan, drained: [dirId(2)] }

@@ -89,12 +89,43 @@ it('asks for a refused change again only after a second, as each try is an entry
 })
 
 it('moves a copy off a machine that has two of three once no older node is heard, which would move it back', () => {
-  const leader = new Leader(mapOf(NODES, [[1, 2, 3]], meta))
-  leader.world.standOn([1, 2, 2, 4, 5])
+  const leader = new Leader(mapOf(NODES + 1, [[1, 2, 3]], [1, 2, 4, 5, 6]))
+  leader.world.standOn([1, 2, 2, 4, 5, 6])
   leader.older.add(dirId(5))
   expect(leader.pass(2_000)).toEqual([])
   leader.older.clear()
   expect(leader.pass(1_000)).toMatchObject([{ type: 'assign', group: 1 }])
+})
+
+describe('new nodes that may still tell their labels', () => {
+  const awaiting = (): Leader => {
+    const leader = new Leader(
+      mapOf(
+        NODES,
+        [
+          [1, 2, 3],
+          [1, 2, 3],
+        ],
+        [1, 2, 3],
+      ),
+    )
+    for (const at of [4, 5]) leader.placement.awaitLabels(dirId(at))
+    return leader
+  }
+
+  it('get no copy, and do not enlarge the meta group, for ten seconds', () => {
+    const leader = awaiting()
+    expect(leader.pass(10_000 - limits.heartbeatMs)).toEqual([])
+    expect(leader.pass(limits.heartbeatMs)).toMatchObject([{ type: 'assign', group: 0 }])
+  })
+
+  it('get copies as soon as their labels are there', () => {
+    const leader = awaiting()
+    leader.world.plan = { ...leader.world.plan, labels: { [dirId(4)]: { host: 'm1' } } }
+    expect(leader.pass(1_000)).toMatchObject([
+      { type: 'assign', nodes: expect.arrayContaining([dirId(4)]) as unknown },
+    ])
+  })
 })
 
 describe('a node is lost', () => {

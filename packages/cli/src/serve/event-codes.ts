@@ -138,6 +138,11 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
   flight_recorded: { level: 'warn', means: 'a flight recording was written to `path`' },
   flight_recording_failed: { level: 'warn', means: 'a flight recording could not be written' },
   labels_refused: { level: 'warn', means: 'the cluster refuses the labels of this node, for `reason`' },
+  copies_share_machine: {
+    level: 'warn',
+    means:
+      'after a move, the `nodes` of one `machine` each have a copy of shard `group`; run `quorate doctor`',
+  },
   address_unknown: { level: 'warn', means: 'the node listens on all addresses, and has none to advertise' },
   peers_not_found: {
     level: 'warn',

@@ -2,7 +2,7 @@
 import type { NodeStatus } from '@quorate/node'
 import { type ClusterView, judgeGroups, META_GROUP, type MoveView } from '@quorate/protocol'
 
-/** The meta group has so many members from as many nodes on, and three before. */
+/** The meta group has so many members from as many machines on, and three before. */
 const META_MEMBERS_MAX = 5
 
 /**
@@ -24,8 +24,7 @@ export function flawsOfPlacement(
     ...view.next.map(describe('is still to be done')),
   ]
   for (const [group, hosts] of hostsOf(statuses)) {
-    const wanted =
-      group === META_GROUP ? (open.length >= META_MEMBERS_MAX ? META_MEMBERS_MAX : 3) : view.copies
+    const wanted = group === META_GROUP ? metaMembers(view, open) : view.copies
     const possible = oddAtMost(Math.min(wanted, open.length))
     if (hosts.length < possible)
       flaws.push(
@@ -40,6 +39,12 @@ export function flawsOfPlacement(
       flaws.push(`group ${group} is still on ${left}, which is drained, and could be on ${free}`)
   }
   return flaws
+}
+
+/** Returns how many members the meta group has at least. Nodes that share machines may leave it at three, also where they are five. */
+function metaMembers({ nodes }: ClusterView, open: readonly string[]): number {
+  const machines = new Set(open.map((name) => nodes.find((node) => node.name === name)?.machine ?? name))
+  return machines.size >= META_MEMBERS_MAX ? META_MEMBERS_MAX : 3
 }
 
 /** Returns the nodes that hold a live copy of each group and vote, as its leader has them. */

@@ -1,5 +1,6 @@
 // Finds the cluster of a blank node: forms it with the other blank nodes named, or asks an existing one to add this node
 // (docs/internals/node.md, "How a cluster forms").
+import { foundersAmong } from '@quorate/cluster'
 import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
@@ -18,7 +19,7 @@ export interface BootstrapParts extends Pick<
   ownNode(): MapNode
 }
 
-/** Called if all named nodes are blank and this one is the first of them. Forms their cluster; `nodes` has the order of the flag. */
+/** Called if all named nodes are blank and this one is the first of them. Forms the cluster of the founders, in the order of the flag. */
 type Form = (nodes: readonly MapNode[]) => void
 
 interface Asked {
@@ -28,6 +29,8 @@ interface Asked {
   welcome: Welcome | null
 }
 
+/** Replicas of each group, if there are so many nodes. */
+export const REPLICAS = 3
 /** How often an existing cluster is asked again. */
 const JOIN_AGAIN_MS = 250
 /** How often the log says for which nodes this one waits, ms. */
@@ -37,6 +40,8 @@ export class Bootstrap {
   readonly #parts: BootstrapParts
   readonly #self: MapNode
   readonly #form: Form
+  /** The names of the nodes that form the cluster. Any other node joins it. */
+  readonly #founders: ReadonlySet<string>
   readonly #asked: Asked[] = []
   readonly #callers = new Map<DirId, PeerHello>()
   #timer: Timer | null = null
@@ -48,6 +53,7 @@ export class Bootstrap {
     this.#self = parts.ownNode()
     this.#form = form
     const { bootstrap, join } = parts.options
+    this.#founders = new Set(foundersAmong(bootstrap, REPLICAS).map(({ name }) => name))
     for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#ask(address, name)
     for (const address of join) this.#ask(address, null)
     parts.turn.at('propose', () => this.#judge())
@@ -147,19 +153,15 @@ export class Bootstrap {
     }
     if (new Set<DirId>(nodes.map((node) => node.dirId)).size < nodes.length) return
     this.#ended = true
-    this.#form(nodes)
+    this.#form(nodes.filter(({ name }) => this.#founders.has(name)))
   }
 
   /**
-   * A node says whether it is blank only when a link opens. If this one is none of the first nodes, they may have formed their cluster since,
+   * A node says whether it is blank only when a link opens. If this one is none of the founders, they may have formed their cluster since,
    * and ignore the request if they have not.
    */
   #mayBeMember({ welcome }: Asked): boolean {
-    const { bootstrap } = this.#parts.options
-    return (
-      welcome !== null &&
-      (welcome.clusterId !== null || bootstrap.every(({ name }) => name !== this.#self.name))
-    )
+    return welcome !== null && (welcome.clusterId !== null || !this.#founders.has(this.#self.name))
   }
 
   /** Asks every member that is reachable. The leader of the meta group adds this node, and then the map comes by itself. */

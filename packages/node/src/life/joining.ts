@@ -8,11 +8,8 @@ import type { Pairs } from '../links/pairs.ts'
 import type { PeerCaller } from '../links/peer-acceptor.ts'
 import type { Founding } from '../members/controller.ts'
 import type { MapHolder } from '../members/map-holder.ts'
-import { Bootstrap, type BootstrapParts } from './bootstrap.ts'
+import { Bootstrap, type BootstrapParts, REPLICAS } from './bootstrap.ts'
 import { writeFounding } from './founding-file.ts'
-
-/** Replicas of each group, if there are so many nodes. */
-const REPLICAS = 3
 
 export interface JoiningParts extends BootstrapParts, Pick<NodeContext, 'storage'> {
   readonly map: Pick<MapHolder, 'map' | 'node' | 'offer'>

@@ -7,11 +7,13 @@ import {
   type MetaReport,
   type MetaState,
   planOfHeir,
+  sharedMachines,
 } from '@quorate/cluster'
-import { levels, type MapNode } from '@quorate/protocol'
+import { type GroupId, levels, type MapNode } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReplicaBehaviour } from '../group/replica-parts.ts'
+import type { NodeOptions } from '../node.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { MembershipRequest, PlanRequest } from './membership-request.ts'
 import type { NodeViews } from './node-views.ts'
@@ -28,7 +30,8 @@ export interface Founding {
   readonly bytesMax: number
 }
 
-export interface ControllerParts extends Pick<NodeContext, 'turn'> {
+export interface ControllerParts extends Pick<NodeContext, 'turn' | 'event'> {
+  readonly options: Pick<NodeOptions, 'labels'>
   readonly map: Pick<MapHolder, 'offer'>
   readonly plan: Pick<PlanHolder, 'offer'>
   readonly slotMoves: Pick<SlotMovesHolder, 'offer'>
@@ -140,7 +143,10 @@ export class MetaController implements ReplicaBehaviour {
     const report = this.#reports.shift()
     if (report !== undefined) {
       const { placement } = this.#parts
-      const applied = (): void => placement.reported(report, this.#state)
+      const applied = (): void => {
+        placement.reported(report, this.#state)
+        if (report.type === 'settle' && this.#state.refused === null) this.#warnOfSharing(report.group)
+      }
       return this.#propose(report, { ...nobody, applied })
     }
     if (!state.open) return this.#openWhenAllAreIn(state)
@@ -158,9 +164,22 @@ export class MetaController implements ReplicaBehaviour {
 
   #admit({ map, plan }: MetaState, node: MapNode): void {
     const text = planOfHeir(map, plan, node)
+    const isNew = map.nodes.every(({ dirId, name }) => dirId !== node.dirId && name !== node.name)
+    // While the cluster forms, only this node's own settings show that its operator uses labels.
+    const usesLabels = Object.keys({ ...plan.plan.labels, ...this.#parts.options.labels }).length > 0
+    if (text === null && isNew && usesLabels && plan.plan.labels[node.dirId] === undefined)
+      this.#parts.placement.awaitLabels(node.dirId)
     if (text === null) return this.#propose({ type: 'addNode', node })
     this.#joining.unshift(node)
     this.#propose({ type: 'plan', text })
+  }
+
+  /** The planner puts two copies on one machine rather than leave a copy missing. Operators have to hear of that. */
+  #warnOfSharing(id: GroupId): void {
+    const { map, plan } = this.#state
+    const group = map.groups.find((one) => one.group === id)
+    for (const shared of group === undefined ? [] : sharedMachines(group, map.nodes, plan.plan.labels))
+      this.#parts.event({ code: 'copies_share_machine', group: id, ...shared })
   }
 
   #form(): void {

@@ -50,6 +50,8 @@ export class Placement {
   readonly #seenAt = new Map<number, number>()
   /** What this node began the changes for that are under way. */
   readonly #begun = new Map<number, BegunMove>()
+  /** New nodes that get no copies yet, each with the tick up to which it may still tell its labels. */
+  readonly #labelsDue = new Map<DirId, number>()
   #proposed: (BegunMove & { readonly group: GroupId }) | null = null
   /** Moves that are to begin now, in order. */
   #toBegin: PlannedMove[] = []
@@ -70,13 +72,23 @@ export class Placement {
   }
 
   /** Called at each tick while this node leads the meta group. */
-  tick({ map }: MetaState): void {
+  tick({ map, plan }: MetaState): void {
     this.#ticks += 1
     this.#isDue ||= this.#ticks % PLAN_TICKS === 0
+    for (const [node, tick] of this.#labelsDue)
+      if (tick <= this.#ticks || plan.plan.labels[node] !== undefined) this.#labelsDue.delete(node)
     this.#findings.tick()
     this.#slots.tick()
     const witnesses = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#parts.nodes.isHeard))
     this.#absence.judge(map.nodes, (node) => this.#findings.isMissed(node, witnesses))
+  }
+
+  /**
+   * Called before a node is added that may have labels. It can tell them only as a member, and until then it looks like a machine of its own,
+   * which may take a copy of any shard. It therefore gets no copies until its labels are in the plan, or overdue.
+   */
+  awaitLabels(node: DirId): void {
+    this.#labelsDue.set(node, this.#ticks + LABELS_TICKS)
   }
 
   /** Called when a change of the group's members was settled: the next one need not wait. */
@@ -148,7 +160,9 @@ export class Placement {
     )
     if (stopped !== null) return { type: 'cancel', ...stopped }
     const meta = planMetaMembers(map, plan.plan, views)
-    if (meta !== null) return { type: 'assign', group: META_GROUP, nodes: meta }
+    // The size of the meta group depends on the number of machines, which is in doubt while labels are due.
+    const most = this.#labelsDue.size === 0 ? Infinity : Math.max(3, map.groups[0]?.replicas.length ?? 0)
+    if (meta !== null && meta.length <= most) return { type: 'assign', group: META_GROUP, nodes: meta }
     // Without such a node, a move that was planned may take a copy that is needed now.
     if (this.#toBegin.length + this.#later.length > 0 && !this.#heard.every(views.isHeard)) this.hurry()
     const next = this.#toBegin.shift()
@@ -222,7 +236,7 @@ export class Placement {
     const { nodes } = this.#parts
     return {
       isHeard: nodes.isHeard,
-      mayJoin: nodes.isFit,
+      mayJoin: (node) => nodes.isFit(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#absence.isLost(node),
       isCondemned: (group, node) => this.#findings.isCondemned(group, node),
       // An older node does not spread copies over the machines that addresses tell.
@@ -260,3 +274,6 @@ const CANCEL_MS = 10_000
 
 /** Ticks between two plans of who hosts the shards: a second. */
 const PLAN_TICKS = 1_000 / limits.heartbeatMs
+
+/** Ten seconds. A new node needs under a second to tell its labels, but several on a busy machine. */
+const LABELS_TICKS = 10_000 / limits.heartbeatMs

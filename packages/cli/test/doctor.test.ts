@@ -45,6 +45,11 @@ const viewOf = (fields: Parameters<typeof nodeView>[1]) => ({
   view: { nodes: [nodeView('n1'), nodeView('n2'), nodeView('n3', fields)] },
 })
 
+const onMachines = (...machines: readonly (string | null)[]) =>
+  machines.map((machine, at) => nodeView(`n${at + 1}`, { machine }))
+const underKernels = (...boots: readonly string[]) =>
+  listNodes(reports).map((node, at) => ({ ...node, machineBoot: boots[at] })) as Facts['nodes']
+
 const withCertificate = (fields: object): Change => ({
   nodes: withNode(1, { certificates: [{ between: 'nodes', daysLeft: 300, objections: [], ...fields }] }),
 })
@@ -203,6 +208,30 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'quorate rebalance plan',
   ],
   [
+    'copies are spread',
+    {
+      map: shardMap([['n1', 'n2', 'n3'], names, names], names),
+      view: { nodes: [...onMachines('a', 'a', 'b'), nodeView('n4', { machine: 'c', state: 'lost' })] },
+    },
+    'most copies of each shard are on one host',
+    'start n4 again, or add nodes on another host',
+  ],
+  [
+    'copies are spread',
+    {
+      map: shardMap([['n1', 'n2', 'n3', 'n4', 'n5']], ['n1', 'n3', 'n4']),
+      view: { nodes: onMachines('a', 'a', 'b', 'c', 'd') },
+    },
+    'two copies of shard 1 are on one host',
+    'add nodes on another host',
+  ],
+  [
+    'copies are spread',
+    { nodes: underKernels('k1', 'k2', 'k1'), view: { nodes: onMachines('db1', 'db2', 'db1.example') } },
+    'n1, n3 run on one machine, which neither their addresses nor their labels tell',
+    'quorate node label n1 host=',
+  ],
+  [
     'several copies',
     { map: shardMap([['n1'], names, names], names), view: { copies: 1 } },
     'there is one copy of some shards',
@@ -249,13 +278,20 @@ test.each(titled)('"%s" finds: %s', (check, what, hint, change) => {
   expect(found[0]).toMatchObject({ what, do: expect.stringContaining(hint) as string })
   expect(found[0]?.means).not.toBe('')
   // These checks may name several nodes in one finding.
-  const isAboutSeveral = ['replicas are sound', 'one version', 'nothing waits'].includes(check)
+  const isAboutSeveral = ['replicas are sound', 'one version', 'nothing waits', 'copies are spread'].includes(
+    check,
+  )
   expect(found[0]?.node).toBe(isAboutSeveral ? undefined : /\bn\d\b/.exec(what)?.[0])
 })
 
 test.each(Object.keys(checks))('"%s" has a case above, and is silent about a sound cluster', (check) => {
   expect(cases.some(([name]) => name === check)).toBe(true)
   expect(checks[check]?.(factsWith())).toEqual([])
+})
+
+test('nodes on loopback share a kernel without a finding, as those of dev do', () => {
+  const nodes = underKernels('k1', 'k1', 'k1')
+  expect(examine(factsWith({ nodes, view: { nodes: onMachines(null, null, null) } }))).toEqual([])
 })
 
 test('a node that nobody hears is told of once, and what is wrong comes before advice', () => {

@@ -104,7 +104,7 @@ class Node implements QuorateNode {
     this.#memorySizes = ownMemorySizes(runtime.memory, options.memory)
     this.#guard = guardWith(this.#halt)
     const network = guardedNetwork(runtime.network, this.#guard)
-    const { clock, random, disk, effort, memory } = runtime
+    const { clock, random, disk, effort, memory, machineBoot } = runtime
     const timers = guardedTimers(runtime.timers, this.#guard)
     this.#runtime = {
       clock,
@@ -114,6 +114,7 @@ class Node implements QuorateNode {
       network,
       ...(effort === undefined ? {} : { effort }),
       ...(memory === undefined ? {} : { memory }),
+      ...(machineBoot === undefined ? {} : { machineBoot }),
     }
     this.#peerNetwork = peerNetwork === undefined ? network : guardedNetwork(peerNetwork, this.#guard)
     this.#turn = new Turn(this.#runtime.timers, this.#halt)

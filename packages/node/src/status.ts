@@ -16,6 +16,8 @@ export interface NodeStatus {
   readonly clusterId: string | null
   /** Process id. */
   readonly pid: number
+  /** Linux's id for this boot of the machine. Nodes with the same id share a kernel, also in containers. */
+  readonly machineBoot?: string
   /** The address that clients dial. */
   readonly clientAddress: string
   /** The address that other nodes dial. */

@@ -17,4 +17,6 @@ export interface Runtime {
   readonly effort?: Effort
   /** Default: nothing is known, and nothing limits it. */
   readonly memory?: ProcessMemory
+  /** Returns an id that all processes under one running kernel share; null if the system has none. */
+  readonly machineBoot?: () => string | null
 }

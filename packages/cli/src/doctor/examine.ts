@@ -22,10 +22,10 @@ import {
   failingReplicas,
   formingSlots,
   missingCopies,
-  sharedPlaces,
   unevenLeaders,
   unservedShards,
 } from './shard-checks.ts'
+import { sharedPlaces } from './spread-checks.ts'
 
 /** The names are stable, and findings of one level come in this order. `npm run fix` copies the comments to docs/operations/commands.md. */
 export const checks: Readonly<Record<string, Check>> = {
@@ -65,7 +65,7 @@ export const checks: Readonly<Record<string, Check>> = {
   'one version': mixedVersions,
   /** A node that does not show the plan to this machine. */
   'plan is seen': hiddenPlan,
-  /** Most copies of a shard in one zone or on one machine. */
+  /** Most copies of a shard in one zone, two on one machine, or nodes that share a machine unknown to the cluster. */
   'copies are spread': sharedPlaces,
   /** A single copy, or fewer than three nodes. */
   'several copies': singleCopies,

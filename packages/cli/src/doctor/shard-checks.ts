@@ -1,9 +1,8 @@
-// Checks of shards: whether they are served, whole, and spread.
-import type { NodeView } from '@quorate/client'
+// Checks of shards: whether they are served and whole, and who leads them.
 import { META_GROUP, unservedGroups } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
 import { counted } from '../operator/sizes.ts'
-import { type Check, type Facts, type Finding, shardsNamed, withPlan } from './finding.ts'
+import { type Check, type Facts, shardsNamed, withPlan } from './finding.ts'
 
 /** Returns the shards of the map, without the meta group, with the names of their nodes. */
 const shardsOf = ({ map }: Pick<Facts, 'map'>): { readonly group: number; readonly hosts: string[] }[] =>
@@ -72,49 +71,6 @@ export const missingCopies: Check = withPlan(({ copies, nodes, underWay, next, r
     },
   ]
 })
-
-/** A zone or machine with which a shard loses its majority. Nodes of `dev`, and others on loopback, stand nowhere: all of them are here. */
-export const sharedPlaces: Check = withPlan(({ nodes }, { map }) => {
-  const byName = new Map(nodes.map((node) => [node.name, node]))
-  const places = [
-    { kind: 'zone', where: 'in', placeOf: ({ labels }: NodeView) => labels['zone'] },
-    // Older nodes do not tell the machine.
-    { kind: 'host', where: 'on', placeOf: ({ labels, machine }: NodeView) => machine ?? labels['host'] },
-  ]
-  return places.flatMap(({ kind, where, placeOf }): Finding[] => {
-    const shared = map.groups.flatMap(({ group }) => {
-      const hosts = nodesOf(map, group)
-      const most = mostAlike(hosts.flatMap((name) => byName.get(name) ?? []).map(placeOf))
-      return hosts.length > 1 && most * 2 > hosts.length ? [{ group, isAll: most === hosts.length }] : []
-    })
-    if (shared.length === 0) return []
-    const which =
-      shared.length === map.groups.length ? 'each shard' : shardsNamed(shared.map(({ group }) => group))
-    const isAll = shared.every((one) => one.isAll)
-    const count = new Set(nodes.flatMap((node) => placeOf(node) ?? [])).size
-    // With two places, one always has most of three copies.
-    const isBetterPossible = count > (isAll ? 1 : 2)
-    return [
-      {
-        level: 'advice',
-        what: `${isAll ? 'all' : 'most'} copies of ${which} are ${where} one ${kind}`,
-        means: isAll
-          ? `when that ${kind} is gone, so are they`
-          : `when that ${kind} is gone, the copies that are left are too few to serve`,
-        do: isBetterPossible
-          ? 'quorate rebalance plan shows whether they will be spread'
-          : `add nodes ${where} another ${kind}; quorate node label says where a node stands`,
-      },
-    ]
-  })
-})
-
-/** Returns how many of the values are the same one; those that are undefined are each another. */
-function mostAlike(values: readonly (string | undefined)[]): number {
-  const counts = new Map<string, number>()
-  for (const value of values) if (value !== undefined) counts.set(value, (counts.get(value) ?? 0) + 1)
-  return Math.max(1, ...counts.values())
-}
 
 /** One node that leads much more than its share although leaders are to be spread: its clients wait for it while others idle. */
 export const unevenLeaders: Check = (facts) => {

@@ -81,6 +81,7 @@ export class NodeParts implements NodeContext {
   readonly effort: Effort | undefined
   /** Null if this process knows nothing of its memory. */
   readonly processMemory: ProcessMemory | null
+  readonly machineBoot: string | null
   /** Monotonic ms. */
   readonly startedAt: number
   readonly event: (event: NodeEvent) => void
@@ -152,6 +153,7 @@ export class NodeParts implements NodeContext {
     this.peerNetwork = start.peerNetwork
     this.effort = runtime.effort
     this.processMemory = runtime.memory ?? null
+    this.machineBoot = runtime.machineBoot?.() ?? null
     this.startedAt = this.now()
     this.event = start.event
     this.halt = start.halt

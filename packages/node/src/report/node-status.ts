@@ -134,6 +134,7 @@ export function nodeStatus(parts: NodeParts, facts: NodeFacts): NodeStatus {
     boot,
     clusterId,
     pid: process.pid,
+    ...(parts.machineBoot !== null && { machineBoot: parts.machineBoot }),
     clientAddress: facts.clientAddress,
     peerAddress: facts.peerAddress,
     state: facts.state,

@@ -11,6 +11,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { DiskError, type DiskLock } from '../disk.ts'
+import { machineBoot } from './machine-boot.ts'
 import { giveToOwner } from './owner.ts'
 import { systemErrorCode } from './system-error.ts'
 
@@ -151,14 +152,6 @@ function startOf(pid: number): string | null {
     const stat = fs.readFileSync(`/proc/${pid}/stat`, 'utf8')
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
     return fields[0] === 'Z' || fields[0] === 'X' ? null : (fields[19] ?? null)
-  } catch {
-    return null
-  }
-}
-
-function machineBoot(): string | null {
-  try {
-    return fs.readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim()
   } catch {
     return null
   }

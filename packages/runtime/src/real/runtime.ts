@@ -3,6 +3,7 @@ import type { Runtime } from '../runtime.ts'
 import { createRealClock } from './clock.ts'
 import { createRealDisk } from './disk.ts'
 import { createRealEffort } from './effort.ts'
+import { machineBoot } from './machine-boot.ts'
 import { createRealProcessMemory } from './process-memory.ts'
 import { createRealRandom } from './random.ts'
 import { createRealTimers } from './timers.ts'
@@ -22,5 +23,6 @@ export function createRealRuntime(options: RealRuntimeOptions): Runtime {
     network: options.network,
     effort: createRealEffort(),
     memory: createRealProcessMemory(),
+    machineBoot,
   }
 }

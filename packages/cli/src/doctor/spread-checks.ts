@@ -1,0 +1,112 @@
+// Checks whether copies of a shard could fail together (docs/internals/shards.md, "Placement of replicas").
+import type { NodeView } from '@quorate/client'
+import { nodesOf } from '../ring.ts'
+import { type Check, type Facts, type Finding, shardsNamed, withPlan } from './finding.ts'
+
+interface Place {
+  readonly kind: 'zone' | 'host'
+  readonly where: 'in' | 'on'
+  /** Undefined where nothing tells. Nodes of `dev`, and others on loopback, stand nowhere: all of them are here. */
+  readonly of: (node: NodeView) => string | undefined
+}
+
+const zones: Place = { kind: 'zone', where: 'in', of: ({ labels }) => labels['zone'] }
+/** Older nodes do not tell the machine. */
+const hosts: Place = { kind: 'host', where: 'on', of: ({ labels, machine }) => machine ?? labels['host'] }
+
+export const sharedPlaces: Check = withPlan(({ nodes }, facts) => [
+  ...majorities(zones, nodes, facts),
+  ...majorities(hosts, nodes, facts),
+  ...pairsOnHost(nodes, facts),
+  ...hiddenMachines(nodes, facts),
+])
+
+/** A zone or machine with which a shard loses its majority. */
+function majorities(place: Place, nodes: readonly NodeView[], { map }: Facts): Finding[] {
+  const { kind, where } = place
+  const shared = crowding(place, nodes, map).filter(({ most, copies }) => copies > 1 && most * 2 > copies)
+  if (shared.length === 0) return []
+  const isAll = shared.every(({ most, copies }) => most === copies)
+  return [
+    {
+      level: 'advice',
+      what: `${isAll ? 'all' : 'most'} copies of ${named(shared, map)} are ${where} one ${kind}`,
+      means: isAll
+        ? `when that ${kind} is gone, so are they`
+        : `when that ${kind} is gone, the copies that are left are too few to serve`,
+      // With two places, one always has most of three copies.
+      do: remedy(place, nodes, isAll ? 2 : 3),
+    },
+  ]
+}
+
+/** Two of five copies on one machine. */
+function pairsOnHost(nodes: readonly NodeView[], { map }: Facts): Finding[] {
+  // A copy that moves to another node of its machine is there twice until the move ends.
+  const shared = crowding(hosts, nodes, map).filter(
+    ({ most, copies, isMoving }) => !isMoving && most > 1 && most * 2 <= copies,
+  )
+  if (shared.length === 0) return []
+  return [
+    {
+      level: 'advice',
+      what: `two copies of ${named(shared, map)} are on one host`,
+      means: 'they bear the loss of that host, but not of a second one',
+      do: remedy(hosts, nodes, Math.max(...shared.map(({ copies }) => copies))),
+    },
+  ]
+}
+
+/** Nodes under one kernel that the cluster takes for different machines: containers with addresses of their own, or two names of one host. */
+function hiddenMachines(nodes: readonly NodeView[], facts: Facts): Finding[] {
+  const boots = new Map(
+    facts.nodes.map((node) => [node.id, node.state === 'unreachable' ? undefined : node.machineBoot]),
+  )
+  const placed = nodes.filter((node) => hosts.of(node) !== undefined)
+  return [...new Set(boots.values())].flatMap((boot): Finding[] => {
+    const together = boot == null ? [] : placed.filter(({ name }) => boots.get(name) === boot)
+    if (new Set(together.map(hosts.of)).size < 2) return []
+    const names = together.map(({ name }) => name)
+    return [
+      {
+        level: 'advice',
+        what: `${names.join(', ')} run on one machine, which neither their addresses nor their labels tell`,
+        means: 'the cluster may put several copies of a shard there, and they would be gone together',
+        do: `give each of them the same label, as in: quorate node label ${names[0]} host=NAME`,
+      },
+    ]
+  })
+}
+
+interface Crowding {
+  readonly group: number
+  readonly copies: number
+  /** The most copies in one place. */
+  readonly most: number
+  readonly isMoving: boolean
+}
+
+function crowding(place: Place, nodes: readonly NodeView[], map: Facts['map']): Crowding[] {
+  const places = new Map(nodes.map((node) => [node.name, place.of(node)]))
+  return map.groups.map(({ group, change }) => {
+    const found = nodesOf(map, group).map((name) => places.get(name))
+    const alike = found.map((one) => (one === undefined ? 1 : found.filter((other) => other === one).length))
+    return { group, copies: found.length, most: Math.max(1, ...alike), isMoving: change != null }
+  })
+}
+
+const named = (shared: readonly Crowding[], map: Facts['map']): string =>
+  shared.length === map.groups.length ? 'each shard' : shardsNamed(shared.map(({ group }) => group))
+
+/** Says what to do if a better spread takes `needed` places. */
+function remedy(place: Place, nodes: readonly NodeView[], needed: number): string {
+  const count = (some: readonly NodeView[]): number =>
+    new Set(some.flatMap((node) => place.of(node) ?? [])).size
+  const lost = nodes.filter(({ state }) => state === 'lost')
+  if (count(nodes.filter((node) => !lost.includes(node))) >= needed)
+    return 'quorate rebalance plan shows whether they will be spread'
+  const add = `add nodes ${place.where} another ${place.kind}`
+  return count(nodes) >= needed
+    ? `start ${lost.map(({ name }) => name).join(', ')} again, or ${add}; the copies are then spread again`
+    : `${add}; quorate node label says where a node stands`
+}

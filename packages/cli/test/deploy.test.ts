@@ -3,9 +3,11 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
+import { isDeepStrictEqual } from 'node:util'
 import { buildVersion } from '@quorate/runtime'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
+import { machineVariables, unitCommand } from '../../harness/src/store/quorate-unit.ts'
 import { exitCodes } from '../src/exit-code.ts'
 import { openTerminal } from './fake-cache.ts'
 
@@ -161,9 +163,60 @@ test('the service starts with its settings, and stays down where a restart does 
   }
 })
 
+// `quorate-harness run machines` starts nodes with the command line of the template unit.
+describe('several nodes on one machine', () => {
+  const settingsOfUnit = (instance: string): Promise<Record<string, unknown>> => {
+    const { words: command, environment } = unitCommand(instance)
+    expect(command[0]).toBe('quorate')
+    return settingsOf(command.slice(1), environment)
+  }
+
+  test('get names, ports and directories of their own from the template unit, and one label', async () => {
+    const [first, second] = [await settingsOfUnit('01'), await settingsOfUnit('02')]
+    const differing = Object.keys(first).filter((name) => !isDeepStrictEqual(first[name], second[name]))
+    expect(differing).toEqual(['id', 'data', 'listen', 'peerListen', 'http', 'redis', 'redisCluster'])
+    expect(first).toMatchObject({ data: '/var/lib/quorate-01', labels: { host: 'm1' } })
+    expect(first['bootstrap']).toContainEqual({ name: first['id'], address: first['peerListen'] })
+  })
+
+  test('run as a single node does, but for their settings and their share of the memory', () => {
+    const lines = (name: string): string[] => read(name).match(/^\w+=.*$/gm) ?? []
+    const own = /^(?:Description|Documentation|ExecStart|StateDirectory)=/
+    const common = lines('quorate.service').filter((line) => !own.test(line))
+    const more = ['StateDirectory=quorate-%i', 'EnvironmentFile=/etc/quorate.env', 'MemoryMax=40%']
+    expect(lines('quorate@.service')).toEqual(expect.arrayContaining([...common, ...more]))
+  })
+
+  test('get the same settings from compose-cores.yaml as from the unit', async () => {
+    const variables = machineVariables()
+    const text = read('compose-cores.yaml').replaceAll(
+      /\$\{(\w+):\?\}/g,
+      (_, name: string) => variables[name] ?? '',
+    )
+    const { services, volumes } = parse(text, { merge: true }) as Compose
+    expect(Object.keys(services)).toEqual(['node-01', 'node-02'])
+    expect(Object.keys(volumes)).toEqual(Object.keys(services))
+    for (const [name, service] of Object.entries(services)) {
+      const data = instruction('VOLUME')
+      expect(service).toMatchObject({
+        network_mode: 'host',
+        env_file: 'quorate.env',
+        volumes: [`${name}:${data}`],
+      })
+      const settings = await settingsOf(words('CMD'), {
+        ...imageEnvironment,
+        ...variables,
+        ...service.environment,
+      })
+      expect(settings).toEqual({ ...(await settingsOfUnit(name.slice(-2))), data })
+    }
+  })
+})
+
 test('the files and the pages for operators name the package of this version', () => {
   const texts = [
     read('compose.yaml'),
+    read('compose-cores.yaml'),
     read('kubernetes.yaml'),
     readFileSync(path.join(docs, 'operations/start.md'), 'utf8'),
     readFileSync(path.join(docs, 'operations/tasks.md'), 'utf8'),

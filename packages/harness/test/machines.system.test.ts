@@ -2,10 +2,11 @@ import { expect, test } from 'vitest'
 import { runBuilt } from './run-built.ts'
 import { skipIfLacking } from './skip.ts'
 
-test('of two nodes on each of three machines without labels, every shard is served when one machine dies', async (context) => {
+test('of two nodes on each of three machines, as the template unit starts them, every shard is served when one machine dies', async (context) => {
   const ended = await runBuilt('main-harness', 'run', 'machines', '--shards', '3')
   skipIfLacking(context, ended)
   const { code, output } = ended
-  expect(output).toMatch(/^3 of 3 shards are served$/m)
+  expect(output).toMatch(/^a machine died: 3 of 3 shards are served/m)
+  expect(output).toMatch(/^0 of [1-9]\d+ acknowledged writes are lost$/m)
   expect(code).toBe(0)
 }, 120_000)

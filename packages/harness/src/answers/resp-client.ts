@@ -72,8 +72,8 @@ export class RespClient {
     this.#socket = socket
   }
 
-  static async open(port: number): Promise<RespClient> {
-    const socket = connect(port, '127.0.0.1')
+  static async open(port: number, host: string = '127.0.0.1'): Promise<RespClient> {
+    const socket = connect(port, host)
     await once(socket, 'connect')
     return new RespClient(socket)
   }

@@ -57,6 +57,11 @@ export abstract class Restartable {
     return this.#children[0]?.pid ?? null
   }
 
+  /** Those of the program and of what runs beside it. */
+  get pids(): number[] {
+    return this.#children.flatMap(({ pid }) => pid ?? [])
+  }
+
   get running(): boolean {
     return this.#children.length > 0
   }

@@ -9,7 +9,8 @@ import { firstGet } from './first-get.ts'
 import { firstStart } from './first-start.ts'
 import { install } from './install.ts'
 import { lockFigures } from './locks.ts'
-import { sharedMachines } from './machines.ts'
+import { sharedMachines } from './machines/machines.ts'
+import { moreCores } from './machines/more-cores.ts'
 import { nearControls } from './near-controls/near-controls.ts'
 import { near } from './near/near.ts'
 import { networkFaults } from './network.ts'
@@ -35,6 +36,7 @@ const checks = [
   openRace,
   networkFaults,
   sharedMachines,
+  moreCores,
   browser,
   pagePictures,
   pageCost,

@@ -1,4 +1,4 @@
-// Divides the memory that a node may take among its entries. docs/operations/settings.md, "Memory", has what was measured.
+// Divides the memory that a node may take among its entries. docs/operations/sizing.md, "Memory", has what was measured.
 import { HOT_BYTES_MAX } from '@quorate/state-machine'
 
 const MIB = 1_048_576

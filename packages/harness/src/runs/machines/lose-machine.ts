@@ -1,0 +1,72 @@
+// Kills all nodes of one machine while a client writes. Every shard must be served afterwards, with every write that was acknowledged.
+import { type Cache, connect } from '@quorate/client'
+import { slotOf } from '@quorate/protocol'
+import { waitFor } from '../../lab/wait-for.ts'
+import { printLine } from '../../process/report.ts'
+import type { Site } from './site.ts'
+
+const TIMEOUT_MS = 20_000
+const WRITERS = 32
+/** Each shard acknowledges at least so many writes before the kill, and as many that began after it. */
+const WRITES_EACH = 20
+
+/** Resolves with the violations. */
+export async function loseMachine(site: Site, cache: Cache): Promise<string[]> {
+  const { slots } = cache.shardMap()
+  const acknowledged: string[] = []
+  /** Acknowledged writes by shard, of those that began since this was replaced. */
+  let counts = new Map<number | undefined, number>()
+  let [begun, isWriting] = [0, true]
+  const write = async (): Promise<void> => {
+    for (;;) {
+      if (!isWriting) return
+      const [key, counted] = [`key-${begun++}`, counts]
+      // A write that fails promises nothing. A shard whose writes all fail is found by its count.
+      const isDone = await cache.set(key, key, { timeout: TIMEOUT_MS }).then(
+        () => true,
+        () => false,
+      )
+      if (!isDone) continue
+      acknowledged.push(key)
+      const shard = slots[slotOf(Buffer.from(key))]
+      counted.set(shard, (counted.get(shard) ?? 0) + 1)
+    }
+  }
+  const served = (): number => [...counts.values()].filter((count) => count >= WRITES_EACH).length
+  const untilServed = () => waitFor(() => served() === site.shards || null, TIMEOUT_MS)
+
+  const writers = Promise.all(Array.from({ length: WRITERS }, write))
+  const wasServed = await untilServed()
+  await site.machines[0]?.kill()
+  const killedMs = performance.now()
+  counts = new Map()
+  await untilServed()
+  const tookMs = performance.now() - killedMs
+  isWriting = false
+  await writers
+
+  printLine(`a machine died: ${served()} of ${site.shards} shards are served, after ${tookMs.toFixed()} ms`)
+  const lost = await missing(site, acknowledged)
+  printLine(`${lost.length} of ${acknowledged.length} acknowledged writes are lost`)
+  return [
+    ...(wasServed === null ? ['not all shards were served before the machine died'] : []),
+    ...(served() < site.shards ? [`${site.shards - served()} shards are not served`] : []),
+    ...(lost.length > 0 ? [`acknowledged writes are lost, as that of ${lost[0]}`] : []),
+  ]
+}
+
+/** Reads the keys through a new client, which knows only the nodes that are left. */
+async function missing(site: Site, keys: readonly string[]): Promise<string[]> {
+  const cache = await connect(site.addresses(), { timeout: TIMEOUT_MS })
+  try {
+    const lost: string[] = []
+    const left = keys.values()
+    const read = async (): Promise<void> => {
+      for (const key of left) if ((await cache.get(key)) !== key) lost.push(key)
+    }
+    await Promise.all(Array.from({ length: WRITERS }, read))
+    return lost
+  } finally {
+    await cache.close()
+  }
+}

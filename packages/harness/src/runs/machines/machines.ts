@@ -1,0 +1,56 @@
+// Two nodes on each of three machines, as the template unit starts them. One machine dies, and all shards must be served.
+import { RespClient, wordsOf } from '../../answers/resp-client.ts'
+import { checkRun } from '../../command/check-run.ts'
+import { count } from '../../command/flags.ts'
+import type { NamedRun } from '../../command/named-run.ts'
+import { openLab } from '../../lab/open-lab.ts'
+import { loseMachine } from './lose-machine.ts'
+import { PORTS, Site } from './site.ts'
+
+export const sharedMachines: NamedRun = checkRun({
+  name: 'machines',
+  about: 'two nodes on each of three machines; one machine dies, and all shards must be served',
+  flags: { shards: count('shards of the cluster', 8, 2) },
+  network: 'machines',
+  check: async ({ shards }, directory) => {
+    const lab = await openLab({ nodes: 3, ports: PORTS, directory, needsImages: false })
+    try {
+      const site = new Site(lab.machines, 2, shards)
+      const cache = await site.start()
+      try {
+        return [...(await faultsOfRedisPorts(site)), ...(await loseMachine(site, cache))]
+      } finally {
+        await cache.close()
+      }
+    } finally {
+      await lab.dispose()
+    }
+  },
+})
+
+/** Each node has to take a write on its Redis port, and to direct clients in cluster mode only to ports that exist. */
+async function faultsOfRedisPorts(site: Site): Promise<string[]> {
+  const faults: string[] = []
+  for (const address of site.addresses('redis')) {
+    const answer = await ask(address, `SET ${address} 1`)
+    if (answer !== '+OK') faults.push(`${address} answers SET with ${answer}`)
+  }
+  const known = site.addresses('redisCluster')
+  for (const address of known) {
+    const answer = await ask(address, 'CLUSTER SLOTS')
+    const told = [...answer.matchAll(/"([\d.]+)", :(\d+)/g)].map(([, host, port]) => `${host}:${port}`)
+    if (told.length === 0 || told.some((one) => !known.includes(one)))
+      faults.push(`${address} directs clients to ${[...new Set(told)].join(', ') || 'nobody'}`)
+  }
+  return faults
+}
+
+async function ask(address: string, command: string): Promise<string> {
+  const { hostname, port } = new URL(`redis://${address}`)
+  const client = await RespClient.open(Number(port), hostname)
+  try {
+    return await client.ask(wordsOf(command))
+  } finally {
+    client.close()
+  }
+}

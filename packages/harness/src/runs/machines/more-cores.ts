@@ -1,0 +1,143 @@
+// Measures what a second node on each machine costs (docs/operations/sizing.md, "More cores"). Two clusters take turns under load: one has
+// one node on each of three machines, the other two. Then a machine of the second dies.
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Cache } from '@quorate/client'
+import type { NodeStatus } from '@quorate/node'
+import { META_GROUP } from '@quorate/protocol'
+import { checkRun } from '../../command/check-run.ts'
+import { count } from '../../command/flags.ts'
+import type { NamedRun } from '../../command/named-run.ts'
+import { openLab } from '../../lab/open-lab.ts'
+import { waitFor } from '../../lab/wait-for.ts'
+import { cpuTicks, TICK_MS } from '../../process/cpu-time.ts'
+import { anonymousBytes } from '../../process/memory-use.ts'
+import { printLine, progress } from '../../process/report.ts'
+import { formatTable } from '../../process/table.ts'
+import { flagsOf } from '../../store/flags.ts'
+import { runQuorate } from '../../store/quorate-serve.ts'
+import { percentile } from '../../trial/percentile.ts'
+import { loseMachine } from './lose-machine.ts'
+import { PORTS, Site } from './site.ts'
+
+const MACHINES = 3
+/** `--mix` of `quorate bench`. */
+const MIXES = { writes: '0:100', reads: '100:0' }
+/** Few, as `quorate bench` writes each of them before it measures. */
+const KEYS = 256
+const LEADERS_TIMEOUT_MS = 90_000
+
+/** The figures of one cluster by their titles, each with a number for each turn. */
+type Figures = Map<string, number[]>
+
+interface Contender {
+  readonly site: Site
+  readonly cache: Cache
+  readonly figures: Figures
+}
+
+export const moreCores: NamedRun = checkRun({
+  name: 'more-cores',
+  about: 'measures three machines with one node each and with two, in turns; then a machine dies',
+  flags: {
+    shards: count('shards of each cluster', 12, 6),
+    turns: count('measured turns', 5),
+    seconds: count('length of each load', 3),
+    warm: count('seconds of each load before the turns, in which Node compiles', 6),
+    idle: count('seconds for which the idle nodes are watched', 15),
+  },
+  network: 'machines',
+  check: async ({ shards, turns, seconds, warm, idle }, directory) => {
+    const lab = await openLab({ nodes: 2 * MACHINES, ports: PORTS, directory, needsImages: false })
+    const contenders: Contender[] = []
+    const enter = async (nodesEach: 1 | 2): Promise<Contender> => {
+      const site = new Site(
+        lab.machines.slice((nodesEach - 1) * MACHINES, nodesEach * MACHINES),
+        nodesEach,
+        shards,
+      )
+      const contender = { site, cache: await site.start(), figures: new Map() }
+      contenders.push(contender)
+      await contender.cache.admin.apply({ leaders: 'even' })
+      return contender
+    }
+    try {
+      const [, two] = [await enter(1), await enter(2)]
+      for (const contender of contenders) await untilAllLead(contender)
+      await watchIdle(contenders, idle)
+      for (const { site } of contenders) await load(site, warm, new Map())
+      for (let turn = 1; turn <= turns; turn += 1) {
+        progress(`turn ${turn} of ${turns}`)
+        for (const { site, figures } of turn % 2 === 1 ? contenders : contenders.toReversed())
+          await load(site, seconds, figures)
+      }
+      printLine(table(contenders))
+      return await loseMachine(two.site, two.cache)
+    } finally {
+      await Promise.all(contenders.map(({ cache }) => cache.close()))
+      await lab.dispose()
+    }
+  },
+})
+
+/** Waits until every node leads a shard, and no node leads three more than another. */
+async function untilAllLead({ cache }: Contender): Promise<void> {
+  let leads: number[] = []
+  const look = async (): Promise<true | null> => {
+    leads = (await cache.status()).map(({ status }) => {
+      const { shards = [] } = (status ?? {}) as Partial<NodeStatus>
+      return shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length
+    })
+    if (Math.min(...leads) >= Math.max(1, Math.max(...leads) - 2)) return true
+    // A status costs the nodes more than a second of rest.
+    return sleep(1_000, null)
+  }
+  if ((await waitFor(look, LEADERS_TIMEOUT_MS)) === null)
+    throw new Error(`leaders are not spread: the nodes lead ${leads.join(', ')} shards`)
+  printLine(`${leads.length} nodes lead ${leads.join(', ')} shards`)
+}
+
+async function watchIdle(contenders: readonly Contender[], seconds: number): Promise<void> {
+  await Promise.all(
+    contenders.map(async ({ site: { pids }, figures }) => {
+      const before = cpuTicks(pids)
+      await sleep(seconds * 1_000)
+      const cpuMs = (cpuTicks(pids) - before) * TICK_MS
+      const bytes = pids.reduce((sum, pid) => sum + anonymousBytes(pid), 0)
+      figures.set('idle machine: % of a core', [cpuMs / MACHINES / seconds / 10])
+      figures.set('idle machine: MB of memory', [bytes / MACHINES / 1e6])
+    }),
+  )
+}
+
+/** Runs `quorate bench` once for writes and once for reads, with 256 operations in flight, and adds its figures. */
+async function load(site: Site, seconds: number, figures: Figures): Promise<void> {
+  const add = (title: string, value: number): void =>
+    void figures.set(title, [...(figures.get(title) ?? []), value])
+  for (const [kind, mix] of Object.entries(MIXES)) {
+    const flags = flagsOf({ mix, seconds, keys: KEYS, connections: 1, concurrency: 256, output: 'json' })
+    const before = site.pids.map((pid) => cpuTicks([pid]))
+    const printed = await runQuorate(['bench', ...flags], site.addresses())
+    const usedUs = site.pids.map((pid, at) => (cpuTicks([pid]) - (before[at] ?? 0)) * TICK_MS * 1_000)
+    const { operations, operationsPerSecond } = JSON.parse(printed) as BenchResult
+    add(`${kind} a second`, operationsPerSecond)
+    add(`${kind}: CPU us each, all nodes`, usedUs.reduce((sum, us) => sum + us) / operations)
+    add(`${kind}: CPU us each, busiest node`, Math.max(...usedUs) / operations)
+  }
+}
+
+interface BenchResult {
+  readonly operations: number
+  readonly operationsPerSecond: number
+}
+
+const median = (values: readonly number[]): number => percentile(values, 0.5)
+
+/** Shows the medians, and the median of the ratios turn by turn. */
+function table([one, two]: readonly Contender[]): string {
+  const rows = [...(one?.figures ?? [])].map(([title, ones]) => {
+    const twos = two?.figures.get(title) ?? []
+    const ratios = twos.map((value, turn) => value / (ones[turn] ?? Number.NaN))
+    return [title, ...[ones, twos, ratios].map((values) => String(Number(median(values).toPrecision(3))))]
+  })
+  return formatTable(['', 'one node each', 'two nodes each', 'ratio'], rows)
+}

@@ -3,12 +3,16 @@ import process from 'node:process'
 import { parseArgs } from 'node:util'
 import { loadKinds, type SystemName, systemNames, type Work } from './measurement.ts'
 import { type Build, buildIn } from './quorate/build.ts'
+import type { Point } from './sizing/figures.ts'
 
 /** One Quorate is enough: the idle servers of others would take a little from all. */
 const usual: readonly string[] = systemNames.filter((name) => !name.startsWith('quorate-'))
 const USUAL_LINES = 'write-1,write-256,write-1024,read-1,lease-1,read-256'
 /** Two builds are compared under full load, where the CPU time is that of operations and not that of waiting. */
 const BASELINE_LINES = 'write-256,read-256'
+/** Keys, bytes of a value and shards each vary alone. The values of 100 KB are more than eight shards keep in memory. */
+const SIZING_POINTS = '10000x100x8,500000x100x8,100000x1000x8,6000x100000x8,10000x100x64,15000x10000x64'
+const SIZING_CHECK = '150000x1000x24'
 
 export interface BenchOptions {
   readonly systems: readonly SystemName[]
@@ -40,6 +44,11 @@ export interface BenchOptions {
   readonly idleShards: number
   readonly restartKeys: number
   readonly moveKeys: number
+  readonly sizing: boolean
+  /** The formulas are fitted to these points. */
+  readonly sizingPoints: readonly Point[]
+  /** These points are measured too, and only compared with the formulas. */
+  readonly sizingChecks: readonly Point[]
 }
 
 /** The longest time that a flag may ask for. It bounds the loops that measure. */
@@ -54,8 +63,8 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
       against: { type: 'string' },
       lines: { type: 'string' },
       runs: { type: 'string', default: '5' },
-      seconds: { type: 'string', default: '4' },
-      warm: { type: 'string', default: '1' },
+      seconds: { type: 'string' },
+      warm: { type: 'string' },
       settle: { type: 'string', default: '20' },
       keys: { type: 'string', default: '10000' },
       value: { type: 'string', default: '128' },
@@ -73,9 +82,14 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
       'idle-shards': { type: 'string', default: '1000' },
       'restart-keys': { type: 'string', default: '1000000' },
       'move-keys': { type: 'string', default: '1000000' },
+      sizing: { type: 'boolean', default: false },
+      'sizing-points': { type: 'string', default: SIZING_POINTS },
+      'sizing-check': { type: 'string', default: SIZING_CHECK },
     },
   })
-  const { against } = values
+  const { against, sizing } = values
+  if (sizing && (against !== undefined || values.systems !== undefined || values.scale))
+    throw new Error('--sizing goes with none of --against, --systems and --scale')
   if (against !== undefined && (values.systems !== undefined || values.scale))
     throw new Error('--against compares two builds of Quorate, and goes with neither --systems nor --scale')
   return {
@@ -83,8 +97,8 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
     against: against === undefined ? undefined : buildIn(against),
     works: list(values.lines ?? (against === undefined ? USUAL_LINES : BASELINE_LINES)).map(workNamed),
     runs: whole('runs', values.runs, 1),
-    measuredMs: milliseconds('seconds', values.seconds),
-    warmMs: milliseconds('warm', values.warm),
+    measuredMs: milliseconds('seconds', values.seconds ?? (sizing ? '2' : '4')),
+    warmMs: milliseconds('warm', values.warm ?? (sizing ? '2' : '1')),
     settleMs: milliseconds('settle', values.settle),
     keys: whole('keys', values.keys, 1),
     valueBytes: whole('value', values.value, 1),
@@ -102,6 +116,9 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
     idleShards: whole('idle-shards', values['idle-shards'], 0),
     restartKeys: whole('restart-keys', values['restart-keys'], 0),
     moveKeys: whole('move-keys', values['move-keys'], 0),
+    sizing,
+    sizingPoints: list(values['sizing-points']).map((text) => pointNamed('sizing-points', text)),
+    sizingChecks: list(values['sizing-check']).map((text) => pointNamed('sizing-check', text)),
   }
 }
 
@@ -122,6 +139,17 @@ function workNamed(name: string): Work {
   if (match === null || kind === undefined)
     throw new Error(`--lines are like write-256, read-1 or lease-1, not ${name}`)
   return { kind, outstanding: whole('lines', match[2] ?? '', 1) }
+}
+
+function pointNamed(flag: string, text: string): Point {
+  const [, keys, valueBytes, shards] = /^(\d+)x(\d+)x(\d+)$/.exec(text) ?? []
+  if (keys === undefined || valueBytes === undefined || shards === undefined)
+    throw new Error(`--${flag} takes keys, bytes of a value and shards, like 1000000x100x8, not ${text}`)
+  return {
+    keys: whole(flag, keys, 1),
+    valueBytes: whole(flag, valueBytes, 1),
+    shards: whole(flag, shards, 1),
+  }
 }
 
 function whole(flag: string, text: string, min: number): number {

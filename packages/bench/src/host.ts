@@ -1,6 +1,7 @@
 // The computer that the figures are from: where it has a real disk, and what Linux tells of its CPUs, processes and disks.
-import { readFileSync, statfsSync, statSync } from 'node:fs'
+import { readdirSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
+import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -54,6 +55,13 @@ export function writtenToDisk(directory: string): number | null {
   const minor = (dev & 0xffn) | ((dev >> 12n) & 0xfff00n)
   const stat = readKernelFile(`/sys/dev/block/${major}:${minor}/stat`)
   return stat === null ? null : Number(stat.trim().split(/\s+/)[SECTORS_WRITTEN]) * SECTOR_BYTES
+}
+
+/** Returns what the files below a directory take on their disk, as `du` does. A file that is deleted meanwhile counts nothing. */
+export function allocatedBytes(directory: string): number {
+  return readdirSync(directory, { recursive: true, encoding: 'utf8' })
+    .map((name) => statSync(path.join(directory, name), { throwIfNoEntry: false })?.blocks ?? 0)
+    .reduce((sum, blocks) => sum + blocks * SECTOR_BYTES, 0)
 }
 
 function isOnDisk(place: string): boolean {

@@ -1,5 +1,6 @@
-// `npm run bench` measures Quorate beside other systems, with `--against` beside another build, or with `--scale` at other sizes. It
-// prints tables and the targets, and with `--json FILE` writes a line of JSON per measurement. It asserts nothing without `--check`.
+// `npm run bench` measures Quorate beside other systems, with `--against` beside another build, or with `--scale` at other sizes; `--sizing`
+// measures what a node needs. It prints tables and the targets, and with `--json FILE` writes a line of JSON per measurement. It
+// asserts nothing without `--check`.
 import { mkdirSync } from 'node:fs'
 import { arch, availableParallelism, platform } from 'node:os'
 import path from 'node:path'
@@ -14,6 +15,7 @@ import { targetTable } from './report/report.ts'
 import { Results } from './report/results.ts'
 import { judge, targets } from './report/targets.ts'
 import { scale } from './scale/scale.ts'
+import { sizing } from './sizing/sizing.ts'
 
 const PROFILE_LINES = 25
 
@@ -25,11 +27,18 @@ async function main(options: BenchOptions): Promise<number> {
   const directory = makeWorkDirectory('bench', path.resolve(placeOnDisk(options.directory)))
   process.on('exit', () => removeWorkDirectory(directory))
   printLine(
-    `${host.cpus} CPUs for all servers and the client, Node ${host.node}, ${host.platform}; data in ${directory}\n` +
-      `medians of ${runs} runs of ${measuredMs / 1_000} s after ${warmMs / 1_000} s, each system ${settleMs / 1_000} s under load before, ` +
+    `${host.cpus} CPUs for all servers and the client, Node ${host.node}, ${host.platform}; data in ${directory}`,
+  )
+  const settings = { seed, runs, seconds: measuredMs / 1_000, ...host }
+  if (options.sizing) {
+    await sizing(options, directory, new Results(options.json, settings))
+    return 0
+  }
+  printLine(
+    `medians of ${runs} runs of ${measuredMs / 1_000} s after ${warmMs / 1_000} s, each system ${settleMs / 1_000} s under load before, ` +
       `${keys} keys, ${valueBytes}-byte values, ${shards} shards, seed ${seed}\n`,
   )
-  const results = new Results(options.json, { seed, runs, seconds: measuredMs / 1_000, valueBytes, ...host })
+  const results = new Results(options.json, { ...settings, valueBytes })
   await (options.scale ? scale : compare)(options, directory, results)
   const foreign = median(results.loads.flatMap(({ foreignCpu }) => foreignCpu ?? []))
   if (!Number.isNaN(foreign))

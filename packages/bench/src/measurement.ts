@@ -96,10 +96,10 @@ export interface Measurement extends Work, LoadResult {
   readonly serverCpuUs: number | null
 }
 
-/** A measurement without a load of its own: the gaps after a kill, the CPU time of idle shards, the time of a restart. */
+/** A measurement without a load of its own: the gaps after a kill, the CPU time of idle shards, the time of a restart, a point of `--sizing`. */
 export interface ScalarMeasurement {
   readonly system: SystemName
-  readonly kind: 'gap' | 'idle' | 'restart' | 'moves'
+  readonly kind: 'gap' | 'idle' | 'restart' | 'moves' | 'sizing'
   readonly run: number
   readonly shards: number
   readonly keys: number

@@ -139,4 +139,17 @@ describe('the benchmark', () => {
     ])
       expect(measured).toContain(line)
   }, 240_000)
+
+  it('measures what a node needs: memory, disk, network, CPU and the time of a restart', async () => {
+    const point = ['--sizing-points', '100x10000x1', '--sizing-check', '']
+    const { code, output, lines } = await runBench('sizing', '--sizing', ...point)
+    expect(output).not.toContain('FAILED')
+    expect(code).toBe(0)
+    const [line] = lines
+    expect(line).toMatchObject({ kind: 'sizing', valueBytes: 10_000, memoryMB: positive, diskMB: positive })
+    expect(line).toMatchObject({ leaderWriteUs: positive, restartSeconds: positive })
+    // A write takes its value to the leader and to both followers, of which one may lag. A read takes it to the client.
+    expect(Number(line?.['writeBytes']) / 10_000).toSatisfy((times: number) => times > 2 && times < 4)
+    expect(Math.floor(Number(line?.['readBytes']) / 10_000)).toBe(1)
+  }, 180_000)
 })

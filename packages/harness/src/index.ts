@@ -1,6 +1,8 @@
 // What the benchmarks start their servers with.
 export { missingPackages, needPrograms } from './process/debian-package.ts'
 export type { Machine } from './lab/machine.ts'
+export { anonymousBytes } from './process/memory-use.ts'
+export { NotHereError } from './process/refusal.ts'
 export { printLine, progress, runMain } from './process/report.ts'
 export { outputOf } from './process/restartable.ts'
 export { formatTable } from './process/table.ts'

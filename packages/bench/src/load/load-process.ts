@@ -28,8 +28,8 @@ export class LoadProcess {
   ): Promise<LoadProcess> {
     const client = new LoadProcess()
     await client.#call(0, 'connect', destination)
-    // Each key gets a millisecond, as many keys take their time.
-    await client.#call(keys, 'fill', keys, valueBytes)
+    // Each key gets a millisecond, and another for each 10 KB, as many keys take their time.
+    await client.#call(Math.ceil(keys * (1 + valueBytes / 10_000)), 'fill', keys, valueBytes)
     return client
   }
 

@@ -15,6 +15,7 @@ interface ClusterPlan {
   readonly shards: number
   /** Default: that of this build. */
   readonly launcher?: string
+  readonly environment?: Readonly<Record<string, string>>
   readonly secured?: Secured | undefined
 }
 

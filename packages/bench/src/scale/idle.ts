@@ -64,7 +64,7 @@ async function idleCluster(
 }
 
 /** Waits until one server leads all shards, or for `longestMs`: each transfer is work. */
-async function untilTogether(cluster: QuorateCluster, longestMs: number): Promise<void> {
+export async function untilTogether(cluster: QuorateCluster, longestMs: number): Promise<void> {
   const deadlineMs = performance.now() + longestMs
   while (performance.now() < deadlineMs) {
     if ((await shardsLed(cluster)).filter((groups) => groups.length > 0).length === 1) return

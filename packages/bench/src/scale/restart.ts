@@ -44,7 +44,7 @@ export async function measureRestart(
 }
 
 /** Kills all servers. Returns the seconds from their new start until every shard has answered. */
-async function restart(cluster: QuorateCluster): Promise<number> {
+export async function restart(cluster: QuorateCluster): Promise<number> {
   await Promise.all(cluster.machines.map((machine) => machine.kill()))
   const begunMs = performance.now()
   await cluster.start(SERVED_MS_MAX)

@@ -1,0 +1,59 @@
+// What `--sizing` measures at each size, and the terms of the formula for each figure (docs/operations/sizing.md).
+import { KEY_BYTES } from '../load/keys.ts'
+
+/** The contents of a cluster of three nodes, each of which hosts every shard. */
+export interface Point {
+  readonly keys: number
+  readonly valueBytes: number
+  readonly shards: number
+}
+
+/** What an entry counts beside its key and value, and what a shard keeps in memory unless `--memory` says otherwise. */
+const ENTRY_BYTES = 64
+const CACHED_BYTES_PER_SHARD = 64 * 2 ** 20
+
+const dataBytes = ({ keys, valueBytes }: Point): number => keys * (KEY_BYTES + valueBytes + ENTRY_BYTES)
+
+/** The letters of the formulas; the empty one is the constant. */
+export type Term = '' | 'S' | 'K' | 'V' | 'D' | 'C'
+
+export const terms: Readonly<
+  Record<Term, { readonly means: string; readonly of: (point: Point) => number }>
+> = {
+  '': { means: '', of: () => 1 },
+  S: { means: 'shards', of: ({ shards }) => shards },
+  K: { means: 'millions of keys', of: ({ keys }) => keys / 1e6 },
+  V: { means: 'KB of a value', of: ({ valueBytes }) => valueBytes / 1e3 },
+  D: { means: 'MB of data: keys, values, and 64 bytes for each', of: (point) => dataBytes(point) / 1e6 },
+  C: {
+    means: 'MB of the data in memory: D, and at most 67 S',
+    of: (point) => Math.min(dataBytes(point), point.shards * CACHED_BYTES_PER_SHARD) / 1e6,
+  },
+}
+
+export type Figure =
+  | `${'memory' | 'disk'}${'' | 'Peak'}MB`
+  | `${'write' | 'read'}Bytes`
+  | `${'leaderWrite' | 'followerWrite' | 'leaderRead'}Us`
+  | 'idleBytesPerSecond'
+  | 'idleCpuPercent'
+  | 'restartSeconds'
+
+/** Memory and disk are of the node that has the most. The network is that of the whole cluster and its client, without TCP's headers. */
+export const figures: Readonly<Record<Figure, { readonly title: string; readonly terms: readonly Term[] }>> =
+  {
+    memoryMB: { title: 'memory at rest, MB', terms: ['', 'S', 'K', 'C'] },
+    memoryPeakMB: { title: 'memory at the peak, MB', terms: ['', 'S', 'K', 'C'] },
+    diskMB: { title: 'disk at rest, MB', terms: ['', 'D'] },
+    diskPeakMB: { title: 'disk at the peak, MB', terms: ['', 'D'] },
+    writeBytes: { title: 'network for a write, bytes', terms: ['', 'S', 'V'] },
+    readBytes: { title: 'network for a read, bytes', terms: ['', 'S', 'V'] },
+    idleBytesPerSecond: { title: 'network while idle, bytes/s', terms: ['', 'S'] },
+    leaderWriteUs: { title: "leader's CPU for a write, us", terms: ['', 'S', 'K', 'V'] },
+    followerWriteUs: { title: "follower's CPU for a write, us", terms: ['', 'S', 'K', 'V'] },
+    leaderReadUs: { title: "leader's CPU for a read, us", terms: ['', 'S', 'K', 'V'] },
+    idleCpuPercent: { title: 'CPU while idle, % of a core', terms: ['', 'S'] },
+    restartSeconds: { title: 'restart of all nodes, s', terms: ['', 'S', 'K', 'D'] },
+  }
+
+export type Sized = Point & Readonly<Record<Figure, number>>

@@ -1,0 +1,108 @@
+// One cluster of `--sizing`, and the measurements that are taken of it.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { anonymousBytes, type QuorateCluster } from '@quorate/harness'
+import type { BenchOptions } from '../arguments.ts'
+import { allocatedBytes, cpuMsOf } from '../host.ts'
+import { LoadProcess } from '../load/load-process.ts'
+import type { LoadKind } from '../measurement.ts'
+import { thisBuild } from '../quorate/build.ts'
+import { sampleAll } from '../quorate/cluster.ts'
+import { taskOf } from '../system.ts'
+import type { Figure, Point } from './figures.ts'
+
+const OUTSTANDING = 256
+/** A peak that is shorter than this may be missed. */
+const PEAK_POLL_MS = 200
+
+type Some<Names extends Figure> = Readonly<Record<Names, number>>
+
+/** What the nodes have used for each operation. */
+interface Use {
+  /** For each node. */
+  readonly cpuUs: readonly number[]
+  readonly networkBytes: number
+}
+
+export class SizedCluster {
+  readonly point: Point
+  readonly cluster: QuorateCluster
+  readonly #peak = { memoryPeakMB: 0, diskPeakMB: 0 }
+
+  constructor(point: Point, cluster: QuorateCluster) {
+    this.point = point
+    this.cluster = cluster
+  }
+
+  /** Writes all keys as fast as the cluster takes them, then overwrites and reads keys at random. */
+  async load(
+    options: BenchOptions,
+  ): Promise<Some<'writeBytes' | 'readBytes' | `${'leader' | 'follower'}WriteUs` | 'leaderReadUs'>> {
+    const watch = setInterval(() => this.space(), PEAK_POLL_MS)
+    const { endpoints } = this.cluster
+    let client: LoadProcess | undefined
+    try {
+      client = await LoadProcess.start(
+        { to: 'quorate', endpoints, module: thisBuild().client, access: {} },
+        this.point,
+      )
+      const write = await this.#operate(client, 'write', options)
+      const read = await this.#operate(client, 'read', options)
+      return {
+        writeBytes: write.networkBytes,
+        readBytes: read.networkBytes,
+        leaderWriteUs: Math.max(...write.cpuUs),
+        followerWriteUs: Math.min(...write.cpuUs),
+        leaderReadUs: Math.max(...read.cpuUs),
+      }
+    } finally {
+      clearInterval(watch)
+      await client?.close()
+    }
+  }
+
+  /** Watches the nodes while no client is connected. */
+  async idle(ms: number): Promise<Some<'idleBytesPerSecond' | 'idleCpuPercent'>> {
+    await this.cluster.close()
+    const [bytesBefore, begunMs] = [await this.#networkBytes(), performance.now()]
+    const { cores } = await this.#coresDuring(() => sleep(ms))
+    const bytes = (await this.#networkBytes()) - bytesBefore
+    const seconds = (performance.now() - begunMs) / 1_000
+    return { idleBytesPerSecond: bytes / seconds, idleCpuPercent: 100 * Math.max(...cores) }
+  }
+
+  /** Returns memory and disk of now, and the most that any call has seen. */
+  space(): Some<'memoryMB' | 'diskMB' | 'memoryPeakMB' | 'diskPeakMB'> {
+    const running = this.cluster.machines.filter((machine) => machine.running)
+    const memoryMB = Math.max(...running.map(({ pid }) => anonymousBytes(pid))) / 1e6
+    const diskMB = Math.max(...running.map(({ disk }) => allocatedBytes(disk.directory))) / 1e6
+    this.#peak.memoryPeakMB = Math.max(this.#peak.memoryPeakMB, memoryMB)
+    this.#peak.diskPeakMB = Math.max(this.#peak.diskPeakMB, diskMB)
+    return { memoryMB, diskMB, ...this.#peak }
+  }
+
+  async #operate(client: LoadProcess, kind: LoadKind, options: BenchOptions): Promise<Use> {
+    const task = taskOf({ kind, outstanding: OUTSTANDING }, 1, { ...options, ...this.point })
+    // Bytes are counted from rest to rest, so that they fit the count of operations. CPU time is counted once the code is warm.
+    const bytesBefore = await this.#networkBytes()
+    await client.warm(task)
+    const { cores, value } = await this.#coresDuring(() => client.measure(task, null))
+    const operations = await client.drain()
+    return {
+      cpuUs: cores.map((share) => (share * 1e6) / value.result.perSecond),
+      networkBytes: ((await this.#networkBytes()) - bytesBefore) / operations,
+    }
+  }
+
+  async #networkBytes(): Promise<number> {
+    return (await sampleAll(this.cluster)).reduce((sum, { networkBytes }) => sum + networkBytes, 0)
+  }
+
+  /** Returns the share of a core that each node takes during `work`. It is read from outside, as a question would make a node work. */
+  async #coresDuring<Value>(work: () => Promise<Value>): Promise<{ cores: number[]; value: Value }> {
+    const cpuMs = (): number[] => this.cluster.machines.map(({ pid }) => cpuMsOf(pid))
+    const [before, begunMs] = [cpuMs(), performance.now()]
+    const value = await work()
+    const elapsedMs = performance.now() - begunMs
+    return { cores: cpuMs().map((ms, at) => (ms - (before[at] ?? Number.NaN)) / elapsedMs), value }
+  }
+}

@@ -1,0 +1,57 @@
+// The tables that `--sizing` prints: the measurements, and the formulas with their errors.
+import { formatTable } from '@quorate/harness'
+import { formatNumber } from '../report/report.ts'
+import { type Figure, figures, type Point, type Sized, type Term, terms } from './figures.ts'
+import { fit, sumOfProducts } from './fit.ts'
+
+const names = Object.keys(figures) as Figure[]
+
+/** Has a column for each point. */
+export function measuredTable(sized: readonly Sized[]): string {
+  const row = (title: string, name: keyof Sized): string[] => [
+    title,
+    ...sized.map((one) => formatNumber(one[name])),
+  ]
+  const rows = names.map((name) => row(figures[name].title, name))
+  return formatTable(row('keys', 'keys'), [
+    row('bytes of a value', 'valueBytes'),
+    row('shards', 'shards'),
+    ...rows,
+  ])
+}
+
+/** Fits each figure to the `fitted` points, and compares the formula with the `checked` points, which it has not seen. */
+export function formulaTable(fitted: readonly Sized[], checked: readonly Sized[]): string {
+  const rows = names.map((name) => {
+    const letters: readonly Term[] = figures[name].terms
+    const termsAt = (point: Point): number[] => letters.map((letter) => terms[letter].of(point))
+    // The errors are those of the formula as it is printed.
+    const factors = fit(
+      fitted.map(termsAt),
+      fitted.map((one) => one[name]),
+    ).map((factor) => Number(factor.toPrecision(3)))
+    const predicted = (point: Point): number => sumOfProducts(termsAt(point), factors)
+    const error = (one: Sized): number => predicted(one) / one[name] - 1
+    const worst = fitted.map(error).reduce((most, one) => (Math.abs(one) > Math.abs(most) ? one : most), 0)
+    const formula = letters.flatMap((letter, at) => (factors[at] ? `${factors[at]} ${letter}`.trim() : []))
+    const checks = checked.flatMap((one) => [
+      formatNumber(predicted(one)),
+      formatNumber(one[name]),
+      percent(error(one)),
+    ])
+    return [figures[name].title, formula.join(' + ') || '0', percent(worst), ...checks]
+  })
+  const header = [
+    '',
+    'formula',
+    'worst error',
+    ...checked.flatMap(() => ['check: formula', 'measured', 'error']),
+  ]
+  const legend = Object.entries(terms).flatMap(([letter, { means }]) =>
+    letter === '' ? [] : `${letter}: ${means}`,
+  )
+  return `${formatTable(header, rows)}\n\n${legend.join('\n')}`
+}
+
+const percent = (share: number): string =>
+  Number.isFinite(share) ? `${Math.round(share * 100) || 0} %` : '-'

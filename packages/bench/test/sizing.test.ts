@@ -1,0 +1,41 @@
+// The formulas of `--sizing`, on measurements whose law is known.
+import { expect, it } from 'vitest'
+import { parseBenchOptions } from '../src/index.ts'
+import { figures, type Point, type Sized } from '../src/sizing/figures.ts'
+import { fit } from '../src/sizing/fit.ts'
+import { formulaTable } from '../src/sizing/tables.ts'
+
+const { sizingPoints, sizingChecks } = parseBenchOptions(['--sizing'])
+
+/** A write takes 200 bytes and three times its value; all other figures are 7. */
+const measured = (point: Point, factor = 1): Sized =>
+  ({
+    ...Object.fromEntries(Object.keys(figures).map((name) => [name, 7])),
+    ...point,
+    writeBytes: factor * (200 + 3 * point.valueBytes),
+  }) as Sized
+
+it('finds the law behind the default points, and shows how far a check is from it without fitting to the check', () => {
+  const table = formulaTable(
+    sizingPoints.map((point) => measured(point)),
+    sizingChecks.map((point) => measured(point, 2)),
+  )
+  expect(table).toMatch(/^network for a write, bytes +200 \+ 3000 V +0 % +3,200 +6,400 +-50 %$/m)
+  expect(table).toMatch(/^memory at rest, MB +7 +0 % +7 +7 +0 %$/m)
+})
+
+it('gives no term a negative factor, and passes over a measurement of zero', () => {
+  const [constant, slope] = fit(
+    [1, 2, 3].map((term) => [1, term]),
+    [11, 10, 0],
+  )
+  expect(slope).toBe(0)
+  expect(constant).toBeCloseTo(10.45, 1)
+})
+
+it.each([
+  ['1000x100', 'like 1000000x100x8'],
+  ['1000x100x0', 'a whole number from 1'],
+])('refuses the point %s', (point, why) => {
+  expect(() => parseBenchOptions(['--sizing', '--sizing-points', point])).toThrow(why)
+})

@@ -16,6 +16,7 @@ const ground = [
   'journal',
   'waits',
   'asker',
+  'client-records',
 ]
 
 /** The rooms from the ground floor up. docs/internals/node.md says what each room is for. */

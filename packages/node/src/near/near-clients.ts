@@ -1,17 +1,12 @@
 // The near caches of all clients of this node: their holders by number, and the figures that operators see of them.
 import { durationBoundsMs, DurationCounts } from '@quorate/storage'
+import { RecentClients, TokenCounts } from '../client-records.ts'
 import type { NodeContext } from '../context.ts'
-import type { AwaitedToken, NearDelay, NearMeasures, NearStatus } from '../status.ts'
+import type { NearDelay, NearMeasures, NearStatus } from '../status.ts'
 import type { Holder } from './holder.ts'
 
 /** A client is named if answers have waited so long for it. A network within one region and a healthy program need far less. */
 const DELAY_MS_MIN = 100
-/** The status names the last so many clients that have delayed answers, for ten minutes. */
-const DELAYS_MAX = 16
-const DELAYS_KEPT_MS = 600_000
-/** Each token is a series of the metrics, and tokens can be created without end. Further tokens share one name, which no token can have. */
-const AWAITED_TOKENS_MAX = 32
-const OTHER_TOKENS = '(other)'
 
 const ID_BYTES = 6
 
@@ -20,8 +15,6 @@ interface ReleasingClient {
   readonly connection: { readonly token: string | null }
   release(holder: Holder): void
 }
-
-type KeptDelay = Omit<NearDelay, 'lastMsAgo'> & { readonly lastAt: number }
 
 export class NearClients {
   readonly counts = { reads: 0, grants: 0, recalls: 0 }
@@ -32,14 +25,13 @@ export class NearClients {
   readonly #parts: Pick<NodeContext, 'random' | 'event'>
   /** Holders from their first grant until they are gone. */
   readonly #holders = new Map<number, { readonly holder: Holder; readonly client: ReleasingClient }>()
-  /** By address, the most recent last. */
-  readonly #delays = new Map<string, KeptDelay>()
-  /** By the name of the token. Nothing is ever removed, as the metrics show these figures as counters. */
-  readonly #awaited = new Map<string, AwaitedToken>()
+  readonly #delays: RecentClients<Omit<NearDelay, 'lastMsAgo'>>
+  readonly #awaited = new TokenCounts((token) => ({ token, sumMs: 0, delays: 0 }))
 
   constructor(parts: Pick<NodeContext, 'now' | 'random' | 'event'>) {
     this.#parts = parts
     this.now = parts.now
+    this.#delays = new RecentClients(parts.now)
   }
 
   /** Numbers of holders are drawn and not counted: a client may name one that it got from an earlier process of this node. */
@@ -71,36 +63,24 @@ export class NearClients {
 
   /** Notes that answers have waited `ms` for a recall of this client. */
   delayed({ address, token }: Pick<NearDelay, 'address' | 'token'>, ms: number): void {
-    this.#countAwaited(token ?? '', ms)
+    const awaited = this.#awaited.of(token)
+    awaited.sumMs += ms
     if (ms < DELAY_MS_MIN) return
-    const last = this.#delays.get(address)
-    const known = last !== undefined && this.now() - last.lastAt < DELAYS_KEPT_MS ? last : undefined
+    awaited.delays += 1
+    const known = this.#delays.find(address)
     if (known === undefined)
       this.#parts.event({ code: 'near_cache_delays', address, token, waitedMs: Math.round(ms) })
     const [recalls, longestMs] = [(known?.recalls ?? 0) + 1, Math.max(known?.longestMs ?? 0, Math.round(ms))]
-    this.#delays.delete(address)
-    this.#delays.set(address, { address, token, recalls, longestMs, lastAt: this.now() })
-    const [oldest] = this.#delays.keys()
-    if (oldest !== undefined && this.#delays.size > DELAYS_MAX) this.#delays.delete(oldest)
-  }
-
-  #countAwaited(name: string, ms: number): void {
-    const token = this.#awaited.has(name) || this.#awaited.size < AWAITED_TOKENS_MAX ? name : OTHER_TOKENS
-    const { sumMs = 0, delays = 0 } = this.#awaited.get(token) ?? {}
-    this.#awaited.set(token, { token, sumMs: sumMs + ms, delays: delays + (ms < DELAY_MS_MIN ? 0 : 1) })
+    this.#delays.note({ address, token, recalls, longestMs })
   }
 
   get measures(): NearMeasures {
     const { reads, grants, recalls, holders, waits } = this.status
-    return { reads, grants, recalls, holders, waits, awaited: [...this.#awaited.values()] }
+    return { reads, grants, recalls, holders, waits, awaited: this.#awaited.list() }
   }
 
   get status(): NearStatus {
-    const now = this.now()
-    const delays = [...this.#delays.values()]
-      .filter(({ lastAt }) => now - lastAt < DELAYS_KEPT_MS)
-      .map(({ lastAt, ...delay }) => ({ ...delay, lastMsAgo: Math.round(now - lastAt) }))
     const waits = { boundsMs: durationBoundsMs, ...this.waits.read() }
-    return { ...this.counts, holders: this.#holders.size, waits, delays }
+    return { ...this.counts, holders: this.#holders.size, waits, delays: this.#delays.list() }
   }
 }

@@ -268,6 +268,18 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'the program at 10.0.0.7:51234 (no token) delayed answers of n2 by up to 600 ms',
     'blocked event loop',
   ],
+  [
+    'clients keep to their shares',
+    {
+      nodes: withNode(1, {
+        heldClients: [
+          { address: '10.0.0.7:51234', protocol: 'redis', token: 'batch', heldMs: 4000, lastMsAgo: 5000 },
+        ],
+      }),
+    },
+    'the program at 10.0.0.7:51234 (token batch) asked the Redis port of n2 for more than its share',
+    'fewer operations in flight',
+  ],
 ]
 
 // The title shows the first two: facts are long.
@@ -348,12 +360,12 @@ describe('the command', () => {
   })
 
   test('exits 0 if nothing is wrong, and 5 if anything is', async () => {
-    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 24 checks\n', err: '' })
+    expect(await terminal.type('doctor')).toEqual({ code: 0, out: 'nothing is wrong: 25 checks\n', err: '' })
     terminal.cache.admin.current = { ...soundView, replaceAfterMs: 0 }
     expect(await terminal.type('doctor')).toMatchObject({
       code: 0,
       out: expect.stringMatching(
-        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 24 checks; 1 could be better\n$/,
+        /^advice: lost nodes are not replaced\n {4}.*\n {4}.*\n\nnothing is wrong: 25 checks; 1 could be better\n$/,
       ) as string,
     })
     terminal.cache.admin.current = { ...soundView, paused: true }

@@ -43,6 +43,7 @@ const measures: NodeMeasures = {
     },
   },
   locks: { held: 1, waiters: 2, grants: 3, renewals: 4, expiries: 0, missedTurns: 0 },
+  shares: { waiting: 3, tokens: [{ token: 'batch', heldMs: 1_500, waited: 40, refused: 2 }] },
   pubsub: {
     subscriptions: 0,
     published: 0,
@@ -278,6 +279,10 @@ describe('/metrics', () => {
       'quorate_near_grants_total{node="n1"} 30',
       'quorate_near_recalls_total{node="n1"} 12',
       'quorate_near_holders{node="n1"} 2',
+      'quorate_share_waiting_requests{node="n1"} 3',
+      'quorate_share_waits_total{token="batch",node="n1"} 40',
+      'quorate_share_held_seconds_total{token="batch",node="n1"} 1.5',
+      'quorate_share_refusals_total{token="batch",node="n1"} 2',
       'quorate_near_awaited_seconds_total{token="shop",node="n1"} 0.601',
       'quorate_near_delays_total{token="shop",node="n1"} 1',
       'quorate_near_wait_seconds_bucket{le="0.5",node="n1"} 3',

@@ -42,6 +42,7 @@ async function open(
       admits: (token) => node.admits(token),
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),
+      openShare: (address) => node.openShare(address),
     },
     log: (event) => void events.push(event),
   })

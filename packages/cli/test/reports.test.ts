@@ -151,8 +151,8 @@ describe('/clients', () => {
     await open()
     clients = [client('10.0.0.1:5000', 3), client('10.0.0.2:5000', 9)]
     redisClients = [
-      { address: '10.0.0.3:5000', since: 0, token: 'secret', underWay: 0, done: 5 },
-      { address: '10.0.0.4:5000', since: 0, token: null, underWay: 0, done: 0 },
+      { address: '10.0.0.3:5000', since: 0, token: 'secret', underWay: 0, done: 5, heldMs: 7 },
+      { address: '10.0.0.4:5000', since: 0, token: null, underWay: 0, done: 0, heldMs: 0 },
     ]
     const { status, body } = await ask('/clients')
     expect(status).toBe(200)
@@ -160,7 +160,13 @@ describe('/clients', () => {
     const { clients: shown, ...rest } = JSON.parse(body) as { clients: ClientReport[] }
     expect(rest).toEqual({ node: 'n1', connections: 4 })
     expect(shown[0]).toEqual({ protocol: 'quorate', ...client('10.0.0.2:5000', 9) })
-    expect(shown[1]).toMatchObject({ protocol: 'redis', address: '10.0.0.3:5000', token: 'web', done: 5 })
+    expect(shown[1]).toMatchObject({
+      protocol: 'redis',
+      address: '10.0.0.3:5000',
+      token: 'web',
+      done: 5,
+      heldMs: 7,
+    })
     expect(shown.slice(2)).toMatchObject([{ address: '10.0.0.1:5000' }, { protocol: 'redis', token: null }])
     clients = Array.from({ length: 1500 }, (_, done) => client(`10.0.0.1:${done + 1}`, done))
     const many = JSON.parse((await ask('/clients')).body) as { connections: number; clients: ClientReport[] }
@@ -169,11 +175,11 @@ describe('/clients', () => {
 
   test('are for those with the right admin, where clients need tokens; `quorate clients` shows them', async () => {
     await open()
-    clients = [client('10.0.0.1:5000', 3)]
+    clients = [client('10.0.0.1:5000', 3), { ...client('10.0.0.2:5000', 2), heldMs: 4_000 }]
     redisClients = []
     const terminal = openTerminal()
     const { out } = await terminal.type('clients', '--node', http.address)
-    expect(out).toMatch(/^NODE +ADDRESS .*\nn1 +10\.0\.0\.1:5000 +quorate +web +5 s +1 +3\n$/)
+    expect(out).toMatch(/^NODE +ADDRESS .*\nn1 +10\.0\.0\.1:5000 +quorate +web +5 s +1 +3\nn1 .* 2 +4 s\n$/)
     rights = { web: ['read', 'write'], me: ['admin'] }
     const statuses = ['', 'web', 'me'].map((token) =>
       ask('/clients', token === '' ? {} : { headers: { authorization: `Bearer ${token}` } }),

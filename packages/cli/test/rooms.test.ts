@@ -23,6 +23,7 @@ const ground = [
 const rooms: Readonly<Record<string, readonly string[]>> = {
   heartbeat: [],
   access: [],
+  shares: [],
   pubsub: ['access'],
   links: ['access', 'heartbeat'],
   group: ['heartbeat'],
@@ -48,10 +49,11 @@ const rooms: Readonly<Record<string, readonly string[]>> = {
     'moving',
     'near',
     'pubsub',
+    'shares',
     'watch',
   ],
   report: ['group', 'hosting', 'life', 'members'],
-  doors: ['access', 'locks', 'members', 'near', 'report', 'watch'],
+  doors: ['access', 'locks', 'members', 'near', 'report', 'shares', 'watch'],
   recover: ['members'],
 }
 

@@ -49,9 +49,14 @@ export function clientService(parts: NodeParts, { status, tokenUses }: Reports):
 
 /** Only the right `admin` shows which tokens there are. */
 function withoutTokenNames(status: NodeStatus): NodeStatus {
-  const { near } = status
-  if (near === undefined) return status
-  return { ...status, near: { ...near, delays: near.delays.map((delay) => ({ ...delay, token: null })) } }
+  const { near, heldClients = [] } = status
+  return {
+    ...status,
+    ...(near !== undefined && {
+      near: { ...near, delays: near.delays.map((delay) => ({ ...delay, token: null })) },
+    }),
+    heldClients: heldClients.map((client) => ({ ...client, token: null })),
+  }
 }
 
 /** Returns the address at which clients reach the group's leader, as far as the replica here knows it, or a host if there is none here. */

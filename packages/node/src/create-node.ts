@@ -2,6 +2,7 @@
 import {
   type AdminRequest,
   type MapNode,
+  type CommandShare,
   type MessageClient,
   type MessageListener,
   defaultShards,
@@ -235,6 +236,10 @@ class Node implements QuorateNode {
     return new BrokerClient(this.#running().broker, this.#access, token, listener)
   }
 
+  openShare(address: string): CommandShare {
+    return this.#running().shares.openRedis(address, (token) => this.tokenName(token))
+  }
+
   tokenName(token: string): string | null {
     const caller = this.#access.callerOf({ remote: '', token })
     return 'code' in caller ? null : caller.name
@@ -393,6 +398,7 @@ class Node implements QuorateNode {
       tokenUses: this.#tokenUses,
       nearClients: parts.nearClients,
       watches: parts.watches,
+      shares: parts.shares,
       hot,
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,
@@ -451,6 +457,7 @@ class Node implements QuorateNode {
     this.#parts?.router.close()
     this.#parts?.slotMover.close()
     this.#parts?.broker.close()
+    this.#parts?.shares.stop()
     this.#parts?.pairs.close()
     this.#parts?.replicas.close()
     this.#turn.stop()

@@ -1,5 +1,6 @@
 import type {
   Labels,
+  CommandShare,
   MessageClient,
   MessageListener,
   Operation,
@@ -163,6 +164,11 @@ export interface QuorateNode {
    * @internal
    */
   openMessages(token: string | undefined, listener: MessageListener): MessageClient
+  /**
+   * Opens the share of one connection of the port for Redis clients. Throws if the node is not started.
+   * @internal
+   */
+  openShare(address: string): CommandShare
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

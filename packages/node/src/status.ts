@@ -42,6 +42,8 @@ export interface NodeStatus {
   readonly busyMs?: number
   /** Absent from nodes of older versions. */
   readonly near?: NearStatus
+  /** The clients that were held to their share in the last ten minutes. At most 16, the most recent last. */
+  readonly heldClients?: readonly HeldClient[]
   /** How far the clock is ahead of a majority of the nodes; negative if behind, null without a majority. */
   readonly clockAheadMs?: number | null
   /** Only with TLS. */
@@ -92,6 +94,22 @@ export interface ClientReport {
   readonly underWay: number
   /** Requests that were answered or refused. */
   readonly done: number
+  /** For how long its requests have waited because it asked for more than its share. Absent from older nodes. */
+  readonly heldMs?: number
+}
+
+/** A client that has asked for more than its share, for a second within two. */
+export interface HeldClient {
+  /** Where the client connected from, `host:port`. */
+  readonly address: string
+  /** `quorate` or `redis`. */
+  readonly protocol: 'quorate' | 'redis'
+  /** The name of its token; null if it needs none, and for a reader without the right `admin`. */
+  readonly token: string | null
+  /** For how long it was held back; shorter bursts are left out. */
+  readonly heldMs: number
+  /** How long ago it was last held back. */
+  readonly lastMsAgo: number
 }
 
 /** The near caches of a node's clients. The counts begin when the node starts. */
@@ -296,6 +314,8 @@ export interface NodeMeasures {
   }
   /** The near caches of this node's clients. */
   readonly near: NearMeasures
+  /** The requests that had to wait for their client's share. */
+  readonly shares: ShareMeasures
   /** The locks of this node's shards. */
   readonly locks: LockFigures
   /** Pub/sub of Redis clients. */
@@ -316,6 +336,25 @@ export interface NodeMeasures {
   readonly peers: readonly { readonly name: string; readonly heardMsAgo: number | null }[]
   /** One item for each replica on this node. */
   readonly shards: readonly ShardMeasures[]
+}
+
+/** The metrics of shares. The counts begin when the node starts. */
+export interface ShareMeasures {
+  /** Requests and Redis commands that wait now. */
+  readonly waiting: number
+  readonly tokens: readonly HeldToken[]
+}
+
+/** What the clients of one token have asked for beyond their share. */
+export interface HeldToken {
+  /** The name of the token: empty for clients without a token, and `(other)` for all tokens after the first 32. */
+  readonly token: string
+  /** The sum of the times for which each of its connections was held back, ms. */
+  readonly heldMs: number
+  /** Requests that have waited. */
+  readonly waited: number
+  /** Requests that were refused, because they had waited too long or too many waited. */
+  readonly refused: number
 }
 
 /** The metrics of pub/sub. The counts begin when the node starts. */

@@ -7,7 +7,7 @@ import { asError, type Timers } from '@quorate/runtime'
  * are applied while the disk syncs that batch and the peers write theirs. They are applied for all groups in a row, so that steps of the
  * core do not drive the state machine's code out of the processor's cache each time.
  */
-const phases = ['propose', 'read', 'peers', 'log', 'apply', 'clients'] as const
+const phases = ['admit', 'propose', 'read', 'peers', 'log', 'apply', 'clients'] as const
 type Phase = (typeof phases)[number]
 
 /** Collects work for the end of the turn. Work that is scheduled while a turn ends runs in a later phase of it, or in the next turn. */

@@ -12,6 +12,7 @@ import { TokenUses } from '../src/access/token-uses.ts'
 import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
 import type { ServedShard } from '../src/doors/service.ts'
 import { Turn } from '../src/turn.ts'
+import { bareShares } from './support/bare-shares.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
@@ -34,6 +35,7 @@ it('a client that waits for a slow answer is never left in silence, and a node w
   const acceptor = new ClientAcceptor({
     nearClients: bareNearClients(),
     watches: noWatches,
+    shares: bareShares(),
     timers: time.timers,
     turn: new Turn(time.timers, (error) => {
       throw error

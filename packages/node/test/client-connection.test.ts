@@ -22,6 +22,7 @@ import type { ServedShard } from '../src/doors/service.ts'
 import type { Caller } from '../src/access/caller.ts'
 import type { NearAsker } from '../src/near/gate.ts'
 import { Turn } from '../src/turn.ts'
+import { bareShares } from './support/bare-shares.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
@@ -145,6 +146,7 @@ function connected(value?: Uint8Array): {
   const connection = new ClientConnection(wire, {
     nearClients: bareNearClients(),
     watches: noWatches,
+    shares: bareShares(),
     turn,
     service: {
       identity: () => ({ name: 'n1', boot: 1, clusterId: map.clusterId }),

@@ -15,3 +15,12 @@ test('only an admin learns the token of a program that has delayed others', () =
   expect(delays(true)).toEqual([{ address: 'web:1', token: 'billing' }])
   expect(delays(false)).toEqual([{ address: 'web:1', token: null }])
 })
+
+test('only an admin learns the token of a program that was held back', () => {
+  const status = { shards: [], heldClients: [{ address: 'web:1', token: 'batch' }] } as unknown as NodeStatus
+  const service = clientService({} as NodeParts, { status: () => status, tokenUses: () => undefined })
+  expect(service.statusJson(true)).toContain('batch')
+  expect(JSON.parse(service.statusJson(false))).toMatchObject({
+    heldClients: [{ address: 'web:1', token: null }],
+  })
+})

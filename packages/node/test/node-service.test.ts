@@ -55,16 +55,15 @@ describe('requests', () => {
 
   it('that are small have room also where clients write more than a shard can take', async () => {
     const cluster = new TestCluster()
+    // One client sends both kinds. Beside a second client the large writes would wait for their share, and not fill the shard.
     const client = await leaderWithClient(cluster)
-    const session = await cluster.client(cluster.leader()?.name ?? '')
-    await cluster.wait(session.open())
     const long = new Uint8Array(200_000)
     const writes: Promise<ClientReply>[] = []
     const small: Promise<ClientReply>[] = []
     // 60 MB, of which a shard queues 16.
     for (let at = 0; at < 300; at += 1) {
       writes.push(client.set(`long ${at % 8}`, long))
-      if (at % 10 === 9) small.push(session.set(`small ${at}`, 'x'))
+      if (at % 10 === 9) small.push(client.set(`small ${at}`, 'x'))
     }
     const codes = (await cluster.wait(Promise.all(writes))).map(codeOf)
     expect(codes).toContain('refused OVERLOADED')

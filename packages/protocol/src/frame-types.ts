@@ -135,4 +135,6 @@ export const peerFrameTypes = {
   posts: 0x59,
   /** `stream pos, sequence nat`: the receiver's `posts` are carried out up to this frame */
   posted: 0x5a,
+  /** MessagePack `[least]`: what the lightest of the sender's clients has taken of its window in 100 ms; to peers of level 7 */
+  demand: 0x5b,
 } as const

@@ -32,7 +32,7 @@ export {
   validateSection,
   validateSections,
 } from './section/decode-section.ts'
-export { CommandCursor, commandCondition, startsCommands } from './section/command-cursor.ts'
+export { claimedCommands, CommandCursor, commandCondition, startsCommands } from './section/command-cursor.ts'
 export {
   commandDraftBytes,
   type Draft,
@@ -94,6 +94,9 @@ export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 // Pub/sub: what nodes post to each other, and what a door asks of its node.
 export * from './pubsub/post.ts'
 export type * from './pubsub/message-client.ts'
+
+// Shares: what a door asks of its node.
+export type * from './command-share.ts'
 export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pubsub/keyspace-events.ts'
 
 // The shard map: which group has a slot, and which nodes host a group.

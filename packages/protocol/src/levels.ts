@@ -25,10 +25,12 @@ export const levels = {
   watches: 6,
   /** Published messages travel between nodes, which needs no plan. */
   messages: 6,
+  /** Nodes tell each other of their clients, which needs no plan. */
+  shares: 7,
 } as const
 
 /** The highest level that this version knows. */
-export const LEVEL = 6
+export const LEVEL = 7
 /** What 02fa112 knows, the release before. Nodes that know less are refused. */
 export const LEVEL_MIN = 3
 

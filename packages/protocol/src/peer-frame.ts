@@ -79,6 +79,8 @@ export type PeerFrame =
   | { readonly type: 'metaReport'; readonly command: Uint8Array }
   /** How many shards the sender leads, and how busy it is. */
   | { readonly type: 'load'; readonly leads: number; readonly time: NodeTime | null }
+  /** Several clients ask at the sender, and the lightest has taken `least` of its window. Repeated while that lasts. */
+  | { readonly type: 'demand'; readonly least: number }
   /** The plan, from the leader of the meta group; `epoch` is the index in the meta log that changed it last. This and all below only for
    * peers that told `FEATURE_CLUSTER_PLAN`. */
   | { readonly type: 'plan'; readonly epoch: number; readonly text: string }

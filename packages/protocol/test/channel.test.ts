@@ -31,6 +31,7 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   operate: ['control'],
   operated: ['control'],
   findings: ['control'],
+  demand: ['control'],
   silences: ['control'],
   slotMoves: ['control'],
   slotRequest: ['control'],

@@ -62,7 +62,7 @@ const families = new Map(
 /** Bytes that are shown of an unknown command, and of its arguments. */
 const SHOWN_BYTES = 128
 
-const nameOf = (name: Buffer | undefined): string => (name ?? '').toString('latin1').toLowerCase()
+export const nameOf = (name: Buffer | undefined): string => (name ?? '').toString('latin1').toLowerCase()
 
 const commandOf = (name: string): Command | undefined =>
   Object.hasOwn(commands, name) ? commands[name] : undefined

@@ -1,7 +1,8 @@
 // One connection: reads commands, and sends the answers in the same order.
 import type { Socket } from 'node:net'
 import { type Cache, QuorateError } from '@quorate/client'
-import { carryOut, onlyKeyOf, pubsubPartOf } from './carry-out.ts'
+import type { CommandShare } from '@quorate/protocol'
+import { carryOut, nameOf, onlyKeyOf, pubsubPartOf } from './carry-out.ts'
 import type { Caches } from './caches.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
 import { type ClientState, type Context, newClient } from './context.ts'
@@ -28,6 +29,7 @@ export interface ConnectionParts extends Pick<Context, 'turns' | 'cursors' | 'no
   readonly plainLayoutOf: (cache: Cache) => Layout
   /** Returns what a client with this token may know of the port and its node. */
   readonly factsFor: (token: string | null) => DoorFacts
+  readonly openShare: (address: string) => CommandShare
   /** Returns false while clients need a token. */
   readonly admitsAnybody: () => boolean
   /** Called with the name of a command, or of a part of one, that is not there. */
@@ -46,6 +48,8 @@ export interface ConnectionReport {
   /** Commands that wait for their answer, and those that have it. */
   readonly underWay: number
   readonly done: number
+  /** For how long its commands have waited because it asked for more than its share, ms. */
+  readonly heldMs: number
 }
 
 const NO_TOKEN = new Failure('NOAUTH Authentication required.')
@@ -86,6 +90,9 @@ export class Connection {
   readonly #reader = new CommandReader()
   readonly #client: ClientState
   readonly #subscriber: Subscriber
+  readonly #share: CommandShare
+  /** The bytes of the last reply, by which the next ones are judged. */
+  #replyBytes = 0
   #token: string | null = null
   /** Commands that were read, and those that are answered. */
   #read = 0
@@ -104,6 +111,7 @@ export class Connection {
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     this.#client = newClient(id, address, parts.now(), () => void socket.destroy())
     this.#subscriber = new Subscriber(socket, this.#client, parts)
+    this.#share = parts.openShare(address)
     socket.setNoDelay(true)
     const silence = setTimeout(() => {
       if (!this.#hasEntered) socket.destroy()
@@ -122,6 +130,7 @@ export class Connection {
         clearTimeout(silence)
         this.#subscriber.unsubscribeAll()
         this.#subscriber.pushes.end()
+        this.#share.close()
         this.#leave()
       })
   }
@@ -137,7 +146,8 @@ export class Connection {
 
   get report(): ConnectionReport {
     const { address, since } = this.#client
-    return { address, since, token: this.#token, underWay: this.#pipeline.underWay, done: this.#done }
+    const { heldMs } = this.#share
+    return { address, since, token: this.#token, underWay: this.#pipeline.underWay, done: this.#done, heldMs }
   }
 
   async #work(): Promise<void> {
@@ -173,13 +183,25 @@ export class Connection {
     const number = this.#read
     const run = (): Promise<Reply> => this.#answer(command)
     // Between MULTI and EXEC the order is that of the client.
-    if (this.#client.queue !== null) return this.#pipeline.add(null, run)
+    if (this.#client.queue !== null) return this.#addShared(null, command, run)
     const lane = pubsubPartOf(command)
-    if (lane === undefined) return this.#pipeline.add(onlyKeyOf(command), run)
+    if (lane === undefined) return this.#addShared(onlyKeyOf(command), command, run)
     const bytes = mayTakeSteps(command) ? Infinity : bytesOf(command) + command.length * ARGUMENT_COST_BYTES
     return this.#pipeline.addInLane(lane, bytes, () => {
       if (lane === 'subscribe') this.#subscriber.pushes.holdUntil(number)
       return run()
+    })
+  }
+
+  /** Adds a command that begins when the connection's share allows it. A stranger only gets errors, and must not count as a client. */
+  #addShared(key: string | null, command: readonly Buffer[], run: () => Promise<Reply>): Promise<void> {
+    return this.#pipeline.add(key, () => {
+      if ((!this.#hasEntered && this.#isStranger) || this.#share.asksAlone()) return run()
+      const kind = key === null ? null : nameOf(command[0])
+      return this.#share.carryOut(
+        { kind, words: command.length, bytes: bytesOf(command) + this.#replyBytes },
+        run,
+      )
     })
   }
 
@@ -229,6 +251,7 @@ export class Connection {
   #send(reply: Reply): number {
     this.#done += 1
     const bytes = this.#encoded(reply)
+    this.#replyBytes = bytes.length
     if (this.#socket.destroyed) return bytes.length
     if (this.#socket.writableCorked === 0) {
       this.#socket.cork()
@@ -325,6 +348,7 @@ export class Connection {
     if (this.#hasEntered) this.#parts.caches.leave(this.#token)
     this.#hasEntered = false
     this.#token = next
+    this.#share.useToken(next)
   }
 
   #drained(): Promise<void> {

@@ -2,7 +2,7 @@
 import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
 import { Caches, type Connect } from './caches.ts'
-import { Connection, type ConnectionReport } from './connection.ts'
+import { Connection, type ConnectionParts, type ConnectionReport } from './connection.ts'
 import { OpenScans } from './cursors.ts'
 import { createFront, type FrontTls } from './front.ts'
 import { type LayoutParts, Layouts } from './layout.ts'
@@ -25,6 +25,8 @@ export interface RedisDoorOptions extends Omit<LayoutParts, 'isAway'>, Partial<P
   readonly port: number
   readonly connect: Connect
   readonly openMessages: SubscriberParts['openMessages']
+  /** Opens the share of a connection from this address. */
+  readonly openShare: ConnectionParts['openShare']
   readonly tooSlow?: SubscriberParts['tooSlow']
   /** Returns false while clients need a token. Missing: they need none. */
   readonly admitsAnybody?: () => boolean
@@ -72,6 +74,7 @@ export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoo
     now: () => Date.now(),
     pushWriter: new PushWriter(),
     openMessages,
+    openShare: options.openShare,
     tooSlow,
     missing,
     failed,

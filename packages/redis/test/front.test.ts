@@ -4,6 +4,7 @@ import { connect, type Socket } from 'node:net'
 import type { Cache } from '@quorate/client'
 import { afterEach, expect, it, vi } from 'vitest'
 import { openRedisDoor, type RedisDoor, type RedisDoorOptions } from '../src/index.ts'
+import { wholeShare } from './whole-share.ts'
 
 const ends: (() => unknown)[] = []
 afterEach(async () => {
@@ -22,6 +23,7 @@ async function talk(
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
     openMessages: () => expect.unreachable(),
+    openShare: wholeShare,
     ownAddress: '',
     placeOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
@@ -94,6 +96,7 @@ it('the port tells who is connected, and how much he has asked', async () => {
       token: 'secret',
       underWay: 0,
       done: 3,
+      heldMs: 0,
     },
   ])
 })

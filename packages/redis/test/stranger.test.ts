@@ -4,6 +4,7 @@ import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
 import { Connection, type ConnectionParts } from '../src/connection.ts'
 import { PushWriter } from '../src/pushes.ts'
+import { wholeShare } from './whole-share.ts'
 
 /** Makes a socket on which a client has sent `bytes`. */
 function socketWith(bytes: string): { readonly socket: Socket; readonly answered: Promise<string> } {
@@ -34,7 +35,14 @@ test('is refused without a question to the node, as its library waits for an ans
     leave: () => {},
   }
   const pushWriter = new PushWriter()
-  const parts = { caches, pushWriter, admitsAnybody: () => false, now: () => 0, failed: () => {} }
+  const parts = {
+    caches,
+    pushWriter,
+    openShare: wholeShare,
+    admitsAnybody: () => false,
+    now: () => 0,
+    failed: () => {},
+  }
   const connection = new Connection(socket, 1, parts as unknown as ConnectionParts)
   expect(await answered).toBe('-NOAUTH Authentication required.\r\n')
   expect(questions).toBe(0)

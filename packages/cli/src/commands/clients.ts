@@ -40,16 +40,19 @@ export const addClients: AddCommand = (program, context, finish) => {
             records: all,
             names: all.map(({ address }) => address),
             table: () => {
-              const rows = all.map(({ node, address, protocol, token, connectedMsAgo, underWay, done }) => [
-                node,
-                address,
-                protocol,
-                token ?? '',
-                readableTime(connectedMsAgo),
-                String(underWay),
-                String(done),
-              ])
-              const heads = ['NODE', 'ADDRESS', 'PROTOCOL', 'TOKEN', 'FOR', 'WAITING', 'DONE']
+              const rows = all.map(
+                ({ node, address, protocol, token, connectedMsAgo, underWay, done, heldMs = 0 }) => [
+                  node,
+                  address,
+                  protocol,
+                  token ?? '',
+                  readableTime(connectedMsAgo),
+                  String(underWay),
+                  String(done),
+                  heldMs < 1_000 ? '' : readableTime(heldMs),
+                ],
+              )
+              const heads = ['NODE', 'ADDRESS', 'PROTOCOL', 'TOKEN', 'FOR', 'WAITING', 'DONE', 'HELD BACK']
               return `${formatTable([heads, ...rows], paintsOut(context, options))}${leftOut(reports)}`
             },
           })

@@ -5,6 +5,9 @@ import type { Check, Finding } from './finding.ts'
 /** After a network fault every program may be on the list, so only the worst are named. */
 const NAMED_MAX = 5
 
+const programAt = (address: string, token: string | null): string =>
+  `the program at ${address} (${token === null ? 'no token' : `token ${token}`})`
+
 /** Names the programs whose near caches have delayed answers to others, the most frequent first. */
 export const delayingPrograms: Check = ({ nodes }) =>
   nodes
@@ -16,7 +19,7 @@ export const delayingPrograms: Check = ({ nodes }) =>
     .toSorted((one, other) => other.recalls - one.recalls || one.lastMsAgo - other.lastMsAgo)
     .slice(0, NAMED_MAX)
     .map(({ node, address, token, recalls, longestMs, lastMsAgo }): Finding => {
-      const program = `the program at ${address} (${token === null ? 'no token' : `token ${token}`})`
+      const program = programAt(address, token)
       return {
         level: 'advice',
         node,
@@ -26,5 +29,26 @@ export const delayingPrograms: Check = ({ nodes }) =>
           recalls === 1
             ? 'if the program was killed or has exited, make it call close() first; otherwise check its event loop and network'
             : 'check the program for a blocked event loop or a slow network, or turn off its near cache (nearCacheBytes: 0)',
+      }
+    })
+
+/** Names the programs that nodes have held to their shares, the longest first. */
+export const greedyPrograms: Check = ({ nodes }) =>
+  nodes
+    .flatMap((node) =>
+      node.state === 'unreachable'
+        ? []
+        : (node.heldClients ?? []).map((held) => ({ node: node.id, ...held })),
+    )
+    .toSorted((one, other) => other.heldMs - one.heldMs)
+    .slice(0, NAMED_MAX)
+    .map(({ node, address, protocol, token, heldMs, lastMsAgo }): Finding => {
+      const port = protocol === 'redis' ? `the Redis port of ${node}` : node
+      return {
+        level: 'advice',
+        node,
+        what: `${programAt(address, token)} asked ${port} for more than its share`,
+        means: `its requests waited for ${readableTime(heldMs)} so that others were served, last ${readableTime(lastMsAgo)} ago`,
+        do: 'nothing if it is a bulk job; otherwise look for a loop, or let it keep fewer operations in flight',
       }
     })

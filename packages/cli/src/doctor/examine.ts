@@ -1,5 +1,5 @@
 // All checks of `quorate doctor`, by the names under which programs know them.
-import { delayingPrograms } from './client-checks.ts'
+import { delayingPrograms, greedyPrograms } from './client-checks.ts'
 import type { Check, Facts, Finding } from './finding.ts'
 import {
   doubtedCertificates,
@@ -77,6 +77,8 @@ export const checks: Readonly<Record<string, Check>> = {
   'drained nodes go': emptiedNodes,
   /** A program whose near cache has delayed others by 100 ms or more in the last ten minutes. */
   'near caches are prompt': delayingPrograms,
+  /** A program that has asked for more than its share for a second or longer in the last ten minutes. */
+  'clients keep to their shares': greedyPrograms,
 }
 
 export interface Diagnosis extends Finding {

@@ -72,6 +72,11 @@ export const eventCodes: Readonly<Record<string, EventCode>> = {
     means:
       'answers waited `waitedMs` for the near cache of the client at `address`, with `token`; logged again after ten quiet minutes',
   },
+  client_held_back: {
+    level: 'warn',
+    means:
+      'the client at `from`, with the token `by`, asks for more than its share; logged again for that token after ten quiet minutes',
+  },
   peer_unproved: {
     level: 'warn',
     means: 'a caller claims to be node `name`, but has the certificate of `certificateOf`',

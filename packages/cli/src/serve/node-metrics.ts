@@ -43,6 +43,19 @@ const perShard = (
     shards.map((shard) => ({ labels: { shard: shardLabel(shard.group) }, value: value(shard) })),
 })
 
+/** Defines a counter with one sample per token whose clients were held back. */
+const perHeldToken = (
+  name: string,
+  help: string,
+  value: (held: NodeMeasures['shares']['tokens'][number]) => number,
+): MetricDefinition => ({
+  name,
+  type: 'counter',
+  help,
+  labels: ['token'],
+  read: ({ shares }) => shares.tokens.map((held) => ({ labels: { token: held.token }, value: value(held) })),
+})
+
 const shardLabel = (group: number): string => (group === META_GROUP ? 'meta' : String(group))
 const flag = (value: boolean): number => (value ? 1 : 0)
 const seconds = (milliseconds: number): number => milliseconds / 1000
@@ -136,6 +149,27 @@ const nodeDefinitions: readonly MetricDefinition[] = [
     read: ({ clients }) =>
       Object.entries(clients.operations).map(([kind, value]) => ({ labels: { kind }, value })),
   },
+  of(
+    'gauge',
+    'quorate_share_waiting_requests',
+    'Requests that wait for the share of their client',
+    ({ shares }) => shares.waiting,
+  ),
+  perHeldToken(
+    'quorate_share_waits_total',
+    'Requests that have waited for their share',
+    ({ waited }) => waited,
+  ),
+  perHeldToken(
+    'quorate_share_held_seconds_total',
+    'Time for which connections were held back; tokens after the first 32 count as (other)',
+    ({ heldMs }) => seconds(heldMs),
+  ),
+  perHeldToken(
+    'quorate_share_refusals_total',
+    'Requests that were refused instead of waiting any longer',
+    ({ refused }) => refused,
+  ),
   {
     name: 'quorate_peer_silence_seconds',
     type: 'gauge',

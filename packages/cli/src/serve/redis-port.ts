@@ -22,7 +22,7 @@ export interface RedisPortParts {
     ServeFlags,
     `tls${'Cert' | 'Key' | 'Ca' | 'Optional'}` | `redis${'Cluster' | 'Advertise' | 'Sentinel'}`
   >
-  readonly node: Pick<QuorateNode, 'admits' | 'clientAddress' | 'measures' | 'openMessages'>
+  readonly node: Pick<QuorateNode, 'admits' | 'clientAddress' | 'measures' | 'openMessages' | 'openShare'>
   readonly log: (event: NodeEvent) => void
 }
 
@@ -81,6 +81,7 @@ export function openRedisPort(parts: RedisPortParts): Promise<RedisDoor> {
     admitsAnybody: () => node.admits(undefined),
     connect: (token) => connectOwn(clientAddress, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),
+    openShare: (from) => node.openShare(from),
     tooSlow: (from) => log({ code: 'redis_subscriber_slow', from }),
     missing,
     failed: (error) => log({ code: 'redis_door_fault', reason: messageOf(error) }),

@@ -89,13 +89,14 @@ function clientsReport({ token }: Question, { name, node, redisClients }: Report
   const now = Date.now()
   const clients = [
     ...node.clients().map((client) => ({ protocol: 'quorate', ...client })),
-    ...redisClients().map(({ address, since, token: secret, underWay, done }) => ({
+    ...redisClients().map(({ address, since, token: secret, underWay, done, heldMs }) => ({
       protocol: 'redis',
       address,
       token: secret === null ? null : node.tokenName(secret),
       connectedMsAgo: Math.max(0, now - since),
       underWay,
       done,
+      heldMs,
     })),
   ]
   const shown = clients.toSorted((one, other) => other.done - one.done).slice(0, clientsMax)

@@ -1,11 +1,13 @@
-// More clients than the store can serve at once: it has to refuse some, and to stay as it is otherwise.
+// More clients than the store can serve at once: it has to refuse some or hold them back, and to stay as it is otherwise.
+import type { NodeStatus } from '@quorate/node'
 import { timeUntilServed } from '../trial/probe.ts'
+import { isQuorate } from './cache-of.ts'
 import type { Operation } from './history.ts'
 import type { WorkloadShape } from './plan.ts'
 import { findElections, spreadLeaders } from './elections.ts'
 import { startKeyed } from './keyed.ts'
 import { LongValues } from './long-values.ts'
-import { lackUnless, type Workload } from './workload.ts'
+import { lackUnless, type Workload, type WorkloadContext } from './workload.ts'
 
 const TIMES_CLIENTS = 32
 /**
@@ -29,7 +31,7 @@ const shape: WorkloadShape = {
 
 export const overload: Workload = {
   name: 'overload',
-  about: 'more clients than can be served at once: some are refused, and nothing else happens',
+  about: 'more clients than can be served at once: some wait or are refused, and nothing else happens',
   needs: ['quorate'],
   overloads: true,
   start: async (context) => {
@@ -43,19 +45,17 @@ export const overload: Workload = {
       }),
     })
     let servedMs = 0
+    let wasOverloaded = false
     return {
       ...load,
       judge: async () => {
         servedMs = await timeUntilServed(() => context.connect(), SERVED_MS_MAX, context.clock)
+        wasOverloaded = load.history.some(isRefusal) || (await hasHeldBack(context))
         return load.judge()
       },
       lacks: (seen) => [
         ...findElections(seen, leading),
-        ...lackUnless(
-          load.history.some(isRefusal),
-          'overload',
-          'the store refused nothing: it was not overloaded',
-        ),
+        ...lackUnless(wasOverloaded, 'overload', 'the store refused nothing: it was not overloaded'),
         ...lackUnless(
           servedMs < SERVED_MS_MAX,
           'overload',
@@ -64,6 +64,15 @@ export const overload: Workload = {
       ],
     }
   },
+}
+
+/** Returns true if a node has held a client to its share for long. Clients that wait in turns may all be served in time. */
+async function hasHeldBack(context: WorkloadContext): Promise<boolean> {
+  if (context.leaders === undefined) return false
+  const client = await context.connect()
+  const reports = isQuorate(client) ? await client.cache.status() : []
+  await client.close()
+  return reports.some(({ status }) => ((status as NodeStatus | null)?.heldClients?.length ?? 0) > 0)
 }
 
 /** What a store says that is asked for more than it can do. A write that comes to its log behind its deadline is LATE. */

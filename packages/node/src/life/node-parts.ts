@@ -42,6 +42,7 @@ import { SlotMover } from '../moving/slot-mover.ts'
 import { NearClients } from '../near/near-clients.ts'
 import { Broker } from '../pubsub/broker.ts'
 import type { NodeSettings } from '../settings.ts'
+import { Shares } from '../shares/shares.ts'
 import type { Turn } from '../turn.ts'
 import { Watches } from '../watch/watches.ts'
 import { AfterLoad } from './after-load.ts'
@@ -107,6 +108,7 @@ export class NodeParts implements NodeContext {
   readonly listener: PeerListener
   readonly pairs: Pairs
   readonly broker: Broker
+  readonly shares: Shares
 
   // Replicas and their state on disk.
   readonly reclaimer: Reclaimer
@@ -176,6 +178,7 @@ export class NodeParts implements NodeContext {
     this.listener = new PeerListener(this)
     this.pairs = new Pairs(this)
     this.broker = new Broker(this, this.options.events)
+    this.shares = new Shares(this)
 
     this.reclaimer = new Reclaimer(this)
     this.checkpointer = new Checkpointer(this)
@@ -256,6 +259,7 @@ export class NodeParts implements NodeContext {
     this.pairs.tick()
     this.joining.tick(now)
     this.broker.tick()
+    this.shares.tick(now)
   }
 
   /** Called at each tick for each replica that waits for something; `skip` keeps the tick from its core. */

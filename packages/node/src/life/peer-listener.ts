@@ -18,6 +18,7 @@ import type { PlanHolder } from '../members/plan-holder.ts'
 import type { SlotMovesHolder } from '../members/slot-moves-holder.ts'
 import type { SlotMover } from '../moving/slot-mover.ts'
 import type { Broker } from '../pubsub/broker.ts'
+import type { Shares } from '../shares/shares.ts'
 import { haltIfForGood } from './directory-refused-error.ts'
 import type { Joining } from './joining.ts'
 
@@ -35,6 +36,7 @@ export interface PeerListenerParts extends Pick<NodeContext, 'storage' | 'event'
   readonly router: OperationRouter
   readonly slotMover: SlotMover
   readonly broker: Broker
+  readonly shares: Shares
 }
 
 export class PeerListener implements PairsListener {
@@ -84,6 +86,9 @@ export class PeerListener implements PairsListener {
         return
       case 'load':
         if (this.#isMember(peer)) parts.balancer.heard(peer, frame)
+        return
+      case 'demand':
+        if (this.#isMember(peer)) parts.shares.heard(frame.least)
         return
       case 'operate':
       case 'operated':

@@ -40,6 +40,7 @@ export function nodeMeasures(
       durations: clients?.counts.durations ?? noDurations,
     },
     near: parts.nearClients.measures,
+    shares: parts.shares.measures,
     locks: lockFigures(parts),
     pubsub: parts.broker.measures,
     watches: { ...parts.watches.counts },

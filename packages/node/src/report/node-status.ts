@@ -147,6 +147,7 @@ export function nodeStatus(parts: NodeParts, facts: NodeFacts): NodeStatus {
     ...(facts.certificates.length > 0 && { certificates: facts.certificates }),
     clients: clientsStatus(facts.clients),
     near: parts.nearClients.status,
+    heldClients: parts.shares.held,
     nodes: (parts.map.map?.nodes ?? []).map((node) => {
       const heardAt = parts.heard.heardAt(node.dirId)
       return { ...node, heardMsAgo: heardAt === null ? null : Math.round(now - heardAt) }

@@ -32,6 +32,7 @@ export function travelsOn(frame: PeerFrame, channel: Channel): boolean {
     case 'excluded':
     case 'metaReport':
     case 'load':
+    case 'demand':
     case 'plan':
     case 'operate':
     case 'operated':

@@ -41,9 +41,11 @@ import {
   encodeSnapshotChunk,
 } from './snapshot-codec.ts'
 import {
+  decodeDemand,
   decodeExcluded,
   decodeLoad,
   decodeMetaReport,
+  encodeDemand,
   encodeExcluded,
   encodeLoad,
   encodeMetaReport,
@@ -95,6 +97,8 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
       return decodableFrame(encodeMetaReport(frame), decodeMetaReport)
     case 'load':
       return decodableFrame(encodeLoad(frame), decodeLoad)
+    case 'demand':
+      return decodableFrame(encodeDemand(frame), decodeDemand)
     case 'plan':
     case 'operate':
     case 'operated':
@@ -153,6 +157,8 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
       return decodeMetaReport(bytes)
     case peerFrameTypes.load:
       return decodeLoad(bytes)
+    case peerFrameTypes.demand:
+      return decodeDemand(bytes)
     case peerFrameTypes.plan:
     case peerFrameTypes.operate:
     case peerFrameTypes.operated:

@@ -38,6 +38,12 @@ export function startsCommands(payload: Uint8Array, offset: number): boolean {
   return payload[offset] === sectionKinds.commands
 }
 
+/** Returns how many commands a section says that it has, without checking it; 1 for other sections, and for bytes that are none. */
+export function claimedCommands(section: Uint8Array): number {
+  if (!startsCommands(section, 0)) return 1
+  return Math.min(limits.sectionCommands, (section[10] ?? 1) | ((section[11] ?? 0) << 8))
+}
+
 /** The form for each value of a command's first byte; undefined where no op has that number. */
 const formsByCode: readonly (CommandForm | undefined)[] = Array.from({ length: U8_MAX + 1 }, (_, code) =>
   Object.values(commandForms).find((form) => form.code === code),

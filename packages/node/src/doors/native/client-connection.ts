@@ -1,4 +1,5 @@
 // One client's connection: first a hello, then requests to any group. Each is answered exactly once (rule 19).
+import assert from 'node:assert/strict'
 import {
   agreeProtocol,
   type Answer,
@@ -43,12 +44,15 @@ import type { TokenUses } from '../../access/token-uses.ts'
 import type { HotWatch } from '../../report/hot/hot-watch.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { Requester } from '../../requests.ts'
+import type { Ticket } from '../../shares/scheduler.ts'
+import type { Shares } from '../../shares/shares.ts'
 import type { Turn } from '../../turn.ts'
 import { onlyHere, OperatorRequests, type OperatorRequestsParts } from './operator-requests.ts'
 import { Outbox, type Outgoing } from './outbox.ts'
 import { OwnSessions } from './own-sessions.ts'
 import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
+import { type Arrival, groupOf, SharedRequests, timingOf } from './shared-requests.ts'
 import { SlotHints } from './slot-hints.ts'
 import { WatchRequests, type WatchRequestsParts } from './watch-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
@@ -77,6 +81,7 @@ export interface ClientConnectionParts extends LockRequestsParts, NearRequestsPa
   readonly frames: MapFrames
   readonly access: Pick<Access, 'callerOf'>
   readonly hot: Pick<HotWatch, 'counts'>
+  readonly shares: Pick<Shares, 'open'>
 }
 
 export class ClientConnection {
@@ -87,6 +92,7 @@ export class ClientConnection {
   readonly #watches: WatchRequests
   readonly #operator: OperatorRequests
   readonly #budget: RequestBudget
+  readonly #shared: SharedRequests
   /** Null for a client that knows no hints. */
   #hints: SlotHints | null = null
   #slotForm: SlotForm = 'runs'
@@ -110,6 +116,10 @@ export class ClientConnection {
     this.#watches = new WatchRequests(connection, this.#outbox, parts)
     this.#operator = new OperatorRequests(connection, this.#outbox, parts)
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, parts.budget)
+    this.#shared = new SharedRequests(parts.shares.open(connection.remote), parts.service, {
+      begin: (arrival, ticket) => this.#begin(arrival, ticket),
+      overloaded: (arrival) => this.#giveUp(arrival),
+    })
     this.#heardAt = parts.service.now()
     this.#connectedAt = this.#heardAt
   }
@@ -123,6 +133,7 @@ export class ClientConnection {
       connectedMsAgo: Math.round(this.#parts.service.now() - this.#connectedAt),
       underWay: this.#budget.requests,
       done: this.#done,
+      heldMs: Math.round(this.#shared.share.heldMs),
     }
   }
 
@@ -165,7 +176,7 @@ export class ClientConnection {
     if (frame.type !== 'requests')
       return this.#nearOf(caller).receive(frame) ? undefined : this.#refuse('BAD_FRAME', 'an unknown recall')
     this.map.told(frame.mapEpoch, this.#parts.service.map(), this.#heardAt)
-    for (const request of frame.requests) this.#request(request, caller)
+    for (const request of frame.requests) this.#request(request)
   }
 
   /**
@@ -188,6 +199,7 @@ export class ClientConnection {
     this.#caller = this.#admit()
     if (this.#caller === null) return
     if (!readsAlike(before, this.#caller)) this.#near?.client.endHolders()
+    this.#shared.share.useToken(this.#caller.name)
     this.#locks?.checkAccess(this.#caller)
     this.#sessions.known(this.#caller)
     this.#watches.checkAccess(this.#caller)
@@ -197,6 +209,7 @@ export class ClientConnection {
   /** Called when the client is gone: later answers are dropped. */
   ended(): void {
     this.#outbox.close()
+    this.#shared.share.close()
     this.#locks?.closed()
     this.#copies?.close()
     this.#watches.close()
@@ -220,6 +233,7 @@ export class ClientConnection {
     if (hello.clusterId !== null && hello.clusterId !== clusterId)
       return this.#refuse('WRONG_CLUSTER', `this node belongs to cluster ${clusterId}`)
     this.#caller = caller
+    this.#shared.share.useToken(caller.name)
     this.map.welcomed(map)
     if ((hello.features & FEATURE_PACKED_MAPS) !== 0) this.#slotForm = 'packed'
     if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#parts.service)
@@ -316,17 +330,33 @@ export class ClientConnection {
     })
   }
 
-  #request(request: ClientRequest, caller: Caller): void {
-    const { requestId } = request
-    const group = request.type === 'write' ? request.group : request.section.group
-    const kind = request.type === 'write' ? 'write' : 'read'
+  #request(request: ClientRequest): void {
     const bytes = clientRequestBytes(request)
-    if (!this.#budget.take(bytes))
-      return this.#reply(kind, { type: 'refused', requestId, code: 'OVERLOADED', leader: null })
-    const { type } = request
-    const arrivedAt = this.#heardAt
+    if (this.#budget.take(bytes)) this.#shared.arrive({ request, bytes, arrivedAt: this.#heardAt })
+    else this.#overloaded(request)
+  }
+
+  /** Ends a request that has not begun, and never will. */
+  #giveUp({ request, bytes }: Arrival): void {
+    this.#budget.giveBack(bytes)
+    this.#overloaded(request)
+  }
+
+  #overloaded({ type, requestId }: ClientRequest): void {
+    this.#reply(kindOf(type), { type: 'refused', requestId, code: 'OVERLOADED', leader: null })
+  }
+
+  /** Hands a request to its shard, with the rights that the token has now: they may have changed while the request waited. */
+  #begin({ request, bytes, arrivedAt }: Arrival, ticket: Ticket | null): void {
+    const caller = this.#caller
+    assert(caller !== null, 'a request begins on a connection that was refused')
+    const { requestId, type } = request
+    const group = groupOf(request)
+    const kind = kindOf(type)
+    const timing = timingOf(request)
     const reply = (given: ClientReply): void => {
       this.#budget.giveBack(bytes)
+      if (ticket !== null) this.#shared.replied(ticket, timing, given)
       if (given.type !== 'refused') this.#parts.counts.took(type, this.#parts.service.now() - arrivedAt)
       this.#reply(kind, given)
     }
@@ -413,5 +443,7 @@ export class ClientConnection {
     this.close()
   }
 }
+
+const kindOf = (type: ClientRequest['type']): RequestKind => (type === 'write' ? 'write' : 'read')
 
 const VERSIONS = `this node speaks versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`

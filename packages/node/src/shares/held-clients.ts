@@ -1,0 +1,43 @@
+// What operators see of shares: counts for each token, and the clients that were held back for long.
+import type { NodeContext } from '../context.ts'
+import type { HeldClient, HeldToken } from '../status.ts'
+import { RecentClients, TokenCounts } from '../client-records.ts'
+
+export class HeldClients {
+  readonly #event: NodeContext['event']
+  readonly #named: RecentClients<Omit<HeldClient, 'lastMsAgo'>>
+  readonly #tokens = new TokenCounts((token) => ({ token, heldMs: 0, waited: 0, refused: 0 }))
+
+  constructor({ now, event }: Pick<NodeContext, 'now' | 'event'>) {
+    this.#event = event
+    this.#named = new RecentClients(now)
+  }
+
+  get clients(): HeldClient[] {
+    return this.#named.list()
+  }
+
+  get tokens(): HeldToken[] {
+    return this.#tokens.list()
+  }
+
+  /** Counts a request that has waited. `heldMs` is the part of its wait in which no earlier request of its connection waited. */
+  waited(token: string | null, heldMs: number): void {
+    const counts = this.#tokens.of(token)
+    counts.waited += 1
+    counts.heldMs += heldMs
+  }
+
+  refused(token: string | null): void {
+    this.#tokens.of(token).refused += 1
+  }
+
+  name(client: Pick<HeldClient, 'address' | 'protocol' | 'token'>, heldMs: number): void {
+    const { address, protocol, token } = client
+    const known = this.#named.find(address)
+    // A program with more connections than the list has places would otherwise fill the log.
+    if (!this.#named.list().some((one) => one.token === token))
+      this.#event({ code: 'client_held_back', by: token, from: address, protocol })
+    this.#named.note({ ...client, heldMs: (known?.heldMs ?? 0) + Math.round(heldMs) })
+  }
+}

@@ -1,0 +1,46 @@
+// The client of the run `shares` that asks as fast as it can. It has a process of its own.
+import { setPriority } from 'node:os'
+import { type KeyValues, openConnections, type Target } from './connections.ts'
+import type { Load } from './loads.ts'
+
+export type GreedyOrder =
+  | { readonly do: 'join'; readonly target: Target; readonly load: Load; readonly nice: number }
+  /** Begins operations for so long, and waits for the last answer. */
+  | { readonly do: 'ask'; readonly seconds: number }
+
+export interface Asked {
+  readonly operations: number
+  readonly failures: number
+  readonly seconds: number
+}
+
+export class GreedyClient {
+  #joined: { connections: readonly KeyValues[]; keys: readonly string[]; load: Load } | null = null
+
+  async carryOut(order: GreedyOrder): Promise<Asked> {
+    if (order.do === 'ask') return this.#ask(order.seconds)
+    const { target, load, nice } = order
+    setPriority(nice)
+    this.#joined = { connections: await openConnections(target, load.connections), keys: target.keys, load }
+    // Reads need keys that exist.
+    return this.#ask(0, 'set')
+  }
+
+  async #ask(seconds: number, instead?: Load['operation']): Promise<Asked> {
+    if (this.#joined === null) throw new Error('the greedy client has not joined')
+    const { connections, keys, load } = this.#joined
+    const isRead = (instead ?? load.operation) === 'get'
+    const value = 'x'.repeat(load.valueBytes)
+    const startMs = performance.now()
+    let [begun, failures] = [0, 0]
+    const repeat = async (connection: KeyValues): Promise<void> => {
+      do {
+        const key = keys[begun++ % keys.length] ?? ''
+        await (isRead ? connection.get(key) : connection.set(key, value)).catch(() => (failures += 1))
+      } while (performance.now() - startMs < 1_000 * seconds)
+    }
+    const loops = { length: load.inFlight / connections.length }
+    await Promise.all(connections.flatMap((connection) => Array.from(loops, () => repeat(connection))))
+    return { operations: begun - failures, failures, seconds: (performance.now() - startMs) / 1_000 }
+  }
+}

@@ -1,0 +1,159 @@
+/**
+ * Measures what a greedy client costs ten ordinary ones, and what shares cost a client that is alone (docs/operations/limits.md, "Greedy
+ * clients").
+ *
+ * In real use each process has a machine of its own. Here the greedy client has a low priority, so that it takes little CPU from the others.
+ * The three nodes and the ordinary clients still wait for the same cores, and the times of the ordinary clients include these waits.
+ */
+import { existsSync } from 'node:fs'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { checkRun } from '../../command/check-run.ts'
+import { amount, count, optional, text } from '../../command/flags.ts'
+import type { NamedRun } from '../../command/named-run.ts'
+import { OrderedProcess } from '../../process/ordered-process.ts'
+import { UsageError } from '../../process/refusal.ts'
+import { printLine } from '../../process/report.ts'
+import { percentile } from '../../trial/percentile.ts'
+import { atLeast, atMost, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
+import { openConnections } from './connections.ts'
+import type { Asked, GreedyOrder } from './greedy-client.ts'
+import { type Load, loads } from './loads.ts'
+import { askSteadily, ORDINARY_CLIENTS } from './ordinary-clients.ts'
+import { type Site, startSite } from './site.ts'
+
+const P99_FACTOR_MAX = 2
+const RATE_SHARE_MIN = 0.95
+/** A node treats a client as alone five seconds after the last request of another. */
+const ALONE_AFTER_MS = 5_500
+const ALONE_SECONDS = 1
+const WARM_SECONDS = 1
+
+interface Sizes {
+  readonly seconds: number
+  readonly rate: number
+  readonly rounds: number
+  readonly nice: number
+}
+
+/** One build under one load. */
+interface Side {
+  readonly site: Site
+  readonly greedy: OrderedProcess<GreedyOrder, Asked>
+  /** The rounds of the greedy client alone: operations a second, and the nodes' CPU for each operation in µs. */
+  readonly alone: { readonly rate: number; readonly cpuUs: number }[]
+}
+
+export const shareFigures: NamedRun = checkRun({
+  name: 'shares',
+  about: 'one client asks as fast as it can: p99 and rate of ten others, and its own rate alone',
+  flags: {
+    loads: text('the ways of being greedy', Object.keys(loads).join()),
+    beside: optional(text('another checkout, which is built')),
+    seconds: amount('how long the ordinary clients are measured before, during and after', 3),
+    rate: count('operations a second of the ten ordinary clients together', 500),
+    rounds: count(`rounds of ${ALONE_SECONDS} s of the greedy client alone; the median counts`, 3, 0),
+    nice: count('the nice value of the greedy process', 19, 0, 19),
+  },
+  check: async ({ loads: listed, beside, ...sizes }, directory) => {
+    const chosen = listed.split(',').map(loadNamed)
+    const other = beside === undefined ? undefined : launcherOf(beside)
+    const sites: Site[] = []
+    const misses: string[] = []
+    try {
+      sites.push(await startSite(path.join(directory, 'own')))
+      if (other !== undefined) sites.push(await startSite(path.join(directory, 'other'), other))
+      for (const load of chosen) {
+        const [own = [], others] = await measure(sites, load, sizes)
+        printLine(`${formatFigures(load.about, own)}\n`)
+        const unjudged = others?.map(({ what, seen }) => ({ what, seen }))
+        if (unjudged !== undefined) printLine(`${formatFigures(`the same with ${beside}`, unjudged)}\n`)
+        misses.push(...missesOf(own).map((miss) => `beside ${load.about}, ${miss}`))
+      }
+    } finally {
+      await Promise.all(sites.map((site) => site.end()))
+    }
+    return misses
+  },
+})
+
+function loadNamed(name: string): Load {
+  const load = Object.hasOwn(loads, name) ? loads[name] : undefined
+  if (load === undefined)
+    throw new UsageError(`--loads takes ${Object.keys(loads).join(', ')}, not "${name}"`)
+  return load
+}
+
+function launcherOf(checkout: string): string {
+  const launcher = path.resolve(checkout, 'packages/cli/bin/quorate.js')
+  if (!existsSync(launcher)) throw new UsageError(`--beside takes a checkout, but ${launcher} does not exist`)
+  return launcher
+}
+
+/** Resolves with the figures of each site. */
+async function measure(sites: readonly Site[], load: Load, sizes: Sizes): Promise<Figure[][]> {
+  const main = new URL('../../main-greedy-client.js', import.meta.url)
+  const sides = sites.map((site): Side => ({ site, greedy: new OrderedProcess(main), alone: [] }))
+  try {
+    const rested = sleep(sizes.rounds > 0 ? ALONE_AFTER_MS : 0)
+    for (const { site, greedy } of sides) {
+      await greedy.ask({ do: 'join', target: site.targetOf('greedy', load), load, nice: sizes.nice })
+      await greedy.ask({ do: 'ask', seconds: WARM_SECONDS })
+    }
+    await rested
+    // The order changes each round, so that a drift of the machine hits both builds.
+    for (let round = 0; round < sizes.rounds; round += 1)
+      for (const side of round % 2 === 0 ? sides : sides.toReversed()) await measureAlone(side)
+    const figures: Figure[][] = []
+    for (const side of sides)
+      figures.push([...(await measureTogether(side, load, sizes)), ...aloneFigures(side)])
+    return figures
+  } finally {
+    await Promise.all(sides.map(({ greedy }) => greedy.kill()))
+  }
+}
+
+async function measureAlone({ site, greedy, alone }: Side): Promise<void> {
+  const beforeMs = site.cpuMs()
+  const { operations, seconds } = await greedy.ask({ do: 'ask', seconds: ALONE_SECONDS })
+  alone.push({ rate: operations / seconds, cpuUs: (1_000 * (site.cpuMs() - beforeMs)) / operations })
+}
+
+function aloneFigures({ alone }: Side): Figure[] {
+  if (alone.length === 0) return []
+  const median = (name: 'rate' | 'cpuUs'): number =>
+    percentile(
+      alone.map((round) => round[name]),
+      0.5,
+    )
+  return [
+    shown('rate of the greedy client alone', median('rate'), '/s'),
+    shown('CPU of the nodes for each of these', median('cpuUs'), 'µs'),
+  ]
+}
+
+async function measureTogether({ site, greedy }: Side, load: Load, sizes: Sizes): Promise<Figure[]> {
+  const target = site.targetOf('ordinary', load)
+  const steady = { keys: target.keys, rate: sizes.rate, seconds: sizes.seconds }
+  const clients = await openConnections(target, ORDINARY_CLIENTS)
+  try {
+    await askSteadily(clients, { ...steady, seconds: WARM_SECONDS })
+    const before = await askSteadily(clients, steady)
+    const [during, asked] = await Promise.all([
+      askSteadily(clients, steady),
+      greedy.ask({ do: 'ask', seconds: sizes.seconds }),
+    ])
+    const phases = Object.entries({ before, during, after: await askSteadily(clients, steady) })
+    return [
+      ...phases.map(([when, { p50Ms }]) => shown(`p50 of the ten ${when}`, p50Ms, 'ms')),
+      ...phases.map(([when, { p99Ms }]) => shown(`p99 of the ten ${when}`, p99Ms, 'ms')),
+      ...phases.map(([when, { rate }]) => shown(`rate of the ten ${when}`, rate, '/s')),
+      atMost('p99 during, as a multiple of before', during.p99Ms / before.p99Ms, P99_FACTOR_MAX, ''),
+      atLeast('rate during, as a share of before', during.rate / before.rate, RATE_SHARE_MIN, ''),
+      shown('rate of the greedy client during', asked.operations / asked.seconds, '/s'),
+      shown('its operations that failed', asked.failures, ''),
+    ]
+  } finally {
+    await Promise.all(clients.map((client) => client.close()))
+  }
+}

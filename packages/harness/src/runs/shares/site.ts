@@ -1,0 +1,65 @@
+// A cluster of the run `shares`, of one build. It asks for tokens, n2 leads its last shard, and n1 leads all others.
+import { connect } from '@quorate/client'
+import { encodeKey, slotOf } from '@quorate/protocol'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { cpuTicks, TICK_MS } from '../../process/cpu-time.ts'
+import { QuorateCluster } from '../../store/quorate-cluster.ts'
+import { dataDirectoryOf } from '../../store/quorate-serve.ts'
+import { TIMEOUT_MS } from '../near/clients.ts'
+import type { Target } from './connections.ts'
+import type { Load } from './loads.ts'
+
+const SHARDS = 8
+const KEYS = 1_000
+
+export interface Site {
+  /** Returns where the greedy client or the ordinary ones connect under this load. */
+  targetOf(who: 'greedy' | 'ordinary', load: Load): Target
+  /** The CPU time of the three nodes so far. */
+  cpuMs(): number
+  end(): Promise<void>
+}
+
+/** `launcher` is `bin/quorate.js` of another build. */
+export async function startSite(directory: string, launcher?: string): Promise<Site> {
+  mkdirSync(directory)
+  const admin = { token: randomBytes(32).toString('base64url'), timeout: TIMEOUT_MS }
+  const cluster = await QuorateCluster.open({
+    nodes: 3,
+    shards: SHARDS,
+    directory,
+    launcher,
+    morePorts: ['redis'],
+    observer: admin,
+    flags: (machine) => ({ 'balance-leaders-ms': 0, tokens: true, redis: machine.address('redis').listen }),
+  })
+  for (const data of cluster.machines.map(dataDirectoryOf)) {
+    mkdirSync(data, { recursive: true })
+    writeFileSync(path.join(data, 'admin-token'), admin.token)
+  }
+  await cluster.start(2 * TIMEOUT_MS)
+  const cache = await connect(cluster.endpoints, admin)
+  const shop = await cache.admin.createToken('shop', { rights: ['read', 'write'] })
+  const batch = await cache.admin.createToken('batch', { rights: ['read', 'write'] })
+  for (const { id, shards } of await cluster.statuses())
+    for (const { group, role } of shards)
+      if (group > 0 && role !== 'leader' && id === (group === SHARDS ? 'n2' : 'n1'))
+        await cache.admin.transferLeader(group, id)
+  const { slots } = cache.shardMap()
+  await cache.close()
+  const pids = (await cluster.statuses()).map(({ pid }) => pid)
+  return {
+    targetOf: (who, { isRedis, hasOwnToken, isApart }) => ({
+      endpoints: cluster.endpoints,
+      redis: isRedis ? cluster.machine('n1').address('redis').listen : null,
+      token: who === 'greedy' && hasOwnToken ? batch : shop,
+      keys: Array.from({ length: KEYS }, (_, index) => `${who}:${index}`).filter(
+        (key) => !isApart || (slots[slotOf(encodeKey(key))] === SHARDS) === (who === 'ordinary'),
+      ),
+    }),
+    cpuMs: () => cpuTicks(pids) * TICK_MS,
+    end: () => cluster.kill(),
+  }
+}

@@ -38,7 +38,7 @@ describe('which entries', () => {
     entry('sess:1'),
     lock,
   ]
-  const taken = (select: ReturnType<typeof selectionOf>) =>
+  const taken = (select: ReturnType<typeof restoredSelectionOf>) =>
     entries.filter((one) => select(one) === null).map(({ key }) => String(key))
 
   test('a backup takes everything, or what its prefixes say', () => {

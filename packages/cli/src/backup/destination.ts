@@ -1,4 +1,4 @@
-// Where a backup is written: a file that appears only once it is whole, or standard output.
+// Where a backup or an export is written: a file that appears only once it is whole, or standard output.
 import { randomBytes } from 'node:crypto'
 import { statSync } from 'node:fs'
 import { type FileHandle, link, open, rename, rm } from 'node:fs/promises'
@@ -9,7 +9,7 @@ import { HintedError, UsageError } from '../exit-code.ts'
 
 export interface Destination {
   write(bytes: Buffer): Promise<void>
-  /** Makes the backup appear. */
+  /** Makes the file appear. */
   finish(): Promise<void>
   /** Leaves nothing behind. Never rejects. */
   discard(): Promise<void>
@@ -21,30 +21,39 @@ export async function openDestination(
   file: string,
   isForced: boolean,
 ): Promise<Destination> {
-  if (file !== '-') return openFile(file, isForced)
+  if (file !== '-') return openFileDestination(file, isForced)
   if (context.screen.outIsTerminal)
     throw new UsageError(
       'a backup is no text for a terminal',
       'name a file, or send it on: quorate backup - | ...',
     )
+  return outputDestination(context, 'backup')
+}
+
+/** `what` is written, as an error names it. */
+export function outputDestination(
+  context: Pick<CliContext, 'outBytes' | 'wantsMore'>,
+  what: string,
+): Destination {
   return {
     write: async (bytes) => {
       context.outBytes(bytes)
       if (!(await context.wantsMore()))
-        throw new HintedError('standard output was closed before the backup was whole')
+        throw new HintedError(`standard output was closed before the ${what} was whole`)
     },
     finish: async () => undefined,
     discard: async () => undefined,
   }
 }
 
-async function openFile(file: string, isForced: boolean): Promise<Destination> {
+/** @throws UsageError if something is there already. */
+export async function openFileDestination(file: string, isForced: boolean): Promise<Destination> {
   const found = statSync(file, { throwIfNoEntry: false })
   // A rename would put a file in the place of /dev/null.
   if (found?.isFile() === false)
     throw new UsageError(`${file} is no file`, 'name a file, or - for standard output')
   if (!isForced && found !== undefined) throw exists(file)
-  // Each backup has a name of its own for as long as it is not whole: two at a time would otherwise write into one file.
+  // Each file has a name of its own for as long as it is not whole: two at a time would otherwise write into one file.
   const part = `${file}.${randomBytes(4).toString('hex')}.part`
   const handle = await failing(part, open(part, 'wx', 0o600))
   return {

@@ -3,9 +3,10 @@ import type { CopiedEntry } from '@quorate/protocol'
 import { sizeOf } from './format.ts'
 
 /** A small entry costs a node about as much as one of this size. */
-const ENTRY_BYTES_MIN = 1_000
+export const ENTRY_BYTES_MIN = 1_000
 /** Bytes that may come ahead of their time: two pages, so that a timer that fires late costs no rate. */
 const BURST_BYTES = 524_288
+const WAIT_MS_MIN = 10
 
 export class Pace {
   readonly #bytesPerMs: number
@@ -22,8 +23,17 @@ export class Pace {
 
   /** Counts entries that have passed. Returns how long to wait before the next ones, ms. */
   passed(entries: readonly CopiedEntry[]): number {
+    return this.#pay(entries.reduce((sum, entry) => sum + Math.max(sizeOf(entry), ENTRY_BYTES_MIN), 0))
+  }
+
+  /** As `passed`, for one entry of so many bytes. Short waits add up, so that entries travel in batches. */
+  passedOne(bytes: number): number {
+    const waitMs = this.#pay(Math.max(bytes, ENTRY_BYTES_MIN))
+    return waitMs < WAIT_MS_MIN ? 0 : waitMs
+  }
+
+  #pay(bytes: number): number {
     if (this.#bytesPerMs === 0) return 0
-    const bytes = entries.reduce((sum, entry) => sum + Math.max(sizeOf(entry), ENTRY_BYTES_MIN), 0)
     const now = this.#now()
     const burstMs = BURST_BYTES / this.#bytesPerMs
     this.#paidAt = Math.max(this.#paidAt, now - burstMs) + bytes / this.#bytesPerMs

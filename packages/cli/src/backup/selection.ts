@@ -19,7 +19,9 @@ export const SESSION_PREFIXES: readonly string[] = ['session:', 'ended/session:'
 /** Returns why an entry is left out; null if it is taken. */
 export type Selection = (entry: Pick<CopiedEntry, 'key' | 'value' | 'pinned' | 'expiresAt'>) => LeftOut | null
 
-export function selectionOf({ prefix = [], except = [] }: SelectionFlags): Selection {
+export type KeySelection = (entry: Pick<CopiedEntry, 'key'>) => 'keys' | null
+
+export function selectionOf({ prefix = [], except = [] }: SelectionFlags): KeySelection {
   const wanted = prefix.map((text) => Buffer.from(text))
   const unwanted = except.map((text) => Buffer.from(text))
   return ({ key }) => ((wanted.length > 0 && !isIn(key, wanted)) || isIn(key, unwanted) ? 'keys' : null)

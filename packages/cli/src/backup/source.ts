@@ -1,4 +1,4 @@
-// Where a backup is read from: a file, or standard input, which is kept in a temporary file until it was read twice.
+// Where a backup or an import is read from: a file, or standard input, which is kept in a temporary file until it was read twice.
 import { randomBytes } from 'node:crypto'
 import { type FileHandle, open, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -22,12 +22,21 @@ export async function openSource(
   context: Pick<CliContext, 'inputChunks' | 'screen'>,
   file: string,
 ): Promise<Source> {
+  const handle = await openRereadable(context, file, 'restore')
+  const { size } = await handle.stat()
+  return { bytes: size, close: () => handle.close(), items: () => itemsIn(handle) }
+}
+
+/** Opens a file, or `-`, so that it can be read more than once. `command` is named in a hint. */
+export async function openRereadable(
+  context: Pick<CliContext, 'inputChunks' | 'screen'>,
+  file: string,
+  command: string,
+): Promise<FileHandle> {
   if (file === '-' && context.screen.inIsTerminal)
-    throw new UsageError('standard input is a terminal', 'name a file, or: ... | quorate restore -')
+    throw new UsageError('standard input is a terminal', `name a file, or: ... | quorate ${command} -`)
   try {
-    const handle = file === '-' ? await keep(context.inputChunks()) : await openNamed(file)
-    const { size } = await handle.stat()
-    return { bytes: size, close: () => handle.close(), items: () => itemsIn(handle) }
+    return await (file === '-' ? keep(context.inputChunks()) : openNamed(file))
   } catch (error) {
     throw new HintedError(`cannot read ${file === '-' ? 'standard input' : file}: ${messageOf(error)}`)
   }
@@ -41,7 +50,7 @@ async function openNamed(file: string): Promise<FileHandle> {
 
 /** Everything has to be checked before anything changes, and standard input comes only once. */
 async function keep(chunks: AsyncIterable<Uint8Array>): Promise<FileHandle> {
-  const name = path.join(tmpdir(), `quorate-restore-${randomBytes(8).toString('hex')}`)
+  const name = path.join(tmpdir(), `quorate-input-${randomBytes(8).toString('hex')}`)
   const handle = await open(name, 'wx+', 0o600)
   // The file stays readable here, and is gone with this process, however that ends.
   await rm(name)

@@ -21,7 +21,7 @@ import { addClientOptions, type ClientOptions, reportFailure, withCache } from '
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { counted, readableBytes, readableTime } from '../operator/sizes.ts'
+import { counted, countLines, readableBytes, readableTime } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
 import { visibleLine } from '../visible.ts'
 
@@ -195,9 +195,5 @@ export function summaryOf(counts: RestoreCounts, seconds: number): string {
     [loads, loads === 1 ? 'mark of a key that was being loaded' : 'marks of keys that were being loaded'],
     ...Object.entries(refused).map(([code, count]): [number, string] => [count, `refused: ${code}`]),
   ]
-  const width = Math.max(...lines.map(([count]) => String(count).length))
-  return lines
-    .filter(([count], at) => at === 0 || count > 0)
-    .map(([count, what]) => `${String(count).padStart(width)} ${what}\n`)
-    .join('')
+  return countLines(lines)
 }

@@ -44,3 +44,16 @@ export function readableTime(ms: number): string {
 /** Returns `1 shard`, `2 shards`, `2 keys`, `2 entries`. */
 export const counted = (count: number, one: string): string =>
   `${count} ${count === 1 ? one : `${one.replace(/(?<![aeiou])y$/, 'ie')}s`}`
+
+/** Returns `4800 a second`. */
+export const perSecond = (count: number, ms: number): string =>
+  `${Math.round((count * 1000) / Math.max(1, ms))} a second`
+
+/** Formats counts below each other, each with what it counts. Only the first one is shown if it is 0. */
+export function countLines(lines: readonly (readonly [count: number, what: string])[]): string {
+  const width = Math.max(...lines.map(([count]) => String(count).length))
+  return lines
+    .filter(([count], at) => at === 0 || count > 0)
+    .map(([count, what]) => `${String(count).padStart(width)} ${what}\n`)
+    .join('')
+}

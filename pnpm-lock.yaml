@@ -36,6 +36,9 @@ catalogs:
     connect-redis:
       specifier: 9.0.0
       version: 9.0.0
+    csv-parse:
+      specifier: 7.0.3
+      version: 7.0.3
     esbuild:
       specifier: 0.28.2
       version: 0.28.2
@@ -168,6 +171,9 @@ importers:
       '@peculiar/x509':
         specifier: 3.1.0
         version: 3.1.0(@peculiar/asn1-schema@3.1.0(asn1js@4.1.0))(asn1js@4.1.0)
+      csv-parse:
+        specifier: 7.0.3
+        version: 7.0.3
       htm:
         specifier: 3.1.1
         version: 3.1.1
@@ -263,6 +269,9 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 14.0.3
+      csv-parse:
+        specifier: 'catalog:'
+        version: 7.0.3
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -2197,6 +2206,9 @@ packages:
 
   crossws@0.3.5:
     resolution: {integrity: sha512-ojKiDvcmByhwa8YYqbQI/hg7MEU0NC03+pSdEq4ZUnZR9xXpwk7E43SMNGkn+JxJGPFtNvQ48+vV2p+P1ml5PA==}
+
+  csv-parse@7.0.3:
+    resolution: {integrity: sha512-YFd3QM/yo17vH91L1IOZuvl09zM0zEEtdfTcOCKWcMdM++MNaQSyp09slXyFCLaPXvHstQFx/xC8myiFHSMUvw==}
 
   dateformat@4.6.3:
     resolution: {integrity: sha512-2P0p0pFGzHS5EMnhdxQi7aJN+iMheud0UhG4dlE1DLAlvL8JHjJJTX/CSm4JXwV0Ka5nGk3zC5mcb5bUQUxxMA==}
@@ -4498,6 +4510,8 @@ snapshots:
   crossws@0.3.5:
     dependencies:
       uncrypto: 0.1.3
+
+  csv-parse@7.0.3: {}
 
   dateformat@4.6.3: {}
 

@@ -35,6 +35,7 @@ catalog:
   bentocache: 1.6.1
   commander: 14.0.3
   connect-redis: 9.0.0
+  csv-parse: 7.0.3
   esbuild: 0.28.2
   express-session: 1.19.0
   fast-check: 4.10.2

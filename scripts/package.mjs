@@ -66,9 +66,9 @@ const pageFolder = {
     handler: (code) => replaced(code, '../../../../dist/page/', './page/'),
   },
 }
-/** Libraries that become a part of `dist`: ws, those of the page, and what makes certificates, which few people ever need. */
+/** Libraries that become a part of `dist`: ws, those of the page, and what reads CSV or makes certificates, which few people ever need. */
 const joined =
-  /^(?:ws|htm|preact|uplot|@peculiar\/.+|asn1js|pvtsutils|pvutils|reflect-metadata|tslib|tsyringe)$/
+  /^(?:ws|csv-parse|htm|preact|uplot|@peculiar\/.+|asn1js|pvtsutils|pvutils|reflect-metadata|tslib|tsyringe)$/
 /** Those that did, with their directories. */
 const included = new Map()
 // ws is CommonJS, and its `require('events')` would fail in a program that is bundled into an ES

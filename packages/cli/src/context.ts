@@ -7,6 +7,7 @@ import type {
   Lock,
   LockOptions,
   NodeReport,
+  OperationOptions,
   QuorateError,
   ReadOptions,
   Scanned,
@@ -79,7 +80,10 @@ export interface Cache {
   set(
     key: string | Uint8Array,
     value: unknown,
-    options: CallOptions & WriteCondition & TtlOption & { readonly evict?: boolean },
+    options: CallOptions &
+      WriteCondition &
+      TtlOption &
+      Pick<OperationOptions, 'observer'> & { readonly evict?: boolean },
   ): Promise<ConditionalResult>
   del(key: string, options: CallOptions): Promise<boolean>
   delMany<K extends string | Uint8Array>(

@@ -5,7 +5,7 @@ import { CommanderError } from 'commander'
 export const exitCodes = {
   /** Success. `dev` and `serve` stopped cleanly. */
   done: 0,
-  /** Failure. A single write certainly had no effect; `restore`, `del --prefix` and a change with `--wait` may be partly done. */
+  /** Failure. A single write certainly had no effect; `import`, `restore`, `del --prefix` and a change with `--wait` may be partly done. */
   failed: 1,
   /** The command line is wrong, or contradicts the existing data. */
   usage: 2,

@@ -15,6 +15,8 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
   'touch KEY TTL': ['expire', 'pexpire'],
   scan: ['keys', 'list', 'ls', 'prefix'],
   watch: ['follow', 'tail'],
+  export: ['dump'],
+  import: ['load', 'seed'],
   dev: ['start', 'up', 'run'],
   status: ['info', 'cluster', 'ping', 'members'],
   top: ['monitor', 'stats'],

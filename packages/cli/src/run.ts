@@ -12,9 +12,11 @@ import { addDel } from './commands/del.ts'
 import { addDev } from './commands/dev.ts'
 import { addDoctor } from './commands/doctor.ts'
 import { addEvents } from './commands/events.ts'
+import { addExport } from './commands/export.ts'
 import { addGet } from './commands/get.ts'
 import { addHealth } from './commands/health.ts'
 import { addHot } from './commands/hot.ts'
+import { addImport } from './commands/import.ts'
 import { addIncr } from './commands/incr.ts'
 import { addLocate } from './commands/locate.ts'
 import { addLock } from './commands/lock.ts'
@@ -57,6 +59,8 @@ const data = [
   addScan,
   addWatch,
   addLock,
+  addExport,
+  addImport,
   addBackup,
   addRestore,
 ]

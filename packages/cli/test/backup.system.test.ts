@@ -270,3 +270,21 @@ test('a restore that was interrupted goes on when it is typed again, and a file 
   expect(again.code, again.err).toBe(0)
   expect(await there()).toBe(keys.length)
 })
+
+test('an export comes back with its deadlines, keeps existing keys and leaves a lock out', async () => {
+  await cache.set('files:dated', { id: 5n }, { ttl: 600_000 })
+  await cache.set('files:kept', 1)
+  const lock = await cache.lock('files:lock')
+  const { expiresAt = 0 } = (await cache.getEntry('files:dated')) ?? {}
+  const out = await typed('export', file('keys.jsonl'), '--prefix', 'files:', '-o', 'json')
+  expect(JSON.parse(out.out)).toMatchObject({ entries: 2, locks: 1 })
+  await lock.release()
+  await cache.del('files:dated')
+  await cache.set('files:kept', 2)
+  const again = await typed('import', file('keys.jsonl'), '-o', 'json')
+  const { seconds, ...counts } = JSON.parse(again.out) as { seconds: number }
+  expect(counts).toMatchObject({ lines: 2, written: 1, present: 1 })
+  const dated = await cache.getEntry('files:dated')
+  expect([dated?.value, await cache.get('files:kept')]).toEqual([{ id: 5n }, 2])
+  expect(Math.abs((dated?.expiresAt ?? 0) - expiresAt)).toBeLessThan(seconds * 1_000 + 500)
+})

@@ -1,0 +1,114 @@
+// `quorate export FILE`
+import { type Destination, openFileDestination, outputDestination } from '../backup/destination.ts'
+import { Pace } from '../backup/pace.ts'
+import { tellProgress } from '../backup/tell-progress.ts'
+import { withCache } from '../client-options.ts'
+import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { pinnedBytesOf } from '../files/cluster-notes.ts'
+import { csvFormat } from '../files/csv-writer.ts'
+import { type ExportCounts, exportEntries } from '../files/export-entries.ts'
+import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/format-options.ts'
+import { jsonLines } from '../files/json-lines.ts'
+import { Refusals } from '../files/refusals.ts'
+import { examples } from '../help.ts'
+import { counted, countLines, perSecond, readableBytes, readableTime } from '../operator/sizes.ts'
+import { printOne } from '../output.ts'
+import { visibleLine, visibleText } from '../visible.ts'
+
+interface ExportFlags extends FileFlags {
+  readonly force?: true
+}
+
+/** As many entries a second as a backup reads. */
+const RATE = 10_000
+
+export const addExport: AddCommand = (program, context, finish) => {
+  addFileOptions(program.command('export <file>'), RATE)
+    .description('write entries as JSON lines or CSV; - is standard output; no snapshot, unlike backup')
+    .option('--force', 'replace an existing file once the new one is complete')
+    .addHelpText(
+      'after',
+      examples(
+        ['quorate export keys.jsonl', 'every entry, with its deadline'],
+        ['quorate export prices.csv --prefix price:', 'texts and numbers, for a spreadsheet'],
+        [`quorate export prices.csv --delimiter ';' --decimal comma`, 'for a spreadsheet that writes 1,5'],
+        ['quorate export - | quorate import - --endpoints new:7400', 'into another cluster'],
+      ),
+    )
+    .action(async (file: string, options: ExportFlags) => {
+      const work = (cache: Cache, call: CallOptions) => exportTo(context, options, file, cache, call)
+      finish(await withCache(context, options, work, { codec: 'raw' }))
+    })
+}
+
+async function exportTo(
+  context: CliContext,
+  options: ExportFlags,
+  file: string,
+  cache: Cache,
+  call: CallOptions,
+): Promise<ExitCode> {
+  const { delimiter = extensionOf(file) === '.tsv' ? '\t' : ',', decimal } = options
+  const format = formatOf(file, options) === 'csv' ? csvFormat({ delimiter, decimal }) : jsonLines
+  const destination =
+    file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
+  const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, leftOut: 0, refused: 0 }
+  const refusals = new Refusals(context, options.output)
+  const pace = new Pace(options.rate, () => performance.now())
+  const begunAt = performance.now()
+  const rate = (): string => perSecond(counts.entries, performance.now() - begunAt)
+  const line = (): string => `${counted(counts.entries, 'entry')}, ${readableBytes(counts.bytes)}, ${rate()}`
+  // Progress would write over the entries on a terminal.
+  const progress = file === '-' && context.screen.outIsTerminal ? null : tellProgress(context, line)
+  try {
+    await exportEntries({ cache, call, selection: options, format, destination, pace, counts, refusals })
+  } finally {
+    progress?.end()
+    refusals.end()
+  }
+  const ms = performance.now() - begunAt
+  const { entries, bytes, locks, leftOut, refused } = counts
+  const where = file === '-' ? 'standard output' : visibleLine(file)
+  const table = countLines([
+    [entries, `written to ${where}: ${readableBytes(bytes)} in ${readableTime(ms)}, ${rate()}`],
+    [locks, `left out: ${locks === 1 ? 'a lock' : 'locks'}`],
+    [leftOut, 'left out by --except'],
+    [refused, 'refused; JSON lines hold every entry'],
+  ])
+  warn(context, options, counts, await pinnedBytesOf(cache, call))
+  // If standard output is the export, people and programs read the answer elsewhere.
+  await printOne(file === '-' ? { ...context, out: context.err } : context, options, {
+    record: {
+      file,
+      ...counts,
+      /** The first 100 of the refused entries. */
+      refusals: refusals.first,
+      seconds: ms / 1_000,
+    },
+    table,
+    name: file,
+  })
+  return refused === 0 ? exitCodes.done : exitCodes.failed
+}
+
+/** A terminal would obey escape sequences in the cells of CSV. */
+function standardOutput(context: CliContext): Destination {
+  const shown = (bytes: Uint8Array): void =>
+    context.out(visibleText(Buffer.from(bytes).toString().replaceAll('\r\n', '\n')))
+  return outputDestination(context.screen.outIsTerminal ? { ...context, outBytes: shown } : context, 'export')
+}
+
+function warn(
+  { err }: CliContext,
+  { prefix = [] }: ExportFlags,
+  { entries }: ExportCounts,
+  pinnedBytes: number,
+): void {
+  if (entries === 0 && prefix.some((text) => text.includes('*')))
+    err('hint: --prefix takes what keys begin with, no pattern\n')
+  if (entries > 0 && pinnedBytes > 0)
+    err(
+      `warning: the cluster has ${readableBytes(pinnedBytes)} of locks and other entries with evict: false. An export drops this option; quorate backup keeps it\n`,
+    )
+}

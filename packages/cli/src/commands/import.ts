@@ -1,0 +1,220 @@
+// `quorate import FILE`
+import type { CodecName } from '@quorate/client'
+import { InvalidArgumentError } from 'commander'
+import { choiceOption, integerBetween, parseTtl } from '../arguments.ts'
+import { Pace } from '../backup/pace.ts'
+import { selectionOf } from '../backup/selection.ts'
+import { openRereadable } from '../backup/source.ts'
+import { tellProgress } from '../backup/tell-progress.ts'
+import { reportFailure, withCache } from '../client-options.ts'
+import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
+import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
+import { countEvictions } from '../files/cluster-notes.ts'
+import { type CellType, cellTypes } from '../files/csv-cells.ts'
+import { openEntryFile } from '../files/entry-file.ts'
+import { addFileOptions, type FileFlags, formatOf } from '../files/format-options.ts'
+import {
+  EntryWriter,
+  type ImportCounts,
+  type ImportParts,
+  noCounts,
+  surveyFile,
+  wantedEntries,
+} from '../files/import-entries.ts'
+import type { LastLines } from '../files/last-lines.ts'
+import { Refusals } from '../files/refusals.ts'
+import { codecNames } from '../files/stored-value.ts'
+import { examples } from '../help.ts'
+import { counted, countLines, perSecond, readableTime } from '../operator/sizes.ts'
+import { printOne } from '../output.ts'
+import { visibleLine } from '../visible.ts'
+
+interface ImportFlags extends FileFlags {
+  readonly replace?: true
+  readonly check?: true
+  /** Milliseconds. */
+  readonly ttl?: number
+  /** False after `--no-evict`. */
+  readonly evict: boolean
+  readonly codec: CodecName
+  readonly encoding?: string
+  readonly columns?: readonly string[]
+  readonly skipLines?: number
+  readonly type?: CellType
+}
+
+/** As many entries a second as a restore writes. */
+const RATE = 5_000
+/** A write may wait for a new leader, or for evictions. */
+const WRITE_MS = 20_000
+/** So many different warnings about a file are shown. */
+const NOTES_MAX = 10
+
+export const addImport: AddCommand = (program, context, finish) => {
+  addFileOptions(program.command('import <file>'), RATE)
+    .description('write JSON lines or CSV into a cluster; - is standard input; exits 1 if a line is refused')
+    .option(
+      '--columns <names>',
+      'CSV: the columns in their order, as in key,-,value; - skips one',
+      parseNames,
+    )
+    .option('--skip-lines <count>', 'CSV: lines above the entries', integerBetween(0, 100))
+    .addOption(choiceOption('--type <type>', 'CSV: the type of values whose row names none', cellTypes))
+    .option(
+      '--encoding <name>',
+      'encoding of a file that is not Unicode, for example windows-1252',
+      parseEncoding,
+    )
+    .addOption(
+      choiceOption('--codec <name>', 'codec of values whose line names none', codecNames).default('msgpack'),
+    )
+    .option('--replace', 'overwrite existing keys, which are otherwise kept')
+    .option('--ttl <duration>', 'give every entry this time to live, even if it has expired', parseTtl)
+    .option('--no-evict', 'never evict the entries')
+    .option('--check', 'only read the file and list the lines that are refused; needs no cluster')
+    .addHelpText(
+      'after',
+      examples(
+        ['quorate import keys.jsonl', 'a file of export or of scan -o jsonl; existing keys stay'],
+        ['quorate import prices.csv --replace --ttl 1d', 'a sheet with the columns key and value'],
+        ['quorate import prices.csv --check', 'list the lines that would be refused'],
+        ['quorate import items.csv --columns key,-,value --skip-lines 1', 'a sheet with other column names'],
+      ),
+    )
+    .action(async (file: string, options: ImportFlags) => {
+      finish(await reportFailure(context, options, () => importFrom(context, options, file)))
+    })
+}
+
+const parseNames = (text: string): string[] => text.split(',').map((name) => name.trim())
+
+function parseEncoding(text: string): string {
+  try {
+    return new TextDecoder(text).encoding
+  } catch {
+    throw new InvalidArgumentError(
+      'Write for example windows-1252, windows-1251, shift_jis, macintosh or utf-16le.',
+    )
+  }
+}
+
+interface Surveyed extends ImportParts {
+  readonly refusals: Refusals
+  readonly last: LastLines
+  readonly begunAt: number
+}
+
+async function importFrom(context: CliContext, options: ImportFlags, name: string): Promise<ExitCode> {
+  const begunAt = performance.now()
+  const handle = await openRereadable(context, name, 'import')
+  try {
+    const notes = new Set<string>()
+    const note = (text: string): void => void (notes.size < NOTES_MAX && notes.add(text))
+    const file = await openEntryFile(
+      handle,
+      { ...options, format: formatOf(name, options), note },
+      context.signal,
+    )
+    // A pipe whose first command failed is empty. That must not look like success.
+    if (name === '-' && file.bytes === 0) throw new UsageError('standard input is empty: nothing was done')
+    const refusals = new Refusals(context, options.output)
+    const parts = { file, select: selectionOf(options), counts: noCounts(), refusals }
+    const progress = tellProgress(context, () => `checked ${counted(parts.counts.lines, 'line')}`)
+    const last = await surveyFile(parts).finally(() => progress.end())
+    for (const text of notes) context.err(`warning: ${visibleLine(text)}\n`)
+    const surveyed = { ...parts, last, begunAt }
+    if (options.check) return await check(context, options, surveyed)
+    const work = (cache: Cache, call: CallOptions) => write(context, options, surveyed, cache, call)
+    return await withCache(context, options, work, { codec: 'raw' })
+  } finally {
+    await handle.close()
+  }
+}
+
+async function check(context: CliContext, options: ImportFlags, surveyed: Surveyed): Promise<ExitCode> {
+  const { counts, last } = surveyed
+  for await (const { expiresAt = Infinity } of wantedEntries(surveyed, last))
+    counts[options.ttl === undefined && expiresAt <= Date.now() ? 'expired' : 'written'] += 1
+  return answer(context, options, surveyed, 0)
+}
+
+async function write(
+  context: CliContext,
+  options: ImportFlags,
+  surveyed: Surveyed,
+  cache: Cache,
+  { signal, timeout }: CallOptions,
+): Promise<ExitCode> {
+  const { counts, refusals, last } = surveyed
+  const { replace = false, evict, ttl } = options
+  const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
+  const evictions = await countEvictions(cache, call)
+  const pace = new Pace(options.rate, () => performance.now())
+  const begunAt = performance.now()
+  const progress = tellProgress(context, () => progressOf(counts, performance.now() - begunAt))
+  const writer = new EntryWriter({ cache, call, pace, counts, refusals, replace, evict, ttl })
+  const [end] = await Promise.allSettled([writer.writeAll(wantedEntries(surveyed, last))])
+  progress.end()
+  // An import that stopped has changed the cluster too, so the answer comes before the error.
+  const code = await answer(context, options, surveyed, await evictions())
+  if (end.status === 'fulfilled') return code
+  const failure = await reportFailure(context, options, () => Promise.reject(end.reason))
+  return code === exitCodes.unknown && failure !== exitCodes.interrupted ? code : failure
+}
+
+function doneOf(counts: ImportCounts): number {
+  return Object.values({ ...counts, lines: 0 }).reduce((sum, count) => sum + count, 0)
+}
+
+function progressOf(counts: ImportCounts, ms: number): string {
+  const done = doneOf(counts)
+  const left = done === 0 ? '' : `, about ${readableTime((ms * (counts.lines - done)) / done)} left`
+  return `${done} of ${counted(counts.lines, 'line')}, ${counts.refused} refused, ${perSecond(done, ms)}${left}`
+}
+
+async function answer(
+  context: CliContext,
+  options: ImportFlags,
+  { counts, refusals, begunAt }: Surveyed,
+  evicted: number,
+): Promise<ExitCode> {
+  refusals.end()
+  const ms = performance.now() - begunAt
+  const notTried = counts.lines - doneOf(counts)
+  if (evicted > 0)
+    context.err(
+      `warning: the cluster is full, and evicted ${counted(evicted, 'entry')} meanwhile, perhaps imported ones; quorate rebalance set --max-bytes raises its limit\n`,
+    )
+  const table = countLines([
+    [
+      counts.written,
+      options.check
+        ? 'to write; nothing was changed'
+        : `written in ${readableTime(ms)}, ${perSecond(counts.written, ms)}`,
+    ],
+    [counts.present, 'kept, as the key exists; --replace overwrites'],
+    [counts.expired, 'expired; --ttl gives a new time to live'],
+    [counts.superseded, 'superseded by a later line with the same key'],
+    [counts.locks, `left out: ${counts.locks === 1 ? 'a lock' : 'locks'}`],
+    [counts.leftOut, 'left out by --prefix and --except'],
+    [counts.refused, 'refused'],
+    [counts.unknown, 'perhaps written; run the same command again'],
+    [notTried, 'not tried; run the same command again'],
+  ])
+  await printOne(context, options, {
+    record: {
+      ...counts,
+      /** Lines that the import did not reach, because it stopped. */
+      notTried,
+      /** Entries that the cluster evicted during the import, whoever wrote them. */
+      evicted,
+      /** The first 100 of the refused lines and unknown outcomes. */
+      refusals: refusals.first,
+      seconds: ms / 1_000,
+    },
+    table,
+    name: null,
+  })
+  if (counts.unknown > 0) return exitCodes.unknown
+  return counts.refused === 0 ? exitCodes.done : exitCodes.failed
+}

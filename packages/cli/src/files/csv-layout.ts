@@ -1,0 +1,130 @@
+// Finds the delimiter, the columns and the first entry of a CSV file from its beginning (docs/operations/files.md, "CSV").
+import { CsvError, type Options, parse } from 'csv-parse/sync'
+import { UsageError } from '../exit-code.ts'
+import { quoted } from './entry.ts'
+import { type Field, fieldOf, LIFE_FIELDS, suggestsLife } from './fields.ts'
+
+export interface LayoutFlags {
+  readonly delimiter?: string | undefined
+  /** Names of the columns, for a file that has no header or other names. */
+  readonly columns?: readonly string[] | undefined
+  readonly skipLines?: number | undefined
+}
+
+export interface Layout {
+  readonly delimiter: string
+  /** `other`: a column with a name that means nothing here. `unnamed`: its cells have to be empty. */
+  readonly columns: readonly (Field | 'other' | 'unnamed')[]
+  /** Whether blanks follow the delimiters, as in `key, value`. They are then no part of the cells. */
+  readonly isPadded: boolean
+  /** The entries begin behind so many lines, and characters. */
+  readonly lines: number
+  readonly characters: number
+}
+
+export const rowOptions: Options = { record_delimiter: ['\r\n', '\n', '\r'], relax_column_count: true }
+
+const DELIMITERS = [',', ';', '\t', '|']
+/** A header is looked for in so many lines, and so many rows have to agree on a delimiter. */
+const LINES_MAX = 20
+
+/** `head` is the beginning of the file's text. @throws UsageError if the file could be read in two ways, or in none. */
+export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) => void): Layout {
+  const all = head.match(/[^\r\n]*(?:\r\n|\n|\r)|[^\r\n]+/g) ?? []
+  // Excel reads the delimiter from this line.
+  const [, told] = /^"?sep=(.)"?[,;\t]*[\r\n]*$/i.exec(all[0] ?? '') ?? []
+  const skipped = Math.max(flags.skipLines ?? 0, told === undefined ? 0 : 1)
+  if (skipped >= all.length && flags.skipLines !== undefined)
+    throw new UsageError(`--skip-lines ${skipped} leaves nothing of the beginning of the file`)
+  const named = flags.delimiter ?? told
+  const delimiters = named === undefined ? DELIMITERS : [named]
+  const behind = (lines: number) => ({ lines, characters: all.slice(0, lines).join('').length })
+  const lines = all.slice(skipped)
+  const first = lines.findIndex((line) => /[^\s,;|"]/.test(line))
+  if (first === -1) return { delimiter: ',', columns: ['key', 'value'], isPadded: false, ...behind(skipped) }
+  // With --columns every line is an entry, unless the first one is clearly a header.
+  for (const [at, line] of lines.slice(0, first + (flags.columns === undefined ? LINES_MAX : 1)).entries()) {
+    const delimiter = delimiters.find((one) => isHeader(rowsIn(line, one, true)[0] ?? []))
+    if (delimiter === undefined) continue
+    if (at > first) note(`the header is line ${skipped + at + 1}; the lines above it are not read`)
+    const columns = columnsOf(flags.columns ?? rowsIn(line, delimiter, true)[0] ?? [], note)
+    return { delimiter, columns, isPadded: line.includes(`${delimiter} `), ...behind(skipped + at + 1) }
+  }
+  const text = lines.join('')
+  const delimiter = named ?? delimiterOf(text, flags.columns?.length ?? 2)
+  if (delimiter === undefined || (flags.columns === undefined && !beginsWithPairs(rowsIn(text, delimiter))))
+    throw noHeader(lines[first] ?? '', skipped + first + 1, flags)
+  const columns = columnsOf(flags.columns ?? ['key', 'value'], note)
+  return { delimiter, columns, isPadded: false, ...behind(skipped) }
+}
+
+export function isHeader(cells: readonly string[]): boolean {
+  const named = cells.map((cell) => fieldOf(cell))
+  return named.includes('key') && named.includes('value')
+}
+
+/** Returns the first rows, up to a fault: the text may end within a cell. */
+function rowsIn(text: string, delimiter: string, trim: boolean = false): string[][] {
+  const rows: string[][] = []
+  const keep = (cells: string[]): null => {
+    if (cells.some((cell) => cell.trim() !== '')) rows.push(cells)
+    return null
+  }
+  try {
+    parse(text, { ...rowOptions, delimiter, trim, skip_empty_lines: true, to: LINES_MAX, on_record: keep })
+  } catch (error) {
+    if (!(error instanceof CsvError)) throw error
+  }
+  return rows
+}
+
+/** Returns the only delimiter that gives most rows so many cells. A file with `a;1,5` has two. */
+function delimiterOf(text: string, cells: number): string | undefined {
+  const [only, other] = DELIMITERS.filter((delimiter) => {
+    const rows = rowsIn(text, delimiter)
+    return rows.filter(({ length }) => length === cells).length * 2 > rows.length
+  })
+  return other === undefined ? only : undefined
+}
+
+/** Whether the first row is no header: its key is built like the next one, as `user:7` and `user:ada`, or `k1` and `k2`. */
+function beginsWithPairs([first = [], second = []]: readonly string[][]): boolean {
+  return first.length === 2 && shapeOf(first) !== null && shapeOf(first) === shapeOf(second)
+}
+
+const shapeOf = ([key = '']: readonly string[]): string | null =>
+  /^[^\s:]+:/.exec(key)?.[0] ?? (/\d/.test(key) ? key.replaceAll(/\d+/g, '0') : null)
+
+function noHeader(text: string, line: number, { columns }: LayoutFlags): UsageError {
+  const shown = `line ${line} is ${quoted(text.trimEnd())}`
+  if (columns !== undefined)
+    return new UsageError(
+      `cannot tell which delimiter makes ${columns.length} columns: ${shown}`,
+      `name every column in --columns, and add for example --delimiter ';'`,
+    )
+  return new UsageError(
+    `no header names the columns key and value: ${shown}`,
+    `name the columns in their order with --columns key,value; if this line is a header, add --skip-lines ${line}`,
+  )
+}
+
+function columnsOf(names: readonly string[], note: (text: string) => void): Layout['columns'] {
+  const columns = names.map((name) => {
+    const field = fieldOf(name)
+    if (field !== undefined) return field
+    if (name === '') return 'unnamed'
+    if (suggestsLife(name))
+      throw new UsageError(
+        `the column ${quoted(name)} is unknown, and without it no entry would expire`,
+        `call it ${LIFE_FIELDS}, in the file or with --columns; there, - skips a column`,
+      )
+    if (name !== '-') note(`the column ${quoted(name)} is not read`)
+    return 'other'
+  })
+  const twice = columns.find((one, at) => one !== 'other' && one !== 'unnamed' && columns.indexOf(one) < at)
+  if (twice !== undefined)
+    throw new UsageError(`two columns are called ${twice}`, 'name the columns with --columns')
+  if (!isHeader(columns))
+    throw new UsageError('--columns must name key and value', 'for example: --columns key,-,value,ttl')
+  return columns
+}

@@ -1,0 +1,121 @@
+// Reads the rows of a CSV file as entries. Only an import of CSV loads this module, and the parser with it.
+import type { CodecName } from '@quorate/client'
+import { CsvError, parse } from 'csv-parse'
+import { HintedError } from '../exit-code.ts'
+import { type CellType, cellTypes, type DecimalMark, keyInCell, valueInCell } from './csv-cells.ts'
+import { isHeader, type Layout, type LayoutFlags, layoutOf, rowOptions } from './csv-layout.ts'
+import { type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
+import { codecOf, type Field, fieldOf, lifeOf } from './fields.ts'
+import { storedOf } from './stored-value.ts'
+
+export interface CsvReading extends LayoutFlags {
+  /** The codec, and the type, of rows that name none. */
+  readonly codec: CodecName
+  readonly type?: CellType | undefined
+  readonly decimal?: DecimalMark | undefined
+  /** Warns the user, for example of a column that is not read. */
+  readonly note: (text: string) => void
+}
+
+/** Yields the rows of each piece of text. The first piece has to hold the header. @throws HintedError if quotes do not pair up. */
+export async function* readCsv(texts: AsyncIterable<string>, reading: CsvReading): AsyncGenerator<Line[]> {
+  let rows: Rows | null = null
+  for await (const text of texts) {
+    if (rows !== null) yield await rows.take(text)
+    else {
+      const layout = layoutOf(text, reading, reading.note)
+      rows = new Rows(layout, reading)
+      yield await rows.take(text.slice(layout.characters))
+    }
+  }
+  if (rows !== null) yield await rows.take(null)
+}
+
+class Rows {
+  readonly #layout: Layout
+  readonly #reading: CsvReading
+  readonly #parser: ReturnType<typeof parse>
+  #lines: Line[] = []
+  /** The line in which the next row begins. The parser's own count takes a CRLF within a cell for two lines. */
+  #line: number
+
+  constructor(layout: Layout, reading: CsvReading) {
+    this.#layout = layout
+    this.#reading = reading
+    this.#line = layout.lines + 1
+    this.#parser = parse({
+      ...rowOptions,
+      delimiter: layout.delimiter,
+      trim: layout.isPadded,
+      max_record_size: LINE_CHARACTERS_MAX,
+      on_record: (cells: string[]) => this.#add(cells),
+    })
+    // `take` gets the same error.
+    this.#parser.on('error', () => undefined)
+  }
+
+  /** Returns the rows that end in this text; null is the end of the file. */
+  async take(text: string | null): Promise<Line[]> {
+    const error = await new Promise<unknown>((resolve) =>
+      text === null ? this.#parser.end(resolve) : this.#parser.write(text, resolve),
+    )
+    if (error instanceof CsvError) throw brokenRow(error, this.#line)
+    if (error instanceof Error) throw error
+    const lines = this.#lines
+    this.#lines = []
+    return lines
+  }
+
+  #add(cells: readonly string[]): null {
+    if (cells.some((cell) => cell.trim() !== '')) this.#lines.push(this.#lineOf(cells))
+    this.#line += cells.reduce((lines, cell) => lines + (cell.match(/\r\n|\n|\r/g)?.length ?? 0), 1)
+    return null
+  }
+
+  #lineOf(cells: readonly string[]): Line {
+    const { columns, delimiter } = this.#layout
+    const { codec, type, decimal, note } = this.#reading
+    const given: Partial<Record<Field | 'other' | 'unnamed', string>> = {}
+    for (const [at, cell] of cells.entries()) {
+      const column = columns[at] ?? 'unnamed'
+      if (column !== 'unnamed' || cell !== '') given[column] = cell
+    }
+    const readKey = (): string => {
+      // Files that were joined repeat their header. An export's entry `key` has a type, and the header has none.
+      if (fieldOf(given.key ?? '') === 'key' && isHeader(cells) && fieldOf(given.type ?? 'type') === 'type')
+        throw new UnfitError('the row repeats the header')
+      const key = keyInCell(given.key ?? '')
+      if (key !== key.trim()) note('some keys begin or end with a blank, which stays a part of the key')
+      return key
+    }
+    return readLine(this.#line, readKey, () => {
+      if (given.unnamed !== undefined)
+        throw new UnfitError(
+          `${quoted(given.unnamed)} is in no column: a cell with ${quoted(delimiter)} needs quotes`,
+        )
+      if (given.value === undefined) throw new UnfitError('the row ends before its value')
+      const value = valueInCell(given.value, typeIn(given.type) ?? type, { delimiter, decimal })
+      return { stored: storedOf(value, codecOf(given, codec)), ...lifeOf(given) }
+    })
+  }
+}
+
+function typeIn(cell: string = ''): CellType | undefined {
+  const name = cell.trim().toLowerCase()
+  const type = cellTypes.find((one) => one === name)
+  if (type === undefined && name !== '') throw new UnfitError(`type is text or number, not ${quoted(cell)}`)
+  return type
+}
+
+/** Behind a stray quote nobody can tell where rows begin, so the fault ends the whole import. */
+function brokenRow({ code }: CsvError, line: number): HintedError {
+  if (code === 'CSV_QUOTE_NOT_CLOSED' || code === 'CSV_MAX_RECORD_SIZE')
+    return new HintedError(
+      `the row in line ${line} does not end: the file is cut off, or a quote is not closed`,
+      'export or copy the file again, or correct this row',
+    )
+  return new HintedError(
+    `the row in line ${line} has a quote in the middle of a cell`,
+    'put the whole cell between quotes, and double each quote in it: "5"" disk"',
+  )
+}

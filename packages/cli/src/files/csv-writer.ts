@@ -1,0 +1,39 @@
+// Writes texts and numbers as CSV that a spreadsheet opens, and saves again, without changing them.
+import { isUtf8 } from 'node:buffer'
+import { cellOfNumber, cellOfText, type CellStyle, type CellType, valueInCell } from './csv-cells.ts'
+import { type Format, UnfitError } from './entry.ts'
+import { exactly, type Notation } from './stored-value.ts'
+
+/** Without it, Excel reads the file in the code page of Windows. */
+const BYTE_ORDER_MARK = '\ufeff'
+
+const inQuotes = (cell: string): string => `"${cell.replaceAll('"', '""')}"`
+
+export function csvFormat({ delimiter, decimal = 'point' }: CellStyle): Format {
+  const row = (...cells: string[]): string => `${cells.join(delimiter)}\r\n`
+  const notation: Notation<{ readonly cell: string; readonly type: CellType }> = {
+    write: (value) => {
+      if (typeof value === 'string') return { cell: cellOfText(value), type: 'text' }
+      if (typeof value === 'number') return { cell: cellOfNumber(value, decimal), type: 'number' }
+      throw new UnfitError('neither a text nor a number')
+    },
+    read: ({ cell, type }) => valueInCell(cell, type, { delimiter }),
+  }
+  return {
+    head: BYTE_ORDER_MARK + row('key', 'value', 'type', 'expiresAt', 'codec'),
+    lineOf: ({ key, stored, expiresAt }) => {
+      if (!isUtf8(key)) throw new UnfitError('CSV cannot hold a key that is no text')
+      const value = exactly(stored, notation)
+      if (value === null) throw new UnfitError('CSV holds only texts and numbers')
+      const { cell, type } = value.written
+      return row(
+        inQuotes(cellOfText(Buffer.from(key).toString())),
+        type === 'text' || cell.includes(delimiter) ? inQuotes(cell) : cell,
+        type,
+        // A spreadsheet would round milliseconds since 1970, and leaves this form alone.
+        expiresAt === undefined ? '' : new Date(expiresAt).toISOString(),
+        value.codec === 'msgpack' ? '' : value.codec,
+      )
+    },
+  }
+}

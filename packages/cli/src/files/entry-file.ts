@@ -1,0 +1,66 @@
+// A file of entries that an import reads twice: its bytes, its encoding and its format.
+import type { Stats } from 'node:fs'
+import type { FileHandle } from 'node:fs/promises'
+import { QuorateError } from '@quorate/protocol'
+import { HintedError, UsageError } from '../exit-code.ts'
+import type { CsvReading } from './csv-reader.ts'
+import type { Line } from './entry.ts'
+import { encodingOf, refuseUtf8AsCodePage, textsOf } from './file-texts.ts'
+import type { FormatName } from './format-options.ts'
+import { readJsonLines } from './json-lines.ts'
+
+export interface Reading extends CsvReading {
+  /** Missing: the first line tells. */
+  readonly format?: FormatName | undefined
+  readonly encoding?: string | undefined
+}
+
+export interface EntryFile {
+  readonly bytes: number
+  /** Yields the lines from the beginning, some at a time. @throws HintedError for a fault that concerns more than one line. */
+  lines(): AsyncIterable<readonly Line[]>
+}
+
+const CHUNK_BYTES = 65_536
+
+export const interrupted = (): QuorateError => new QuorateError('ABORTED', 'not-done', 'interrupted')
+
+/** The caller closes the handle. @throws UsageError if the file is no text, or in neither format. */
+export async function openEntryFile(
+  handle: FileHandle,
+  reading: Reading,
+  signal: AbortSignal,
+): Promise<EntryFile> {
+  const stats = await handle.stat()
+  const chunks = (): AsyncGenerator<Uint8Array> => chunksOf(handle, stats, signal)
+  const { value: head = new Uint8Array(0) } = await chunks().next()
+  const encoding = encodingOf(head, reading.encoding)
+  await refuseUtf8AsCodePage(chunks, encoding)
+  const start = new TextDecoder(encoding).decode(head).trimStart()
+  if (reading.format !== 'csv' && /^\[\s*[{\]]/.test(start))
+    throw new UsageError(
+      'the file is one array of JSON, not JSON lines',
+      `jq -c '.[]' FILE | quorate import -`,
+    )
+  // A key in CSV may begin with a hash tag, such as {user7}.
+  const format = reading.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')
+  const read = format === 'csv' ? (await import('./csv-reader.ts')).readCsv : readJsonLines
+  return { bytes: stats.size, lines: () => read(textsOf(chunks, encoding), reading) }
+}
+
+async function* chunksOf(
+  handle: FileHandle,
+  { size, mtimeMs }: Stats,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array, undefined> {
+  for (let at = 0; at < size;) {
+    if (signal.aborted) throw interrupted()
+    const { bytesRead, buffer } = await handle.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES, at)
+    // The second reading relies on what the first one found.
+    const now = await handle.stat()
+    if (bytesRead === 0 || now.size !== size || now.mtimeMs !== mtimeMs)
+      throw new HintedError('the file changed while it was read', 'import it again once it is complete')
+    at += bytesRead
+    yield buffer.subarray(0, bytesRead)
+  }
+}

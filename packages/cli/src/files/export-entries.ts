@@ -1,0 +1,97 @@
+// Writes the entries of a scan to a file. A file that is not whole never looks whole (docs/operations/files.md, "What an export holds").
+import { setTimeout as sleep } from 'node:timers/promises'
+import { QuorateError, startsWith } from '@quorate/protocol'
+import type { Destination } from '../backup/destination.ts'
+import type { Pace } from '../backup/pace.ts'
+import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
+import type { Cache, CallOptions } from '../context.ts'
+import { type Format, type Stored, UnfitError } from './entry.ts'
+import { interrupted } from './entry-file.ts'
+import type { Refusals } from './refusals.ts'
+import { isLock, sizeOf } from './stored-value.ts'
+
+export interface ExportCounts {
+  entries: number
+  /** Size of the file. */
+  bytes: number
+  /** Locks, which are never exported. */
+  locks: number
+  /** Entries that `--except` excludes. */
+  leftOut: number
+  /** Entries that CSV cannot hold. */
+  refused: number
+}
+
+export interface ExportParts {
+  /** Its codec is `raw`. */
+  readonly cache: Pick<Cache, 'scan'>
+  readonly call: CallOptions
+  readonly selection: SelectionFlags
+  readonly format: Format
+  readonly destination: Destination
+  readonly pace: Pace
+  readonly counts: ExportCounts
+  readonly refusals: Pick<Refusals, 'add'>
+}
+
+/** So many characters are collected for one write. */
+const WRITE_CHARACTERS = 65_536
+
+/** Changes `counts` as it goes on. */
+export async function exportEntries(parts: ExportParts): Promise<void> {
+  const { destination, counts, format } = parts
+  const write = async (text: string): Promise<void> => {
+    const bytes = Buffer.from(text)
+    counts.bytes += bytes.length
+    await destination.write(bytes)
+  }
+  try {
+    let text = format.head
+    for await (const line of linesOf(parts)) {
+      if (text.length < WRITE_CHARACTERS) text += line
+      else {
+        // A pipe cannot take back what it got. Each write but the last ends within a line, so that an import sees where one is missing.
+        await write(text + line.slice(0, 1))
+        text = line.slice(1)
+      }
+    }
+    await write(text)
+    await destination.finish()
+  } catch (error) {
+    await destination.discard()
+    if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
+    const hint = 'use a token with the right read; if it is limited to some keys, choose those with --prefix'
+    throw new QuorateError(error.code, error.outcome, error.message, { hint })
+  }
+}
+
+async function* linesOf(parts: ExportParts): AsyncGenerator<string> {
+  const { cache, call, selection, format, pace, counts, refusals } = parts
+  const select = selectionOf(selection)
+  for (const prefix of disjoint(selection.prefix ?? [''])) {
+    for await (const { key, value, version, expiresAt } of cache.scan(prefix, call)) {
+      const stored = value as Stored
+      const waitMs = pace.passedOne(sizeOf(key, stored))
+      if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
+      if (call.signal.aborted) throw interrupted()
+      if (select({ key }) !== null) counts.leftOut += 1
+      else if (isLock(stored)) counts.locks += 1
+      else {
+        try {
+          yield format.lineOf({ key, stored, version, expiresAt })
+          counts.entries += 1
+        } catch (error) {
+          if (!(error instanceof UnfitError)) throw error
+          counts.refused += 1
+          refusals.add(null, key, error.message)
+        }
+      }
+    }
+  }
+}
+
+/** Leaves out each prefix that another one covers, so that no key comes twice. */
+function disjoint(texts: readonly string[]): Uint8Array[] {
+  const prefixes = [...new Set(texts)].map((text) => Buffer.from(text))
+  return prefixes.filter((prefix) => !prefixes.some((other) => other !== prefix && startsWith(prefix, other)))
+}

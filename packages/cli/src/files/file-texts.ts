@@ -1,0 +1,100 @@
+// Decodes a file piece by piece. The encoding is certain or named, and is never guessed from letters.
+import { HintedError, UsageError } from '../exit-code.ts'
+
+/** Returns the bytes of a file from its beginning, as often as it is called. */
+export type Chunks = () => AsyncIterable<Uint8Array>
+
+/** Files that people take for text, by their first bytes. */
+const others: readonly (readonly [start: string, what: string, hint: string])[] = [
+  ['\x1f\x8b', 'is compressed', 'gunzip -c FILE | quorate import -'],
+  ['PK\x03\x04', 'is a workbook or a ZIP archive', 'save the sheet as CSV'],
+  ['\xd0\xcf\x11\xe0', 'is a workbook', 'save the sheet as CSV'],
+  ['quorate backup\n', 'is a backup', 'quorate restore reads it'],
+  ['REDIS00', 'is a dump of Redis', 'quorate import reads JSON lines and CSV'],
+  ['\xff\xfe\0\0', 'is UTF-32', 'save it as UTF-8'],
+  ['\0\0\xfe\xff', 'is UTF-32', 'save it as UTF-8'],
+]
+const marks = { '\xef\xbb\xbf': 'utf-8', '\xff\xfe': 'utf-16le', '\xfe\xff': 'utf-16be' }
+/** Every file of entries has some of these characters. In UTF-16 they show which byte of a pair comes first. */
+const SEPARATORS = new Set(Buffer.from('\n\r\t,;"'))
+
+/** Returns the encoding of a file that begins with `head`. A byte-order mark outranks `named`. @throws UsageError */
+export function encodingOf(head: Uint8Array, named: string | undefined): string {
+  const start = Buffer.from(head.subarray(0, 16)).toString('latin1')
+  const other = others.find(([bytes]) => start.startsWith(bytes))
+  if (other !== undefined) throw new UsageError(`the file ${other[1]}`, other[2])
+  const certain = Object.entries(marks).find(([mark]) => start.startsWith(mark))?.[1] ?? named
+  if (certain !== undefined) return certain
+  if (!head.includes(0)) return 'utf-8'
+  let [little, big] = [0, 0]
+  for (let at = 0; at + 1 < head.length; at += 2) {
+    if (head[at + 1] === 0 && SEPARATORS.has(head[at] ?? 0)) little += 1
+    if (head[at] === 0 && SEPARATORS.has(head[at + 1] ?? 0)) big += 1
+  }
+  if (little > 4 * big) return 'utf-16le'
+  if (big > 4 * little) return 'utf-16be'
+  throw new UsageError(
+    'the file has NUL bytes, and may be no text',
+    'if it is text, name its --encoding, for example utf-8',
+  )
+}
+
+/** Yields the text without its byte-order mark. @throws HintedError if the bytes are not of this encoding. */
+export async function* textsOf(chunks: Chunks, encoding: string): AsyncGenerator<string> {
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  let decoded = 0
+  const decode = async (chunk?: Uint8Array): Promise<string> => {
+    try {
+      // Besides, without `stream` some versions of Node read windows-1252 as Latin-1, which has no €.
+      return decoder.decode(chunk, { stream: chunk !== undefined })
+    } catch {
+      throw new HintedError(
+        `line ${await lineOfFault(chunks, encoding, decoded)} is not valid ${encoding}`,
+        "name the file's encoding; Excel in Western Europe and America saves CSV with --encoding windows-1252",
+      )
+    }
+  }
+  for await (const chunk of chunks()) {
+    yield await decode(chunk)
+    decoded += chunk.length
+  }
+  yield await decode()
+}
+
+/** A decoder does not say where it failed. This reads the file again, and goes byte by byte behind the `good` bytes. */
+async function lineOfFault(chunks: Chunks, encoding: string, good: number): Promise<number> {
+  const decoder = new TextDecoder(encoding, { fatal: true })
+  let [line, read] = [1, 0]
+  for await (const chunk of chunks()) {
+    const step = read < good ? chunk.length : 1
+    read += chunk.length
+    try {
+      for (let at = 0; at < chunk.length; at += step)
+        line += decoder.decode(chunk.subarray(at, at + step), { stream: true }).split('\n').length - 1
+    } catch {
+      break
+    }
+  }
+  return line
+}
+
+/** Any bytes are valid in a code page, so a file of UTF-8 would arrive with Ã¼ for each ü. @throws UsageError */
+export async function refuseUtf8AsCodePage(chunks: Chunks, encoding: string): Promise<void> {
+  if (!/^(?:windows-|iso-8859-|koi8-|ibm866|macintosh|x-mac-)/.test(encoding)) return
+  const decoder = new TextDecoder('utf-8', { fatal: true })
+  let [bytes, characters] = [0, 0]
+  for await (const chunk of chunks()) {
+    bytes += chunk.length
+    try {
+      characters += decoder.decode(chunk, { stream: true }).length
+    } catch {
+      return
+    }
+  }
+  try {
+    decoder.decode()
+  } catch {
+    return
+  }
+  if (characters < bytes) throw new UsageError(`the file is UTF-8, not ${encoding}`, 'leave --encoding out')
+}

@@ -1,0 +1,60 @@
+// The options that `export` and `import` share.
+import path from 'node:path'
+import { type Command, InvalidArgumentError, Option } from 'commander'
+import { choiceOption, parseRate } from '../arguments.ts'
+import { ENTRY_BYTES_MIN } from '../backup/pace.ts'
+import type { SelectionFlags } from '../backup/selection.ts'
+import { addSelection } from '../backup/selection-options.ts'
+import { addClientOptions, type ClientOptions } from '../client-options.ts'
+import { type DecimalMark, decimalMarks } from './csv-cells.ts'
+
+const formatNames = ['jsonl', 'csv'] as const
+export type FormatName = (typeof formatNames)[number]
+
+export interface FileFlags extends ClientOptions, SelectionFlags {
+  readonly format?: FormatName
+  readonly delimiter?: string
+  readonly decimal?: DecimalMark
+  /** Bytes a second, as a `Pace` counts them; 0 = no limit. */
+  readonly rate: number
+}
+
+/** `rate` is the default, in entries a second. */
+export const addFileOptions = (command: Command, rate: number): Command =>
+  addSelection(addClientOptions(command))
+    .addOption(
+      new Option('--rate <entries>', 'entries per second, where each kB of a large one counts; 0: no limit')
+        .argParser(parseEntryRate)
+        .default(rate * ENTRY_BYTES_MIN, String(rate)),
+    )
+    .addOption(choiceOption('--format <name>', 'format of the file, if its name does not tell', formatNames))
+    .option('--delimiter <character>', 'CSV: the character between cells, or tab', parseDelimiter)
+    .addOption(choiceOption('--decimal <mark>', 'CSV: the decimal mark of numbers', decimalMarks))
+
+const byExtension: Readonly<Record<string, FormatName>> = {
+  '.csv': 'csv',
+  '.tsv': 'csv',
+  '.jsonl': 'jsonl',
+  '.ndjson': 'jsonl',
+  '.json': 'jsonl',
+}
+
+export const extensionOf = (file: string): string => path.extname(file).toLowerCase()
+
+/** Returns the format that the flags or the file's name ask for. */
+export const formatOf = (file: string, { format, delimiter, decimal }: FileFlags): FormatName | undefined =>
+  format ?? byExtension[extensionOf(file)] ?? ((delimiter ?? decimal) === undefined ? undefined : 'csv')
+
+/** Also takes bytes with a unit, as `backup` and `restore` do. */
+function parseEntryRate(text: string): number {
+  const [, entries] = /^(\d{1,9})(?:\/s)?$/.exec(text) ?? []
+  if (entries !== undefined) return Number(entries) * ENTRY_BYTES_MIN
+  if (/^[\d.]+\s*[km]i?b(?:\/s)?$/i.test(text)) return parseRate(text)
+  throw new InvalidArgumentError('Write a number of entries, such as 5000, or 5MB, or 0 for no limit.')
+}
+
+function parseDelimiter(text: string): string {
+  if (/^(?:tab|\\t|\t)$/i.test(text)) return '\t'
+  if (/^[,;|]$/.test(text)) return text
+  throw new InvalidArgumentError(`Write , or ';' or '|' or tab.`)
+}

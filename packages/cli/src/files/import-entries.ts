@@ -1,0 +1,213 @@
+// Imports a file: reads all of it before anything changes, then writes the last line of each key (docs/operations/files.md, "What an import does").
+import { setMaxListeners } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { limits, QuorateError } from '@quorate/protocol'
+import type { Pace } from '../backup/pace.ts'
+import type { KeySelection } from '../backup/selection.ts'
+import type { Cache, CallOptions } from '../context.ts'
+import type { FileEntry, Line } from './entry.ts'
+import { type EntryFile, interrupted } from './entry-file.ts'
+import { LastLines } from './last-lines.ts'
+import type { Refusals } from './refusals.ts'
+import { ShardClocks } from './shard-clocks.ts'
+import { isLock, sizeOf } from './stored-value.ts'
+
+/** Each line that has been dealt with is in exactly one count besides `lines`. */
+export interface ImportCounts {
+  /** Lines of the file, without its header and empty lines. A row of CSV counts once. */
+  lines: number
+  /** With `--check`: the entries that an import would try to write. */
+  written: number
+  /** Keys that existed, and were kept. */
+  present: number
+  expired: number
+  /** Lines whose key comes again in a later line. */
+  superseded: number
+  locks: number
+  /** Lines that `--prefix` and `--except` exclude. */
+  leftOut: number
+  refused: number
+  /** Writes that may have happened. */
+  unknown: number
+}
+
+export const noCounts = (): ImportCounts => ({
+  lines: 0,
+  written: 0,
+  present: 0,
+  expired: 0,
+  superseded: 0,
+  locks: 0,
+  leftOut: 0,
+  refused: 0,
+  unknown: 0,
+})
+
+export interface ImportParts {
+  readonly file: EntryFile
+  readonly select: KeySelection
+  readonly counts: ImportCounts
+  readonly refusals: Pick<Refusals, 'add'>
+}
+
+type EntryLine = Extract<Line, { type: 'entry' }>
+
+/** Reads the whole file, and counts its lines. @throws HintedError for a fault that concerns more than one line. */
+export async function surveyFile({ file, select, counts }: ImportParts): Promise<LastLines> {
+  const last = new LastLines(file.bytes)
+  for await (const lines of file.lines()) {
+    counts.lines += lines.length
+    for (const { key, line } of lines) if (key !== null && select({ key }) === null) last.add(key, line)
+  }
+  return last
+}
+
+/** Reads the file again, and yields the entries that are to be written. Counts all other lines. */
+export async function* wantedEntries(parts: ImportParts, last: LastLines): AsyncGenerator<EntryLine> {
+  const { file, select, counts, refusals } = parts
+  for await (const lines of file.lines()) {
+    for (const line of lines) {
+      const { key } = line
+      if (key !== null && select({ key }) !== null) counts.leftOut += 1
+      else if (line.type === 'unfit') {
+        counts.refused += 1
+        refusals.add(line.line, key, line.reason)
+      } else if (!last.isLast(line.key, line.line)) counts.superseded += 1
+      else if (line.type === 'lock' || isLock(line.stored)) counts.locks += 1
+      else yield line
+    }
+  }
+}
+
+export interface WriterParts extends Pick<ImportParts, 'counts' | 'refusals'> {
+  /** Its codec is `raw`. */
+  readonly cache: Pick<Cache, 'set' | 'shardMap'>
+  readonly call: CallOptions
+  readonly pace: Pace
+  readonly replace: boolean
+  readonly evict: boolean
+  /** Takes the place of every entry's own deadline, ms. */
+  readonly ttl: number | undefined
+}
+
+/** Writes that are under way at a time, and their bytes: 8 MiB. */
+const WRITES_MAX = 1_024
+const WRITE_BYTES_MAX = 8_388_608
+/** After so many failed writes, the cause lies with the cluster or the token, and the rest would fail too. */
+const FAILED_MAX = 100
+/** After Ctrl-C, the writes under way get so many ms for their answers. Their outcome is unknown otherwise. */
+const GRACE_MS = 2_000
+
+/** No two entries have the same key, so the order in which writes arrive does not matter, even after an unknown outcome. */
+export class EntryWriter {
+  readonly #parts: WriterParts
+  readonly #ending = new AbortController()
+  readonly #call: CallOptions
+  readonly #clocks: ShardClocks
+  #writes = 0
+  #bytes = 0
+  #failed = 0
+  /** Once this is set, no further write begins. */
+  #failure: Error | null = null
+  #wake: () => void = () => undefined
+
+  constructor(parts: WriterParts) {
+    this.#parts = parts
+    // Every write listens to this signal.
+    setMaxListeners(0, this.#ending.signal)
+    this.#call = { timeout: parts.call.timeout, signal: this.#ending.signal }
+    this.#clocks = new ShardClocks(parts.cache, this.#call)
+  }
+
+  /** Settles only when no write is under way. Entries that were written stay if it rejects. */
+  async writeAll(entries: AsyncIterable<EntryLine>): Promise<void> {
+    const { call, pace } = this.#parts
+    let grace: NodeJS.Timeout | undefined
+    const interrupt = (): void => {
+      grace = setTimeout(() => this.#ending.abort(), GRACE_MS)
+    }
+    call.signal.addEventListener('abort', interrupt)
+    try {
+      for await (const entry of entries) {
+        while (this.#writes >= WRITES_MAX || this.#bytes >= WRITE_BYTES_MAX) await this.#nextEnd()
+        if (call.signal.aborted) throw interrupted()
+        if (this.#failure !== null) throw this.#failure
+        const bytes = sizeOf(entry.key, entry.stored)
+        void this.#track(entry, bytes)
+        const waitMs = pace.passedOne(bytes)
+        // Ctrl-C ends the wait, and the next turn of the loop reports it.
+        if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
+      }
+    } finally {
+      while (this.#writes > 0) await this.#nextEnd()
+      call.signal.removeEventListener('abort', interrupt)
+      clearTimeout(grace)
+    }
+    if (this.#ending.signal.aborted) throw interrupted()
+    if (this.#failure !== null) throw this.#failure
+  }
+
+  #nextEnd(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve
+    })
+  }
+
+  /** Never rejects. */
+  async #track(entry: EntryLine, bytes: number): Promise<void> {
+    this.#writes += 1
+    this.#bytes += bytes
+    try {
+      const end = await this.#write(entry)
+      this.#parts.counts[end] += 1
+    } catch (error) {
+      if (error instanceof QuorateError) this.#refuse(entry, error)
+      else this.#failure ??= error as Error
+    }
+    this.#writes -= 1
+    this.#bytes -= bytes
+    this.#wake()
+  }
+
+  async #write(entry: FileEntry): Promise<'written' | 'present' | 'expired'> {
+    const { cache, replace, evict } = this.#parts
+    const { key, stored, expiresAt } = entry
+    const isDated = expiresAt !== undefined && this.#parts.ttl === undefined
+    const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#parts.ttl ?? entry.ttl)
+    if (ttl !== undefined && ttl <= 0) return 'expired'
+    const options = { ...this.#call, ttl, evict }
+    const result = await cache.set(key, stored, replace ? options : { ...options, ifAbsent: true })
+    if (result.applied) return 'written'
+    if (result.value !== undefined || result.valueOmitted === true) return 'present'
+    // The key holds only the mark of a `getOrSet` or of a Redis WATCH, and is missing for every reader.
+    const { applied } = await cache.set(key, stored, { ...options, ifVersion: result.version })
+    return applied ? 'written' : 'present'
+  }
+
+  async #timeLeft(key: Uint8Array, expiresAt: number): Promise<number> {
+    const now = await this.#clocks.now(key).catch((error: unknown) => {
+      // Only the question for the clock is in doubt. The entry was not sent.
+      throw error instanceof QuorateError ? new QuorateError(error.code, 'not-done', error.message) : error
+    })
+    return Math.min(expiresAt - now, limits.ttlMs)
+  }
+
+  #refuse({ line, key }: EntryLine, { code, outcome, message }: QuorateError): void {
+    const { counts, refusals } = this.#parts
+    counts[outcome === 'unknown' ? 'unknown' : 'refused'] += 1
+    refusals.add(line, key, `${code} (${outcome}): ${message}`, outcome)
+    if (code === 'VALUE_INVALID') return
+    this.#failed += 1
+    if (this.#failed < FAILED_MAX) return
+    const hint =
+      code === 'NOT_ALLOWED'
+        ? 'use a token with the right write; if it is limited to some keys, choose those with --prefix'
+        : 'quorate doctor says what is wrong with the cluster; then run the same command again'
+    this.#failure ??= new QuorateError(
+      code,
+      outcome,
+      `stopped after ${FAILED_MAX} failed writes: ${message}`,
+      { hint },
+    )
+  }
+}

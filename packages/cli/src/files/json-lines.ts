@@ -1,0 +1,174 @@
+// Writes and reads JSON lines, as `quorate scan -o jsonl` prints them (docs/operations/files.md, "JSON lines").
+import { isUtf8 } from 'node:buffer'
+import type { CodecName } from '@quorate/client'
+import { messageOf } from '@quorate/runtime'
+import { HintedError } from '../exit-code.ts'
+import { toJson } from '../output.ts'
+import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
+import { codecOf, fieldOf, type Given, LIFE_FIELDS, lifeOf, suggestsLife } from './fields.ts'
+import { exactly, type Notation, storedOf } from './stored-value.ts'
+
+const notation: Notation<string> = {
+  write: toJson,
+  read: (json, codec) => {
+    const parsed: unknown = JSON.parse(json)
+    return isLock(parsed) ? undefined : valueIn(parsed, codec, json)
+  },
+}
+
+export const jsonLines: Format = {
+  head: '',
+  lineOf: ({ key, stored, version, expiresAt }) => {
+    const { written, codec } = exactly(stored, notation) ?? {
+      written: notation.write(plain(stored)),
+      codec: 'raw',
+    }
+    const name = notation.write(isUtf8(key) ? Buffer.from(key).toString() : plain(key))
+    const deadline = expiresAt === undefined ? '' : `,"expiresAt":${expiresAt}`
+    const named = codec === 'msgpack' ? '' : `,"codec":"${codec}"`
+    return `{"key":${name},"value":${written},"version":${version}${deadline}${named}}\n`
+  },
+}
+
+/** JSON would first make an array of numbers of a `Buffer`. */
+const plain = (bytes: Uint8Array | number): Uint8Array | number =>
+  typeof bytes === 'number' ? bytes : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
+
+export interface JsonReading {
+  /** The codec of lines that name none. */
+  readonly codec: CodecName
+  /** Tells the user of something that is not read. */
+  readonly note: (text: string) => void
+}
+
+/** Yields the lines of each piece of text. @throws HintedError if the file is cut off, or has an endless line. */
+export async function* readJsonLines(
+  texts: AsyncIterable<string>,
+  reading: JsonReading,
+): AsyncGenerator<Line[]> {
+  let rest = ''
+  let count = 0
+  const read = (text: string): Line[] => {
+    count += 1
+    // `trim` also removes the byte-order mark of a file that was appended to another one.
+    const json = text.trim()
+    return json === '' ? [] : [lineIn(json, count, reading)]
+  }
+  for await (const text of texts) {
+    // A CR at the end may be the first half of CRLF.
+    const lines = (rest + text).split(/\r?\n|\r(?!$)/)
+    rest = lines.pop() ?? ''
+    yield lines.flatMap(read)
+    if (rest.length > LINE_CHARACTERS_MAX)
+      throw new HintedError(
+        `line ${count + 1} has over ${LINE_CHARACTERS_MAX} characters, which no entry needs`,
+      )
+  }
+  if (rest.trim().startsWith('{') && !isJson(rest.trim()))
+    throw new HintedError(
+      `the file is cut off in line ${count + 1}`,
+      'export or copy it again; to import the lines before, delete this line',
+    )
+  yield read(rest)
+}
+
+function isJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch {
+    return false
+  }
+}
+
+function lineIn(json: string, line: number, reading: JsonReading): Line {
+  const given: Given = {}
+  let fault: string | null = null
+  return readLine(
+    line,
+    () => {
+      fault = takeMembers(objectIn(json), given, reading)
+      const key = typeof given.key === 'string' ? given.key : bytesIn(given.key)
+      if (key === null) throw new UnfitError('the line needs a "key": a string, or {"base64":"..."}')
+      return key
+    },
+    () => {
+      if (fault !== null) throw new UnfitError(fault)
+      if (given.value === undefined) throw new UnfitError('the line has no "value"')
+      const codec = codecOf(given, reading.codec)
+      if (isLock(given.value)) return 'lock'
+      return { stored: storedOf(valueIn(given.value, codec, json), codec), ...lifeOf(given) }
+    },
+  )
+}
+
+function objectIn(json: string): object {
+  let parsed: unknown
+  try {
+    parsed = JSON.parse(json)
+  } catch (error) {
+    throw new UnfitError(`not a whole object of JSON on one line: ${messageOf(error)}`)
+  }
+  if (!isRecord(parsed)) throw new UnfitError('not an object with "key" and "value"')
+  return parsed
+}
+
+/** Fills `given`. Returns why the line is refused; null if its members are in order. */
+function takeMembers(members: object, given: Given, { note }: JsonReading): string | null {
+  let fault: string | null = null
+  for (const [name, member] of Object.entries(members)) {
+    const field = fieldOf(name)
+    if (field === undefined && suggestsLife(name)) fault = `${quoted(name)} is unknown: write ${LIFE_FIELDS}`
+    else if (field === undefined || field === 'type') note(`the member ${quoted(name)} is not read`)
+    else if (field in given) fault = `the line has "${field}" twice`
+    else given[field] = member
+  }
+  return fault
+}
+
+const isRecord = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value)
+
+/** Whether this is how `scan` shows a lock. */
+const isLock = (value: unknown): boolean =>
+  isRecord(value) && 'quorateLock' in value && Object.keys(value).join() === 'quorateLock,ttl,holder'
+
+/** Returns the bytes of `{"base64":"..."}`; null for any other value. @throws UnfitError */
+function bytesIn(value: unknown): Uint8Array | null {
+  if (!isRecord(value) || typeof value['base64'] !== 'string' || Object.keys(value).length > 1) return null
+  const bytes = Buffer.from(value['base64'], 'base64')
+  // Node skips whatever is no base64.
+  if (bytes.toString('base64') !== value['base64'])
+    throw new UnfitError(`${quoted(value['base64'])} is not base64 with padding`)
+  return bytes
+}
+
+/** The codecs refuse deeper values. */
+const DEPTH_MAX = 100
+
+/** Returns the parsed value with its bytes. The codec `json` has no bytes. `json` is the text that was parsed. @throws UnfitError */
+function valueIn(parsed: unknown, codec: CodecName, json: string): unknown {
+  let hasLargeNumber = false
+  const revive = (part: unknown, depth: number): unknown => {
+    if (typeof part === 'number') hasLargeNumber ||= Math.abs(part) > Number.MAX_SAFE_INTEGER
+    if (typeof part !== 'object' || part === null || depth > DEPTH_MAX) return part
+    const bytes = codec === 'json' ? null : bytesIn(part)
+    if (bytes !== null) return bytes
+    const parts = part as Record<string, unknown>
+    for (const name of Object.keys(parts)) parts[name] = revive(parts[name], depth + 1)
+    return part
+  }
+  const value = revive(parsed, 0)
+  if (hasLargeNumber) refuseRounded(json)
+  return value
+}
+
+/** `JSON.parse` rounds an ID of 64 bits, as programs in other languages write them, without a word. */
+function refuseRounded(json: string): void {
+  for (const [token] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g)) {
+    if (token.startsWith('"')) continue
+    const number = Number(token)
+    if (!Number.isFinite(number) || (/^-?\d{16,}$/.test(token) && String(number) !== token))
+      throw new UnfitError(`the number ${quoted(token)} would lose digits: write it as a string`)
+  }
+}

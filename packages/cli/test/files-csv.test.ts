@@ -1,0 +1,124 @@
+// CSV as people and spreadsheets save it gives the same entries, or a message that names the cause.
+import { expect, test } from 'vitest'
+import { valueInCell } from '../src/files/csv-cells.ts'
+import { imported, openStored } from './stored-cache.ts'
+
+const sheet = 'key,value\nuser:1,Zoë €\nuser:2,1.5\nuser:3,007\n'
+const entries = { 'user:1': 'Zoë €', 'user:2': 1.5, 'user:3': '007' }
+const german = sheet.replaceAll(',', ';').replace('1.5', '1,5')
+const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le')
+const windows = Buffer.from(sheet.replace('€', '\x80'), 'latin1')
+const body = sheet.slice(sheet.indexOf('\n') + 1)
+
+test.each<[string, string | Uint8Array, ...string[]]>([
+  ['a byte-order mark and CRLF', `\ufeff${sheet.replaceAll('\n', '\r\n')}`],
+  ['CR, and no last line end', sheet.trimEnd().replaceAll('\n', '\r')],
+  ['UTF-16 with tabs', utf16(`\ufeff${sheet.replaceAll(',', '\t')}`)],
+  ['UTF-16 without a mark', utf16(sheet)],
+  ['big-endian UTF-16 without a mark', utf16(sheet).swap16()],
+  ['a code page', windows, '--encoding', 'cp1252'],
+  ['semicolons and decimal commas', german],
+  ['a sep= line', `sep=;\n${german}`],
+  ['empty lines and rows', `\n${sheet.replaceAll('\n', '\n\n,\n')}`],
+  ['a title above the header', `Users; all of them,\n\n${sheet}`],
+  ['other letter case and blanks', sheet.replace('key,value', 'KEY,Value ').replaceAll(',', ', ')],
+  ['quotes around every cell', sheet.replaceAll(/[^,\n]+/g, '"$&"')],
+  ['a delimiter at the end of each row', sheet.replaceAll('\n', ',\n')],
+  ['more columns, in another order', sheet.replaceAll(/^(.+),(.+)$/gm, '$2,note,$1')],
+  ['no header', body],
+  ['other names', `name,price\n${body}`, '--columns', 'key,value', '--skip-lines', '1'],
+])('a file with %s gives the same entries', async (_, file, ...flags) => {
+  const target = openStored()
+  expect((await imported(target, file, ...flags)).code).toBe(0)
+  expect(target.values()).toEqual(entries)
+})
+
+test.each<[string, string | Uint8Array, ...string[]]>([
+  ['line 2 is not valid utf-8', windows],
+  [
+    'line 9002 is not valid utf-8',
+    Buffer.from(`key,value\n${'a,bcdefgh\n'.repeat(9_000)}z,\xe9\n`, 'latin1'),
+  ],
+  ['the file is UTF-8, not windows-1252', sheet, '--encoding', 'windows-1252'],
+  ['no header names the columns key and value: line 1 is "name,price"', `name,price\n${body}`],
+  ['cannot tell which delimiter', 'a;1,5\nb;2,5\n', '--columns', 'key,value'],
+  ['the column "Expiry" is unknown', 'key,value,Expiry\na,1,5\n'],
+  ['two columns are called value', 'key,value,Value\na,1,5\n'],
+  ['the row in line 5 has a quote in the middle', `${sheet}a,5" disk\n`],
+  ['the row in line 5 does not end', `${sheet}a,"5\nb,6\n`],
+  ['is a workbook', 'PK\x03\x04'],
+  ['one array of JSON', '[{"key":"a","value":1}]\n'],
+])('an import says "%s", and changes nothing', async (message, file, ...flags) => {
+  const target = openStored()
+  const { code, err } = await imported(target, file, ...flags)
+  expect(err).toContain(message)
+  expect([code > 0, target.kept.size]).toEqual([true, 0])
+})
+
+test('a refused row has the number of its line, also behind line breaks within cells', async () => {
+  const target = openStored()
+  const rows = [
+    'Title',
+    'key,value',
+    'a,"one\r\ntwo"',
+    '',
+    'b,1,5',
+    'c',
+    'key,value',
+    '4.1E+15,1',
+    '{tag}d ,',
+  ]
+  const { err } = await imported(target, rows.join('\r\n'))
+  expect(target.values()).toEqual({ a: 'one\r\ntwo', '{tag}d ': '' })
+  expect(err).toContain('warning: some keys begin or end with a blank')
+  expect(err.match(/^line.{0,30}/gm)).toEqual([
+    'line 6, key b: "5" is in no column',
+    'line 7, key c: the row ends before',
+    'line 8: the row repeats the header',
+    'line 9: "4.1E+15" may be a long ID',
+  ])
+})
+
+test.each([
+  ['42', ',', 42],
+  ['-1.50', ',', -1.5],
+  ['1.234', ',', 1.234],
+  ['1,234.5', ',', 1234.5],
+  ['1.234,5', ';', 1234.5],
+  ['0,125', ';', 0.125],
+  ['1.999E+01', ',', 19.99],
+  ['\u22127', ';', -7],
+  ['1E-05', ',', 0.000_01],
+  ['0.30000000000000004', ',', 0.1 + 0.2],
+  ["'42", ',', '42'],
+  ["''=A1", ',', "'=A1"],
+] as const)('the cell %s between %s is %j', (cell, delimiter, value) => {
+  expect(valueInCell(cell, undefined, { delimiter })).toBe(value)
+})
+
+test.each([
+  '007',
+  '+4930123',
+  '4111111111111111',
+  '0.12345678901234567890',
+  '192.168.100.200',
+  '12e34',
+  '=A1',
+  "'tis",
+  '1.2.3',
+])('the cell %s stays text', (cell) => {
+  for (const decimal of [undefined, 'point', 'comma'] as const)
+    expect(valueInCell(cell, undefined, { delimiter: ';', decimal })).toBe(cell)
+})
+
+test.each([
+  ['1.234', ';', 1.234, 1234],
+  ['1,234', ',', 1234, 1.234],
+  ['1,5', ',', '1,5', 1.5],
+  ['10.100.200', ';', '10.100.200', 10_100_200],
+])('the cell %s between %s needs a decimal mark', (cell, delimiter, ...values) => {
+  expect(() => valueInCell(cell, undefined, { delimiter })).toThrow('two meanings')
+  expect(
+    (['point', 'comma'] as const).map((decimal) => valueInCell(cell, undefined, { delimiter, decimal })),
+  ).toEqual(values)
+})

@@ -5,6 +5,7 @@ import { browser } from './browser.ts'
 import { simulatedDrain } from './drain.ts'
 import { elastic } from './elastic.ts'
 import { eviction } from './eviction.ts'
+import { files } from './files.ts'
 import { firstGet } from './first-get.ts'
 import { firstStart } from './first-start.ts'
 import { install } from './install.ts'
@@ -54,6 +55,7 @@ const checks = [
   slowClock,
   lockFigures,
   shareFigures,
+  files,
 ]
 
 export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks]

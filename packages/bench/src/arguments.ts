@@ -14,10 +14,16 @@ const BASELINE_LINES = 'write-256,read-256'
 const SIZING_POINTS = '10000x100x8,500000x100x8,100000x1000x8,6000x100000x8,10000x100x64,15000x10000x64'
 const SIZING_CHECK = '150000x1000x24'
 
+/** The Quorate that is measured in turns with this one, as the system `baseline`. */
+export interface Baseline {
+  /** Default: this build. */
+  readonly build: Build | undefined
+  readonly shards: number
+}
+
 export interface BenchOptions {
   readonly systems: readonly SystemName[]
-  /** The build that is measured in turns with this one, as the system `baseline`. */
-  readonly against: Build | undefined
+  readonly against: Baseline | undefined
   readonly works: readonly Work[]
   readonly runs: number
   readonly measuredMs: number
@@ -61,6 +67,7 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
     options: {
       systems: { type: 'string' },
       against: { type: 'string' },
+      'against-shards': { type: 'string' },
       lines: { type: 'string' },
       runs: { type: 'string', default: '5' },
       seconds: { type: 'string' },
@@ -87,14 +94,16 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
       'sizing-check': { type: 'string', default: SIZING_CHECK },
     },
   })
-  const { against, sizing } = values
+  const { sizing } = values
+  const shards = whole('shards', values.shards, 1)
+  const against = (['against', 'against-shards'] as const).find((flag) => values[flag] !== undefined)
   if (sizing && (against !== undefined || values.systems !== undefined || values.scale))
-    throw new Error('--sizing goes with none of --against, --systems and --scale')
+    throw new Error('--sizing goes with none of --against, --against-shards, --systems and --scale')
   if (against !== undefined && (values.systems !== undefined || values.scale))
-    throw new Error('--against compares two builds of Quorate, and goes with neither --systems nor --scale')
+    throw new Error(`--${against} compares Quorate with itself, and goes with neither --systems nor --scale`)
   return {
     systems: against === undefined ? systemsNamed(values.systems) : ['quorate', 'baseline'],
-    against: against === undefined ? undefined : buildIn(against),
+    against: against === undefined ? undefined : baselineOf(values.against, values['against-shards'], shards),
     works: list(values.lines ?? (against === undefined ? USUAL_LINES : BASELINE_LINES)).map(workNamed),
     runs: whole('runs', values.runs, 1),
     measuredMs: milliseconds('seconds', values.seconds ?? (sizing ? '2' : '4')),
@@ -102,7 +111,7 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
     settleMs: milliseconds('settle', values.settle),
     keys: whole('keys', values.keys, 1),
     valueBytes: whole('value', values.value, 1),
-    shards: whole('shards', values.shards, 1),
+    shards,
     seed: whole('seed', values.seed, 0),
     kills: whole('kills', values.kills ?? (against === undefined ? '6' : '0'), 0),
     json: values.json,
@@ -119,6 +128,13 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
     sizing,
     sizingPoints: list(values['sizing-points']).map((text) => pointNamed('sizing-points', text)),
     sizingChecks: list(values['sizing-check']).map((text) => pointNamed('sizing-check', text)),
+  }
+}
+
+function baselineOf(directory: string | undefined, shards: string | undefined, ownShards: number): Baseline {
+  return {
+    build: directory === undefined ? undefined : buildIn(directory),
+    shards: shards === undefined ? ownShards : whole('against-shards', shards, 1),
   }
 }
 

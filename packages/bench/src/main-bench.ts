@@ -22,6 +22,7 @@ const PROFILE_LINES = 25
 async function main(options: BenchOptions): Promise<number> {
   const host = { cpus: availableParallelism(), node: process.version, platform: `${platform()} ${arch()}` }
   const { runs, measuredMs, warmMs, settleMs, valueBytes, keys, shards, seed } = options
+  const baselineShards = options.against === undefined ? '' : ` (baseline: ${options.against.shards})`
   for (const wanted of [options.profile, options.directory])
     if (wanted !== undefined) mkdirSync(wanted, { recursive: true })
   const directory = makeWorkDirectory('bench', path.resolve(placeOnDisk(options.directory)))
@@ -36,7 +37,7 @@ async function main(options: BenchOptions): Promise<number> {
   }
   printLine(
     `medians of ${runs} runs of ${measuredMs / 1_000} s after ${warmMs / 1_000} s, each system ${settleMs / 1_000} s under load before, ` +
-      `${keys} keys, ${valueBytes}-byte values, ${shards} shards, seed ${seed}\n`,
+      `${keys} keys, ${valueBytes}-byte values, ${shards} shards${baselineShards}, seed ${seed}\n`,
   )
   const results = new Results(options.json, { ...settings, valueBytes })
   await (options.scale ? scale : compare)(options, directory, results)

@@ -10,7 +10,7 @@ export const systemNames = [
   'redis',
   'redis-benchmark',
 ] as const
-/** `baseline` is the build that `--against` names. */
+/** `baseline` is the Quorate that `--against` and `--against-shards` describe. */
 export type SystemName = (typeof systemNames)[number] | 'baseline'
 
 /**

@@ -108,14 +108,15 @@ describe('the benchmark', () => {
     expect(output).toMatch(/against etcd .* not measured/)
   }, 180_000)
 
-  it('measures another build in turns with this one, with the nodes and the client of that build', async () => {
+  it('measures another build in turns with this one, with its own nodes, client and shards', async () => {
     const [checkout, used] = [path.join(directory, 'checkout'), path.join(directory, 'used')]
     makeCheckout(checkout, used)
-    const load = ['--lines', 'write-16', '--runs', '2', '--shards', '1']
+    const load = ['--lines', 'write-16', '--runs', '2', '--shards', '1', '--against-shards', '2']
     const { code, output, lines } = await runBench('against', '--against', checkout, ...load)
     expect(output).not.toContain('FAILED')
     expect(code).toBe(0)
     expect(lines.map(({ system }) => system)).toEqual(['quorate', 'baseline', 'baseline', 'quorate'])
+    expect(lines.map(({ shards }) => shards)).toEqual([1, 2, 2, 1])
     expect(readFileSync(used, 'utf8')).toBe('node node node client ')
     expect(output).toMatch(/client, CPU us\/op .* \d+\.\d{3} to \d+\.\d{3}/)
   }, 180_000)

@@ -75,6 +75,7 @@ test('two builds are compared run by run, with the median, the middle half and t
   const table = baselineTable(results, [{ kind: 'write', outstanding: 256 }])
   expect(table).toMatch(/servers, CPU us\/op +30 +30 +1\.100 +1\.000 to 1\.200 +0\.900 to 1\.500\n/)
   expect(table).toMatch(/operations\/s +100 +200 +0\.500 /)
+  expect(table).not.toContain('NaN')
 })
 
 test('a target is met, not met, or said to be not measured', () => {
@@ -131,9 +132,20 @@ test('flags that have no sense are refused by name', () => {
     ['--runs', '1.5'],
     ['--against', '.', '--scale'],
     ['--against', '.', '--systems', 'etcd'],
+    ['--against-shards', '0'],
+    ['--against-shards', '8', '--scale'],
   ])
     expect(() => parseBenchOptions(flags)).toThrow(flags[0])
   expect(() => parseBenchOptions(['--unknown'])).toThrow('--unknown')
+})
+
+test('--against-shards alone compares this build with itself', () => {
+  expect(parseBenchOptions(['--shards', '256', '--against-shards', '8'])).toMatchObject({
+    systems: ['quorate', 'baseline'],
+    shards: 256,
+    against: { build: undefined, shards: 8 },
+    kills: 0,
+  })
 })
 
 test('--against says whether a directory is no checkout, or one that is not built', () => {

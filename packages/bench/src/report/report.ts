@@ -29,19 +29,24 @@ export function throughputTable(
 const comparedFigures: Readonly<Record<string, (measurement: Measurement) => number>> = {
   'servers, CPU us/op': ({ serverCpuUs }) => serverCpuUs ?? Number.NaN,
   'client, CPU us/op': ({ servers }) => servers?.clientCpuUs ?? Number.NaN,
+  'operations/entry': ({ servers }) => servers?.operationsPerEntry ?? Number.NaN,
   'operations/s': ({ perSecond }) => perSecond,
 }
 
 /** Compares this build with the baseline: the medians of both, and the median and the spread of their ratios, run by run. */
 export function baselineTable(results: Results, works: readonly Work[]): string {
   const rows = works.flatMap((work) =>
-    Object.entries(comparedFigures).map(([figure, read]) => {
+    Object.entries(comparedFigures).flatMap(([figure, read]) => {
       const [ours, theirs] = [results.of('quorate', work), results.of('baseline', work)]
       const ratios = pairedRatios(ours, theirs, read)
+      // For example, reads make no log entries.
+      if (ratios.every(Number.isNaN)) return []
       const between = (...shares: number[]): string =>
         shares.map((share) => percentile(ratios, share).toFixed(3)).join(' to ')
       const medians = [ours, theirs].map((runs) => formatNumber(median(runs.map(read))))
-      return [nameOf(work), figure, ...medians, median(ratios).toFixed(3), between(0.25, 0.75), between(0, 1)]
+      return [
+        [nameOf(work), figure, ...medians, median(ratios).toFixed(3), between(0.25, 0.75), between(0, 1)],
+      ]
     }),
   )
   return formatTable(['line', 'figure', 'this build', 'baseline', 'ratio', 'middle half', 'all runs'], rows)

@@ -47,11 +47,12 @@ export class QuorateSystem implements System {
     options: BenchOptions,
     name: QuorateName = 'quorate',
   ): Promise<QuorateSystem> {
-    const build = (name === 'baseline' ? options.against : undefined) ?? thisBuild()
+    const baseline = name === 'baseline' ? options.against : undefined
+    const build = baseline?.build ?? thisBuild()
     const secured = name === 'quorate-tls' ? new Secured(directory) : undefined
     const cluster = await startCluster({
       directory,
-      shards: options.shards,
+      shards: baseline?.shards ?? options.shards,
       launcher: build.launcher,
       secured,
     })

@@ -46,6 +46,7 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['two columns are called value', 'key,value,Value\na,1,5\n'],
   ['the row in line 5 has a quote in the middle', `${sheet}a,5" disk\n`],
   ['the row in line 5 does not end', `${sheet}a,"5\nb,6\n`],
+  ['cut off in line 3', 'key,value,type,expiresAt\r\n"a",1,number,\r\n"b",12'],
   ['is a workbook', 'PK\x03\x04'],
   ['one array of JSON', '[{"key":"a","value":1}]\n'],
 ])('an import says "%s", and changes nothing', async (message, file, ...flags) => {

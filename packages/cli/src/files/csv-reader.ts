@@ -17,7 +17,7 @@ export interface CsvReading extends LayoutFlags {
   readonly note: (text: string) => void
 }
 
-/** Yields the rows of each piece of text. The first piece has to hold the header. @throws HintedError if quotes do not pair up. */
+/** Yields the rows of each piece of text. The first piece has to hold the header. @throws HintedError if quotes do not pair up, or the file is cut off. */
 export async function* readCsv(texts: AsyncIterable<string>, reading: CsvReading): AsyncGenerator<Line[]> {
   let rows: Rows | null = null
   for await (const text of texts) {
@@ -38,6 +38,9 @@ class Rows {
   #lines: Line[] = []
   /** The line in which the next row begins. The parser's own count takes a CRLF within a cell for two lines. */
   #line: number
+  /** The line of the latest row, if that row lacks cells. */
+  #shortLine: number | null = null
+  #hasLineEnd = true
 
   constructor(layout: Layout, reading: CsvReading) {
     this.#layout = layout
@@ -61,13 +64,18 @@ class Rows {
     )
     if (error instanceof CsvError) throw brokenRow(error, this.#line)
     if (error instanceof Error) throw error
+    if (text === null && !this.#hasLineEnd && this.#shortLine !== null) throw cutOff(this.#shortLine)
+    if (text !== null && text !== '') this.#hasLineEnd = text.endsWith('\n') || text.endsWith('\r')
     const lines = this.#lines
     this.#lines = []
     return lines
   }
 
   #add(cells: readonly string[]): null {
-    if (cells.some((cell) => cell.trim() !== '')) this.#lines.push(this.#lineOf(cells))
+    const isEmpty = cells.every((cell) => cell.trim() === '')
+    if (!isEmpty) this.#lines.push(this.#lineOf(cells))
+    const isShort = this.#layout.columns.some((column, at) => at >= cells.length && column !== 'unnamed')
+    this.#shortLine = isShort && !isEmpty ? this.#line : null
     this.#line += cells.reduce((lines, cell) => lines + (cell.match(/\r\n|\n|\r/g)?.length ?? 0), 1)
     return null
   }
@@ -106,6 +114,13 @@ function typeIn(cell: string = ''): CellType | undefined {
   if (type === undefined && name !== '') throw new UnfitError(`type is text or number, not ${quoted(cell)}`)
   return type
 }
+
+/** Such a row may have lost its deadline, or digits of its value. */
+const cutOff = (line: number): HintedError =>
+  new HintedError(
+    `the file seems cut off in line ${line}: the row lacks cells and a line end`,
+    'export or copy the file again; if the row is whole, add a line end',
+  )
 
 /** Behind a stray quote nobody can tell where rows begin, so the fault ends the whole import. */
 function brokenRow({ code }: CsvError, line: number): HintedError {

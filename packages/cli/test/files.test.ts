@@ -324,6 +324,15 @@ test('--rate holds an import back, and --check asks no cluster', async () => {
   expect((JSON.parse(out) as { seconds: number }).seconds).toBeGreaterThan(0.08)
 })
 
+test('an import refuses an empty file, as a failed export into a redirection leaves it', async () => {
+  const file = path.join(directory, 'empty.jsonl')
+  writeFileSync(file, '')
+  expect(await openStored().type('import', file)).toMatchObject({
+    code: 2,
+    err: expect.stringContaining('empty.jsonl is empty'),
+  })
+})
+
 test('an import stops if its file changes', async () => {
   const file = path.join(directory, 'growing.jsonl')
   writeFileSync(file, many(3_000))

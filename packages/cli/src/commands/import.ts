@@ -115,8 +115,9 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
       { ...options, format: formatOf(name, options), note },
       context.signal,
     )
-    // A pipe whose first command failed is empty. That must not look like success.
-    if (name === '-' && file.bytes === 0) throw new UsageError('standard input is empty: nothing was done')
+    // An export that failed may leave an empty pipe, or an empty file behind `>`. That must not look like success.
+    if (file.bytes === 0)
+      throw new UsageError(`${name === '-' ? 'standard input' : name} is empty: nothing was done`)
     const refusals = new Refusals(context, options.output)
     const parts = { file, select: selectionOf(options), counts: noCounts(), refusals }
     const progress = tellProgress(context, () => `checked ${counted(parts.counts.lines, 'line')}`)

@@ -123,3 +123,12 @@ test.each([
     (['point', 'comma'] as const).map((decimal) => valueInCell(cell, undefined, { delimiter, decimal })),
   ).toEqual(values)
 })
+
+test.each([
+  ['1.89346E+12', 'number'],
+  ['4.11111E+15', 'text'],
+  ['-1.00123E+12', undefined],
+  ['4,11111E+15', undefined],
+] as const)('the rounded cell %s of the type %s is refused', (cell, type) => {
+  expect(() => valueInCell(cell, type, { delimiter: ';', decimal: 'point' })).toThrow('has rounded')
+})

@@ -45,6 +45,7 @@ const CODE = /^-?0\d|^-0$|^-?\d{16,}$|^\d+(?:\.\d+){3}$|^\d+e\d+$/i
 
 /** Returns the value of a cell. Without a type, a cell is a number if it is written as one. @throws UnfitError if it could be two values. */
 export function valueInCell(cell: string, type: CellType | undefined, style: CellStyle): string | number {
+  refuseRounded(cell)
   if (type === 'text') return textIn(cell)
   if (type === 'number') {
     const number = numberInCell(cell.trim(), style)
@@ -53,7 +54,6 @@ export function valueInCell(cell: string, type: CellType | undefined, style: Cel
   }
   const number = CODE.test(cell) ? null : numberInCell(cell, style)
   if (number === null) return textIn(cell)
-  refuseRounded(cell)
   // These could be lists or versions: 100,200,300 or 10.100.200, and "1,5" where a comma is not the decimal mark.
   const mayBeText = /^\d+(?:[.,]\d{3}){2,}$/.test(cell) || (style.delimiter === ',' && /^\d+,\d+$/.test(cell))
   if (mayBeText && style.decimal === undefined) throw twoMeanings(cell)
@@ -66,11 +66,11 @@ export function keyInCell(cell: string): string {
   return textIn(cell)
 }
 
-/** From twelve digits on, a spreadsheet saves for example 4111111111111111 as 4.11111E+15. */
+/** From twelve digits on, a spreadsheet saves for example 4111111111111111 as 4.11111E+15. An export writes a small e. */
 function refuseRounded(cell: string): void {
-  if (Number(/^\d(?:[.,]\d+)?E\+(\d+)$/.exec(cell)?.[1]) >= 11)
+  if (Number(/^[-\u2212]?\d(?:[.,]\d+)?E\+(\d+)$/.exec(cell)?.[1]) >= 11)
     throw new UnfitError(
-      `${quoted(cell)} may be a long ID that a spreadsheet has rounded: format its column as text`,
+      `${quoted(cell)} may be a long ID that a spreadsheet has rounded: format its column as text, or to show all digits`,
     )
 }
 

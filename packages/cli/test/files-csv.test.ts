@@ -1,6 +1,6 @@
 // CSV as people and spreadsheets save it gives the same entries, or a message that names the cause.
 import { expect, test } from 'vitest'
-import { valueInCell } from '../src/files/csv-cells.ts'
+import { cellOfNumber, valueInCell } from '../src/files/csv-cells.ts'
 import { imported, openStored } from './stored-cache.ts'
 
 const sheet = 'key,value\nuser:1,Zoë €\nuser:2,1.5\nuser:3,007\n'
@@ -131,4 +131,8 @@ test.each([
   ['4,11111E+15', undefined],
 ] as const)('the rounded cell %s of the type %s is refused', (cell, type) => {
   expect(() => valueInCell(cell, type, { delimiter: ';', decimal: 'point' })).toThrow('has rounded')
+})
+
+test.each(['point', 'comma'] as const)('a tiny number with a decimal %s has one meaning', (decimal) => {
+  expect(valueInCell(cellOfNumber(1.234e-7, decimal), 'number', { delimiter: ';' })).toBe(1.234e-7)
 })

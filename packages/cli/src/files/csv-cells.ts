@@ -32,7 +32,7 @@ export const textIn = (cell: string): string =>
 
 /** Returns a cell that reads as this number whichever mark the reader expects: 1.234 could be a thousand, and 1.2340 cannot. */
 export function cellOfNumber(number: number, decimal: DecimalMark): string {
-  const text = String(number).replace(/^-?[1-9]\d{0,2}\.\d{3}$/, '$&0')
+  const text = String(number).replace(/^-?[1-9]\d{0,2}\.\d{3}(?=e|$)/, '$&0')
   return decimal === 'comma' ? text.replace('.', ',') : text
 }
 

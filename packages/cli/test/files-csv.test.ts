@@ -1,7 +1,7 @@
 // CSV as people and spreadsheets save it gives the same entries, or a message that names the cause.
 import { expect, test } from 'vitest'
 import { cellOfNumber, valueInCell } from '../src/files/csv-cells.ts'
-import { imported, openStored } from './stored-cache.ts'
+import { CLOCK, imported, openStored } from './stored-cache.ts'
 
 const sheet = 'key,value\nuser:1,Zoë €\nuser:2,1.5\nuser:3,007\n'
 const entries = { 'user:1': 'Zoë €', 'user:2': 1.5, 'user:3': '007' }
@@ -54,6 +54,16 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   const { code, err } = await imported(target, file, ...flags)
   expect(err).toContain(message)
   expect([code > 0, target.kept.size]).toEqual([true, 0])
+})
+
+test('a time to live keeps its own unit, and its decimal mark is never guessed', async () => {
+  const file = 'key;value;ttlSeconds\na;1;5m\nb;1;86.400\n'
+  const target = openStored()
+  expect((await imported(target, file)).err).toContain('line 3, key b: "86.400" has two meanings')
+  await imported(target, file, '--decimal', 'comma')
+  expect([...target.kept.values()].map(({ expiresAt = 0 }) => expiresAt - CLOCK)).toEqual([
+    300_000, 86_400_000,
+  ])
 })
 
 test('a refused row has the number of its line, also behind line breaks within cells', async () => {

@@ -103,6 +103,12 @@ class Rows {
         )
       if (given.value === undefined) throw new UnfitError('the row ends before its value')
       const value = valueInCell(given.value, typeIn(given.type) ?? type, { delimiter, decimal })
+      for (const field of ['ttlMs', 'ttlSeconds'] as const) {
+        // Much of Europe writes a day as 86.400 seconds.
+        const cell = given[field] ?? ''
+        if (/^\s*\d+[.,]\d/.test(cell))
+          given[field] = String(valueInCell(cell, 'number', { delimiter, decimal }))
+      }
       return { stored: storedOf(value, codecOf(given, codec)), ...lifeOf(given) }
     })
   }

@@ -54,8 +54,10 @@ export function lifeOf(given: Given): Pick<FileEntry, 'expiresAt' | 'ttl'> {
 }
 
 function ttlIn(field: Field, text: string, unit: string): number {
+  // The unit s would turn 5m into 5ms.
+  const added = /\d$/.test(text) ? unit : ''
   try {
-    return parseTtl(`${text.replace(' ', '')}${unit}`)
+    return parseTtl(`${text.replace(' ', '')}${added}`)
   } catch {
     const form =
       unit === ''

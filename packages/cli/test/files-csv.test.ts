@@ -47,6 +47,8 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['the row in line 5 has a quote in the middle', `${sheet}a,5" disk\n`],
   ['the row in line 5 does not end', `${sheet}a,"5\nb,6\n`],
   ['cut off in line 3', 'key,value,type,expiresAt\r\n"a",1,number,\r\n"b",12'],
+  ['the file has NUL bytes', 'key,value\na,\0b\nc,d\n'],
+  ['the file has NUL bytes', 'key,value\na,bc\0\nd,ef\n'],
   ['is a workbook', 'PK\x03\x04'],
   ['one array of JSON', '[{"key":"a","value":1}]\n'],
 ])('an import says "%s", and changes nothing', async (message, file, ...flags) => {

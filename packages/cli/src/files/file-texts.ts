@@ -31,8 +31,10 @@ export function encodingOf(head: Uint8Array, named: string | undefined): string 
     if (head[at + 1] === 0 && SEPARATORS.has(head[at] ?? 0)) little += 1
     if (head[at] === 0 && SEPARATORS.has(head[at + 1] ?? 0)) big += 1
   }
-  if (little > 4 * big) return 'utf-16le'
-  if (big > 4 * little) return 'utf-16be'
+  // A stray NUL in UTF-8 stands beside few of the separators.
+  const half = head.filter((byte) => SEPARATORS.has(byte)).length / 2
+  if (little > Math.max(4 * big, half)) return 'utf-16le'
+  if (big > Math.max(4 * little, half)) return 'utf-16be'
   throw new UsageError(
     'the file has NUL bytes, and may be no text',
     'if it is text, name its --encoding, for example utf-8',

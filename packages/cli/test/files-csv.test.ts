@@ -68,6 +68,12 @@ test('a time to live keeps its own unit, and its decimal mark is never guessed',
   ])
 })
 
+test('a delimiter within the name of a column takes no blanks from keys and values', async () => {
+  const target = openStored()
+  await imported(target, 'key,value,"name, first"\na, b ,c\n')
+  expect(target.values()).toEqual({ a: ' b ' })
+})
+
 test('a refused row has the number of its line, also behind line breaks within cells', async () => {
   const target = openStored()
   const rows = [

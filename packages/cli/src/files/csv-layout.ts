@@ -48,7 +48,8 @@ export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) 
     if (delimiter === undefined) continue
     if (at > first) note(`the header is line ${skipped + at + 1}; the lines above it are not read`)
     const columns = columnsOf(flags.columns ?? rowsIn(line, delimiter, true)[0] ?? [], note)
-    return { delimiter, columns, isPadded: line.includes(`${delimiter} `), ...behind(skipped + at + 1) }
+    const isPadded = line.replaceAll(/"[^"]*"/g, '""').includes(`${delimiter} `)
+    return { delimiter, columns, isPadded, ...behind(skipped + at + 1) }
   }
   const text = lines.join('')
   const delimiter = named ?? delimiterOf(text, flags.columns?.length ?? 2)

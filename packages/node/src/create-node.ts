@@ -38,6 +38,7 @@ import { nodeStatus } from './report/node-status.ts'
 import { type CompleteOptions, completeOptions } from './life/complete-options.ts'
 import { handOver, transferLeadership } from './fitness/hand-over.ts'
 import { completeSettings } from './settings.ts'
+import { LateShare } from './shares/late-share.ts'
 import { nodeMeasures } from './report/measures.ts'
 import { factsOf, readinessOf } from './report/readiness.ts'
 import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
@@ -237,7 +238,8 @@ class Node implements QuorateNode {
   }
 
   openShare(address: string): CommandShare {
-    return this.#running().shares.openRedis(address, (token) => this.tokenName(token))
+    const nameOf = (token: string): string | null => this.tokenName(token)
+    return new LateShare(() => this.#parts?.shares.openRedis(address, nameOf) ?? null)
   }
 
   tokenName(token: string): string | null {

@@ -165,7 +165,7 @@ export interface QuorateNode {
    */
   openMessages(token: string | undefined, listener: MessageListener): MessageClient
   /**
-   * Opens the share of one connection of the port for Redis clients. Throws if the node is not started.
+   * Opens the share of one connection of the port for Redis clients, also before the node has started.
    * @internal
    */
   openShare(address: string): CommandShare

@@ -18,6 +18,7 @@ import type { ReadRequest } from '../src/requests.ts'
 import { WAIT_MS_MAX } from '../src/shares/shares.ts'
 import { Turn } from '../src/turn.ts'
 import { bareShares } from './support/bare-shares.ts'
+import { TestCluster } from './support/cluster.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
@@ -194,3 +195,13 @@ it.each(['connection', 'node'])(
     expect([begun, await Promise.all(replies)]).toEqual([ids, ids])
   },
 )
+
+it('Redis clients may connect while the node starts, and have their shares afterwards', async () => {
+  const cluster = new TestCluster({ names: ['n1'], shards: 1 })
+  const machine = cluster.machine('n1')
+  machine.start()
+  const early = ['one:1', 'other:1'].map((address) => machine.node?.openShare(address))
+  expect(early.map((share) => share?.asksAlone())).toEqual([true, true])
+  await cluster.until('it has started', () => machine.started)
+  expect(early.map((share) => share?.asksAlone())).toEqual([true, false])
+})

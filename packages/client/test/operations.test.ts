@@ -229,6 +229,31 @@ test('reads that a node could not answer together are repeated each in a section
   await time.until(cache.close())
 })
 
+test.each([
+  ['the node has held back are repeated together', false],
+  ['a shard has refused after a long wait are still repeated apart', true],
+])('reads that %s', async (_, isFromShard) => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime }))
+  await time.until(cache.get('warm up'))
+  const asked: number[] = []
+  cluster.script = (request, node) => {
+    if (request.type !== 'read' || asked.push(request.keys.length) > 1) return 'serve'
+    const leader = isFromShard ? node.address : null
+    const reply = { type: 'refused', requestId: request.requestId, code: 'OVERLOADED', leader } as const
+    runtime.timers.after(1_250, () =>
+      cluster.send(node, { type: 'replies', mapEpoch: cluster.map.epoch, replies: [reply] }),
+    )
+    return 'silent'
+  }
+  const keys = Array.from({ length: 1_000 }, (_key, index) => `key ${index}`)
+  expect(await time.until(cache.getMany(keys))).toEqual(new Map())
+  // The retries are spread over the backoff, and those of one moment leave together.
+  expect(asked.length > keys.length / 10).toBe(isFromShard)
+  await time.until(cache.close())
+})
+
 test('large values of one turn leave in sections and frames of their own', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster

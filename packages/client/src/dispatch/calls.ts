@@ -11,6 +11,7 @@ import { Session } from '../calls/session.ts'
 import { isStaleRead } from '../calls/user-body.ts'
 import {
   ARRIVING_BACKOFF,
+  HELD_BACK_MS_MIN,
   OUTAGE_PAUSE_MS,
   PROMPT_RETRIES_MAX,
   SESSION_LOOK_MS,
@@ -336,8 +337,10 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     } else if ((leader !== null && !isLeader) || reaction === 'elsewhere' || code === 'WRONG_SHARD')
       this.#topology.doesNotLead(group, destination.address, leader)
     if (reaction === 'rename' && !this.#rename(call, request, failure)) return
-    // All answers to one section have to fit into one frame. Many large values may not, a single one does.
-    if (call.kind === 'read' && code === 'OVERLOADED') call.alone = true
+    // All answers to one section have to fit into one frame. Many large values may not, a single one does. But a read that the node held back
+    // never came to its shard, and in a request of its own it would cost five times as much of the client's share.
+    if (call.kind === 'read' && code === 'OVERLOADED' && !this.#wasHeldBack(request, leader))
+      call.alone = true
     if (call.unrefused === 0 && isFinal(code) && reaction !== 'again') return this.fail(call, failure)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.crowded = code === 'OVERLOADED' && !isArriving ? call.crowded + 1 : 0
@@ -345,6 +348,11 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     if (isArriving) return this.#retry(call, request, false, call.promptRetries > 0 ? ARRIVING_BACKOFF : 1)
     const isPrompt = reaction === 'remap' ? this.#remap(call, request, isRepeated) : isPromptly(reaction)
     this.#retry(call, request, isPrompt)
+  }
+
+  /** Tells the refusal of a request that has waited for its share: it comes late and, unlike a shard's refusal, names no leader. */
+  #wasHeldBack({ sentAt }: Request, leader: string | null): boolean {
+    return leader === null && this.now - sentAt >= HELD_BACK_MS_MIN
   }
 
   /** Sends the next attempt to another node. A stale read says nothing about who leads, so it leaves the topology as it is. */

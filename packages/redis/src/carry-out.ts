@@ -62,7 +62,7 @@ const families = new Map(
 /** Bytes that are shown of an unknown command, and of its arguments. */
 const SHOWN_BYTES = 128
 
-export const nameOf = (name: Buffer | undefined): string => (name ?? '').toString('latin1').toLowerCase()
+const nameOf = (name: Buffer | undefined): string => (name ?? '').toString('latin1').toLowerCase()
 
 const commandOf = (name: string): Command | undefined =>
   Object.hasOwn(commands, name) ? commands[name] : undefined
@@ -71,6 +71,12 @@ const commandOf = (name: string): Command | undefined =>
 export function onlyKeyOf(command: readonly Buffer[]): string | null {
   const keys = keysOf(command) ?? []
   return keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null
+}
+
+/** Returns the name of a command that goes to the cluster now; null for others. Between MULTI and EXEC, commands are only queued. */
+export function timedNameOf(command: readonly Buffer[], isQueuing: boolean): string | null {
+  const name = nameOf(command[0])
+  return (isQueuing ? name === 'exec' : (keysOf(command) ?? []).length > 0) ? name : null
 }
 
 export const pubsubPartOf = ([name]: readonly Buffer[]): Command['pubsub'] => commandOf(nameOf(name))?.pubsub

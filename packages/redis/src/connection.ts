@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { type Cache, QuorateError } from '@quorate/client'
 import type { CommandShare } from '@quorate/protocol'
-import { carryOut, nameOf, onlyKeyOf, pubsubPartOf } from './carry-out.ts'
+import { carryOut, onlyKeyOf, pubsubPartOf, timedNameOf } from './carry-out.ts'
 import type { Caches } from './caches.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
 import { type ClientState, type Context, newClient } from './context.ts'
@@ -197,7 +197,7 @@ export class Connection {
   #addShared(key: string | null, command: readonly Buffer[], run: () => Promise<Reply>): Promise<void> {
     return this.#pipeline.add(key, () => {
       if ((!this.#hasEntered && this.#isStranger) || this.#share.asksAlone()) return run()
-      const kind = key === null ? null : nameOf(command[0])
+      const kind = timedNameOf(command, this.#client.queue !== null)
       return this.#share.carryOut(
         { kind, words: command.length, bytes: bytesOf(command) + this.#replyBytes },
         run,

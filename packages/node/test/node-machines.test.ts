@@ -1,7 +1,8 @@
 // Several nodes on each of three machines: no map ever puts two copies of a group on one machine while another machine could take one.
-import { META_GROUP } from '@quorate/protocol'
-import { expect, it, vi } from 'vitest'
+import { LEVEL_MIN, META_GROUP, peerFeatures } from '@quorate/protocol'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { NodeOptions } from '../src/index.ts'
+import { Greeting } from '../src/links/greeting.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 
@@ -13,6 +14,7 @@ const settings = { replaceAfterMs: 2_000 }
 /** Listed machine by machine, as people do. The node `1b` is the second on machine 1. */
 const names = ['1a', '1b', '2a', '2b', '3a', '3b']
 const machineOf = (name: string): string => `m${name[0]}`
+const peerOf = (name: string): string => `${machineOf(name)}:${name.endsWith('a') ? 7501 : 7502}`
 
 const votersOf = (cluster: TestCluster): (readonly string[])[] =>
   Array.from({ length: SHARDS + 1 }, (_, group) => cluster.leader(group)?.shard(group)?.voters ?? [])
@@ -49,7 +51,6 @@ const warnings = ({ machines }: TestCluster) => machines.flatMap((node) => node.
 
 it('nodes that share an address never share a shard, but while a machine is lost, and then the log says so', async () => {
   const cluster = new TestCluster({ names, shards: SHARDS, settings })
-  const peerOf = (name: string): string => `${machineOf(name)}:${name.endsWith('a') ? 7501 : 7502}`
   const bootstrap = names.map((name) => ({ name, address: peerOf(name) }))
   const start = (node: Machine): void => node.start({ peerListen: peerOf(node.name), bootstrap })
   cluster.machines.forEach(start)
@@ -81,4 +82,20 @@ it('containers with addresses of their own join without sharing a shard, if they
   cluster.machines.push(...names.filter((name) => name.endsWith('b')).map((name) => cluster.extra(name)))
   for (const node of cluster.machines) node.start(labelled(node))
   expect(await sharingUntilSpread(cluster)).toEqual([])
+})
+
+it('a listed node of the release before is among the founders, as it would never ask to join', async () => {
+  const hello: Greeting['hello'] = Reflect.get(Greeting.prototype, 'hello')
+  const older = vi.spyOn(Greeting.prototype, 'hello').mockImplementation(function (this: Greeting, to) {
+    const own = hello.call(this, to)
+    return own.name === '2b' ? { ...own, features: peerFeatures(LEVEL_MIN) } : own
+  })
+  onTestFinished(() => older.mockRestore())
+  const cluster = new TestCluster({ names, shards: SHARDS, settings })
+  const bootstrap = names.map((name) => ({ name, address: peerOf(name) }))
+  for (const node of cluster.machines) node.start({ peerListen: peerOf(node.name), bootstrap })
+  const first = cluster.machine('1a')
+  const mapped = (): string[] => (first.started ? (first.status()?.nodes ?? []) : []).map(({ name }) => name)
+  await cluster.until('it has formed the cluster', () => mapped().length > 0)
+  expect(mapped().toSorted()).toEqual(['1a', '2a', '2b', '3a'])
 })

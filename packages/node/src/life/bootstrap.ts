@@ -1,7 +1,7 @@
 // Finds the cluster of a blank node: forms it with the other blank nodes named, or asks an existing one to add this node
 // (docs/internals/node.md, "How a cluster forms").
 import { foundersAmong } from '@quorate/cluster'
-import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
+import { type DirId, levelIn, levels, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import { haltIfForGood } from './directory-refused-error.ts'
@@ -153,7 +153,12 @@ export class Bootstrap {
     }
     if (new Set<DirId>(nodes.map((node) => node.dirId)).size < nodes.length) return
     this.#ended = true
-    this.#form(nodes.filter(({ name }) => this.#founders.has(name)))
+    this.#form(nodes.filter((node) => this.#isFounder(node)))
+  }
+
+  /** An older node takes itself for a founder, and would never ask to join. */
+  #isFounder({ name, dirId }: MapNode): boolean {
+    return this.#founders.has(name) || levelIn(this.#callers.get(dirId)?.features ?? 0) < levels.machines
   }
 
   /**

@@ -11,6 +11,8 @@ import { eachOnce, everyKeyOnce, randomKeys } from './keys.ts'
 import { connectQuorate, connectRedis, type QuorateDestination, type Target } from './target.ts'
 
 const FILL_OUTSTANDING = 512
+/** 4 MiB. More bytes in flight would only wait at the servers until they time out, and be sent again. */
+const FILL_BYTES_MAX = 4_194_304
 /** Some writes fail on a crowded computer, where leaders change and deadlines pass. */
 const FILL_ATTEMPTS_MAX = 10
 const POLL_MS = 20
@@ -45,6 +47,7 @@ export class Loader {
 
   /** Writes every key once. All have to be there, as reads of missing keys are cheaper than others. */
   async fill(keys: number, valueBytes: number): Promise<void> {
+    const outstanding = Math.min(FILL_OUTSTANDING, Math.ceil(FILL_BYTES_MAX / valueBytes))
     let nextKey = everyKeyOnce(keys)
     for (let attempt = 1; ; attempt++) {
       const missed: string[] = []
@@ -53,7 +56,7 @@ export class Loader {
         last = error
         missed.push(key)
       }
-      const work = { kind: 'write', outstanding: FILL_OUTSTANDING, valueBytes } as const
+      const work = { kind: 'write', outstanding, valueBytes } as const
       await this.#target({ ...work, nextKey, completed: () => {}, failed })
       if (missed.length === 0) return
       if (attempt === FILL_ATTEMPTS_MAX)

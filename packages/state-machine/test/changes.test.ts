@@ -89,6 +89,17 @@ describe('the report of changes', () => {
     ])
   })
 
+  test('knows the old value of each key of a transaction, also if only the store has it', () => {
+    const shard = new Shard(0)
+    shard.run(set('{t}a', 1), set('{t}b', 2))
+    shard.replica.checkpoint()
+    const changes = [set('{t}a', 3), set('{t}b', 4)]
+    expect(shard.run({ op: 'transact', key: bytesOf('{t}a'), changes })).toEqual([
+      '4 set {t}a: value@0 -> value@0 3',
+      '+5 set {t}b: value@0 -> value@0 4',
+    ])
+  })
+
   test('names expiry and eviction', () => {
     const shard = new Shard()
     shard.run(set('a', 1, 10), set('b', 2))

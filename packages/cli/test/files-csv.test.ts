@@ -49,6 +49,7 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['cut off in line 3', 'key,value,type,expiresAt\r\n"a",1,number,\r\n"b",12'],
   ['the file has NUL bytes', 'key,value\na,\0b\nc,d\n'],
   ['the file has NUL bytes', 'key,value\na,bc\0\nd,ef\n'],
+  ['line 5 is a second header, with other columns', `${sheet}value,key\n5,a\n`],
   ['is a workbook', 'PK\x03\x04'],
   ['one array of JSON', '[{"key":"a","value":1}]\n'],
 ])('an import says "%s", and changes nothing', async (message, file, ...flags) => {

@@ -80,6 +80,16 @@ class Rows {
     return null
   }
 
+  /** Behind a header with other columns, every row would be read wrongly, so such a header ends the whole import. */
+  #refuseHeader(cells: readonly string[]): never {
+    const isSame = cells.every((cell, at) => [undefined, this.#layout.columns[at]].includes(fieldOf(cell)))
+    if (isSame) throw new UnfitError('the row repeats the header')
+    throw new HintedError(
+      `line ${this.#line} is a second header, with other columns than the first`,
+      'import the two parts of the file separately',
+    )
+  }
+
   #lineOf(cells: readonly string[]): Line {
     const { columns, delimiter } = this.#layout
     const { codec, type, decimal, note } = this.#reading
@@ -90,8 +100,7 @@ class Rows {
     }
     const readKey = (): string => {
       // Files that were joined repeat their header. An export's entry `key` has a type, and the header has none.
-      if (fieldOf(given.key ?? '') === 'key' && isHeader(cells) && fieldOf(given.type ?? 'type') === 'type')
-        throw new UnfitError('the row repeats the header')
+      if (isHeader(cells) && fieldOf(given.type ?? 'type') !== undefined) this.#refuseHeader(cells)
       const key = keyInCell(given.key ?? '')
       if (key !== key.trim()) note('some keys begin or end with a blank, which stays a part of the key')
       return key

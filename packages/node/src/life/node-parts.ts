@@ -204,7 +204,10 @@ export class NodeParts implements NodeContext {
     this.#announcer = new Announcer(this)
     this.#afterLoad = new AfterLoad(this)
     this.#leaderNews = new LeaderNews(this.map, this.event)
+    this.#followHolders()
+  }
 
+  #followHolders(): void {
     this.map.onChange((map) => this.followMap(map))
     this.plan.onChange(() => this.#followPlan())
     this.slotMoves.onChange(() => this.#followSlotMoves())

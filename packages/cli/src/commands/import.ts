@@ -47,7 +47,7 @@ interface ImportFlags extends FileFlags {
 const RATE = 5_000
 /** A write may wait for a new leader, or for evictions. */
 const WRITE_MS = 20_000
-/** So many different warnings about a file are shown. */
+/** An import shows at most this many different warnings about its file. */
 const NOTES_MAX = 10
 
 export const addImport: AddCommand = (program, context, finish) => {

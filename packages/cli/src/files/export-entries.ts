@@ -34,7 +34,7 @@ export interface ExportParts {
   readonly refusals: Pick<Refusals, 'add'>
 }
 
-/** So many characters are collected for one write. */
+/** An export collects this many characters for one write. */
 const WRITE_CHARACTERS = 65_536
 
 /** Changes `counts` as it goes on. */

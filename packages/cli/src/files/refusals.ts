@@ -14,7 +14,7 @@ export interface Refusal {
   readonly outcome: Outcome
 }
 
-/** So many refusals are kept for the answer, and shown on a terminal. */
+/** The answer and a terminal show at most this many refusals. */
 const KEPT_MAX = 100
 
 /** Writes each refusal to standard error at once, so that no list grows in memory. A terminal gets only the first ones, at the end. */

@@ -2,7 +2,7 @@
 
 /** A request takes several times as long as one more operation in it. */
 const REQUEST_COST = 4
-/** So many bytes take about as long to log, replicate and store as one small operation. */
+/** A cluster logs, replicates and stores this many bytes in about the time of one small operation. */
 const BYTES_PER_UNIT = 256
 /** The port for Redis clients parses and answers each command on its own, in the node's thread. */
 const REDIS_COMMAND_COST = 8

@@ -1,5 +1,7 @@
 // Nodes come back at other addresses than those under which they were known.
-import { describe, expect, it, vi } from 'vitest'
+import { levels, META_GROUP, peerFeatures, peerFrameTypes } from '@quorate/protocol'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Greeting } from '../src/links/greeting.ts'
 import { TestCluster } from './support/cluster.ts'
 import { clientAddress, type Machine, peerAddress } from './support/machine.ts'
 import { valueIn, written } from './support/test-client.ts'
@@ -14,6 +16,15 @@ async function withValue(options: ConstructorParameters<typeof TestCluster>[0] =
   await cluster.wait(client.open())
   expect(written(await cluster.wait(client.set('kept', 'yes')))).toBe(true)
   await cluster.converged(0)
+  return cluster
+}
+
+/** Forms such a cluster with a fourth node, `n4`, that is no member of the meta group and therefore cannot correct the map. */
+async function withBystander(): Promise<TestCluster> {
+  const cluster = await withValue()
+  const bystander = cluster.join('n4')
+  await cluster.until('n4 has joined', () => isToldEverywhere(cluster))
+  expect(bystander.shard(META_GROUP)).toBeNull()
   return cluster
 }
 
@@ -47,7 +58,8 @@ async function kept(cluster: TestCluster): Promise<string | null> {
   await cluster.until('the map tells where everybody is', () => isToldEverywhere(cluster))
   const client = await cluster.client(leader.name)
   const value = valueIn(await cluster.wait(client.get('kept')))
-  await cluster.converged(0)
+  const founders = cluster.options.names.map((name) => cluster.machine(name))
+  await cluster.converged(META_GROUP, founders)
   for (const { halted, refused } of cluster.machines) expect([halted, refused]).toEqual([null, null])
   return value
 }
@@ -80,6 +92,30 @@ describe('a cluster whose nodes come back elsewhere', () => {
     const cluster = await withValue()
     for (const machine of move(cluster, { n1: 'x1', n2: 'x2' })) machine.start()
     expect(await kept(cluster)).toBe('yes')
+  })
+
+  it('all that vote, while a node without a vote stays and nobody was told of anything, finds itself', async () => {
+    const cluster = await withBystander()
+    for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [] })
+    expect(await kept(cluster)).toBe('yes')
+  })
+
+  it('finds a node of an older release through the others, and sends it no frame that it cannot read', async () => {
+    const hello: Greeting['hello'] = Reflect.get(Greeting.prototype, 'hello')
+    const older = vi.spyOn(Greeting.prototype, 'hello').mockImplementation(function (this: Greeting, to) {
+      const own = hello.call(this, to)
+      return own.name === 'n1' ? { ...own, features: peerFeatures(levels.sightings - 1) } : own
+    })
+    onTestFinished(() => older.mockRestore())
+    const cluster = await withBystander()
+    const told = new Set<string>()
+    cluster.hub.setFault((_from, to, bytes) => {
+      if (bytes[0] === peerFrameTypes.sighting) told.add(to)
+      return [1]
+    })
+    for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [] })
+    expect(await kept(cluster)).toBe('yes')
+    expect([...told].toSorted()).toEqual(['n2', 'n3', 'n4'])
   })
 
   it('having swapped their addresses finds itself, whatever the flags say', async () => {

@@ -137,4 +137,6 @@ export const peerFrameTypes = {
   posted: 0x5a,
   /** MessagePack `[least]`: what the lightest of the sender's clients has taken of its window in 100 ms; to peers of level 7 */
   demand: 0x5b,
+  /** MessagePack `[dirId, peerAddress]`: the sender reaches that member at another address than the map has; to peers of level 8 */
+  sighting: 0x5c,
 } as const

@@ -27,10 +27,12 @@ export const levels = {
   messages: 6,
   /** Nodes tell each other of their clients, which needs no plan. */
   shares: 7,
+  /** Nodes tell each other where they reach a member that has moved, which needs no plan. */
+  sightings: 8,
 } as const
 
 /** The highest level that this version knows. */
-export const LEVEL = 7
+export const LEVEL = 8
 /** What 02fa112 knows, the release before. Nodes that know less are refused. */
 export const LEVEL_MIN = 3
 

@@ -81,6 +81,8 @@ export type PeerFrame =
   | { readonly type: 'load'; readonly leads: number; readonly time: NodeTime | null }
   /** Several clients ask at the sender, and the lightest has taken `least` of its window. Repeated while that lasts. */
   | { readonly type: 'demand'; readonly least: number }
+  /** The sender reaches a member at this address, which is not the one in the sender's map. */
+  | { readonly type: 'sighting'; readonly dirId: DirId; readonly peerAddress: string }
   /** The plan, from the leader of the meta group; `epoch` is the index in the meta log that changed it last. This and all below only for
    * peers that told `FEATURE_CLUSTER_PLAN`. */
   | { readonly type: 'plan'; readonly epoch: number; readonly text: string }

@@ -32,6 +32,7 @@ const places: Record<PeerFrame['type'], readonly string[]> = {
   operated: ['control'],
   findings: ['control'],
   demand: ['control'],
+  sighting: ['control'],
   silences: ['control'],
   slotMoves: ['control'],
   slotRequest: ['control'],

@@ -90,6 +90,9 @@ export class PeerListener implements PairsListener {
       case 'demand':
         if (this.#isMember(peer)) parts.shares.heard(frame.least)
         return
+      case 'sighting':
+        if (this.#isMember(peer)) parts.pairs.sighted(frame.dirId, frame.peerAddress)
+        return
       case 'operate':
       case 'operated':
         if (this.#isMember(peer)) parts.router.received(peer, frame)

@@ -20,6 +20,7 @@ import { MissingPeers, type MissingPeersParts } from './missing-peers.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
 import { Rest } from './rest.ts'
+import { Sightings } from './sightings.ts'
 import { type AcceptorParts, type PeerCaller, PeerAcceptor } from './peer-acceptor.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 
@@ -55,6 +56,7 @@ export class Pairs {
   readonly #parts: PairsParts
   readonly #peers = new Map<DirId, Peer>()
   readonly #missing: MissingPeers
+  readonly #sightings = new Sightings(this, this.#peers)
   #stopped = false
   readonly #rest: Rest
   readonly #readQuorum: ReadQuorum
@@ -69,6 +71,7 @@ export class Pairs {
     this.acceptor = new PeerAcceptor(parts, {
       arrived: (caller) => {
         this.#peers.get(caller.hello.dirId)?.called(caller.hello)
+        this.#sightings.met(caller.hello.dirId)
         listener.arrived(caller)
       },
       left: (caller) => quiet.receiver.lost(caller.hello.dirId),
@@ -109,6 +112,11 @@ export class Pairs {
   #canRead(peer: DirId, boot: number | null): boolean {
     const told = boot === null ? null : this.acceptor.levelOf(peer, boot)
     return told !== null && told >= this.#parts.plan.neededLevel
+  }
+
+  /** Called when another member reaches the peer at this address. */
+  sighted(peer: DirId, address: string): void {
+    this.#peers.get(peer)?.sighted(address)
   }
 
   /** Returns the level that the peer told; null if it is not connected. */
@@ -197,6 +205,7 @@ export class Pairs {
       this.#rest.end()
       quiet.heartbeats.reconnected(node.dirId)
       listener.linked(node.dirId, mapEpoch)
+      this.#sightings.met(node.dirId)
     })
   }
 

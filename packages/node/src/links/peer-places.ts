@@ -1,8 +1,8 @@
 // The addresses at which one peer may be. None is trusted: the node that answers must have the peer's directory (docs/internals/shards.md,
 // "Finding a peer").
 
-/** Source of an address: the shard map, the peer's own hello, or a dial that reached the peer. */
-type Source = 'map' | 'peer' | 'dial'
+/** Source of an address: the shard map, the peer's own hello, another member's sighting, or a dial that reached the peer. */
+type Source = 'map' | 'peer' | 'sighting' | 'dial'
 
 /** Failed addresses that are remembered, with the reason. */
 const TRIED_MAX = 64
@@ -38,7 +38,7 @@ export class PeerPlaces {
   }
 
   /** Notes an address, which is dialled next. Returns false, and changes nothing, if that source has named it before. */
-  hear(source: 'map' | 'peer', address: string): boolean {
+  hear(source: Exclude<Source, 'dial'>, address: string): boolean {
     if (this.#heard.get(source) === address) return false
     this.#put(source, address)
     return true

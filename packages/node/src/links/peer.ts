@@ -75,6 +75,11 @@ export class Peer {
     if (ready ? (linked ?? 0) < boot : isNews || !isDialling) this.link.redial()
   }
 
+  /** Called when another member reaches the peer at this address. A link on which the peer answers stays. */
+  sighted(address: string): void {
+    if (this.places.hear('sighting', address) && !this.link.ready) this.link.redial()
+  }
+
   /** Called when a node answered for the peer at an unknown address. */
   answeredAt(address: string, welcome: Welcome): void {
     const mistake = this.#mistaken(welcome)

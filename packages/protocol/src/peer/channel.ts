@@ -33,6 +33,7 @@ export function travelsOn(frame: PeerFrame, channel: Channel): boolean {
     case 'metaReport':
     case 'load':
     case 'demand':
+    case 'sighting':
     case 'plan':
     case 'operate':
     case 'operated':

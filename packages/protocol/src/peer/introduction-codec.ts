@@ -1,4 +1,4 @@
-// How nodes introduce themselves: hello, its answers, and a new node's request to join.
+// How nodes introduce themselves: hello, its answers, a new node's request to join, and where a member was sighted.
 import { FieldReader } from '../bytes/field-reader.ts'
 import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
 import { peerFrameTypes } from '../frame-types.ts'
@@ -114,4 +114,13 @@ export function decodeJoin(bytes: Uint8Array): Frame<'join'> {
     peerAddress: fields.text(1, limits.addressBytes),
     clientAddress: fields.text(1, limits.addressBytes),
   }
+}
+
+export function encodeSighting({ dirId, peerAddress }: Frame<'sighting'>): Uint8Array {
+  return packFrame(peerFrameTypes.sighting, [dirId, peerAddress])
+}
+
+export function decodeSighting(bytes: Uint8Array): Frame<'sighting'> {
+  const fields = new FieldReader(unpackFrame(bytes), 2)
+  return { type: 'sighting', dirId: fields.identity(), peerAddress: fields.text(1, limits.addressBytes) }
 }

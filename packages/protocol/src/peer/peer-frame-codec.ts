@@ -20,10 +20,12 @@ import {
   decodePeerHello,
   decodePeerUnwelcome,
   decodePeerWelcome,
+  decodeSighting,
   encodeJoin,
   encodePeerHello,
   encodePeerUnwelcome,
   encodePeerWelcome,
+  encodeSighting,
 } from './introduction-codec.ts'
 import { decodeOperator, encodeOperator } from './operator-codec.ts'
 import {
@@ -99,6 +101,8 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
       return decodableFrame(encodeLoad(frame), decodeLoad)
     case 'demand':
       return decodableFrame(encodeDemand(frame), decodeDemand)
+    case 'sighting':
+      return decodableFrame(encodeSighting(frame), decodeSighting)
     case 'plan':
     case 'operate':
     case 'operated':
@@ -159,6 +163,8 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
       return decodeLoad(bytes)
     case peerFrameTypes.demand:
       return decodeDemand(bytes)
+    case peerFrameTypes.sighting:
+      return decodeSighting(bytes)
     case peerFrameTypes.plan:
     case peerFrameTypes.operate:
     case peerFrameTypes.operated:

@@ -1,0 +1,37 @@
+// Tells peers where this node reaches members that are not at their address in the map (docs/internals/shards.md, "Finding a peer").
+//
+// The map cannot do that while the members of the meta group do not find each other, because only their leader changes the map.
+import { type DirId, levels } from '@quorate/protocol'
+import type { Peer } from './peer.ts'
+
+export interface SightingsParts {
+  /** Returns null unless the links in both directions are up, and the peer knows this level. */
+  linkedBoot(peer: DirId, level: number): number | null
+}
+
+export class Sightings {
+  readonly #parts: SightingsParts
+  readonly #peers: ReadonlyMap<DirId, Peer>
+
+  constructor(parts: SightingsParts, peers: ReadonlyMap<DirId, Peer>) {
+    this.#parts = parts
+    this.#peers = peers
+  }
+
+  /** Called when a link to or from the peer has opened. Tells the peer of the others, and the others of the peer. */
+  met(dirId: DirId): void {
+    const peer = this.#peers.get(dirId)
+    if (peer === undefined) return
+    for (const other of this.#peers.values()) {
+      if (other === peer) continue
+      this.#tell(peer, other)
+      this.#tell(other, peer)
+    }
+  }
+
+  #tell(receiver: Peer, { node, link }: Peer): void {
+    const hasMoved = link.ready && link.address !== node.peerAddress
+    if (hasMoved && this.#parts.linkedBoot(receiver.node.dirId, levels.sightings) !== null)
+      receiver.link.send({ type: 'sighting', dirId: node.dirId, peerAddress: link.address })
+  }
+}

@@ -1,5 +1,6 @@
 // The computer that the figures are from: where it has a real disk, and what Linux tells of its CPUs, processes and disks.
-import { readdirSync, readFileSync, statfsSync, statSync } from 'node:fs'
+import { cpuMsOf } from '@quorate/harness'
+import { existsSync, readdirSync, readFileSync, statfsSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
@@ -8,10 +9,6 @@ import { setTimeout as sleep } from 'node:timers/promises'
 /** File systems in memory, as linux/magic.h numbers them: TMPFS_MAGIC, RAMFS_MAGIC. */
 const MEMORY_FILE_SYSTEMS = new Set([0x0102_1994, 0x8584_58f6])
 const WATCHED_MS = 300
-/** The places of utime and stime in proc(5), counted from the third field. A tick is 1/100 s on every Linux that Node runs on. */
-const USER_TIME = 11
-const KERNEL_TIME = 12
-const MS_PER_TICK = 10
 /** The place of the sectors written in /sys/dev/block/MAJOR:MINOR/stat. They have 512 bytes, whatever the disk has. */
 const SECTORS_WRITTEN = 6
 const SECTOR_BYTES = 512
@@ -38,11 +35,8 @@ export async function foreignCpu(): Promise<number | null> {
 }
 
 /** Returns the CPU time of a process since its start, in ms. NaN if it does not run, and where there is no /proc. */
-export function cpuMsOf(pid: number | null): number {
-  const stat = readKernelFile(`/proc/${pid}/stat`) ?? ''
-  // The second field is a name in brackets that may hold anything.
-  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
-  return (Number(fields[USER_TIME]) + Number(fields[KERNEL_TIME])) * MS_PER_TICK
+export function cpuMsOrNaN(pid: number | null): number {
+  return pid !== null && existsSync(`/proc/${pid}`) ? cpuMsOf([pid]) : Number.NaN
 }
 
 /**

@@ -2,7 +2,7 @@
 // same way, by the functions here.
 import type { Machine } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
-import { cpuMsOf, foreignCpu } from './host.ts'
+import { cpuMsOrNaN, foreignCpu } from './host.ts'
 import type { LoadResult, LoadTask, Measurement, ServerFigures, SystemName, Work } from './measurement.ts'
 
 export interface System {
@@ -53,7 +53,7 @@ export async function measure(
   run: number,
   options: BenchOptions,
 ): Promise<Measurement> {
-  const cpuMs = (): number => system.machines.reduce((sum, { pid }) => sum + cpuMsOf(pid), 0)
+  const cpuMs = (): number => system.machines.reduce((sum, { pid }) => sum + cpuMsOrNaN(pid), 0)
   const foreign = await foreignCpu()
   const beforeMs = cpuMs()
   const { result, operations, leaders, shards = 1, servers } = await system.load(taskOf(work, run, options))

@@ -1,4 +1,5 @@
 // What the benchmarks start their servers with.
+export { cpuMsOf } from './process/cpu-time.ts'
 export { missingPackages, needPrograms } from './process/debian-package.ts'
 export type { Machine } from './lab/machine.ts'
 export { anonymousBytes } from './process/memory-use.ts'

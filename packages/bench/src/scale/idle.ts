@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { printLine, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import { cpuMsOf } from '../host.ts'
+import { cpuMsOrNaN } from '../host.ts'
 import { residentBytesMax, shardsLed, startCluster } from '../quorate/cluster.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
@@ -53,9 +53,9 @@ async function idleCluster(
     await untilTogether(cluster, settleMs * TOGETHER_FACTOR)
     await sleep(warmMs * SETTLE_FACTOR)
     // The CPU time is read from outside, as a question to the servers would make them work.
-    const beforeMs = cluster.machines.map(({ pid }) => cpuMsOf(pid))
+    const beforeMs = cluster.machines.map(({ pid }) => cpuMsOrNaN(pid))
     await sleep(watchedMs)
-    const usedMs = cluster.machines.map(({ pid }, index) => cpuMsOf(pid) - (beforeMs[index] ?? Number.NaN))
+    const usedMs = cluster.machines.map(({ pid }, index) => cpuMsOrNaN(pid) - (beforeMs[index] ?? Number.NaN))
     const cpuPercent = usedMs.filter((ms) => !Number.isNaN(ms)).map((ms) => (100 * ms) / watchedMs)
     return { cpuPercent, residentBytes: await residentBytesMax(cluster) }
   } finally {

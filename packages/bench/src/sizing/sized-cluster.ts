@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { anonymousBytes, type QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
-import { allocatedBytes, cpuMsOf } from '../host.ts'
+import { allocatedBytes, cpuMsOrNaN } from '../host.ts'
 import { LoadProcess } from '../load/load-process.ts'
 import type { LoadKind } from '../measurement.ts'
 import { thisBuild } from '../quorate/build.ts'
@@ -99,7 +99,7 @@ export class SizedCluster {
 
   /** Returns the share of a core that each node takes during `work`. It is read from outside, as a question would make a node work. */
   async #coresDuring<Value>(work: () => Promise<Value>): Promise<{ cores: number[]; value: Value }> {
-    const cpuMs = (): number[] => this.cluster.machines.map(({ pid }) => cpuMsOf(pid))
+    const cpuMs = (): number[] => this.cluster.machines.map(({ pid }) => cpuMsOrNaN(pid))
     const [before, begunMs] = [cpuMs(), performance.now()]
     const value = await work()
     const elapsedMs = performance.now() - begunMs

@@ -1,12 +1,23 @@
 // The CPU time of other processes, from /proc.
 import { readFileSync } from 'node:fs'
 
+/** The places of `utime` and `stime` in proc(5), counted from the third field. */
+const USER_TIME = 11
+const KERNEL_TIME = 12
 /** `USER_HZ` is 100 on every architecture that Node supports. */
-export const TICK_MS = 10
+const TICK_MS = 10
 
-/** Sums `utime` and `stime` of proc(5), which follow the name of the program in brackets. */
-export function cpuTicks(pids: readonly number[]): number {
-  return pids
-    .flatMap((pid) => readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]?.split(' ').slice(11, 13))
-    .reduce((sum: number, ticks) => sum + Number(ticks), 0)
+/**
+ * Returns the CPU time that these processes have used together since their start.
+ * @throws if one of them does not run, and where there is no /proc.
+ */
+export function cpuMsOf(pids: readonly number[]): number {
+  return TICK_MS * pids.reduce((sum, pid) => sum + ticksOf(pid), 0)
+}
+
+function ticksOf(pid: number): number {
+  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8')
+  // The second field is a name in brackets that may hold anything.
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+  return Number(fields[USER_TIME]) + Number(fields[KERNEL_TIME])
 }

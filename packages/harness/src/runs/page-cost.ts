@@ -9,7 +9,7 @@ import { checkRun } from '../command/check-run.ts'
 import { amount, count, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { browserPackages } from '../process/browser.ts'
-import { cpuTicks } from '../process/cpu-time.ts'
+import { cpuMsOf } from '../process/cpu-time.ts'
 import { type DevCluster, nodeUrlAt, startDev } from '../process/dev-cluster.ts'
 import { desktop, DevTools } from '../process/devtools.ts'
 import { printLine } from '../process/report.ts'
@@ -92,22 +92,22 @@ async function measureTime(browser: DevTools, { pageUrl }: DevCluster, runsWante
 async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: number): Promise<void> {
   const cache = await connect(url)
   const pids = (await cache.status()).map(({ status }) => Number(status?.['pid']))
-  const ticksPerOperation = async (viewers: number): Promise<number> => {
+  const cpuMsPerOperation = async (viewers: number): Promise<number> => {
     const end = AbortSignal.timeout(seconds * 1000)
     setMaxListeners(VIEWERS + 1, end)
-    const before = cpuTicks(pids)
+    const before = cpuMsOf(pids)
     const looks = Array.from({ length: viewers }, (_, index) => view(nodeUrl, index / viewers, end))
     const [operations] = await Promise.all([load(cache, end), ...looks])
-    return (cpuTicks(pids) - before) / operations
+    return (cpuMsOf(pids) - before) / operations
   }
   // In the first runs the leaders gather, and Node compiles the code of the nodes.
-  for (let run = 0; run < WARM_RUNS; run += 1) await ticksPerOperation(VIEWERS)
+  for (let run = 0; run < WARM_RUNS; run += 1) await cpuMsPerOperation(VIEWERS)
   const crowds = [0, 1, VIEWERS]
   const runs: Map<number, number>[] = []
   for (let run = 0; run < runsWanted; run += 1) {
     const costs = new Map<number, number>()
     for (const viewers of [...crowds.slice(run % 3), ...crowds.slice(0, run % 3)])
-      costs.set(viewers, await ticksPerOperation(viewers))
+      costs.set(viewers, await cpuMsPerOperation(viewers))
     runs.push(costs)
   }
   for (const viewers of crowds.slice(1)) {

@@ -9,7 +9,7 @@ import { count } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { openLab } from '../../lab/open-lab.ts'
 import { waitFor } from '../../lab/wait-for.ts'
-import { cpuTicks, TICK_MS } from '../../process/cpu-time.ts'
+import { cpuMsOf } from '../../process/cpu-time.ts'
 import { anonymousBytes } from '../../process/memory-use.ts'
 import { printLine, progress } from '../../process/report.ts'
 import { formatTable } from '../../process/table.ts'
@@ -99,9 +99,9 @@ async function untilAllLead({ cache }: Contender): Promise<void> {
 async function watchIdle(contenders: readonly Contender[], seconds: number): Promise<void> {
   await Promise.all(
     contenders.map(async ({ site: { pids }, figures }) => {
-      const before = cpuTicks(pids)
+      const before = cpuMsOf(pids)
       await sleep(seconds * 1_000)
-      const cpuMs = (cpuTicks(pids) - before) * TICK_MS
+      const cpuMs = cpuMsOf(pids) - before
       const bytes = pids.reduce((sum, pid) => sum + anonymousBytes(pid), 0)
       figures.set('idle machine: % of a core', [cpuMs / MACHINES / seconds / 10])
       figures.set('idle machine: MB of memory', [bytes / MACHINES / 1e6])
@@ -115,9 +115,9 @@ async function load(site: Site, seconds: number, figures: Figures): Promise<void
     void figures.set(title, [...(figures.get(title) ?? []), value])
   for (const [kind, mix] of Object.entries(MIXES)) {
     const flags = flagsOf({ mix, seconds, keys: KEYS, connections: 1, concurrency: 256, output: 'json' })
-    const before = site.pids.map((pid) => cpuTicks([pid]))
+    const before = site.pids.map((pid) => cpuMsOf([pid]))
     const printed = await runQuorate(['bench', ...flags], site.addresses())
-    const usedUs = site.pids.map((pid, at) => (cpuTicks([pid]) - (before[at] ?? 0)) * TICK_MS * 1_000)
+    const usedUs = site.pids.map((pid, at) => (cpuMsOf([pid]) - (before[at] ?? 0)) * 1_000)
     const { operations, operationsPerSecond } = JSON.parse(printed) as BenchResult
     add(`${kind} a second`, operationsPerSecond)
     add(`${kind}: CPU us each, all nodes`, usedUs.reduce((sum, us) => sum + us) / operations)

@@ -28,6 +28,8 @@ const RATE_SHARE_MIN = 0.95
 const ALONE_AFTER_MS = 5_500
 const ALONE_SECONDS = 1
 const WARM_SECONDS = 1
+/** New connections need so long until the compiler has optimized their code, in the clients and in the nodes. */
+const ORDINARY_WARM_SECONDS = 4
 
 interface Sizes {
   readonly seconds: number
@@ -50,7 +52,7 @@ export const shareFigures: NamedRun = checkRun({
   flags: {
     loads: text('the ways of being greedy', Object.keys(loads).join()),
     beside: optional(text('another checkout, which is built')),
-    seconds: amount('how long the ordinary clients are measured before, during and after', 3),
+    seconds: amount('how long the ordinary clients are measured before, during and after', 6),
     rate: count('operations a second of the ten ordinary clients together', 500),
     rounds: count(`rounds of ${ALONE_SECONDS} s of the greedy client alone; the median counts`, 3, 0),
     nice: count('the nice value of the greedy process', 19, 0, 19),
@@ -137,7 +139,8 @@ async function measureTogether({ site, greedy }: Side, load: Load, sizes: Sizes)
   const steady = { keys: target.keys, rate: sizes.rate, seconds: sizes.seconds }
   const clients = await openConnections(target, ORDINARY_CLIENTS)
   try {
-    await askSteadily(clients, { ...steady, seconds: WARM_SECONDS })
+    await site.untilIdle()
+    await askSteadily(clients, { ...steady, seconds: ORDINARY_WARM_SECONDS })
     const before = await askSteadily(clients, steady)
     const [during, asked] = await Promise.all([
       askSteadily(clients, steady),

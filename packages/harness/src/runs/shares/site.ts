@@ -4,7 +4,9 @@ import { encodeKey, slotOf } from '@quorate/protocol'
 import { randomBytes } from 'node:crypto'
 import { mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { cpuTicks, TICK_MS } from '../../process/cpu-time.ts'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { waitFor } from '../../lab/wait-for.ts'
+import { cpuMsOf } from '../../process/cpu-time.ts'
 import { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { dataDirectoryOf } from '../../store/quorate-serve.ts'
 import { TIMEOUT_MS } from '../near/clients.ts'
@@ -13,12 +15,16 @@ import type { Load } from './loads.ts'
 
 const SHARDS = 8
 const KEYS = 1_000
+/** Nodes are idle if together they use at most a tenth of a core for a second. */
+const IDLE = { spanMs: 1_000, cpuMs: 100, timeoutMs: 60_000 }
 
 export interface Site {
   /** Returns where the greedy client or the ordinary ones connect under this load. */
   targetOf(who: 'greedy' | 'ordinary', load: Load): Target
   /** The CPU time of the three nodes so far. */
   cpuMs(): number
+  /** Waits until the nodes have done what an earlier load left behind, such as checkpoints and compactions. */
+  untilIdle(): Promise<void>
   end(): Promise<void>
 }
 
@@ -59,7 +65,17 @@ export async function startSite(directory: string, launcher?: string): Promise<S
         (key) => !isApart || (slots[slotOf(encodeKey(key))] === SHARDS) === (who === 'ordinary'),
       ),
     }),
-    cpuMs: () => cpuTicks(pids) * TICK_MS,
+    cpuMs: () => cpuMsOf(pids),
+    untilIdle: () => untilIdle(pids),
     end: () => cluster.kill(),
   }
+}
+
+async function untilIdle(pids: readonly number[]): Promise<void> {
+  const isIdle = await waitFor(async () => {
+    const beforeMs = cpuMsOf(pids)
+    await sleep(IDLE.spanMs)
+    return cpuMsOf(pids) - beforeMs <= IDLE.cpuMs ? true : null
+  }, IDLE.timeoutMs)
+  if (isIdle === null) throw new Error(`the nodes are still busy ${IDLE.timeoutMs} ms after the last request`)
 }

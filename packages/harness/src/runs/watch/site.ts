@@ -4,7 +4,7 @@ import type { NodeStatus } from '@quorate/node'
 import { encodeKey, slotOf } from '@quorate/protocol'
 import { mkdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { cpuTicks, TICK_MS } from '../../process/cpu-time.ts'
+import { cpuMsOf } from '../../process/cpu-time.ts'
 import { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { TIMEOUT_MS, timed } from '../near/clients.ts'
 import { PREFIX, stampedValue } from './audience.ts'
@@ -66,7 +66,7 @@ export class Site {
   }
 
   cpuMs(): number {
-    return cpuTicks([this.#pid]) * TICK_MS
+    return cpuMsOf([this.#pid])
   }
 
   /** Changes watched keys at a steady rate, whether earlier writes have ended or not. Resolves with the time of each write, ms. */

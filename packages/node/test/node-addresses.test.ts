@@ -37,9 +37,9 @@ function move(cluster: TestCluster, places: Readonly<Record<string, string>>): M
 }
 
 /** Returns whether every node's map has the present address of every node. */
-function isToldEverywhere(cluster: TestCluster): boolean {
-  return cluster.machines.every((machine) =>
-    cluster.machines.every(({ name, place }) =>
+function isToldEverywhere(cluster: TestCluster, machines: readonly Machine[] = cluster.machines): boolean {
+  return machines.every((machine) =>
+    machines.every(({ name, place }) =>
       machine
         .status()
         ?.nodes.some(
@@ -64,6 +64,8 @@ async function kept(cluster: TestCluster): Promise<string | null> {
   return value
 }
 
+/** Virtual time in which a node writes a new map to its disk. */
+const MAP_SAVED_MS = 2_000
 const elsewhere = { n1: 'x1', n2: 'x2', n3: 'x3' }
 
 describe('a cluster whose nodes come back elsewhere', () => {
@@ -98,6 +100,42 @@ describe('a cluster whose nodes come back elsewhere', () => {
     const cluster = await withBystander()
     for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [] })
     expect(await kept(cluster)).toBe('yes')
+  })
+
+  it('at their first addresses finds itself through a node that has missed both moves', async () => {
+    const cluster = await withBystander()
+    const bystander = cluster.machine('n4')
+    bystander.crash({ powerLoss: false })
+    const moved = move(cluster, elsewhere)
+    for (const machine of moved) machine.start()
+    await cluster.until('the map has followed', () => isToldEverywhere(cluster, moved))
+    await cluster.run(MAP_SAVED_MS)
+    for (const machine of move(cluster, { n1: 'n1', n2: 'n2', n3: 'n3' }))
+      machine.start({ bootstrap: [], join: [peerAddress('n4')] })
+    // n4 starts last, so that its links open before it gets the newer map.
+    await cluster.run(1_000)
+    bystander.start({ bootstrap: [] })
+    expect(await kept(cluster)).toBe('yes')
+  })
+
+  it('finds a member through a node that learns of that member only after its call', async () => {
+    const cluster = await withBystander()
+    const bystander = cluster.machine('n4')
+    bystander.crash({ powerLoss: false })
+    const newest = cluster.join('n5')
+    await cluster.until('n5 has joined', () => newest.status()?.nodes.length === 5)
+    await cluster.run(MAP_SAVED_MS)
+    // n2 and n3 stay down, so that no meta leader corrects the map.
+    move(cluster, { ...elsewhere, n5: 'x5' })
+    const first = cluster.machine('n1')
+    const flags = { bootstrap: [], join: [peerAddress('n4')] }
+    bystander.start({ bootstrap: [] })
+    newest.start(flags)
+    await cluster.until('n4 has learnt of n5', () => bystander.status()?.nodes.length === 5)
+    first.start(flags)
+    const heardMsAgo = () => first.status()?.nodes.find(({ name }) => name === 'n5')?.heardMsAgo
+    await cluster.until('n1 hears n5', () => typeof heardMsAgo() === 'number')
+    expect(cluster.leader(META_GROUP)).toBeNull()
   })
 
   it('finds a node of an older release through the others, and sends it no frame that it cannot read', async () => {

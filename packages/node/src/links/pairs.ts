@@ -91,11 +91,14 @@ export class Pairs {
       this.#missing.forget(dirId)
       this.#peers.delete(dirId)
     }
+    const readdressed: DirId[] = []
     for (const node of nodes) {
       const known = this.#peers.get(node.dirId)
-      if (known === undefined) this.#peers.set(node.dirId, this.#peer(node))
+      if (known !== undefined && known.node.peerAddress !== node.peerAddress) readdressed.push(node.dirId)
+      if (known === undefined) this.#add(node)
       else known.follow(node)
     }
+    for (const dirId of readdressed) this.#sightings.tellOf(dirId)
   }
 
   /**
@@ -114,7 +117,7 @@ export class Pairs {
     return told !== null && told >= this.#parts.plan.neededLevel
   }
 
-  /** Called when another member reaches the peer at this address. */
+  /** Called when another member says that it reaches the peer at this address. */
   sighted(peer: DirId, address: string): void {
     this.#peers.get(peer)?.sighted(address)
   }
@@ -199,14 +202,18 @@ export class Pairs {
     this.acceptor.close()
   }
 
-  #peer(node: MapNode): Peer {
+  #add(node: MapNode): void {
     const { quiet, listener } = this.#parts
-    return new Peer(node, this.#parts, this.acceptor, ({ mapEpoch }) => {
+    const peer = new Peer(node, this.#parts, this.acceptor, ({ mapEpoch }) => {
       this.#rest.end()
       quiet.heartbeats.reconnected(node.dirId)
       listener.linked(node.dirId, mapEpoch)
       this.#sightings.met(node.dirId)
     })
+    this.#peers.set(node.dirId, peer)
+    // The member may have called before the map named it, and from another address than the map has.
+    const hello = this.acceptor.helloOf(node.dirId)
+    if (hello !== undefined && hello.peerAddress !== node.peerAddress) peer.called(hello)
   }
 
   #received(caller: PeerCaller, frame: PeerFrame): void {

@@ -111,6 +111,11 @@ export class PeerAcceptor {
     )
   }
 
+  /** Returns the newest hello of that directory; undefined if it is not connected. */
+  helloOf(dirId: DirId): PeerHello | undefined {
+    return this.#known.get(dirId)?.caller?.hello
+  }
+
   /** Returns the newest boot of that directory that was met here; 0 if none was. */
   bootOf(dirId: DirId): number {
     return this.#known.get(dirId)?.boot ?? 0
@@ -121,7 +126,7 @@ export class PeerAcceptor {
    * one that died silently stays connected for some seconds.
    */
   levelOf(dirId: DirId, boot?: number): number | null {
-    const hello = this.#known.get(dirId)?.caller?.hello
+    const hello = this.helloOf(dirId)
     return hello === undefined || (boot !== undefined && boot !== hello.boot) ? null : levelIn(hello.features)
   }
 

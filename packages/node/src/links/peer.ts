@@ -75,7 +75,7 @@ export class Peer {
     if (ready ? (linked ?? 0) < boot : isNews || !isDialling) this.link.redial()
   }
 
-  /** Called when another member reaches the peer at this address. A link on which the peer answers stays. */
+  /** Called when another member says that it reaches the peer at this address. A link on which the peer answers stays. */
   sighted(address: string): void {
     if (this.places.hear('sighting', address) && !this.link.ready) this.link.redial()
   }

@@ -22,16 +22,20 @@ export class Sightings {
   met(dirId: DirId): void {
     const peer = this.#peers.get(dirId)
     if (peer === undefined) return
-    for (const other of this.#peers.values()) {
-      if (other === peer) continue
-      this.#tell(peer, other)
-      this.#tell(other, peer)
-    }
+    for (const other of this.#peers.values()) this.#tell(peer, other)
+    this.tellOf(dirId)
   }
 
-  #tell(receiver: Peer, { node, link }: Peer): void {
-    const hasMoved = link.ready && link.address !== node.peerAddress
-    if (hasMoved && this.#parts.linkedBoot(receiver.node.dirId, levels.sightings) !== null)
+  /** Tells the other peers of this one. Also called when the map gives it another address, which may be the wrong one. */
+  tellOf(dirId: DirId): void {
+    const peer = this.#peers.get(dirId)
+    if (peer !== undefined) for (const other of this.#peers.values()) this.#tell(other, peer)
+  }
+
+  #tell(receiver: Peer, sighted: Peer): void {
+    const { node, link } = sighted
+    if (receiver === sighted || !link.ready || link.address === node.peerAddress) return
+    if (this.#parts.linkedBoot(receiver.node.dirId, levels.sightings) !== null)
       receiver.link.send({ type: 'sighting', dirId: node.dirId, peerAddress: link.address })
   }
 }

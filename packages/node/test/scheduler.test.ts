@@ -12,7 +12,7 @@ import {
   Scheduler,
   type Ticket,
 } from '../src/shares/scheduler.ts'
-import { WINDOW_MAX, WINDOW_MIN } from '../src/shares/window.ts'
+import { RESTART_MS, WINDOW_MAX, WINDOW_MIN } from '../src/shares/window.ts'
 
 const WAIT_MS = 1_000
 const COST_MAX = 300
@@ -204,6 +204,25 @@ it('a client is alone until another asks, here or elsewhere, and again a while a
   expect([scheduler.asksAlone(one, later - 1), scheduler.asksAlone(one, later)]).toEqual([false, true])
   scheduler.census.heard(0, later)
   expect([scheduler.asksAlone(one, later), scheduler.asksAlone(one, later + NEWS_MS)]).toEqual([false, true])
+})
+
+it.each([
+  { pauseMs: RESTART_MS - 1, window: 'keeps its size', begun: 40 },
+  { pauseMs: RESTART_MS, window: 'is small again', begun: 1 },
+])('a window that has grown $window after a pause of $pauseMs ms', ({ pauseMs, begun }) => {
+  const bench = new Bench()
+  const [greedy, light] = [bench.join(), bench.join()]
+  while (bench.scheduler.windowSize < WINDOW_MAX) {
+    for (let count = 0; count < 100; count += 1) bench.ask(greedy, COST_MAX)
+    while (bench.open.length > 0) bench.answer()
+  }
+  // Requests on an allowance say nothing about the window.
+  bench.pass(pauseMs - 1)
+  bench.ask(light, 5)
+  bench.answer()
+  bench.pass(1)
+  for (let count = 0; count < 40; count += 1) bench.ask(greedy, WINDOW_MIN)
+  expect(bench.open).toHaveLength(begun)
 })
 
 describe('in a cluster that does 100 units a millisecond, in the order of their arrival', () => {

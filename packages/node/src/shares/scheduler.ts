@@ -174,6 +174,7 @@ export class Scheduler {
   }
 
   #count(ticket: Ticket): Ticket {
+    if (ticket.allowedBy === null) this.#window.use(ticket.beganAt)
     this.#counted.add(ticket)
     this.#add(ticket, ticket.cost)
     this.census.note(ticket.client, ticket.allowedBy === null ? ticket.cost : 0, ticket.beganAt)

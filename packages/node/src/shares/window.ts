@@ -14,14 +14,26 @@ const FASTEST_SPAN_MS = 10_000
 /** The parts of its cost by which an answer changes the size. The size settles where a third of the answers are late. */
 const GROWTH = 1 / 8
 const SHRINKAGE = 1 / 4
+/**
+ * A window that nobody has used for so long is small again. Its size was right for the clients of that time, and a large window needs a
+ * second to shrink, in which light clients wait behind all of it.
+ */
+export const RESTART_MS = 5_000
 
 export class Window {
   #size = WINDOW_MIN
+  #usedAt = -Infinity
   /** By kind of request, ms: in the present span, and in the span before it. */
   readonly #fastest = new Map<string, { ms: number; beforeMs: number; since: number }>()
 
   get size(): number {
     return this.#size
+  }
+
+  /** Notes that a request begins in the window. */
+  use(now: number): void {
+    if (now - this.#usedAt >= RESTART_MS) this.#size = WINDOW_MIN
+    this.#usedAt = now
   }
 
   /** Notes how long an answer took, and returns true if it was late. */

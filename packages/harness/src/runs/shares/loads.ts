@@ -27,6 +27,8 @@ const writes: Load = {
 }
 
 export const loads: Readonly<Record<string, Load>> = {
+  // The control: this client asks for no more than the smallest window. It shows what any load costs others on this machine.
+  modest: { ...writes, about: '128 small writes in flight', inFlight: 128 },
   writes,
   reads: { ...writes, about: '20,000 reads in flight', operation: 'get' },
   large: { ...writes, about: '256 writes of 64 KiB in flight', inFlight: 256, valueBytes: 65_536 },

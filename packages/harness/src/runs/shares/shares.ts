@@ -65,6 +65,9 @@ export const shareFigures: NamedRun = checkRun({
     try {
       sites.push(await startSite(path.join(directory, 'own')))
       if (other !== undefined) sites.push(await startSite(path.join(directory, 'other'), other))
+      // In its first seconds a cluster stalls now and then, which would make the first "before" too high. These figures are dropped.
+      for (const load of chosen.slice(0, 1))
+        await measure(sites, load, { ...sizes, rounds: 0, seconds: WARM_SECONDS })
       for (const load of chosen) {
         const [own = [], others] = await measure(sites, load, sizes)
         printLine(`${formatFigures(load.about, own)}\n`)

@@ -89,7 +89,11 @@ async function pathOf({ near, far }: { near: Side; far: Side }): Promise<'calls'
   near.connection.send(Uint8Array.of(1))
   far.connection.send(Uint8Array.of(2))
   await until(() => near.frames.length + far.frames.length === 2)
-  return write.mock.calls.length === 0 ? 'calls' : 'socket'
+  // Only this connection counts: the sockets of an earlier test may still be writing their close frames.
+  const port = Number(far.connection.remote.split(':').at(-1))
+  const isOwn = (socket: unknown): boolean =>
+    socket instanceof Socket && (socket.localPort === port || socket.remotePort === port)
+  return write.mock.contexts.some(isOwn) ? 'socket' : 'calls'
 }
 
 async function throughProxy(port: number): Promise<string> {

@@ -258,6 +258,27 @@ describe('a peer that is known', () => {
     expect(await bring(peerHello(cluster, absent, leader, { clusterId: null }))).toBe(mapEpoch + 1_000)
   })
 
+  it('a sighting makes a node dial its address only if a member sends it', async () => {
+    const { cluster, leader, absent } = await formed()
+    const { nodes } = cluster.machine(leader).status() ?? { nodes: [] }
+    const dirId = nodes.find(({ name }) => name === absent)?.dirId ?? ''
+    const sighting = encodePeerFrame({ type: 'sighting', dirId, peerAddress: 'sighted:1' })
+    let dials = 0
+    await cluster.hub.networkFor('sighted').listen('sighted:1', () => {
+      dials += 1
+      return { frame: () => {}, closed: () => {} }
+    })
+    const dialsAfter = async (hello: Uint8Array): Promise<number> => {
+      const caller = new HostileCaller(cluster, 'peer', leader, [hello, sighting])
+      await cluster.run(1_000)
+      expect(caller.heard).toContain('welcome')
+      return dials
+    }
+    const stranger = { clusterId: null, dirId: '7'.repeat(32) }
+    expect(await dialsAfter(peerHello(cluster, 'stranger', leader, stranger))).toBe(0)
+    expect(await dialsAfter(peerHello(cluster, absent, leader))).toBeGreaterThan(0)
+  })
+
   it('may not make a stranger of its own choice join', async () => {
     const { cluster, leader } = await formed()
     const { nodes } = cluster.machine(leader).status() ?? { nodes: [] }

@@ -4,15 +4,18 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
+import { setTimeout as delay } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { binPath } from '../src/bin-path.ts'
 import { freePort, type Running, start, until } from './shell.ts'
 
 const MIB = 2 ** 20
-/** Without bounds a node took 530 MiB and more for this load. */
+/** A node that knows of no limit holds 580 MiB and more under this load, and a node that knows of it about 380 MiB. */
 const LIMIT_MIB = 512
 const VALUE_BYTES = 1_000_000
 const VALUES = 250
+/** The node needs about 30 ms for one value, so its memory grows little between two samples. */
+const SAMPLE_MS = 2
 
 let directory: string
 let running: Running | null = null
@@ -27,14 +30,34 @@ afterEach(async () => {
   rmSync(directory, { recursive: true })
 })
 
-/** Returns the most memory that a process has taken at any time, pages of files included. */
-function peakBytes(pid: number | undefined): number {
-  const [, kibibytes] = /^VmHWM:\s*(\d+) kB$/m.exec(readFileSync(`/proc/${pid}/status`, 'latin1')) ?? []
-  return Number(kibibytes) * 1024
+/** Returns a field of proc_pid_status(5); NaN if the process has ended. */
+function residentBytes(pid: number | undefined, field: 'RssAnon' | 'RssFile'): number {
+  const status = readFileSync(`/proc/${pid}/status`, 'latin1')
+  return Number(new RegExp(`^${field}:\\s*(\\d+) kB$`, 'm').exec(status)?.[1]) * 1024
+}
+
+/**
+ * Runs `load`, and returns the most memory that the process needed meanwhile: its anonymous pages, and the pages of its program.
+ *
+ * `VmHWM` is the wrong measure. It also counts the tables that LevelDB maps during a compaction, 100 MiB and more. A cgroup at its limit
+ * drops those pages, and kills nobody for them.
+ */
+async function peakBytesDuring(pid: number | undefined, load: () => Promise<unknown>): Promise<number> {
+  const programBytes = residentBytes(pid, 'RssFile')
+  let anonymousBytes = 0
+  const progress = { isLoading: true }
+  const sample = async (): Promise<void> => {
+    do {
+      await delay(SAMPLE_MS)
+      anonymousBytes = Math.max(anonymousBytes, residentBytes(pid, 'RssAnon'))
+    } while (progress.isLoading)
+  }
+  await Promise.all([load().finally(() => (progress.isLoading = false)), sample()])
+  return programBytes + anonymousBytes
 }
 
 test.skipIf(process.platform !== 'linux')(
-  'with many shards and large values it never takes what its container does not allow (Linux tells the peak)',
+  'with many shards and large values it never takes what its container does not allow (Linux tells the memory of a process)',
   async () => {
     // A container needs rights that a test may lack. So the node is told of one, and its peak is held against that.
     const container = path.join(directory, 'container.cjs')
@@ -52,16 +75,17 @@ test.skipIf(process.platform !== 'linux')(
     const cache = await connect(`quorate://${listen}`)
     const value = Buffer.alloc(VALUE_BYTES, 'large')
     let next = 0
-    await Promise.all(
-      Array.from({ length: 6 }, async () => {
-        for (let key = next++; key < VALUES; key = next++)
-          await cache.set(`key ${key}`, value, { timeout: 60_000 })
-      }),
+    const write = async (): Promise<void> => {
+      for (let key = next++; key < VALUES; key = next++)
+        await cache.set(`key ${key}`, value, { timeout: 60_000 })
+    }
+    const peakBytes = await peakBytesDuring(node.child.pid, () =>
+      Promise.all(Array.from({ length: 6 }, write)),
     )
     const [status] = await cache.status()
     expect(status).toMatchObject({ status: { memory: { limitBytes: LIMIT_MIB * MIB } } })
     await cache.close()
     expect(node.child.exitCode).toBeNull()
-    expect(peakBytes(node.child.pid)).toBeLessThan(LIMIT_MIB * MIB)
+    expect(peakBytes).toBeLessThan(LIMIT_MIB * MIB)
   },
 )

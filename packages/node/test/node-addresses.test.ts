@@ -64,6 +64,16 @@ async function kept(cluster: TestCluster): Promise<string | null> {
   return value
 }
 
+/** Makes this node greet as a release that cannot read sightings, until the test ends. */
+function predateSightings(name: string): void {
+  const hello: Greeting['hello'] = Reflect.get(Greeting.prototype, 'hello')
+  const older = vi.spyOn(Greeting.prototype, 'hello').mockImplementation(function (this: Greeting, to) {
+    const own = hello.call(this, to)
+    return own.name === name ? { ...own, features: peerFeatures(levels.sightings - 1) } : own
+  })
+  onTestFinished(() => older.mockRestore())
+}
+
 /** Virtual time in which a node writes a new map to its disk. */
 const MAP_SAVED_MS = 2_000
 const elsewhere = { n1: 'x1', n2: 'x2', n3: 'x3' }
@@ -139,12 +149,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
   })
 
   it('finds a node of an older release through the others, and sends it no frame that it cannot read', async () => {
-    const hello: Greeting['hello'] = Reflect.get(Greeting.prototype, 'hello')
-    const older = vi.spyOn(Greeting.prototype, 'hello').mockImplementation(function (this: Greeting, to) {
-      const own = hello.call(this, to)
-      return own.name === 'n1' ? { ...own, features: peerFeatures(levels.sightings - 1) } : own
-    })
-    onTestFinished(() => older.mockRestore())
+    predateSightings('n1')
     const cluster = await withBystander()
     const told = new Set<string>()
     cluster.hub.setFault((_from, to, bytes) => {
@@ -154,6 +159,20 @@ describe('a cluster whose nodes come back elsewhere', () => {
     for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [] })
     expect(await kept(cluster)).toBe('yes')
     expect([...told].toSorted()).toEqual(['n2', 'n3', 'n4'])
+  })
+
+  it('finds a node of an older release that another node had reached before the others started', async () => {
+    predateSightings('n1')
+    const cluster = await withBystander()
+    const [older, ...later] = move(cluster, elsewhere)
+    const heardMsAgo = () => older?.status()?.nodes.find(({ name }) => name === 'n4')?.heardMsAgo
+    older?.start({ bootstrap: [] })
+    await cluster.until('n1 hears n4', () => typeof heardMsAgo() === 'number')
+    // n3 stays down, so that n2 has no majority without n1.
+    later[0]?.start({ bootstrap: [] })
+    await cluster.until('the meta group has a leader', () => cluster.leader(META_GROUP) !== null)
+    later[1]?.start({ bootstrap: [] })
+    expect(await kept(cluster)).toBe('yes')
   })
 
   it('having swapped their addresses finds itself, whatever the flags say', async () => {

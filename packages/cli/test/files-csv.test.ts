@@ -40,6 +40,18 @@ test.each<[string, string | Uint8Array, ...string[]]>([
     Buffer.from(`key,value\n${'a,bcdefgh\n'.repeat(9_000)}z,\xe9\n`, 'latin1'),
   ],
   ['the file is UTF-8, not windows-1252', sheet, '--encoding', 'windows-1252'],
+  [
+    'line 5 is valid UTF-8, and line 2 is not',
+    Buffer.concat([windows, Buffer.from('user:4,Zoë')]),
+    '--encoding',
+    'windows-1252',
+  ],
+  [
+    'line 9002 is valid UTF-8, and line 9003 is not',
+    Buffer.from(`key,value\r\n${'a,bcdefgh\r\n'.repeat(9_000)}y,\xc3\xa9\r\nz,\xe9\r\n`, 'latin1'),
+    '--encoding',
+    'windows-1252',
+  ],
   ['no header names the columns key and value: line 1 is "name,price"', `name,price\n${body}`],
   ['cannot tell which delimiter', 'a;1,5\nb;2,5\n', '--columns', 'key,value'],
   ['the column "Expiry" is unknown', 'key,value,Expiry\na,1,5\n'],
@@ -57,6 +69,20 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   const { code, err } = await imported(target, file, ...flags)
   expect(err).toContain(message)
   expect([code > 0, target.kept.size]).toEqual([true, 0])
+})
+
+test('a delimiter without quotes moves no part of a value into an empty last column', async () => {
+  const target = openStored()
+  const { code, err } = await imported(target, 'key,value,note\na,Smith, John,\nb,2,\n')
+  expect(err).toContain('line 2, key a: the row has 4 cells for 3 columns')
+  expect([code, target.values()]).toEqual([1, { b: 2 }])
+})
+
+test('an import warns of a last row that may be cut off, and of no other', async () => {
+  const warning = 'warning: the row in line 3 has no line end'
+  expect((await imported(openStored(), 'key,value\na,1\nb,12')).err).toContain(warning)
+  for (const whole of ['key,value\na,1\nb,12\n', 'key,value\na,1\n,', 'key,value'])
+    expect((await imported(openStored(), whole)).err).not.toContain('no line end')
 })
 
 test('a time to live keeps its own unit, and its decimal mark is never guessed', async () => {

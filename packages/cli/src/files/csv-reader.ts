@@ -38,8 +38,8 @@ class Rows {
   #lines: Line[] = []
   /** The line in which the next row begins. The parser's own count takes a CRLF within a cell for two lines. */
   #line: number
-  /** The line of the latest row, if that row lacks cells. */
-  #shortLine: number | null = null
+  /** The latest row; null if it is empty. A short row lacks cells. */
+  #latest: { readonly line: number; readonly isShort: boolean } | null = null
   #hasLineEnd = true
 
   constructor(layout: Layout, reading: CsvReading) {
@@ -64,7 +64,7 @@ class Rows {
     )
     if (error instanceof CsvError) throw brokenRow(error, this.#line)
     if (error instanceof Error) throw error
-    if (text === null && !this.#hasLineEnd && this.#shortLine !== null) throw cutOff(this.#shortLine)
+    if (text === null && !this.#hasLineEnd) this.#checkLastRow()
     if (text !== null && text !== '') this.#hasLineEnd = text.endsWith('\n') || text.endsWith('\r')
     const lines = this.#lines
     this.#lines = []
@@ -75,9 +75,19 @@ class Rows {
     const isEmpty = cells.every((cell) => cell.trim() === '')
     if (!isEmpty) this.#lines.push(this.#lineOf(cells))
     const isShort = this.#layout.columns.some((column, at) => at >= cells.length && column !== 'unnamed')
-    this.#shortLine = isShort && !isEmpty ? this.#line : null
+    this.#latest = isEmpty ? null : { line: this.#line, isShort }
     this.#line += cells.reduce((lines, cell) => lines + (cell.match(/\r\n|\n|\r/g)?.length ?? 0), 1)
     return null
+  }
+
+  /** Many programs write no line end behind the last row, so a row with all its cells may be whole or cut off. */
+  #checkLastRow(): void {
+    if (this.#latest === null) return
+    const { line, isShort } = this.#latest
+    if (isShort) throw cutOff(line)
+    this.#reading.note(
+      `the row in line ${line} has no line end: if the file was cut off, its last cell is not whole`,
+    )
   }
 
   /** Behind a header with other columns, every row would be read wrongly, so such a header ends the whole import. */
@@ -109,6 +119,11 @@ class Rows {
       if (given.unnamed !== undefined)
         throw new UnfitError(
           `${quoted(given.unnamed)} is in no column: a cell with ${quoted(delimiter)} needs quotes`,
+        )
+      // Under `key,value,note`, the row `a,1,5,` is the value `1,5` without a note as well as the value 1 with the note 5.
+      if (cells.length > columns.length && columns.filter((column) => column !== 'unnamed').length > 2)
+        throw new UnfitError(
+          `the row has ${cells.length} cells for ${columns.length} columns: a cell with ${quoted(delimiter)} needs quotes`,
         )
       if (given.value === undefined) throw new UnfitError('the row ends before its value')
       const value = valueInCell(given.value, typeIn(given.type) ?? type, { delimiter, decimal })

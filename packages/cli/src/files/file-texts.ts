@@ -1,5 +1,7 @@
 // Decodes a file piece by piece. The encoding is certain or named, and is never guessed from letters.
+import { isUtf8 } from 'node:buffer'
 import { HintedError, UsageError } from '../exit-code.ts'
+import { LINE_CHARACTERS_MAX } from './entry.ts'
 
 /** Returns the bytes of a file from its beginning, as often as it is called. */
 export type Chunks = () => AsyncIterable<Uint8Array>
@@ -80,23 +82,41 @@ async function lineOfFault(chunks: Chunks, encoding: string, good: number): Prom
   return line
 }
 
-/** Any bytes are valid in a code page, so a file of UTF-8 would arrive with Ã¼ for each ü. @throws UsageError */
+/**
+ * Any bytes are valid in a code page, so a line of UTF-8 would arrive with Ã¼ for each ü. Letters of a code page hardly ever form valid
+ * UTF-8, so one such line is enough. @throws UsageError
+ */
 export async function refuseUtf8AsCodePage(chunks: Chunks, encoding: string): Promise<void> {
   if (!/^(?:windows-|iso-8859-|koi8-|ibm866|macintosh|x-mac-)/.test(encoding)) return
-  const decoder = new TextDecoder('utf-8', { fatal: true })
-  let [bytes, characters] = [0, 0]
-  for await (const chunk of chunks()) {
-    bytes += chunk.length
-    try {
-      characters += decoder.decode(chunk, { stream: true }).length
-    } catch {
-      return
+  let line = 0
+  let utf8Line: number | undefined
+  let codePageLine: number | undefined
+  for await (const lines of byteLinesOf(chunks)) {
+    for (const bytes of lines) {
+      line += 1
+      if (!/[\x80-\xff]/.test(bytes)) continue
+      if (isUtf8(Buffer.from(bytes, 'latin1'))) utf8Line ??= line
+      else codePageLine ??= line
     }
   }
-  try {
-    decoder.decode()
-  } catch {
-    return
+  if (utf8Line === undefined) return
+  if (codePageLine === undefined)
+    throw new UsageError(`the file is UTF-8, not ${encoding}`, 'leave --encoding out')
+  throw new UsageError(
+    `the file seems to mix encodings: line ${utf8Line} is valid UTF-8, and line ${codePageLine} is not`,
+    `import its parts separately; if all of it is ${encoding}, save it as UTF-8`,
+  )
+}
+
+/** Yields the lines of each chunk, with one character for each byte. Ends early at a line that no entry needs, which the readers refuse. */
+async function* byteLinesOf(chunks: Chunks): AsyncGenerator<string[]> {
+  let rest = ''
+  for await (const chunk of chunks()) {
+    // A CR at the end may be the first half of CRLF.
+    const lines = (rest + Buffer.from(chunk).toString('latin1')).split(/\r?\n|\r(?!$)/)
+    rest = lines.pop() ?? ''
+    yield lines
+    if (rest.length > LINE_CHARACTERS_MAX) return
   }
-  if (characters < bytes) throw new UsageError(`the file is UTF-8, not ${encoding}`, 'leave --encoding out')
+  yield [rest]
 }

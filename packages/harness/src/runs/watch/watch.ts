@@ -12,17 +12,21 @@ import type { NamedRun } from '../../command/named-run.ts'
 import { OrderedProcess } from '../../process/ordered-process.ts'
 import { UsageError } from '../../process/refusal.ts'
 import { printLine } from '../../process/report.ts'
+import { pairedRatio } from '../../trial/paired-ratio.ts'
 import { percentile } from '../../trial/percentile.ts'
-import { atLeast, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
+import { atLeast, type Figure, formatFigures, missesOf, shown, written } from '../near/figure.ts'
 import { Audience, type AudienceOrder } from './audience.ts'
 import { Site } from './site.ts'
 
 const PROBES = 10
 const OTHER_SHARD_SHARE_MIN = 0.95
+/** The rate of a new cluster doubles during its first ten seconds of load. */
+const WARM_SECONDS = 15
 
 interface Sizes {
   readonly watchers: number
   readonly rounds: number
+  readonly pairs: number
   readonly seconds: number
   readonly writers: number
 }
@@ -40,7 +44,9 @@ export const watchFigures: NamedRun = checkRun({
   flags: {
     watchers: count('clients that watch, each over its own connection', 1_000, PROBES),
     rates: text('changes a second, for each measurement', '10,50'),
-    rounds: count('rounds of each measurement; the median counts', 5),
+    rounds: count('rounds in which the delays are measured', 5),
+    // On two shared cores, two rounds of equal clusters differ by a quarter. Five pairs gave shares from 0.7 to 1.3.
+    pairs: count('pairs of rounds in which the other shard is written, with watchers and without', 100, 2),
     seconds: amount('how long a round lasts', 1.5),
     writers: count('writes to the other shard that are under way at a time', 16),
     apart: toggle('another node leads the other shard'),
@@ -58,10 +64,12 @@ export const watchFigures: NamedRun = checkRun({
     const misses: string[] = []
     try {
       await join(stage, sizes.watchers)
+      for (const site of [stage.watched, stage.plain]) await site.writeOtherShard(sizes.writers, WARM_SECONDS)
       for (const rate of rates) {
-        // The writes come first, because their first round warms the nodes up.
-        const writes = await measureOtherShard(stage, rate, sizes)
-        const figures = [...(await measureDelivery(stage, rate, sizes)), ...writes]
+        const figures = [
+          ...(await measureDelivery(stage, rate, sizes)),
+          ...(await measureOtherShard(stage, rate, sizes)),
+        ]
         printLine(`${formatFigures(`${sizes.watchers} watchers, ${rate} changes a second`, figures)}\n`)
         misses.push(...missesOf(figures).map((miss) => `at ${rate} changes a second, ${miss}`))
       }
@@ -130,7 +138,7 @@ const percentiles = (what: string, times: readonly number[]): Figure[] =>
 async function measureOtherShard(
   stage: Stage,
   rate: number,
-  { rounds, seconds, writers }: Sizes,
+  { pairs, seconds, writers }: Sizes,
 ): Promise<Figure[]> {
   const { watched, plain } = stage
   const [beside, alone]: [number[], number[]] = [[], []]
@@ -149,13 +157,14 @@ async function measureOtherShard(
       alone.push(writes)
     },
   ]
-  // Round 0 does not count. The order changes each round, so that a drift of the machine hits both sides.
-  for (let index = 0; index <= rounds; index += 1)
+  // The order changes with each pair, so that a drift of the machine hits both sides.
+  for (let index = 0; index < pairs; index += 1)
     for (const side of index % 2 === 0 ? sides : sides.toReversed()) await side()
-  const [withWatchers, without] = [percentile(beside.slice(1), 0.5), percentile(alone.slice(1), 0.5)]
+  const { mean, least, most } = pairedRatio(beside.map((writes, index) => [writes, alone[index] ?? NaN]))
   return [
-    shown('writes of another shard', withWatchers, '/s'),
-    shown('writes of another shard without watchers', without, '/s'),
-    atLeast('share of the rate without watchers', withWatchers / without, OTHER_SHARD_SHARE_MIN, ''),
+    shown('writes of another shard', percentile(beside, 0.5), '/s'),
+    shown('writes of another shard without watchers', percentile(alone, 0.5), '/s'),
+    atLeast('share of the rate without watchers', mean, OTHER_SHARD_SHARE_MIN, ''),
+    { what: 'its 95 % confidence interval', seen: `${written(least, '')} to ${written(most, '')}` },
   ]
 }

@@ -1,0 +1,20 @@
+// Compares two rates that were measured in turns on a noisy machine, and says how far the result can be trusted.
+
+export interface PairedRatio {
+  /** The geometric mean of the pairs' ratios. */
+  readonly mean: number
+  /** Two standard errors to each side. From about thirty pairs on, that is the 95 % confidence interval. */
+  readonly least: number
+  readonly most: number
+}
+
+/** Returns the ratio of the first rate of each pair to the second. @throws RangeError for fewer than two pairs, which show no spread. */
+export function pairedRatio(pairs: readonly (readonly [number, number])[]): PairedRatio {
+  const { length } = pairs
+  if (length < 2) throw new RangeError(`a ratio needs at least two pairs, got ${length}`)
+  const logs = pairs.map(([first, second]) => Math.log(first / second))
+  const mean = logs.reduce((sum, log) => sum + log, 0) / length
+  const variance = logs.reduce((sum, log) => sum + (log - mean) ** 2, 0) / (length - 1)
+  const margin = 2 * Math.sqrt(variance / length)
+  return { mean: Math.exp(mean), least: Math.exp(mean - margin), most: Math.exp(mean + margin) }
+}

@@ -54,6 +54,7 @@ export type * from './client-frame.ts'
 export type * from './near.ts'
 export type * from './watch.ts'
 export { isAfter, slotOfFilter } from './watch.ts'
+export { changeBytes, ChangeChunk, type TaggedChange } from './client/change-chunk.ts'
 export {
   encodeWatchBatch,
   encodeWatchRecord,

@@ -179,7 +179,7 @@ export class Feed {
       looked += 1
       if (!topic.wants(kept)) continue
       records.push(kept)
-      if (kept.type === 'change') bytes += kept.encoded.length
+      if (kept.type === 'change') bytes += kept.bytes
     }
     this.#send([watcher], records, upTo)
     if (upTo !== head) watcher.end('more')
@@ -195,7 +195,7 @@ export class Feed {
   }
 
   readonly #encode = (kept: KeptRecord): Uint8Array => {
-    if (kept.type === 'change') return kept.encoded
+    if (kept.type === 'change') return kept.encoded()
     const { record, isUndone } = kept
     const move = this.parts.watches.moveOf(record.move)
     const other = (record.type === 'arrived' ? move?.from : move?.to) ?? 0

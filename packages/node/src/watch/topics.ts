@@ -21,7 +21,7 @@ export class Topic {
   wants(kept: KeptRecord): boolean {
     if (kept.type === 'move') return this.slot === null || kept.slots.has(this.slot)
     if (kept.isRenewal && !this.#filter.renewals) return false
-    return this.#filter.isPrefix ? kept.name.startsWith(this.name) : kept.name === this.name
+    return this.#filter.isPrefix ? kept.name().startsWith(this.name) : kept.name() === this.name
   }
 
   has({ isPrefix, renewals }: WatchFilter): boolean {
@@ -76,9 +76,11 @@ export class Topics {
     }
     for (const kept of records) {
       if (kept.type === 'move') offer(this.all(), kept)
-      else
+      else {
+        const name = kept.name()
         for (const [length, named] of this.#byLength)
-          if (length <= kept.name.length) offer(named.get(kept.name.slice(0, length)) ?? none, kept)
+          if (length <= name.length) offer(named.get(name.slice(0, length)) ?? none, kept)
+      }
     }
     return sorted
   }

@@ -1,42 +1,25 @@
 // The recent changes of one replica of a shard, from which a stream goes on (docs/internals/watch.md, "The window").
 import {
-  decodeValue,
-  encodeWatchRecord,
   type GoneReason,
   isAfter,
   limits,
+  type TaggedChange,
   type WatchedMove,
   type WatchPosition,
   type WatchProgress,
 } from '@quorate/protocol'
-import { type EntryChange, keyName, type ShardState, type SlotChange } from '@quorate/state-machine'
+import type { EntryChange, ShardState, SlotChange } from '@quorate/state-machine'
+import { Chunks, KeptChange } from './kept-change.ts'
 
-/** Memory that a record takes beside its bytes and its name. */
-const RECORD_OVERHEAD_BYTES = 250
+/** Memory that the record of a move takes, and each of its slots. */
+const MOVE_BYTES = 250
 const SLOT_BYTES = 40
-/** Small records share chunks of this size, and larger ones have memory of their own. */
-const CHUNK_BYTES = 16_384
-const SHARED_BYTES_MAX = 2_048
-
-interface Kept extends WatchProgress {
-  /** When it was applied here, monotonic ms. */
-  readonly at: number
-}
-
-export interface KeptChange extends Kept {
-  readonly type: 'change'
-  /** One character for each byte of the key. */
-  readonly name: string
-  readonly encoded: Uint8Array
-  /** The change only prolongs a time to live. */
-  readonly isRenewal: boolean
-  /** The version of the first change of its `transact`, or its own. */
-  readonly begunAt: number
-}
 
 /** The other shard of the move is looked up when the record is sent: a follower may apply a step before its node hears of the move. */
-export interface KeptMove extends Kept {
+export interface KeptMove extends WatchProgress {
   readonly type: 'move'
+  /** When it was applied here, monotonic ms. */
+  readonly at: number
   readonly record: Omit<WatchedMove, 'other'>
   /** The slots of the record, for the topics of single keys, of which there may be very many. */
   readonly slots: ReadonlySet<number>
@@ -51,8 +34,7 @@ export type WindowState = Pick<
 >
 
 const bytesOf = (kept: KeptRecord): number =>
-  RECORD_OVERHEAD_BYTES +
-  (kept.type === 'change' ? kept.encoded.length + kept.name.length : SLOT_BYTES * kept.slots.size)
+  kept.type === 'change' ? kept.memoryBytes : MOVE_BYTES + SLOT_BYTES * kept.slots.size
 
 export class Window {
   /** In the order of positions. The places before `#first` have been dropped, and are empty. */
@@ -63,8 +45,7 @@ export class Window {
   #floor: WatchPosition
   #head: WatchProgress
   #isWhole: boolean
-  /** The rest of the newest chunk. */
-  #free: Uint8Array = new Uint8Array(0)
+  readonly #chunks = new Chunks()
 
   /** Begins with the log entry that was just applied. Call `applied` for that entry, too. */
   constructor(state: WindowState) {
@@ -122,26 +103,12 @@ export class Window {
     // Users have never seen a placeholder, so its end is no news.
     if (!isSet && change.before !== 'value') return
     const { index, move } = this.#head
-    const passing = encodeWatchRecord(
-      isSet
-        ? { type: 'set', version, index, key, value: decodeValue(value), expiresAt: deadline }
-        : { type: 'gone', version, index, key, why: reasonOf(change, clock) },
-    )
-    const encoded = this.#ownCopy(passing)
+    const tagged: TaggedChange = isSet
+      ? { type: 'set', version, index, key, value, expiresAt: deadline }
+      : { type: 'gone', version, index, key, why: reasonOf(change, clock) }
     const isLonger = deadline === 0 || (deadlineBefore !== 0 && deadline > deadlineBefore)
     const isRenewal = change.kind === 'redated' && isLonger
-    this.#keep({ type: 'change', version, index, move, at, name: keyName(key), encoded, isRenewal, begunAt })
-  }
-
-  /** The encoder's memory is a piece of a slab that frames share. Kept for minutes, each piece could pin a hundred times its size. */
-  #ownCopy(bytes: Uint8Array): Uint8Array {
-    const { length } = bytes
-    if (length > SHARED_BYTES_MAX) return length === bytes.buffer.byteLength ? bytes : bytes.slice()
-    if (length > this.#free.length) this.#free = new Uint8Array(CHUNK_BYTES)
-    const copy = this.#free.subarray(0, length)
-    copy.set(bytes)
-    this.#free = this.#free.subarray(length)
-    return copy
+    this.#keep(new KeptChange(tagged, { move, at, isRenewal, begunAt }, this.#chunks))
   }
 
   #keepMove({ step, move, opened, closed, sourceVersion }: SlotChange, at: number): void {

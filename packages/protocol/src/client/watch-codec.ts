@@ -9,9 +9,11 @@ import { limits } from '../limits.ts'
 import { SLOT_BITS_BYTES } from '../section/section-kind.ts'
 import { readValue, valueLength, writeValue } from '../value.ts'
 import type {
+  GoneReason,
   StreamEnd,
   WatchNotice,
   WatchOrigin,
+  WatchPosition,
   WatchProgress,
   WatchRecord,
   WatchRequest,
@@ -27,6 +29,8 @@ const RENEWALS = 2
 const FIELDS_BYTES = 64
 /** `type u8 | stream f64`. */
 const STREAM_HEAD_BYTES = 9
+/** `kind u8 | version f64 | index f64`. */
+export const RECORD_HEAD_BYTES = 17
 
 /** The records of one `changes` frame have at most so many bytes. */
 export const WATCH_RECORDS_BYTES_MAX: number = limits.frameBytes - FIELDS_BYTES
@@ -75,9 +79,7 @@ function readOrigin(reader: ByteReader): WatchOrigin {
 
 export function encodeWatchRecord(record: WatchRecord): Uint8Array {
   const writer = new ByteWriter(FIELDS_BYTES)
-  writer.u8(recordKinds.indexOf(record.type === 'gone' ? record.why : record.type), 'kind of record')
-  writer.natural(record.version, 'version')
-  writer.natural(record.index, 'index')
+  writeRecordHead(writer, record)
   if ('slots' in record) {
     writer.positive(record.move, 'move')
     writer.u32(record.other, 'other shard')
@@ -93,6 +95,15 @@ export function encodeWatchRecord(record: WatchRecord): Uint8Array {
     writeValue(writer, record.value)
   }
   return writer.finish()
+}
+
+type RecordHead = WatchPosition &
+  ({ readonly type: 'set' | 'arrived' | 'left' } | { readonly type: 'gone'; readonly why: GoneReason })
+
+export function writeRecordHead(writer: ByteWriter, record: RecordHead): void {
+  writer.u8(recordKinds.indexOf(record.type === 'gone' ? record.why : record.type), 'kind of record')
+  writer.natural(record.version, 'version')
+  writer.natural(record.index, 'index')
 }
 
 function readRecord(reader: ByteReader): WatchRecord {
@@ -201,7 +212,7 @@ const readProgress = (reader: ByteReader): WatchProgress => ({
   move: reader.natural(),
 })
 
-function writeKey(writer: ByteWriter, key: Uint8Array): void {
+export function writeKey(writer: ByteWriter, key: Uint8Array): void {
   writer.u16(key.length, 'key length')
   writer.raw(key)
 }

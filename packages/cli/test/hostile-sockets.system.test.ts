@@ -92,22 +92,26 @@ const cases: readonly (readonly [string, (port: number) => { closed: boolean; he
   ],
 ]
 
-test.each(cases)('%s on either port is cut off, and others are served meanwhile', async (_, attack) => {
-  const seen = ports.map(attack)
-  let rounds = 0
-  await until(
-    async () => {
-      rounds += 1
-      await cache.set('key', rounds)
-      expect(await cache.get('key')).toBe(rounds)
-      return seen.every(({ closed }) => closed) ? true : undefined
-    },
-    () => JSON.stringify(seen),
-    PATIENCE_MS,
-  )
-  expect(node.child.exitCode).toBe(null)
-  expect(node.err()).not.toContain('"halted"')
-})
+// The cases run side by side, because most of them only wait for a time limit of the node.
+test.concurrent.each(cases)(
+  '%s on either port is cut off, and others are served meanwhile',
+  async (key, attack) => {
+    const seen = ports.map(attack)
+    let rounds = 0
+    await until(
+      async () => {
+        rounds += 1
+        await cache.set(key, rounds)
+        expect(await cache.get(key)).toBe(rounds)
+        return seen.every(({ closed }) => closed) ? true : undefined
+      },
+      () => JSON.stringify(seen),
+      PATIENCE_MS,
+    )
+    expect(node.child.exitCode).toBe(null)
+    expect(node.err()).not.toContain('"halted"')
+  },
+)
 
 test('a web page is refused on each port, and told of once, unless its origin is allowed', async () => {
   const answer = async (port: number, origin: string): Promise<string> => {

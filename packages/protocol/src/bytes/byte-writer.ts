@@ -64,7 +64,7 @@ export class ByteWriter {
   }
 
   flag(value: boolean): void {
-    this.#view.setUint8(this.#reserve(1), value ? 1 : 0)
+    this.u8(value ? 1 : 0, 'flag')
   }
 
   raw(bytes: Uint8Array): void {

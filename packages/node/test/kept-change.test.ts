@@ -1,0 +1,31 @@
+import { encodeValue, encodeWatchRecord } from '@quorate/protocol'
+import fc from 'fast-check'
+import { expect, test } from 'vitest'
+import { Chunks, KeptChange } from '../src/watch/kept-change.ts'
+
+const facts = { move: 0, at: 0, isRenewal: false, begunAt: 0 }
+/** Lengths of values: tiny ones, those around the limit for shared chunks, and those beyond a whole chunk. */
+const valueLength = fc.oneof(fc.nat(100), fc.integer({ min: 1_980, max: 2_060 }), fc.nat(40_000))
+
+test('changes keep their keys and records across chunks, also when the log entry is overwritten', () => {
+  fc.assert(
+    fc.property(fc.array(valueLength, { minLength: 60, maxLength: 100 }), (lengths) => {
+      const chunks = new Chunks()
+      const all = lengths.map((length, index) => {
+        const key = Buffer.from(`key:${index}`)
+        const value = { type: 'bytes', bytes: Buffer.alloc(length, index) } as const
+        const change = { type: 'set', version: index + 1, index, key, expiresAt: 0 } as const
+        const record = encodeWatchRecord({ ...change, value })
+        const tagged = encodeValue(value)
+        const kept = new KeptChange({ ...change, value: tagged }, facts, chunks)
+        for (const given of [key, tagged]) given.fill(255)
+        return { kept, record }
+      })
+      for (const [index, { kept, record }] of all.entries()) {
+        expect(kept.name()).toBe(`key:${index}`)
+        expect(Buffer.compare(kept.encoded(), record)).toBe(0)
+      }
+    }),
+    { numRuns: 30 },
+  )
+})

@@ -52,6 +52,12 @@ test.each<[string, string | Uint8Array, ...string[]]>([
     '--encoding',
     'windows-1252',
   ],
+  [
+    'line 3 is valid UTF-8, and line 2 is not',
+    Buffer.concat([Buffer.from('key,value\na,\xd2\xe0\xea\n', 'latin1'), Buffer.from('b,Так\n')]),
+    '--encoding',
+    'windows-1251',
+  ],
   ['no header names the columns key and value: line 1 is "name,price"', `name,price\n${body}`],
   ['cannot tell which delimiter', 'a;1,5\nb;2,5\n', '--columns', 'key,value'],
   ['the column "Expiry" is unknown', 'key,value,Expiry\na,1,5\n'],
@@ -77,6 +83,21 @@ test('a delimiter without quotes moves no part of a value into an empty last col
   expect(err).toContain('line 2, key a: the row has 4 cells for 3 columns')
   expect([code, target.values()]).toEqual([1, { b: 2 }])
 })
+
+test.each([
+  ['windows-1252', 'Gr\xf6\xdfe', 'Viel Spa\xdf\x85', 'Viel Spaß…'],
+  ['windows-1252', 'caf\xe9', 'NESCAF\xc9\xae Gold', 'NESCAFÉ® Gold'],
+  ['windows-1251', '\xd2\xe0\xea', '\xcd\xb3', 'Ні'],
+])(
+  'a line of %s that is valid UTF-8 by chance is imported, with a warning',
+  async (encoding, first, second, text) => {
+    const target = openStored()
+    const file = Buffer.from(`key,value\na,${first}\nb,${second}\n`, 'latin1')
+    const { code, err } = await imported(target, file, '--encoding', encoding)
+    expect(err).toContain(`warning: line 3 is read as ${encoding}, but is also valid UTF-8`)
+    expect([code, target.values()]).toMatchObject([0, { b: text }])
+  },
+)
 
 test('an import warns of a last row that may be cut off, and of no other', async () => {
   const warning = 'warning: the row in line 3 has no line end'

@@ -92,7 +92,7 @@ const cases: readonly (readonly [string, (port: number) => { closed: boolean; he
   ],
 ]
 
-// The cases run side by side, because most of them only wait for a time limit of the node.
+// The cases run side by side, because four of them wait for a time limit of the node.
 test.concurrent.each(cases)(
   '%s on either port is cut off, and others are served meanwhile',
   async (key, attack) => {

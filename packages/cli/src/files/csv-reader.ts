@@ -123,7 +123,7 @@ class Rows {
       // Under `key,value,note`, the row `a,1,5,` is the value `1,5` without a note as well as the value 1 with the note 5.
       if (cells.length > columns.length && columns.filter((column) => column !== 'unnamed').length > 2)
         throw new UnfitError(
-          `the row has ${cells.length} cells for ${columns.length} columns: a cell with ${quoted(delimiter)} needs quotes`,
+          `the row has ${cells.length} cells for ${columns.length} columns: put quotes around a cell with ${quoted(delimiter)}, or remove the ${quoted(delimiter)} at the end`,
         )
       if (given.value === undefined) throw new UnfitError('the row ends before its value')
       const value = valueInCell(given.value, typeIn(given.type) ?? type, { delimiter, decimal })

@@ -35,7 +35,7 @@ export async function openEntryFile(
   const chunks = (): AsyncGenerator<Uint8Array> => chunksOf(handle, stats, signal)
   const { value: head = new Uint8Array(0) } = await chunks().next()
   const encoding = encodingOf(head, reading.encoding)
-  await refuseUtf8AsCodePage(chunks, encoding)
+  await refuseUtf8AsCodePage(chunks, encoding, reading.note)
   const start = new TextDecoder(encoding).decode(head).trimStart()
   if (reading.format !== 'csv' && /^\[\s*[{\]]/.test(start))
     throw new UsageError(

@@ -83,29 +83,45 @@ async function lineOfFault(chunks: Chunks, encoding: string, good: number): Prom
 }
 
 /**
- * Any bytes are valid in a code page, so a line of UTF-8 would arrive with Ã¼ for each ü. Letters of a code page hardly ever form valid
- * UTF-8, so one such line is enough. @throws UsageError
+ * Matches valid UTF-8 that letters of a code page hardly form by chance: it has Ã, Â or â before a symbol, as each ü, ° and € has in
+ * windows-1252, or three characters beyond ASCII. `Spaß…` in windows-1252 and `Ні` in windows-1251 are valid UTF-8, but do not match.
  */
-export async function refuseUtf8AsCodePage(chunks: Chunks, encoding: string): Promise<void> {
+const SURELY_UTF8 = /[\xc2\xc3\xe2]|[\xc4-\xf4][^\xc4-\xf4]*[\xc4-\xf4][^\xc4-\xf4]*[\xc4-\xf4]/
+
+/** Any bytes are valid in a code page, so a line of UTF-8 would arrive with Ã¼ for each ü. @throws UsageError */
+export async function refuseUtf8AsCodePage(
+  chunks: Chunks,
+  encoding: string,
+  note: (text: string) => void,
+): Promise<void> {
   if (!/^(?:windows-|iso-8859-|koi8-|ibm866|macintosh|x-mac-)/.test(encoding)) return
+  const { notUtf8, surelyUtf8, maybeUtf8 } = await firstLinesOf(chunks)
+  if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
+    throw new UsageError(`the file is UTF-8, not ${encoding}`, 'leave --encoding out')
+  if (surelyUtf8 !== undefined)
+    throw new UsageError(
+      `the file seems to mix encodings: line ${surelyUtf8} is valid UTF-8, and line ${notUtf8} is not`,
+      `import its parts separately; if all of it is ${encoding}, save it as UTF-8`,
+    )
+  if (maybeUtf8 !== undefined)
+    note(`line ${maybeUtf8} is read as ${encoding}, but is also valid UTF-8: check its letters`)
+}
+
+/** The number of the first line of each kind. Lines of ASCII alone are of no kind. */
+type FirstLines = Partial<Record<'notUtf8' | 'surelyUtf8' | 'maybeUtf8', number>>
+
+async function firstLinesOf(chunks: Chunks): Promise<FirstLines> {
+  const first: FirstLines = {}
   let line = 0
-  let utf8Line: number | undefined
-  let codePageLine: number | undefined
   for await (const lines of byteLinesOf(chunks)) {
     for (const bytes of lines) {
       line += 1
       if (!/[\x80-\xff]/.test(bytes)) continue
-      if (isUtf8(Buffer.from(bytes, 'latin1'))) utf8Line ??= line
-      else codePageLine ??= line
+      if (!isUtf8(Buffer.from(bytes, 'latin1'))) first.notUtf8 ??= line
+      else first[SURELY_UTF8.test(bytes) ? 'surelyUtf8' : 'maybeUtf8'] ??= line
     }
   }
-  if (utf8Line === undefined) return
-  if (codePageLine === undefined)
-    throw new UsageError(`the file is UTF-8, not ${encoding}`, 'leave --encoding out')
-  throw new UsageError(
-    `the file seems to mix encodings: line ${utf8Line} is valid UTF-8, and line ${codePageLine} is not`,
-    `import its parts separately; if all of it is ${encoding}, save it as UTF-8`,
-  )
+  return first
 }
 
 /** Yields the lines of each chunk, with one character for each byte. Ends early at a line that no entry needs, which the readers refuse. */

@@ -91,6 +91,17 @@ it('a read from memory may not show an entry that somebody has seen expired, wha
   expect(judgeHistory([brief, read('brief-0', 0, 4, 20, 100), old])).not.toEqual([])
 })
 
+it('a read from memory may estimate a later time than that of a miss which still waits at the gate after an eviction', () => {
+  const before = [{ ...write('brief-0', 1, 0), ttl: 1_000 }, eviction('brief-0', 1, 5, 10)]
+  const old = { ...fromMemory('brief-0', 1, 1, 30, 35), expiresAt: 1_000 }
+  const miss = read('brief-0', 0, 5, 20, 21)
+  expect(judgeHistory([...before, { ...miss, returnMs: 40 }, old])).toEqual([])
+  expect(judgeHistory([...before, miss, old])).not.toEqual([])
+  // The eviction does not excuse a read that is past the deadline by its own estimate.
+  const late = { ...fromMemory('brief-0', 1, 1, 30, 1_000), expiresAt: 1_000 }
+  expect(judgeHistory([...before, { ...miss, returnMs: 40 }, late])).not.toEqual([])
+})
+
 it('a stale read from memory is as young as the last answer with its version, and no younger', () => {
   const stale: Operation = { ...fromMemory('key-0', 1, 1, 100), how: 'stale', age: 10 }
   const before = [write('key-0', 1, 0), read('key-0', 1, 9, 10)]

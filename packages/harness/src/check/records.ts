@@ -97,13 +97,21 @@ export function expiringRecords(operations: readonly Operation[]): ToldOperation
  */
 function clocksOf(operations: readonly Operation[]): Map<Operation, number> {
   const clocks = new Map<Operation, number>()
-  const answered = operations.filter(isPositioned).filter(({ f }) => f !== 'evict')
+  const positioned = operations.filter(isPositioned)
+  const answered = positioned.filter(({ f }) => f !== 'evict')
   let earliest = Infinity
-  // Goes backwards: a write stands before the reads at its version.
-  for (const operation of answered.toSorted(
+  let earliestAnswer = Infinity
+  // Goes backwards: a write or an eviction stands before the reads at its version.
+  for (const operation of positioned.toSorted(
     (left, right) =>
       right.position.version - left.position.version || Number(left.applied) - Number(right.applied),
   )) {
+    // An eviction has no time of its own, but it was not later than any answer behind it.
+    if (operation.f === 'evict') {
+      earliest = Math.min(earliest, earliestAnswer)
+      continue
+    }
+    earliestAnswer = Math.min(earliestAnswer, operation.position.t)
     if (operation.applied) earliest = Math.min(earliest, operation.position.t)
     clocks.set(operation, Math.min(operation.position.t, earliest))
   }

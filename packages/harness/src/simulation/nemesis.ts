@@ -1,5 +1,6 @@
 // The nemesis injects faults, one or two at a time, of the kinds that the seed enables, or exactly those of a schedule. When it
 // is told to stop, it heals everything.
+import { limits } from '@quorate/protocol'
 import { UNTOLD } from '@quorate/runtime'
 import type { Effect, VirtualContext } from '../nemesis/fault.ts'
 import { faultNamed } from '../nemesis/faults.ts'
@@ -17,6 +18,12 @@ const ACTIVE_MAX = 2
 
 /** Mean time between two attempts to kill a leader at some step of a move. */
 const STEP_PAUSE_MS_MEAN = 5_000
+
+/**
+ * Pause between two faults of clocks. A leader counts a node's last reading for an election timeout, even if the node has died meanwhile. A
+ * second wrong clock within that time would make a majority of three, which may move the log clock (docs/internals/time.md).
+ */
+const CLOCK_PAUSE_MS = 2 * limits.electionTimeoutMsMax
 
 const OF_CLIENTS = nearClientFaults.map(({ name }) => name)
 
@@ -47,6 +54,8 @@ export class Nemesis {
   readonly #active = new Set<ActiveFault>()
   readonly #counts = new Map<string, number>()
   #stopped = false
+  /** When the last fault of a node's clock was healed, virtual ms. */
+  #clockHealedAt = -Infinity
 
   /** `given`: these faults replace those that the seed draws. */
   constructor(run: Run, plan: RunPlan, given?: readonly ScheduledFault[]) {
@@ -124,6 +133,8 @@ export class Nemesis {
     if (!isBeside(kind) && faults.length >= ACTIVE_MAX) return
     // Two faults of one family would undo each other.
     if ([...this.#active].some((other) => familyOf(other.kind) === familyOf(kind))) return
+    if (familyOf(kind) === 'clock' && this.#context.world.time.nowMs < this.#clockHealedAt + CLOCK_PAUSE_MS)
+      return
     const fault = faultNamed(kind)
     const given = fault.draw === undefined ? {} : await fault.draw(this.#contextOf(`fault/${number}`))
     if (given !== null) await this.#inject({ atMs, kind, arguments: given })
@@ -153,6 +164,7 @@ export class Nemesis {
   async #heal(kind: string, text: string, effect: Effect): Promise<void> {
     const isProved = (await effect.proof()) !== null
     await effect.heal()
+    if (familyOf(kind) === 'clock') this.#clockHealedAt = this.#context.world.time.nowMs
     this.#context.world.note('world', `healed ${text}${isProved ? '' : ' (no effect)'}`)
     if (isProved) this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
   }

@@ -34,6 +34,9 @@ export class UnfitError extends Error {}
 /** No entry needs a longer line: escapes and base64 make at most seven characters of a stored byte. */
 export const LINE_CHARACTERS_MAX: number = 16 * limits.valueBytes
 
+/** Splits a piece of a file into lines. A CR at the end of the piece may be the first half of CRLF, and waits for the next piece. */
+export const LINE_END: RegExp = /\r?\n|\r(?!$)/
+
 /** Reads the key first, so that a refused line still outranks the earlier lines of its key. */
 export function readLine(
   line: number,

@@ -1,7 +1,7 @@
 // Decodes a file piece by piece. The encoding is certain or named, and is never guessed from letters.
 import { isUtf8 } from 'node:buffer'
 import { HintedError, UsageError } from '../exit-code.ts'
-import { LINE_CHARACTERS_MAX } from './entry.ts'
+import { LINE_CHARACTERS_MAX, LINE_END } from './entry.ts'
 
 /** Returns the bytes of a file from its beginning, as often as it is called. */
 export type Chunks = () => AsyncIterable<Uint8Array>
@@ -128,8 +128,7 @@ async function firstLinesOf(chunks: Chunks): Promise<FirstLines> {
 async function* byteLinesOf(chunks: Chunks): AsyncGenerator<string[]> {
   let rest = ''
   for await (const chunk of chunks()) {
-    // A CR at the end may be the first half of CRLF.
-    const lines = (rest + Buffer.from(chunk).toString('latin1')).split(/\r?\n|\r(?!$)/)
+    const lines = (rest + Buffer.from(chunk).toString('latin1')).split(LINE_END)
     rest = lines.pop() ?? ''
     yield lines
     if (rest.length > LINE_CHARACTERS_MAX) return

@@ -4,7 +4,15 @@ import type { CodecName } from '@quorate/client'
 import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
 import { toJson } from '../output.ts'
-import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
+import {
+  type Format,
+  type Line,
+  LINE_CHARACTERS_MAX,
+  LINE_END,
+  quoted,
+  readLine,
+  UnfitError,
+} from './entry.ts'
 import { codecOf, fieldOf, type Given, LIFE_FIELDS, lifeOf, suggestsLife } from './fields.ts'
 import { exactly, type Notation, storedOf } from './stored-value.ts'
 
@@ -55,8 +63,7 @@ export async function* readJsonLines(
     return json === '' ? [] : [lineIn(json, count, reading)]
   }
   for await (const text of texts) {
-    // A CR at the end may be the first half of CRLF.
-    const lines = (rest + text).split(/\r?\n|\r(?!$)/)
+    const lines = (rest + text).split(LINE_END)
     rest = lines.pop() ?? ''
     yield lines.flatMap(read)
     if (rest.length > LINE_CHARACTERS_MAX)

@@ -4,7 +4,6 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
-import { setTimeout as delay } from 'node:timers/promises'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import { binPath } from '../src/bin-path.ts'
 import { freePort, type Running, start, until } from './shell.ts'
@@ -45,14 +44,12 @@ function residentBytes(pid: number | undefined, field: 'RssAnon' | 'RssFile'): n
 async function peakBytesDuring(pid: number | undefined, load: () => Promise<unknown>): Promise<number> {
   const programBytes = residentBytes(pid, 'RssFile')
   let anonymousBytes = 0
-  const progress = { isLoading: true }
-  const sample = async (): Promise<void> => {
-    do {
-      await delay(SAMPLE_MS)
-      anonymousBytes = Math.max(anonymousBytes, residentBytes(pid, 'RssAnon'))
-    } while (progress.isLoading)
+  const sample = (): void => {
+    anonymousBytes = Math.max(anonymousBytes, residentBytes(pid, 'RssAnon'))
   }
-  await Promise.all([load().finally(() => (progress.isLoading = false)), sample()])
+  const sampling = setInterval(sample, SAMPLE_MS)
+  await load().finally(() => clearInterval(sampling))
+  sample()
   return programBytes + anonymousBytes
 }
 

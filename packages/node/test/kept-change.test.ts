@@ -29,3 +29,17 @@ test('changes keep their keys and records across chunks, also when the log entry
     { numRuns: 30 },
   )
 })
+
+// docs/guide/watch.md rounds these figures. Without them, a window of small changes would take several times its limit.
+test.each([
+  [100, 221],
+  [3_000, 721],
+])('a change with a value of %i bytes counts %i bytes beside its key and value', (length, beside) => {
+  const [key, value] = [new Uint8Array(10), new Uint8Array(length)]
+  const kept = new KeptChange(
+    { type: 'set', version: 1, index: 1, key, value, expiresAt: 0 },
+    facts,
+    new Chunks(),
+  )
+  expect(kept.memoryBytes).toBe(key.length + length + beside)
+})

@@ -9,10 +9,10 @@ import { binPath } from '../src/bin-path.ts'
 import { freePort, type Running, start, until } from './shell.ts'
 
 const MIB = 2 ** 20
-/** A node that knows of no limit holds 580 MiB and more under this load, and a node that knows of it about 380 MiB. */
+/** A node that knows of no limit holds over 700 MiB under this load, and a node that knows of it about 400 MiB. */
 const LIMIT_MIB = 512
 const VALUE_BYTES = 1_000_000
-const VALUES = 250
+const VALUES = 400
 /** The node needs about 30 ms for one value, so its memory grows little between two samples. */
 const SAMPLE_MS = 2
 

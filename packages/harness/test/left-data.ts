@@ -1,8 +1,17 @@
 // Opens the data directories that a release has left in `released/COMMIT/data` with today's nodes.
-import { type Cache, type ClusterView, connect, type ConnectOptions, type Labels } from '@quorate/client'
+import {
+  type Cache,
+  type ClusterView,
+  connect,
+  type ConnectOptions,
+  type Labels,
+  type LockOptions,
+} from '@quorate/client'
 import { createNode, type QuorateNode } from '@quorate/node'
+import { openRedisDoor, redisCodec } from '@quorate/redis'
 import { createRealRuntime, type Runtime } from '@quorate/runtime'
 import { createMemoryNetwork } from '@quorate/transport'
+import { Redis } from 'ioredis'
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -54,6 +63,10 @@ export interface Contents {
   /** In the order in which they moved. */
   readonly moved?: Readonly<Record<string, { readonly to: number; readonly slots: readonly number[] }>>
   readonly plan?: Readonly<{ labels: Labels; tokens: ClusterView['tokens']; paused: boolean }>
+  /** The rest from 66dfe779 on. */
+  readonly locks?: readonly Readonly<{ held: string; released: string; options: LockOptions }>[]
+  readonly followed?: readonly Readonly<{ key: string; value: unknown }>[]
+  readonly redis?: readonly Readonly<{ database: number; key: string; value: string; flags: unknown[] }>[]
 }
 
 /** The nodes of a cluster, which go on where they were killed, at a later time of their wall clocks. */
@@ -99,6 +112,30 @@ export class LeftCluster {
     const cache = await connect(endpoints, { runtime: this.#runtime, timeout: 60_000, ...options })
     this.#clients.push(cache)
     return cache
+  }
+
+  /** Calls `use` with a Redis client of the first node. */
+  async withRedis(use: (redis: Redis) => Promise<void>): Promise<void> {
+    const [node = unused()] = this.nodes
+    const door = await openRedisDoor({
+      host: '127.0.0.1',
+      port: 0,
+      connect: () => this.open({ codec: redisCodec }),
+      openMessages: (token, listener) => node.openMessages(token, listener),
+      openShare: (address) => node.openShare(address),
+      ownAddress: node.clientAddress,
+      placeOf: () => null,
+      failed: (error) => {
+        throw error
+      },
+    })
+    const redis = new Redis(`redis://${door.address}`)
+    try {
+      await use(redis)
+    } finally {
+      redis.disconnect()
+      await door.close()
+    }
   }
 
   async end(): Promise<void> {

@@ -65,7 +65,6 @@ describe.each(releases)('what %s left', (release) => {
     for await (const { key } of byCodec.raw.scan(new Uint8Array()))
       if (!keys.delete(Buffer.from(key).toString('hex'))) others.push(Buffer.from(key).toString())
     expect(keys).toEqual(new Set())
-    const since = (contents.since ?? []).map(({ key }) => key)
     expect(others.filter((key) => !key.startsWith('called')).toSorted()).toEqual(
       [
         contents.counted.key,
@@ -75,7 +74,7 @@ describe.each(releases)('what %s left', (release) => {
         contents.loaded.key,
         `session:${contents.adapters.session.id}`,
         'unstorage:users:ada',
-        ...since,
+        ...laterKeys(contents),
       ].toSorted(),
     )
     // A bounded cluster keeps its limit, and the other one has none. Entries that may not be evicted are counted.
@@ -86,6 +85,9 @@ describe.each(releases)('what %s left', (release) => {
     await checkCounted(cache, contents)
     await checkAdapters(cache, contents)
     await checkSince(cache, contents)
+    await checkLocks(cache, contents)
+    await checkFollowed(cluster, contents)
+    await checkRedis(cluster, contents)
   })
 
   test('terms and votes are those that were given', async () => {
@@ -194,6 +196,50 @@ async function checkSince(cache: Cache, { since = [], moved = {}, plan }: Conten
   if (plan === undefined) return
   const { nodes, tokens, paused } = await cache.admin.view()
   expect({ labels: nodes[0]?.labels, tokens, paused }).toEqual(plan)
+}
+
+/** Returns the keys that the releases after the first one have added to its contents. */
+function laterKeys({ since = [], locks = [], followed = [], redis = [] }: Contents): string[] {
+  return [
+    ...[...since, ...followed].map(({ key }) => key),
+    ...locks.map(({ held }) => held),
+    ...redis.map(({ database, key }) => (database === 0 ? key : `\0db${database}\0${key}`)),
+  ]
+}
+
+/** A dead holder keeps its lock for its time to live, and the next holder gets a higher token. */
+async function checkLocks(cache: Cache, { locks = [] }: Contents): Promise<void> {
+  for (const { held, released: free, options } of locks) {
+    const entry = await cache.getEntry(held)
+    expect(entry?.value).toMatchObject({ ...options })
+    await expect(cache.lock(held, { timeout: 0 })).rejects.toMatchObject({ code: 'LOCK_HELD' })
+    await cache.del(held)
+    expect(await cache.lock(held, ({ token }) => token)).toBeGreaterThan(entry?.version ?? Infinity)
+    await cache.lock(free, { timeout: 0 }, () => {})
+  }
+}
+
+/** Keys that were watched and in a near cache can be so again. */
+async function checkFollowed(cluster: LeftCluster, { followed = [] }: Contents): Promise<void> {
+  for (const { key, value } of followed) {
+    const near = await cluster.open({ nearCacheBytes: 2 ** 20, consistency: 'lease' })
+    const watch = near.watch({ key })
+    await watch.ready
+    expect(await near.get(key)).toEqual(value)
+    await (await cluster.open()).set(key, 'third')
+    expect(await near.get(key)).toBe('third')
+    expect((await watch.next()).value).toMatchObject({ type: 'set', value: 'third' })
+  }
+}
+
+async function checkRedis(cluster: LeftCluster, { redis: written }: Contents): Promise<void> {
+  if (written === undefined) return
+  await cluster.withRedis(async (redis) => {
+    for (const { database, key, value, flags } of written) {
+      await redis.select(database)
+      expect([await redis.get(key), (await redis.pttl(key)) > 0], key).toEqual([value, flags.includes('PX')])
+    }
+  })
 }
 
 const framesOf = (frames: Frames, direction: 'sent' | 'received'): Uint8Array[] =>

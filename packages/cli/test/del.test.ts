@@ -19,6 +19,18 @@ test('del --prefix deletes all keys that begin with it, and no other', async () 
   expect(again).toEqual({ code: 3, out: '{"deleted":false,"count":0}\n', err: '' })
 })
 
+test('del --prefix keeps held locks, and says how to break one', async () => {
+  const terminal = withUsers()
+  const value = { quorateLock: '0'.repeat(32), ttl: 15_000, holder: 'web-1' }
+  terminal.cache.entries.set('user:import', { value, version: 1 })
+  expect(await terminal.type('del', '--prefix', 'user:')).toEqual({
+    code: 0,
+    out: 'deleted 3\n',
+    err: 'kept 1 held lock; to break a lock, name it: quorate del NAME\n',
+  })
+  expect(keysOf(terminal)).toEqual(['other', 'user:import'])
+})
+
 test('del takes several keys, and says how many were there', async () => {
   const terminal = withUsers()
   const { code, out } = await terminal.type('del', "user:it's", 'none', 'user:2', '-o', 'name')

@@ -9,6 +9,7 @@ import path from 'node:path'
 import { text } from 'node:stream/consumers'
 import { connect as dialSecure } from 'node:tls'
 import { afterEach, expect, test, vi } from 'vitest'
+import { claimPeriod } from '../src/lock/claim-period.ts'
 import { openRedisPort, type RedisPortParts } from '../src/serve/redis-port.ts'
 import { freePort } from './shell.ts'
 
@@ -140,4 +141,15 @@ test('commands and parts of commands that are not there are logged by name, once
       command,
     })),
   )
+})
+
+test('FLUSHALL does not let `quorate lock --once` repeat a job within its period', async () => {
+  const { port, node } = await open({}, {})
+  const cache = await connect(node.clientAddress)
+  ends.push(() => cache.close())
+  const claim = () => claimPeriod(cache, {}, { name: 'report', periodMs: 3_600_000, wallMs: Date.now() })
+  await claim()
+  await cache.set('shown:once', { startedAt: 1 })
+  expect(await ask(dial(port, '127.0.0.1'), 'FLUSHALL', 'EXISTS shown:once')).toBe('+OK\r\n:0\r\n')
+  expect(await claim()).toBeFalsy()
 })

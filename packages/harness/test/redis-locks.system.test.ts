@@ -1,4 +1,4 @@
-// Locks that Redis clients take are there until they end or are given back, also when the cluster has no memory left.
+// Locks are there until they end or are given back: those of Redis clients when memory runs short, and native locks when the cache is cleared.
 import { afterAll, beforeEach, expect, it } from 'vitest'
 import { startWithClients } from './open-redis-door.ts'
 
@@ -12,7 +12,7 @@ const LOCK_ALL = `for _, key in ipairs(KEYS) do if redis.call("exists", key) == 
   for _, key in ipairs(KEYS) do redis.call("set", key, ARGV[1], "PX", ARGV[2]) end return #KEYS`
 
 const door = await startWithClients({ maxBytes: MAX_BYTES })
-const { redis } = door
+const { redis, cache } = door
 beforeEach(async () => void (await redis.flushall()))
 afterAll(() => door.close())
 
@@ -72,4 +72,30 @@ it('a lock is given back by its holder alone', async () => {
   await redis.set('lock', 'me')
   expect(await redis.call('DELIFEQ', 'lock', 'me')).toBe(1)
   expect(await redis.exists('lock')).toBe(0)
+})
+
+it.each([
+  ['FLUSHDB', () => redis.flushdb()],
+  ['FLUSHALL', () => redis.flushall()],
+  ['KEYS and DEL', async () => redis.del(await redis.keys('*'))],
+  ['SCAN and UNLINK', async () => redis.unlink((await redis.scan(0, 'COUNT', 100))[1])],
+])('a native lock keeps its holder when the cache is cleared by %s', async (_, clear) => {
+  const lock = await cache.lock('deploy')
+  await cache.set('page', { holder: 'somebody' }, { evict: false })
+  await redis.set('mark', 'me', 'PX', 600_000, 'NX')
+  await clear()
+  await expect(cache.lock('deploy', { timeout: 0 })).rejects.toMatchObject({ code: 'LOCK_HELD' })
+  expect([await redis.exists('page', 'mark'), await redis.dbsize(), await redis.randomkey()]).toEqual([
+    0,
+    0,
+    null,
+  ])
+  await lock.release()
+})
+
+it('DEL breaks a native lock that it names', async () => {
+  const lock = await cache.lock('stuck')
+  expect(await redis.del('stuck')).toBe(1)
+  await (await cache.lock('stuck', { timeout: 0 })).release()
+  await lock.release()
 })

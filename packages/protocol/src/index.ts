@@ -155,6 +155,7 @@ export {
 } from './version.ts'
 export {
   encodeLockValue,
+  isDecodedLock,
   isLockTtl,
   type LockAnswer,
   type LockClaim,

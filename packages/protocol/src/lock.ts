@@ -94,3 +94,10 @@ export function lockClaimIn(bytes: Uint8Array): LockClaim | null {
   const holder = textOf(bytes.subarray(HOLDER_AT))
   return isIdentity(id) && isLockTtl(ttl) && holder !== null ? { id, ttl, holder } : null
 }
+
+/** Returns true for the value of a lock as a client has decoded it. */
+export const isDecodedLock = (value: unknown): boolean =>
+  typeof value === 'object' &&
+  value !== null &&
+  'quorateLock' in value &&
+  Object.keys(value).join() === 'quorateLock,ttl,holder'

@@ -1,5 +1,5 @@
 // `quorate del KEY...` and `quorate del --prefix PREFIX`
-import { QuorateError } from '@quorate/protocol'
+import { isDecodedLock, QuorateError } from '@quorate/protocol'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
@@ -68,10 +68,11 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
       return deleted ? exitCodes.done : exitCodes.notFound
     }
     let count = 0
+    const kept = { locks: 0 }
     const progress = showProgress(context, () => `deleted ${counted(count, 'key')} so far`, 1_000)
     try {
       const batches =
-        prefix === undefined ? [keys.map((one) => Buffer.from(one))] : keysWith(cache, prefix, call)
+        prefix === undefined ? [keys.map((one) => Buffer.from(one))] : keysWith(cache, prefix, call, kept)
       for await (const batch of batches)
         for (const deleted of await deleteTogether(cache, batch, call)) {
           count += 1
@@ -84,6 +85,8 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     } finally {
       progress.end()
     }
+    if (kept.locks > 0)
+      context.err(`kept ${counted(kept.locks, 'held lock')}; to break a lock, name it: quorate del NAME\n`)
     const record = {
       deleted: count > 0,
       /** With several keys or `--prefix`: how many keys existed. */
@@ -95,10 +98,17 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
   })
 }
 
-async function* keysWith(cache: Cache, prefix: string, call: CallOptions): AsyncGenerator<Uint8Array[]> {
+/** Leaves out held locks, and counts them in `kept`: the next waiter would begin while the holder still works. */
+async function* keysWith(
+  cache: Cache,
+  prefix: string,
+  call: CallOptions,
+  kept: { locks: number },
+): AsyncGenerator<Uint8Array[]> {
   let keys: Uint8Array[] = []
-  for await (const { key } of cache.scan(Buffer.from(prefix), call)) {
-    keys.push(key)
+  for await (const { key, value } of cache.scan(Buffer.from(prefix), call)) {
+    if (isDecodedLock(value)) kept.locks += 1
+    else keys.push(key)
     if (keys.length < DELETED_TOGETHER) continue
     yield keys
     keys = []

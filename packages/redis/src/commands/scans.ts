@@ -1,8 +1,9 @@
 // Commands about all keys of a database.
 import type { OperationEvent } from '@quorate/client'
-import { limits } from '@quorate/protocol'
+import { isPlaceholder, limits } from '@quorate/protocol'
 import { type Commands, type Context, hasPrefix } from '../context.ts'
 import { matcherOf } from '../glob.ts'
+import { belongsToNativeLock } from '../native-locks.ts'
 import { OK, type Reply } from '../protocol/reply.ts'
 import { integerOf, optionsOf, Refused, syntaxError } from './read-argument.ts'
 
@@ -30,7 +31,9 @@ async function* namesOf(
   begin: Buffer = NOTHING,
   slots: readonly [first: number, last: number] = [0, limits.slots - 1],
 ): AsyncGenerator<Buffer> {
-  for await (const { key } of cache.scan(new Uint8Array(Buffer.concat([prefix, begin])), { slots })) {
+  for await (const entry of cache.scan(new Uint8Array(Buffer.concat([prefix, begin])), { slots })) {
+    if (belongsToNativeLock(entry)) continue
+    const { key } = entry
     const name = Buffer.from(key.buffer, key.byteOffset + prefix.length, key.byteLength - prefix.length)
     if (prefix.length > 0 || !hasPrefix(name)) yield name
   }
@@ -124,12 +127,16 @@ async function flush(
 async function* keysOf({ cache, client: { prefix } }: Context, isAll: boolean): AsyncGenerator<Buffer> {
   const found: Buffer[] = []
   const observer = ({ result }: OperationEvent): void => {
-    if (result?.type === 'page') for (const { key } of result.entries) found.push(Buffer.from(key))
+    if (result?.type !== 'page') return
+    for (const { key, value } of result.entries)
+      if (value.type === 'bytes' && isPlaceholder(value.bytes)) found.push(Buffer.from(key))
   }
   const isOwn = (key: Buffer): boolean => isAll || prefix.length > 0 || !hasPrefix(key)
   const entries = cache.scan(isAll ? new Uint8Array() : new Uint8Array(prefix), { observer })
   for (let isOver = false; !isOver;) {
-    isOver = (await entries.next()).done === true
+    const next = await entries.next()
+    if (next.done === true) isOver = true
+    else if (!belongsToNativeLock(next.value)) found.push(Buffer.from(next.value.key))
     yield* found.splice(0).filter(isOwn)
   }
 }

@@ -173,24 +173,6 @@ describe('waiters', () => {
     await timeUntilEnd(near, last)
     expect(served).toEqual([0, 1, 2, 3])
   })
-
-  test('are refused a new lock where pinned entries are at their limit, but not a hand-over', async () => {
-    const { near, other, lock } = await holding({ maxBytes: 13 * 2 ** 20 })
-    const wait = await queue(near, other)
-    let entries = 0
-    for (const bytes of [1_000_000, 100_000, 10_000, 1_000, 100, 1])
-      for (let fits = true; fits; entries += 1)
-        fits = await near.wait(
-          other.cache.set(`p${entries}`, new Uint8Array(bytes), { evict: false, timeout: 50 }).then(
-            () => true,
-            () => false,
-          ),
-        )
-    await expect(near.wait(other.cache.lock('another'))).rejects.toThrow('fill their tenth of maxBytes')
-    void lock.release()
-    await timeUntilEnd(near, wait)
-    expect(wait.error).toBeNull()
-  })
 })
 
 test('a watcher sees each holder, and whether a lock was released or has expired', async () => {

@@ -60,6 +60,34 @@ it('entries that are never to go grow to no more than a fifth, and others as the
   expect(plain.refused).toBe(0)
 })
 
+it.each([
+  ['at once', false],
+  ['one by one', true],
+])(
+  'locks that come %s get a twentieth of the limit beyond what other pinned entries have taken',
+  (_, waits) => {
+    const shard = new BoundedShard()
+    shard.bytesMax = 200_000
+    const commit = (): void => {
+      shard.propose()
+      shard.apply()
+    }
+    for (let key = 0; shard.refused === 0; key += 1) shard.write([set(key, true)])
+    commit()
+    shard.write([{ op: 'replace', key: 0, length: 19_000 }])
+    commit()
+    const before = shard.state.stats.pinnedBytes
+    expect(before).toBeGreaterThan(30_000)
+    for (let name = 0; name < 50; name += 1) {
+      shard.lock(name)
+      if (waits) commit()
+    }
+    commit()
+    expect(shard.state.stats.pinnedBytes - before).toBeGreaterThan(8_000)
+    expect(shard.state.stats.pinnedBytes - before).toBeLessThanOrEqual(10_000)
+  },
+)
+
 it('a new leader admits nothing before it has applied what its log held, of which it knows no bytes', () => {
   const shard = new BoundedShard()
   fill(shard)
@@ -96,9 +124,15 @@ it('a hand that has more to look at is asked again at once, however long it find
       },
     },
   }
-  new Evictor(host as unknown as ReplicaHost, replica as unknown as Replica<ShardState>, () => {}, {
-    current: null,
-  }).roleChanged()
+  new Evictor(
+    host as unknown as ReplicaHost,
+    replica as unknown as Replica<ShardState>,
+    () => {},
+    {
+      current: null,
+    },
+    () => 0,
+  ).roleChanged()
   while (given.length > 0) {
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve()
     due.shift()?.()

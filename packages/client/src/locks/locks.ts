@@ -1,5 +1,5 @@
 // The locks of one client: `lock` in its two forms, `lead`, and their end when the client closes.
-import { QuorateError } from '@quorate/protocol'
+import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import { keyBytes } from '../api/key.ts'
 import {
@@ -22,8 +22,10 @@ import { Claim, type ClaimParts, waitAborted } from './claim.ts'
 import { Renewals } from './renewals.ts'
 import type { Tenure } from './tenure.ts'
 
-/** `lead` asks again after this pause if the cluster was too slow to grant the lock, or its disks were full, ms. */
+/** `lead` asks again after this pause if the cluster could not grant the lock for a temporary reason, ms. */
 const LEAD_PAUSE_MS = 1_000
+/** The cluster was too slow, its disks were full, or it had no room for another lock or waiter. */
+const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set(['TIMEOUT', 'DISK_FULL', 'OVERLOADED'])
 
 export interface LocksParts extends Pick<
   ClaimParts,
@@ -94,11 +96,11 @@ export class Locks implements ClaimParts {
     while (!isOver()) {
       const claim = this.#claim(key, settings)
       const tenure = await claim.granted.catch((error: QuorateError) => {
-        if (isOver() || error.code === 'TIMEOUT' || error.code === 'DISK_FULL') return null
+        if (isOver() || TEMPORARY_CODES.has(error.code)) return null
         throw error
       })
       if (tenure !== null) await lead(claim, tenure, settings, work)
-      else if (!isOver()) await this.#pause(LEAD_PAUSE_MS)
+      else if (!isOver()) await this.#pause(LEAD_PAUSE_MS, settings.signal)
     }
   }
 
@@ -126,15 +128,15 @@ export class Locks implements ClaimParts {
     return new Claim(this, key, settings)
   }
 
-  #pause(ms: number): Promise<void> {
+  #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve) => {
       const end = (): void => {
         timer.cancel()
-        stopListening()
+        for (const stop of stopListening) stop?.()
         resolve()
       }
       const timer = this.runtime.timers.after(ms, end)
-      const stopListening = onAbort(this.#closing.signal, end)
+      const stopListening = [onAbort(this.#closing.signal, end), signal && onAbort(signal, end)]
     })
   }
 }

@@ -35,8 +35,8 @@ export interface LockedShard {
   readonly replica: Replica<ShardState>
   write(bytes: Uint8Array, header: SectionHeader, requester: Requester): void
   relaxedRead(read: ReadRequest, how: RelaxedRead): void
-  /** Returns false if a pinned entry with so many bytes of key and value would exceed the part of the limit that such entries have. */
-  hasRoomToPin(bytes: number): boolean
+  /** Returns false if a lock with so many bytes of key and value fits neither into the locks' reserve nor beside the other pinned entries. */
+  hasRoomForLock(bytes: number): boolean
 }
 
 export interface LockTableParts {
@@ -203,8 +203,8 @@ export class LockTable implements KeeperTable {
   limitAgainst(key: Uint8Array, claim: LockClaim): string | null {
     const { names, shard } = this.#parts
     if (names.size >= SHARD_LOCKS_MAX) return `the shard holds ${SHARD_LOCKS_MAX} locks`
-    if (shard.hasRoomToPin(key.length + encodeLockValue(claim).length)) return null
-    return 'locks and entries with evict: false fill their tenth of maxBytes'
+    if (shard.hasRoomForLock(key.length + encodeLockValue(claim).length)) return null
+    return `locks and entries with evict: false fill their tenth of maxBytes, and the shard's ${names.size} locks fill the reserve for locks`
   }
 
   advanceSoon(keeper: LockKeeper): void {

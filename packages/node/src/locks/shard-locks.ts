@@ -53,6 +53,11 @@ export class ShardLocks {
     return this.#table
   }
 
+  /** The number of locks that this replica knows of. */
+  get count(): number {
+    return this.#parts.names.size
+  }
+
   get figures(): LockFigures {
     return { held: 0, waiters: 0, ...this.#table?.figures, ...this.#parts.counts }
   }

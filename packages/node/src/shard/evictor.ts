@@ -2,7 +2,7 @@
  * Keeps a shard within its limit of bytes (docs/internals/time.md, "Eviction"). The leader admits a write only if it fits beside all
  * writes that are under way, and proposes evictions as soon as the shard is above the limit. Apply never checks the limit.
  */
-import { encodeSection, type SectionHeader, type Victim } from '@quorate/protocol'
+import { encodeSection, limits, type SectionHeader, type Victim } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES, type ShardState } from '@quorate/state-machine'
 import { fixed } from '../settings.ts'
@@ -29,6 +29,13 @@ const COMMAND_GROWTH = ENTRY_OVERHEAD_BYTES + 9 - 28
 const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
 /** What `admit` counts for a lock beside key and value: its section has 33 bytes more. */
 const LOCK_GROWTH = 33 + COMMAND_GROWTH
+/** The most that a lock can take. Its value has 66 bytes besides the holder's name. */
+const LOCK_BYTES_MAX = limits.keyBytes + 66 + limits.lockHolderBytes + LOCK_GROWTH
+/**
+ * Part of the limit that is reserved for locks, on top of `PINNED_PART`, so that other pinned entries cannot stop an election. The state does
+ * not count the bytes of locks, so each lock counts as the largest.
+ */
+const LOCK_RESERVE_PART = 0.05
 
 /** Evictions begin above the limit and go on until the shard is so far below it, so that not every write causes one. */
 const SLACK = 1 / 32
@@ -44,11 +51,14 @@ export class Evictor {
   readonly #propose: () => void
   readonly #victims: VictimSource
   readonly #gates: Pick<Gates, 'current'>
+  readonly #lockCount: () => number
   /** Victims that were spared since the last one that no near cache had. */
   #spared = 0
   /** The most bytes by which sections that are queued or in the log may make the shard grow. */
   #pending = 0
   #pendingPinned = 0
+  /** New locks among these sections. */
+  #pendingLocks = 0
   /** Bytes of the largest section that was refused for want of room, which evictions now make. */
   #wanted = 0
   /**
@@ -64,7 +74,9 @@ export class Evictor {
     replica: Replica<ShardState>,
     propose: () => void,
     gates: Pick<Gates, 'current'>,
+    lockCount: () => number,
   ) {
+    this.#lockCount = lockCount
     this.#gates = gates
     this.#host = host
     this.#replica = replica
@@ -83,14 +95,16 @@ export class Evictor {
   }
 
   /** Returns the requester for a section that is admitted, which also counts it as under way; null if there is no room. */
-  admit({ bytes, count, changes, pins, keeps }: SectionHeader, requester: Requester): Requester | null {
+  admit({ kind, bytes, count, changes, pins, keeps }: SectionHeader, requester: Requester): Requester | null {
     const limit = this.#limit
     if (limit === 0) return requester
     // Entries that an earlier leader admitted may not be in the bytes of this state yet.
     if (!this.#knowsAll) return null
     const growth = bytes + count * COMMAND_GROWTH + changes * CHANGE_GROWTH
     const { bytes: held, pinnedBytes } = this.#state.stats
-    const pinnedPart = pins ? PINNED_PART : keeps && pinnedBytes > 0 ? GROWN_PART : Infinity
+    const locks = kind === 'lock' ? 1 : 0
+    const isReserved = locks > 0 && this.#reserveHolds(this.#pendingLocks + locks)
+    const pinnedPart = pins && !isReserved ? PINNED_PART : keeps && pinnedBytes > 0 ? GROWN_PART : Infinity
     if (pinnedBytes + this.#pendingPinned + growth > limit * pinnedPart) return null
     const ceiling = this.#shrinking.ceiling(limit, this.#state.stats)
     if (held + this.#pending + growth > ceiling) {
@@ -102,9 +116,11 @@ export class Evictor {
     const pinned = pins || (keeps && pinnedBytes > 0) ? growth : 0
     this.#pending += growth
     this.#pendingPinned += pinned
+    this.#pendingLocks += locks
     const ended = (): void => {
       this.#pending -= growth
       this.#pendingPinned -= pinned
+      this.#pendingLocks -= locks
     }
     return {
       answers: (answers) => (ended(), requester.answers(answers)),
@@ -114,9 +130,10 @@ export class Evictor {
   }
 
   /** Returns false if `admit` will refuse a lock with so many bytes of key and value until other pinned entries have gone. */
-  hasRoomToPin(bytes: number): boolean {
+  hasRoomForLock(bytes: number): boolean {
     const limit = this.#limit
-    return limit === 0 || this.#state.stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_PART
+    if (limit === 0 || this.#reserveHolds(1)) return true
+    return this.#state.stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_PART
   }
 
   /** Evicts if that is necessary. Called when entries were applied, the role changed or a write was refused. */
@@ -156,6 +173,10 @@ export class Evictor {
 
   get #leads(): boolean {
     return this.#replica.isLeader && this.#replica.raft.servesReads && this.#knowsAll
+  }
+
+  #reserveHolds(newLocks: number): boolean {
+    return (this.#lockCount() + newLocks) * LOCK_BYTES_MAX <= this.#limit * LOCK_RESERVE_PART
   }
 
   /** Returns how many bytes to evict. */

@@ -90,7 +90,7 @@ export class Shard implements ReplicaBehaviour {
     this.watch = new ShardWatch({ host, replica, gates: this.#gates, watches })
     this.#hashes = hashes
     this.#sweeper = new Sweeper(host, replica, this.#propose)
-    this.#evictor = new Evictor(host, replica, this.#propose, this.#gates)
+    this.#evictor = new Evictor(host, replica, this.#propose, this.#gates, () => this.locks.count)
   }
 
   get state(): ShardState {
@@ -113,8 +113,8 @@ export class Shard implements ReplicaBehaviour {
     return forecast(this.state.stats, maxBytes, this.#host.settings.shardBytesMin)
   }
 
-  hasRoomToPin(bytes: number): boolean {
-    return this.#evictor.hasRoomToPin(bytes)
+  hasRoomForLock(bytes: number): boolean {
+    return this.#evictor.hasRoomForLock(bytes)
   }
 
   /** Called when the cluster may keep another number of bytes. */

@@ -1,5 +1,5 @@
 // A bounded shard with a real state, and everything that may happen between a proposal and its application.
-import { type Command, encodeSection, type Section, validateSection } from '@quorate/protocol'
+import { type Command, encodeSection, limits, type Section, validateSection } from '@quorate/protocol'
 import { type AppliedEntry, createShardState, type ShardState } from '@quorate/state-machine'
 import { Evictor } from '../../src/shard/evictor.ts'
 import type { ReplicaHost } from '../../src/group/host.ts'
@@ -29,6 +29,7 @@ export class BoundedShard {
   bytesMax = BYTES_MAX
   #log: AppliedEntry[] = []
   #sequence = 0
+  #locks = 0
   readonly #raft = { servesReads: true, lastIndex: 0 }
   readonly #replica: { isLeader: boolean }
 
@@ -69,6 +70,7 @@ export class BoundedShard {
       replica as unknown as Replica<ShardState>,
       () => {},
       { current: null },
+      () => this.#locks,
     )
     this.#append([
       { kind: 'openSession', group: 1, notAfter: never },
@@ -79,9 +81,20 @@ export class BoundedShard {
   }
 
   write(bodies: readonly Body[]): void {
-    const bytes = this.#sectionOf(bodies)
+    this.#admit(this.#sectionOf(bodies), 'client')
+  }
+
+  /** Asks for a new lock of the largest size. */
+  lock(name: number): void {
+    const key = Buffer.from(String(name).padEnd(limits.keyBytes, '-'))
+    const claim = { id: '0'.repeat(32), ttl: 1_000, holder: 'h'.repeat(limits.lockHolderBytes) }
+    const section = { kind: 'lock', group: 1, key, epoch: 4, version: 0, claim, hasExpired: false } as const
+    this.#admit(encodeSection(section), 'log')
+  }
+
+  #admit(bytes: Uint8Array, origin: 'client' | 'log'): void {
     const requester = { answers: () => {}, refused: () => {}, open: () => {} }
-    const admitted = this.evictor.admit(validateSection(bytes, { origin: 'client' }), requester)
+    const admitted = this.evictor.admit(validateSection(bytes, { origin }), requester)
     if (admitted === null) this.refused += 1
     else this.proposals.enqueue({ bytes, requester: admitted })
   }
@@ -140,6 +153,7 @@ export class BoundedShard {
     if (entry === undefined) return
     const rows = this.state.prefetch(entry).map(() => undefined)
     const answers = this.state.apply(entry, rows)
+    this.#locks += this.state.lockChanges.filter(({ lock }) => lock !== null).length
     this.proposals.applied(entry.index, entry.term, answers)
     this.evictor.look()
   }

@@ -70,6 +70,8 @@ export const OUTAGE_HURRY_MS = 250
 export const MAP_REFRESH_MS_MIN = 100
 /** The same after several requests that no node has answered, ms. */
 export const MAP_REFRESH_MS_MAX = 1_600
+/** A cluster counts as replaced once only another cluster has answered at its addresses for this long, ms. */
+export const REPLACED_MS_MIN = 1_000
 /**
  * `close` waits this long to give back the fill leases of loaders that it ended, ms. Other clients would have to wait until a lease ends.
  */

@@ -124,9 +124,9 @@ export const errorCodes = [
    */
   'PROTOCOL_VERSION',
   /**
-   * The node belongs to another cluster.
+   * The node belongs to another cluster than the one that this client first connected to.
    * @outcome not-done
-   * @do Check the addresses.
+   * @do If the cluster was rebuilt, restart the program or connect again. Otherwise check the addresses.
    */
   'WRONG_CLUSTER',
   /**

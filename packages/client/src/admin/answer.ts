@@ -6,6 +6,7 @@ import {
   type Outcome,
   QuorateError,
 } from '@quorate/protocol'
+import { REPLACED_HINT } from '../calls/failures.ts'
 
 /** Why an operation brought no view. */
 export interface Refusal {
@@ -73,6 +74,7 @@ export function errorOf({ code, outcome, message, cause }: Refusal): QuorateErro
 const hints: ReadonlyMap<ErrorCode, string> = new Map([
   ['STALE', 'nothing was changed: plan again, and apply the new plan'],
   ['UNKNOWN_COMMAND', 'upgrade the nodes'],
+  ['WRONG_CLUSTER', REPLACED_HINT],
   ['MIXED_VERSIONS', 'nothing was changed: upgrade the other nodes first'],
   ['NO_LEADER', 'nothing was changed: most of the nodes that host the meta group have to run'],
   ['CANNOT_CONNECT', 'check that the nodes run and that their client addresses can be reached from here'],

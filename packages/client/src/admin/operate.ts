@@ -64,6 +64,8 @@ export class Operator {
     return this.#context.spans.run({ timeoutMs, signal }, async (span) => {
       let failure = timedOut
       while (span.remainingMs > 0) {
+        const { replaced } = this.#context.links
+        if (replaced !== null) throw errorOf({ ...replaced, outcome: 'not-done' })
         let end = await this.#look(span, isHarmless ? json : textOf({ do: 'view' }))
         if (!isHarmless && 'view' in end) end = await this.#ask(span, end.address, json, false)
         if ('view' in end) return end.view

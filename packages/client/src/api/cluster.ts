@@ -11,6 +11,11 @@ export interface ClientEvents {
   leader: { readonly shard: GroupId; readonly address: string }
   /** The connection to a node ended. The client connects again when it needs that node. */
   reconnecting: { readonly address: string; readonly code: ErrorCode; readonly message: string }
+  /**
+   * Another cluster answers at this client's addresses, and no node of its own cluster does. Calls, watches and locks fail with `error`, whose
+   * code is `WRONG_CLUSTER`. To use the new cluster, restart the program or connect again.
+   */
+  replaced: { readonly error: QuorateError }
   /** Something failed that no operation's promise reports, such as a listener that threw. */
   error: { readonly error: unknown }
   /** The client was closed. */

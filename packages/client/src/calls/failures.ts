@@ -1,10 +1,13 @@
 // Sorts failures by what their codes tell of the cluster, and words them for the user.
-import { type ErrorCode, type Outcome, QuorateError } from '@quorate/protocol'
+import { type ErrorCode, limits, type Outcome, QuorateError } from '@quorate/protocol'
 import type { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
 
 export const timedOut: Failure = { code: 'TIMEOUT', message: 'the deadline passed' }
 export const clientClosed: Failure = { code: 'CLOSED', message: 'the client was closed' }
+
+export const REPLACED_HINT: string =
+  'this client never uses another cluster: if the cluster was rebuilt, restart the program or connect again; otherwise check the addresses'
 
 const unserved = [
   'CANNOT_CONNECT',
@@ -26,6 +29,7 @@ const away: ReadonlySet<ErrorCode> = new Set([
   'SESSION_EXPIRED',
   'SESSION_WINDOW',
   'SESSIONS_FULL',
+  'WRONG_CLUSTER',
   'WRONG_SHARD',
 ])
 const unkeepable: ReadonlySet<ErrorCode> = new Set(unfitValue)
@@ -72,3 +76,32 @@ export function missingRight({ kind }: Call, code: ErrorCode): string {
   if (code !== 'NOT_ALLOWED') return ''
   return `: the token does not give the right to ${kind === 'read' ? 'read' : 'write'} this`
 }
+
+export function errorOf(failure: Failure, outcome: Outcome): QuorateError {
+  return new QuorateError(failure.code, outcome, failure.message, {
+    hint: hintFor(failure, outcome),
+    ...(failure.cause === undefined ? {} : { cause: failure.cause }),
+  })
+}
+
+function hintFor(failure: Failure, outcome: Outcome): string {
+  if (outcome === 'unknown')
+    return `it may have happened, or may still happen until ${limits.clockSkewMs} ms after the deadline: wait until then, and read the key to see`
+  return hints.get(failure.code) ?? 'nothing happened: it is safe to try again'
+}
+
+const hints: ReadonlyMap<ErrorCode, string> = new Map([
+  [
+    'NOT_ALLOWED',
+    'nothing happened: this needs a token that was not revoked, with the right, and for these keys',
+  ],
+  ['CANNOT_CONNECT', 'check that the nodes run and that their client addresses can be reached from here'],
+  ['NO_LEADER', 'the key’s shard has no leader, or none that can be reached from here: see `quorate status`'],
+  ['TOO_OLD', 'allow for an older value, or read it linearizably'],
+  [
+    'OVERLOADED',
+    'nothing happened: try again later, with less at once; entries with `evict: false` have a tenth of the limit, and room only once some are deleted',
+  ],
+  ['WRONG_CLUSTER', REPLACED_HINT],
+  ['DISK_FULL', 'free space on the nodes; reads and deletes go on'],
+])

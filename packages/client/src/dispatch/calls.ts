@@ -104,7 +104,8 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     if (call.done) return
     if (now >= call.deadlineAt) return this.#timeOut(call, now)
     const wanted = call.groupIn(this.#topology)
-    const outage = call.unrefused > 0 ? null : this.#outages.against(call, wanted, now)
+    const outage =
+      call.unrefused > 0 ? null : (this.links.replaced ?? this.#outages.against(call, wanted, now))
     if (outage !== null) return this.#failForOutage(call, wanted, outage, now)
     const group = this.#groupToAsk(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)

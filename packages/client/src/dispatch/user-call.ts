@@ -1,8 +1,9 @@
 // A user's operation under way: the call, and the promise that its end settles.
 import { asError } from '@quorate/runtime'
-import { type ErrorCode, type GroupId, limits, type Outcome, QuorateError } from '@quorate/protocol'
+import type { GroupId, Outcome } from '@quorate/protocol'
 import type { OperationOptions } from '../api/options.ts'
 import { Call } from '../calls/call.ts'
+import { errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { UserBody } from '../calls/user-body.ts'
 import type { Topology } from '../route/topology.ts'
@@ -89,31 +90,3 @@ function capture(resolve: (value: unknown) => void, reject: (error: Error) => vo
   captured.resolve = resolve
   captured.reject = reject
 }
-
-export function errorOf(failure: Failure, outcome: Outcome): QuorateError {
-  return new QuorateError(failure.code, outcome, failure.message, {
-    hint: hintFor(failure, outcome),
-    ...(failure.cause === undefined ? {} : { cause: failure.cause }),
-  })
-}
-
-function hintFor(failure: Failure, outcome: Outcome): string {
-  if (outcome === 'unknown')
-    return `it may have happened, or may still happen until ${limits.clockSkewMs} ms after the deadline: wait until then, and read the key to see`
-  return hints.get(failure.code) ?? 'nothing happened: it is safe to try again'
-}
-
-const hints: ReadonlyMap<ErrorCode, string> = new Map([
-  [
-    'NOT_ALLOWED',
-    'nothing happened: this needs a token that was not revoked, with the right, and for these keys',
-  ],
-  ['CANNOT_CONNECT', 'check that the nodes run and that their client addresses can be reached from here'],
-  ['NO_LEADER', 'the key’s shard has no leader, or none that can be reached from here: see `quorate status`'],
-  ['TOO_OLD', 'allow for an older value, or read it linearizably'],
-  [
-    'OVERLOADED',
-    'nothing happened: try again later, with less at once; entries with `evict: false` have a tenth of the limit, and room only once some are deleted',
-  ],
-  ['DISK_FULL', 'free space on the nodes; reads and deletes go on'],
-])

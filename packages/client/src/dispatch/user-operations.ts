@@ -3,7 +3,7 @@ import { type ErrorCode, type GroupId, type Outcome, keyOfDraft, slotOf } from '
 import { keyBytes, lentBytes } from '../api/key.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Drafts } from '../calls/drafts.ts'
-import { clientClosed } from '../calls/failures.ts'
+import { clientClosed, errorOf } from '../calls/failures.ts'
 import type { Age, AppliedAnswer, Failure } from '../calls/outcome.ts'
 import { isConditional, type ReadBody, type UserBody, valueBytesOf } from '../calls/user-body.ts'
 import { OUTSTANDING_BYTES_MAX, OUTSTANDING_OPERATIONS_MAX } from '../limits.ts'
@@ -18,7 +18,7 @@ import { isBytes } from '../values/realm.ts'
 import { BatchQueue } from './batch-queue.ts'
 import type { Calls } from './calls.ts'
 import type { MemoryReads, Recollection } from './memory-reads.ts'
-import { type AnswerMap, type CallOwner, UserCall, errorOf } from './user-call.ts'
+import { type AnswerMap, type CallOwner, UserCall } from './user-call.ts'
 
 export interface UserOperationsParts {
   readonly calls: Calls

@@ -1,13 +1,14 @@
 // The connections to the nodes, one each, and what they tell beside answers: maps, grants, and whether any node can be reached.
 import { QuorateError, type SessionGrant, type ShardMap } from '@quorate/protocol'
 import type { Deadlines } from '../calls/deadlines.ts'
-import { clientClosed } from '../calls/failures.ts'
+import { clientClosed, errorOf } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import type { SessionPools } from '../calls/session-pools.ts'
 import { CLOSE_SESSIONS_MS, OUTAGE_ROUNDS_MAX, TOKEN_MS } from '../limits.ts'
 import type { NearCache } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { MapRefresh } from '../route/map-refresh.ts'
+import { Replacement } from '../route/replacement.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { type AttemptEvents, type LinkEvents, NodeLink } from './node-link.ts'
@@ -34,6 +35,7 @@ export class Links implements LinkEvents {
   /** Why the last connection that ended did so. */
   lastFailure: Failure | null = null
   readonly #parts: LinksParts
+  readonly #replacement: Replacement
   readonly #links = new Map<string, NodeLink>()
   /** Nodes that have not let this client in since one last did, and when each first refused, monotonic ms. */
   readonly #refusedBy = new Map<string, number>()
@@ -44,6 +46,7 @@ export class Links implements LinkEvents {
 
   constructor(parts: LinksParts) {
     this.#parts = parts
+    this.#replacement = new Replacement(parts.topology)
     this.refresh = new MapRefresh(parts.runtime, parts.topology, this)
   }
 
@@ -70,6 +73,11 @@ export class Links implements LinkEvents {
     const { topology, runtime } = this.#parts
     const since = topology.everyAddress().map((address) => this.#refusedBy.get(address) ?? Infinity)
     return runtime.clock.monotonicMs() - Math.max(...since) >= TOKEN_MS
+  }
+
+  /** The failure of all calls, watches and locks while another cluster answers in place of this client's own; otherwise null. */
+  get replaced(): Failure | null {
+    return this.#replacement.failure
   }
 
   /** Returns the link to a node, and connects if there is none. */
@@ -130,10 +138,22 @@ export class Links implements LinkEvents {
     finish()
   }
 
+  refreshFailed(foreign: ReadonlySet<string>): boolean {
+    const { runtime, events } = this.#parts
+    const wasReplaced = this.replaced !== null
+    if (this.connected.length > 0) this.#replacement.reset()
+    else this.#replacement.roundFailed(foreign, runtime.clock.monotonicMs())
+    if (!wasReplaced && this.replaced !== null)
+      events.emit('replaced', { error: errorOf(this.replaced, 'not-done') })
+    return this.#replacement.isSuspected
+  }
+
   // Reports of single links (`LinkEvents`).
 
   map(map: ShardMap): void {
-    if (this.#parts.topology.adopt(map)) this.#parts.calls.remapped(map)
+    const isNewer = this.#parts.topology.adopt(map)
+    this.#replacement.reset()
+    if (isNewer) this.#parts.calls.remapped(map)
   }
 
   mapEpoch(epoch: number): void {
@@ -180,6 +200,7 @@ export class Links implements LinkEvents {
     const { code, message } = failure
     if (link.isSilent) topology.avoidEverywhere(link.address)
     events.emit('reconnecting', { address: link.address, code, message })
+    if (code === 'WRONG_CLUSTER') this.refresh.request()
     // Connecting again does not help here: an operator has to look at the node, or the user at the address.
     if (
       code === 'BAD_FRAME' ||

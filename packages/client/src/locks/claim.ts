@@ -2,7 +2,7 @@
 import { type LockWish, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { LockSettings } from '../api/lock.ts'
-import { clientClosed, explain, timedOut } from '../calls/failures.ts'
+import { clientClosed, explain, REPLACED_HINT, timedOut } from '../calls/failures.ts'
 import type { Failure } from '../calls/outcome.ts'
 import { ATTEMPTS_PER_DEADLINE, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
@@ -124,6 +124,12 @@ export class Claim implements Inquirer {
     return this.release()
   }
 
+  /** Ends the wait, or aborts the holder's signal: the other cluster knows nothing of this claim, and may grant the lock at any time. */
+  clusterReplaced(failure: Failure): void {
+    if (this.#tenure === null) this.#giveUp(failure)
+    else this.#tenure.lose(failure.message)
+  }
+
   /** Stops asking for the release. The lock will expire. */
   abandon(): void {
     this.#abandonRelease()
@@ -157,7 +163,10 @@ export class Claim implements Inquirer {
   /** The release also gives back a grant that is on its way. */
   #giveUp({ code, message, cause }: Failure): void {
     this.#stopWaiting()
-    this.#reject(new QuorateError(code, 'not-done', message, cause === undefined ? {} : { cause }))
+    const hint = code === 'WRONG_CLUSTER' ? REPLACED_HINT : undefined
+    this.#reject(
+      new QuorateError(code, 'not-done', message, { hint, ...(cause === undefined ? {} : { cause }) }),
+    )
     void this.release()
   }
 

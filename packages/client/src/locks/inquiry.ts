@@ -69,6 +69,7 @@ export class Inquiry {
 
   ask(): void {
     const { runtime, topology, links } = this.#parts
+    if (links.replaced !== null) return this.#fail(links.replaced)
     const { key } = this.#inquirer
     const group = topology.groupOf(slotOf(key))
     const address = group === 0 ? null : topology.addressFor(group)

@@ -57,6 +57,9 @@ export class Locks implements ClaimParts {
     this.renewals = new Renewals(runtime.timers)
     this.#holder = holder
     events.on('leader', ({ shard, address }) => links.followLeader(shard, address))
+    events.on('replaced', ({ error: { code, message } }) => {
+      for (const claim of Array.from(this.claims)) claim.clusterReplaced({ code, message })
+    })
   }
 
   nextNumber(): number {

@@ -9,6 +9,8 @@ import type { Topology } from './topology.ts'
 export interface MapRefreshOwner {
   /** Takes the map that a node sent. Throws if it is of another cluster. */
   map(map: ShardMap): void
+  /** No node has sent a map; nodes of another cluster have answered at the `foreign` addresses. Returns true if another refresh is needed. */
+  refreshFailed(foreign: ReadonlySet<string>): boolean
 }
 
 /**
@@ -21,6 +23,8 @@ export class MapRefresh {
   readonly #topology: Topology
   readonly #owner: MapRefreshOwner
   readonly #asked = new Set<Connection>()
+  /** The addresses at which this refresh has met another cluster. */
+  readonly #foreign = new Set<string>()
   /** How many nodes this refresh may still ask. */
   #left = 0
   #next = 0
@@ -52,6 +56,11 @@ export class MapRefresh {
     if (this.#asked.size + this.#left > 0 || this.#stopped) return
     const now = this.#runtime.clock.monotonicMs()
     if (now < this.#lastStart + this.#pauseMs) return
+    this.#start(now)
+  }
+
+  #start(now: number): void {
+    this.#foreign.clear()
     this.#lastStart = now
     this.#pauseMs = Math.min(2 * this.#pauseMs, MAP_REFRESH_MS_MAX)
     this.#left = this.#topology.everyAddress().length
@@ -72,7 +81,7 @@ export class MapRefresh {
     const connection = this.#runtime.network.dial(address, {
       opened: () => connection.send(encodeHello(this.#topology.clusterId)),
       frame: (bytes) => {
-        if (this.#asked.has(connection)) this.#receive(connection, bytes)
+        if (this.#asked.has(connection)) this.#receive(address, connection, bytes)
       },
       closed: () => this.#failed(connection),
     })
@@ -85,7 +94,7 @@ export class MapRefresh {
     this.#timer = this.#runtime.timers.after(delayMs, () => (this.#left > 0 ? this.#ask() : this.#fail()))
   }
 
-  #receive(connection: Connection, bytes: Uint8Array): void {
+  #receive(address: string, connection: Connection, bytes: Uint8Array): void {
     try {
       const frame = decodeServerFrame(bytes)
       if (frame.type === 'welcome') {
@@ -94,6 +103,7 @@ export class MapRefresh {
         this.#owner.map(frame.map)
         return this.#finish()
       }
+      if (frame.type === 'unwelcome' && frame.code === 'WRONG_CLUSTER') this.#foreign.add(address)
     } catch {
       // The node is confused, or belongs to another cluster: the next one is asked.
     }
@@ -109,8 +119,11 @@ export class MapRefresh {
 
   /** Ends a refresh that no node has answered. */
   #fail(): void {
+    const { timers, clock } = this.#runtime
     this.#inVainSince ??= this.#lastStart
     this.#finish()
+    if (this.#owner.refreshFailed(this.#foreign) && !this.#stopped && this.#asked.size === 0)
+      this.#timer = timers.after(this.#pauseMs, () => this.#start(clock.monotonicMs()))
   }
 
   #finish(): void {

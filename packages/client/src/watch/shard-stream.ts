@@ -29,7 +29,7 @@ const RECORD_BYTES = 100
 export interface StreamParts {
   readonly runtime: ClientRuntime
   readonly topology: Topology
-  readonly links: Pick<Links, 'to' | 'refresh' | 'failedRounds' | 'isUnwanted' | 'lastFailure'>
+  readonly links: Pick<Links, 'to' | 'refresh' | 'failedRounds' | 'isUnwanted' | 'replaced' | 'lastFailure'>
 }
 
 export interface StreamOwner {

@@ -10,6 +10,7 @@ import {
 import type { Timer } from '@quorate/runtime'
 import type { Key } from '../api/options.ts'
 import type { Watch, WatchEvent } from '../api/watch.ts'
+import { errorOf } from '../calls/failures.ts'
 import { isFinal } from '../calls/refusal.ts'
 import { BACKOFF_MS_MAX } from '../limits.ts'
 import type { PageWish } from '../scan/page-call.ts'
@@ -123,6 +124,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   readonly look = (): void => {
     if (this.#end !== null) return
     const { topology, links } = this.#parts
+    if (links.replaced !== null) return this.failed(errorOf(links.replaced, 'not-done'))
     const { map } = topology
     this.#lookAfter(map === null ? BACKOFF_MS_MAX : LOOK_MS)
     if (map === null) {

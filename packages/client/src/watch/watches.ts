@@ -49,6 +49,7 @@ export class Watches {
     else {
       const stops = [
         events.on('topology', run.look),
+        events.on('replaced', run.look),
         ...(signal === undefined ? [] : [onAbort(signal, aborted)]),
       ]
       this.#runs.set(run, () => {

@@ -226,12 +226,13 @@ export class ClientConnection {
     const map = this.#parts.service.map()
     const protocol = agreeProtocol(hello.protocolMin, hello.protocolMax)
     if (protocol === null) return this.#refuse('PROTOCOL_VERSION', VERSIONS)
+    // This comes before the token, which a rebuilt cluster does not know. So the message must not reveal the cluster's id.
+    if (hello.clusterId !== null && clusterId !== null && hello.clusterId !== clusterId)
+      return this.#refuse('WRONG_CLUSTER', 'this node belongs to another cluster')
     const caller = this.#admit()
     if (caller === null) return
     if (clusterId === null || map === null || map.epoch === 0)
       return this.#refuse('NO_LEADER', 'this node belongs to no cluster yet')
-    if (hello.clusterId !== null && hello.clusterId !== clusterId)
-      return this.#refuse('WRONG_CLUSTER', `this node belongs to cluster ${clusterId}`)
     this.#caller = caller
     this.#shared.share.useToken(caller.name)
     this.map.welcomed(map)

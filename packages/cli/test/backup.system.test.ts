@@ -271,8 +271,8 @@ test('a restore that was interrupted goes on when it is typed again, and a file 
   expect(await there()).toBe(keys.length)
 })
 
-test('an export comes back with its deadlines, keeps existing keys and leaves a lock out', async () => {
-  await cache.set('files:dated', { id: 5n }, { ttl: 600_000 })
+test('an export comes back with its deadlines and evict: false, keeps existing keys and leaves a lock out', async () => {
+  await cache.set('files:dated', { id: 5n }, { ttl: 600_000, evict: false })
   await cache.set('files:kept', 1)
   const lock = await cache.lock('files:lock')
   const { expiresAt = 0 } = (await cache.getEntry('files:dated')) ?? {}
@@ -287,4 +287,7 @@ test('an export comes back with its deadlines, keeps existing keys and leaves a 
   const dated = await cache.getEntry('files:dated')
   expect([dated?.value, await cache.get('files:kept')]).toEqual([{ id: 5n }, 2])
   expect(Math.abs((dated?.expiresAt ?? 0) - expiresAt)).toBeLessThan(seconds * 1_000 + 500)
+  const scanned = (await typed('scan', 'files:', '-o', 'json')).out
+  const entries = JSON.parse(scanned) as { key: string; evict?: false }[]
+  expect(entries.filter(({ evict }) => evict === false).map(({ key }) => key)).toEqual(['files:dated'])
 })

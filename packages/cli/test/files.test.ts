@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { setImmediate as turn } from 'node:timers/promises'
 import { resolveCodec } from '@quorate/client'
-import { encodeLockValue, QuorateError } from '@quorate/protocol'
+import { encodeLockValue, NODE_FEATURES, QuorateError } from '@quorate/protocol'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import { LastLines } from '../src/files/last-lines.ts'
@@ -145,6 +145,7 @@ test.each(['jsonl', 'csv'])(
   async (format) => {
     const stored = msgpack.encode('x'.repeat(30_000))
     const source = openStored(Array.from({ length: 9 }, (_, at) => [`k${at}`, { stored }] as const))
+    source.cache.reports = [answered(nodeStatus('n1', [shardStatus(1, 'leader', { pinnedBytes: 0 })]))]
     source.before = (name) =>
       name === 'k8' ? Promise.reject(new QuorateError('NO_LEADER', 'not-done', 'nobody leads')) : null
     expect((await source.type('export', path.join(directory, `half.${format}`))).code).toBe(1)
@@ -344,7 +345,7 @@ test('an import stops if its file changes', async () => {
   })
 })
 
-test('an import warns of evictions, and an export of entries with evict: false', async () => {
+test('an import warns of evictions, and an export of entries with evict: false on older nodes', async () => {
   const target = openStored()
   const report = (evictions: number): void => {
     const shards = [shardStatus(1, 'leader', { evictions, pinnedBytes: 200 })]
@@ -354,6 +355,58 @@ test('an import warns of evictions, and an export of entries with evict: false',
   target.before = () => report(12)
   expect((await imported(target, many(1))).err).toContain('evicted 7 entries')
   expect((await target.type('export', '-')).err).toContain(
-    '200 B of locks and other entries with evict: false',
+    '200 B of locks and other entries with evict: false on older nodes',
   )
+  const shards = [shardStatus(1, 'leader', { pinnedBytes: 200 })]
+  target.cache.reports = [answered({ ...nodeStatus('n1', shards), features: NODE_FEATURES })]
+  expect((await target.type('export', '-')).err).not.toContain('warning')
+})
+
+const pinnedKeys = ({ kept }: { kept: Map<string, Kept> }): string[] =>
+  [...kept].filter(([, { evict }]) => evict === false).map(([name]) => name)
+
+test.each(['jsonl', 'csv'])(
+  'evict: false comes back from %s, for the entries that had it',
+  async (format) => {
+    const entries: [string, Kept][] = [
+      ['plain', { stored: 1 }],
+      ['pinned', { stored: 2, evict: false }],
+      ['receipt', { stored: msgpack.encode('paid'), expiresAt: CLOCK + 60_000, evict: false }],
+    ]
+    const target = openStored()
+    expect(await imported(target, await exported(entries, '--format', format))).toMatchObject({
+      code: 0,
+      err: '',
+    })
+    expect([target.kept.size, pinnedKeys(target)]).toEqual([3, ['pinned', 'receipt']])
+  },
+)
+
+test('CSV has no column evict for locks or for entries that are left out', async () => {
+  const lock = encodeLockValue({ id: 'a'.repeat(32), ttl: 5_000, holder: 'me' })
+  const entries: [string, Kept][] = [
+    ['a', { stored: 1 }],
+    ['lock', { stored: lock, evict: false }],
+    ['other', { stored: 1, evict: false }],
+  ]
+  expect(String(await exported(entries, '--format', 'csv', '--except', 'other'))).toBe(
+    '\ufeffkey,value,type,expiresAt,codec\r\n"a",1,number,,\r\n',
+  )
+})
+
+test('an entry that gets evict: false after the header of CSV is listed, not written without it', async () => {
+  const source = openStored([['a', { stored: 1 }]])
+  source.cache.reports = [answered(nodeStatus('n1', [shardStatus(1, 'leader', { pinnedBytes: 0 })]))]
+  source.before = (name) => name === 'a' && source.kept.set('b', { stored: 2, evict: false })
+  const { code, out, err } = await source.type('export', '-', '--format', 'csv')
+  expect([code, out.includes('"b"')]).toEqual([1, false])
+  expect(err).toContain('key b: it has evict: false')
+})
+
+test('evict is read as spreadsheets and databases write truth values', async () => {
+  const target = openStored()
+  const rows = ['FALSE', 'f', '0', 'TRUE', 't', '1', '', 'never'].map((cell, at) => `k${at},1,${cell}\n`)
+  const { err } = await imported(target, `key,value,evict\n${rows.join('')}`)
+  expect([target.kept.size, pinnedKeys(target)]).toEqual([7, ['k0', 'k1', 'k2']])
+  expect(err).toContain('line 9, key k7: evict is true or false, not "never"')
 })

@@ -54,10 +54,16 @@ export function openStored(
     return { applied: true, version: 1 }
   }
   cache.scan = async function* (prefix) {
-    for (const [name, { stored, expiresAt }] of kept) {
+    for (const [name, { stored, expiresAt, evict }] of kept) {
       if (!name.startsWith(Buffer.from(prefix).toString('latin1'))) continue
       await terminal.before(name)
-      yield { key: Buffer.from(name, 'latin1'), value: stored, version: 1, expiresAt }
+      yield {
+        key: Buffer.from(name, 'latin1'),
+        value: stored,
+        version: 1,
+        expiresAt,
+        ...(evict === false && { evict }),
+      }
     }
   }
   return terminal

@@ -224,10 +224,10 @@ export class QuorateCache implements Cache {
       slots: checkedSlots(options.slots),
       topology: this.#options.topology,
       ask: (wish) => this.#operations.page(wish, options),
-      show: ({ key, version, value: stored, expiresAt }, t) => {
+      show: ({ key, version, value: stored, expiresAt, pinned }, t) => {
         const value = this.#shown.valueOf(key, stored)
         if (value === undefined) return undefined
-        return { key: nameOf(key), value, version, ...lifeOf(expiresAt, t) }
+        return { key: nameOf(key), value, version, ...lifeOf(expiresAt, t), ...(pinned && { evict: false }) }
       },
     })
   }

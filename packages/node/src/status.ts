@@ -8,6 +8,8 @@ export interface NodeStatus {
   readonly id: string
   /** The release and its commit, for example `0.2.0-dev+02fa112`. */
   readonly version?: string
+  /** The feature bits that the node announces to clients. Absent from older nodes. */
+  readonly features?: number
   /** Identity of the data directory. */
   readonly dirId: string
   /** How many times the node has started. */

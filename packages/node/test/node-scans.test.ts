@@ -1,5 +1,5 @@
 // Scans of a shard in a cluster of real nodes: what a page must and must not show.
-import type { Answer, ClientReply, Page } from '@quorate/protocol'
+import { type Answer, type ClientReply, FEATURE_PINNED_IN_PAGES, type Page } from '@quorate/protocol'
 import { expect, it, vi } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
@@ -44,6 +44,19 @@ it('a page sees every write acknowledged before it, from memory and from the sto
   const first = answerOf(await cluster.wait(client.scan('k', { limit: 7 })))
   expect(first.result.entries).toHaveLength(7)
   expect(first.result.next).toMatchObject({ after: first.result.entries.at(-1)?.key })
+})
+
+it('a page marks an entry with evict: false only for a client that reads the mark', async () => {
+  const { cluster, leader, client } = await started()
+  const pinned = { key: Uint8Array.of(1), value: { type: 'integer', integer: 1 }, evict: false } as const
+  const rest = { op: 'set', notAfter: Infinity, condition: { type: 'always' }, ttl: 0 } as const
+  await cluster.wait(client.commands((sequence) => [{ ...pinned, ...rest, sequence }]))
+  await cluster.wait(client.set('plain', 'value'))
+  const marksFor = async (reader: TestClient) =>
+    answerOf(await cluster.wait(reader.scan(''))).result.entries.map((entry) => entry.pinned ?? false)
+  expect(await marksFor(client)).toEqual([false, false])
+  const newer = await cluster.client(leader.name, FEATURE_PINNED_IN_PAGES)
+  expect(new Set(await marksFor(newer))).toEqual(new Set([true, false]))
 })
 
 it('an entry that expires at the time of a page is gone for it only when the log holds that time', async () => {

@@ -13,6 +13,8 @@ const SECTION_BYTES = 4 + SLOTS_BYTES + 6
 const PAGE_BYTES_MAX = 7 + limits.keyBytes
 /** `keyLength u16 | version f64 | expiresAt f64 | valueLength u32`. */
 const ENTRY_BYTES = 22
+/** The bit of an entry's `keyLength` that marks it as pinned. No key is that long. */
+const PINNED = 0x80_00
 
 export function scanSectionBytes({ after, prefix }: ScanSection): number {
   return SECTION_BYTES + after.length + prefix.length
@@ -65,8 +67,9 @@ export function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
 
 export function writePage(writer: ByteWriter, { entries, next }: Page): void {
   writer.u16(entries.length, 'entries')
-  for (const { key, version, value, expiresAt } of entries) {
-    writeKey(writer, key)
+  for (const { key, version, value, expiresAt, pinned } of entries) {
+    writer.u16(pinned ? key.length | PINNED : key.length, 'key length')
+    writer.raw(key)
     writer.positive(version, 'version')
     writer.natural(expiresAt, 'expiresAt')
     writer.u32(valueLength(value), 'value length')
@@ -84,16 +87,18 @@ export function readPage(reader: ByteReader): Page {
   const count = reader.u16()
   if (count > limits.scanEntries) reader.fail('a number of entries out of range')
   for (let left = count; left > 0; left -= 1) {
-    const key = readKey(reader)
+    const markedLength = reader.u16()
+    const key = readKey(reader, markedLength & ~PINNED)
     if (key.length === 0) reader.fail('an empty key')
     const version = reader.positive()
     const expiresAt = reader.natural()
-    entries.push({ key, version, value: readValue(reader, reader.u32(), 'copy'), expiresAt })
+    const entry = { key, version, value: readValue(reader, reader.u32(), 'copy'), expiresAt }
+    entries.push((markedLength & PINNED) === 0 ? entry : { ...entry, pinned: true })
   }
   if (!reader.flag()) return { entries, next: null }
   const slot = reader.u16()
   if (slot >= limits.slots) reader.fail('a slot out of range')
-  return { entries, next: { slot, after: readKey(reader) } }
+  return { entries, next: { slot, after: readKey(reader, reader.u16()) } }
 }
 
 function writeKey(writer: ByteWriter, key: Uint8Array): void {
@@ -101,8 +106,7 @@ function writeKey(writer: ByteWriter, key: Uint8Array): void {
   writer.raw(key)
 }
 
-function readKey(reader: ByteReader): Uint8Array {
-  const length = reader.u16()
+function readKey(reader: ByteReader, length: number): Uint8Array {
   if (length > limits.keyBytes) reader.fail('a key length out of range')
   return reader.copy(length)
 }

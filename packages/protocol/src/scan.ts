@@ -21,6 +21,8 @@ export interface ScannedEntry {
   readonly value: Value
   /** Log-clock ms; 0 = never. */
   readonly expiresAt: number
+  /** Written with `evict: false`. Travels only to a client that announced `FEATURE_PINNED_IN_PAGES`: any other would refuse the page. */
+  readonly pinned?: true
 }
 
 /** Entries of a scan, as they were at one moment. */

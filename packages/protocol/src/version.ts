@@ -66,6 +66,25 @@ export const FEATURE_WATCHES = 131_072
  * @sender node
  */
 export const FEATURE_LOCKS = 262_144
+/**
+ * The node marks the entries with `evict: false` in a page; the client reads that mark.
+ * @sender both
+ */
+export const FEATURE_PINNED_IN_PAGES = 524_288
+
+/** The bits that a node of this version announces to its clients. */
+export const NODE_FEATURES: number =
+  FEATURE_RELAXED_READS |
+  FEATURE_SCANS |
+  FEATURE_CLUSTER_PLAN |
+  FEATURE_SLOT_MOVES |
+  FEATURE_TOKENS |
+  FEATURE_TRANSACTIONS |
+  FEATURE_COPIES |
+  FEATURE_NEAR_CACHES |
+  FEATURE_WATCHES |
+  FEATURE_LOCKS |
+  FEATURE_PINNED_IN_PAGES
 
 /**
  * Returns the newest version that both sides speak, given the other's range; null if there is none: the caller refuses with

@@ -318,7 +318,13 @@ const result: fc.Arbitrary<Result> = fc.oneof(
   fc.record({ type: fc.constant('entry' as const), version: natural, value, expiresAt: natural }),
   fc.record({
     type: fc.constant('page' as const),
-    entries: fc.array(fc.record({ key, version: positive, value, expiresAt: natural }), { maxLength: 4 }),
+    entries: fc.array(
+      fc.record(
+        { key, version: positive, value, expiresAt: natural, pinned: fc.constant(true as const) },
+        { requiredKeys: ['key', 'version', 'value', 'expiresAt'] },
+      ),
+      { maxLength: 4 },
+    ),
     next: fc.option(fc.record({ slot: fc.nat(limits.slots - 1), after: bytes(9) })),
   }),
   ascendingSlots(0).chain((holds) =>

@@ -106,7 +106,13 @@ class ScanRun extends Run {
         return isLive && isWanted && !isSeen && !isLater
       })
       .toSorted((left, right) => left.slot - right.slot || Buffer.compare(left.key, right.key))
-      .map(({ key, version, value, deadline }) => ({ key, version, value, expiresAt: deadline }))
+      .map(({ key, version, value, deadline, pinned }) => ({
+        key,
+        version,
+        value,
+        expiresAt: deadline,
+        ...(pinned && { pinned }),
+      }))
   }
 
   #expiring(section: ScanSection, t: number): boolean {

@@ -5,9 +5,9 @@ import { tellProgress } from '../backup/tell-progress.ts'
 import { withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { pinnedBytesOf } from '../files/cluster-notes.ts'
+import { pinnedEntriesOf } from '../files/cluster-notes.ts'
 import { csvFormat } from '../files/csv-writer.ts'
-import { type ExportCounts, exportEntries } from '../files/export-entries.ts'
+import { type ExportCounts, exportEntries, hasPinnedEntry } from '../files/export-entries.ts'
 import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/format-options.ts'
 import { jsonLines } from '../files/json-lines.ts'
 import { Refusals } from '../files/refusals.ts'
@@ -50,19 +50,24 @@ async function exportTo(
   call: CallOptions,
 ): Promise<ExitCode> {
   const { delimiter = extensionOf(file) === '.tsv' ? '\t' : ',', decimal } = options
-  const format = formatOf(file, options) === 'csv' ? csvFormat({ delimiter, decimal }) : jsonLines
+  const pace = new Pace(options.rate, () => performance.now())
+  const source = { cache, call, selection: options, pace }
+  const pinned = await pinnedEntriesOf(cache, call)
+  const format =
+    formatOf(file, options) === 'csv'
+      ? csvFormat({ delimiter, decimal }, pinned.mayExist && (await hasPinnedEntry(source)))
+      : jsonLines
   const destination =
     file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
   const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, leftOut: 0, refused: 0 }
   const refusals = new Refusals(context, options.output)
-  const pace = new Pace(options.rate, () => performance.now())
   const begunAt = performance.now()
   const rate = (): string => perSecond(counts.entries, performance.now() - begunAt)
   const line = (): string => `${counted(counts.entries, 'entry')}, ${readableBytes(counts.bytes)}, ${rate()}`
   // Progress would write over the entries on a terminal.
   const progress = file === '-' && context.screen.outIsTerminal ? null : tellProgress(context, line)
   try {
-    await exportEntries({ cache, call, selection: options, format, destination, pace, counts, refusals })
+    await exportEntries({ ...source, format, destination, counts, refusals })
   } finally {
     progress?.end()
     refusals.end()
@@ -76,7 +81,7 @@ async function exportTo(
     [leftOut, 'left out by --except'],
     [refused, 'refused; JSON lines hold every entry'],
   ])
-  warn(context, options, counts, await pinnedBytesOf(cache, call))
+  warn(context, options, counts, pinned.unmarkedBytes)
   // If standard output is the export, people and programs read the answer elsewhere.
   await printOne(file === '-' ? { ...context, out: context.err } : context, options, {
     record: {
@@ -103,12 +108,12 @@ function warn(
   { err }: CliContext,
   { prefix = [] }: ExportFlags,
   { entries }: ExportCounts,
-  pinnedBytes: number,
+  unmarkedBytes: number,
 ): void {
   if (entries === 0 && prefix.some((text) => text.includes('*')))
     err('hint: --prefix takes what keys begin with, no pattern\n')
-  if (entries > 0 && pinnedBytes > 0)
+  if (entries > 0 && unmarkedBytes > 0)
     err(
-      `warning: the cluster has ${readableBytes(pinnedBytes)} of locks and other entries with evict: false. An export drops this option; quorate backup keeps it\n`,
+      `warning: the cluster has ${readableBytes(unmarkedBytes)} of locks and other entries with evict: false on older nodes, which do not report this option to an export. Upgrade these nodes, or use quorate backup\n`,
     )
 }

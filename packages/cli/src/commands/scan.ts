@@ -86,8 +86,8 @@ async function textOf(
   rows: readonly ScannedKey[],
   isFirst: boolean,
 ): Promise<string> {
-  const records = rows.map(({ key, value, version, expiresAt }) => {
-    return { key: isUtf8(key) ? Buffer.from(key).toString() : key, value, version, expiresAt }
+  const records = rows.map(({ key, value, version, expiresAt, evict }) => {
+    return { key: isUtf8(key) ? Buffer.from(key).toString() : key, value, version, expiresAt, evict }
   })
   switch (options.output) {
     case 'table': {

@@ -1,5 +1,6 @@
 // What the nodes' status says about an export or an import. Every token may read it; a node that is silent is left out.
-import { listNodes, summariseShards } from '../cluster-status.ts'
+import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
+import { listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
 
 type Asked = Pick<Cache, 'status'>
@@ -11,15 +12,29 @@ async function nodesOf(cache: Asked, { signal }: CallOptions): Promise<ReturnTyp
   return listNodes(await cache.status({ signal, timeout: STATUS_MS }).catch(() => []))
 }
 
-/** Resolves with the bytes of all entries with `evict: false`. A scan does not show which entries these are. */
-export async function pinnedBytesOf(cache: Asked, call: CallOptions): Promise<number> {
+/** The entries with `evict: false`, locks included. */
+export interface PinnedEntries {
+  /** False only if every node has answered, and none has such an entry. */
+  readonly mayExist: boolean
+  /** Their bytes in the shards that have a replica on an older node, whose scans do not mark them. */
+  readonly unmarkedBytes: number
+}
+
+export async function pinnedEntriesOf(cache: Asked, call: CallOptions): Promise<PinnedEntries> {
   const nodes = await nodesOf(cache, call)
-  const replicaOf = (node: string | null, group: number) =>
-    nodes.find(({ id }) => id === node)?.shards.find((replica) => replica.group === group)
-  return summariseShards(nodes).reduce(
-    (sum, { leader, group }) => sum + (replicaOf(leader, group)?.pinnedBytes ?? 0),
-    0,
-  )
+  let mayExist = nodes.length === 0
+  const unmarked = new Map<number, number>()
+  for (const node of nodes) {
+    if (node.state === 'unreachable') mayExist = true
+    else {
+      const marks = ((node.features ?? 0) & FEATURE_PINNED_IN_PAGES) !== 0
+      for (const { group, pinnedBytes } of node.shards) {
+        mayExist ||= pinnedBytes > 0
+        if (!marks && pinnedBytes > (unmarked.get(group) ?? 0)) unmarked.set(group, pinnedBytes)
+      }
+    }
+  }
+  return { mayExist, unmarkedBytes: [...unmarked.values()].reduce((sum, bytes) => sum + bytes, 0) }
 }
 
 /** Resolves with a function that tells how many entries were evicted since. */

@@ -5,7 +5,7 @@ import { HintedError } from '../exit-code.ts'
 import { type CellType, cellTypes, type DecimalMark, keyInCell, valueInCell } from './csv-cells.ts'
 import { isHeader, type Layout, type LayoutFlags, layoutOf, rowOptions } from './csv-layout.ts'
 import { type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
-import { codecOf, type Field, fieldOf, lifeOf } from './fields.ts'
+import { codecOf, evictOf, type Field, fieldOf, lifeOf } from './fields.ts'
 import { storedOf } from './stored-value.ts'
 
 export interface CsvReading extends LayoutFlags {
@@ -133,7 +133,7 @@ class Rows {
         if (/^\s*\d+[.,]\d/.test(cell))
           given[field] = String(valueInCell(cell, 'number', { delimiter, decimal }))
       }
-      return { stored: storedOf(value, codecOf(given, codec)), ...lifeOf(given) }
+      return { stored: storedOf(value, codecOf(given, codec)), ...lifeOf(given), ...evictOf(given) }
     })
   }
 }

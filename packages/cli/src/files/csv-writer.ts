@@ -9,7 +9,8 @@ const BYTE_ORDER_MARK = '\ufeff'
 
 const inQuotes = (cell: string): string => `"${cell.replaceAll('"', '""')}"`
 
-export function csvFormat({ delimiter, decimal = 'point' }: CellStyle): Format {
+/** Only a file that needs the column `evict` gets it, because programs rely on the five other columns. */
+export function csvFormat({ delimiter, decimal = 'point' }: CellStyle, hasEvictColumn: boolean): Format {
   const row = (...cells: string[]): string => `${cells.join(delimiter)}\r\n`
   const notation: Notation<{ readonly cell: string; readonly type: CellType }> = {
     write: (value) => {
@@ -20,11 +21,15 @@ export function csvFormat({ delimiter, decimal = 'point' }: CellStyle): Format {
     read: ({ cell, type }) => valueInCell(cell, type, { delimiter }),
   }
   return {
-    head: BYTE_ORDER_MARK + row('key', 'value', 'type', 'expiresAt', 'codec'),
-    lineOf: ({ key, stored, expiresAt }) => {
+    head:
+      BYTE_ORDER_MARK +
+      row('key', 'value', 'type', 'expiresAt', 'codec', ...(hasEvictColumn ? ['evict'] : [])),
+    lineOf: ({ key, stored, expiresAt, evict }) => {
       if (!isUtf8(key)) throw new UnfitError('CSV cannot hold a key that is no text')
       const value = exactly(stored, notation)
       if (value === null) throw new UnfitError('CSV holds only texts and numbers')
+      if (evict === false && !hasEvictColumn)
+        throw new UnfitError('it has evict: false, and the file was begun without that column: export again')
       const { cell, type } = value.written
       return row(
         inQuotes(cellOfText(Buffer.from(key).toString())),
@@ -33,6 +38,7 @@ export function csvFormat({ delimiter, decimal = 'point' }: CellStyle): Format {
         // A spreadsheet would round milliseconds since 1970, and leaves this form alone.
         expiresAt === undefined ? '' : new Date(expiresAt).toISOString(),
         value.codec === 'msgpack' ? '' : value.codec,
+        ...(hasEvictColumn ? [evict === false ? 'false' : ''] : []),
       )
     },
   }

@@ -11,6 +11,12 @@ export interface FileEntry {
   readonly expiresAt?: number | undefined
   /** Ms from the write on. */
   readonly ttl?: number | undefined
+  /** False if the cluster must never evict the entry. */
+  readonly evict?: false | undefined
+}
+
+export interface ExportedEntry extends FileEntry {
+  readonly version: number
 }
 
 /** `line` counts from 1, as an editor does. A row of CSV with line breaks has the number of its first line. */
@@ -25,7 +31,7 @@ export type Line = { readonly line: number } & (
 export interface Format {
   readonly head: string
   /** Returns the entry's line. Its first character alone is no valid line. @throws UnfitError */
-  lineOf(entry: FileEntry & { readonly version: number }): string
+  lineOf(entry: ExportedEntry): string
 }
 
 /** One line is no entry, or one entry fits in no line. The rest of the file is not affected. */

@@ -5,7 +5,7 @@ import type { Destination } from '../backup/destination.ts'
 import type { Pace } from '../backup/pace.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import type { Cache, CallOptions } from '../context.ts'
-import { type Format, type Stored, UnfitError } from './entry.ts'
+import { type ExportedEntry, type Format, type Stored, UnfitError } from './entry.ts'
 import { interrupted } from './entry-file.ts'
 import type { Refusals } from './refusals.ts'
 import { isLock, sizeOf } from './stored-value.ts'
@@ -22,14 +22,17 @@ export interface ExportCounts {
   refused: number
 }
 
-export interface ExportParts {
+export interface ExportSource {
   /** Its codec is `raw`. */
   readonly cache: Pick<Cache, 'scan'>
   readonly call: CallOptions
   readonly selection: SelectionFlags
+  readonly pace: Pace
+}
+
+export interface ExportParts extends ExportSource {
   readonly format: Format
   readonly destination: Destination
-  readonly pace: Pace
   readonly counts: ExportCounts
   readonly refusals: Pick<Refusals, 'add'>
 }
@@ -59,34 +62,53 @@ export async function exportEntries(parts: ExportParts): Promise<void> {
     await destination.finish()
   } catch (error) {
     await destination.discard()
-    if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
-    const hint = 'use a token with the right read; if it is limited to some keys, choose those with --prefix'
-    throw new QuorateError(error.code, error.outcome, error.message, { hint })
+    throw error
   }
 }
 
+/** Scans until it finds an entry with `evict: false` that an export would write. */
+export async function hasPinnedEntry(source: ExportSource): Promise<boolean> {
+  const select = selectionOf(source.selection)
+  for await (const { key, stored, evict } of entriesOf(source))
+    if (evict === false && select({ key }) === null && !isLock(stored)) return true
+  return false
+}
+
 async function* linesOf(parts: ExportParts): AsyncGenerator<string> {
-  const { cache, call, selection, format, pace, counts, refusals } = parts
+  const { selection, format, counts, refusals } = parts
   const select = selectionOf(selection)
-  for (const prefix of disjoint(selection.prefix ?? [''])) {
-    for await (const { key, value, version, expiresAt } of cache.scan(prefix, call)) {
-      const stored = value as Stored
-      const waitMs = pace.passedOne(sizeOf(key, stored))
-      if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
-      if (call.signal.aborted) throw interrupted()
-      if (select({ key }) !== null) counts.leftOut += 1
-      else if (isLock(stored)) counts.locks += 1
-      else {
-        try {
-          yield format.lineOf({ key, stored, version, expiresAt })
-          counts.entries += 1
-        } catch (error) {
-          if (!(error instanceof UnfitError)) throw error
-          counts.refused += 1
-          refusals.add(null, key, error.message)
-        }
+  for await (const entry of entriesOf(parts)) {
+    if (select(entry) !== null) counts.leftOut += 1
+    else if (isLock(entry.stored)) counts.locks += 1
+    else {
+      try {
+        yield format.lineOf(entry)
+        counts.entries += 1
+      } catch (error) {
+        if (!(error instanceof UnfitError)) throw error
+        counts.refused += 1
+        refusals.add(null, entry.key, error.message)
       }
     }
+  }
+}
+
+/** Yields the entries of the selected prefixes, no faster than `pace` allows. */
+async function* entriesOf({ cache, call, selection, pace }: ExportSource): AsyncGenerator<ExportedEntry> {
+  try {
+    for (const prefix of disjoint(selection.prefix ?? [''])) {
+      for await (const { key, value, version, expiresAt, evict } of cache.scan(prefix, call)) {
+        const stored = value as Stored
+        const waitMs = pace.passedOne(sizeOf(key, stored))
+        if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
+        if (call.signal.aborted) throw interrupted()
+        yield { key, stored, version, expiresAt, evict }
+      }
+    }
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
+    const hint = 'use a token with the right read; if it is limited to some keys, choose those with --prefix'
+    throw new QuorateError(error.code, error.outcome, error.message, { hint })
   }
 }
 

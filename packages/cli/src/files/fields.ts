@@ -14,6 +14,7 @@ export const fields = [
   'ttl',
   'ttlMs',
   'ttlSeconds',
+  'evict',
   'version',
 ] as const
 export type Field = (typeof fields)[number]
@@ -42,6 +43,17 @@ export function codecOf({ codec }: Given, otherwise: CodecName): CodecName {
   const name = codecNames.find((one) => one === textOf(codec).toLowerCase())
   if (name === undefined) throw new UnfitError(`codec is msgpack, json or raw, not ${quoted(textOf(codec))}`)
   return name
+}
+
+/** The truth values of JSON, spreadsheets, PostgreSQL (`t`, `f`), MySQL and SQLite (`1`, `0`). */
+const TRUE = /^(?:true|t|yes|1)$/i
+const FALSE = /^(?:false|f|no|0)$/i
+
+/** @throws UnfitError */
+export function evictOf({ evict }: Given): Pick<FileEntry, 'evict'> {
+  if (isMissing(evict) || TRUE.test(textOf(evict))) return {}
+  if (FALSE.test(textOf(evict))) return { evict: false }
+  throw new UnfitError(`evict is true or false, not ${quoted(textOf(evict))}`)
 }
 
 /** Returns when the entry ends. A program that saves the client's entries writes both `expiresAt` and `ttl`. @throws UnfitError */

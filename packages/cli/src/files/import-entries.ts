@@ -175,7 +175,7 @@ export class EntryWriter {
     const isDated = expiresAt !== undefined && this.#parts.ttl === undefined
     const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#parts.ttl ?? entry.ttl)
     if (ttl !== undefined && ttl <= 0) return 'expired'
-    const options = { ...this.#call, ttl, evict }
+    const options = { ...this.#call, ttl, evict: entry.evict ?? evict }
     const result = await cache.set(key, stored, replace ? options : { ...options, ifAbsent: true })
     if (result.applied) return 'written'
     if (result.value !== undefined || result.valueOmitted === true) return 'present'

@@ -13,7 +13,7 @@ import {
   readLine,
   UnfitError,
 } from './entry.ts'
-import { codecOf, fieldOf, type Given, LIFE_FIELDS, lifeOf, suggestsLife } from './fields.ts'
+import { codecOf, evictOf, fieldOf, type Given, LIFE_FIELDS, lifeOf, suggestsLife } from './fields.ts'
 import { exactly, type Notation, storedOf } from './stored-value.ts'
 
 const notation: Notation<string> = {
@@ -26,15 +26,16 @@ const notation: Notation<string> = {
 
 export const jsonLines: Format = {
   head: '',
-  lineOf: ({ key, stored, version, expiresAt }) => {
+  lineOf: ({ key, stored, version, expiresAt, evict }) => {
     const { written, codec } = exactly(stored, notation) ?? {
       written: notation.write(plain(stored)),
       codec: 'raw',
     }
     const name = notation.write(isUtf8(key) ? Buffer.from(key).toString() : plain(key))
     const deadline = expiresAt === undefined ? '' : `,"expiresAt":${expiresAt}`
+    const pinned = evict === false ? ',"evict":false' : ''
     const named = codec === 'msgpack' ? '' : `,"codec":"${codec}"`
-    return `{"key":${name},"value":${written},"version":${version}${deadline}${named}}\n`
+    return `{"key":${name},"value":${written},"version":${version}${deadline}${pinned}${named}}\n`
   },
 }
 
@@ -104,7 +105,11 @@ function lineIn(json: string, line: number, reading: JsonReading): Line {
       if (given.value === undefined) throw new UnfitError('the line has no "value"')
       const codec = codecOf(given, reading.codec)
       if (isLock(given.value)) return 'lock'
-      return { stored: storedOf(valueIn(given.value, codec, json), codec), ...lifeOf(given) }
+      return {
+        stored: storedOf(valueIn(given.value, codec, json), codec),
+        ...lifeOf(given),
+        ...evictOf(given),
+      }
     },
   )
 }

@@ -41,6 +41,8 @@ export interface Entry<Value = unknown> {
 export interface Scanned<Value = unknown, K extends Key = string> extends Omit<Entry<Value>, 'age'> {
   /** The key: a string, or bytes if the scan's prefix was bytes. */
   readonly key: K
+  /** False if the entry was written with `evict: false`. Missing otherwise, and in the answers of older nodes. */
+  readonly evict?: false
 }
 
 /** The result of `update`. */

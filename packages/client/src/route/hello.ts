@@ -1,6 +1,7 @@
 import {
   type ClusterId,
   FEATURE_PACKED_MAPS,
+  FEATURE_PINNED_IN_PAGES,
   FEATURE_SLOT_MOVES,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
@@ -14,6 +15,6 @@ export function encodeHello(clusterId: ClusterId | null): Uint8Array {
     protocolMin: PROTOCOL_VERSION_MIN,
     protocolMax: PROTOCOL_VERSION_MAX,
     clusterId,
-    features: FEATURE_PACKED_MAPS | FEATURE_SLOT_MOVES,
+    features: FEATURE_PACKED_MAPS | FEATURE_SLOT_MOVES | FEATURE_PINNED_IN_PAGES,
   })
 }

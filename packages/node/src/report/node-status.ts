@@ -1,4 +1,5 @@
 // Builds the node's status document from its parts, when it is asked for.
+import { NODE_FEATURES } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
 import type { MapHolder } from '../members/map-holder.ts'
@@ -130,6 +131,7 @@ export function nodeStatus(parts: NodeParts, facts: NodeFacts): NodeStatus {
   return {
     id: facts.name,
     version: buildVersion,
+    features: NODE_FEATURES,
     dirId,
     boot,
     clusterId,

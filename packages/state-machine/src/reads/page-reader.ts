@@ -78,7 +78,7 @@ export class PageReader {
       if (isExpired(entry, clock)) continue
       if (isExpired(entry, t)) return null
       const scanned = { key, version: entry.version, value: entryValue(entry), expiresAt: entry.deadline }
-      entries.push(scanned)
+      entries.push(entry.pinned ? { ...scanned, pinned: true } : scanned)
       bytes += scannedEntryBytes(scanned)
       if (entries.length === section.limit || bytes >= PAGE_BYTES)
         return { entries, next: { slot, after: key } }

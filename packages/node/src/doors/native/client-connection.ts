@@ -10,18 +10,11 @@ import {
   type CopyFrame,
   decodeClientFrame,
   type ErrorCode,
-  FEATURE_CLUSTER_PLAN,
-  FEATURE_COPIES,
-  FEATURE_LOCKS,
-  FEATURE_NEAR_CACHES,
   type LockQuestion,
   FEATURE_PACKED_MAPS,
-  FEATURE_RELAXED_READS,
-  FEATURE_SCANS,
+  FEATURE_PINNED_IN_PAGES,
   FEATURE_SLOT_MOVES,
-  FEATURE_TOKENS,
-  FEATURE_TRANSACTIONS,
-  FEATURE_WATCHES,
+  NODE_FEATURES,
   offersOnlyOtherVersions,
   passingCopy,
   PROTOCOL_VERSION_MAX,
@@ -96,6 +89,7 @@ export class ClientConnection {
   /** Null for a client that knows no hints. */
   #hints: SlotHints | null = null
   #slotForm: SlotForm = 'runs'
+  #readsPinned = false
   readonly #sessions = new OwnSessions()
   /** Null for a client that has asked for no copy, as most do. */
   #copies: CopyRequests | null = null
@@ -238,17 +232,8 @@ export class ClientConnection {
     this.map.welcomed(map)
     if ((hello.features & FEATURE_PACKED_MAPS) !== 0) this.#slotForm = 'packed'
     if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#parts.service)
-    const features =
-      FEATURE_RELAXED_READS |
-      FEATURE_SCANS |
-      FEATURE_CLUSTER_PLAN |
-      FEATURE_TOKENS |
-      FEATURE_TRANSACTIONS |
-      FEATURE_LOCKS |
-      FEATURE_COPIES |
-      FEATURE_NEAR_CACHES |
-      FEATURE_WATCHES |
-      FEATURE_SLOT_MOVES
+    this.#readsPinned = (hello.features & FEATURE_PINNED_IN_PAGES) !== 0
+    const features = NODE_FEATURES
     const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
     this.#outbox.sendBytes(this.#parts.frames.welcome(welcome, this.#slotForm))
   }
@@ -328,6 +313,7 @@ export class ClientConnection {
       ...replies,
       refused,
       mayWait,
+      readsPinned: this.#readsPinned,
     })
   }
 

@@ -28,6 +28,8 @@ export function beginRead(
     readonly reply: (reply: ClientReply) => void
     readonly refused: (code: ErrorCode) => void
     readonly mayWait: (answers: readonly Answer[]) => boolean
+    /** Whether the client announced `FEATURE_PINNED_IN_PAGES`. */
+    readonly readsPinned: boolean
   },
 ): void {
   const { refused } = end
@@ -43,7 +45,12 @@ export function beginRead(
       end.reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: given })
     else end.reply({ type: 'answers', requestId, leaderTime: shard.clock, answers: given, age })
   }
-  if (request.type === 'scan') return shard.read({ keys: [], scan: request.section, answers, refused }, asker)
+  if (request.type === 'scan') {
+    const page: typeof answers = end.readsPinned
+      ? answers
+      : (whole, age, grant) => answers(whole.map(withoutPinned), age, grant)
+    return shard.read({ keys: [], scan: request.section, answers: page, refused }, asker)
+  }
   const { section, how } = request
   const { keys } = section
   if (how === undefined) shard.read({ keys, answers, refused }, asker)
@@ -55,6 +62,15 @@ function unlessKnown(answer: Answer, known: number | undefined): Answer {
   if (answer.type !== 'applied' || answer.result.type !== 'entry' || answer.result.version !== known)
     return answer
   return { ...answer, result: { type: 'unchanged', version: known } }
+}
+
+/** Removes the marks from a page. An older client would read a mark as a key that is too long, and close the connection. */
+function withoutPinned(answer: Answer): Answer {
+  if (answer.type !== 'applied' || answer.result.type !== 'page') return answer
+  const entries = answer.result.entries.map(({ key, version, value, expiresAt }) => {
+    return { key, version, value, expiresAt }
+  })
+  return { ...answer, result: { ...answer.result, entries } }
 }
 
 /** Returns L, or the log clock if leadership was lost since the answer was made. */

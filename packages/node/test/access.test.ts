@@ -12,9 +12,10 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Access, type AccessOptions } from '../src/access/access.ts'
 import { Audit } from '../src/access/audit.ts'
-import { type Caller, mayPropose, mayRead } from '../src/access/caller.ts'
+import { type Caller, mayPropose, mayRead, mayReadPrefix, mayWrite } from '../src/access/caller.ts'
 import { OwnSessions } from '../src/doors/native/own-sessions.ts'
 import type { NodeEvent } from '../src/index.ts'
+import { mayList, mayPublish, mayReceive } from '../src/pubsub/channel-rights.ts'
 
 const here = '127.0.0.1:5000'
 const elsewhere = '10.0.0.9:5000'
@@ -126,6 +127,51 @@ it('a transaction needs the right to each of its keys', () => {
     return mayPropose(caller, encodeSection({ kind: 'commands', group: 1, session, ackedUpTo: 0, commands }))
   }
   expect([mayChange('{t}a', '{t}ab'), mayChange('{t}a', '{t}b')]).toEqual([true, false])
+})
+
+describe('the companions of a key', () => {
+  const callerWith = (prefix: string): Caller => ({
+    name: 'one',
+    sealKey: null,
+    rights: new Set(['read', 'write']),
+    prefixes: [Buffer.from(prefix)],
+  })
+
+  it.each([
+    ['session:', 'ended/session:1', true],
+    ['session:', 'ended/admin:1', false],
+    ['app:', '\0fill:app:1', true],
+    ['app:', '\0fill:other:1', false],
+    ['app:', '\0db3\0app:1', true],
+    ['app:', '\0db3\0other:1', false],
+    ['keyv:', 'keyv/generation/', true],
+    ['keyv:users:', 'keyv/generation/users', true],
+    ['keyv:users:', 'keyv/apart/5/users/1', true],
+    ['keyv:users:', 'keyv/generation/users2', false],
+    ['keyv:users:', 'keyv/generation/', false],
+    ['keyv:users:', 'keyv/apart/0//users:1', false],
+    // Deleting the generation would clear the entries of other users.
+    ['keyv:users:1', 'keyv/generation/users', false],
+  ])('a token for %j may read and write %j: %s', (prefix, name, expected) => {
+    const [caller, key] = [callerWith(prefix), Buffer.from(name)]
+    expect([mayRead(caller, [key]), mayWrite(caller, key)]).toEqual([expected, expected])
+  })
+
+  it('a scan or a watch may not reach the companions of other keys', () => {
+    const may = (prefix: string): boolean => mayReadPrefix(callerWith('keyv:users:'), Buffer.from(prefix))
+    expect(['\0db3\0keyv:users:', 'keyv/apart/5/users/'].map(may)).toEqual([true, true])
+    expect(['\0db3\0', 'ended/', 'keyv/apart/5/users', 'keyv/generation/users'].filter(may)).toEqual([])
+  })
+
+  it('channels have no companions', () => {
+    const [caller, channel] = [callerWith('app:'), Buffer.from('ended/app:1')]
+    const message = { kind: 'channel', channel, payload: channel, key: null } as const
+    expect([
+      mayPublish(caller, channel),
+      mayReceive(caller, message),
+      mayList(caller, channel),
+    ]).not.toContain(true)
+  })
 })
 
 it('a caller who is refused again and again does not fill the log, and what is left out is counted', () => {

@@ -13,8 +13,9 @@ export { type ErrorCode, errorCodes, type Outcome, QuorateError } from './errors
 export { BadFrameError } from './bad-frame-error.ts'
 
 // Keys, the slots that they belong to, and values.
-export { assertKey, borrowKey, encodeKey } from './key.ts'
+export { assertKey, borrowKey, encodeKey, quotedKey } from './key.ts'
 export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
+export * from './companion-keys.ts'
 export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './placeholder.ts'
 export { decodeValue, encodeValue, type Value } from './value.ts'
 export { VACANT } from './vacant.ts'
@@ -39,6 +40,7 @@ export {
   DraftChunk,
   keyDraftBytes,
   keyOfDraft,
+  keysOfTransactionDraft,
 } from './section/draft-chunk.ts'
 export { stagedEntryBytes } from './section/slot-sections.ts'
 export { answerBytesMax, decodeAnswer, encodeAnswer } from './answer.ts'

@@ -35,6 +35,15 @@ export function assertKey(key: Uint8Array): void {
     throw invalidKey(`a key has at most ${limits.keyBytes} bytes, not ${key.length}`)
 }
 
+/** With escapes, so many bytes still fit in the message of a frame. */
+const QUOTED_BYTES_MAX = 128
+
+/** Quotes a key for a message. A long key is cut short. */
+export function quotedKey(key: Uint8Array): string {
+  const text = Buffer.from(key.subarray(0, QUOTED_BYTES_MAX)).toString()
+  return JSON.stringify(key.length > QUOTED_BYTES_MAX ? `${text}…` : text)
+}
+
 const lent = new Uint8Array(limits.keyBytes)
 /** Views of the beginning of `lent`, by their length. */
 const lentOf: Uint8Array[] = []

@@ -8,7 +8,10 @@ import {
   type Result,
   type SessionGrant,
   type SessionId,
+  keyOfDraft,
+  keysOfTransactionDraft,
   limits,
+  quotedKey,
 } from '@quorate/protocol'
 import { ATTEMPTS_PER_DEADLINE } from '../limits.ts'
 import type { Topology } from '../route/topology.ts'
@@ -17,6 +20,9 @@ import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
 import type { Session } from './session.ts'
 import type { UserBody } from './user-body.ts'
+
+/** A message names at most this many keys of a transaction. */
+const KEYS_NAMED_MAX = 10
 
 /** What a read of a client with a near cache tells the node. */
 export interface NearWish {
@@ -110,6 +116,16 @@ export abstract class Call implements DraftOwner {
    */
   awaits(request: Request): boolean {
     return this.request === request || (this.older !== null && this.older.includes(request))
+  }
+
+  /** Names the keys of the call for a message, with a space in front; empty if it has none. */
+  target(): string {
+    if (this.length === 0) return ''
+    if (this.op !== 'transact')
+      return ` the key ${quotedKey(keyOfDraft(this, this.op === 'get' ? 'read' : 'write'))}`
+    const keys = keysOfTransactionDraft(this)
+    const more = keys.length > KEYS_NAMED_MAX ? ` and ${keys.length - KEYS_NAMED_MAX} more` : ''
+    return ` all of the keys ${keys.slice(0, KEYS_NAMED_MAX).map(quotedKey).join(', ')}${more}`
   }
 
   /** Returns the group that the call is for; 0 while the map assigns none. */

@@ -72,9 +72,9 @@ export function explain(failure: Failure, last: Failure | null, outcome: Outcome
 export const codeForUser = (code: ErrorCode): ErrorCode => (code === 'NOT_LEADER' ? 'NO_LEADER' : code)
 
 /** Says which right the caller lacks, if that is why it was refused. */
-export function missingRight({ kind }: Call, code: ErrorCode): string {
+export function missingRight(call: Call, code: ErrorCode): string {
   if (code !== 'NOT_ALLOWED') return ''
-  return `: the token does not give the right to ${kind === 'read' ? 'read' : 'write'} this`
+  return `: the token does not give the right to ${call.kind === 'read' ? 'read' : 'write'}${call.target()}`
 }
 
 export function errorOf(failure: Failure, outcome: Outcome): QuorateError {

@@ -1,5 +1,5 @@
 // Loads a value anew while the old one is still served. The fill lease is an entry beside the key, so that readers do not see it.
-import { limits, QuorateError } from '@quorate/protocol'
+import { FILL_LEASE_PREFIX, limits, QuorateError } from '@quorate/protocol'
 import type { FillTimes, Loader } from '../api/get-or-set-options.ts'
 import { keyName } from '../api/key.ts'
 import { isUnkeepable } from '../calls/failures.ts'
@@ -13,14 +13,12 @@ import { loadsTooLong } from './too-long.ts'
 import { leaveNote, notKept } from './unkeepable.ts'
 import type { Waiters } from './waiters.ts'
 
-const PREFIX = new TextEncoder().encode('\0fill:')
-
 /** Returns the key of the lease; null if it would be too long. The value of such a key is only loaded anew when it is gone. */
 export function leaseKeyOf(key: Uint8Array): Uint8Array | null {
-  if (PREFIX.byteLength + key.byteLength > limits.keyBytes) return null
-  const leaseKey = new Uint8Array(PREFIX.byteLength + key.byteLength)
-  leaseKey.set(PREFIX)
-  leaseKey.set(key, PREFIX.byteLength)
+  if (FILL_LEASE_PREFIX.byteLength + key.byteLength > limits.keyBytes) return null
+  const leaseKey = new Uint8Array(FILL_LEASE_PREFIX.byteLength + key.byteLength)
+  leaseKey.set(FILL_LEASE_PREFIX)
+  leaseKey.set(key, FILL_LEASE_PREFIX.byteLength)
   return leaseKey
 }
 

@@ -1,5 +1,5 @@
 // One page of a scan on its way: a read that travels alone, to the shard that has the slot at which the scan goes on.
-import type { GroupId, Outcome, ScanSection } from '@quorate/protocol'
+import { type GroupId, type Outcome, quotedKey, type ScanSection } from '@quorate/protocol'
 import { Call } from '../calls/call.ts'
 import type { AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { Topology } from '../route/topology.ts'
@@ -37,6 +37,10 @@ export class PageCall extends Call {
     const section = this.#sections.get(group) ?? this.#wish.sectionFor(group)
     this.#sections.set(group, section)
     return section
+  }
+
+  override target(): string {
+    return ` all keys with the prefix ${quotedKey(this.#wish.prefix)}`
   }
 
   groupIn(topology: Topology): GroupId {

@@ -5,6 +5,7 @@ import {
   limits,
   QuorateError,
   type StreamEnd,
+  quotedKey,
   type WatchFilter,
   type WatchNotice,
   type WatchOrigin,
@@ -190,7 +191,7 @@ export class ShardStream implements StreamListener {
     if (why === 'full') return this.#owner.isNew ? this.#owner.failed(full(this.#address)) : this.#askLater()
     if (why === 'NOT_ALLOWED' && !this.#isDeniedForGood()) return this.#askLater()
     const reaction = reactionTo(why)
-    if (reaction === 'end') return this.#owner.failed(refused(why, this.#address))
+    if (reaction === 'end') return this.#owner.failed(refused(why, this.#address, this.#owner.filter))
     if (reaction !== 'later') topology.doesNotLead(this.group, this.#address, leader)
     this.#promptRetries += 1
     const isPrompt = this.#promptRetries <= PROMPT_RETRIES_MAX && links.failedRounds === 0
@@ -245,9 +246,9 @@ const full = (address: string): QuorateError =>
     },
   )
 
-function refused(code: QuorateError['code'], address: string): QuorateError {
+function refused(code: QuorateError['code'], address: string, { key, isPrefix }: WatchFilter): QuorateError {
   const reasons: Partial<Record<typeof code, string>> = {
-    NOT_ALLOWED: 'the token is not valid, or lacks the right read for these keys',
+    NOT_ALLOWED: `the token is not valid, or lacks the right read for the ${isPrefix ? 'prefix' : 'key'} ${quotedKey(key)}`,
     MIXED_VERSIONS: 'a node of the cluster is too old for watches',
   }
   return new QuorateError(

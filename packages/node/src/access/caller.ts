@@ -1,5 +1,12 @@
 // What one caller may do. Every door asks here before a request enters, and nobody else decides.
-import { CommandCursor, type Right, startsCommands, startsWith } from '@quorate/protocol'
+import {
+  CommandCursor,
+  mainKeyOf,
+  mainPrefixOf,
+  type Right,
+  startsCommands,
+  startsWith,
+} from '@quorate/protocol'
 
 export interface Caller {
   /** For people: the name of the token; null for somebody who needs none. */
@@ -13,10 +20,16 @@ export interface Caller {
 
 const cursor = new CommandCursor()
 
-/** Returns true if the caller may read all of these keys, or scan what begins with them. */
+/** Returns true if the caller may read all of these keys. */
 export function mayRead({ rights, prefixes }: Caller, keys: readonly Uint8Array[]): boolean {
   if (!rights.has('read')) return false
   return prefixes === null || keys.every((key) => isWithin(key, prefixes))
+}
+
+/** Returns true if the caller may read every key that begins with `prefix`, as a scan or a watch does. */
+export function mayReadPrefix({ rights, prefixes }: Caller, prefix: Uint8Array): boolean {
+  if (!rights.has('read')) return false
+  return prefixes === null || hasPrefix(prefix, prefixes) || hasPrefix(mainPrefixOf(prefix), prefixes)
 }
 
 export function mayWrite({ rights, prefixes }: Caller, key: Uint8Array): boolean {
@@ -49,5 +62,9 @@ export function mayPropose({ rights, prefixes }: Caller, section: Uint8Array): b
   return isAllowed
 }
 
+/** A right to a key includes the keys that features store on its behalf. */
 const isWithin = (key: Uint8Array, prefixes: readonly Uint8Array[]): boolean =>
-  prefixes.some((prefix) => startsWith(key, prefix))
+  hasPrefix(key, prefixes) || hasPrefix(mainKeyOf(key), prefixes)
+
+const hasPrefix = (key: Uint8Array | null, prefixes: readonly Uint8Array[]): boolean =>
+  key !== null && prefixes.some((prefix) => startsWith(key, prefix))

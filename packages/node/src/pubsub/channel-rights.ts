@@ -9,11 +9,14 @@ const ANY_KEYSPACE = Buffer.from('__keyspace@')
 /** In database 0, the rest of the channel's name is the stored key. */
 const KEYSPACE = Buffer.from('__keyspace@0__:')
 
-export const mayPublish = ({ rights, prefixes }: Caller, channel: Uint8Array): boolean =>
-  rights.has('write') && (prefixes?.some((prefix) => startsWith(channel, prefix)) ?? true)
+/** Only keys have companions, so the name of a channel must itself begin with one of the caller's prefixes. */
+const mayUse = ({ rights, prefixes }: Caller, right: 'read' | 'write', channel: Uint8Array): boolean =>
+  rights.has(right) && (prefixes?.some((prefix) => startsWith(channel, prefix)) ?? true)
+
+export const mayPublish = (caller: Caller, channel: Uint8Array): boolean => mayUse(caller, 'write', channel)
 
 export const mayReceive = (caller: Caller, { key, channel }: ChannelMessage): boolean =>
-  mayRead(caller, [key ?? channel])
+  key ? mayRead(caller, [key]) : mayUse(caller, 'read', channel)
 
 /** Returns true if the topic can bring a message that the caller may receive. Each message is checked again. */
 export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name: Uint8Array): boolean {
@@ -30,7 +33,7 @@ export function maySubscribe({ rights, prefixes }: Caller, kind: TopicKind, name
 /** Returns true if the caller may learn that the channel has subscribers. The name of a keyspace channel shows a key. */
 export function mayList(caller: Caller, channel: Uint8Array): boolean {
   if (startsWith(channel, KEYSPACE)) return mayRead(caller, [channel.subarray(KEYSPACE.length)])
-  return mayRead(caller, [channel]) && (caller.prefixes === null || !startsWith(channel, ANY_KEYSPACE))
+  return mayUse(caller, 'read', channel) && (caller.prefixes === null || !startsWith(channel, ANY_KEYSPACE))
 }
 
 /** The setting of notifications affects the subscribers of all keys. */

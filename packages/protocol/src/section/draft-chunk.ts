@@ -85,3 +85,13 @@ export function keyOfDraft({ chunk, offset, length }: Draft, kind: 'write' | 're
   cursor.attach()
   return key
 }
+
+/** Returns copies of all keys of a transaction's draft. */
+export function keysOfTransactionDraft({ chunk, offset, length }: Draft): Uint8Array[] {
+  cursor.attach(chunk.writer.written(offset, offset + length))
+  cursor.beginDraft()
+  cursor.next()
+  const keys = (cursor.changes ?? []).map(({ key }) => Uint8Array.from(key))
+  cursor.attach()
+  return keys
+}

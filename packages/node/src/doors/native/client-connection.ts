@@ -32,7 +32,7 @@ import type { MapFrames } from './map-frames.ts'
 import { MapAtClient } from './map-pushes.ts'
 import { NearRequests, type NearRequestsParts } from './near-requests.ts'
 import type { Access } from '../../access/access.ts'
-import { type Caller, mayRead, readsAlike } from '../../access/caller.ts'
+import { type Caller, mayRead, mayReadPrefix, readsAlike } from '../../access/caller.ts'
 import type { TokenUses } from '../../access/token-uses.ts'
 import type { HotWatch } from '../../report/hot/hot-watch.ts'
 import type { ServedShard, Service } from '../service.ts'
@@ -294,10 +294,14 @@ export class ClientConnection {
   }
 
   #read(request: ClientRead, caller: Caller, shard: ServedShard, { denied, ...replies }: End): void {
-    const keys = request.type === 'read' ? request.section.keys : [request.section.prefix]
-    if (!mayRead(caller, keys)) return denied()
+    const isAllowed =
+      request.type === 'read'
+        ? mayRead(caller, request.section.keys)
+        : mayReadPrefix(caller, request.section.prefix)
+    if (!isAllowed) return denied()
     const { counts } = this.#parts.hot
-    if (counts !== null && request.type === 'read' && shard.leaderTime !== null) counts.read(keys)
+    if (counts !== null && request.type === 'read' && shard.leaderTime !== null)
+      counts.read(request.section.keys)
     const own = ownCopyOf(request)
     const mayWait = (answers: readonly Answer[]): boolean => {
       this.#hints?.answered(request.section.group, own, answers)

@@ -5,7 +5,9 @@ import {
   levels,
   limits,
   type LockAnswer,
+  type LockOutcome,
   type LockQuestion,
+  quotedKey,
   slotOf,
 } from '@quorate/protocol'
 import { type Caller, mayWrite } from '../../access/caller.ts'
@@ -22,11 +24,11 @@ const CONNECTION_WAITERS = { requests: 65_536, bytes: 67_108_864 }
 /** About what a renewal takes in memory beside its key, bytes. */
 const RENEWAL_BYTES = 256
 
-const notAllowed = {
+const notAllowed = (key: Uint8Array): Extract<LockOutcome, { type: 'failed' }> => ({
   type: 'failed',
   code: 'NOT_ALLOWED',
-  message: 'the token does not give the right to write this key',
-} as const
+  message: `the token does not give the right to write the key ${quotedKey(key)}`,
+})
 const mixedVersions = {
   type: 'failed',
   code: 'MIXED_VERSIONS',
@@ -67,7 +69,7 @@ export class LockRequests {
       const reply = this.#replyTo(question)
       if (!mayWrite(caller, question.key)) {
         isAllowed = false
-        reply.answer(notAllowed)
+        reply.answer(notAllowed(question.key))
       } else if (question.type !== 'renew') this.#ask(question, reply)
       else if (renewals.get(question.group)?.push({ question, reply }) === undefined)
         renewals.set(question.group, [{ question, reply }])
@@ -81,7 +83,7 @@ export class LockRequests {
     for (const waiter of this.#asker.waiters) {
       if (mayWrite(caller, waiter.key)) continue
       waiter.leave()
-      waiter.reply.answer(notAllowed)
+      waiter.reply.answer(notAllowed(waiter.key))
     }
   }
 

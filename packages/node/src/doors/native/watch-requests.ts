@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import type { Connection } from '@quorate/runtime'
 import type { Audit } from '../../access/audit.ts'
-import { type Caller, mayRead } from '../../access/caller.ts'
+import { type Caller, mayRead, mayReadPrefix } from '../../access/caller.ts'
 import type { Batch, Watcher } from '../../watch/watcher.ts'
 import type { Watches } from '../../watch/watches.ts'
 import type { ServedShard, Service } from '../service.ts'
@@ -148,8 +148,8 @@ export class WatchRequests {
     if (this.isIdle) watches.serves(this, false)
   }
 
-  #allows(caller: Caller, { key }: WatchFilter): boolean {
-    if (mayRead(caller, [key])) return true
+  #allows(caller: Caller, { key, isPrefix }: WatchFilter): boolean {
+    if (isPrefix ? mayReadPrefix(caller, key) : mayRead(caller, [key])) return true
     const from = this.#connection.remote
     this.#parts.audit.tell({ code: 'right_refused', by: caller.name, from, right: 'read' })
     return false

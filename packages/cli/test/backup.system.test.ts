@@ -202,6 +202,7 @@ test('each shard is in a backup as it was at one moment, though clients write, s
 
 test('a restore leaves what is there, takes back what is gone, and makes no old version valid again', async () => {
   const lock = await cache.set('lock:1', 'mine', { evict: false, ttl: 600_000 })
+  const held = await cache.lock('held')
   await cache.set('session:1', 'signed in', { ttl: 600_000 })
   await cache.set('short', 'x', { ttl: 1_500 })
   await cache.set('gone', 'before', { ttl: 600_000, evict: true })
@@ -214,19 +215,20 @@ test('a restore leaves what is there, takes back what is gone, and makes no old 
   const again = await typed('backup', name)
   expect([again.code, again.err]).toEqual([exitCodes.usage, expect.stringContaining('is there already')])
 
+  await held.release()
   await cache.set('changed', 'after')
   for (const key of ['lock:1', 'session:1', 'gone', 'count']) await cache.del(key)
   // What expires before the restore does not come back.
   await expect.poll(() => cache.get('short'), { timeout: 10_000 }).toBeUndefined()
   const first = await typed('restore', name, '-o', 'json', '--rate', '0')
   expect(first.code, first.err).toBe(0)
-  expect(JSON.parse(first.out)).toMatchObject({ written: 2, leftOut: { sessions: 1, locks: 1 }, refused: {} })
+  expect(JSON.parse(first.out)).toMatchObject({ written: 3, leftOut: { sessions: 1, locks: 1 }, refused: {} })
   expect([await cache.get('changed'), await cache.get('gone'), await cache.incr('count')]).toEqual([
     'after',
     'before',
     8,
   ])
-  expect([await cache.get('short'), await cache.get('lock:1'), await cache.get('session:1')]).toEqual([
+  expect([await cache.get('short'), await cache.get('held'), await cache.get('session:1')]).toEqual([
     undefined,
     undefined,
     undefined,

@@ -4,6 +4,8 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, w
 import { writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { gzipSync } from 'node:zlib'
+import { resolveCodec } from '@quorate/client'
 import { encodeLockValue, type CopiedEntry, limits } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { BackupWriter } from '../src/backup/backup-writer.ts'
@@ -29,13 +31,15 @@ const entry = (key: string, fields: Partial<CopiedEntry> = {}): CopiedEntry => (
 })
 
 describe('which entries', () => {
-  const lock = entry('lock', { pinned: true, expiresAt: 5 })
+  const claim = encodeLockValue({ id: 'ab'.repeat(16), ttl: 1_000, holder: '' })
+  const lock = entry('lock', { pinned: true, value: Uint8Array.of(0, ...claim) })
   const entries = [
     entry('a'),
     entry('ab'),
     entry('session:1'),
     entry('ended/session:1'),
     entry('sess:1'),
+    entry('\0db2\0sess:1'),
     lock,
   ]
   const taken = (select: ReturnType<typeof restoredSelectionOf>) =>
@@ -43,7 +47,11 @@ describe('which entries', () => {
 
   test('a backup takes everything, or what its prefixes say', () => {
     expect(taken(selectionOf({}))).toHaveLength(entries.length)
-    expect(taken(selectionOf({ prefix: ['a', 'sess:'], except: ['ab'] }))).toEqual(['a', 'sess:1'])
+    expect(taken(selectionOf({ prefix: ['a', 'sess:'], except: ['ab'] }))).toEqual([
+      'a',
+      'sess:1',
+      '\0db2\0sess:1',
+    ])
   })
 
   test('a restore leaves out sessions and locks, unless a prefix asks for them', () => {
@@ -51,12 +59,22 @@ describe('which entries', () => {
     expect(taken(restoredSelectionOf({ except: ['a'] }))).toEqual([])
     expect(taken(restoredSelectionOf({ prefix: ['lock'] }))).toEqual(['lock'])
     expect(taken(restoredSelectionOf({ prefix: [''] }))).toHaveLength(entries.length)
-    // What is never evicted and never ends is data, as a counter is.
+  })
+
+  test('a restore takes counters, receipts and marks of SET NX EX, which are never evicted but are no locks', () => {
     expect(restoredSelectionOf({})(entry('count', { pinned: true }))).toBeNull()
-    const bytes = encodeLockValue({ id: 'ab'.repeat(16), ttl: 1_000, holder: '' })
-    expect(restoredSelectionOf({})(entry('held', { pinned: true, value: Uint8Array.of(0, ...bytes) }))).toBe(
-      'locks',
-    )
+    expect(restoredSelectionOf({})(entry('receipt', { pinned: true, expiresAt: 5 }))).toBeNull()
+  })
+
+  test('a restore knows a session of express-session by its value, whatever its prefix', () => {
+    const json = JSON.stringify({ cookie: { originalMaxAge: null, path: '/' }, user: 'ada' })
+    const why = (bytes: Uint8Array) =>
+      restoredSelectionOf({})(entry('web:1', { value: Uint8Array.of(0, ...bytes), expiresAt: 5 }))
+    expect([why(Buffer.from(json)), why(resolveCodec('msgpack').encode(json))]).toEqual([
+      'sessions',
+      'sessions',
+    ])
+    expect(why(Buffer.from('{"cookie":{"flavour":"ginger"}}'))).toBeNull()
   })
 })
 
@@ -155,6 +173,35 @@ describe('a restore that changes nothing', () => {
       /cannot read/,
     )
     expect(terminal.connections).toEqual([])
+  })
+
+  test('gzip is read, also in several members, and its damage is named', async () => {
+    const terminal = openTerminal()
+    const check = (bytes: Buffer) => {
+      terminal.input = bytes
+      return terminal.type('restore', '--check', '-')
+    }
+    const packed = Buffer.concat([gzipSync(whole().subarray(0, 50)), gzipSync(whole().subarray(50))])
+    expect((await check(packed)).out).toMatch(/^whole: 1 entry, /)
+    expect((await check(packed.subarray(0, -4))).err).toMatch(/it was cut off/)
+    expect((await check(Buffer.from(packed).fill(0xff, packed.length - 8))).err).toMatch(
+      /damaged: gzip reports/,
+    )
+    expect((await check(gzipSync(Buffer.alloc(10_000_000)))).err).toMatch(/no backup/)
+  })
+
+  test.each([
+    ['zstd', '28b52ffd0458'],
+    ['xz', 'fd377a585a00'],
+    ['bzip2', '425a68393141'],
+  ])('a file of %s is refused with the command that unpacks it', async (name, hex) => {
+    const terminal = openTerminal()
+    terminal.input = Buffer.from(hex, 'hex')
+    const { code, err } = await terminal.type('restore', '--check', '-')
+    expect([code, err]).toEqual([
+      exitCodes.failed,
+      expect.stringContaining(`${name} -dc FILE | quorate restore -`),
+    ])
   })
 
   test('a pipe with a name is read as standard input is', async () => {

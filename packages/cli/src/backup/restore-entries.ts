@@ -11,7 +11,9 @@ import {
 } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, nothing, sizeOf } from './format.ts'
+import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
 import type { Pace } from './pace.ts'
+import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
 import type { LeftOut, Selection } from './selection.ts'
 import { type AskedCluster, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
 import type { Source } from './source.ts'
@@ -28,6 +30,7 @@ export interface CheckedBackup {
   readonly ahead: number
   /** The newest log clock of a shard, ms. */
   readonly clock: number
+  readonly generations: SavedGenerations
 }
 
 export interface RestoreCounts {
@@ -37,6 +40,8 @@ export interface RestoreCounts {
   /** Keys that already existed and were kept. */
   present: number
   expired: number
+  /** Entries of Keyv that were cleared before the backup, or whose generation the file lacks. */
+  cleared: number
   /** Skipped entries; `keys` are those that `--prefix` and `--except` exclude. */
   readonly leftOut: Record<LeftOut | 'loads', number>
   /** Refused entries by error code. */
@@ -48,6 +53,7 @@ export const noCounts = (): RestoreCounts => ({
   written: 0,
   present: 0,
   expired: 0,
+  cleared: 0,
   leftOut: { keys: 0, sessions: 0, locks: 0, loads: 0 },
   refused: {},
 })
@@ -68,6 +74,8 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
   let [totals, wanted, ofPart] = [nothing, nothing, nothing]
   let [ahead, clock] = [0, 0]
   let part: BackupPart | null = null
+  // The slots of an abandoned part come again later in the file, and their generations then replace the abandoned ones.
+  const generations = new SavedGenerations()
   for await (const item of source.items()) {
     if (item.type === 'header') header = item.header
     else if (item.type === 'part') {
@@ -78,6 +86,7 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
       let { entries, bytes } = ofPart
       for (const entry of item.entries) {
         if (select(entry) !== null) continue
+        generations.add(savedOf(entry))
         entries += 1
         bytes += sizeOf(entry)
       }
@@ -90,7 +99,12 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
     } else if (item.type === 'end') ({ totals } = item)
   }
   if (header === null) throw new Error('a whole backup has a header')
-  return { header, totals, wanted, parts, ahead, clock }
+  return { header, totals, wanted, parts, ahead, clock, generations }
+}
+
+function savedOf({ key, value: tagged, version, expiresAt }: CopiedEntry): SavedEntry {
+  const value = decodeValue(tagged)
+  return { key, stored: value.type === 'integer' ? value.integer : value.bytes, version, expiresAt }
 }
 
 /**
@@ -168,13 +182,14 @@ export interface RestoreWork {
 /** Changes `counts` as it goes on. What was written when it rejects stays: it can be done again. */
 export async function restoreEntries(work: RestoreWork, counts: RestoreCounts): Promise<void> {
   const { source, checked, pace, sleep } = work
+  const keyv = new KeyvWriter(work.cache, work.replaces)
   let part = -1
   for await (const item of source.items()) {
     if (item.type === 'part') part += 1
     if (item.type !== 'entries' || checked.parts[part] !== true) continue
     for (let at = 0; at < item.entries.length; at += WRITES_MAX) {
       const together = item.entries.slice(at, at + WRITES_MAX)
-      const wereSent = await Promise.all(together.map((entry) => restoreEntry(work, counts, entry)))
+      const wereSent = await Promise.all(together.map((entry) => restoreEntry(work, keyv, counts, entry)))
       const waitMs = pace.passed(together.filter((_, place) => wereSent[place]))
       if (waitMs > 0) await sleep(waitMs)
     }
@@ -182,7 +197,12 @@ export async function restoreEntries(work: RestoreWork, counts: RestoreCounts): 
 }
 
 /** Resolves with true if the cluster had work with it. */
-async function restoreEntry(work: RestoreWork, counts: RestoreCounts, entry: CopiedEntry): Promise<boolean> {
+async function restoreEntry(
+  work: RestoreWork,
+  keyv: KeyvWriter,
+  counts: RestoreCounts,
+  entry: CopiedEntry,
+): Promise<boolean> {
   counts.entries += 1
   const why = work.select(entry)
   if (why !== null) {
@@ -196,9 +216,9 @@ async function restoreEntry(work: RestoreWork, counts: RestoreCounts, entry: Cop
       return false
     }
     try {
-      const { applied } = await write(work, entry, ttl)
-      counts[applied ? 'written' : 'present'] += 1
-      return true
+      const outcome = await write(work, keyv, entry, ttl)
+      counts[outcome] += 1
+      return outcome !== 'cleared'
     } catch (error) {
       if (!(error instanceof QuorateError) || error.code === 'ABORTED') throw error
       if (!isHopeless(error) && tries < TRIES) continue
@@ -208,14 +228,26 @@ async function restoreEntry(work: RestoreWork, counts: RestoreCounts, entry: Cop
   }
 }
 
-function write({ cache, call, replaces }: RestoreWork, entry: CopiedEntry, ttl: number | undefined) {
-  const value = decodeValue(entry.value)
-  return cache.set(entry.key, value.type === 'integer' ? value.integer : value.bytes, {
+async function write(
+  { cache, call, checked, replaces }: RestoreWork,
+  keyv: KeyvWriter,
+  entry: CopiedEntry,
+  ttl: number | undefined,
+): Promise<KeyvOutcome> {
+  const saved = savedOf(entry)
+  const options = {
     ...call,
     ...(ttl === undefined ? {} : { ttl }),
     ...(entry.pinned ? { evict: false } : {}),
-    ...(replaces ? {} : { ifAbsent: true }),
-  })
+  }
+  const role = checked.generations.roleOf(saved)
+  if (role !== null) return keyv.write(saved, role, options)
+  const { applied } = await cache.set(
+    saved.key,
+    saved.stored,
+    replaces ? options : { ...options, ifAbsent: true },
+  )
+  return applied ? 'written' : 'present'
 }
 
 const isHopeless = ({ code }: QuorateError): boolean => code === 'NOT_ALLOWED' || code === 'VALUE_INVALID'

@@ -7,6 +7,7 @@ import { messageOf } from '@quorate/runtime'
 import type { CliContext } from '../context.ts'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { BackupReader } from './backup-reader.ts'
+import { decompressed, MAGIC_BYTES } from './compression.ts'
 import type { BackupItem } from './format.ts'
 
 const CHUNK_BYTES = 1_048_576
@@ -42,7 +43,7 @@ export async function openRereadable(
   }
 }
 
-/** A pipe, such as `<(gunzip -c quorate.bak.gz)`, can be read only once, too. */
+/** A pipe, such as `<(zstd -dc quorate.bak.zst)`, can be read only once, too. */
 async function openNamed(file: string): Promise<FileHandle> {
   const handle = await open(file, 'r')
   return (await handle.stat()).isFile() ? handle : keep(handle.createReadStream())
@@ -64,13 +65,19 @@ async function keep(chunks: AsyncIterable<Uint8Array>): Promise<FileHandle> {
 }
 
 async function* itemsIn(handle: FileHandle): AsyncGenerator<BackupItem> {
+  const { bytesRead, buffer } = await handle.read(Buffer.alloc(MAGIC_BYTES), 0, MAGIC_BYTES, 0)
   const reader = new BackupReader()
+  for await (const chunk of decompressed(buffer.subarray(0, bytesRead), chunksIn(handle), CHUNK_BYTES))
+    yield* reader.push(chunk)
+  reader.end()
+}
+
+async function* chunksIn(handle: FileHandle): AsyncGenerator<Buffer> {
   for (let at = 0; ;) {
     // Entries are views of these bytes, so that each read has its own.
     const { bytesRead, buffer } = await handle.read(Buffer.allocUnsafeSlow(CHUNK_BYTES), 0, CHUNK_BYTES, at)
-    if (bytesRead === 0) break
+    if (bytesRead === 0) return
     at += bytesRead
-    yield* reader.push(buffer.subarray(0, bytesRead))
+    yield buffer.subarray(0, bytesRead)
   }
-  reader.end()
 }

@@ -3,6 +3,7 @@ import type { CodecName } from '@quorate/client'
 import { InvalidArgumentError } from 'commander'
 import { choiceOption, integerBetween, parseTtl } from '../arguments.ts'
 import { Pace } from '../backup/pace.ts'
+import { SavedGenerations } from '../backup/saved-generations.ts'
 import { selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
 import { tellProgress } from '../backup/tell-progress.ts'
@@ -119,7 +120,13 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
     if (file.bytes === 0)
       throw new UsageError(`${name === '-' ? 'standard input' : name} is empty: nothing was done`)
     const refusals = new Refusals(context, options.output)
-    const parts = { file, select: selectionOf(options), counts: noCounts(), refusals }
+    const parts = {
+      file,
+      select: selectionOf(options),
+      generations: new SavedGenerations(),
+      counts: noCounts(),
+      refusals,
+    }
     const progress = tellProgress(context, () => `checked ${counted(parts.counts.lines, 'line')}`)
     const last = await surveyFile(parts).finally(() => progress.end())
     for (const text of notes) context.err(`warning: ${visibleLine(text)}\n`)
@@ -146,14 +153,14 @@ async function write(
   cache: Cache,
   { signal, timeout }: CallOptions,
 ): Promise<ExitCode> {
-  const { counts, refusals, last } = surveyed
+  const { generations, counts, refusals, last } = surveyed
   const { replace = false, evict, ttl } = options
   const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
   const evictions = await countEvictions(cache, call)
   const pace = new Pace(options.rate, () => performance.now())
   const begunAt = performance.now()
   const progress = tellProgress(context, () => progressOf(counts, performance.now() - begunAt))
-  const writer = new EntryWriter({ cache, call, pace, counts, refusals, replace, evict, ttl })
+  const writer = new EntryWriter({ cache, call, pace, generations, counts, refusals, replace, evict, ttl })
   const [end] = await Promise.allSettled([writer.writeAll(wantedEntries(surveyed, last))])
   progress.end()
   // An import that stopped has changed the cluster too, so the answer comes before the error.
@@ -195,6 +202,7 @@ async function answer(
     ],
     [counts.present, 'kept, as the key exists; --replace overwrites'],
     [counts.expired, 'expired; --ttl gives a new time to live'],
+    [counts.cleared, 'left out: cleared by Keyv, or saved without the generation of their namespace'],
     [counts.superseded, 'superseded by a later line with the same key'],
     [counts.locks, `left out: ${counts.locks === 1 ? 'a lock' : 'locks'}`],
     [counts.leftOut, 'left out by --prefix and --except'],

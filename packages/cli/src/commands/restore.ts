@@ -38,7 +38,9 @@ const WRITE_MS = 20_000
 
 export const addRestore: AddCommand = (program, context, finish) => {
   addSelection(addClientOptions(program.command('restore <file>')))
-    .description('write a backup into a cluster; - is standard input; exits 1 if an entry is refused')
+    .description(
+      'write a backup, plain or gzip, into a cluster; - is standard input; exits 1 if an entry is refused',
+    )
     .option('--replace', 'overwrite existing keys, which are otherwise kept')
     .addOption(
       new Option('--rate <bytes>', 'bytes to write per second; 0: no limit')
@@ -174,7 +176,7 @@ const progressOf = ({ entries, written }: RestoreCounts, { totals }: CheckedBack
   `looked at ${entries} of ${counted(totals.entries, 'entry')}, written ${written}`
 
 export function summaryOf(counts: RestoreCounts, seconds: number): string {
-  const { written, present, expired, leftOut, refused } = counts
+  const { written, present, expired, cleared, leftOut, refused } = counts
   const { sessions, locks, keys, loads } = leftOut
   const lines: readonly [number, string][] = [
     [written, `written, in ${readableTime(seconds * 1_000)}`],
@@ -185,6 +187,7 @@ export function summaryOf(counts: RestoreCounts, seconds: number): string {
         : 'there already, and left as they are; --replace overwrites them',
     ],
     [expired, 'expired since the backup'],
+    [cleared, 'left out: cleared by Keyv, or saved without the generation of their namespace'],
     [
       sessions + locks,
       sessions + locks === 1

@@ -7,6 +7,8 @@ export type Stored = number | Uint8Array
 export interface FileEntry {
   readonly key: Uint8Array
   readonly stored: Stored
+  /** The version in the cluster that was exported. An import needs it only for Keyv's generations. */
+  readonly version?: number | undefined
   /** Ms of the log clock, which follows the nodes' wall clocks. It outranks `ttl`. */
   readonly expiresAt?: number | undefined
   /** Ms from the write on. */

@@ -1,10 +1,11 @@
 // Writes the entries of a scan to a file. A file that is not whole never looks whole (docs/operations/files.md, "What an export holds").
 import { setTimeout as sleep } from 'node:timers/promises'
-import { QuorateError, startsWith } from '@quorate/protocol'
+import { QuorateError } from '@quorate/protocol'
 import type { Destination } from '../backup/destination.ts'
 import type { Pace } from '../backup/pace.ts'
+import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
-import type { Cache, CallOptions } from '../context.ts'
+import type { CallOptions } from '../context.ts'
 import { type ExportedEntry, type Format, type Stored, UnfitError } from './entry.ts'
 import { interrupted } from './entry-file.ts'
 import type { Refusals } from './refusals.ts'
@@ -24,7 +25,7 @@ export interface ExportCounts {
 
 export interface ExportSource {
   /** Its codec is `raw`. */
-  readonly cache: Pick<Cache, 'scan'>
+  readonly cache: ScannedCache
   readonly call: CallOptions
   readonly selection: SelectionFlags
   readonly pace: Pace
@@ -96,24 +97,17 @@ async function* linesOf(parts: ExportParts): AsyncGenerator<string> {
 /** Yields the entries of the selected prefixes, no faster than `pace` allows. */
 async function* entriesOf({ cache, call, selection, pace }: ExportSource): AsyncGenerator<ExportedEntry> {
   try {
-    for (const prefix of disjoint(selection.prefix ?? [''])) {
-      for await (const { key, value, version, expiresAt, evict } of cache.scan(prefix, call)) {
-        const stored = value as Stored
-        const waitMs = pace.passedOne(sizeOf(key, stored))
-        if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
-        if (call.signal.aborted) throw interrupted()
-        yield { key, stored, version, expiresAt, evict }
-      }
+    const scanned = scanSelected(cache, selection.prefix ?? [''], call)
+    for await (const { key, value, version, expiresAt, evict } of scanned) {
+      const stored = value as Stored
+      const waitMs = pace.passedOne(sizeOf(key, stored))
+      if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
+      if (call.signal.aborted) throw interrupted()
+      yield { key, stored, version, expiresAt, evict }
     }
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
     const hint = 'use a token with the right read; if it is limited to some keys, choose those with --prefix'
     throw new QuorateError(error.code, error.outcome, error.message, { hint })
   }
-}
-
-/** Leaves out each prefix that another one covers, so that no key comes twice. */
-function disjoint(texts: readonly string[]): Uint8Array[] {
-  const prefixes = [...new Set(texts)].map((text) => Buffer.from(text))
-  return prefixes.filter((prefix) => !prefixes.some((other) => other !== prefix && startsWith(prefix, other)))
 }

@@ -2,7 +2,9 @@
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { limits, QuorateError } from '@quorate/protocol'
+import { type KeyvOutcome, KeyvWriter } from '../backup/keyv-writer.ts'
 import type { Pace } from '../backup/pace.ts'
+import type { SavedGenerations } from '../backup/saved-generations.ts'
 import type { KeySelection } from '../backup/selection.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import type { FileEntry, Line } from './entry.ts'
@@ -21,6 +23,8 @@ export interface ImportCounts {
   /** Keys that existed, and were kept. */
   present: number
   expired: number
+  /** Entries of Keyv that were cleared before the export, or whose generation the file lacks. */
+  cleared: number
   /** Lines whose key comes again in a later line. */
   superseded: number
   locks: number
@@ -36,6 +40,7 @@ export const noCounts = (): ImportCounts => ({
   written: 0,
   present: 0,
   expired: 0,
+  cleared: 0,
   superseded: 0,
   locks: 0,
   leftOut: 0,
@@ -46,6 +51,8 @@ export const noCounts = (): ImportCounts => ({
 export interface ImportParts {
   readonly file: EntryFile
   readonly select: KeySelection
+  /** `surveyFile` fills this. */
+  readonly generations: SavedGenerations
   readonly counts: ImportCounts
   readonly refusals: Pick<Refusals, 'add'>
 }
@@ -53,11 +60,12 @@ export interface ImportParts {
 type EntryLine = Extract<Line, { type: 'entry' }>
 
 /** Reads the whole file, and counts its lines. @throws HintedError for a fault that concerns more than one line. */
-export async function surveyFile({ file, select, counts }: ImportParts): Promise<LastLines> {
+export async function surveyFile({ file, select, generations, counts }: ImportParts): Promise<LastLines> {
   const last = new LastLines(file.bytes)
   for await (const lines of file.lines()) {
     counts.lines += lines.length
     for (const { key, line } of lines) if (key !== null && select({ key }) === null) last.add(key, line)
+    for (const line of lines) if (line.type === 'entry' && select(line) === null) generations.add(line)
   }
   return last
 }
@@ -79,7 +87,7 @@ export async function* wantedEntries(parts: ImportParts, last: LastLines): Async
   }
 }
 
-export interface WriterParts extends Pick<ImportParts, 'counts' | 'refusals'> {
+export interface WriterParts extends Pick<ImportParts, 'generations' | 'counts' | 'refusals'> {
   /** Its codec is `raw`. */
   readonly cache: Pick<Cache, 'set' | 'shardMap'>
   readonly call: CallOptions
@@ -104,6 +112,7 @@ export class EntryWriter {
   readonly #ending = new AbortController()
   readonly #call: CallOptions
   readonly #clocks: ShardClocks
+  readonly #keyv: KeyvWriter
   #writes = 0
   #bytes = 0
   #failed = 0
@@ -117,6 +126,7 @@ export class EntryWriter {
     setMaxListeners(0, this.#ending.signal)
     this.#call = { timeout: parts.call.timeout, signal: this.#ending.signal }
     this.#clocks = new ShardClocks(parts.cache, this.#call)
+    this.#keyv = new KeyvWriter(parts.cache, parts.replace)
   }
 
   /** Settles only when no write is under way. Entries that were written stay if it rejects. */
@@ -169,13 +179,15 @@ export class EntryWriter {
     this.#wake()
   }
 
-  async #write(entry: FileEntry): Promise<'written' | 'present' | 'expired'> {
+  async #write(entry: FileEntry): Promise<KeyvOutcome | 'expired'> {
     const { cache, replace, evict } = this.#parts
     const { key, stored, expiresAt } = entry
     const isDated = expiresAt !== undefined && this.#parts.ttl === undefined
     const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#parts.ttl ?? entry.ttl)
     if (ttl !== undefined && ttl <= 0) return 'expired'
     const options = { ...this.#call, ttl, evict: entry.evict ?? evict }
+    const role = this.#parts.generations.roleOf(entry)
+    if (role !== null) return this.#keyv.write(entry, role, options)
     const result = await cache.set(key, stored, replace ? options : { ...options, ifAbsent: true })
     if (result.applied) return 'written'
     if (result.value !== undefined || result.valueOmitted === true) return 'present'

@@ -107,6 +107,7 @@ function lineIn(json: string, line: number, reading: JsonReading): Line {
       if (isLock(given.value)) return 'lock'
       return {
         stored: storedOf(valueIn(given.value, codec, json), codec),
+        version: typeof given.version === 'number' ? given.version : undefined,
         ...lifeOf(given),
         ...evictOf(given),
       }

@@ -1,0 +1,56 @@
+// Reads a backup that was compressed after it was made.
+import { pipeline, Readable } from 'node:stream'
+import { createGunzip } from 'node:zlib'
+import { BackupFileError } from './format.ts'
+
+/** So many bytes at the beginning of a file tell its compression. */
+export const MAGIC_BYTES = 6
+
+const GZIP = '1f8b'
+/** Other compressions, with their first bytes in hex, and a command that unpacks them. */
+const OTHERS = [
+  ['28b52ffd', 'zstd', 'zstd -dc'],
+  ['fd377a585a00', 'xz', 'xz -dc'],
+  ['425a68', 'bzip2', 'bzip2 -dc'],
+  ['04224d18', 'lz4', 'lz4 -dc'],
+  ['504b0304', 'zip', 'unzip -p'],
+  ['377abcaf271c', '7-Zip', '7z e -so'],
+] as const
+
+/** Returns the chunks of the backup in a file that begins with `head`. @throws BackupFileError */
+export function decompressed(
+  head: Buffer,
+  chunks: AsyncIterable<Buffer>,
+  chunkBytes: number,
+): AsyncIterable<Buffer> {
+  const hex = head.toString('hex')
+  if (hex.startsWith(GZIP)) return gunzipped(chunks, chunkBytes)
+  const other = OTHERS.find(([magic]) => hex.startsWith(magic))
+  if (other === undefined) return chunks
+  const [, name, command] = other
+  throw new BackupFileError(
+    `the file is compressed with ${name}, and restore reads only gzip`,
+    `unpack it on the way: ${command} FILE | quorate restore -`,
+  )
+}
+
+async function* gunzipped(chunks: AsyncIterable<Buffer>, chunkSize: number): AsyncGenerator<Buffer> {
+  // An error of either stream ends the iteration below, so the callback has nothing to do.
+  const output = pipeline(
+    Readable.from(chunks, { highWaterMark: 1 }),
+    createGunzip({ chunkSize }),
+    () => undefined,
+  )
+  try {
+    yield* output
+  } catch (error) {
+    const { code = '', message } = error as NodeJS.ErrnoException
+    if (!code.startsWith('Z_')) throw error
+    throw new BackupFileError(
+      code === 'Z_BUF_ERROR'
+        ? 'the backup ends too early: it was cut off'
+        : `the backup is damaged: gzip reports "${message}"`,
+      'take another one, or copy the file again',
+    )
+  }
+}

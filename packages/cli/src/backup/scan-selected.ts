@@ -1,0 +1,92 @@
+// Scans the keys that `--prefix` selects, including the companion keys that lie outside the prefixes (docs/operations/backup.md, "Selecting keys").
+import {
+  DATABASE_PREFIXES,
+  ENDED_SESSION_PREFIX,
+  keyvCompanionOf,
+  limits,
+  QuorateError,
+  startsWith,
+} from '@quorate/protocol'
+import type { Cache, CallOptions, ScannedKey } from '../context.ts'
+import { apartPrefixOf, generationKeyOf } from './keyv-entry.ts'
+import { splitsOf } from './saved-generations.ts'
+import { selectionOf } from './selection.ts'
+
+export type ScannedCache = Pick<Cache, 'scan' | 'getEntry'>
+
+/** Yields each selected key once. The codec of `cache` is `raw`. */
+export async function* scanSelected(
+  cache: ScannedCache,
+  texts: readonly string[],
+  call: CallOptions,
+): AsyncGenerator<ScannedKey> {
+  const prefixes = disjoint(texts.map((text) => Buffer.from(text)))
+  for (const prefix of prefixes) yield* cache.scan(prefix, call)
+  if (texts.includes('')) return
+  const select = selectionOf({ prefix: texts })
+  const isNew = ({ key }: ScannedKey): boolean =>
+    select({ key }) === null && !prefixes.some((prefix) => startsWith(key, prefix))
+  const heads = [...DATABASE_PREFIXES, ENDED_SESSION_PREFIX]
+  const companions = prefixes.flatMap((prefix) => heads.map((head) => Buffer.concat([head, prefix])))
+  for (const generation of await generationsOf(cache, texts, call)) {
+    if (isNew(generation)) yield generation
+    const keyv = keyvCompanionOf(generation.key)
+    if (keyv !== null) companions.push(Buffer.from(apartPrefixOf(keyv)))
+  }
+  for (const prefix of companions)
+    for await (const entry of scanCompanions(cache, prefix, call)) if (isNew(entry)) yield entry
+}
+
+/** Finds the generations of all namespaces that the prefixes reach. Any colon in a prefix may end the adapter's own prefix. */
+async function generationsOf(
+  cache: ScannedCache,
+  texts: readonly string[],
+  call: CallOptions,
+): Promise<ScannedKey[]> {
+  const found = new Map<string, ScannedKey>()
+  for (const [prefix, rest] of texts.flatMap(splitsOf)) {
+    const longer = Buffer.from(generationKeyOf({ prefix, namespace: rest }))
+    for await (const entry of scanCompanions(cache, longer, call))
+      found.set(Buffer.from(entry.key).toString(), entry)
+    for (const namespace of ['', ...splitsOf(rest).map(([head]) => head)]) {
+      const name = generationKeyOf({ prefix, namespace })
+      const key = Buffer.from(name)
+      if (found.has(name) || key.length > limits.keyBytes) continue
+      const entry = await cache.getEntry(name, call).catch(ignoreRefusal)
+      if (entry !== undefined) found.set(name, { ...entry, key, expiresAt: entry.expiresAt })
+    }
+  }
+  return [...found.values()]
+}
+
+async function* scanCompanions(
+  cache: ScannedCache,
+  prefix: Uint8Array,
+  call: CallOptions,
+): AsyncGenerator<ScannedKey> {
+  if (prefix.length > limits.keyBytes) return
+  let hasBegun = false
+  try {
+    for await (const entry of cache.scan(prefix, call)) {
+      hasBegun = true
+      yield entry
+    }
+  } catch (error) {
+    if (hasBegun) throw error
+    ignoreRefusal(error)
+  }
+}
+
+/** A token for a part of a namespace has no right to its generation, and older nodes give a token no right to companions at all. */
+function ignoreRefusal(error: unknown): undefined {
+  if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
+}
+
+/** Leaves out each prefix that another one covers, so that no key comes twice. */
+const disjoint = (prefixes: readonly Uint8Array[]): Uint8Array[] =>
+  prefixes.filter(
+    (prefix, at) =>
+      !prefixes.some(
+        (other, otherAt) => startsWith(prefix, other) && (other.length < prefix.length || otherAt < at),
+      ),
+  )

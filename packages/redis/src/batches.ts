@@ -14,3 +14,21 @@ export async function inBatches<One, Result>(
     for (const one of await run(all.slice(at, at + BATCH))) results.push(one)
   return results
 }
+
+/** Runs `run` for each group, and for as many at a time as have about `itemsMax` items together. */
+export async function forEachGroup<Group extends readonly unknown[]>(
+  groups: Iterable<Group>,
+  itemsMax: number,
+  run: (group: Group) => Promise<void>,
+): Promise<void> {
+  const running: Promise<void>[] = []
+  let items = 0
+  for (const group of groups) {
+    running.push(run(group))
+    items += group.length
+    if (items < itemsMax) continue
+    await Promise.all(running.splice(0))
+    items = 0
+  }
+  await Promise.all(running)
+}

@@ -1,7 +1,7 @@
 // Finds a command by its name and carries it out. Errors are told in Redis's words where it has some.
 import { QuorateError } from '@quorate/client'
 import { limits } from '@quorate/protocol'
-import type { Command, Commands, Context } from './context.ts'
+import type { Carrier, Command, Commands, Context } from './context.ts'
 import { bitCountCommands } from './commands/bit-counts.ts'
 import { bitFieldCommands } from './commands/bit-fields.ts'
 import { bitCommands } from './commands/bits.ts'
@@ -19,14 +19,18 @@ import { scriptCommands } from './commands/scripts.ts'
 import { sentinelCommands } from './commands/sentinel.ts'
 import { severalKeysCommands } from './commands/several.ts'
 import { textCommands } from './commands/texts.ts'
-import { type Carrier, transactionCommands } from './commands/transactions.ts'
+import { transactionCommands } from './commands/transactions.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { failureOf } from './failure-of.ts'
 import { COMMAND_BYTES_MAX } from './protocol/command-reader.ts'
 import { Confirmations, Failure, Missing, NO_REPLY, type Reply, Status } from './protocol/reply.ts'
 import { TEXT_BYTES_MAX } from './values.ts'
 
-const carrier: Carrier = { run: runCommand, keysOf: (command) => keysOf(command) }
+const carrier: Carrier = {
+  run: runCommand,
+  keysOf: (command) => keysOf(command),
+  definitionOf: ([name]) => commandOf(nameOf(name)),
+}
 
 /** Every command that the port serves, except QUIT. `npm run fix` lists them in docs/guide/from-redis.md. */
 export const commands: Commands = {
@@ -69,14 +73,14 @@ const commandOf = (name: string): Command | undefined =>
 
 /** Returns the key that a command is about; null if it is about several, or about none. */
 export function onlyKeyOf(command: readonly Buffer[]): string | null {
-  const keys = keysOf(command) ?? []
+  const keys = keysOf(command)
   return keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null
 }
 
 /** Returns the name of a command that goes to the cluster now; null for others. Between MULTI and EXEC, commands are only queued. */
 export function timedNameOf(command: readonly Buffer[], isQueuing: boolean): string | null {
   const name = nameOf(command[0])
-  return (isQueuing ? name === 'exec' : (keysOf(command) ?? []).length > 0) ? name : null
+  return (isQueuing ? name === 'exec' : keysOf(command).length > 0) ? name : null
 }
 
 export const pubsubPartOf = ([name]: readonly Buffer[]): Command['pubsub'] => commandOf(nameOf(name))?.pubsub
@@ -84,15 +88,11 @@ export const pubsubPartOf = ([name]: readonly Buffer[]): Command['pubsub'] => co
 const changesSubscriptions = (command: readonly Buffer[]): boolean =>
   pubsubPartOf(command)?.endsWith('subscribe') === true
 
-/** Returns the names of the keys that a command is about; null for one that is about more than that. */
-const keysOf = ([name, ...given]: readonly Buffer[]): readonly Buffer[] | null =>
+/** Returns the names of the keys that a command is about; none for a command about all keys. */
+const keysOf = ([name, ...given]: readonly Buffer[]): readonly Buffer[] =>
   keysIn(commandOf(nameOf(name)), given)
 
-function keysIn(
-  { keyAt, keys, isWide }: Partial<Command> = {},
-  given: readonly Buffer[],
-): readonly Buffer[] | null {
-  if (isWide) return null
+function keysIn({ keyAt, keys }: Partial<Command> = {}, given: readonly Buffer[]): readonly Buffer[] {
   if (keys === 'all') return given
   if (keys === 'all but the first') return given.slice(1)
   if (keys === 'first two') return given.slice(0, 2)
@@ -159,8 +159,8 @@ function faultOf([name = Buffer.alloc(0), ...given]: readonly Buffer[]): Failure
   if (given.length < min || given.length > max)
     return new Failure(`ERR wrong number of arguments for '${known}' command`)
   if (given.some(({ length }) => length > TEXT_BYTES_MAX)) return tooLarge
-  const areKeysRight = keysIn(command, given)?.every(({ length }) => length > 0 && length <= limits.keyBytes)
-  return areKeysRight === false ? wrongKey : null
+  const areKeysRight = keysIn(command, given).every(({ length }) => length > 0 && length <= limits.keyBytes)
+  return areKeysRight ? null : wrongKey
 }
 
 async function runCommand(command: readonly Buffer[], context: Context): Promise<Reply> {

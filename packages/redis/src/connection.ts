@@ -10,7 +10,6 @@ import { failureOf } from './failure-of.ts'
 import { FIRST_COMMAND_MS } from './front.ts'
 import type { Layout, Run } from './layout.ts'
 import type { DoorFacts, ListedClient } from './node-facts.ts'
-import { inOwnSlots } from './own-slots.ts'
 import { Pipeline } from './pipeline.ts'
 import {
   CommandReader,
@@ -332,7 +331,8 @@ export class Connection {
       plainLayout: () => plainLayoutOf(cache),
       client: this.#client,
       subscriber: this.#subscriber,
-      cache: door.isCluster ? inOwnSlots(cache, ownRuns) : cache,
+      cache,
+      ...(door.isCluster && { listedRuns: ownRuns }),
     }
   }
 

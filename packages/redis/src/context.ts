@@ -1,5 +1,5 @@
 // The things that a command needs besides its arguments.
-import type { Layout } from './layout.ts'
+import type { Layout, Run as SlotRun } from './layout.ts'
 import type { DoorFacts, KnownClient } from './node-facts.ts'
 import type { Outgoing } from './outgoing.ts'
 import type { Reply, Version } from './protocol/reply.ts'
@@ -56,6 +56,10 @@ export interface Context {
   readonly subscriber: Subscriber
   /** Keeps the messages of a transaction or a script until it has committed. */
   readonly outgoing?: Outgoing
+  /** For a command about all keys in MULTI: the keys whose transactions have passed the command already. Null: the key was missing there. */
+  readonly overlay?: ReadonlyMap<string, Buffer | null>
+  /** Returns the slots whose keys this client is told of. Missing: all slots. */
+  readonly listedRuns?: () => readonly SlotRun[]
   /** Lets the changes of one key that begin here wait for each other. */
   readonly turns: Turns
   readonly cursors: Cursors
@@ -86,14 +90,29 @@ export interface Command {
   readonly keyAt?: number
   /** Which arguments are keys, for commands about several. `counted`: the second one says how many of those behind it are. */
   readonly keys?: 'all' | 'all but the first' | 'every second' | 'first two' | 'counted'
-  /** It is about more than some keys: everything in a database, or which one it is. */
-  readonly isWide?: true
+  /** For a command that MULTI splits by slot: whether it writes, and whether the parts' replies are counts, values for each key, or OK. */
+  readonly split?: { readonly writes: boolean; readonly reply: 'count' | 'values' | 'ok' }
+  /**
+   * For a command about all keys of a database. If it stands between two commands on one slot in MULTI, this function does its work for the
+   * keys that the slot's commands name, within their transaction. It resolves with the keys that exist afterwards.
+   */
+  readonly wide?: (keys: readonly Buffer[], given: readonly Buffer[], context: Context) => Promise<Buffer[]>
+  /** Called before any command of a MULTI runs, because the commands of different slots run in any order. Must not throw. */
+  readonly prepare?: (given: readonly Buffer[]) => void
   /** Its part in pub/sub. Such a command takes effect in the order of its call, and then only waits for other nodes. */
   readonly pubsub?: 'subscribe' | 'unsubscribe' | 'publish'
   readonly run: Run
 }
 
 export type Commands = Readonly<Record<string, Command>>
+
+/** The functions that transactions and scripts need to run the commands in them. */
+export interface Carrier {
+  /** Runs a command, and answers with what went wrong. */
+  readonly run: (command: readonly Buffer[], context: Context) => Promise<Reply>
+  readonly keysOf: (command: readonly Buffer[]) => readonly Buffer[]
+  readonly definitionOf: (command: readonly Buffer[]) => Command | undefined
+}
 
 /** Returns what stands in front of the keys of a database; nothing for the first one, which clients of Quorate share. */
 export const prefixOf = (database: number): Buffer => Buffer.from(database === 0 ? '' : `\0db${database}\0`)

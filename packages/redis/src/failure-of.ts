@@ -2,18 +2,43 @@
 import type { QuorateError } from '@quorate/client'
 import { Failure } from './protocol/reply.ts'
 
+const suffixes = {
+  'not-done': 'nothing was done',
+  unknown: 'it may have been done',
+  partial: 'a part may have been done',
+} as const
+
 /** Says what is known of the outcome: a client that asks again after `unknown` may do twice what it wanted once. */
-export function failureOf(error: QuorateError): Failure {
-  const known = error.outcome === 'unknown' ? 'it may have been done' : 'nothing was done'
-  return new Failure(`${wordsOf(error)}; ${known}`)
+class OperationFailure extends Failure {
+  readonly reason: string
+  readonly outcome: keyof typeof suffixes
+
+  constructor(reason: string, outcome: keyof typeof suffixes) {
+    super(`${reason}; ${suffixes[outcome]}`)
+    this.reason = reason
+    this.outcome = outcome
+  }
 }
 
-/** The same for a command about several keys, of which `failed` did not all change, and others may have. */
-export function failureOfSome(failed: readonly QuorateError[], all: number): Failure | null {
+export const failureOf = (error: QuorateError): Failure => new OperationFailure(wordsOf(error), error.outcome)
+
+/** Returns the failure of a command that has other parts, which may have taken effect. */
+export const partialFailure = (failure: Failure): Failure =>
+  new OperationFailure(
+    failure instanceof OperationFailure
+      ? failure.reason
+      : failure.text.replace(`; ${suffixes['not-done']}`, ''),
+    'partial',
+  )
+
+/** Returns the failure of a command that writes in `all` parts, of which some have `failed`; null if none has. */
+export function failureOfSome(failed: readonly Failure[], all: number): Failure | null {
   const [first] = failed
   if (first === undefined) return null
-  const isNothingDone = failed.length === all && failed.every(({ outcome }) => outcome === 'not-done')
-  return isNothingDone ? failureOf(first) : new Failure(`${wordsOf(first)}; a part may have been done`)
+  const isNothingDone =
+    failed.length === all &&
+    failed.every((one) => !(one instanceof OperationFailure) || one.outcome === 'not-done')
+  return isNothingDone ? first : partialFailure(first)
 }
 
 function wordsOf({ code, message }: QuorateError): string {

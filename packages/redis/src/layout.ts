@@ -14,6 +14,14 @@ export const slotsIn = (runs: readonly Run[]): number =>
 export const hasSlot = (runs: readonly Run[], slot: number): boolean =>
   runs.some(({ first, last }) => first <= slot && slot <= last)
 
+export const ALL_SLOTS: readonly Run[] = [{ first: 0, last: limits.slots - 1 }]
+
+/** Returns the parts of the runs that lie in `range`. */
+export const runsWithin = (runs: readonly Run[], range: Run): Run[] =>
+  runs
+    .map(({ first, last }) => ({ first: Math.max(first, range.first), last: Math.min(last, range.last) }))
+    .filter(({ first, last }) => first <= last)
+
 export interface Place {
   /** 40 digits, as Redis has them. */
   readonly id: string

@@ -1,6 +1,8 @@
 // Reads a key as conditions see it: one that somebody is loading (`getOrSet`) is a miss for reads, and an entry for conditions.
 import type { Entry } from '@quorate/client'
 import type { Position } from '@quorate/protocol'
+import { Refused } from './commands/read-argument.ts'
+import { Failure, REPLY_BYTES_MAX } from './protocol/reply.ts'
 import type { Store } from './store.ts'
 
 export interface Look {
@@ -9,6 +11,8 @@ export interface Look {
   readonly version: number
   /** Log-clock ms at which the entry expires; 0 = never. */
   readonly expiresAt: number
+  /** Size of the stored value. */
+  readonly bytes: number
   /** How far the shard had counted its changes, and its time, when it answered. Null for a read that asked no shard. */
   readonly seenAt: Position | null
 }
@@ -17,29 +21,63 @@ export interface Look {
 export type Looks = ReadonlyMap<string, Look>
 
 export async function look(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<Look> {
-  let seen: Omit<Look, 'entry'> = { version: 0, expiresAt: 0, seenAt: null }
+  let seen: Omit<Look, 'entry'> = { version: 0, expiresAt: 0, bytes: 0, seenAt: null }
   const entry = await store.getEntry(key, {
     observer: ({ result, position }) => {
       const { version, expiresAt } = result?.type === 'entry' ? result : { version: 0, expiresAt: 0 }
-      seen = { version, expiresAt, seenAt: position }
+      const bytes = result?.type === 'entry' && result.value.type === 'bytes' ? result.value.bytes.length : 0
+      seen = { version, expiresAt, bytes, seenAt: position }
     },
   })
   return { ...seen, entry, version: entry?.version ?? seen.version }
 }
 
-/** Looks at keys of one slot in one request, which its shard answers at one moment unless the values are too long for one frame. */
-export async function lookAtOnce(store: Pick<Store, 'getEntry'>, keys: readonly Buffer[]): Promise<Looks> {
+export interface LookOptions {
+  /** Looks from an attempt that has failed. They show which keys others keep changing. */
+  readonly earlier?: Looks | undefined
+  /** False leaves the values out of the entries, so that their size does not matter. Default true. */
+  readonly withValues?: boolean
+}
+
+/** Reads under way at a time. A client refuses more than 100,000, and other connections share it. */
+const LOOKS_MAX = 10_000
+
+export const valuesTooLarge: Failure = new Failure(
+  `ERR the values have more than ${REPLY_BYTES_MAX} bytes together`,
+)
+
+/**
+ * Looks at distinct keys of one slot, and tries to show one moment; `haveOneMoment` tells whether that has succeeded. A shard answers one
+ * request at one moment, but a request has room for only 1,000 keys and 4 MiB of values.
+ * @throws Refused
+ */
+export async function lookAtOnce(
+  store: Pick<Store, 'getEntry'>,
+  keys: readonly Buffer[],
+  { earlier: before, withValues = true }: LookOptions = {},
+): Promise<Looks> {
   const looks = new Map<string, Look>()
-  const lookAt = async (key: Buffer): Promise<void> => void looks.set(nameOf(key), await look(store, key))
-  await Promise.all(keys.map(lookAt))
+  let bytes = 0
+  const lookAt = async (key: Buffer): Promise<void> => {
+    const [name, seen] = [nameOf(key), await look(store, key)]
+    if (withValues) bytes += seen.bytes - (looks.get(name)?.bytes ?? 0)
+    if (bytes > REPLY_BYTES_MAX) throw new Refused(valuesTooLarge)
+    looks.set(name, withValues ? seen : { ...seen, entry: seen.entry && { ...seen.entry, value: null } })
+  }
+  const lookAtAll = async (some: readonly Buffer[]): Promise<void> => {
+    for (let at = 0; at < some.length; at += LOOKS_MAX)
+      await Promise.all(some.slice(at, at + LOOKS_MAX).map(lookAt))
+  }
+  await lookAtAll(keys)
   if (haveOneMoment([...looks.values()])) return looks
-  // Long values come one by one. Missing keys need no room, so one request shows them at one moment. The values can show the same moment if
-  // they are read after it.
-  const isMissing = (key: Buffer): boolean => looks.get(nameOf(key))?.version === 0
-  const missing = keys.filter(isMissing)
-  const others = keys.filter((key) => !isMissing(key))
-  await Promise.all(missing.map(lookAt))
-  await Promise.all(others.map(lookAt))
+  // Only missing keys and keys that keep changing need to share a request. The others show the same moment if they are read after it.
+  const isStable = (key: Buffer): boolean => {
+    const version = looks.get(nameOf(key))?.version
+    return version !== 0 && version === (before?.get(nameOf(key))?.version ?? version)
+  }
+  const stable = keys.filter(isStable)
+  await lookAtAll(keys.filter((key) => !isStable(key)))
+  await lookAtAll(stable)
   return looks
 }
 

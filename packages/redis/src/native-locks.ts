@@ -6,7 +6,10 @@ import { isDecodedLock } from '@quorate/protocol'
 const ONCE = ':once'
 
 /** Returns true for a held lock, and for the record with which `quorate lock --once` keeps other hosts from repeating a job. */
-export function belongsToNativeLock({ key, value }: Scanned<unknown, Uint8Array>): boolean {
+export function belongsToNativeLock({
+  key,
+  value,
+}: Pick<Scanned<unknown, Uint8Array>, 'key' | 'value'>): boolean {
   if (typeof value !== 'object' || value === null) return false
   if (isDecodedLock(value)) return true
   const { startedAt, keptMs } = value as Readonly<Record<string, unknown>>

@@ -13,24 +13,33 @@ export class Outgoing {
   readonly #messages: { readonly message: PreparedMessage; readonly place: number }[] = []
   #bytes = 0
 
-  /** `outer` belongs to the MULTI of which this transaction is one part. */
+  /** `outer` belongs to the MULTI or the script of which this transaction is one part. */
   constructor(outer?: Outgoing) {
     this.#outer = outer
     this.place = outer?.place ?? 0
   }
 
+  get #allBytes(): number {
+    return this.#bytes + (this.#outer === undefined ? 0 : this.#outer.#allBytes)
+  }
+
   /** @throws Refused */
   add(message: PreparedMessage, bytes: number): void {
+    if (this.#allBytes + bytes + MESSAGE_BYTES > BYTES_MAX)
+      throw new Refused(`ERR a transaction publishes at most ${BYTES_MAX} bytes`)
     this.#bytes += bytes + MESSAGE_BYTES
-    if (this.#bytes > BYTES_MAX) throw new Refused(`ERR a transaction publishes at most ${BYTES_MAX} bytes`)
     this.#messages.push({ message, place: this.place })
   }
 
-  /** Sends the messages, or hands them to the outer MULTI. */
+  /** Sends the messages, or hands them to the outer transaction. */
   async release(): Promise<void> {
     const messages = this.#messages.splice(0).toSorted((one, other) => one.place - other.place)
-    if (this.#outer !== undefined) for (const one of messages) this.#outer.#messages.push(one)
+    if (this.#outer !== undefined) {
+      for (const one of messages) this.#outer.#messages.push(one)
+      this.#outer.#bytes += this.#bytes
+      return
+    }
     // A node that stops loses messages, but the client still has to learn that its transaction has committed.
-    else if (messages.length > 0) await Promise.allSettled(messages.map(({ message }) => message.send()))
+    if (messages.length > 0) await Promise.allSettled(messages.map(({ message }) => message.send()))
   }
 }

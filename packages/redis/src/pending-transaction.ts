@@ -9,8 +9,10 @@ import {
   QuorateError,
   type Transacted,
 } from '@quorate/client'
+import { slotOf } from '@quorate/protocol'
 import { Refused } from './commands/read-argument.ts'
-import { haveOneMoment, type Look, look, type Looks, nameOf } from './look.ts'
+import { haveOneMoment, type Look, look, lookAtOnce, type Looks, nameOf } from './look.ts'
+import { crossSlot } from './slots.ts'
 import type { Store, StoreOptions, Watched } from './store.ts'
 
 /** Ms to live from a moment on; `ttl` undefined for ever. */
@@ -36,11 +38,11 @@ interface Place {
   readonly seen: number | null
   /** The entry that was read. Its value and its life stay as they are in the cluster until others stand here. */
   readonly read: Held | null
-  held: Held | null
+  readonly held: Held | null
   /** The version of `seen`, or one of the transaction's own. */
-  version: number
+  readonly version: number
   /** Somebody wants it gone, also if nothing but a load was seen there, which then ends for nothing. */
-  isDeleted: boolean
+  readonly isDeleted: boolean
 }
 
 export class PendingTransaction implements Store {
@@ -51,12 +53,40 @@ export class PendingTransaction implements Store {
   readonly #looks: Map<string, Look>
   /** Versions that the transaction gives: the cluster gives none below 1. */
   #lastVersion = 0
+  /** Invariant: all keys of `#places` are in this slot. */
+  #slot: number | undefined
+  /** The places as they were before the innermost `withRollback` changed them; undefined for a key that had none. */
+  #undo = new Map<string, Place | undefined>()
 
-  /** `looks`: what is known already, and not asked for again. */
-  constructor(store: Store, now: () => number, looks: Looks) {
+  /** `looks`: what is known already, and not asked for again. Without `slot`, the first key decides it. */
+  constructor(store: Store, now: () => number, looks: Looks, slot?: number) {
+    this.#slot = slot
     this.#store = store
     this.#now = now
     this.#looks = new Map(looks)
+  }
+
+  get looks(): Looks {
+    return this.#looks
+  }
+
+  /** Takes back the writes of `run` if it throws. Its reads stay conditions of the transaction, because its error depends on them. */
+  async withRollback<Result>(run: () => Promise<Result>): Promise<Result> {
+    const outer = this.#undo
+    const own = new Map<string, Place | undefined>()
+    this.#undo = own
+    try {
+      const result = await run()
+      for (const [name, place] of own) if (!outer.has(name)) outer.set(name, place)
+      return result
+    } catch (error) {
+      for (const [name, place] of own)
+        if (place === undefined) this.#places.delete(name)
+        else this.#places.set(name, place)
+      throw error
+    } finally {
+      this.#undo = outer
+    }
   }
 
   /** Returns the changes that make the cluster what the transaction has; null if a watched key has changed. */
@@ -87,7 +117,8 @@ export class PendingTransaction implements Store {
     const { held, version } = await this.#look(key)
     if (held === null) {
       // A client tells this of a key that somebody is loading.
-      if (version > 0) observer?.({ result: { type: 'entry', version } } as OperationEvent)
+      if (version > 0)
+        observer?.({ result: { type: 'entry', version, value: { type: 'integer' } } } as OperationEvent)
       return undefined
     }
     const { ttl, since } = held.life
@@ -96,7 +127,8 @@ export class PendingTransaction implements Store {
     return { value: held.value, version, expiresAt: this.#now() + left, ttl: left }
   }
 
-  async getMany(keys: Iterable<Buffer>): Promise<Map<Buffer, unknown>> {
+  async getMany(keys: readonly Buffer[]): Promise<Map<Buffer, unknown>> {
+    await this.#prefetch(keys)
     const found = new Map<Buffer, unknown>()
     for (const key of keys) {
       const { held } = await this.#look(key)
@@ -116,15 +148,16 @@ export class PendingTransaction implements Store {
   del(key: Buffer): Promise<boolean>
   del(key: Buffer, condition: StoreOptions): Promise<ConditionalResult>
   async del(key: Buffer, condition?: StoreOptions): Promise<boolean | ConditionalResult> {
-    const place = await this.#look(key)
+    const place = { ...(await this.#look(key)), isDeleted: true }
     const isThere = place.held !== null
-    place.isDeleted = true
+    this.#put(place)
     if (condition !== undefined && !holds(condition, place)) return lost(place)
     const done = isThere ? this.#change(place, null) : lost(place)
     return condition === undefined ? isThere : done
   }
 
-  async delMany(keys: Iterable<Buffer>): Promise<Map<Buffer, boolean>> {
+  async delMany(keys: readonly Buffer[]): Promise<Map<Buffer, boolean>> {
+    await this.#prefetch(keys)
     const ends = new Map<Buffer, boolean>()
     for (const key of keys) ends.set(key, await this.del(key))
     return ends
@@ -174,43 +207,71 @@ export class PendingTransaction implements Store {
     return { applied: true, version: this.#lastVersion }
   }
 
-  #placeOf(key: Buffer, seen: number | null = null, read: Held | null = null): Place {
-    const name = nameOf(key)
-    const place = this.#places.get(name) ?? {
-      key,
-      seen,
-      read,
-      held: read,
-      version: seen ?? 0,
-      isDeleted: false,
+  /** @throws Refused */
+  #checkSlot(key: Buffer): void {
+    const slot = slotOf(key)
+    this.#slot ??= slot
+    if (slot !== this.#slot) throw new Refused(crossSlot)
+  }
+
+  /** Returns the place of a key without reading it. */
+  #placeOf(key: Buffer): Place {
+    this.#checkSlot(key)
+    return this.#places.get(nameOf(key)) ?? newPlace(key, null, null)
+  }
+
+  /** Reads the keys that are not known yet at once, instead of one by one. */
+  async #prefetch(keys: readonly Buffer[]): Promise<void> {
+    const unknown = new Map<string, Buffer>()
+    for (const key of keys) {
+      this.#checkSlot(key)
+      const name = nameOf(key)
+      if (!this.#places.has(name) && !this.#looks.has(name)) unknown.set(name, key)
     }
-    this.#places.set(name, place)
-    return place
+    for (const [name, seen] of await lookAtOnce(this.#store, [...unknown.values()]))
+      this.#looks.set(name, seen)
   }
 
   async #look(key: Buffer): Promise<Place> {
     const name = nameOf(key)
     const known = this.#places.get(name)
     if (known !== undefined) return known
+    this.#checkSlot(key)
     const seen = this.#looks.get(name) ?? (await look(this.#store, key))
     this.#looks.set(name, seen)
     const { entry, version } = seen
-    if (entry === undefined) return this.#placeOf(key, version)
-    const { value, ttl } = entry
-    return this.#placeOf(key, version, { value, isKept: true, life: this.#lifeOf(ttl) })
+    const read =
+      entry === undefined ? null : { value: entry.value, isKept: true, life: this.#lifeOf(entry.ttl) }
+    const place = newPlace(key, version, read)
+    this.#places.set(name, place)
+    return place
   }
 
   #change(place: Place, held: Held | null): ConditionalResult {
     this.#lastVersion -= 1
-    place.held = held
-    place.version = this.#lastVersion
-    return { applied: true, version: place.version }
+    this.#put({ ...place, held, version: this.#lastVersion })
+    return { applied: true, version: this.#lastVersion }
+  }
+
+  #put(place: Place): void {
+    const name = nameOf(place.key)
+    if (!this.#undo.has(name)) this.#undo.set(name, this.#places.get(name))
+    this.#places.set(name, place)
   }
 
   #lifeOf(ttl?: number): Life {
     return { ttl, since: this.#now() }
   }
 }
+
+const newPlace = (key: Buffer, seen: number | null, read: Held | null): Place => ({
+  key,
+  seen,
+  read,
+  held: read,
+  version: seen ?? 0,
+  isDeleted: false,
+})
 
 /**
  * Returns a change that leaves alone everything that is as it was: the time to live of a value that others write goes on by the clock of

@@ -15,12 +15,12 @@ export interface StoreOptions {
 export interface Store extends Pick<Cache, 'scan' | 'transact'>, Partial<Pick<Cache, 'shardMap' | 'status'>> {
   get(key: Buffer): Promise<unknown>
   getEntry(key: Buffer, options?: Pick<OperationOptions, 'observer'>): Promise<Entry | undefined>
-  getMany(keys: Iterable<Buffer>): Promise<Map<Buffer, unknown>>
+  getMany(keys: readonly Buffer[]): Promise<Map<Buffer, unknown>>
   set(key: Buffer, value: unknown): Promise<ConditionalResult>
   set(key: Buffer, value: unknown, options: StoreOptions): Promise<ConditionalResult>
   del(key: Buffer): Promise<boolean>
   del(key: Buffer, condition: StoreOptions): Promise<ConditionalResult>
-  delMany(keys: Iterable<Buffer>): Promise<Map<Buffer, unknown>>
+  delMany(keys: readonly Buffer[]): Promise<Map<Buffer, unknown>>
   touch(key: Buffer, ttl: number): Promise<boolean>
   incr(key: Buffer, by: number): Promise<number>
 }

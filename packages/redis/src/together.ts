@@ -1,68 +1,93 @@
-// Carries out commands that belong together, as one transaction of the cluster: again if others have written meanwhile.
+// Runs commands as one transaction of the cluster, and runs them again if others have written their keys meanwhile (decision 32).
 import type { Change, OperationOptions, Transacted } from '@quorate/client'
-import { slotOf } from '@quorate/protocol'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Refused } from './commands/read-argument.ts'
 import type { Context } from './context.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { lookAtOnce, type Looks } from './look.ts'
 import { Outgoing } from './outgoing.ts'
-import { Failure } from './protocol/reply.ts'
+import { CONFLICT, retryOnConflict } from './retry.ts'
 import { whileThereIsRoom } from './room.ts'
-import type { Watched } from './store.ts'
+import type { Store, Watched } from './store.ts'
 
-const TIMEOUT_MS = 5_000
 const PAUSE_MS_MAX = 32
 
 const nobody: Watched = new Map()
 const nothing: Looks = new Map()
 
-/** Refuses keys that no single shard decides about. */
-export function checkSlots(keys: readonly Uint8Array[]): void {
-  const [first] = keys
-  if (first !== undefined && keys.some((key) => slotOf(key) !== slotOf(first)))
-    throw new Refused("CROSSSLOT Keys in request don't hash to the same slot")
+export interface TransactionOptions {
+  readonly watched?: Watched
+  /** The slot of all keys. Default: the slot of the first key that the commands use. */
+  readonly slot?: number | undefined
 }
 
 /**
- * Carries out `run`, which may be called several times, and does nothing but through the cache of its context. Resolves with its newest
- * result, once that is true; with null if one of the watched keys has changed.
+ * Calls `run`, perhaps several times, so `run` must act only through the cache and the messages of its context. Resolves with the result of
+ * the run that has committed, or with null if a watched key has changed. If `run` throws `Refused`, none of its writes and messages take
+ * effect, also within an outer transaction.
+ * @throws Refused, only if nothing was done.
  */
 export async function together<Result>(
   context: Context,
   run: (context: Context) => Promise<Result>,
-  watched: Watched = nobody,
-): Promise<Result | Failure | null> {
+  { watched = nobody, slot }: TransactionOptions = {},
+): Promise<Result | null> {
   const { cache, now } = context
-  if (cache instanceof PendingTransaction) return run(context)
-  const endsAt = now() + TIMEOUT_MS
+  if (cache instanceof PendingTransaction) return finish(await attempt(context, cache, run))
   let looks = nothing
-  for (let pauseMs = 1; now() < endsAt; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-    const pending = new PendingTransaction(cache, now, looks)
-    const outgoing = new Outgoing(context.outgoing)
-    const result = await run({ ...context, cache: pending, outgoing })
-    const committed = (): Promise<Result> => outgoing.release().then(() => result)
+  return retryOnConflict(now, async (conflicts) => {
+    const pending = new PendingTransaction(cache, now, looks, slot)
+    const end = await attempt(context, pending, run)
     const changes = pending.changes(watched)
     if (changes === null) return null
-    if (changes.length === 0) return committed()
-    checkSlots(changes.map(({ key }) => key as Buffer))
-    const needed = changes.filter(isConditional).map(({ key }) => key as Buffer)
+    const read = changes.filter(isConditional).map(({ key }) => key as Buffer)
+    // A refusal is a result like any other: reads from different moments may have caused it. Reads alone are checked without the log, so
+    // that a token needs no right to write for them.
     if (changes.every(({ op }) => op === 'check')) {
-      // Reads alone go without the log, so that a token without the right to write can have them.
-      if (pending.sawOneMoment(needed)) return committed()
+      if (pending.sawOneMoment(read)) return finish(end)
     } else {
-      const write = (options?: OperationOptions): Promise<Transacted> => cache.transact(changes, options)
-      const locked = changes.find((one) => one.op === 'set' && one.evict === false)
-      const { applied } = await (locked === undefined
-        ? write()
-        : whileThereIsRoom(cache, locked.key as Buffer, write))
-      if (applied) return committed()
-      await pause(Math.random() * pauseMs)
+      if (await commit(cache, changes)) return finish(end)
+      await pause(Math.random() * Math.min(2 ** conflicts, PAUSE_MS_MAX))
     }
-    // The next `run` finds its answers there. So a transaction that only reads comes to its end, however often others write.
-    looks = await lookAtOnce(cache, needed)
+    // The next run finds its values there. A transaction that only reads therefore ends, however often others write.
+    looks = await lookAtOnce(cache, read, { earlier: pending.looks })
+    return CONFLICT
+  })
+}
+
+type Attempt<Result> = { readonly result: Result; readonly outgoing: Outgoing } | Refused
+
+async function attempt<Result>(
+  context: Context,
+  pending: PendingTransaction,
+  run: (context: Context) => Promise<Result>,
+): Promise<Attempt<Result>> {
+  const outgoing = new Outgoing(context.outgoing)
+  try {
+    return {
+      result: await pending.withRollback(() => run({ ...context, cache: pending, outgoing })),
+      outgoing,
+    }
+  } catch (error) {
+    if (error instanceof Refused) return error
+    throw error
   }
-  return new Failure('TRYAGAIN others have changed the keys again and again')
+}
+
+async function finish<Result>(end: Attempt<Result>): Promise<Result> {
+  if (end instanceof Refused) throw end
+  await end.outgoing.release()
+  return end.result
+}
+
+/** Resolves with false if a condition did not hold. After an error nobody may try again, because the outcome may be unknown. */
+async function commit(cache: Store, changes: readonly Change[]): Promise<boolean> {
+  const write = (options?: OperationOptions): Promise<Transacted> => cache.transact(changes, options)
+  const lock = changes.find((one) => one.op === 'set' && one.evict === false)
+  const { applied } = await (lock === undefined
+    ? write()
+    : whileThereIsRoom(cache, lock.key as Buffer, write))
+  return applied
 }
 
 const isConditional = ({ ifVersion, ifAbsent }: Change): boolean =>

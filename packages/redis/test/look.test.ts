@@ -67,7 +67,11 @@ it('looks that count as one moment were one, also of keys that came, went or exp
           const version = shown(state, name, t)
           const expiresAt = version === 0 ? 0 : (state.held.get(name)?.expiresAt ?? 0)
           const seenAt = { epoch: 1, version: state.version, t }
-          return { name, index, look: { entry: undefined, version, expiresAt, seenAt } satisfies Look }
+          return {
+            name,
+            index,
+            look: { entry: undefined, version, expiresAt, bytes: 0, seenAt } satisfies Look,
+          }
         })
         const indexes = looks.map(({ index }) => index)
         const isSame = haveOneMoment(looks.map((one) => one.look))
@@ -93,6 +97,7 @@ it('looks that count as one moment were one, also of keys that came, went or exp
 
 it('a missing key that others made and deleted between two looks proves nothing', () => {
   const seen = (version: number, at: number): Look => ({
+    bytes: 0,
     entry: undefined,
     version,
     expiresAt: 0,

@@ -1,55 +1,40 @@
 // Programs in cluster mode ask each node, and add up what they hear.
-import type { Cache, ScanOptions } from '@quorate/client'
-import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { sharesOf } from '../src/layout.ts'
-import { inOwnSlots } from '../src/own-slots.ts'
+import { modelClient } from './model-client.ts'
+import { ModelStore } from './model-store.ts'
 
 const keys = Array.from({ length: 500 }, (_, at) => `key:${at}`)
 
-class Keys {
-  readonly #keys = keys
-
-  async *scan(
-    prefix: string,
-    { slots: [first, last] = [0, 16_383] }: ScanOptions = {},
-  ): AsyncGenerator<string> {
-    for (const key of this.#keys)
-      if (key.startsWith(prefix) && slotOf(Buffer.from(key)) >= first && slotOf(Buffer.from(key)) <= last)
-        yield key
-  }
-
-  get(): number {
-    return this.#keys.length
-  }
+function nodesOf(present: readonly boolean[]) {
+  const store = new ModelStore()
+  store.write(keys.map((key) => [key, 1]))
+  return { store, nodes: sharesOf(present).map((runs) => modelClient(store, { listedRuns: () => runs })) }
 }
 
-async function found(cache: Cache, slots?: ScanOptions['slots']): Promise<unknown[]> {
-  const all: unknown[] = []
-  for await (const key of cache.scan('key:', { slots })) all.push(key)
+async function scanned({ send }: ReturnType<typeof modelClient>): Promise<string[]> {
+  const all: string[] = []
+  let cursor = '0'
+  do {
+    const [next, names] = (await send('scan', cursor)) as [string, string[]]
+    all.push(...names)
+    cursor = next
+  } while (cursor !== '0')
   return all
 }
 
-it('all nodes together show each key once, also while one is away', async () => {
-  for (const present of [
-    [true, true, true],
-    [true, false, true, true],
-  ]) {
-    const nodes = sharesOf(present).map((runs) => inOwnSlots(new Keys() as unknown as Cache, () => runs))
-    const all = await Promise.all(nodes.map((node) => found(node)))
-    expect(all.flat()).toHaveLength(keys.length)
-    expect(new Set(all.flat())).toEqual(new Set(keys))
-    const halves = await Promise.all(
-      nodes.flatMap((node) => [found(node, [0, 5_000]), found(node, [5_001, 16_383])]),
-    )
-    expect(halves.flat()).toHaveLength(keys.length)
-    expect(new Set(halves.flat())).toEqual(new Set(keys))
-  }
-})
+it.each([[[true, true, true]], [[true, false, true, true]]])(
+  'all nodes together show each key once, also while one is away: %j',
+  async (present) => {
+    const { nodes } = nodesOf(present)
+    const listed = await Promise.all(nodes.map(({ send }) => send('keys', '*')))
+    expect((listed.flat() as string[]).toSorted()).toEqual(keys.toSorted())
+    expect((await Promise.all(nodes.map(scanned))).flat().toSorted()).toEqual(keys.toSorted())
+  },
+)
 
-it('everything else is that of the client itself, and a scan goes on with the same one', () => {
-  const cache = new Keys() as unknown as Cache
-  const own = inOwnSlots(cache, () => [])
-  expect(own.get('any')).toBe(keys.length)
-  expect(inOwnSlots(cache, () => [])).toBe(own)
+it('FLUSHALL at one node deletes the keys of all nodes, because its client may not know them all', async () => {
+  const { store, nodes } = nodesOf([true, true, true])
+  expect(await nodes[0]?.send('flushall')).toBe('OK')
+  expect(store.state.size).toBe(0)
 })

@@ -1,7 +1,8 @@
 // Commands that count, find and combine the bits of whole texts.
 import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
-import { checkSlots, together } from '../together.ts'
+import { checkSlots } from '../slots.ts'
+import { together } from '../together.ts'
 import { textOf, valueOf } from '../values.ts'
 import { bitAt } from './bits.ts'
 import { integerOf, Refused, syntaxError, wordOf } from './read-argument.ts'

@@ -84,7 +84,7 @@ function cluster([part, ...given]: readonly Buffer[], { layout, client, door }: 
 }
 
 export const clusterCommands: Commands = {
-  cluster: { arguments: [1, Infinity], isWide: true, run: cluster },
+  cluster: { arguments: [1, Infinity], run: cluster },
   // Reads are linearizable wherever they are asked for.
   readonly: { arguments: [0, 0], run: () => OK },
   readwrite: { arguments: [0, 0], run: () => OK },

@@ -131,7 +131,6 @@ export const connectionCommands: Commands = {
   auth: { arguments: [1, 2], run: () => OK },
   select: {
     arguments: [1, 1],
-    isWide: true,
     run: ([given], { client }) => {
       client.prefix = prefixOf(databaseIn(given))
       return OK

@@ -1,33 +1,48 @@
 // Commands about keys and their times to live.
 import { QuorateError } from '@quorate/client'
-import { inBatches } from '../batches.ts'
 import { change } from '../change.ts'
-import { type Commands, type Context, keyOf } from '../context.ts'
-import { failureOfSome } from '../failure-of.ts'
+import { type Command, type Commands, type Context, keyOf } from '../context.ts'
+import { failureOf, failureOfSome } from '../failure-of.ts'
+import { deleteMany, readMany } from '../many-keys.ts'
 import { type Reply, Status } from '../protocol/reply.ts'
 import { ttlOf, type Unit } from './lifetime.ts'
 import { optionsOf, Refused } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 
+/** A key that is named twice counts twice. */
 async function countOf(names: readonly Buffer[], context: Context): Promise<number> {
-  const found = await inBatches(names, async (some) => [
-    ...(await context.cache.getMany(some.map((name) => keyOf(context, name)))).keys(),
-  ])
-  return found.length
+  let count = 0
+  await readMany(
+    context,
+    names.map((name) => keyOf(context, name)),
+    { withValues: false },
+    () => (count += 1),
+  )
+  return count
 }
 
 async function deleted(names: readonly Buffer[], context: Context): Promise<Reply> {
-  const ends = await inBatches(distinct(names), async (some) => [
-    ...(await context.cache.delMany(some.map((name) => keyOf(context, name)))).values(),
-  ])
-  const failed = ends.filter((end) => end instanceof QuorateError)
+  const ends = await deleteMany(
+    context,
+    names.map((name) => keyOf(context, name)),
+  )
+  const failed = ends.filter((end) => end instanceof QuorateError).map(failureOf)
   return failureOfSome(failed, ends.length) ?? ends.filter((end) => end === true).length
 }
 
-const distinct = (names: readonly Buffer[]): Buffer[] => [
-  ...new Map(names.map((name) => [name.toString('latin1'), name])).values(),
-]
+const del: Command = {
+  keys: 'all',
+  arguments: [1, Infinity],
+  split: { writes: true, reply: 'count' },
+  run: deleted,
+}
+const exists: Command = {
+  keys: 'all',
+  arguments: [1, Infinity],
+  split: { writes: false, reply: 'count' },
+  run: countOf,
+}
 
 const expire =
   (unit: Unit, command: string) =>
@@ -65,15 +80,10 @@ const lifetime =
   }
 
 export const keyCommands: Commands = {
-  del: { keys: 'all', arguments: [1, Infinity], run: deleted },
-  unlink: { keys: 'all', arguments: [1, Infinity], run: deleted },
-  exists: {
-    keys: 'all',
-    arguments: [1, Infinity],
-    // A key that is named twice counts twice.
-    run: (names, context) => countOf(names, context),
-  },
-  touch: { keys: 'all', arguments: [1, Infinity], run: (names, context) => countOf(names, context) },
+  del,
+  unlink: del,
+  exists,
+  touch: exists,
   type: {
     keyAt: 0,
     arguments: [1, 1],

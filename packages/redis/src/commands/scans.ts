@@ -1,11 +1,14 @@
 // Commands about all keys of a database.
-import type { OperationEvent } from '@quorate/client'
-import { isPlaceholder, limits } from '@quorate/protocol'
-import { type Commands, type Context, hasPrefix } from '../context.ts'
+import { type OperationEvent, QuorateError } from '@quorate/client'
+import { isPlaceholder, limits, slotOf, startsWith } from '@quorate/protocol'
+import { type Command, type Commands, type Context, hasPrefix } from '../context.ts'
+import { failureOf, partialFailure } from '../failure-of.ts'
 import { matcherOf } from '../glob.ts'
+import { ALL_SLOTS, hasSlot, runsWithin } from '../layout.ts'
+import { nameOf } from '../look.ts'
 import { belongsToNativeLock } from '../native-locks.ts'
-import { OK, type Reply } from '../protocol/reply.ts'
-import { integerOf, optionsOf, Refused, syntaxError } from './read-argument.ts'
+import { bufferOf, OK, type Reply } from '../protocol/reply.ts'
+import { integerOf, optionsOf, Refused, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 /** Keys that are deleted together where everything goes. */
@@ -25,18 +28,35 @@ const beginOf = (pattern: Buffer): Buffer => {
   return pattern.subarray(0, Math.min(end === -1 ? pattern.length : end, BEGIN_BYTES_MAX))
 }
 
+/** Returns true for a stored key that belongs to the client's database. */
+const isInDatabase = ({ client: { prefix } }: Context, key: Buffer): boolean =>
+  prefix.length === 0 ? !hasPrefix(key) : startsWith(key, prefix)
+
 /** Goes through the keys of the client's database, as the client knows them. */
 async function* namesOf(
-  { cache, client: { prefix } }: Context,
+  context: Context,
   begin: Buffer = NOTHING,
-  slots: readonly [first: number, last: number] = [0, limits.slots - 1],
+  [from, to]: readonly [first: number, last: number] = [0, limits.slots - 1],
 ): AsyncGenerator<Buffer> {
-  for await (const entry of cache.scan(new Uint8Array(Buffer.concat([prefix, begin])), { slots })) {
-    if (belongsToNativeLock(entry)) continue
-    const { key } = entry
-    const name = Buffer.from(key.buffer, key.byteOffset + prefix.length, key.byteLength - prefix.length)
-    if (prefix.length > 0 || !hasPrefix(name)) yield name
-  }
+  const { cache, overlay, listedRuns } = context
+  const { prefix } = context.client
+  const start = new Uint8Array(Buffer.concat([prefix, begin]))
+  const runs = runsWithin(listedRuns?.() ?? ALL_SLOTS, { first: from, last: to })
+  for (const { first, last } of runs)
+    for await (const entry of cache.scan(start, { slots: [first, last] })) {
+      const key = bufferOf(entry.key)
+      if (belongsToNativeLock(entry) || overlay?.has(nameOf(key)) === true) continue
+      if (prefix.length > 0 || !hasPrefix(key)) yield key.subarray(prefix.length)
+    }
+  for (const key of overlay?.values() ?? [])
+    if (key !== null && startsWith(key, start) && hasSlot(runs, slotOf(key)) && isInDatabase(context, key))
+      yield key.subarray(prefix.length)
+}
+
+/** Resolves with those of the stored keys that a command about all keys would list. */
+async function listedAmong(keys: readonly Buffer[], _: unknown, { cache }: Context): Promise<Buffer[]> {
+  const found = [...(await cache.getMany(keys))]
+  return found.filter(([key, value]) => !belongsToNativeLock({ key, value })).map(([key]) => key)
 }
 
 async function scan([cursor = NOTHING, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
@@ -105,20 +125,44 @@ async function nextOf(context: Context, rest: AsyncIterator<Buffer>, count: numb
   return { cursor: keep(context, rest), names }
 }
 
-async function flush(
-  given: readonly Buffer[],
-  { cache }: Context,
-  keys: AsyncIterable<Buffer>,
-): Promise<Reply> {
-  optionsOf(given, { SYNC: 'flag', ASYNC: 'flag' } as const)
+const isFlushMode = (option: Buffer): boolean => ['SYNC', 'ASYNC'].includes(wordOf(option))
+
+/**
+ * Deletes the keys of all slots, also on the port for cluster clients. A client may know too few nodes after one of them has restarted, and
+ * must not hear OK while keys stay.
+ */
+async function flush(given: readonly Buffer[], context: Context, isAll: boolean): Promise<Reply> {
+  if (!given.every(isFlushMode)) return syntaxError()
+  const { cache, overlay } = context
   const batch: Buffer[] = []
+  let hasBegun = (overlay?.size ?? 0) > 0
   const clear = async (): Promise<void> => {
-    for (const end of (await cache.delMany(batch.splice(0))).values()) if (typeof end !== 'boolean') throw end
+    const ends = [...(await cache.delMany(batch.splice(0))).values()]
+    hasBegun ||= ends.some((end) => !(end instanceof QuorateError) || end.outcome === 'unknown')
+    for (const end of ends) if (typeof end !== 'boolean') throw end
   }
-  for await (const key of keys) if (batch.push(key) >= BATCH) await clear()
-  await clear()
-  return OK
+  try {
+    for await (const key of keysOf(context, isAll))
+      if (overlay?.has(nameOf(key)) !== true && batch.push(key) >= BATCH) await clear()
+    await clear()
+    return OK
+  } catch (error) {
+    if (hasBegun && error instanceof QuorateError) return partialFailure(failureOf(error))
+    throw error
+  }
 }
+
+const flushing = (isAll: boolean): Command => ({
+  arguments: [0, 1],
+  run: (given, context) => flush(given, context, isAll),
+  wide: async (keys, given, context) => {
+    if (!given.every(isFlushMode)) return []
+    const own = keys.filter((key) => isAll || isInDatabase(context, key))
+    const values = await context.cache.getMany(own)
+    await context.cache.delMany(own.filter((key) => !belongsToNativeLock({ key, value: values.get(key) })))
+    return []
+  },
+})
 
 /**
  * Goes through the keys of one database, or of all, as the cluster has them. Keys that somebody is loading belong to them, though scans
@@ -143,7 +187,7 @@ async function* keysOf({ cache, client: { prefix } }: Context, isAll: boolean): 
 
 export const scanCommands: Commands = {
   keys: {
-    isWide: true,
+    wide: listedAmong,
     arguments: [1, 1],
     run: async ([pattern = NOTHING], context) => {
       const matches = matcherOf(pattern)
@@ -152,9 +196,9 @@ export const scanCommands: Commands = {
       return found
     },
   },
-  scan: { isWide: true, arguments: [1, Infinity], run: scan },
+  scan: { wide: listedAmong, arguments: [1, Infinity], run: scan },
   randomkey: {
-    isWide: true,
+    wide: listedAmong,
     arguments: [0, 0],
     run: async (_, context) => {
       const names: Buffer[] = []
@@ -167,7 +211,7 @@ export const scanCommands: Commands = {
     },
   },
   dbsize: {
-    isWide: true,
+    wide: listedAmong,
     arguments: [0, 0],
     run: async (_, context) => {
       let count = 0
@@ -176,14 +220,6 @@ export const scanCommands: Commands = {
       return count
     },
   },
-  flushdb: {
-    isWide: true,
-    arguments: [0, 1],
-    run: (given, context) => flush(given, context, keysOf(context, false)),
-  },
-  flushall: {
-    isWide: true,
-    arguments: [0, 1],
-    run: (given, context) => flush(given, context, keysOf(context, true)),
-  },
+  flushdb: flushing(false),
+  flushall: flushing(true),
 }

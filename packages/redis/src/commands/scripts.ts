@@ -1,17 +1,16 @@
 // EVAL, SCRIPT and FUNCTION. Short scripts about keys are carried out as one transaction. The rest of Lua is missing. Some packages send
 // scripts that need it: the port knows these scripts by their SHA1, and carries each out as one change of one key.
-import { createHash } from 'node:crypto'
 import { change } from '../change.ts'
-import { type Commands, type Context, keyOf } from '../context.ts'
+import { type Carrier, type Commands, type Context, keyOf } from '../context.ts'
 import { runScript } from '../lua/run.ts'
-import { type Script, scriptOf } from '../lua/syntax.ts'
 import { OK, type Reply } from '../protocol/reply.ts'
 import { stay } from '../room.ts'
+import { ScriptCache } from '../script-cache.ts'
+import { crossSlot } from '../slots.ts'
 import { integerIn } from '../values.ts'
 import { together } from '../together.ts'
 import { futureTtlOf } from './lifetime.ts'
 import { integerOf, missing, notInteger, Refused, wordOf } from './read-argument.ts'
-import type { Carrier } from './transactions.ts'
 
 type KnownScript = (key: Buffer, given: readonly Buffer[], context: Context) => Promise<Reply>
 
@@ -76,39 +75,19 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
     })),
 }
 
-/** Scripts that clients may call by their SHA1 alone. The oldest are forgotten, and sent again. */
-const SCRIPTS_MAX = 1_000
-
 /** The commands without keys that a script may call. */
 const keyless = new Set(['select', 'publish', 'spublish'])
 
-const hashOf = (script: Buffer): string => createHash('sha1').update(script).digest('hex')
-
 class Scripts {
   readonly #carrier: Carrier
-  readonly #loaded = new Map<string, Script>()
+  readonly cache = new ScriptCache()
 
   constructor(carrier: Carrier) {
     this.#carrier = carrier
   }
 
   has(hash: string): boolean {
-    return Object.hasOwn(knownScripts, hash) || this.#loaded.has(hash)
-  }
-
-  /** Returns its SHA1. @throws Refused */
-  load(text: Buffer): string {
-    const hash = hashOf(text)
-    if (this.#loaded.has(hash)) return hash
-    const script = scriptOf(text)
-    const [oldest] = this.#loaded.keys()
-    if (oldest !== undefined && this.#loaded.size >= SCRIPTS_MAX) this.#loaded.delete(oldest)
-    this.#loaded.set(hash, script)
-    return hash
-  }
-
-  clear(): void {
-    this.#loaded.clear()
+    return Object.hasOwn(knownScripts, hash) || this.cache.has(hash)
   }
 
   run(hash: string, [count, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
@@ -119,7 +98,7 @@ class Scripts {
     const [key = NOTHING] = keys
     const known = many === 1 && Object.hasOwn(knownScripts, hash) ? knownScripts[hash] : undefined
     if (known !== undefined) return known(key, given, context)
-    const script = this.#loaded.get(hash)
+    const script = this.cache.get(hash)
     if (script === undefined) throw new Refused('NOSCRIPT No matching script. Please use EVAL.')
     const run = (): Promise<Reply> =>
       together<Reply>(context, (own) => {
@@ -130,22 +109,34 @@ class Scripts {
     return keys.length === 0 ? run() : context.turns.take(keyOf(context, key), run)
   }
 
-  #call(command: readonly Buffer[], context: Context): Promise<Reply> {
+  async #call(command: readonly Buffer[], context: Context): Promise<Reply> {
     const name = (command[0] ?? NOTHING).toString('latin1').toLowerCase()
-    const isAboutKeys = !name.startsWith('eval') && (this.#carrier.keysOf(command)?.length ?? 0) > 0
+    const isAboutKeys = !name.startsWith('eval') && this.#carrier.keysOf(command).length > 0
     if (!isAboutKeys && !keyless.has(name))
       throw new Refused('ERR a script calls only commands about keys here')
-    return this.#carrier.run(command, context)
+    const reply = await this.#carrier.run(command, context)
+    // Libraries recognise this error by its code, which the error of a script would hide.
+    if (reply === crossSlot) throw new Refused(crossSlot)
+    return reply
   }
 }
 
 export const scriptCommands = (carrier: Carrier): Commands => {
   const scripts = new Scripts(carrier)
+  /** Makes a script known to an EVALSHA later in the same MULTI. The command that brings the script reports its errors. */
+  const prepare = (text: Buffer): void => {
+    try {
+      scripts.cache.add(text)
+    } catch (error) {
+      if (!(error instanceof Refused)) throw error
+    }
+  }
   return {
     eval: {
       keys: 'counted',
       arguments: [2, Infinity],
-      run: ([text = NOTHING, ...given], context) => scripts.run(scripts.load(text), given, context),
+      run: ([text = NOTHING, ...given], context) => scripts.run(scripts.cache.add(text), given, context),
+      prepare: ([text = NOTHING]) => prepare(text),
     },
     evalsha: {
       keys: 'counted',
@@ -165,13 +156,16 @@ export const scriptCommands = (carrier: Carrier): Commands => {
     },
     script: {
       arguments: [1, Infinity],
+      prepare: ([part, text]) => {
+        if (wordOf(part) === 'LOAD' && text !== undefined) prepare(text)
+      },
       run: ([part = NOTHING, ...given]) => {
         const wanted = wordOf(part)
-        if (wanted === 'LOAD' && given.length === 1) return scripts.load(given[0] ?? NOTHING)
+        if (wanted === 'LOAD' && given.length === 1) return scripts.cache.load(given[0] ?? NOTHING)
         if (wanted === 'EXISTS')
           return given.map((hash) => Number(scripts.has(hash.toString('latin1').toLowerCase())))
         if (wanted === 'FLUSH') {
-          scripts.clear()
+          scripts.cache.clear()
           return OK
         }
         return missing(

@@ -43,5 +43,5 @@ function sentinel([part, given]: readonly Buffer[], { door, plainLayout }: Conte
 }
 
 export const sentinelCommands: Commands = {
-  sentinel: { arguments: [1, Infinity], isWide: true, run: sentinel },
+  sentinel: { arguments: [1, Infinity], run: sentinel },
 }

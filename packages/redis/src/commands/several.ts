@@ -1,12 +1,12 @@
 // Commands that change several keys.
 import { QuorateError } from '@quorate/client'
-import { slotOf } from '@quorate/protocol'
 import { inBatches } from '../batches.ts'
 import { type Commands, type Context, keyOf, prefixOf } from '../context.ts'
 import { PendingTransaction } from '../pending-transaction.ts'
-import { failureOfSome } from '../failure-of.ts'
-import { OK, type Reply } from '../protocol/reply.ts'
-import { checkSlots, together } from '../together.ts'
+import { failureOf, failureOfSome } from '../failure-of.ts'
+import { Failure, OK, type Reply } from '../protocol/reply.ts'
+import { checkSlots, groupBySlot } from '../slots.ts'
+import { together } from '../together.ts'
 import { valueOf } from '../values.ts'
 import { databaseIn, optionsOf, Refused } from './read-argument.ts'
 
@@ -30,28 +30,26 @@ function pairsOf(given: readonly Buffer[], context: Context, command: string): P
 
 /** Keys of one slot change at one moment. Those of others follow at another one. */
 async function mset(given: readonly Buffer[], context: Context): Promise<Reply> {
-  const slots = new Map<number, Pair[]>()
-  for (const pair of pairsOf(given, context, 'mset')) {
-    const slot = slotOf(pair.key)
-    const known = slots.get(slot)
-    if (known === undefined) slots.set(slot, [pair])
-    else known.push(pair)
-  }
-  const write = (pairs: readonly Pair[]): Promise<Reply> =>
+  const pairs = pairsOf(given, context, 'mset')
+  const write = (some: readonly Pair[]): Promise<Reply> =>
     together<Reply>(context, async ({ cache }) => {
-      for (const { key, text } of pairs) await cache.set(key, valueOf(text))
+      for (const { key, text } of some) await cache.set(key, valueOf(text))
       return OK
     })
-  const failed: QuorateError[] = []
-  const writeOr = (pairs: readonly Pair[]): Promise<Reply> =>
-    write(pairs).catch((error: unknown) => {
-      if (!(error instanceof QuorateError) || context.cache instanceof PendingTransaction) throw error
-      failed.push(error)
-      return OK
+  if (context.cache instanceof PendingTransaction) return write(pairs)
+  const writeOrFail = (some: readonly Pair[]): Promise<Reply> =>
+    write(some).catch((error: unknown) => {
+      if (error instanceof QuorateError) return failureOf(error)
+      throw error
     })
-  const ends = await inBatches([...slots.values()], (some) => Promise.all(some.map(writeOr)))
-  const refused = ends.find((end) => end !== OK)
-  return failureOfSome(failed, slots.size) ?? refused ?? OK
+  const slots = [...groupBySlot(pairs, ({ key }) => key).values()]
+  const ends = await inBatches(slots, (some) => Promise.all(some.map(writeOrFail)))
+  return (
+    failureOfSome(
+      ends.filter((end) => end instanceof Failure),
+      ends.length,
+    ) ?? OK
+  )
 }
 
 const msetnx = (given: readonly Buffer[], context: Context): Promise<Reply> => {
@@ -102,7 +100,7 @@ interface Wish {
 const renamed = { moves: true, refusesNothing: true, refusesSame: false }
 
 export const severalKeysCommands: Commands = {
-  mset: { keys: 'every second', arguments: [2, Infinity], run: mset },
+  mset: { keys: 'every second', arguments: [2, Infinity], split: { writes: true, reply: 'ok' }, run: mset },
   msetnx: { keys: 'every second', arguments: [2, Infinity], run: msetnx },
   rename: {
     keys: 'first two',

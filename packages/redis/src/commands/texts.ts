@@ -1,6 +1,8 @@
 // Commands that read and write texts.
 import { change, type Decision, type Held, type Next } from '../change.ts'
 import { type Command, type Commands, type Context, keyOf } from '../context.ts'
+import { valuesTooLarge } from '../look.ts'
+import { readMany } from '../many-keys.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
 import { stay, whileThereIsRoom } from '../room.ts'
 import { textOf, TEXT_BYTES_MAX, valueOf } from '../values.ts'
@@ -8,12 +10,27 @@ import { futureTtlOf, units } from './lifetime.ts'
 import { integerOf, oneOf, optionsOf, Refused, syntaxError } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
-/** How many keys MGET reads at a time. */
-const READ_TOGETHER = 256
 
 async function get(context: Context, key: Buffer): Promise<Buffer | null> {
   const value = await context.cache.get(keyOf(context, key))
   return value === undefined ? null : textOf(value)
+}
+
+async function mget(names: readonly Buffer[], context: Context): Promise<Reply> {
+  const texts = names.map((): Buffer | null => null)
+  let bytes = 0
+  await readMany(
+    context,
+    names.map((name) => keyOf(context, name)),
+    { withValues: true },
+    (index, value) => {
+      const text = textOf(value)
+      bytes += text.length
+      if (bytes > REPLY_BYTES_MAX) throw new Refused(valuesTooLarge)
+      texts[index] = text
+    },
+  )
+  return texts
 }
 
 const setOptions = {
@@ -192,26 +209,7 @@ export const textCommands: Commands = {
     run: ([key = NOTHING, text = NOTHING], context) => deleteIf(context, key, text),
   },
   getex: { keyAt: 0, arguments: [1, Infinity], run: getex },
-  mget: {
-    keys: 'all',
-    arguments: [1, Infinity],
-    run: async (names, context) => {
-      const texts: (Buffer | null)[] = []
-      let bytes = 0
-      for (let at = 0; at < names.length; at += READ_TOGETHER) {
-        const keys = names.slice(at, at + READ_TOGETHER).map((name) => keyOf(context, name))
-        const found = await context.cache.getMany(keys)
-        for (const key of keys) {
-          const text = found.has(key) ? textOf(found.get(key)) : null
-          texts.push(text)
-          bytes += text?.length ?? 0
-        }
-        if (bytes > REPLY_BYTES_MAX)
-          throw new Refused(`ERR the values have more than ${REPLY_BYTES_MAX} bytes together`)
-      }
-      return texts
-    },
-  },
+  mget: { keys: 'all', arguments: [1, Infinity], split: { writes: false, reply: 'values' }, run: mget },
   append: {
     keyAt: 0,
     arguments: [2, 2],

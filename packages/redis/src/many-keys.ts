@@ -1,0 +1,115 @@
+// Reads and deletes many keys, so that the keys of each slot show one moment. A key that is alone in its slot needs no check for that.
+import { type Change, QuorateError } from '@quorate/client'
+import { limits } from '@quorate/protocol'
+import { forEachGroup } from './batches.ts'
+import type { Context } from './context.ts'
+import { haveOneMoment, lookAtOnce, type LookOptions, type Looks, nameOf } from './look.ts'
+import { PendingTransaction } from './pending-transaction.ts'
+import { CONFLICT, retryOnConflict } from './retry.ts'
+import { groupBySlot } from './slots.ts'
+import type { Store } from './store.ts'
+
+/** Keys that are read or deleted at a time, unless one slot has more. */
+const READ_TOGETHER = 256
+const DELETED_TOGETHER = 1_000
+/** After so many conflicts DEL deletes without conditions: to remove the keys matters more than to count them exactly. */
+const DELETE_CONFLICTS_MAX = 16
+
+/**
+ * Calls `found` for each key that exists, with its index in `keys`.
+ * @throws Refused
+ */
+export async function readMany(
+  context: Context,
+  keys: readonly Buffer[],
+  { withValues }: Required<Pick<LookOptions, 'withValues'>>,
+  found: (index: number, value: unknown) => void,
+): Promise<void> {
+  const { cache } = context
+  const readSlot = async (group: readonly (readonly [number, Buffer])[]): Promise<void> => {
+    const [first] = group
+    if (first !== undefined && group.length === 1) {
+      const value = await cache.get(first[1])
+      if (value !== undefined) found(first[0], value)
+      return
+    }
+    const looks = await lookAtOneMoment(context, distinct(group.map(([, key]) => key)), withValues)
+    for (const [index, key] of group) {
+      const entry = looks.get(nameOf(key))?.entry
+      if (entry !== undefined) found(index, entry.value)
+    }
+  }
+  if (cache instanceof PendingTransaction) {
+    const values = await cache.getMany(keys)
+    for (const [index, key] of keys.entries()) if (values.has(key)) found(index, values.get(key))
+    return
+  }
+  await forEachGroup(groupBySlot(keys.entries(), ([, key]) => key).values(), READ_TOGETHER, readSlot)
+}
+
+function lookAtOneMoment(
+  { cache, now }: Context,
+  keys: readonly Buffer[],
+  withValues: boolean,
+): Promise<Looks> {
+  let earlier: Looks | undefined
+  return retryOnConflict(now, async () => {
+    earlier = await lookAtOnce(cache, keys, { earlier, withValues })
+    return haveOneMoment([...earlier.values()]) ? earlier : CONFLICT
+  })
+}
+
+/** Resolves with true for each key that existed, false for each that did not, and an error for each that may still exist. */
+export async function deleteMany({ cache }: Context, given: readonly Buffer[]): Promise<unknown[]> {
+  const keys = distinct(given)
+  if (keys.length === 1 || cache instanceof PendingTransaction) return deleteEach(cache, keys)
+  const ends: unknown[][] = []
+  await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETED_TOGETHER, async (group) => {
+    // A transaction has no room for more keys. To refuse them would break programs that clear a hash tag with one DEL.
+    for (let at = 0; at < group.length; at += limits.sectionCommands) {
+      const some = group.slice(at, at + limits.sectionCommands)
+      ends.push(await (some.length === 1 ? deleteEach(cache, some) : deleteSlot(cache, some)))
+    }
+  })
+  return ends.flat()
+}
+
+const deleteEach = async (cache: Store, keys: readonly Buffer[]): Promise<unknown[]> => [
+  ...(await cache.delMany(keys)).values(),
+]
+
+/** A transaction does not tell how many keys it has deleted, so it states which keys exist. Others may overwrite them without a conflict. */
+async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknown[]> {
+  try {
+    for (let conflicts = 0; ; conflicts += 1) {
+      const present = await presenceOf(cache, keys)
+      const changes = keys.map((key, at): Change => {
+        if (conflicts === DELETE_CONFLICTS_MAX) return { op: 'del', key }
+        return present[at] === true
+          ? { op: 'del', key, ifPresent: true }
+          : { op: 'check', key, ifAbsent: true }
+      })
+      if ((await cache.transact(changes)).applied) return present
+    }
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error
+    // A node with a full disk accepts only plain deletions, and those are the way to free it.
+    return error.code === 'DISK_FULL' ? deleteEach(cache, keys) : keys.map(() => error)
+  }
+}
+
+async function presenceOf(cache: Store, keys: readonly Buffer[]): Promise<boolean[]> {
+  try {
+    const looks = await lookAtOnce(cache, keys, { withValues: false })
+    return keys.map((key) => looks.get(nameOf(key))?.version !== 0)
+  } catch (error) {
+    if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
+    // A token that may write but not read can still check conditions.
+    const checks = keys.map((key) => cache.transact([{ op: 'check', key, ifPresent: true }]))
+    return (await Promise.all(checks)).map(({ applied }) => applied)
+  }
+}
+
+const distinct = (keys: readonly Buffer[]): Buffer[] => [
+  ...new Map(keys.map((key) => [nameOf(key), key])).values(),
+]

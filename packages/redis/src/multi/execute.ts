@@ -1,0 +1,199 @@
+// Runs the commands of a MULTI by their plan, and puts the replies together. Each slot commits at most once (docs/correctness.md, rule 32).
+import { QuorateError } from '@quorate/client'
+import { slotOf } from '@quorate/protocol'
+import { inBatches } from '../batches.ts'
+import { Refused } from '../commands/read-argument.ts'
+import type { Carrier, Command, Context } from '../context.ts'
+import { failureOf, failureOfSome } from '../failure-of.ts'
+import { nameOf } from '../look.ts'
+import { bytesOf, Failure, NO_LIST, OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
+import { tryAgain } from '../retry.ts'
+import { checkSlots } from '../slots.ts'
+import { together } from '../together.ts'
+import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
+
+/** Resolves with the reply of EXEC. @throws Refused, QuorateError if the MULTI is one transaction, and that fails. */
+export async function executeMulti(
+  commands: readonly (readonly Buffer[])[],
+  context: Context,
+  carrier: Carrier,
+): Promise<Reply> {
+  const plan = planOf(commands, context.client.prefix, carrier)
+  for (const command of commands) carrier.definitionOf(command)?.prepare?.(command.slice(1))
+  const execution = new Execution(context, carrier)
+  if (!(await execution.run(plan))) return NO_LIST
+  return commands.map((command, place) => joined(execution.repliesTo(place), carrier.definitionOf(command)))
+}
+
+interface PartReply {
+  readonly part: Part
+  readonly reply: Reply
+}
+
+class Execution {
+  readonly #context: Context
+  readonly #carrier: Carrier
+  /** By the place of the command. */
+  readonly #replies = new Map<number, PartReply[]>()
+  readonly #overlays = new Map<Part, Map<string, Buffer | null>>()
+  /** Bytes of the replies so far, also of those whose transactions have not committed yet. */
+  #bytes = 0
+
+  constructor(context: Context, carrier: Carrier) {
+    this.#context = context
+    this.#carrier = carrier
+  }
+
+  repliesTo(place: number): readonly PartReply[] {
+    return this.#replies.get(place) ?? []
+  }
+
+  /** Resolves with false if a watched key has changed. */
+  async run({ steps, last }: Plan): Promise<boolean> {
+    const { watched } = this.#context.client
+    const transactions = steps.flatMap((step) => step.transactions)
+    const [only = { slot: undefined, parts: [] }] = transactions
+    const watchedKeys = [...watched.values()].map(({ key }) => key)
+    const [watchedKey] = watchedKeys
+    if (watchedKey !== undefined) {
+      if (steps.length > 1) throw new Refused('ERR a transaction that watches keys is about some keys only')
+      checkSlots([...transactions.flatMap(keysOf), ...watchedKeys])
+      if (!(await this.#commitWhole(only, slotOf(watchedKey)))) return false
+    } else if (steps.length === 1 && transactions.length === 1)
+      await this.#commitWhole(only, boundSlotOf(only))
+    else
+      for (const step of steps) {
+        await inBatches(step.transactions, (some) => Promise.all(some.map((one) => this.#commitOne(one))))
+        if (step.wide !== null) await this.#runAlone(step.wide, this.#wideContext(step.wide))
+      }
+    for (const part of last) await this.#runAlone(part, this.#context)
+    return true
+  }
+
+  /** Commits the only transaction of a MULTI. Its failure is the failure of EXEC, except that each command reports a TRYAGAIN. */
+  async #commitWhole(transaction: Transaction, slot: number | undefined): Promise<boolean> {
+    try {
+      return await this.#commit(transaction, slot)
+    } catch (error) {
+      if (!(error instanceof Refused) || error.failure !== tryAgain) throw error
+      this.#fail(transaction, tryAgain)
+      return true
+    }
+  }
+
+  /** Commits one of several transactions. Its failure is the reply of its commands. */
+  async #commitOne(transaction: Transaction): Promise<void> {
+    const [first] = transaction.parts
+    try {
+      // The part of a DEL is atomic by itself, and others who write its keys do not disturb it.
+      if (
+        transaction.parts.length === 1 &&
+        first?.positions !== undefined &&
+        this.#definitionOf(first)?.split?.writes === true
+      )
+        await this.#runAlone(first, inDatabase(this.#context, first))
+      else await this.#commit(transaction, boundSlotOf(transaction))
+    } catch (error) {
+      if (error instanceof Refused) this.#fail(transaction, error.failure)
+      else if (error instanceof QuorateError) this.#fail(transaction, failureOf(error))
+      else throw error
+    }
+  }
+
+  async #commit(transaction: Transaction, slot: number | undefined): Promise<boolean> {
+    let ownBytes = 0
+    const forget = (): void => {
+      this.#bytes -= ownBytes
+      ownBytes = 0
+    }
+    const run = async (context: Context): Promise<PartReply[]> => {
+      forget()
+      const replies: PartReply[] = []
+      for (const part of transaction.parts) {
+        const reply = await this.#runPart(part, transaction, inDatabase(context, part))
+        const bytes = bytesOf(reply)
+        ownBytes += bytes
+        this.#bytes += bytes
+        if (this.#bytes > REPLY_BYTES_MAX)
+          throw new Refused(`ERR the answers have more than ${REPLY_BYTES_MAX} bytes together`)
+        replies.push({ part, reply })
+      }
+      return replies
+    }
+    try {
+      const replies = await together(this.#context, run, { watched: this.#context.client.watched, slot })
+      for (const one of replies ?? [])
+        if (this.#definitionOf(one.part)?.wide === undefined) this.#record(one)
+        else this.#addOverlay(one, transaction)
+      return replies !== null
+    } catch (error) {
+      forget()
+      throw error
+    }
+  }
+
+  #runPart(part: Part, transaction: Transaction, context: Context): Promise<Reply> {
+    if (context.outgoing !== undefined) context.outgoing.place = part.place
+    const wide = this.#definitionOf(part)?.wide
+    if (wide === undefined) return this.#carrier.run(part.command, context)
+    return wide(ownKeysOf(transaction), part.command.slice(1), context)
+  }
+
+  async #runAlone(part: Part, context: Context): Promise<void> {
+    this.#record({ part, reply: await this.#carrier.run(part.command, context) })
+  }
+
+  /** Notes which keys of a transaction existed at the place of a command about all keys. The store shows a later state of these keys. */
+  #addOverlay({ part, reply }: PartReply, transaction: Transaction): void {
+    const overlay = this.#overlays.get(part) ?? new Map<string, Buffer | null>()
+    for (const key of ownKeysOf(transaction)) overlay.set(nameOf(key), null)
+    for (const key of reply as readonly Buffer[]) overlay.set(nameOf(key), key)
+    this.#overlays.set(part, overlay)
+  }
+
+  #wideContext(part: Part): Context {
+    return { ...inDatabase(this.#context, part), overlay: this.#overlays.get(part) ?? new Map() }
+  }
+
+  #fail({ parts }: Transaction, reply: Failure): void {
+    for (const part of parts) if (this.#definitionOf(part)?.wide === undefined) this.#record({ part, reply })
+  }
+
+  #record(one: PartReply): void {
+    const known = this.#replies.get(one.part.place)
+    if (known === undefined) this.#replies.set(one.part.place, [one])
+    else known.push(one)
+  }
+
+  #definitionOf({ command }: Part): Command | undefined {
+    return this.#carrier.definitionOf(command)
+  }
+}
+
+const keysOf = ({ parts }: Transaction): Buffer[] => parts.flatMap(({ keys }) => keys)
+
+const ownKeysOf = (transaction: Transaction): Buffer[] =>
+  keysOf(transaction).filter((key) => slotOf(key) === transaction.slot)
+
+/** A script that is alone may use any one slot, as it may outside MULTI. */
+const boundSlotOf = ({ slot, parts }: Transaction): number | undefined =>
+  parts.length > 1 ? slot : undefined
+
+const inDatabase = (context: Context, { prefix }: Part): Context =>
+  prefix === context.client.prefix ? context : { ...context, client: { ...context.client, prefix } }
+
+/** Returns the reply of a command from the replies of its parts. */
+function joined(replies: readonly PartReply[], definition: Command | undefined): Reply {
+  const split = definition?.split
+  if (split === undefined || replies.length === 1) return replies[0]?.reply ?? null
+  const failed = replies.map(({ reply }) => reply).filter((reply) => reply instanceof Failure)
+  const failure = split.writes ? failureOfSome(failed, replies.length) : (failed[0] ?? null)
+  if (failure !== null) return failure
+  if (split.reply === 'ok') return OK
+  if (split.reply === 'count') return replies.reduce((sum, { reply }) => sum + Number(reply), 0)
+  const values: Reply[] = []
+  for (const { part, reply } of replies)
+    for (const [at, position] of (part.positions ?? []).entries())
+      values[position] = (reply as readonly Reply[])[at] ?? null
+  return values
+}

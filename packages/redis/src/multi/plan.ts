@@ -1,0 +1,150 @@
+// Sorts the commands of a MULTI into one transaction for each slot (decision 32). It reads and writes nothing.
+import { slotOf } from '@quorate/protocol'
+import { databaseIn, Refused } from '../commands/read-argument.ts'
+import { type Carrier, type Command, prefixOf } from '../context.ts'
+import { groupBySlot } from '../slots.ts'
+
+/** A command, or the part of a command that concerns one slot. */
+export interface Part {
+  /** The position of the command in the MULTI. */
+  readonly place: number
+  readonly command: readonly Buffer[]
+  /** The prefix of the database that is selected at this position. */
+  readonly prefix: Buffer
+  /** The stored keys that the part names. */
+  readonly keys: readonly Buffer[]
+  /** For a part of a split command: the positions of its keys among all keys of the command. */
+  readonly positions?: readonly number[]
+}
+
+/** The parts that commit together, in the order of their commands. */
+export interface Transaction {
+  /** Undefined if no part names a key. */
+  readonly slot: number | undefined
+  readonly parts: Part[]
+}
+
+/** Transactions that run at the same time, and the command about all keys that waits for them. */
+export interface Step {
+  readonly transactions: Transaction[]
+  wide: Part | null
+}
+
+export interface Plan {
+  /** Invariant: each slot has one transaction, in the step of its first command. */
+  readonly steps: readonly Step[]
+  /** Commands about the connection or the server. They run once, after the commits, because a transaction may run several times. */
+  readonly last: readonly Part[]
+}
+
+/** Commands about all keys that may stand between the commands on one slot. Each of them adds a part to the slot's transaction. */
+const SPANNED_MAX = 16
+
+type Definitions = Pick<Carrier, 'keysOf' | 'definitionOf'>
+
+/** `prefix` belongs to the database that is selected before the first command. @throws Refused */
+export function planOf(commands: readonly (readonly Buffer[])[], prefix: Buffer, carrier: Definitions): Plan {
+  const planner = new Planner()
+  const last: Part[] = []
+  let selected = prefix
+  for (const [place, command] of commands.entries()) {
+    const definition = carrier.definitionOf(command)
+    const keys = storedKeys(selected, carrier.keysOf(command))
+    const part = { place, command, prefix: selected, keys }
+    if (definition?.wide !== undefined) planner.addWide(part)
+    else if (keys.length > 0) for (const one of splitBySlot(part, definition)) planner.add(one)
+    else if (definition?.pubsub === 'publish' || definition?.keys === 'counted') planner.addKeyless(part)
+    else last.push(part)
+    selected = prefixAfter(command, selected)
+  }
+  return { steps: planner.finish(), last }
+}
+
+class Planner {
+  #step: Step = { transactions: [], wide: null }
+  readonly #steps: Step[] = [this.#step]
+  /** The transaction of each slot, with the index of the step of its newest part. */
+  readonly #slots = new Map<
+    number,
+    { readonly transaction: Transaction; readonly firstStep: number; step: number }
+  >()
+  /** Messages and scripts without keys join the first transaction that the current step uses, and wait here until there is one. */
+  #host: Transaction | null = null
+  readonly #keyless: Part[] = []
+
+  /** A command that cannot be split goes to the slot of its first key, and fails there if it uses another slot. */
+  add(part: Part): void {
+    const slot = slotOf(part.keys[0] ?? Buffer.alloc(0))
+    const step = this.#steps.length - 1
+    const known = this.#slots.get(slot) ?? { transaction: this.#begin(slot), firstStep: step, step }
+    if (step - known.firstStep > SPANNED_MAX)
+      throw new Refused(
+        `ERR at most ${SPANNED_MAX} commands about all keys may stand between the commands on one slot; nothing was done`,
+      )
+    const { transaction } = known
+    for (const { wide } of this.#steps.slice(known.step, step))
+      if (wide !== null) transaction.parts.push(wide)
+    known.step = step
+    this.#slots.set(slot, known)
+    this.#host ??= transaction
+    this.#placeKeyless()
+    transaction.parts.push(part)
+  }
+
+  addKeyless(part: Part): void {
+    this.#keyless.push(part)
+    if (this.#host !== null) this.#placeKeyless()
+  }
+
+  addWide(part: Part): void {
+    this.#placeKeyless()
+    this.#step.wide = part
+    this.#step = { transactions: [], wide: null }
+    this.#steps.push(this.#step)
+    this.#host = null
+  }
+
+  finish(): readonly Step[] {
+    this.#placeKeyless()
+    return this.#steps
+  }
+
+  #begin(slot?: number): Transaction {
+    const transaction = { slot, parts: [] }
+    this.#step.transactions.push(transaction)
+    return transaction
+  }
+
+  #placeKeyless(): void {
+    for (const part of this.#keyless.splice(0)) (this.#host ??= this.#begin()).parts.push(part)
+  }
+}
+
+const storedKeys = (prefix: Buffer, names: readonly Buffer[]): readonly Buffer[] =>
+  prefix.length === 0 ? names : names.map((name) => Buffer.concat([prefix, name]))
+
+function splitBySlot(part: Part, definition: Command | undefined): readonly Part[] {
+  const [name, ...given] = part.command
+  const width = definition?.keys === 'every second' ? 2 : 1
+  if (name === undefined || definition?.split === undefined || given.length % width !== 0) return [part]
+  const groups = [...groupBySlot(part.keys.entries(), ([, key]) => key).values()]
+  if (groups.length === 1) return [part]
+  return groups.map((group) => ({
+    ...part,
+    command: [name, ...group.flatMap(([at]) => given.slice(at * width, (at + 1) * width))],
+    keys: group.map(([, key]) => key),
+    positions: group.map(([at]) => at),
+  }))
+}
+
+/** Returns what stands in front of keys after this command: SELECT changes it. */
+function prefixAfter([name, database]: readonly Buffer[], prefix: Buffer): Buffer {
+  if (name?.toString('latin1').toLowerCase() !== 'select') return prefix
+  try {
+    return prefixOf(databaseIn(database))
+  } catch (error) {
+    // The answer to the SELECT itself tells the error.
+    if (error instanceof Refused) return prefix
+    throw error
+  }
+}

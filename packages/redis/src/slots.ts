@@ -1,0 +1,27 @@
+// Sorts keys by their slots. Only the keys of one slot can be read or changed at one moment.
+import { slotOf } from '@quorate/protocol'
+import { Refused } from './commands/read-argument.ts'
+import { Failure } from './protocol/reply.ts'
+
+export const crossSlot: Failure = new Failure("CROSSSLOT Keys in request don't hash to the same slot")
+
+/** Refuses keys that no single shard decides about. */
+export function checkSlots(keys: readonly Uint8Array[]): void {
+  const [first] = keys
+  if (first !== undefined && keys.some((key) => slotOf(key) !== slotOf(first))) throw new Refused(crossSlot)
+}
+
+/** Returns the items of each slot, in their order. */
+export function groupBySlot<Item>(
+  items: Iterable<Item>,
+  keyOf: (item: Item) => Uint8Array,
+): Map<number, Item[]> {
+  const groups = new Map<number, Item[]>()
+  for (const item of items) {
+    const slot = slotOf(keyOf(item))
+    const group = groups.get(slot)
+    if (group === undefined) groups.set(slot, [item])
+    else group.push(item)
+  }
+  return groups
+}

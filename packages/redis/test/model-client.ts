@@ -1,0 +1,43 @@
+// Sends commands to the port's command table without a socket, and shows the replies as plain values.
+import { carryOut } from '../src/carry-out.ts'
+import { type Context, newClient } from '../src/context.ts'
+import { Failure, NO_LIST, type Reply, Status } from '../src/protocol/reply.ts'
+import { Turns } from '../src/turns.ts'
+import type { ModelStore } from './model-store.ts'
+
+/** An error is a string that begins with a minus sign and its code. */
+function shown(reply: Reply): unknown {
+  if (Array.isArray(reply)) return reply.map(shown)
+  if (reply instanceof Failure) return `-${reply.text}`
+  if (reply instanceof Status) return reply.text
+  return Buffer.isBuffer(reply) ? reply.toString('latin1') : reply === NO_LIST ? null : reply
+}
+
+export function modelClient(store: ModelStore, parts: Partial<Context> = {}) {
+  const messages: string[] = []
+  const prepare = async ({ payload }: { payload: Buffer }) => ({
+    receivers: 0,
+    send: async () => void messages.push(String(payload)),
+  })
+  const context = {
+    cache: store,
+    client: newClient(1, 'test', 0),
+    subscriber: { onlyListens: false, client: { prepare } },
+    turns: new Turns(),
+    door: { isCluster: false },
+    now: () => 0,
+    ...parts,
+  } as unknown as Context
+  const send = async (...words: readonly string[]) =>
+    shown(
+      await carryOut(
+        words.map((word) => Buffer.from(word, 'latin1')),
+        context,
+      ),
+    )
+  const multi = async (...commands: readonly (readonly string[])[]) => {
+    for (const command of [['multi'], ...commands]) await send(...command)
+    return send('exec')
+  }
+  return { send, multi, messages }
+}

@@ -91,21 +91,23 @@ export const keyName = (key: string | Uint8Array): string =>
  * Formats one line of JSON. Bytes are `{ "base64": ... }`. Integers beyond 2^53, NaN and infinities are strings, as JSON has none of them.
  */
 export function toJson(value: unknown): string {
-  const json = JSON.stringify(value, (_key, field: unknown) => {
+  const json = JSON.stringify(value, function (this: Record<string, unknown>, key, field: unknown) {
     if (typeof field === 'bigint' || (typeof field === 'number' && !Number.isFinite(field)))
       return String(field)
-    if (field instanceof Uint8Array) return { base64: Buffer.from(field).toString('base64') }
-    // `Buffer.toJSON` has run before this function, and has made `{ type, data }`.
-    if (isBufferJson(field)) return { base64: Buffer.from(field.data).toString('base64') }
-    return field
+    // `Buffer.toJSON` has already made `{ type, data }` of `field`, which a stored object may look like too. Its holder has the original.
+    const original = this[key]
+    return original instanceof Uint8Array ? { base64: Buffer.from(original).toString('base64') } : field
   })
   return visibleJson(json)
 }
 
-/** Formats what `toJson` would give as YAML, whose library is loaded only here. */
-export async function toYaml(value: unknown): Promise<string> {
+/** Formats what `toJson` would give as YAML. */
+export const toYaml = (value: unknown): Promise<string> => jsonToYaml(toJson(value))
+
+/** Only this function loads the library for YAML. */
+export async function jsonToYaml(json: string): Promise<string> {
   const { Document, visit } = await import('yaml')
-  const document = new Document(JSON.parse(toJson(value)))
+  const document = new Document(JSON.parse(json))
   visit(document, {
     Scalar: (_, scalar) => {
       // YAML knows escapes only between double quotes.
@@ -134,16 +136,4 @@ export function formatError(error: unknown, format: OutputFormat, color: boolean
   const headline = code === 'USAGE' || code === 'FAILED' ? message : `${code} (${outcome}): ${message}`
   const advice = hint === undefined ? '' : `hint: ${visibleText(hint)}\n`
   return `${paint('error:', 'red', color)} ${visibleText(headline)}\n${advice}`
-}
-
-function isBufferJson(field: unknown): field is { type: 'Buffer'; data: number[] } {
-  return (
-    typeof field === 'object' &&
-    field !== null &&
-    Object.keys(field).length === 2 &&
-    'type' in field &&
-    field.type === 'Buffer' &&
-    'data' in field &&
-    Array.isArray(field.data)
-  )
 }

@@ -47,7 +47,8 @@ export function fitLast(rows: readonly Row[], screen: Screen): readonly Row[] {
   const before = widthsOf(rows.map((row) => row.slice(0, -1)))
   const room = Math.max(10, screen.columns - widthOf(before) - gap.length)
   return rows.map((row) => {
-    const text = Array.from(textOf(row.at(-1) ?? ''))
+    // A letter has at most two code units, and a value may have a million.
+    const text = Array.from(textOf(row.at(-1) ?? '').slice(0, 2 * room + 2))
     return text.length <= room ? row : [...row.slice(0, -1), `${text.slice(0, room - 1).join('')}…`]
   })
 }

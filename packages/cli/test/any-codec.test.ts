@@ -24,3 +24,11 @@ test('bytes that are neither are shown as bytes', () => {
   for (const bytes of [Buffer.from('plain text'), Uint8Array.of(0xff, 0xfe, 0xc1), new Uint8Array()])
     expect(anyCodec.decode(bytes)).toEqual(bytes)
 })
+
+test.each([
+  ['JSON that is nested too deeply', Buffer.from(`${'['.repeat(20_000)}${']'.repeat(20_000)}`)],
+  ["msgpackr's undefined", Buffer.from('d40000', 'hex')],
+  ['an array that contains itself', Buffer.from('d6690000000191d67000000001', 'hex')],
+])('%s cannot be printed, and is shown as bytes', (_, bytes) => {
+  expect(anyCodec.decode(bytes)).toBe(bytes)
+})

@@ -84,3 +84,27 @@ test('scan says what went wrong, and refuses a limit that is none', async () => 
   })
   for (const limit of ['0', '-1', 'all']) expect((await terminal.type('scan', '--limit', limit)).code).toBe(2)
 })
+
+test.each(['table', 'json', 'jsonl', 'yaml'])(
+  'scan -o %s prints large values before it asks for many more',
+  async (output) => {
+    const value = new Uint8Array(300_000)
+    let taken = 0
+    terminal.cache.scan = async function* () {
+      for (; taken < 50; taken += 1) yield { key: Uint8Array.of(97), value, version: 1, expiresAt: undefined }
+    }
+    // The first part that is printed shows that the reader has gone, which ends the scan.
+    terminal.isRead = false
+    await out('-o', output)
+    expect(taken).toBe(2)
+  },
+)
+
+test('an object that looks like the JSON of a Buffer is printed as that object, and a Buffer as bytes', async () => {
+  const lookalike = { type: 'Buffer', data: [1, 2, 300] }
+  terminal.cache.entries.set('odd', { value: [lookalike, Buffer.of(1)], version: 1 })
+  const printed = JSON.stringify([lookalike, { base64: 'AQ==' }])
+  expect((await terminal.type('get', 'odd')).out).toBe(`${printed}\n`)
+  for (const output of ['table', 'json', 'jsonl']) expect(await out('odd', '-o', output)).toContain(printed)
+  expect(await out('odd', '-o', 'yaml')).toContain('- 300')
+})

@@ -7,7 +7,7 @@ import type { AddCommand, CliContext, ScannedKey } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { visibleLine } from '../visible.ts'
 import { examples } from '../help.ts'
-import { formatValue, keyName, nameLine, toJson, toYaml } from '../output.ts'
+import { formatValue, jsonToYaml, keyName, nameLine, type OutputFormat, toJson } from '../output.ts'
 import { fitLast, formatTable } from '../table.ts'
 
 interface ScanFlags extends ClientOptions {
@@ -16,6 +16,8 @@ interface ScanFlags extends ClientOptions {
 
 /** Rows printed at a time. The columns of a table fit the rows that are printed together. */
 const ROWS_MAX = 1_000
+/** Rows are also printed once they have so many characters: a thousand large values would take gigabytes. */
+const CHARACTERS_MAX = 1_048_576
 
 export const addScan: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('scan [prefix]'))
@@ -56,19 +58,23 @@ async function printEntries(
   found: AsyncIterable<ScannedKey>,
 ): Promise<number> {
   const printed = { rows: 0 }
-  const print = async (rows: readonly ScannedKey[]): Promise<boolean> => {
+  const print = async (rows: readonly Row[]): Promise<boolean> => {
     context.out(await textOf(context, options, rows, printed.rows === 0))
     printed.rows += rows.length
     return context.wantsMore()
   }
   if (options.output === 'json') context.out('[')
-  let rows: ScannedKey[] = []
+  let rows: Row[] = []
+  let characters = 0
   try {
     for await (const entry of found) {
-      rows.push(entry)
-      if (rows.length < ROWS_MAX) continue
+      const row = rowOf(entry, options.output)
+      rows.push(row)
+      characters += row.text.length
+      if (rows.length < ROWS_MAX && characters < CHARACTERS_MAX) continue
       if (!(await print(rows))) return printed.rows
       rows = []
+      characters = 0
     }
   } catch (error) {
     // Entries that arrived before the failure are shown. The error message, and in JSON the missing end, say that they are not all.
@@ -80,32 +86,41 @@ async function printEntries(
   return printed.rows
 }
 
+/** An entry that waits to be printed. It holds only text, as the size of a decoded value is unknown. */
+interface Row {
+  readonly key: Uint8Array
+  readonly version: number
+  /** The value for a table, nothing for `-o name`, and otherwise the whole entry as JSON. */
+  readonly text: string
+}
+
+function rowOf({ key, value, version, expiresAt, evict }: ScannedKey, output: OutputFormat): Row {
+  if (output === 'name') return { key, version, text: '' }
+  if (output === 'table') return { key, version, text: formatValue(value) }
+  const record = { key: isUtf8(key) ? Buffer.from(key).toString() : key, value, version, expiresAt, evict }
+  return { key, version, text: toJson(record) }
+}
+
 async function textOf(
   context: CliContext,
   options: ClientOptions,
-  rows: readonly ScannedKey[],
+  rows: readonly Row[],
   isFirst: boolean,
 ): Promise<string> {
-  const records = rows.map(({ key, value, version, expiresAt, evict }) => {
-    return { key: isUtf8(key) ? Buffer.from(key).toString() : key, value, version, expiresAt, evict }
-  })
+  const texts = rows.map(({ text }) => text)
   switch (options.output) {
     case 'table': {
-      const cells = records.map(({ key, value, version }) => [
-        keyName(key),
-        String(version),
-        formatValue(value),
-      ])
+      const cells = rows.map(({ key, version, text }) => [keyName(key), String(version), text])
       const table = isFirst ? [['KEY', 'VERSION', 'VALUE'], ...cells] : cells
       return formatTable(fitLast(table, context.screen), paintsOut(context, options))
     }
     case 'name':
-      return records.map(({ key }) => nameLine(context, keyName(key))).join('')
+      return rows.map(({ key }) => nameLine(context, keyName(key))).join('')
     case 'json':
-      return `${isFirst ? '' : ','}${records.map(toJson).join(',')}`
+      return `${isFirst ? '' : ','}${texts.join(',')}`
     case 'jsonl':
-      return records.map((record) => `${toJson(record)}\n`).join('')
+      return texts.map((text) => `${text}\n`).join('')
     case 'yaml':
-      return rows.length === 0 && !isFirst ? '' : toYaml(records)
+      return jsonToYaml(`[${texts.join(',')}]`)
   }
 }

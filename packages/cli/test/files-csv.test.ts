@@ -8,6 +8,8 @@ const entries = { 'user:1': 'Zoë €', 'user:2': 1.5, 'user:3': '007' }
 const german = sheet.replaceAll(',', ';').replace('1.5', '1,5')
 const utf16 = (text: string): Buffer => Buffer.from(text, 'utf16le')
 const windows = Buffer.from(sheet.replace('€', '\x80'), 'latin1')
+const withBytes = (hex: string): Buffer =>
+  Buffer.concat([Buffer.from('key,value\na,x\nb,'), Buffer.from(hex, 'hex'), Buffer.from('\n')])
 const body = sheet.slice(sheet.indexOf('\n') + 1)
 
 test.each<[string, string | Uint8Array, ...string[]]>([
@@ -98,6 +100,70 @@ test.each([
     expect([code, target.values()]).toMatchObject([0, { b: text }])
   },
 )
+
+test.each([
+  ['euc-kr', 'b0a1', '가'],
+  ['cp949', 'b0a1', '가'],
+  ['gbk', 'a2e3', '€'],
+  ['gbk', '8139ee39', '㐀'],
+  ['big5', 'a440', '一'],
+  ['cp932', '8740', '①'],
+])('in %s the bytes %s are %s', async (encoding, hex, text) => {
+  const target = openStored()
+  await imported(target, withBytes(hex), '--encoding', encoding)
+  expect(target.values()).toEqual({ a: 'x', b: text })
+})
+
+test.each([
+  ['euc-kr', '8c63', '똠', 'CP949'],
+  ['euc-kr', '818e', '걥', 'CP949'],
+  ['big5', '8740', '䏰', 'BIG5-HKSCS'],
+])(
+  'in %s the bytes %s are %s, or are refused with the way to convert them',
+  async (encoding, hex, text, iconv) => {
+    const target = openStored()
+    const { err } = await imported(target, withBytes(hex), '--encoding', encoding)
+    // Later versions of Node decode more.
+    const isKnown = new TextDecoder(encoding).decode(Buffer.from(hex, 'hex')) === text
+    expect(target.values()).toEqual(isKnown ? { a: 'x', b: text } : {})
+    expect(err).toMatch(isKnown ? /^$/ : new RegExp(`line 3 is not valid .*\\n.* iconv -f ${iconv} -t UTF-8`))
+  },
+)
+
+test('an import warns if a file that it reads as GBK is also valid UTF-8', async () => {
+  const { err } = await imported(openStored(), 'key,value\na,中文\n', '--encoding', 'gbk')
+  expect(err).toContain('is also valid UTF-8')
+})
+
+test('an import warns once of numbers that lose their form, and of a column with numbers and codes', async () => {
+  const file = 'key,value\napi,1.10\napp,2.0\nzip:a,10115\nzip:b,01067\nzip:c,01069\n'
+  expect((await imported(openStored(), file)).err.split('\n')).toEqual([
+    expect.stringContaining('line 2: "1.10" is read as the number 1.1; add --type text'),
+    expect.stringContaining(
+      'in line 2 is read as a number, but "01067" in line 5 as a text; add --type text',
+    ),
+    '',
+  ])
+  const target = openStored()
+  expect((await imported(target, file, '--type', 'text')).err).toBe('')
+  expect(target.values()).toMatchObject({ api: '1.10', 'zip:a': '10115' })
+})
+
+test.each<[string, ...string[]]>([
+  ['key,value\na,1.5\nb,-2\nc,Ada\n'],
+  ['key;value\na;1,5\nb;1.234,5\n', '--decimal', 'comma'],
+  ['key,value\na,19.90\n', '--type', 'number'],
+  ['key,value,type\na,19.90,number\nb,01067,text\n'],
+])('the numbers of %j cause no warning', async (file, ...flags) => {
+  expect(await imported(openStored(), file, ...flags)).toMatchObject({ code: 0, err: '' })
+})
+
+test('many unread columns hide no other warning', async () => {
+  const names = Array.from({ length: 30 }, (_, at) => `c${at}`)
+  const { err } = await imported(openStored(), `key,value,${names.join()}\na,1.10\n`)
+  expect(err.match(/is not read/g)).toHaveLength(10)
+  expect(err).toContain('--type text')
+})
 
 test('an import warns of a last row that may be cut off, and of no other', async () => {
   const warning = 'warning: the row in line 3 has no line end'

@@ -7,6 +7,7 @@ import { resolveCodec } from '@quorate/client'
 import { encodeLockValue, NODE_FEATURES, QuorateError } from '@quorate/protocol'
 import fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
+import { roundedNumbersIn } from '../src/files/json-tokens.ts'
 import { LastLines } from '../src/files/last-lines.ts'
 import { answered, nodeStatus, shardStatus } from './fake-cache.ts'
 import { CLOCK, imported, type Kept, msgpack, openStored } from './stored-cache.ts'
@@ -173,7 +174,7 @@ test('the lines of scan import, and each line that is no entry is listed with it
     '{"key":"c"}',
     '{"key":"d","value":{"id":12345678901234567890}}',
     '{"key":"e","value":1,"ttl":60}',
-    '{"key":"f","value":1,"expiresAt":2000000000}',
+    '{"key":"f","value":1,"expiresAt":3600}',
     '{"key":"g","value":1,"expires":"soon"}',
     '{"key":"h\\u001b","value":{"base64":"no way"}}',
     '{"key":"","value":1}',
@@ -194,7 +195,7 @@ test('the lines of scan import, and each line that is no entry is listed with it
       'line 7, key c: the line has no "value"',
       'line 8, key d: the number "12345678901234567890" would lose digits',
       'line 9, key e: ttl "60" needs a unit',
-      'line 10, key f: expiresAt "2000000000" is neither',
+      'line 10, key f: expiresAt "3600" is neither',
       'line 11, key g: "expires" is unknown',
       'line 12, key h\\u001b: "no way" is not base64',
       'line 13',
@@ -202,6 +203,30 @@ test('the lines of scan import, and each line that is no entry is listed with it
       'line 15, key j: expiresAt',
       'line 16, key k: a value has at most',
     ].map((start) => expect.stringContaining(start)),
+  )
+})
+
+test.each([
+  ['0.12345678901234567890123', 0.123_456_789_012_345_68],
+  ['12345678901234.567891', 12_345_678_901_234.568],
+  ['9007199254740993.0', 2 ** 53],
+  ['1E-400', 0],
+])('the decimal %s is imported as %d, with one warning', async (written, rounded) => {
+  const target = openStored()
+  const file = ['1', written, written].map((value, at) => `{"key":"k${at}","value":[${value}]}\n`).join('')
+  expect(await imported(target, file)).toMatchObject({
+    code: 0,
+    err: `warning: line 2: the number "${written}" is rounded to ${rounded}; write such numbers as strings to keep their digits\n`,
+  })
+  expect(target.values()).toMatchObject({ k2: [rounded] })
+})
+
+test('no double that a program prints is reported as rounded', () => {
+  fc.assert(
+    fc.property(fc.double({ noNaN: true, noDefaultInfinity: true }), (double) => {
+      const forms = [JSON.stringify(double), double.toExponential(16), '19.900000000000000000', '"1e-400"']
+      expect([...roundedNumbersIn(`[${forms.join()}]`)]).toEqual([])
+    }),
   )
 })
 

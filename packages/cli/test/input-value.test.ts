@@ -38,3 +38,12 @@ test('a hyphen is a value if it is written as JSON', async () => {
   await terminal.type('set', 'k', '"-"', '--json')
   expect(terminal.cache.entries.get('k')?.value).toBe('-')
 })
+
+test('set --json warns of a number that it rounds', async () => {
+  const terminal = openTerminal()
+  expect(await terminal.type('set', 'a', '{"id":12345678901234567890}', '--json')).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('"12345678901234567890" is rounded to 12345678901234567000'),
+  })
+  expect((await terminal.type('set', 'a', '{"id":"12345678901234567890"}', '--json')).err).toBe('')
+})

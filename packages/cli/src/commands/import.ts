@@ -12,6 +12,7 @@ import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { countEvictions } from '../files/cluster-notes.ts'
 import { type CellType, cellTypes } from '../files/csv-cells.ts'
+import { encodingNamed } from '../files/encodings.ts'
 import { openEntryFile } from '../files/entry-file.ts'
 import { addFileOptions, type FileFlags, formatOf } from '../files/format-options.ts'
 import {
@@ -25,6 +26,8 @@ import {
 import type { LastLines } from '../files/last-lines.ts'
 import { Refusals } from '../files/refusals.ts'
 import { codecNames } from '../files/stored-value.ts'
+import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
+import { Warnings } from '../files/warnings.ts'
 import { examples } from '../help.ts'
 import { counted, countLines, perSecond, readableTime } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
@@ -42,14 +45,15 @@ interface ImportFlags extends FileFlags {
   readonly columns?: readonly string[]
   readonly skipLines?: number
   readonly type?: CellType
+  readonly quotes?: boolean
+  readonly backslashEscapes?: true
+  readonly timeZone?: TimeZone
 }
 
 /** As many entries a second as a restore writes. */
 const RATE = 5_000
 /** A write may wait for a new leader, or for evictions. */
 const WRITE_MS = 20_000
-/** An import shows at most this many different warnings about its file. */
-const NOTES_MAX = 10
 
 export const addImport: AddCommand = (program, context, finish) => {
   addFileOptions(program.command('import <file>'), RATE)
@@ -61,6 +65,14 @@ export const addImport: AddCommand = (program, context, finish) => {
     )
     .option('--skip-lines <count>', 'CSV: lines above the entries', integerBetween(0, 100))
     .addOption(choiceOption('--type <type>', 'CSV: the type of values whose row names none', cellTypes))
+    .option('--quotes', 'CSV: quotes enclose cells, whatever the file looks like')
+    .option('--no-quotes', 'CSV: a quote is an ordinary character')
+    .option('--backslash-escapes', "CSV: read \\n, \\t and \\N as PostgreSQL's COPY and MySQL write them")
+    .option(
+      '--time-zone <zone>',
+      'zone of times that name none, for example UTC or Europe/Berlin',
+      parseTimeZone,
+    )
     .option(
       '--encoding <name>',
       'encoding of a file that is not Unicode, for example windows-1252',
@@ -91,11 +103,19 @@ const parseNames = (text: string): string[] => text.split(',').map((name) => nam
 
 function parseEncoding(text: string): string {
   try {
-    return new TextDecoder(text).encoding
+    return encodingNamed(text)
   } catch {
     throw new InvalidArgumentError(
       'Write for example windows-1252, windows-1251, shift_jis, macintosh or utf-16le.',
     )
+  }
+}
+
+function parseTimeZone(text: string): TimeZone {
+  try {
+    return timeZoneNamed(text)
+  } catch {
+    throw new InvalidArgumentError('Write for example UTC, Europe/Berlin or +05:30.')
   }
 }
 
@@ -109,11 +129,10 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
   const begunAt = performance.now()
   const handle = await openRereadable(context, name, 'import')
   try {
-    const notes = new Set<string>()
-    const note = (text: string): void => void (notes.size < NOTES_MAX && notes.add(text))
+    const warnings = new Warnings()
     const file = await openEntryFile(
       handle,
-      { ...options, format: formatOf(name, options), note },
+      { ...options, format: formatOf(name, options), note: warnings.add },
       context.signal,
     )
     // An export that failed may leave an empty pipe, or an empty file behind `>`. That must not look like success.
@@ -129,7 +148,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
     }
     const progress = tellProgress(context, () => `checked ${counted(parts.counts.lines, 'line')}`)
     const last = await surveyFile(parts).finally(() => progress.end())
-    for (const text of notes) context.err(`warning: ${visibleLine(text)}\n`)
+    for (const text of warnings.all) context.err(`warning: ${visibleLine(text)}\n`)
     const surveyed = { ...parts, last, begunAt }
     if (options.check) return await check(context, options, surveyed)
     const work = (cache: Cache, call: CallOptions) => write(context, options, surveyed, cache, call)

@@ -6,6 +6,8 @@ import { integerBetween, parseTtl, parseValue } from '../arguments.ts'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
+import { quoted } from '../files/entry.ts'
+import { roundedNumbersIn } from '../files/json-tokens.ts'
 import { examples } from '../help.ts'
 import { readInputValue } from '../input-value.ts'
 import { printOne } from '../output.ts'
@@ -59,7 +61,7 @@ export const addSet: AddCommand = (program, context, finish) => {
       finish(
         await reportFailure(context, options, async () => {
           const given = text === '-' ? await readInputValue(context) : text
-          const value = typeof given === 'string' ? valueOf(given, options) : given
+          const value = typeof given === 'string' ? valueOf(context, given, options) : given
           return withCache(context, options, async (cache, call) =>
             report(context, options, key, await cache.set(key, value, { ...call, ...how })),
           )
@@ -68,7 +70,16 @@ export const addSet: AddCommand = (program, context, finish) => {
     })
 }
 
-const valueOf = (text: string, { json }: SetFlags): unknown => (json ? parseJson(text) : parseValue(text))
+function valueOf({ err }: CliContext, text: string, { json }: SetFlags): unknown {
+  if (!json) return parseValue(text)
+  const value = parseJson(text)
+  const [rounded] = roundedNumbersIn(text)
+  if (rounded !== undefined)
+    err(
+      `warning: the number ${quoted(rounded)} is rounded to ${Number(rounded)}; write it as a string to keep its digits\n`,
+    )
+  return value
+}
 
 async function report(
   context: CliContext,

@@ -86,8 +86,12 @@ function numberInCell(cell: string, { decimal, delimiter }: CellStyle): number |
 const twoMeanings = (cell: string): UnfitError =>
   new UnfitError(`${quoted(cell)} has two meanings: add --decimal point, --decimal comma or --type text`)
 
+/** The longest double has about 1,100 characters. Millions of groups of digits would overflow the stack of a regular expression. */
+const NUMBER_CHARACTERS_MAX = 2_000
+
 /** Returns null if the cell is no number with this mark, or if a number cannot keep its digits. */
 function numberIn(cell: string, mark: DecimalMark): number | null {
+  if (cell.length > NUMBER_CHARACTERS_MAX) return null
   const [, grouped, fraction = '', exponent = ''] = forms[mark].exec(cell.replace(/^\u2212/, '-')) ?? []
   if (grouped === undefined) return null
   const whole = grouped.replaceAll(/[^\d-]/g, '')
@@ -96,7 +100,8 @@ function numberIn(cell: string, mark: DecimalMark): number | null {
   return significant(String(number)) === significant(whole + fraction) ? number + 0 : null
 }
 
-function significant(number: string): string {
+/** Returns the digits of a number without its exponent and its leading and trailing zeros. */
+export function significant(number: string): string {
   const digits = number.replace(/e.*/, '').replaceAll(/[.-]/g, '').replace(/^0+/, '')
   let end = digits.length
   while (digits[end - 1] === '0') end -= 1

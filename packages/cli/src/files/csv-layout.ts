@@ -1,6 +1,6 @@
 // Finds the delimiter, the columns and the first entry of a CSV file from its beginning (docs/operations/files.md, "CSV").
 import { CsvError, type Options, parse } from 'csv-parse/sync'
-import { UsageError } from '../exit-code.ts'
+import { HintedError, UsageError } from '../exit-code.ts'
 import { quoted } from './entry.ts'
 import { type Field, fieldOf, LIFE_FIELDS, suggestsLife } from './fields.ts'
 
@@ -22,11 +22,27 @@ export interface Layout {
   readonly characters: number
 }
 
-export const rowOptions: Options = { record_delimiter: ['\r\n', '\n', '\r'], relax_column_count: true }
+/** As many columns as a sheet of Excel has. Millions of empty cells would fit in a line, and take gigabytes. */
+export const CELLS_MAX = 16_384
+
+/** The parser leaves the rest of a row with too many cells in one further cell. */
+export const rowOptions: Options = {
+  record_delimiter: ['\r\n', '\n', '\r'],
+  relax_column_count: true,
+  ignore_last_delimiters: CELLS_MAX + 1,
+}
+
+export const tooManyCells = (line: number): HintedError =>
+  new HintedError(
+    `the row in line ${line} has more than ${CELLS_MAX} cells`,
+    'put quotes around a value that contains the delimiter, and check that the file has line ends',
+  )
 
 const DELIMITERS = [',', ';', '\t', '|']
 /** A header is looked for in so many lines, and so many rows have to agree on a delimiter. */
 const LINES_MAX = 20
+/** Finds the rows of a file in which a quote is an ordinary character. */
+const STRAY_QUOTES: Options = { relax_quotes: true }
 
 /** `head` is the beginning of the file's text. @throws UsageError if the file could be read in two ways, or in none. */
 export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) => void): Layout {
@@ -44,16 +60,22 @@ export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) 
   if (first === -1) return { delimiter: ',', columns: ['key', 'value'], isPadded: false, ...behind(skipped) }
   // With --columns every line is an entry, unless the first one is clearly a header.
   for (const [at, line] of lines.slice(0, first + (flags.columns === undefined ? LINES_MAX : 1)).entries()) {
-    const delimiter = delimiters.find((one) => isHeader(rowsIn(line, one, true)[0] ?? []))
+    const delimiter = delimiters.find((one) => isHeader(rowsIn(line, one, { trim: true })[0] ?? []))
     if (delimiter === undefined) continue
     if (at > first) note(`the header is line ${skipped + at + 1}; the lines above it are not read`)
-    const columns = columnsOf(flags.columns ?? rowsIn(line, delimiter, true)[0] ?? [], note)
+    const [names = []] = rowsIn(line, delimiter, { trim: true })
+    if (names.length > CELLS_MAX) throw tooManyCells(skipped + at + 1)
+    const columns = columnsOf(flags.columns ?? names, note)
     const isPadded = line.replaceAll(/"[^"]*"/g, '""').includes(`${delimiter} `)
     return { delimiter, columns, isPadded, ...behind(skipped + at + 1) }
   }
   const text = lines.join('')
-  const delimiter = named ?? delimiterOf(text, flags.columns?.length ?? 2)
-  if (delimiter === undefined || (flags.columns === undefined && !beginsWithPairs(rowsIn(text, delimiter))))
+  const cells = flags.columns?.length ?? 2
+  const delimiter = named ?? delimiterOf(text, cells, {}) ?? delimiterOf(text, cells, STRAY_QUOTES)
+  if (
+    delimiter === undefined ||
+    (flags.columns === undefined && !beginsWithPairs(rowsIn(text, delimiter, STRAY_QUOTES)))
+  )
     throw noHeader(lines[first] ?? '', skipped + first + 1, flags)
   const columns = columnsOf(flags.columns ?? ['key', 'value'], note)
   return { delimiter, columns, isPadded: false, ...behind(skipped) }
@@ -65,14 +87,21 @@ export function isHeader(cells: readonly string[]): boolean {
 }
 
 /** Returns the first rows, up to a fault: the text may end within a cell. */
-function rowsIn(text: string, delimiter: string, trim: boolean = false): string[][] {
+function rowsIn(text: string, delimiter: string, options: Options): string[][] {
   const rows: string[][] = []
   const keep = (cells: string[]): null => {
     if (cells.some((cell) => cell.trim() !== '')) rows.push(cells)
     return null
   }
   try {
-    parse(text, { ...rowOptions, delimiter, trim, skip_empty_lines: true, to: LINES_MAX, on_record: keep })
+    parse(text, {
+      ...rowOptions,
+      ...options,
+      delimiter,
+      skip_empty_lines: true,
+      to: LINES_MAX,
+      on_record: keep,
+    })
   } catch (error) {
     if (!(error instanceof CsvError)) throw error
   }
@@ -80,9 +109,9 @@ function rowsIn(text: string, delimiter: string, trim: boolean = false): string[
 }
 
 /** Returns the only delimiter that gives most rows so many cells. A file with `a;1,5` has two. */
-function delimiterOf(text: string, cells: number): string | undefined {
+function delimiterOf(text: string, cells: number, options: Options): string | undefined {
   const [only, other] = DELIMITERS.filter((delimiter) => {
-    const rows = rowsIn(text, delimiter)
+    const rows = rowsIn(text, delimiter, options)
     return rows.filter(({ length }) => length === cells).length * 2 > rows.length
   })
   return other === undefined ? only : undefined

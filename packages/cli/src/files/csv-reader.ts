@@ -2,17 +2,34 @@
 import type { CodecName } from '@quorate/client'
 import { CsvError, parse } from 'csv-parse'
 import { HintedError } from '../exit-code.ts'
+import { escapedLineEnds, unescaped, withHexEscapes } from './backslash-escapes.ts'
 import { type CellType, cellTypes, type DecimalMark, keyInCell, valueInCell } from './csv-cells.ts'
-import { isHeader, type Layout, type LayoutFlags, layoutOf, rowOptions } from './csv-layout.ts'
+import {
+  CELLS_MAX,
+  isHeader,
+  type Layout,
+  type LayoutFlags,
+  layoutOf,
+  rowOptions,
+  tooManyCells,
+} from './csv-layout.ts'
+import { CellWarnings } from './csv-warnings.ts'
 import { type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
-import { codecOf, evictOf, type Field, fieldOf, lifeOf } from './fields.ts'
+import { lifeOf } from './expiry.ts'
+import { codecOf, evictOf, type Field, fieldOf, isMissing } from './fields.ts'
 import { storedOf } from './stored-value.ts'
+import type { TimeZone } from './time-zone.ts'
 
 export interface CsvReading extends LayoutFlags {
   /** The codec, and the type, of rows that name none. */
   readonly codec: CodecName
   readonly type?: CellType | undefined
   readonly decimal?: DecimalMark | undefined
+  /** False if a quote is an ordinary character. `usesQuotes` finds that out. */
+  readonly quotes?: boolean | undefined
+  readonly backslashEscapes?: boolean | undefined
+  /** The zone of times that name none. */
+  readonly timeZone?: TimeZone | undefined
   /** Warns the user, for example of a column that is not read. */
   readonly note: (text: string) => void
 }
@@ -20,10 +37,18 @@ export interface CsvReading extends LayoutFlags {
 /** Yields the rows of each piece of text. The first piece has to hold the header. @throws HintedError if quotes do not pair up, or the file is cut off. */
 export async function* readCsv(texts: AsyncIterable<string>, reading: CsvReading): AsyncGenerator<Line[]> {
   let rows: Rows | null = null
-  for await (const text of texts) {
+  /** The line of a header that the first piece ends in. Only the end of the file may follow it. */
+  let openHeader: number | null = null
+  for await (const text of reading.backslashEscapes ? withHexEscapes(texts) : texts) {
+    if (openHeader !== null && text !== '')
+      throw new HintedError(
+        `line ${openHeader} is too long for a header`,
+        'check that the file has line ends',
+      )
     if (rows !== null) yield await rows.take(text)
     else {
       const layout = layoutOf(text, reading, reading.note)
+      if (layout.lines > 0 && layout.characters === text.length && !endsLine(text)) openHeader = layout.lines
       rows = new Rows(layout, reading)
       yield await rows.take(text.slice(layout.characters))
     }
@@ -31,10 +56,38 @@ export async function* readCsv(texts: AsyncIterable<string>, reading: CsvReading
   if (rows !== null) yield await rows.take(null)
 }
 
+/**
+ * Resolves with false if a quote is an ordinary character in this file. Databases and scripts put tabs or `|` between cells without any
+ * quoting, and a spreadsheet that writes a quote at all also begins a cell with one. With `,` and `;` a stray quote is a mistake.
+ */
+export async function usesQuotes(texts: AsyncIterable<string>, reading: CsvReading): Promise<boolean> {
+  let layout: Layout | null = null
+  let previous = '\n'
+  for await (const text of reading.backslashEscapes ? withHexEscapes(texts) : texts) {
+    layout ??= layoutOf(text, reading, reading.note)
+    const { delimiter, isPadded } = layout
+    if (delimiter === ',' || delimiter === ';') return true
+    if (reading.backslashEscapes && delimiter === '\t') return false
+    const searched = previous + (isPadded ? text.replaceAll(' ', '') : text)
+    if ([delimiter, '\n', '\r'].some((before) => searched.includes(`${before}"`))) return true
+    previous = searched.slice(-1)
+  }
+  return false
+}
+
+const endsLine = (text: string): boolean => text.endsWith('\n') || text.endsWith('\r')
+
+/** The last line of what `psql` prints. */
+const ROW_COUNT = /^\(\d+ rows?\)$/
+
 class Rows {
   readonly #layout: Layout
   readonly #reading: CsvReading
   readonly #parser: ReturnType<typeof parse>
+  readonly #warnings: CellWarnings
+  /** How many columns have a name, and how many cells a row needs to reach the last of those. */
+  readonly #namedColumns: number
+  readonly #wholeRowCells: number
   #lines: Line[] = []
   /** The line in which the next row begins. The parser's own count takes a CRLF within a cell for two lines. */
   #line: number
@@ -45,9 +98,15 @@ class Rows {
   constructor(layout: Layout, reading: CsvReading) {
     this.#layout = layout
     this.#reading = reading
+    this.#warnings = new CellWarnings(reading.note)
+    this.#namedColumns = layout.columns.filter((column) => column !== 'unnamed').length
+    this.#wholeRowCells = layout.columns.findLastIndex((column) => column !== 'unnamed') + 1
     this.#line = layout.lines + 1
     this.#parser = parse({
       ...rowOptions,
+      // MySQL does not escape a CR within a value.
+      ...(reading.backslashEscapes && { record_delimiter: ['\r\n', '\n'] }),
+      quote: reading.quotes === false ? null : '"',
       delimiter: layout.delimiter,
       trim: layout.isPadded,
       max_record_size: LINE_CHARACTERS_MAX,
@@ -65,18 +124,20 @@ class Rows {
     if (error instanceof CsvError) throw brokenRow(error, this.#line)
     if (error instanceof Error) throw error
     if (text === null && !this.#hasLineEnd) this.#checkLastRow()
-    if (text !== null && text !== '') this.#hasLineEnd = text.endsWith('\n') || text.endsWith('\r')
+    if (text !== null && text !== '') this.#hasLineEnd = endsLine(text)
     const lines = this.#lines
     this.#lines = []
     return lines
   }
 
   #add(cells: readonly string[]): null {
-    const isEmpty = cells.every((cell) => cell.trim() === '')
+    if (cells.length > CELLS_MAX) throw tooManyCells(this.#line)
+    const isEmpty =
+      cells.every((cell) => cell.trim() === '') || (cells.length === 1 && ROW_COUNT.test(cells[0] ?? ''))
     if (!isEmpty) this.#lines.push(this.#lineOf(cells))
-    const isShort = this.#layout.columns.some((column, at) => at >= cells.length && column !== 'unnamed')
-    this.#latest = isEmpty ? null : { line: this.#line, isShort }
-    this.#line += cells.reduce((lines, cell) => lines + (cell.match(/\r\n|\n|\r/g)?.length ?? 0), 1)
+    this.#latest = isEmpty ? null : { line: this.#line, isShort: cells.length < this.#wholeRowCells }
+    const lineEndsIn = this.#reading.backslashEscapes ? escapedLineEnds : lineEnds
+    this.#line += cells.reduce((lines, cell) => lines + lineEndsIn(cell), 1)
     return null
   }
 
@@ -102,7 +163,7 @@ class Rows {
 
   #lineOf(cells: readonly string[]): Line {
     const { columns, delimiter } = this.#layout
-    const { codec, type, decimal, note } = this.#reading
+    const { codec, decimal, timeZone, note } = this.#reading
     const given: Partial<Record<Field | 'other' | 'unnamed', string>> = {}
     for (const [at, cell] of cells.entries()) {
       const column = columns[at] ?? 'unnamed'
@@ -111,7 +172,9 @@ class Rows {
     const readKey = (): string => {
       // Files that were joined repeat their header. An export's entry `key` has a type, and the header has none.
       if (isHeader(cells) && fieldOf(given.type ?? 'type') !== undefined) this.#refuseHeader(cells)
-      const key = keyInCell(given.key ?? '')
+      const key = keyInCell(this.#contentOf('key', given.key ?? '', cells))
+      if (this.#reading.quotes === false && key.startsWith('"') && key.endsWith('"'))
+        this.#warnings.quotedKey(this.#line)
       if (key !== key.trim()) note('some keys begin or end with a blank, which stays a part of the key')
       return key
     }
@@ -121,24 +184,50 @@ class Rows {
           `${quoted(given.unnamed)} is in no column: a cell with ${quoted(delimiter)} needs quotes`,
         )
       // Under `key,value,note`, the row `a,1,5,` is the value `1,5` without a note as well as the value 1 with the note 5.
-      if (cells.length > columns.length && columns.filter((column) => column !== 'unnamed').length > 2)
+      if (cells.length > columns.length && this.#namedColumns > 2)
         throw new UnfitError(
           `the row has ${cells.length} cells for ${columns.length} columns: put quotes around a cell with ${quoted(delimiter)}, or remove the ${quoted(delimiter)} at the end`,
         )
       if (given.value === undefined) throw new UnfitError('the row ends before its value')
-      const value = valueInCell(given.value, typeIn(given.type) ?? type, { delimiter, decimal })
+      const value = this.#valueOf(this.#contentOf('value', given.value, cells), typeIn(given.type))
       for (const field of ['ttlMs', 'ttlSeconds'] as const) {
         // Much of Europe writes a day as 86.400 seconds.
         const cell = given[field] ?? ''
         if (/^\s*\d+[.,]\d/.test(cell))
           given[field] = String(valueInCell(cell, 'number', { delimiter, decimal }))
       }
-      return { stored: storedOf(value, codecOf(given, codec)), ...lifeOf(given), ...evictOf(given) }
+      return { stored: storedOf(value, codecOf(given, codec)), ...lifeOf(given, timeZone), ...evictOf(given) }
     })
+  }
+
+  /** Returns a key or value without its backslash escapes, or warns if it seems to have some. @throws UnfitError */
+  #contentOf(field: 'key' | 'value', cell: string, row: readonly string[]): string {
+    const { backslashEscapes, quotes } = this.#reading
+    const isPlainTsv = quotes === false && this.#layout.delimiter === '\t'
+    if (isPlainTsv && cell === 'NULL') this.#warnings.nullAsText(this.#line)
+    if (backslashEscapes && cell === '\\N') throw new UnfitError(`the ${field} is NULL`)
+    if (backslashEscapes) return unescaped(cell)
+    if (isPlainTsv || row.includes('\\N')) this.#warnings.keptBackslashes(this.#line, cell)
+    return cell
+  }
+
+  #valueOf(cell: string, ownType: CellType | undefined): string | number {
+    const { decimal } = this.#reading
+    const type = ownType ?? this.#reading.type
+    const value = valueInCell(cell, type, { delimiter: this.#layout.delimiter, decimal })
+    if (type === undefined) this.#warnings.guessedType(this.#line, cell, value, decimal)
+    return value
   }
 }
 
+function lineEnds(cell: string): number {
+  let count = 0
+  for (const pattern = /\r\n|\n|\r/g; pattern.test(cell);) count += 1
+  return count
+}
+
 function typeIn(cell: string = ''): CellType | undefined {
+  if (isMissing(cell)) return undefined
   const name = cell.trim().toLowerCase()
   const type = cellTypes.find((one) => one === name)
   if (type === undefined && name !== '') throw new UnfitError(`type is text or number, not ${quoted(cell)}`)
@@ -153,14 +242,20 @@ const cutOff = (line: number): HintedError =>
   )
 
 /** Behind a stray quote nobody can tell where rows begin, so the fault ends the whole import. */
-function brokenRow({ code }: CsvError, line: number): HintedError {
-  if (code === 'CSV_QUOTE_NOT_CLOSED' || code === 'CSV_MAX_RECORD_SIZE')
+function brokenRow({ code, index }: CsvError, line: number): HintedError {
+  if (typeof index === 'number' && index >= CELLS_MAX) return tooManyCells(line)
+  if (code === 'CSV_MAX_RECORD_SIZE')
+    return new HintedError(
+      `the row in line ${line} does not end within ${LINE_CHARACTERS_MAX} bytes, which no entry needs`,
+      'check that each quote in this row is closed',
+    )
+  if (code === 'CSV_QUOTE_NOT_CLOSED')
     return new HintedError(
       `the row in line ${line} does not end: the file is cut off, or a quote is not closed`,
-      'export or copy the file again, or correct this row',
+      'export or copy the file again, or correct this row; if quotes are ordinary characters in this file, add --no-quotes',
     )
   return new HintedError(
     `the row in line ${line} has a quote in the middle of a cell`,
-    'put the whole cell between quotes, and double each quote in it: "5"" disk"',
+    `put the whole cell between quotes, and double each quote in it: "5"" disk". If quotes are ordinary characters in this file, add --no-quotes; if PostgreSQL's COPY or MySQL wrote it, add --backslash-escapes`,
   )
 }

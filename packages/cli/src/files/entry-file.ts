@@ -44,8 +44,18 @@ export async function openEntryFile(
     )
   // A key in CSV may begin with a hash tag, such as {user7}.
   const format = reading.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')
-  const read = format === 'csv' ? (await import('./csv-reader.ts')).readCsv : readJsonLines
-  return { bytes: stats.size, lines: () => read(textsOf(chunks, encoding), reading) }
+  const texts = (): AsyncGenerator<string> => textsOf(chunks, encoding)
+  if (format === 'jsonl') {
+    if (reading.backslashEscapes)
+      throw new UsageError(
+        '--backslash-escapes is for CSV, and the file has JSON lines',
+        'psql -At and mysql --raw write JSON without further escapes',
+      )
+    return { bytes: stats.size, lines: () => readJsonLines(texts(), reading) }
+  }
+  const { readCsv, usesQuotes } = await import('./csv-reader.ts')
+  const quotes = reading.quotes ?? (await usesQuotes(texts(), reading))
+  return { bytes: stats.size, lines: () => readCsv(texts(), { ...reading, quotes }) }
 }
 
 async function* chunksOf(

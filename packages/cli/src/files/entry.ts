@@ -42,8 +42,8 @@ export class UnfitError extends Error {}
 /** No entry needs a longer line: escapes and base64 make at most seven characters of a stored byte. */
 export const LINE_CHARACTERS_MAX: number = 16 * limits.valueBytes
 
-/** Splits a piece of a file into lines. A CR at the end of the piece may be the first half of CRLF, and waits for the next piece. */
-export const LINE_END: RegExp = /\r?\n|\r(?!$)/
+/** A reason may name the path within a value, which can be as long as its line. */
+const REASON_MAX = 400
 
 /** Reads the key first, so that a refused line still outranks the earlier lines of its key. */
 export function readLine(
@@ -60,12 +60,13 @@ export function readLine(
     return rest === 'lock' ? { type: 'lock', line, key } : { type: 'entry', line, key, ...rest }
   } catch (error) {
     if (!(error instanceof UnfitError || error instanceof QuorateError)) throw error
-    return { type: 'unfit', line, key, reason: error.message }
+    return { type: 'unfit', line, key, reason: shortened(error.message, REASON_MAX) }
   }
 }
 
 const QUOTED_MAX = 40
 
 /** Quotes the beginning of a text for a message. */
-export const quoted = (text: string): string =>
-  JSON.stringify(text.length > QUOTED_MAX ? `${text.slice(0, QUOTED_MAX)}…` : text)
+export const quoted = (text: string): string => JSON.stringify(shortened(text, QUOTED_MAX))
+
+const shortened = (text: string, max: number): string => (text.length > max ? `${text.slice(0, max)}…` : text)

@@ -1,7 +1,9 @@
 // Decodes a file piece by piece. The encoding is certain or named, and is never guessed from letters.
 import { isUtf8 } from 'node:buffer'
 import { HintedError, UsageError } from '../exit-code.ts'
-import { LINE_CHARACTERS_MAX, LINE_END } from './entry.ts'
+import { decoderOf, iconvNameOf } from './encodings.ts'
+import { LINE_CHARACTERS_MAX } from './entry.ts'
+import { LineSplitter } from './line-splitter.ts'
 
 /** Returns the bytes of a file from its beginning, as often as it is called. */
 export type Chunks = () => AsyncIterable<Uint8Array>
@@ -45,17 +47,13 @@ export function encodingOf(head: Uint8Array, named: string | undefined): string 
 
 /** Yields the text without its byte-order mark. @throws HintedError if the bytes are not of this encoding. */
 export async function* textsOf(chunks: Chunks, encoding: string): AsyncGenerator<string> {
-  const decoder = new TextDecoder(encoding, { fatal: true })
+  const decoder = decoderOf(encoding)
   let decoded = 0
   const decode = async (chunk?: Uint8Array): Promise<string> => {
     try {
-      // Besides, without `stream` some versions of Node read windows-1252 as Latin-1, which has no €.
-      return decoder.decode(chunk, { stream: chunk !== undefined })
+      return decoder(chunk)
     } catch {
-      throw new HintedError(
-        `line ${await lineOfFault(chunks, encoding, decoded)} is not valid ${encoding}`,
-        "name the file's encoding; Excel in Western Europe and America saves CSV with --encoding windows-1252",
-      )
+      throw notDecoded(await lineOfFault(chunks, encoding, decoded), encoding)
     }
   }
   for await (const chunk of chunks()) {
@@ -65,16 +63,32 @@ export async function* textsOf(chunks: Chunks, encoding: string): AsyncGenerator
   yield await decode()
 }
 
+function notDecoded(line: number, encoding: string): HintedError {
+  const iconv = iconvNameOf(encoding)
+  if (iconv !== undefined)
+    return new HintedError(
+      `line ${line} is not valid ${encoding}, or has a character of it that Node cannot decode`,
+      `save the file as UTF-8, or convert it: iconv -f ${iconv} -t UTF-8 FILE | quorate import -`,
+    )
+  return new HintedError(
+    `line ${line} is not valid ${encoding}`,
+    "name the file's encoding; Excel in Western Europe and America saves CSV with --encoding windows-1252",
+  )
+}
+
 /** A decoder does not say where it failed. This reads the file again, and goes byte by byte behind the `good` bytes. */
 async function lineOfFault(chunks: Chunks, encoding: string, good: number): Promise<number> {
-  const decoder = new TextDecoder(encoding, { fatal: true })
+  const decoder = decoderOf(encoding)
+  const splitter = new LineSplitter()
   let [line, read] = [1, 0]
   for await (const chunk of chunks()) {
     const step = read < good ? chunk.length : 1
     read += chunk.length
     try {
       for (let at = 0; at < chunk.length; at += step)
-        line += decoder.decode(chunk.subarray(at, at + step), { stream: true }).split('\n').length - 1
+        line += splitter.take(decoder(chunk.subarray(at, at + step))).length
+      // Only the number of lines is needed.
+      splitter.rest = ''
     } catch {
       break
     }
@@ -94,8 +108,16 @@ export async function refuseUtf8AsCodePage(
   encoding: string,
   note: (text: string) => void,
 ): Promise<void> {
-  if (!/^(?:windows-|iso-8859-|koi8-|ibm866|macintosh|x-mac-)/.test(encoding)) return
+  if (encoding.startsWith('utf-')) return
   const { notUtf8, surelyUtf8, maybeUtf8 } = await firstLinesOf(chunks)
+  if (/^(?:gb|big5|euc-|shift_jis)/.test(encoding)) {
+    // These use pairs of bytes, and a few such pairs are often valid UTF-8 by chance.
+    if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
+      note(
+        `the file is read as ${encoding}, but is also valid UTF-8: check its letters, or leave --encoding out`,
+      )
+    return
+  }
   if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
     throw new UsageError(`the file is UTF-8, not ${encoding}`, 'leave --encoding out')
   if (surelyUtf8 !== undefined)
@@ -126,12 +148,10 @@ async function firstLinesOf(chunks: Chunks): Promise<FirstLines> {
 
 /** Yields the lines of each chunk, with one character for each byte. Ends early at a line that no entry needs, which the readers refuse. */
 async function* byteLinesOf(chunks: Chunks): AsyncGenerator<string[]> {
-  let rest = ''
+  const splitter = new LineSplitter()
   for await (const chunk of chunks()) {
-    const lines = (rest + Buffer.from(chunk).toString('latin1')).split(LINE_END)
-    rest = lines.pop() ?? ''
-    yield lines
-    if (rest.length > LINE_CHARACTERS_MAX) return
+    yield splitter.take(Buffer.from(chunk).toString('latin1'))
+    if (splitter.rest.length > LINE_CHARACTERS_MAX) return
   }
-  yield [rest]
+  yield [splitter.rest]
 }

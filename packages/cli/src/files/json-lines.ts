@@ -1,20 +1,17 @@
 // Writes and reads JSON lines, as `quorate scan -o jsonl` prints them (docs/operations/files.md, "JSON lines").
 import { isUtf8 } from 'node:buffer'
 import type { CodecName } from '@quorate/client'
+import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
 import { toJson } from '../output.ts'
-import {
-  type Format,
-  type Line,
-  LINE_CHARACTERS_MAX,
-  LINE_END,
-  quoted,
-  readLine,
-  UnfitError,
-} from './entry.ts'
-import { codecOf, evictOf, fieldOf, type Given, LIFE_FIELDS, lifeOf, suggestsLife } from './fields.ts'
+import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
+import { lifeOf } from './expiry.ts'
+import { codecOf, evictOf, fieldOf, type Given, LIFE_FIELDS, suggestsLife } from './fields.ts'
+import { hasMorePartsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
+import { LineSplitter } from './line-splitter.ts'
 import { exactly, type Notation, storedOf } from './stored-value.ts'
+import type { TimeZone } from './time-zone.ts'
 
 const notation: Notation<string> = {
   write: toJson,
@@ -46,7 +43,9 @@ const plain = (bytes: Uint8Array | number): Uint8Array | number =>
 export interface JsonReading {
   /** The codec of lines that name none. */
   readonly codec: CodecName
-  /** Tells the user of something that is not read. */
+  /** The zone of times that name none. */
+  readonly timeZone?: TimeZone | undefined
+  /** Warns the user, for example of a member that is not read. */
   readonly note: (text: string) => void
 }
 
@@ -55,24 +54,31 @@ export async function* readJsonLines(
   texts: AsyncIterable<string>,
   reading: JsonReading,
 ): AsyncGenerator<Line[]> {
-  let rest = ''
+  const splitter = new LineSplitter()
   let count = 0
+  let hasRounded = false
+  const rounded = (token: string): void => {
+    if (!hasRounded)
+      reading.note(
+        `line ${count}: the number ${quoted(token)} is rounded to ${Number(token)}; write such numbers as strings to keep their digits`,
+      )
+    hasRounded = true
+  }
   const read = (text: string): Line[] => {
     count += 1
     // `trim` also removes the byte-order mark of a file that was appended to another one.
     const json = text.trim()
-    return json === '' ? [] : [lineIn(json, count, reading)]
+    return json === '' ? [] : [lineIn(json, count, reading, rounded)]
   }
   for await (const text of texts) {
-    const lines = (rest + text).split(LINE_END)
-    rest = lines.pop() ?? ''
-    yield lines.flatMap(read)
-    if (rest.length > LINE_CHARACTERS_MAX)
+    yield splitter.take(text).flatMap(read)
+    if (splitter.rest.length > LINE_CHARACTERS_MAX)
       throw new HintedError(
         `line ${count + 1} has over ${LINE_CHARACTERS_MAX} characters, which no entry needs`,
       )
   }
-  if (rest.trim().startsWith('{') && !isJson(rest.trim()))
+  const rest = splitter.rest.trim()
+  if (rest.startsWith('{') && isCutOff(rest))
     throw new HintedError(
       `the file is cut off in line ${count + 1}`,
       'export or copy it again; to import the lines before, delete this line',
@@ -80,24 +86,33 @@ export async function* readJsonLines(
   yield read(rest)
 }
 
-function isJson(text: string): boolean {
+/** Each part of a value takes a stored byte at least. Millions of parts would take `JSON.parse` gigabytes, so they are counted first. */
+const PARTS_MAX = limits.valueBytes + 1_000
+
+function isCutOff(json: string): boolean {
+  if (hasMorePartsThan(json, PARTS_MAX)) return !json.endsWith('}')
   try {
-    JSON.parse(text)
-    return true
-  } catch {
+    JSON.parse(json)
     return false
+  } catch {
+    return true
   }
 }
 
-function lineIn(json: string, line: number, reading: JsonReading): Line {
+function lineIn(json: string, line: number, reading: JsonReading, rounded: (token: string) => void): Line {
   const given: Given = {}
   let fault: string | null = null
   return readLine(
     line,
     () => {
       fault = takeMembers(objectIn(json), given, reading)
+      // A database writes a numeric ID as a number.
+      if (Number.isSafeInteger(given.key)) return String(given.key)
       const key = typeof given.key === 'string' ? given.key : bytesIn(given.key)
-      if (key === null) throw new UnfitError('the line needs a "key": a string, or {"base64":"..."}')
+      if (key === null)
+        throw new UnfitError(
+          'the line needs a "key": a string, an integer of up to 15 digits, or {"base64":"..."}',
+        )
       return key
     },
     () => {
@@ -106,9 +121,9 @@ function lineIn(json: string, line: number, reading: JsonReading): Line {
       const codec = codecOf(given, reading.codec)
       if (isLock(given.value)) return 'lock'
       return {
-        stored: storedOf(valueIn(given.value, codec, json), codec),
+        stored: storedOf(valueIn(given.value, codec, json, rounded), codec),
         version: typeof given.version === 'number' ? given.version : undefined,
-        ...lifeOf(given),
+        ...lifeOf(given, reading.timeZone),
         ...evictOf(given),
       }
     },
@@ -116,6 +131,8 @@ function lineIn(json: string, line: number, reading: JsonReading): Line {
 }
 
 function objectIn(json: string): object {
+  if (hasMorePartsThan(json, PARTS_MAX))
+    throw new UnfitError(`the line has more parts than fit in a value of ${limits.valueBytes} bytes`)
   let parsed: unknown
   try {
     parsed = JSON.parse(json)
@@ -150,8 +167,8 @@ const isLock = (value: unknown): boolean =>
 function bytesIn(value: unknown): Uint8Array | null {
   if (!isRecord(value) || typeof value['base64'] !== 'string' || Object.keys(value).length > 1) return null
   const bytes = Buffer.from(value['base64'], 'base64')
-  // Node skips whatever is no base64.
-  if (bytes.toString('base64') !== value['base64'])
+  // Node skips whatever is no base64. PostgreSQL and MySQL begin a new line after 76 characters.
+  if (bytes.toString('base64') !== value['base64'].replaceAll('\n', ''))
     throw new UnfitError(`${quoted(value['base64'])} is not base64 with padding`)
   return bytes
 }
@@ -159,29 +176,34 @@ function bytesIn(value: unknown): Uint8Array | null {
 /** The codecs refuse deeper values. */
 const DEPTH_MAX = 100
 
-/** Returns the parsed value with its bytes. The codec `json` has no bytes. `json` is the text that was parsed. @throws UnfitError */
-function valueIn(parsed: unknown, codec: CodecName, json: string): unknown {
-  let hasLargeNumber = false
+/**
+ * Returns the parsed value with its bytes. The codec `json` has no bytes. `json` is the text that was parsed, and `rounded` gets each
+ * decimal in it that has lost digits. @throws UnfitError
+ */
+function valueIn(
+  parsed: unknown,
+  codec: CodecName,
+  json: string,
+  rounded?: (token: string) => void,
+): unknown {
+  let [hasNumber, hasLargeNumber] = [false, false]
   const revive = (part: unknown, depth: number): unknown => {
+    hasNumber ||= typeof part === 'number'
     if (typeof part === 'number') hasLargeNumber ||= Math.abs(part) > Number.MAX_SAFE_INTEGER
     if (typeof part !== 'object' || part === null || depth > DEPTH_MAX) return part
     const bytes = codec === 'json' ? null : bytesIn(part)
     if (bytes !== null) return bytes
     const parts = part as Record<string, unknown>
-    for (const name of Object.keys(parts)) parts[name] = revive(parts[name], depth + 1)
+    for (const name of Array.isArray(part) ? part.keys() : Object.keys(parts))
+      parts[name] = revive(parts[name], depth + 1)
     return part
   }
   const value = revive(parsed, 0)
-  if (hasLargeNumber) refuseRounded(json)
-  return value
-}
-
-/** `JSON.parse` rounds an ID of 64 bits, as programs in other languages write them, without a word. */
-function refuseRounded(json: string): void {
-  for (const [token] of json.matchAll(/"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g)) {
-    if (token.startsWith('"')) continue
-    const number = Number(token)
-    if (!Number.isFinite(number) || (/^-?\d{16,}$/.test(token) && String(number) !== token))
+  for (const token of hasNumber ? roundedNumbersIn(json) : []) {
+    // `JSON.parse` rounds an ID of 64 bits, as programs in other languages write them, without a word.
+    if (hasLargeNumber && (isInteger(token) || !Number.isFinite(Number(token))))
       throw new UnfitError(`the number ${quoted(token)} would lose digits: write it as a string`)
+    rounded?.(token)
   }
+  return value
 }

@@ -1,6 +1,6 @@
 /** Tells how much memory this process takes, and how much there is for it. */
 export interface ProcessMemory {
-  /** The limit of the container, which is a cgroup; null without one that is lower than the memory of the machine. */
+  /** The limit of the container, which is a cgroup or one of its parents; null without one that is lower than the memory of the machine. */
   readonly containerBytes: number | null
   readonly machineBytes: number
   /**

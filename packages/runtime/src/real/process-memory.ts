@@ -2,14 +2,19 @@ import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import process from 'node:process'
 import type { ProcessMemory } from '../process-memory.ts'
+import { cgroupLimitBytes } from './cgroup-limit.ts'
 
 /** Asks the system only when somebody wants to know: clients have this runtime, too. */
 export function createRealProcessMemory(): ProcessMemory {
+  // Every status reports the limit, and a busy machine has thousands of mounts to look through.
+  let inherited: number | undefined
   return {
     get containerBytes() {
       // Without a limit Node says 0, or a number beyond all memory.
-      const limit = process.constrainedMemory()
-      return limit > 0 && limit < totalmem() ? limit : null
+      const own = process.constrainedMemory() || Infinity
+      inherited ??= cgroupLimitBytes()
+      const limit = Math.min(own, inherited)
+      return limit < totalmem() ? limit : null
     },
     get machineBytes() {
       return totalmem()

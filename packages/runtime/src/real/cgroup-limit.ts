@@ -1,0 +1,76 @@
+// Finds the memory limit that the parents of this process's cgroup impose. Node reports only the limit of the process's own cgroup, but a
+// systemd slice or a Fargate task sets its limit further up (see cgroups(7) and proc_pid_mountinfo(5)).
+import { readFileSync } from 'node:fs'
+import { posix } from 'node:path'
+
+interface Mount {
+  readonly isV2: boolean
+  /** The cgroup that is visible at the mount point. In a container this is often the container's own. */
+  readonly root: string
+  readonly point: string
+}
+
+/** Returns the lowest limit of this process's cgroup and its parents; infinite if there is none. `fileRoot` is `/`, except in tests. */
+export function cgroupLimitBytes(fileRoot: string = '/'): number {
+  const read = (...path: string[]): string => readOrEmpty(posix.join(fileRoot, ...path))
+  const memberships = read('proc/self/cgroup')
+  const limits = memoryMounts(read('proc/self/mountinfo')).flatMap((mount) => {
+    const directories = directoriesOf(mount, cgroupPath(memberships, mount.isV2))
+    // `memory.high` throttles a process almost to a standstill, so it counts as a limit, as it does for Node.
+    if (mount.isV2)
+      return directories.flatMap((directory) => [
+        read(directory, 'memory.max'),
+        read(directory, 'memory.high'),
+      ])
+    // In v1 the kernel reports the lowest limit of all parents, also of those that a container cannot see.
+    const [own] = directories
+    return own === undefined
+      ? []
+      : (/^hierarchical_memory_limit (\d+)$/m.exec(read(own, 'memory.stat'))?.[1] ?? [])
+  })
+  // A missing file is empty, and v2 writes `max` for no limit.
+  return Math.min(...limits.map(Number).filter((bytes) => bytes > 0))
+}
+
+/** Parses lines such as `36 25 0:30 / /sys/fs/cgroup/memory rw shared:15 - cgroup cgroup rw,memory`. */
+function memoryMounts(mountinfo: string): Mount[] {
+  return mountinfo.split('\n').flatMap((line) => {
+    const [place = '', fileSystem = ''] = line.split(' - ')
+    const [root = '', point = ''] = place.split(' ').slice(3).map(unescaped)
+    const [type, , options = ''] = fileSystem.split(' ')
+    const hasMemory = type === 'cgroup2' || (type === 'cgroup' && options.split(',').includes('memory'))
+    return hasMemory ? { isV2: type === 'cgroup2', root, point } : []
+  })
+}
+
+/** Finds the path in lines such as `0::/system.slice/quorate.service` (v2) or `9:memory:/ecs/task` (v1). */
+function cgroupPath(memberships: string, isV2: boolean): string | undefined {
+  for (const line of memberships.split('\n')) {
+    const [id, controllers = '', ...path] = line.split(':')
+    if (isV2 ? id === '0' : controllers.split(',').includes('memory')) return path.join(':')
+  }
+  return undefined
+}
+
+/** Returns the directory of the cgroup, then those of its parents up to the mount point; none if the cgroup is not below the mount. */
+function directoriesOf({ root, point }: Mount, path: string | undefined): string[] {
+  if (path === undefined) return []
+  const [above, steps] = [stepsOf(root), stepsOf(path)]
+  if (steps.includes('..') || above.some((step, at) => step !== steps[at])) return []
+  const below = steps.slice(above.length)
+  return [...below.map((_, up) => posix.join(point, ...below.slice(0, below.length - up))), point]
+}
+
+const stepsOf = (path: string): string[] => path.split('/').filter((step) => step !== '')
+
+/** The kernel writes spaces and backslashes in mounts as octal escapes. */
+const unescaped = (field: string): string =>
+  field.replaceAll(/\\([0-7]{3})/g, (_, octal: string) => String.fromCodePoint(Number.parseInt(octal, 8)))
+
+function readOrEmpty(path: string): string {
+  try {
+    return readFileSync(path, 'utf8')
+  } catch {
+    return ''
+  }
+}

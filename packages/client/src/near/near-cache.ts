@@ -6,13 +6,12 @@ import type { Key } from '../api/options.ts'
 import type { NearWish } from '../calls/call.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { HeapSizes } from '../values/heap-size.ts'
 import { KeptValue } from '../values/kept-value.ts'
 import type { Holding } from './holding.ts'
 
 /** Memory that an entry takes beside its key and value: its place in the map, its objects, and rounding up by the allocator. */
 const OVERHEAD_BYTES = 512
-/** A remembered value is kept decoded, too, which takes about twice its bytes. */
-const DECODED_FACTOR = 3
 /** A smaller value is not kept merely for its version: to leave it out of an answer saves less than keeping it costs. */
 const KNOWN_BYTES_MIN = 512
 /**
@@ -49,7 +48,10 @@ export class Kept extends KeptValue {
   /** The bytes of its value are never given to a user, who might write into them. */
   readonly answer: AppliedAnswer
   readonly group: GroupId
-  readonly bytes: number
+  /** The entry's memory without its decoded value. */
+  readonly encodedBytes: number
+  /** What the entry counts towards the limit. Invariant: 0 once the entry has left the cache. */
+  bytes: number
   currentAt: number
   currentAtWall: number
   /** Invariant: not null only from a grant of this very answer until the recall of the key. */
@@ -61,15 +63,27 @@ export class Kept extends KeptValue {
   /** For how long, and until when, the client does not ask to remember the key; ms, and monotonic ms. */
   pauseMs = 0
   pausedUntil: number = -Infinity
+  readonly #cache: NearCache
 
-  constructor({ answer, group, currentAt, currentAtWall, holding }: Brought, bytes: number) {
+  constructor(
+    cache: NearCache,
+    { answer, group, currentAt, currentAtWall, holding }: Brought,
+    bytes: number,
+  ) {
     super()
-    this.answer = copyOf(answer)
+    this.#cache = cache
+    // A piece of Node's pool would keep the pool's whole slab of 8 KiB alive.
+    this.answer = copyOf(answer, (value) => new Uint8Array(value))
     this.group = group
+    this.encodedBytes = bytes
     this.bytes = bytes
     this.currentAt = currentAt
     this.currentAtWall = currentAtWall
     this.holding = holding
+  }
+
+  protected reserve(decoded: unknown): boolean {
+    return this.#cache.reserve(this, decoded)
   }
 }
 
@@ -78,6 +92,8 @@ export class NearCache {
   readonly #kept = new Map<string, Kept>()
   readonly #clock: ClientRuntime['clock']
   readonly #bytesMax: number
+  readonly #heapSizes = new HeapSizes()
+  /** Invariant: the sum of the entries' `bytes`, and at most `#bytesMax`. */
   #bytes = 0
 
   constructor(bytesMax: number, clock: ClientRuntime['clock']) {
@@ -119,14 +135,24 @@ export class NearCache {
     const isUseful = holding !== null || (isStale && currentAt > -Infinity) || size >= KNOWN_BYTES_MIN
     if (before === undefined && !isUseful) return
     this.#drop(name)
-    const bytes = name.length + (holding === null ? size : DECODED_FACTOR * size) + OVERHEAD_BYTES
+    const bytes = name.length + size + OVERHEAD_BYTES
     if (bytes > this.#bytesMax) return
     this.#makeRoom(bytes)
-    const kept = new Kept({ ...brought, holding }, bytes)
+    const kept = new Kept(this, { ...brought, holding }, bytes)
     kept.pauseMs = before?.pauseMs ?? 0
     kept.pausedUntil = before?.pausedUntil ?? -Infinity
     this.#kept.set(name, kept)
     this.#bytes += bytes
+  }
+
+  /** Counts the entry's decoded value, which its first read from memory makes. Returns false if the two exceed the limit by themselves. */
+  reserve(kept: Kept, decoded: unknown): boolean {
+    if (kept.bytes === 0) return false
+    const wanted = kept.encodedBytes + this.#heapSizes.of(decoded)
+    const fits = wanted <= this.#bytesMax
+    this.#resize(kept, fits ? wanted : kept.encodedBytes)
+    this.#makeRoom(0)
+    return fits
   }
 
   /** Takes back what this holding got for the key. The answer stays, as its version may still be the newest. */
@@ -145,14 +171,20 @@ export class NearCache {
       if (this.#bytes + bytes <= this.#bytesMax) return
       this.#kept.delete(name)
       if (oldest.isUsed) this.#kept.set(name, oldest)
-      else this.#bytes -= oldest.bytes
+      else this.#resize(oldest, 0)
       oldest.isUsed = false
     }
   }
 
   #drop(name: string): void {
-    this.#bytes -= this.#kept.get(name)?.bytes ?? 0
+    const kept = this.#kept.get(name)
+    if (kept !== undefined) this.#resize(kept, 0)
     this.#kept.delete(name)
+  }
+
+  #resize(kept: Kept, bytes: number): void {
+    this.#bytes += bytes - kept.bytes
+    kept.bytes = bytes
   }
 }
 
@@ -169,8 +201,11 @@ function isLoading(answer: AppliedAnswer): boolean {
 }
 
 /** Copies the value's bytes: users may write into what they get. */
-export function copyOf(answer: AppliedAnswer): AppliedAnswer {
+export function copyOf(
+  answer: AppliedAnswer,
+  copy: (bytes: Uint8Array) => Uint8Array = ownCopy,
+): AppliedAnswer {
   const { result } = answer
   if (result.type !== 'entry' || result.value.type !== 'bytes') return answer
-  return { ...answer, result: { ...result, value: { ...result.value, bytes: ownCopy(result.value.bytes) } } }
+  return { ...answer, result: { ...result, value: { ...result.value, bytes: copy(result.value.bytes) } } }
 }

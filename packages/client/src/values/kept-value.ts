@@ -15,18 +15,22 @@ export interface Reading {
   readonly data: 'share' | 'clone' | 'decode'
 }
 
-export class KeptValue {
+export abstract class KeptValue {
   /** The reading that `#decoded` and `#way` belong to. */
   #reading: Reading | null = null
   #decoded: unknown
   #way: Reading['data'] = 'decode'
+
+  /** Accounts for the decoded value in place of the last one; undefined stands for none. Returns false if there is no room to keep it. */
+  protected abstract reserve(decoded: unknown): boolean
 
   /** Returns the value for one reader. `stored` is the same in every call. */
   valueFor(reading: Reading, stored: Value): unknown {
     if (this.#reading !== reading) {
       const decoded = decodeCopy(stored, reading.codec)
       this.#reading = reading
-      this.#way = isObject(decoded) ? (isData(decoded, DEPTH_MAX) ? reading.data : 'decode') : 'share'
+      const way = isObject(decoded) ? (isData(decoded, DEPTH_MAX) ? reading.data : 'decode') : 'share'
+      this.#way = this.reserve(way === 'decode' ? undefined : decoded) ? way : 'decode'
       this.#decoded = this.#way === 'decode' ? undefined : decoded
       if (this.#way === 'decode') return decoded
     }

@@ -10,6 +10,7 @@ export type {
   ConnectOptions,
   Consistency,
   DelOptions,
+  GetManyOptions,
   IncrOptions,
   Key,
   OperationEvent,
@@ -21,6 +22,7 @@ export type {
   TtlOption,
   UnconditionalOptions,
   UnconditionalSetOptions,
+  UnreadableOption,
   UpdateOptions,
 } from './api/options.ts'
 export type { Change, ChangeCondition, Transacted } from './api/transaction.ts'

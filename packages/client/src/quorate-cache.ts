@@ -17,6 +17,7 @@ import type { LeadOptions, Lock, LockedWork, LockOptions } from './api/lock.ts'
 import {
   type CloseOptions,
   type DelOptions,
+  type GetManyOptions,
   type IncrOptions,
   type Key,
   type OperationOptions,
@@ -42,7 +43,8 @@ import type { QuorateCacheOptions } from './cache-options.ts'
 import { KeyAccess } from './key-access.ts'
 import type { Seen } from './compound/seen.ts'
 import { increment } from './dispatch/increment.ts'
-import { settled, started } from './dispatch/started.ts'
+import { failureOfKey, runMany } from './dispatch/run-many.ts'
+import { started } from './dispatch/started.ts'
 import { updateKey } from './compound/update.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { quiet } from './dispatch/quiet.ts'
@@ -58,6 +60,7 @@ import type { Codec } from './values/codec.ts'
 import { checkedBytes, withBuffers } from './values/buffers.ts'
 import { type Reading, withFrozen } from './values/kept-value.ts'
 import { isBytes } from './values/realm.ts'
+import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './values/unreadable.ts'
 import { existed, lifeOf, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
 import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
 
@@ -175,17 +178,25 @@ export class QuorateCache implements Cache {
 
   async getMany<V = unknown, K extends Key = string>(
     keys: Iterable<K>,
-    options: ReadOptions = {},
+    options: GetManyOptions = {},
   ): Promise<Map<K, V>> {
     const wanted = [...new Set(keys)]
     // Options and every key are checked before the first one is asked for.
     this.#readBody(options)
+    const onUnreadable = checkedOnUnreadable(options)
     for (const key of wanted) keyBytes(key)
-    const entries = await Promise.all(wanted.map((key) => this.getEntry<V>(key, options)))
+    const values = await runMany(this.#operations, wanted, {
+      start: (key) => this.get<V>(key, options),
+      recover: (error, key) => {
+        if (!(error instanceof QuorateError) || error.code !== 'VALUE_INVALID') throw error
+        reportUnreadable(withKey(error, key), key, onUnreadable)
+        return undefined
+      },
+    })
     const hits = new Map<K, V>()
     for (const [index, key] of wanted.entries()) {
-      const entry = entries[index]
-      if (entry !== undefined) hits.set(key, entry.value)
+      const value = values[index]
+      if (value !== undefined) hits.set(key, value)
     }
     return hits
   }
@@ -197,10 +208,12 @@ export class QuorateCache implements Cache {
     // An invalid ttl is a mistake of the call, not of one of its keys: it rejects the whole.
     ttlOf(options)
     const wanted = [...new Map(entries)]
-    const results = this.#operations.inBatch(() =>
-      wanted.map(async ([key, value]) => [key, await settled(this.set(key, value, options))] as const),
-    )
-    return new Map(await Promise.all(results))
+    const results = await runMany<[K, unknown], [K, Written | QuorateError]>(this.#operations, wanted, {
+      start: async ([key, value]) => [key, await this.set(key, value, options)],
+      recover: (error, [key]) => [key, failureOfKey(error)],
+      isQueued: true,
+    })
+    return new Map(results)
   }
 
   shardMap(): ShardMap {
@@ -217,6 +230,7 @@ export class QuorateCache implements Cache {
   ): AsyncGenerator<Scanned<V, Uint8Array>, void, undefined>
   scan(prefix: Key = '', options: ScanOptions = {}): AsyncGenerator<Scanned<unknown, Key>, void, undefined> {
     checkedTimeout(options.timeout, this.#options.timeoutMs)
+    const onUnreadable = checkedOnUnreadable(options)
     const nameOf = isBytes(prefix) ? (key: Uint8Array): Key => key : keyText
     return scanEntries({
       prefix: prefixBytes(prefix),
@@ -225,9 +239,20 @@ export class QuorateCache implements Cache {
       topology: this.#options.topology,
       ask: (wish) => this.#operations.page(wish, options),
       show: ({ key, version, value: stored, expiresAt, pinned }, t) => {
-        const value = this.#shown.valueOf(key, stored)
-        if (value === undefined) return undefined
-        return { key: nameOf(key), value, version, ...lifeOf(expiresAt, t), ...(pinned && { evict: false }) }
+        try {
+          const value = this.#shown.valueOf(key, stored)
+          if (value === undefined) return undefined
+          return {
+            key: nameOf(key),
+            value,
+            version,
+            ...lifeOf(expiresAt, t),
+            ...(pinned && { evict: false }),
+          }
+        } catch (error) {
+          reportUnreadable(error, decodedKey(key, nameOf) ?? key, onUnreadable)
+          return undefined
+        }
       },
     })
   }
@@ -248,9 +273,10 @@ export class QuorateCache implements Cache {
       ...(signal === undefined ? {} : { signal }),
       ...(observer === undefined ? {} : { observer }),
     }
-    const results = await Promise.all(
-      [...new Set(keys)].map(async (key) => [key, await settled(this.del(key, each))] as const),
-    )
+    const results = await runMany<K, [K, boolean | QuorateError]>(this.#operations, [...new Set(keys)], {
+      start: async (key) => [key, await this.del(key, each)],
+      recover: (error, key) => [key, failureOfKey(error)],
+    })
     return new Map(results)
   }
 

@@ -1,10 +1,11 @@
 // Makes of a shard's answer what the user gets.
-import { isPlaceholder, QuorateError, type Value } from '@quorate/protocol'
+import { isPlaceholder, type Value } from '@quorate/protocol'
 import type { Entry, ConditionalResult, Written } from './api/results.ts'
 import type { Transacted } from './api/transaction.ts'
 import type { Age, AppliedAnswer } from './calls/outcome.ts'
 import type { Seen } from './compound/seen.ts'
 import type { KeptValue, Reading } from './values/kept-value.ts'
+import { withKey } from './values/unreadable.ts'
 import { decodeUserValue } from './values/value.ts'
 
 export class ShownAnswers {
@@ -50,12 +51,7 @@ export class ShownAnswers {
     try {
       return this.#decoded(value)
     } catch (error) {
-      if (!(error instanceof QuorateError)) throw error
-      const { code, outcome, hint, message } = error
-      throw new QuorateError(code, outcome, `${Buffer.from(key).toString()}: ${message}`, {
-        cause: error,
-        hint,
-      })
+      throw withKey(error, key)
     }
   }
 

@@ -8,6 +8,7 @@ import type { Locking } from './lock.ts'
 import type {
   CloseOptions,
   DelOptions,
+  GetManyOptions,
   IncrOptions,
   Key,
   OperationOptions,
@@ -84,12 +85,12 @@ export interface Cache extends AsyncDisposable, Locking {
    */
   incr(key: Key, by?: number, options?: IncrOptions): Promise<number>
   /**
-   * Reads up to 100,000 keys, and resolves with the keys that exist. Each key is read separately, so the result is not a snapshot. Rejects
-   * if any key could not be read.
+   * Reads any number of keys within one `timeout`, and resolves with the keys that exist. Each key is read separately, so the result is not
+   * a snapshot. Rejects if any key could not be read.
    */
   getMany<Value = unknown, K extends Key = string>(
     keys: Iterable<K>,
-    options?: ReadOptions,
+    options?: GetManyOptions,
   ): Promise<Map<K, Value>>
   /**
    * Writes each entry separately, and resolves with a result or an error per key. A failed key does not reject the promise. One `timeout`
@@ -123,7 +124,8 @@ export interface Cache extends AsyncDisposable, Locking {
    * of a key come in order, each once, also when leaders change and slots move. If changes were left out, a `gap` says so
    * (docs/guide/watch.md). The watch begins at once, has no timeout, and ends without an error at `signal` or `close`.
    * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws `NOT_ALLOWED`, `MIXED_VERSIONS`, `OVERLOADED`
-   * at a node's limit of watches, and the error of a key or value that cannot be decoded.
+   * at a node's limit of watches, `WRONG_CLUSTER`, and without `current` or `onUnreadable` the error of a key or value that cannot be
+   * decoded.
    */
   watch<Value = unknown>(target: WatchTarget, options?: WatchOptions): Watch<Value>
   /** Watches a key or prefix of bytes. Keys are told as bytes. */

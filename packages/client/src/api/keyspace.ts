@@ -8,6 +8,7 @@ import type { Locking } from './lock.ts'
 import type {
   Consistency,
   DelOptions,
+  GetManyOptions,
   IncrOptions,
   Key,
   OperationOptions,
@@ -77,7 +78,7 @@ export interface Keyspace<Value> extends Locking {
    */
   incr(key: Key, by?: number, options?: IncrOptions): Promise<number>
   /** Reads each key separately, and resolves with the keys that exist. Rejects if any key could not be read. */
-  getMany<K extends Key = string>(keys: Iterable<K>, options?: ReadOptions): Promise<Map<K, Value>>
+  getMany<K extends Key = string>(keys: Iterable<K>, options?: GetManyOptions): Promise<Map<K, Value>>
   /** Writes each entry separately, with the `ttl` of the call or else of the keyspace. Resolves with a result or an error per key. */
   setMany<K extends Key = string>(
     entries: Iterable<readonly [K, Value]>,

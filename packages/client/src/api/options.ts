@@ -5,6 +5,7 @@ import {
   type ErrorCode,
   type GroupId,
   type Outcome,
+  type QuorateError,
   limits,
 } from '@quorate/protocol'
 import type { TlsOptions } from '@quorate/runtime'
@@ -74,7 +75,7 @@ export interface OperationOptions {
   readonly observer?: (event: OperationEvent) => void
 }
 
-/** Options of `get`, `getEntry` and `getMany`. */
+/** Options of `get` and `getEntry`. */
 export interface ReadOptions extends OperationOptions {
   /**
    * How current the answer must be. Default: as the keyspace or the client says.
@@ -91,6 +92,19 @@ export interface ReadOptions extends OperationOptions {
    */
   readonly maxAge?: number | undefined
 }
+
+/** What `getMany`, `scan` and `watch` do with an entry that they cannot decode. */
+export interface UnreadableOption {
+  /**
+   * Called for each value that the codec cannot read (`VALUE_INVALID`), and for each key that is not UTF-8 (`KEY_INVALID`; the key comes as
+   * bytes). The entry then counts as missing, and the call goes on. Default: the call fails with that error, except a watch with `current`,
+   * which emits it as the client's `error` event and goes on.
+   */
+  readonly onUnreadable?: ((error: QuorateError, key: Key) => void) | undefined
+}
+
+/** Options of `getMany`. */
+export interface GetManyOptions extends ReadOptions, UnreadableOption {}
 
 /** The end of one operation, with its place in the key's history (docs/internals/sessions.md, "Version"). */
 export interface OperationEvent {
@@ -147,7 +161,7 @@ export interface IncrOptions extends OperationOptions {
 export interface SetManyOptions extends OperationOptions, TtlOption, EvictOption {}
 
 /** Options of `scan`. `timeout` applies to each page. */
-export interface ScanOptions extends OperationOptions {
+export interface ScanOptions extends OperationOptions, UnreadableOption {
   /** The most entries to return. Default: all. */
   readonly limit?: number | undefined
   /** The first and last slot to scan, from 0 to 16,383, so that several programs can share a scan. Default: all slots. */

@@ -7,6 +7,7 @@ import type { Keyspace } from './keyspace.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './lock.ts'
 import {
   type DelOptions,
+  type GetManyOptions,
   type IncrOptions,
   type Key,
   type OperationOptions,
@@ -16,6 +17,7 @@ import {
   type SetOptions,
   type UnconditionalOptions,
   type UnconditionalSetOptions,
+  type UnreadableOption,
   type UpdateOptions,
   checkedLimit,
 } from './options.ts'
@@ -91,9 +93,15 @@ export class PrefixedCache<Value> implements Keyspace<Value> {
     return this.#cache.incr(this.#key(key), by, options)
   }
 
-  async getMany<K extends Key = string>(keys: Iterable<K>, options?: ReadOptions): Promise<Map<K, Value>> {
+  async getMany<K extends Key = string>(
+    keys: Iterable<K>,
+    options: GetManyOptions = {},
+  ): Promise<Map<K, Value>> {
     const named = this.#named(keys)
-    return this.#renamed(named, await this.#cache.getMany<Value, Key>(named.keys(), options))
+    return this.#renamed(
+      named,
+      await this.#cache.getMany<Value, Key>(named.keys(), this.#withOwnKeys(options)),
+    )
   }
 
   async setMany<K extends Key = string>(
@@ -131,7 +139,9 @@ export class PrefixedCache<Value> implements Keyspace<Value> {
   scan(prefix: Key = '', options: ScanOptions = {}): AsyncGenerator<Scanned<Value, Key>, void, undefined> {
     const limit = checkedLimit(options.limit)
     // Asks for one entry more: the prefix alone may be a key too, which does not belong to the keyspace and is left out.
-    const more = limit < Number.MAX_SAFE_INTEGER ? { ...options, limit: limit + 1 } : options
+    const more = this.#withOwnKeys(
+      limit < Number.MAX_SAFE_INTEGER ? { ...options, limit: limit + 1 } : options,
+    )
     return isBytes(prefix)
       ? unprefixed(this.#cache.scan<Value>(this.#behind(prefix), more), this.#prefixBytes.byteLength, limit)
       : unprefixed(this.#cache.scan<Value>(this.prefix + prefix, more), this.prefix.length, limit)
@@ -151,15 +161,29 @@ export class PrefixedCache<Value> implements Keyspace<Value> {
 
   watch(target: WatchTarget, options?: WatchOptions): Watch<Value>
   watch(target: WatchTarget<Uint8Array>, options?: WatchOptions): Watch<Value, Uint8Array>
-  watch(target: WatchTarget<Key>, options?: WatchOptions): Watch<Value, Key> {
+  watch(target: WatchTarget<Key>, options: WatchOptions = {}): Watch<Value, Key> {
     const { name, isPrefix } = checkedTarget(target)
     const prefix = isBytes(name) ? this.#behind(name) : this.prefix + name
     const own = isPrefix ? { prefix } : { key: this.#key(name) }
-    return unprefixedWatch(this.#cache.watch<Value>(own as WatchTarget, options), prefix.length - name.length)
+    return unprefixedWatch(
+      this.#cache.watch<Value>(own as WatchTarget, this.#withOwnKeys(options)),
+      prefix.length - name.length,
+    )
   }
 
   #withTtl<Options extends { readonly ttl?: number | undefined }>(options: Options): Options {
     return this.#ttl === undefined || options.ttl !== undefined ? options : { ...options, ttl: this.#ttl }
+  }
+
+  /** Lets `onUnreadable` see keys without the prefix. */
+  #withOwnKeys<Options extends UnreadableOption>(options: Options): Options {
+    const { onUnreadable } = options
+    if (typeof onUnreadable !== 'function') return options
+    const report = (error: QuorateError, key: Key): void => {
+      const own = key.slice(isBytes(key) ? this.#prefixBytes.byteLength : this.prefix.length)
+      if (own.length > 0) onUnreadable(error, own)
+    }
+    return { ...options, onUnreadable: report }
   }
 
   /** Puts the prefix before the key. An invalid key stays as it is, so that the cache refuses it: with the prefix it might look valid. */

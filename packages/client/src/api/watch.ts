@@ -1,14 +1,14 @@
 // What `watch` takes and tells (docs/guide/watch.md).
 import { isBytes } from '../values/realm.ts'
 import { argumentInvalid } from './argument-invalid.ts'
-import type { Key } from './options.ts'
+import type { Key, UnreadableOption } from './options.ts'
 
 /** All keys that begin with `prefix`, or one key. A watch that is given bytes tells keys as bytes. */
 export type WatchTarget<K extends Key = string> =
   | { readonly prefix: K; readonly key?: undefined }
   | { readonly key: K; readonly prefix?: undefined }
 
-export interface WatchOptions {
+export interface WatchOptions extends UnreadableOption {
   /** Tell all entries first, then `current`, and do so again after each `gap`. With a `cursor`, this happens only after a `gap`. */
   readonly current?: boolean | undefined
   /** Go on after the change that had this cursor. It must come from a watch of the same key or prefix. */
@@ -33,7 +33,8 @@ export type WatchEvent<Value = unknown, K extends Key = string> =
       readonly type: 'gone'
       readonly key: K
       readonly version: number
-      readonly why: 'deleted' | 'expired' | 'evicted'
+      /** `unreadable`: the key has a value that the codec cannot read; see `onUnreadable`. */
+      readonly why: 'deleted' | 'expired' | 'evicted' | 'unreadable'
       readonly cursor: string
     }
   /** All entries have been told. An entry that was not told since the start or the last `gap` does not exist. */
@@ -45,7 +46,10 @@ export type WatchEvent<Value = unknown, K extends Key = string> =
 export interface Watch<Value = unknown, K extends Key = string> extends AsyncIterableIterator<
   WatchEvent<Value, K>
 > {
-  /** Resolves when every write that begins from then on will be told. Rejects if the watch ends before. */
+  /**
+   * Resolves when every write that begins from then on will be told. With `current`, writes before the event `current` may show only in
+   * their result: a key that is set and deleted again by then may not be told at all. Rejects if the watch ends before it is ready.
+   */
   readonly ready: Promise<void>
   /** The cursor after all events that the loop has taken. It also advances while nothing changes, so prefer it for quiet keys. */
   readonly cursor: string

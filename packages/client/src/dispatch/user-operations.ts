@@ -30,11 +30,14 @@ export interface UserOperationsParts {
   readonly observer: ((event: OperationEvent) => void) | undefined
 }
 
-/** The writes of one `setMany`. */
-interface Batch {
-  /** The moment from which the deadline of all writes counts, monotonic ms. */
-  readonly beganAt: number
-  readonly queues: Map<GroupId, BatchQueue<UserCall>>
+/** The operations of one `getMany`, `setMany` or `delMany`. */
+export interface Batch {
+  /** The moment from which the deadline of all operations counts, monotonic ms. */
+  beganAt: number
+  /** Null if each operation leaves at once. */
+  readonly queues: Map<GroupId, BatchQueue<UserCall>> | null
+  /** True until its first operation has begun. */
+  isNew: boolean
 }
 
 export class UserOperations implements CallOwner {
@@ -49,6 +52,8 @@ export class UserOperations implements CallOwner {
   #bytes = 0
   /** How many operations are under way. */
   #count = 0
+  /** Batches that have not ended. A batch is under way also between two of its operations. */
+  #openBatches = 0
   #closed = false
   /** Is called when the last operation under way has ended. */
   onIdle: (() => void) | null = null
@@ -72,7 +77,7 @@ export class UserOperations implements CallOwner {
   }
 
   get isIdle(): boolean {
-    return this.#count === 0
+    return this.#count === 0 && this.#openBatches === 0
   }
 
   /** Counts an operation that has ended. */
@@ -81,15 +86,30 @@ export class UserOperations implements CallOwner {
     if (this.#count === 0) this.onIdle?.()
   }
 
-  /** Runs `start`. What it starts before it returns is one batch: the writes leave as fast as their shards answer, under one deadline. */
-  inBatch<T>(start: () => T): T {
-    const batch: Batch = { beganAt: this.#calls.now, queues: new Map() }
+  /** True if half of the operations or bytes that a client allows are under way. */
+  get isHalfFull(): boolean {
+    return 2 * this.#count >= OUTSTANDING_OPERATIONS_MAX || 2 * this.#bytes >= OUTSTANDING_BYTES_MAX
+  }
+
+  /** Returns a batch whose deadline counts from now; `closeBatch` has to follow. The operations of a queued batch leave as fast as their shards answer. */
+  openBatch(isQueued: boolean): Batch {
+    this.#openBatches += 1
+    return { beganAt: this.#calls.now, queues: isQueued ? new Map() : null, isNew: true }
+  }
+
+  closeBatch(): void {
+    this.#openBatches -= 1
+    if (this.isIdle) this.onIdle?.()
+  }
+
+  /** Runs `start`. The operations that it starts before it returns belong to the batch. */
+  inBatch(batch: Batch, start: () => void): void {
+    const outer = this.#batch
     this.#batch = batch
     try {
-      return start()
+      start()
     } finally {
-      this.#batch = null
-      if (batch.queues.size > 0) this.#newBatches.push(batch)
+      this.#batch = outer
     }
   }
 
@@ -206,20 +226,27 @@ export class UserOperations implements CallOwner {
       call.near = this.#memory.cache.wish(nearName(key), how?.consistency === 'lease', now)
   }
 
-  #enter(call: UserCall, group: GroupId, { queues }: Batch): void {
+  #enter(call: UserCall, group: GroupId, batch: Batch): void {
+    const { queues } = batch
+    if (batch.isNew) this.#newBatches.push(batch)
+    batch.isNew = false
+    if (queues === null) return this.#calls.start(call, this.#calls.now)
     const queue = queues.get(group) ?? new BatchQueue(this.#begin)
     queues.set(group, queue)
     call.queue = queue
     queue.enter(call)
   }
 
-  /** Gives the writes that wait in a batch as much more time as those that have begun. */
+  /** Gives the operations of a batch that have not begun as much more time as those that have begun. */
   #endTurn(delayMs: number): void {
     if (this.#newBatches.length === 0) return
     const batches = this.#newBatches
     this.#newBatches = []
-    if (delayMs > 0)
-      for (const { queues } of batches) for (const queue of queues.values()) queue.postpone(delayMs)
+    if (delayMs === 0) return
+    for (const batch of batches) {
+      batch.beganAt += delayMs
+      for (const queue of batch.queues?.values() ?? []) queue.postpone(delayMs)
+    }
   }
 
   readonly #begin = (call: UserCall): void => {

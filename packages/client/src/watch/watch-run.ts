@@ -15,6 +15,7 @@ import { isFinal } from '../calls/refusal.ts'
 import { BACKOFF_MS_MAX } from '../limits.ts'
 import type { PageWish } from '../scan/page-call.ts'
 import type { ShownPage } from '../scan/scan.ts'
+import { decodedKey, type OnUnreadable, reportUnreadable } from '../values/unreadable.ts'
 import { CurrentEntries } from './current-entries.ts'
 import { clusterHash, type Cursor, cursorText, type ShardCursor } from './cursor.ts'
 import { MergedStreams, shardsIn } from './merged-streams.ts'
@@ -39,6 +40,8 @@ export interface WatchWish {
   readonly keyOf: (key: Uint8Array) => Key
   /** Returns undefined for a placeholder. */
   readonly valueOf: (key: Uint8Array, value: Value) => unknown
+  /** Undefined if a key or value that cannot be decoded ends the watch. */
+  readonly onUnreadable: OnUnreadable
 }
 
 type Told = WatchEvent<unknown, Key>
@@ -242,7 +245,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  /** Returns null if there is nothing to tell yet. Throws for a key or value that cannot be decoded. */
+  /** Returns null if there is nothing to tell yet. Throws what `#eventOf` throws. */
   #nextEvent(): Told | null {
     const streams = this.#streams
     const scan = this.#scan
@@ -252,7 +255,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       return { type: 'gap' }
     }
     for (let next = scan?.entries.take() ?? null; next !== null; next = scan?.entries.take() ?? null) {
-      const event = this.#setEvent(next.entry, next.t)
+      const event = this.#eventOf(next.entry, next.t)
       if (event !== null) return event
     }
     for (;;) {
@@ -269,7 +272,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       const { record, t } = taken
       if (scan !== null) scan.passed += 1
       if ('slots' in record || scan?.entries.isNews(record) === false) continue
-      const event = record.type === 'set' ? this.#setEvent(record, t) : this.#goneEvent(record)
+      const event = this.#eventOf(record, t)
       if (event !== null) return event
     }
   }
@@ -306,6 +309,18 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#serve()
   }
 
+  /** Returns null for a change that the program is not told. Throws for an undecodable key or value, unless there is an `onUnreadable`. */
+  #eventOf(change: ScannedEntry | WatchedChange, t: number): Told | null {
+    try {
+      return 'why' in change ? this.#goneEvent(change, change.why) : this.#setEvent(change, t)
+    } catch (error) {
+      const key = decodedKey(change.key, this.#wish.keyOf)
+      reportUnreadable(error, key ?? change.key, this.#wish.onUnreadable)
+      // A program that keeps a copy must drop the key's former value.
+      return key === null ? null : this.#goneEvent(change, 'unreadable')
+    }
+  }
+
   #setEvent({ key, version, value: stored, expiresAt }: ScannedEntry, t: number): Told | null {
     const value = this.#wish.valueOf(key, stored)
     if (value === undefined) return null
@@ -322,7 +337,10 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  #goneEvent({ key, version, why }: Extract<WatchedChange, { type: 'gone' }>): Told {
+  #goneEvent(
+    { key, version }: Pick<WatchedChange, 'key' | 'version'>,
+    why: Extract<Told, { type: 'gone' }>['why'],
+  ): Told {
     const cursor = this.#holdCursor()
     return {
       type: 'gone',

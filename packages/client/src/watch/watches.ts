@@ -9,13 +9,14 @@ import type { UserOperations } from '../dispatch/user-operations.ts'
 import type { Events } from '../observe/events.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { isBytes } from '../values/realm.ts'
+import { checkedOnUnreadable } from '../values/unreadable.ts'
 import { parseCursor } from './cursor.ts'
 import type { StreamParts } from './shard-stream.ts'
 import { WatchRun, type WatchWish } from './watch-run.ts'
 
 export interface WatchesParts extends StreamParts {
   readonly operations: Pick<UserOperations, 'page'>
-  readonly events: Pick<Events, 'on'>
+  readonly events: Pick<Events, 'on' | 'emit'>
 }
 
 export class Watches {
@@ -38,8 +39,11 @@ export class Watches {
     const cursor = options.cursor === undefined ? null : parseCursor(options.cursor, filter)
     const keyOf = isBytes(name) ? (key: Uint8Array): Key => key : keyText
     const { operations, events } = this.#parts
+    // A cursor cannot skip one of the current entries, so a watch that ended there could never get past it.
+    const emit = (error: QuorateError): void => events.emit('error', { error })
+    const onUnreadable = checkedOnUnreadable(options) ?? (current ? emit : undefined)
     const run = new WatchRun(
-      { filter, current, cursor, keyOf, valueOf },
+      { filter, current, cursor, keyOf, valueOf, onUnreadable },
       { ...this.#parts, page: (wish, abort) => operations.page(wish, { signal: abort }), ended: this.#ended },
     )
     const aborted = (): void =>

@@ -177,6 +177,9 @@ export class Watchers {
 function toldOf(event: WatchEvent): Told {
   if (event.type === 'current' || event.type === 'gap') return { type: event.type }
   const { key, version } = event
-  if (event.type === 'gone') return { type: 'gone', key, version, why: event.why }
-  return { type: 'set', key, version, value: event.value, hasTtl: event.ttl !== undefined }
+  if (event.type === 'set')
+    return { type: 'set', key, version, value: event.value, hasTtl: event.ttl !== undefined }
+  if (event.why === 'unreadable')
+    throw new Error(`the value of ${key} at version ${version} cannot be decoded`)
+  return { type: 'gone', key, version, why: event.why }
 }

@@ -1,0 +1,66 @@
+// Runs the operations of `getMany`, `setMany` and `delMany`, without using up the room that the client has for other operations.
+import { QuorateError } from '@quorate/protocol'
+import type { UserOperations } from './user-operations.ts'
+
+export interface ManyOperations<Item, Result> {
+  /** Starts the operation of one item before it returns. */
+  readonly start: (item: Item) => Promise<Result>
+  /** Returns the result of an item whose operation has failed. If it throws, the whole call rejects, and starts no more operations. */
+  readonly recover: (error: unknown, item: Item) => Result
+  /** The operations carry values, and leave only as fast as their shards answer. */
+  readonly isQueued?: boolean
+}
+
+/**
+ * Resolves with the results in the order of the items. All operations have one deadline. While the client is half full, the next operation
+ * waits for the end of an earlier one.
+ */
+export function runMany<Item, Result>(
+  operations: Pick<UserOperations, 'isHalfFull' | 'openBatch' | 'inBatch' | 'closeBatch'>,
+  items: readonly Item[],
+  { start, recover, isQueued = false }: ManyOperations<Item, Result>,
+): Promise<Result[]> {
+  const batch = operations.openBatch(isQueued)
+  return new Promise<Result[]>((resolve, reject) => {
+    const results: Result[] = []
+    let running = 0
+    let hasFailed = false
+
+    const ended = (index: number, result: Result): void => {
+      results[index] = result
+      running -= 1
+      if (results.length < items.length) operations.inBatch(batch, startMore)
+      else if (running === 0) resolve(results)
+    }
+    const failed = (index: number, error: unknown): void => {
+      if (hasFailed) return
+      try {
+        ended(index, recover(error, items[index] as Item))
+      } catch (fatal) {
+        hasFailed = true
+        reject(fatal)
+      }
+    }
+    const startMore = (): void => {
+      if (hasFailed) return
+      // One operation always runs, because only its end would start the next.
+      while (results.length < items.length && (running === 0 || !operations.isHalfFull)) {
+        const index = results.push(undefined as Result) - 1
+        running += 1
+        start(items[index] as Item).then(
+          (result) => ended(index, result),
+          (error: unknown) => failed(index, error),
+        )
+      }
+    }
+
+    if (items.length === 0) resolve(results)
+    else operations.inBatch(batch, startMore)
+  }).finally(() => operations.closeBatch())
+}
+
+/** Returns the error as the result of its key. Any other exception is a mistake of the program, and rejects the whole call. */
+export function failureOfKey(error: unknown): QuorateError {
+  if (error instanceof QuorateError) return error
+  throw error
+}

@@ -46,6 +46,8 @@ export abstract class Call implements DraftOwner {
   readonly timeoutMs: number
   /** Whether it is a write with a condition, which may not hold. */
   isConditional = false
+  /** Whether it is a `set` with `evict: false`. */
+  pins = false
   /** How a read may be relaxed; null for a linearizable read, and for writes. */
   how: RelaxedRead | null = null
   /** Null for writes, and for reads that do not use a near cache. */

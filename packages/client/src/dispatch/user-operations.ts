@@ -206,6 +206,7 @@ export class UserOperations implements CallOwner {
     else call.isConditional = isConditional(body)
     // A node that cannot carry out a transaction refuses the whole section.
     call.alone = body.op === 'transact'
+    call.pins = body.op === 'set' && body.evict === false
     call.slot = slotOf(key)
     call.bytes = bytes
     const group = this.#topology.groupOf(call.slot)

@@ -45,8 +45,13 @@ export class Outbox {
 }
 
 /** Returns the same for calls that can travel in one request. */
-function kindOf({ session, how, near }: Call, group: GroupId, settles: boolean): Session | GroupId | string {
-  if (session !== null) return settles ? `${session.id.group}.${session.id.version} settles` : session
+function kindOf(call: Call, group: GroupId, settles: boolean): Session | GroupId | string {
+  const { session, how, near } = call
+  if (session !== null) {
+    if (settles) return `${session.id.group}.${session.id.version} settles`
+    // A shard without room for pinned entries refuses their whole request. Other writes must not share that fate on every retry.
+    return call.crowded > 0 && !call.pins ? `${session.id.group}.${session.id.version} unpinned` : session
+  }
   const kind = how === null ? group : readKindOf(group, how)
   return near === null ? kind : `${kind} near ${near.remembers}`
 }

@@ -233,6 +233,13 @@ describe('a token with a prefix', () => {
     expect([await store.get('1'), await store.delete('1')]).toEqual([ada, true])
   })
 
+  test('exports its keys of all Redis databases', async () => {
+    await limitedTo('redis', 'a:')
+    await cache.setMany(['\0db3\0a:1', '\0db3\0b:1'].map((key) => [key, 2]))
+    await typedAs('redis', 'export', file('redis.jsonl'), '--prefix', 'a:')
+    expect(JSON.parse(readFileSync(file('redis.jsonl'), 'utf8'))).toMatchObject({ key: '\0db3\0a:1' })
+  })
+
   test('is told which key it may not use', async () => {
     const limited = await limitedTo('named', '{t}a')
     await expect(limited.get('b')).rejects.toThrow('right to read the key "b"')

@@ -34,6 +34,13 @@ test.each([
   expect(saved.roleOf({ key: Buffer.from(key), stored: msgpack.encode(value) })?.type).toBe(type)
 })
 
+test('a file cannot fill the memory with generations', () => {
+  const [many, key] = [new SavedGenerations(), Buffer.from('keyv/generation/'.padEnd(1_024, 'n'))]
+  expect(() => {
+    for (let version = 1; version < 40_000; version += 1) many.add({ key, stored: 1, version })
+  }).toThrow('more than 32 MiB of their names')
+})
+
 test('an entry with a new generation has the bytes that the adapter would have written', () => {
   const version = fc.oneof(fc.nat(300), fc.maxSafeNat())
   const codec = fc.constantFrom(msgpack, resolveCodec('json'))

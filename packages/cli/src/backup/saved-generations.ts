@@ -28,8 +28,9 @@ export type KeyvRole =
   /** The file lacks the generation: the namespace was cleared, or an older release selected the entries alone. */
   | { readonly type: 'orphan'; readonly generations: readonly string[]; readonly value: KeyvValue }
 
-/** Bounds the memory that a file can ask for, to about 200 MB. */
-const NAMESPACES_MAX = 500_000
+/** These bound the memory that a file can ask for: the number of generations, and the bytes of their keys (32 MiB). */
+const GENERATIONS_MAX = 500_000
+const KEY_BYTES_MAX = 33_554_432
 /** The adapter stores this in every generation's entry. */
 export const GENERATION_VALUE = 1
 
@@ -38,6 +39,8 @@ export class SavedGenerations {
   readonly #versions = new Map<string, number>()
   /** For each prefix of an adapter, a namespace that had each version. */
   readonly #namespaces = new Map<string, Map<number, string>>()
+  #count = 0
+  #keyBytes = 0
 
   /** Notes the entry if it is a generation. Of two entries with one key, the later counts. @throws HintedError */
   add(entry: SavedEntry): void {
@@ -47,9 +50,11 @@ export class SavedGenerations {
     this.#versions.set(generationKeyOf(keyv), version)
     const namespaces = this.#namespaces.get(keyv.prefix) ?? new Map<number, string>()
     this.#namespaces.set(keyv.prefix, namespaces.set(version, keyv.namespace))
-    if (this.#versions.size > NAMESPACES_MAX)
+    this.#count += 1
+    this.#keyBytes += entry.key.length
+    if (this.#count > GENERATIONS_MAX || this.#keyBytes > KEY_BYTES_MAX)
       throw new HintedError(
-        `the file has more than ${NAMESPACES_MAX} namespaces of Keyv: nothing was written`,
+        `the file has more than ${GENERATIONS_MAX} namespaces of Keyv, or more than 32 MiB of their names: nothing was written`,
         'take a part of them at a time, with --prefix',
       )
   }

@@ -14,6 +14,8 @@ import { selectionOf } from './selection.ts'
 
 export type ScannedCache = Pick<Cache, 'scan' | 'getEntry'>
 
+const ANY_DATABASE = Buffer.from('\0db')
+
 /** Yields each selected key once. The codec of `cache` is `raw`. */
 export async function* scanSelected(
   cache: ScannedCache,
@@ -26,7 +28,7 @@ export async function* scanSelected(
   const select = selectionOf({ prefix: texts })
   const isNew = ({ key }: ScannedKey): boolean =>
     select({ key }) === null && !prefixes.some((prefix) => startsWith(key, prefix))
-  const heads = [...DATABASE_PREFIXES, ENDED_SESSION_PREFIX]
+  const heads = [ENDED_SESSION_PREFIX, ...((await mayHaveDatabases(cache, call)) ? DATABASE_PREFIXES : [])]
   const companions = prefixes.flatMap((prefix) => heads.map((head) => Buffer.concat([head, prefix])))
   for (const generation of await generationsOf(cache, texts, call)) {
     if (isNew(generation)) yield generation
@@ -35,6 +37,17 @@ export async function* scanSelected(
   }
   for (const prefix of companions)
     for await (const entry of scanCompanions(cache, prefix, call)) if (isNew(entry)) yield entry
+}
+
+/** Most clusters have no keys in the Redis databases 1 to 15. One scan then saves fifteen for each prefix. */
+async function mayHaveDatabases(cache: ScannedCache, call: CallOptions): Promise<boolean> {
+  try {
+    for await (const _ of cache.scan(ANY_DATABASE, { ...call, limit: 1 })) return true
+    return false
+  } catch (error) {
+    ignoreRefusal(error)
+    return true
+  }
 }
 
 /** Finds the generations of all namespaces that the prefixes reach. Any colon in a prefix may end the adapter's own prefix. */

@@ -18,6 +18,7 @@ export { crc16, slotAt, slotOf, slotOfPrefix } from './slot.ts'
 export * from './companion-keys.ts'
 export { isPlaceholder, PLACEHOLDER_BYTES, PLACEHOLDER_MARK } from './placeholder.ts'
 export { decodeValue, encodeValue, type Value } from './value.ts'
+export { ABORT_IF_REFUSED } from './abort-if-refused.ts'
 export { VACANT } from './vacant.ts'
 export { Glob } from './glob.ts'
 

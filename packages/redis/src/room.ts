@@ -1,6 +1,6 @@
 // Locks are never evicted, and so may fill only a part of a cluster. The cluster would try a write beyond this part until its deadline, and
 // then only say that it is busy.
-import { slotOf } from '@quorate/protocol'
+import { ABORT_IF_REFUSED, QuorateError, slotOf } from '@quorate/protocol'
 import { Refused } from './commands/read-argument.ts'
 import type { Store } from './store.ts'
 
@@ -25,13 +25,15 @@ export async function whileThereIsRoom<Result>(
 ): Promise<Result> {
   const full = new AbortController()
   const look = async (): Promise<void> => {
-    if (await isFull(store, key)) full.abort()
+    if (await isFull(store, key)) full.abort(ABORT_IF_REFUSED)
   }
   const timer = setInterval(() => void look().catch(() => undefined), LOOK_AFTER_MS)
   try {
     return await write({ signal: full.signal })
   } catch (error) {
-    if (!full.signal.aborted) throw error
+    // The shard may be full because of this very write, whose answer is late.
+    const isRefused = error instanceof QuorateError && error.outcome === 'not-done'
+    if (!full.signal.aborted || !isRefused) throw error
     throw new Refused(
       'OOM locks and other entries that are never evicted fill the tenth of --max-bytes that they may take; nothing was done',
     )

@@ -81,6 +81,8 @@ export abstract class Call implements DraftOwner {
   promptRetries = 0
   /** How often in a row a node had no room for it. */
   crowded = 0
+  /** Whether the next `OVERLOADED` ends it, unless an older attempt is open (`ABORT_IF_REFUSED`). */
+  endsIfOverloaded = false
   /** Whether it travels in a section of its own, as a node might refuse or could not answer it together with others. */
   alone = false
   /** Addresses of the nodes that refused a stale read or kept it waiting; null until there is one. */

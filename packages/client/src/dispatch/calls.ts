@@ -342,7 +342,8 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     // never came to its shard, and in a request of its own it would cost five times as much of the client's share.
     if (call.kind === 'read' && code === 'OVERLOADED' && !this.#wasHeldBack(request, leader))
       call.alone = true
-    if (call.unrefused === 0 && isFinal(code) && reaction !== 'again') return this.fail(call, failure)
+    const isLast = isFinal(code) || (code === 'OVERLOADED' && call.endsIfOverloaded)
+    if (call.unrefused === 0 && isLast && reaction !== 'again') return this.fail(call, failure)
     const isArriving = (code === 'OVERLOADED' || code === 'MOVED') && this.#isArriving(call, group)
     call.crowded = code === 'OVERLOADED' && !isArriving ? call.crowded + 1 : 0
     // A call that came by a hint is served in a moment.

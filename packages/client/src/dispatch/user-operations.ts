@@ -1,5 +1,12 @@
 // Starts users' operations within the client's bounds, and tells observers of their ends.
-import { type ErrorCode, type GroupId, type Outcome, keyOfDraft, slotOf } from '@quorate/protocol'
+import {
+  ABORT_IF_REFUSED,
+  type ErrorCode,
+  type GroupId,
+  type Outcome,
+  keyOfDraft,
+  slotOf,
+} from '@quorate/protocol'
 import { keyBytes, lentBytes } from '../api/key.ts'
 import { type Key, type OperationEvent, type OperationOptions, checkedTimeout } from '../api/options.ts'
 import type { Drafts } from '../calls/drafts.ts'
@@ -216,9 +223,14 @@ export class UserOperations implements CallOwner {
     if (batch === null) this.#calls.start(call, now)
     else this.#enter(call, group, batch)
     if (signal !== undefined && !call.done)
-      call.stopListening = onAbort(signal, () => this.#calls.fail(call, aborted(signal)))
+      call.stopListening = onAbort(signal, () => this.#abort(call, signal))
     // The promise settles with what `map` returns, which is a `T`.
     return call.promise as Promise<T>
+  }
+
+  #abort(call: UserCall, signal: AbortSignal): void {
+    if (signal.reason === ABORT_IF_REFUSED && call.unrefused > 0) call.endsIfOverloaded = true
+    else this.#calls.fail(call, aborted(signal))
   }
 
   #describeRead(call: UserCall, key: Key, { how, isNear }: ReadBody, now: number): void {

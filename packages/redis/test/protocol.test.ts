@@ -162,3 +162,13 @@ it('a command may have very many arguments', () => {
   const [command] = textsOf(Buffer.from(`*${sent.length}\r\n${sent.join('')}`))
   expect(command).toEqual(['DEL', ...names])
 })
+
+it('a number that is no 64-bit integer becomes an error, and a large integer keeps all its digits', () => {
+  for (const number of [Infinity, Number.NaN, 1e21, 0.5, 2 ** 63, 2n ** 63n])
+    expect(String(encodeReply([number, 1], 2))).toMatch(
+      /^\*2\r\n-ERR [^\r]* is not a 64-bit integer\r\n:1\r\n$/,
+    )
+  expect(String(encodeReply([2 ** 62, -(2 ** 63), 2n ** 63n - 1n], 2))).toBe(
+    '*3\r\n:4611686018427387904\r\n:-9223372036854775808\r\n:9223372036854775807\r\n',
+  )
+})

@@ -116,7 +116,18 @@ it('StackExchange.Redis takes a server for a cluster only at the port for those'
   }
 })
 
+it('a client that wants client-side caching learns that there is none, and what to do', async () => {
+  expect(await ask(contextOf(), 'CLIENT', 'TRACKING', 'ON')).toMatch(
+    /^-ERR .*no client-side caching.*clientSideCache.*near cache/,
+  )
+})
+
 describe('a client that looks for a sentinel', () => {
+  it('hears how many others there are', async () => {
+    const reply = await ask(contextOf({ masters: ['cache'] }), 'SENTINEL', 'master', 'cache')
+    expect(reply).toContain('num-other-sentinels\r\n$1\r\n1\r\n')
+  })
+
   it('finds none where no name was given', async () => {
     expect(await ask(contextOf(), 'SENTINEL', 'masters')).toMatch(/^-ERR unknown command/)
   })

@@ -114,6 +114,13 @@ function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
         .filter((one) => wordOf(rest[0]) !== 'TYPE' || typeOf(one) === wordOf(rest[1]).toLowerCase())
         .map((one) => lineOf(one, now()))
         .join('')
+    case 'TRACKING':
+    case 'TRACKINGINFO':
+    case 'CACHING':
+    case 'GETREDIR':
+      return missing(
+        `ERR unknown subcommand '${String(part)}'; this server has no client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
+      )
     default:
       return missing(`ERR unknown subcommand '${String(part)}'. Try CLIENT HELP.`)
   }

@@ -5,7 +5,8 @@ import type { Place } from '../layout.ts'
 import { Pairs, type Reply } from '../protocol/reply.ts'
 import { missing, Refused } from './read-argument.ts'
 
-const state = (name: string, { id, host, port }: Place, flags: string): Pairs =>
+/** `others` counts the nodes that are away too, as Sentinel counts all sentinels that it knows. */
+const state = (name: string, { id, host, port }: Place, flags: string, others: number): Pairs =>
   new Pairs([
     ['name', name],
     ['ip', host],
@@ -14,7 +15,7 @@ const state = (name: string, { id, host, port }: Place, flags: string): Pairs =>
     ['flags', flags],
     ['role-reported', 'master'],
     ['num-slaves', '0'],
-    ['num-other-sentinels', '0'],
+    ['num-other-sentinels', String(others)],
     ['quorum', '1'],
   ])
 
@@ -23,17 +24,18 @@ function sentinel([part, given]: readonly Buffer[], { door, plainLayout }: Conte
   const wanted = (part ?? '').toString('latin1').toLowerCase()
   const name = (given ?? '').toString()
   const { own, places } = plainLayout()
+  const others = places.length - 1
   const isKnown = door.masters.includes(name)
   if (wanted === 'get-master-addr-by-name') return isKnown && own ? [own.host, String(own.port)] : null
-  if (wanted === 'masters') return own ? door.masters.map((one) => state(one, own, 'master')) : []
+  if (wanted === 'masters') return own ? door.masters.map((one) => state(one, own, 'master', others)) : []
   if (!isKnown || own === undefined) throw new Refused('ERR No such master with that name')
   switch (wanted) {
     case 'master':
-      return state(name, own, 'master')
+      return state(name, own, 'master', others)
     case 'sentinels':
       return places
         .filter((place) => place !== own && !place.isAway)
-        .map((place) => state(place.id, place, 'sentinel'))
+        .map((place) => state(place.id, place, 'sentinel', others))
     case 'replicas':
     case 'slaves':
       return []

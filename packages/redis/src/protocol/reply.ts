@@ -112,7 +112,7 @@ function write(reply: Reply, version: Version, pieces: (string | Buffer)[]): voi
   if (reply === null) pieces.push(version === 3 ? '_\r\n' : '$-1\r\n')
   else if (typeof reply === 'string') writeText(Buffer.from(reply), pieces)
   else if (Buffer.isBuffer(reply)) writeText(reply, pieces)
-  else if (typeof reply === 'number' || typeof reply === 'bigint') pieces.push(`:${reply}\r\n`)
+  else if (typeof reply === 'number' || typeof reply === 'bigint') pieces.push(integerLine(reply))
   else if (typeof reply === 'boolean')
     pieces.push(version === 3 ? `#${reply ? 't' : 'f'}\r\n` : `:${Number(reply)}\r\n`)
   else if (reply instanceof Status) pieces.push(`+${oneLine(reply.text)}\r\n`)
@@ -127,6 +127,14 @@ function write(reply: Reply, version: Version, pieces: (string | Buffer)[]): voi
   } else if (reply instanceof Pushes)
     for (const list of reply.lists) writeList(version === 3 ? '>' : '*', list, version, pieces)
   else writeList('*', reply, version, pieces)
+}
+
+/** A client's parser would fail on `:1e+21`, and end the connection. An error in its place keeps the other replies in order. */
+function integerLine(value: number | bigint): string {
+  if (Number.isSafeInteger(value)) return `:${value}\r\n`
+  const exact = typeof value === 'bigint' || Number.isInteger(value) ? BigInt(value) : null
+  if (exact !== null && BigInt.asIntN(64, exact) === exact) return `:${exact}\r\n`
+  return `-ERR the command was carried out, but its result ${value} is not a 64-bit integer\r\n`
 }
 
 function writeList(

@@ -1,5 +1,12 @@
 // The bounds of pub/sub in one node. Several nodes are tested in packages/harness/test/pubsub.test.ts.
-import { type ChannelMessage, parseKeyspaceEvents, type Post } from '@quorate/protocol'
+import {
+  decodePeerFrame,
+  encodePeerFrame,
+  type PeerFrame,
+  type ChannelMessage,
+  parseKeyspaceEvents,
+  type Post,
+} from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
 import { anyAdmin } from '../src/access/access.ts'
@@ -109,6 +116,32 @@ test('a node of the release before gets no frame, and keeps notifications from b
   while (turn());
   await expect(refused).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
   expect(sent).toEqual([])
+})
+
+test('a message of 3 MiB fits a frame beside smaller messages, and a larger one is refused', async () => {
+  const { client, turn, sent } = world(9)
+  void client.publish(messageOf(130_000))
+  void client.publish(messageOf(3_145_728))
+  while (turn());
+  const frames = (sent as PeerFrame[]).map((frame) => decodePeerFrame(encodePeerFrame(frame)))
+  const posts = frames.flatMap((frame) => (frame.type === 'posts' ? frame.posts : []))
+  expect(posts.flatMap((post) => (post.type === 'message' ? post.message.payload.length : []))).toEqual([
+    130_000, 3_145_728,
+  ])
+  await expect(client.publish(messageOf(3_145_729))).rejects.toThrow('a message has at most 3145728 bytes')
+})
+
+test('a node that takes only 1 MiB never gets a larger message', async () => {
+  const { broker, client, turn, sent } = world(8)
+  const large = messageOf(1_048_577)
+  await expect(client.publish(large)).rejects.toMatchObject({ code: 'MIXED_VERSIONS', outcome: 'not-done' })
+  // This message was admitted before the older node connected.
+  const published = broker.publish(large)
+  while (turn());
+  expect(
+    (sent as { posts: Post[] }[]).flatMap(({ posts }) => posts).filter(({ type }) => type === 'message'),
+  ).toEqual([])
+  expect(await published).toBe(0)
 })
 
 test('a subscription beyond a bound is refused whole, and its room comes back', () => {

@@ -29,10 +29,12 @@ export const levels = {
   shares: 7,
   /** Nodes tell each other where they reach a member that has moved, which needs no plan. */
   sightings: 8,
+  /** Published messages may be larger than a value, which needs no plan. */
+  largeMessages: 9,
 } as const
 
 /** The highest level that this version knows. */
-export const LEVEL = 8
+export const LEVEL = 9
 /** What 02fa112 knows, the release before. Nodes that know less are refused. */
 export const LEVEL_MIN = 3
 

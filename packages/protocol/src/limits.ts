@@ -3,6 +3,8 @@ export const limits = {
   keyBytes: 1024,
   /** 1 MiB. */
   valueBytes: 1_048_576,
+  /** 3 MiB for a published message, so that it fits a frame beside smaller ones. Nodes below level 9 take only `valueBytes`. */
+  publishedBytes: 3_145_728,
   /** Commands in one section: the client cuts a batch call to this. */
   sectionCommands: 1000,
   /** 3 MiB for one section, so that it still fits an append to a peer with frame and entry around it. */

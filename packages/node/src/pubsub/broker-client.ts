@@ -220,13 +220,14 @@ export class BrokerClient implements MessageClient {
 
   #admit(message: ChannelMessage): void {
     checkName(message.channel)
-    if (message.payload.length > limits.valueBytes)
+    if (message.payload.length > limits.publishedBytes)
       throw new QuorateError(
         'VALUE_TOO_LARGE',
         'not-done',
-        `a message has at most ${limits.valueBytes} bytes`,
+        `a message has at most ${limits.publishedBytes} bytes`,
       )
     if (!mayPublish(this.#caller(), message.channel)) throw notAllowed('write to this channel')
+    this.#broker.checkLevel(message)
     this.#broker.checkRoom(message)
   }
 

@@ -42,6 +42,7 @@ interface Spread extends Delivery {
 }
 
 const bytesOf = (message: ChannelMessage): number => postBytes({ type: 'message', message })
+const isLarge = ({ payload }: ChannelMessage): boolean => payload.length > limits.valueBytes
 const stops = (): QuorateError => new QuorateError('CLOSED', 'unknown', 'the node stops')
 
 export class Broker implements PostTargets {
@@ -118,6 +119,13 @@ export class Broker implements PostTargets {
     throw new QuorateError('OVERLOADED', 'not-done', reason)
   }
 
+  /** @throws QuorateError `MIXED_VERSIONS` */
+  checkLevel(message: ChannelMessage): void {
+    if (!isLarge(message) || !this.#hasPeerBelow(levels.largeMessages)) return
+    const reason = `a message has at most ${limits.valueBytes} bytes until all nodes are upgraded`
+    throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
+  }
+
   /** Resolves with the number of receivers, when the peers with receivers have confirmed the message or are out of reach. */
   async publish(message: ChannelMessage): Promise<number> {
     this.counts.published += 1
@@ -172,9 +180,8 @@ export class Broker implements PostTargets {
   }
 
   async setEvents(events: number): Promise<void> {
-    const { pairs, clock } = this.#parts
-    const isOld = (peer: DirId): boolean => (pairs.levelOf(peer) ?? levels.messages) < levels.messages
-    if (events !== 0 && this.office.members.some(isOld)) {
+    const { clock } = this.#parts
+    if (events !== 0 && this.#hasPeerBelow(levels.messages)) {
       const reason = 'a node runs an older release, and would not tell of the keys that it leads'
       throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
     }
@@ -217,9 +224,19 @@ export class Broker implements PostTargets {
 
   /** Posts the message to the peers that may have subscribers, and returns these peers. */
   #forward(message: ChannelMessage, topics: readonly Topic[]): PostPeer[] {
-    const peers = this.office.reached.filter((peer) => !peer.isCurrent || peer.subscribersOf(topics) > 0)
+    const wanting = this.office.reached.filter((peer) => !peer.isCurrent || peer.subscribersOf(topics) > 0)
+    // An older peer may have connected since the message was admitted. It would end the link.
+    const peers = isLarge(message)
+      ? wanting.filter(
+          ({ dirId, boot }) => this.#parts.pairs.linkedBoot(dirId, levels.largeMessages) === boot,
+        )
+      : wanting
     for (const peer of peers) this.office.put(peer, { type: 'message', message })
     return peers
+  }
+
+  #hasPeerBelow(level: number): boolean {
+    return this.office.members.some((peer) => (this.#parts.pairs.levelOf(peer) ?? level) < level)
   }
 
   #endStart(): void {

@@ -50,7 +50,7 @@ function writePost(writer: ByteWriter, post: Post): void {
       writer.u8(topicKinds.indexOf(kind), 'kind')
       writeName(writer, channel, TOPIC_BYTES_MAX)
       writeName(writer, key ?? new Uint8Array(0), limits.keyBytes)
-      assert.ok(payload.length <= limits.valueBytes, 'a payload is no longer than a value')
+      assert.ok(payload.length <= limits.publishedBytes, 'a payload is within its limit')
       writer.u32(payload.length, 'payload')
       return writer.raw(payload)
     }
@@ -75,7 +75,7 @@ function readPost(reader: ByteReader): Post {
       if (kind === 'pattern') return reader.fail('a message to a pattern')
       const channel = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
       const key = readBytes(reader, reader.u16(), limits.keyBytes)
-      const payload = readBytes(reader, reader.u32(), limits.valueBytes)
+      const payload = readBytes(reader, reader.u32(), limits.publishedBytes)
       return { type: 'message', message: { kind, channel, payload, key: key.length === 0 ? null : key } }
     }
     case postTypes.topic: {

@@ -1,4 +1,5 @@
 // Promises that Redis clients rely on beyond the answer to a single command.
+import { once } from 'node:events'
 import net from 'node:net'
 import { Redis } from 'ioredis'
 import { afterAll, beforeEach, expect, it } from 'vitest'
@@ -106,6 +107,18 @@ it('answers that are too long together are refused, and end nothing else', async
   for (let at = 0; at < 80; at += 1) all.get('big')
   await expect(all.exec()).rejects.toThrow('more than 67108864 bytes')
   expect(await redis.strlen('big')).toBe(1_000_000)
+})
+
+it('a message may be larger than a value', async () => {
+  const subscriber = new Redis(door.port)
+  await subscriber.subscribe('documents')
+  const heard = once(subscriber, 'message')
+  expect(await redis.publish('documents', 'x'.repeat(3_145_728))).toBe(1)
+  expect((await heard)[1]).toHaveLength(3_145_728)
+  await expect(redis.publish('documents', 'x'.repeat(3_145_729))).rejects.toThrow(
+    'a message has at most 3145728 bytes',
+  )
+  subscriber.disconnect()
 })
 
 it('a port that closes answers what it has begun', async () => {

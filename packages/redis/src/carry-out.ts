@@ -1,6 +1,6 @@
 // Finds a command by its name and carries it out. Errors are told in Redis's words where it has some.
 import { QuorateError } from '@quorate/client'
-import { limits } from '@quorate/protocol'
+import { limits, slotOf } from '@quorate/protocol'
 import type { Carrier, Command, Commands, Context } from './context.ts'
 import { bitCountCommands } from './commands/bit-counts.ts'
 import { bitFieldCommands } from './commands/bit-fields.ts'
@@ -122,9 +122,21 @@ export async function carryOut(given: readonly Buffer[], context: Context): Prom
   const { client } = context
   const isSkipped = client.replies === 'skip'
   if (isSkipped) client.replies = 'on'
-  const reply = await carryOutOrKeep(given, context)
+  const moved = context.clusterClient === undefined || isSkipped ? null : redirection(given, context)
+  const reply = moved ?? (await carryOutOrKeep(given, context))
   if (reply instanceof Confirmations) return reply
   return isSkipped || client.replies !== 'on' ? NO_REPLY : reply
+}
+
+/** Returns MOVED for a client with outdated slots. The client must see the reply, and must be free to repeat the command at another node. */
+function redirection(
+  given: readonly Buffer[],
+  { client, clusterClient, layout, now }: Context,
+): Failure | null {
+  const [key] = keysOf(given)
+  if (key === undefined || client.replies !== 'on' || client.queue !== null || client.watched.size > 0)
+    return null
+  return clusterClient?.redirect(slotOf(key), layout(), now()) ?? null
 }
 
 /** Carries a command out, or keeps it for the transaction that its client has begun. */
@@ -158,7 +170,8 @@ function faultOf([name = Buffer.alloc(0), ...given]: readonly Buffer[]): Failure
   const [min, max] = command.arguments
   if (given.length < min || given.length > max)
     return new Failure(`ERR wrong number of arguments for '${known}' command`)
-  if (given.some(({ length }) => length > TEXT_BYTES_MAX)) return tooLarge
+  // The node checks the size of a message, which may be larger than a value.
+  if (command.pubsub !== 'publish' && given.some(({ length }) => length > TEXT_BYTES_MAX)) return tooLarge
   const areKeysRight = keysIn(command, given).every(({ length }) => length > 0 && length <= limits.keyBytes)
   return areKeysRight ? null : wrongKey
 }

@@ -4,6 +4,7 @@ import { type Cache, QuorateError } from '@quorate/client'
 import type { CommandShare } from '@quorate/protocol'
 import { carryOut, onlyKeyOf, pubsubPartOf, timedNameOf } from './carry-out.ts'
 import type { Caches } from './caches.ts'
+import { ClusterClient } from './cluster-client.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
 import { type ClientState, type Context, newClient } from './context.ts'
 import { failureOf } from './failure-of.ts'
@@ -320,8 +321,7 @@ export class Connection {
     const { turns, cursors, now, layoutOf, plainLayoutOf, factsFor } = this.#parts
     const door = factsFor(this.#token)
     const layout = (): Layout => layoutOf(cache)
-    const ownRuns = (): readonly Run[] => layout().own?.runs ?? []
-    if (door.isCluster) this.#subscriber.ownRuns = ownRuns
+    if (door.isCluster) this.#subscriber.ownRuns = (): readonly Run[] => layout().own?.runs ?? []
     return {
       turns,
       cursors,
@@ -332,7 +332,7 @@ export class Connection {
       client: this.#client,
       subscriber: this.#subscriber,
       cache,
-      ...(door.isCluster && { listedRuns: ownRuns }),
+      ...(door.isCluster && { clusterClient: new ClusterClient() }),
     }
   }
 

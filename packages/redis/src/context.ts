@@ -1,5 +1,6 @@
 // The things that a command needs besides its arguments.
-import type { Layout, Run as SlotRun } from './layout.ts'
+import type { ClusterClient } from './cluster-client.ts'
+import type { Layout } from './layout.ts'
 import type { DoorFacts, KnownClient } from './node-facts.ts'
 import type { Outgoing } from './outgoing.ts'
 import type { Reply, Version } from './protocol/reply.ts'
@@ -58,8 +59,8 @@ export interface Context {
   readonly outgoing?: Outgoing
   /** For a command about all keys in MULTI: the keys whose transactions have passed the command already. Null: the key was missing there. */
   readonly overlay?: ReadonlyMap<string, Buffer | null>
-  /** Returns the slots whose keys this client is told of. Missing: all slots. */
-  readonly listedRuns?: () => readonly SlotRun[]
+  /** Only on the port for clients in cluster mode. */
+  readonly clusterClient?: ClusterClient
   /** Lets the changes of one key that begin here wait for each other. */
   readonly turns: Turns
   readonly cursors: Cursors

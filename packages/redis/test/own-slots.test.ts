@@ -1,6 +1,7 @@
 // Programs in cluster mode ask each node, and add up what they hear.
 import { expect, it } from 'vitest'
-import { sharesOf } from '../src/layout.ts'
+import { ClusterClient } from '../src/cluster-client.ts'
+import { type Layout, sharesOf } from '../src/layout.ts'
 import { modelClient } from './model-client.ts'
 import { ModelStore } from './model-store.ts'
 
@@ -9,7 +10,15 @@ const keys = Array.from({ length: 500 }, (_, at) => `key:${at}`)
 function nodesOf(present: readonly boolean[]) {
   const store = new ModelStore()
   store.write(keys.map((key) => [key, 1]))
-  return { store, nodes: sharesOf(present).map((runs) => modelClient(store, { listedRuns: () => runs })) }
+  return {
+    store,
+    nodes: sharesOf(present).map((runs) =>
+      modelClient(store, {
+        clusterClient: new ClusterClient(),
+        layout: () => ({ own: { runs }, places: [] }) as unknown as Layout,
+      }),
+    ),
+  }
 }
 
 async function scanned({ send }: ReturnType<typeof modelClient>): Promise<string[]> {

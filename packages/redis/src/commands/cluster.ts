@@ -59,12 +59,16 @@ const info = ({ places }: Layout): string => {
  */
 const TAKES_ANY_ANSWER = /\bSE\.Redis/i
 
-function cluster([part, ...given]: readonly Buffer[], { layout, client, door }: Context): Reply {
+function cluster(
+  [part, ...given]: readonly Buffer[],
+  { layout, client, door, clusterClient }: Context,
+): Reply {
   if (!door.isCluster && TAKES_ANY_ANSWER.test(`${client.library} ${client.name}`))
     throw new Refused('ERR This instance has cluster support disabled')
   const wanted = wordOf(part)
   const [key] = given
   if (wanted === 'KEYSLOT' && key !== undefined) return slotOf(key)
+  if (['SLOTS', 'SHARDS', 'NODES'].includes(wanted)) clusterClient?.learned(layout())
   switch (wanted) {
     case 'SLOTS':
       return slots(layout())

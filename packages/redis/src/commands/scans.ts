@@ -38,10 +38,10 @@ async function* namesOf(
   begin: Buffer = NOTHING,
   [from, to]: readonly [first: number, last: number] = [0, limits.slots - 1],
 ): AsyncGenerator<Buffer> {
-  const { cache, overlay, listedRuns } = context
+  const { cache, overlay, clusterClient, layout } = context
   const { prefix } = context.client
   const start = new Uint8Array(Buffer.concat([prefix, begin]))
-  const runs = runsWithin(listedRuns?.() ?? ALL_SLOTS, { first: from, last: to })
+  const runs = runsWithin(clusterClient?.listedRuns(layout()) ?? ALL_SLOTS, { first: from, last: to })
   for (const { first, last } of runs)
     for await (const entry of cache.scan(start, { slots: [first, last] })) {
       const key = bufferOf(entry.key)

@@ -1,0 +1,77 @@
+// Follows which slots a client on the port for cluster mode believes this node to have (docs/guide/from-redis.md, "Cluster mode").
+//
+// Libraries reload the slots only after MOVED or a failed command. Any node can serve any key, so without a MOVED they would never learn
+// that a node is back, and would leave its keys out of KEYS and SCAN for ever.
+import { limits } from '@quorate/protocol'
+import { hasSlot, type Layout, type Run, slotsIn } from './layout.ts'
+import { Failure } from './protocol/reply.ts'
+
+/**
+ * A client routes by slot if it sends keys of so many different slots in a row, all of this node. Other clients rarely do that by chance at
+ * the start of a connection, but would sooner or later. A client that has sent a foreign key therefore needs the longer proof.
+ */
+const PROOF_SLOTS = 12
+const LATE_PROOF_SLOTS = 40
+/** Commands for a redirected slot that were on their way already are redirected too. They would otherwise overtake the first one. */
+const REDIRECT_MS = 1_000
+/** The pause between two redirections while the layout stays the same. A node may restart so quickly that the layout never changes. */
+const PAUSE_MS = 60_000
+
+export class ClusterClient {
+  /** `plain`: the client sends any key here, and would not understand MOVED. */
+  #kind: 'unknown' | 'routing' | 'plain' = 'unknown'
+  /** Slots of this node that the client has used in a row. Once it is routing, only those since a node was last away. */
+  readonly #proof = new Set<number>()
+  /** The slots that this node had while another was away, as long as the client may not know that the other is back. */
+  #borrowed: readonly Run[] | null = null
+  #redirected: { readonly slot: number; readonly at: number; readonly layout: Layout } | null = null
+
+  /** Returns the slots whose keys the client expects from this node. In doubt it lists a key twice rather than never. */
+  listedRuns(layout: Layout): readonly Run[] {
+    return (hasAbsence(layout) ? null : this.#borrowed) ?? layout.own?.runs ?? []
+  }
+
+  /** Notes that the client was told this layout. */
+  learned(layout: Layout): void {
+    this.#borrowed = hasAbsence(layout) ? (layout.own?.runs ?? null) : null
+    if (this.#borrowed !== null && this.#kind === 'routing') this.#proof.clear()
+  }
+
+  /** Notes a command for this slot. Returns the MOVED that replaces the command, or null if the command is to run. */
+  redirect(slot: number, layout: Layout, now: number): Failure | null {
+    if (layout.own === undefined) return null
+    if (hasSlot(layout.own.runs, slot)) {
+      this.#usedOwnSlot(slot, layout)
+      return null
+    }
+    this.#proof.clear()
+    if (this.#kind === 'unknown') this.#kind = this.#borrowed === null ? 'plain' : 'routing'
+    if (this.#kind === 'plain') return null
+    const owner = layout.places.find(({ runs }) => hasSlot(runs, slot))
+    if (owner === undefined || !this.#mayRedirect(slot, layout, now)) return null
+    this.#borrowed = null
+    return new Failure(`MOVED ${slot} ${owner.host}:${owner.port}`)
+  }
+
+  #usedOwnSlot(slot: number, layout: Layout): void {
+    const needed = this.#kind === 'plain' ? LATE_PROOF_SLOTS : PROOF_SLOTS
+    // While this node has all slots, a key proves nothing.
+    if (this.#proof.size < needed && slotsIn(layout.own?.runs ?? []) < limits.slots) this.#proof.add(slot)
+    if (this.#proof.size >= needed) {
+      this.#kind = 'routing'
+      this.#borrowed = null
+    }
+    if (this.#kind === 'routing' && hasAbsence(layout)) this.learned(layout)
+  }
+
+  /** One redirection makes a library reload all slots. More would only fail the pipelines that it has sent meanwhile. */
+  #mayRedirect(slot: number, layout: Layout, now: number): boolean {
+    const last = this.#redirected
+    if (last?.layout === layout && now - last.at < PAUSE_MS)
+      return slot === last.slot && now - last.at < REDIRECT_MS
+    this.#redirected = { slot, at: now, layout }
+    return true
+  }
+}
+
+const hasAbsence = ({ places }: Layout): boolean => places.some(({ isAway }) => isAway)

@@ -4,7 +4,7 @@ import { Refused } from './read-argument.ts'
 const PLACES = 17
 /** Digits in front of the point that Redis's largest number has not. */
 const DIGITS_MAX = 4_932
-const NUMBER = /^([+-]?)(\d*)\.?(\d*)(?:e([+-]?\d{1,5}))?$/i
+const NUMBER = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,5}))?$/i
 const INFINITE = /^[+-]?inf(?:inity)?$/i
 
 const tooLarge = (): never => {
@@ -19,14 +19,16 @@ export function decimalIn(text: Buffer): bigint {
     if (INFINITE.test(digits)) return tooLarge()
     throw new Refused('ERR value is not a valid float')
   }
-  const shift = PLACES - part.length + Number(exponent)
   if (whole.length + Number(exponent) > DIGITS_MAX) return tooLarge()
-  const units = BigInt(whole + part)
-  const moved = shift >= 0 ? units * 10n ** BigInt(shift) : rounded(units, 10n ** BigInt(-shift))
-  return sign === '-' ? -moved : moved
+  const units = rounded(whole + part, whole.length + Number(exponent) + PLACES)
+  return sign === '-' ? -units : units
 }
 
-const rounded = (units: bigint, by: bigint): bigint => (units + by / 2n) / by
+/** Returns the number in the first `count` digits. Only the next digit decides the rounding, so a million more cost nothing. */
+function rounded(digits: string, count: number): bigint {
+  if (count < 0) return 0n
+  return BigInt(digits.slice(0, count).padEnd(count, '0')) + (digits.charAt(count) >= '5' ? 1n : 0n)
+}
 
 /** Writes all digits, without zeros at the end. */
 export function decimalText(units: bigint): string {

@@ -27,7 +27,10 @@ import { Confirmations, Failure, Missing, NO_REPLY, type Reply, Status } from '.
 import { TEXT_BYTES_MAX } from './values.ts'
 
 const carrier: Carrier = {
-  run: runCommand,
+  run: async (command, context) => {
+    await context.client.slice.yieldIfOver()
+    return runCommand(command, context)
+  },
   keysOf: (command) => keysOf(command),
   definitionOf: ([name]) => commandOf(nameOf(name)),
 }
@@ -82,6 +85,10 @@ export function timedNameOf(command: readonly Buffer[], isQueuing: boolean): str
   const name = nameOf(command[0])
   return (isQueuing ? name === 'exec' : keysOf(command).length > 0) ? name : null
 }
+
+/** Compares lengths first, because every command with one key passes here. */
+export const isScript = ([name]: readonly Buffer[]): boolean =>
+  (name?.length === 4 || name?.length === 7) && commandOf(nameOf(name))?.keys === 'counted'
 
 export const pubsubPartOf = ([name]: readonly Buffer[]): Command['pubsub'] => commandOf(nameOf(name))?.pubsub
 

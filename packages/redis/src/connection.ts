@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { type Cache, QuorateError } from '@quorate/client'
 import type { CommandShare } from '@quorate/protocol'
-import { carryOut, onlyKeyOf, pubsubPartOf, timedNameOf } from './carry-out.ts'
+import { carryOut, isScript, onlyKeyOf, pubsubPartOf, timedNameOf } from './carry-out.ts'
 import type { Caches } from './caches.ts'
 import { ClusterClient } from './cluster-client.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
@@ -185,12 +185,25 @@ export class Connection {
     // Between MULTI and EXEC the order is that of the client.
     if (this.#client.queue !== null) return this.#addShared(null, command, run)
     const lane = pubsubPartOf(command)
-    if (lane === undefined) return this.#addShared(onlyKeyOf(command), command, run)
+    if (lane === undefined) {
+      const key = onlyKeyOf(command)
+      if (key === null) return this.#addShared(key, command, run).then(() => this.#client.slice.yieldIfOver())
+      return this.#addShared(key, command, isScript(command) ? this.#scriptRun(command) : run)
+    }
     const bytes = mayTakeSteps(command) ? Infinity : bytesOf(command) + command.length * ARGUMENT_COST_BYTES
     return this.#pipeline.addInLane(lane, bytes, () => {
       if (lane === 'subscribe') this.#subscriber.pushes.holdUntil(number)
       return run()
     })
+  }
+
+  #scriptRun(command: readonly Buffer[]): () => Promise<Reply> {
+    const earlier = this.#pipeline.answered
+    return () =>
+      this.#answer(command, async () => {
+        await earlier
+        if (this.#socket.writableNeedDrain) await this.#drained()
+      })
   }
 
   /** Adds a command that begins when the connection's share allows it. A stranger only gets errors, and must not count as a client. */
@@ -276,7 +289,7 @@ export class Connection {
     }
   }
 
-  async #answer(command: readonly Buffer[]): Promise<Reply> {
+  async #answer(command: readonly Buffer[], earlierAnswered?: () => Promise<void>): Promise<Reply> {
     const [name, ...given] = command.slice(0, HELLO_ARGUMENTS).map((argument) => argument.toString('latin1'))
     const wanted = name?.toLowerCase()
     if (wanted === 'quit') {
@@ -293,7 +306,8 @@ export class Connection {
     try {
       const cache = await this.#enter()
       if (token !== undefined) this.#subscriber.changeToken(token)
-      const reply = await carryOut(command, this.#contextOf(cache))
+      const context = this.#contextOf(cache)
+      const reply = await carryOut(command, earlierAnswered ? { ...context, earlierAnswered } : context)
       if (reply instanceof Missing) this.#parts.missing(missingName(command))
       return reply
     } catch (error) {

@@ -6,6 +6,7 @@ import type { Outgoing } from './outgoing.ts'
 import type { Reply, Version } from './protocol/reply.ts'
 import type { Store, Watched } from './store.ts'
 import type { Subscriber } from './subscriber.ts'
+import { TimeSlice } from './time-slice.ts'
 import type { Turns } from './turns.ts'
 
 /** One client: it changes with some of its commands. */
@@ -20,6 +21,7 @@ export interface ClientState extends KnownClient {
   queue: Queue | null
   /** Keys that the next transaction depends on. */
   watched: Watched
+  readonly slice: TimeSlice
 }
 
 export const newClient = (
@@ -39,6 +41,7 @@ export const newClient = (
   prefix: prefixOf(0),
   queue: null,
   watched: new Map(),
+  slice: new TimeSlice(),
 })
 
 export interface Queue {
@@ -53,6 +56,8 @@ export interface Context {
   readonly cache: Store
   /** A script has sent the command. */
   readonly isInScript?: true
+  /** Only for a script that runs beside other commands of its pipeline. Resolves when the earlier ones are answered and sent. */
+  readonly earlierAnswered?: () => Promise<void>
   readonly client: ClientState
   readonly subscriber: Subscriber
   /** Keeps the messages of a transaction or a script until it has committed. */

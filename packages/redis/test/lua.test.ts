@@ -3,6 +3,7 @@ import { expect, it } from 'vitest'
 import { runScript } from '../src/lua/run.ts'
 import { scriptOf } from '../src/lua/syntax.ts'
 import type { Reply } from '../src/protocol/reply.ts'
+import { TimeSlice } from '../src/time-slice.ts'
 
 /** Runs a script on two keys, with the arguments `me` and 900. Returns its answer, and the commands that wrote something. */
 async function run(
@@ -27,6 +28,7 @@ async function run(
     keys: keys ?? [],
     given: given ?? [],
     call,
+    slice: new TimeSlice(),
   })
   return { answer: Buffer.isBuffer(answer) ? answer.toString() : answer, done }
 }

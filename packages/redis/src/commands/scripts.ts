@@ -2,6 +2,7 @@
 // scripts that need it: the port knows these scripts by their SHA1, and carries each out as one change of one key.
 import { change } from '../change.ts'
 import { type Carrier, type Commands, type Context, keyOf } from '../context.ts'
+import { AllowanceExceeded } from '../lua/budget.ts'
 import { runScript } from '../lua/run.ts'
 import { OK, type Reply } from '../protocol/reply.ts'
 import { stay } from '../room.ts'
@@ -75,6 +76,9 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
     })),
 }
 
+/** 1 MiB for a script beside the others of its pipeline, which may be 256. A script that needs more begins again after the earlier ones. */
+const PIPELINED_BYTES = 1_048_576
+
 /** The commands without keys that a script may call. */
 const keyless = new Set(['select', 'publish', 'spublish'])
 
@@ -100,13 +104,24 @@ class Scripts {
     if (known !== undefined) return known(key, given, context)
     const script = this.cache.get(hash)
     if (script === undefined) throw new Refused('NOSCRIPT No matching script. Please use EVAL.')
-    const run = (): Promise<Reply> =>
+    const run = (allowanceBytes?: number): Promise<Reply> =>
       together<Reply>(context, (own) => {
         // A SELECT in a script is about that run alone.
         const inside = { ...own, client: { ...own.client }, isInScript: true } as const
-        return runScript(script, { keys, given, call: (command) => this.#call(command, inside) })
+        const call = (command: readonly Buffer[]): Promise<Reply> => this.#call(command, inside)
+        return runScript(script, { keys, given, call, slice: own.client.slice, allowanceBytes })
       })
-    return keys.length === 0 ? run() : context.turns.take(keyOf(context, key), run)
+    if (keys.length === 0) return run()
+    const inTurn = (allowanceBytes?: number): Promise<Reply> =>
+      context.turns.take(keyOf(context, key), () => run(allowanceBytes))
+    const { earlierAnswered } = context
+    if (earlierAnswered === undefined) return inTurn()
+    return inTurn(PIPELINED_BYTES).catch(async (error: unknown) => {
+      if (!(error instanceof AllowanceExceeded)) throw error
+      // The script has given up the turn of its key, for which an earlier command may be waiting.
+      await earlierAnswered()
+      return inTurn()
+    })
   }
 
   async #call(command: readonly Buffer[], context: Context): Promise<Reply> {

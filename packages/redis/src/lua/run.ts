@@ -1,11 +1,14 @@
 // Carries a script out with the values of Lua: a text has a character for each byte, and what Redis does not find is false.
-import { Refused } from '../commands/read-argument.ts'
-import { Failure, NO_LIST, type Reply, Status } from '../protocol/reply.ts'
+import { Failure, NO_LIST, type Reply, REPLY_BYTES_MAX, Status } from '../protocol/reply.ts'
+import type { TimeSlice } from '../time-slice.ts'
+import { Budget, fail } from './budget.ts'
 import type { Block, Callable, Expression, Script, Statement } from './syntax.ts'
 
 type Value = string | number | boolean | null | Status | List
 interface List {
   readonly parts: readonly Value[]
+  /** The number of parts before the first nil. */
+  readonly length: number
 }
 
 export interface Run {
@@ -13,49 +16,55 @@ export interface Run {
   readonly given: readonly Buffer[]
   /** Carries out a command of the script. */
   readonly call: (command: readonly Buffer[]) => Promise<Reply>
+  readonly slice: TimeSlice
+  /** Bytes after which the run throws `AllowanceExceeded`. Default: only the limit ends it. */
+  readonly allowanceBytes?: number | undefined
 }
 
-/** Steps that one run may take: the node does nothing else meanwhile. A transaction has up to 1,000 keys. */
-const STEPS_MAX = 10_000
+/** Values in the reply, and tables within each other there. A table may hold another one twice, so 30 steps can make a billion values. */
+const REPLY_VALUES_MAX = 100_000
+const REPLY_DEPTH_MAX = 128
+/** The memory of a value besides its text. */
+const VALUE_BYTES = 32
+/** A run awaits its time slice after this many operations. That also unwinds the stack, which `1 + 1 + ...` would overflow. */
+const OPERATIONS_PER_CHECK = 256
 /** From here on Lua writes a number as a text with an exponent. */
 const TEXT_MAX = 1e14
 /** Matches the texts that Lua reads as numbers, except for digits to the base 16, which scripts about keys do not have. */
-const NUMBER = /^[ \t-\r]*[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][-+]?\d+)?[ \t-\r]*$/
-
-const fail = (reason: string): never => {
-  throw new Refused(`ERR the script failed and nothing was done: ${reason}`)
-}
+const NUMBER = /^[ \t-\r]*[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?[ \t-\r]*$/
 
 /** Resolves with the answer of the script. @throws Refused */
 export async function runScript(script: Script, run: Run): Promise<Reply> {
-  return replyOf((await new Machine(script, run).run(script.body)) ?? null)
+  await run.slice.yieldIfOver()
+  const budget = new Budget(run.allowanceBytes)
+  const value = (await new Machine(script, run, budget).run(script.body)) ?? null
+  budget.use(replyBytesOf(value))
+  return replyOf(value)
 }
 
 class Machine {
   readonly #variables: Value[]
   readonly #lists: Readonly<Record<'KEYS' | 'ARGV', List>>
   readonly #call: Run['call']
-  #steps = 0
+  readonly #slice: TimeSlice
+  readonly #budget: Budget
 
-  constructor({ slots }: Script, { keys, given, call }: Run) {
+  constructor({ slots }: Script, { keys, given, call, slice }: Run, budget: Budget) {
     this.#variables = Array.from({ length: slots }, () => null)
-    this.#lists = { KEYS: listOf(keys), ARGV: listOf(given) }
+    this.#lists = { KEYS: listOf(keys.map(stringOf)), ARGV: listOf(given.map(stringOf)) }
     this.#call = call
+    this.#slice = slice
+    this.#budget = budget
   }
 
   /** Resolves with what was returned; with undefined if the block came to its end. */
   async run(block: Block): Promise<Value | undefined> {
     for (const step of block) {
-      this.#step()
+      this.#budget.step()
       const returned = await this.#do(step)
       if (returned !== undefined) return returned
     }
     return undefined
-  }
-
-  #step(): void {
-    this.#steps += 1
-    if (this.#steps > STEPS_MAX) fail(`it takes more than ${STEPS_MAX} steps`)
   }
 
   async #do(step: Statement): Promise<Value | undefined> {
@@ -66,21 +75,21 @@ class Machine {
         return this.run(isTrue(await this.#value(step.condition)) ? step.whenTrue : step.otherwise)
       case 'block':
         return this.run(step.body)
-      case 'each': {
-        const { parts } = listIn(await this.#value(step.list))
-        const end = parts.indexOf(null)
-        return this.#repeat(step, end === -1 ? parts : parts.slice(0, end))
-      }
+      case 'each':
+        return this.#repeat(step, listIn(await this.#value(step.list)))
       case 'count': {
-        const [from, to] = [await this.#value(step.from), await this.#value(step.to)].map(numberIn)
-        return this.#count(step, from ?? 0, to ?? 0)
+        const [from, to] = [await this.#value(step.from), await this.#value(step.to)]
+        return this.#count(step, numberIn(this.#read(from)), numberIn(this.#read(to)))
       }
       case 'call':
         await this.#value(step.call)
         return undefined
       case 'set': {
         const values = await this.#values(step.values)
-        for (const [at, slot] of step.slots.entries()) this.#variables[slot] = values[at] ?? null
+        for (const [at, slot] of step.slots.entries()) {
+          if (at >= values.length) this.#budget.operation()
+          this.#variables[slot] = values[at] ?? null
+        }
         return undefined
       }
     }
@@ -88,11 +97,12 @@ class Machine {
 
   async #repeat(
     { at, one, body }: Statement & { type: 'each' },
-    parts: readonly Value[],
+    { parts, length }: List,
   ): Promise<Value | undefined> {
-    for (const [index, part] of parts.entries()) {
+    for (let index = 0; index < length; index += 1) {
       this.#variables[at] = index + 1
-      this.#variables[one] = part
+      this.#variables[one] = parts[index] ?? null
+      if (body.length === 0) this.#budget.step()
       const returned = await this.run(body)
       if (returned !== undefined) return returned
     }
@@ -107,7 +117,7 @@ class Machine {
     for (let count = from; count <= to; count += 1) {
       this.#variables[slot] = count
       // The body may have no steps of its own.
-      this.#step()
+      this.#budget.step()
       const returned = await this.run(body)
       if (returned !== undefined) return returned
     }
@@ -121,6 +131,7 @@ class Machine {
   }
 
   async #value(expression: Expression): Promise<Value> {
+    if (this.#budget.operation() % OPERATIONS_PER_CHECK === 0) await this.#slice.yieldIfOver()
     switch (expression.type) {
       case 'constant':
         return expression.value
@@ -129,23 +140,43 @@ class Machine {
       case 'given':
         return this.#lists[expression.name]
       case 'list':
-        return { parts: await this.#values(expression.parts) }
+        this.#budget.use((1 + expression.parts.length) * VALUE_BYTES)
+        return listOf(await this.#values(expression.parts))
       case 'part': {
         const of = await this.#value(expression.of)
         return partOf(of, await this.#value(expression.at))
       }
       case 'call':
         return this.#called(expression.name, await this.#values(expression.given))
-      case 'unary':
-        return unary(expression.sign, await this.#value(expression.of))
+      case 'unary': {
+        const of = await this.#value(expression.of)
+        return unary(expression.sign, expression.sign === '-' ? this.#read(of) : of)
+      }
       case 'binary': {
         const { sign, left, right } = expression
         const first = await this.#value(left)
         if (sign === 'and' || sign === 'or')
           return isTrue(first) === (sign === 'or') ? first : this.#value(right)
-        return binary(sign, first, await this.#value(right))
+        const second = await this.#value(right)
+        return sign === '..'
+          ? this.#joined(first, second)
+          : binary(sign, this.#read(first), this.#read(second))
       }
     }
+  }
+
+  /** Counts the bytes of a string that is about to be read. */
+  #read(value: Value): Value {
+    if (typeof value === 'string') this.#budget.use(value.length)
+    return value
+  }
+
+  /** The engine copies joined strings only when they are read, so their bytes count then. */
+  #joined(left: Value, right: Value): string {
+    const [one, other] = [textIn(left), textIn(right)]
+    this.#budget.use(VALUE_BYTES)
+    if (one.length + other.length > REPLY_BYTES_MAX) fail(`a string has more than ${REPLY_BYTES_MAX} bytes`)
+    return one + other
   }
 
   async #called(name: Callable, given: readonly Value[]): Promise<Value> {
@@ -153,16 +184,33 @@ class Machine {
     if (name === 'tostring') return typeof value === 'boolean' ? String(value) : textIn(value)
     if (name === 'tonumber') {
       if (typeof value === 'number') return value
+      this.#read(value)
       return typeof value === 'string' && NUMBER.test(value) ? Number(value) : null
     }
-    const reply = await this.#call(given.map((one) => Buffer.from(textIn(one), 'latin1')))
+    const reply = await this.#call(given.map((one) => Buffer.from(textIn(this.#read(one)), 'latin1')))
     // Redis would go on after a `pcall`. What was done so far would stay then, and nobody would hear of the error.
     if (reply instanceof Failure) return fail(reply.text)
-    return valueOf(reply)
+    return this.#valueOf(reply)
+  }
+
+  #valueOf(reply: Reply): Value {
+    this.#budget.use(VALUE_BYTES + (Buffer.isBuffer(reply) ? reply.length : 0))
+    if (reply === null || reply === NO_LIST) return false
+    if (Buffer.isBuffer(reply)) return stringOf(reply)
+    if (typeof reply === 'string') return stringOf(Buffer.from(reply))
+    if (typeof reply === 'number' || reply instanceof Status) return reply
+    return Array.isArray(reply)
+      ? listOf((reply as readonly Reply[]).map((part) => this.#valueOf(part)))
+      : fail('a command answered what Lua does not know')
   }
 }
 
-const listOf = (texts: readonly Buffer[]): List => ({ parts: texts.map((text) => text.toString('latin1')) })
+const stringOf = (text: Buffer): string => text.toString('latin1')
+
+function listOf(parts: readonly Value[]): List {
+  const end = parts.indexOf(null)
+  return { parts, length: end === -1 ? parts.length : end }
+}
 
 const isTrue = (value: Value): boolean => value !== null && value !== false
 
@@ -199,15 +247,14 @@ function unary(sign: string, value: Value): Value {
   if (sign === 'not') return !isTrue(value)
   if (sign === '-') return -numberIn(value)
   if (typeof value === 'string') return value.length
-  const { parts } = listIn(value)
+  const { parts, length } = listIn(value)
   // Lua does not say where a list with gaps ends.
-  return parts.includes(null) ? fail('a list has gaps') : parts.length
+  return length < parts.length ? fail('a list has gaps') : length
 }
 
 function binary(sign: string, left: Value, right: Value): Value {
   if (sign === '==') return left === right
   if (sign === '~=') return left !== right
-  if (sign === '..') return textIn(left) + textIn(right)
   if (['<', '>', '<=', '>='].includes(sign)) {
     // The order of texts depends on the language of the server.
     if (typeof left !== 'number' || typeof right !== 'number') return fail('only numbers have an order')
@@ -222,14 +269,20 @@ function binary(sign: string, left: Value, right: Value): Value {
   return sign === '/' ? one / other : one - Math.floor(one / other) * other
 }
 
-function valueOf(reply: Reply): Value {
-  if (reply === null || reply === NO_LIST) return false
-  if (Buffer.isBuffer(reply)) return reply.toString('latin1')
-  if (typeof reply === 'string') return Buffer.from(reply).toString('latin1')
-  if (typeof reply === 'number' || reply instanceof Status) return reply
-  return Array.isArray(reply)
-    ? { parts: (reply as readonly Reply[]).map(valueOf) }
-    : fail('a command answered what Lua does not know')
+/** Returns the memory that the reply will take. Refuses a reply beyond the limits before any of it is built. */
+function replyBytesOf(returned: Value): number {
+  let [values, bytes] = [0, 0]
+  const visit = (value: Value, depth: number): void => {
+    values += 1
+    if (values > REPLY_VALUES_MAX) fail(`its reply has more than ${REPLY_VALUES_MAX} values`)
+    if (typeof value === 'string') bytes += value.length
+    if (bytes > REPLY_BYTES_MAX) fail(`its reply has more than ${REPLY_BYTES_MAX} bytes`)
+    if (!isList(value)) return
+    if (depth > REPLY_DEPTH_MAX) fail(`its reply has more than ${REPLY_DEPTH_MAX} tables within each other`)
+    for (let at = 0; at < value.length; at += 1) visit(value.parts[at] ?? null, depth + 1)
+  }
+  visit(returned, 1)
+  return bytes + values * VALUE_BYTES
 }
 
 /** A number loses what is behind its point, and a list ends in front of the first thing that is missing. */
@@ -240,6 +293,5 @@ function replyOf(value: Value): Reply {
   if (typeof value === 'number')
     return Number.isFinite(value) ? Math.trunc(value) + 0 : fail('the answer is no number')
   if (value instanceof Status) return value
-  const end = value.parts.indexOf(null)
-  return (end === -1 ? value.parts : value.parts.slice(0, end)).map(replyOf)
+  return value.parts.slice(0, value.length).map(replyOf)
 }

@@ -17,8 +17,9 @@ const WORDS = new Set(
 
 /** Space is what it is in C, without the other characters that JavaScript counts to it. A comment ends at either end of a line. */
 const SPACE = /(?:[ \t-\r]+|--\[(=*)\[[^]*?\]\1\]|--(?!\[=*\[)[^\r\n]*)*/y
+/** `--` begins a comment without an end here. Refusing it at once keeps `SPACE` from searching the rest of the script again and again. */
 const TOKEN =
-  /([A-Za-z_]\w*)|(\d+(?:\.\d*)?(?:[eE][-+]?\d+)?(?![\w.]))|("(?:\\[^]|[^"\\\r\n])*"|'(?:\\[^]|[^'\\\r\n])*')|(\.\.(?!\.)|\.(?!\.)|[=~<>]=|[-+*/%<>=(){}[\],;#])/y
+  /([A-Za-z_]\w*)|(\d+(?:\.\d*)?(?:[eE][-+]?\d+)?(?![\w.]))|("(?:\\[^]|[^"\\\r\n])*"|'(?:\\[^]|[^'\\\r\n])*')|(\.\.(?!\.)|\.(?!\.)|[=~<>]=|-(?!-)|[+*/%<>=(){}[\],;#])/y
 const ESCAPES: Readonly<Record<string, string>> = {
   n: '\n',
   r: '\r',

@@ -1,0 +1,20 @@
+// Keeps one connection from holding the event loop. Scripts, the commands of a transaction and commands without keys wait for no I/O, so
+// their promises alone would run to the end while heartbeats and other clients wait (docs/correctness.md, rule 20).
+import { setImmediate as nextTurn } from 'node:timers/promises'
+
+const SLICE_MS = 10
+
+export class TimeSlice {
+  /** Null until the connection has worked in this turn of the event loop. */
+  #endsAt: number | null = null
+
+  /** Resolves at once, unless the connection has used up its time in this turn of the event loop. */
+  async yieldIfOver(): Promise<void> {
+    while (this.#endsAt !== null && performance.now() >= this.#endsAt) await nextTurn()
+    if (this.#endsAt !== null) return
+    this.#endsAt = performance.now() + SLICE_MS
+    setImmediate(() => {
+      this.#endsAt = null
+    })
+  }
+}

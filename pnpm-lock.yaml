@@ -354,6 +354,9 @@ importers:
 
   packages/harness:
     dependencies:
+      '@quorate/cli':
+        specifier: workspace:*
+        version: link:../cli
       '@quorate/client':
         specifier: workspace:*
         version: link:../client
@@ -372,6 +375,9 @@ importers:
       '@quorate/raft':
         specifier: workspace:*
         version: link:../raft
+      '@quorate/redis':
+        specifier: workspace:*
+        version: link:../redis
       '@quorate/runtime':
         specifier: workspace:*
         version: link:../runtime
@@ -403,9 +409,6 @@ importers:
       '@quorate/certificates':
         specifier: workspace:*
         version: link:../certificates
-      '@quorate/redis':
-        specifier: workspace:*
-        version: link:../redis
       '@types/ws':
         specifier: 'catalog:'
         version: 8.18.2

@@ -31,6 +31,7 @@ const allowed: Record<string, readonly string[]> = {
   unstorage: ['client'],
   harness: [
     'certificates',
+    'cli',
     'client',
     'linearizability',
     'node',

@@ -8,6 +8,7 @@ import { eviction } from './eviction.ts'
 import { files } from './files.ts'
 import { firstGet } from './first-get.ts'
 import { firstStart } from './first-start.ts'
+import { fuzzRun } from './fuzz.ts'
 import { install } from './install.ts'
 import { lockFigures } from './locks.ts'
 import { sharedMachines } from './machines/machines.ts'
@@ -56,6 +57,7 @@ const checks = [
   lockFigures,
   shareFigures,
   files,
+  fuzzRun,
 ]
 
 export const runs: readonly NamedRun[] = [...presets, ...scripted, ...checks]

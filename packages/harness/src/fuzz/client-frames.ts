@@ -1,0 +1,209 @@
+// Generates well-formed frames of a native client, with fields at the edges of their ranges.
+import {
+  type ClientFrame,
+  type ClientRequest,
+  type Command,
+  type CommandBody,
+  type Condition,
+  encodeSection,
+  limits,
+  type LockQuestion,
+  type SessionId,
+  type Value,
+} from '@quorate/protocol'
+import { bytesOf, type Chooser } from './chooser.ts'
+import { jsonOf } from './json-texts.ts'
+
+/** The bytes that the long lists of one frame may take together. */
+const LIST_BYTES_MAX = 4_000_000
+const ID = '0123456789abcdef'.repeat(2)
+
+export class FrameGenerator {
+  readonly #chooser: Chooser
+  /** An open session of the only shard, without which the node would refuse every write before it applied any. */
+  readonly #session: SessionId
+  readonly #notAfter = Date.now() + 30_000
+  #requestId = 0
+  #sequence = 0
+
+  constructor(chooser: Chooser, session: SessionId) {
+    this.#chooser = chooser
+    this.#session = session
+  }
+
+  frame(): ClientFrame {
+    const chooser = this.#chooser
+    const requestId = (this.#requestId += 1)
+    const group = this.#group()
+    return chooser.oneOf<ClientFrame>(
+      () => this.#requests(() => this.#write()),
+      () => this.#requests(() => this.#write()),
+      () => this.#requests(() => this.#read()),
+      () => this.#requests(() => this.#scan()),
+      () => ({ type: 'locks', questions: this.#some(limits.lockQuestions, 100, () => this.#lock()) }),
+      () => ({ type: 'operate', requestId, json: this.#operation() }),
+      () => ({ type: 'admin', requestId, request: { action: 'cancel', group, change: this.#positive() } }),
+      () => ({ type: 'claims', grants: this.#some(1_000, 30, () => ({ session: this.#session, seal: ID })) }),
+      () => ({ type: 'copy', requestId, question: { type: 'begin', group, slots: this.#slots() } }),
+      () => ({
+        type: 'copy',
+        requestId,
+        question: { type: chooser.pick(['next', 'end']), copy: this.#positive() },
+      }),
+      () => ({ type: 'renew', renewal: this.#positive(), reads: this.#positive() }),
+      () => ({ type: 'forgotten', upTo: this.#positive() }),
+      () => ({ type: 'release', holders: this.#some(limits.releasedHolders, 8, () => this.#positive()) }),
+      () => this.#watch(),
+      () => ({ type: 'unwatch', stream: 1 + chooser.below(3) }),
+    )
+  }
+
+  /** Returns 1 to `max` items. */
+  #some<Item>(max: number, unitBytes: number, make: () => Item): Item[] {
+    return [make(), ...this.#chooser.many(max - 1, unitBytes, make)]
+  }
+
+  #positive(): number {
+    return this.#chooser.pick([1, 1, 2, 1_000, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INTEGER])
+  }
+
+  #group(): number {
+    return this.#chooser.chance(0.9) ? this.#session.group : this.#chooser.pick([2, 1_024, 2 ** 32 - 1])
+  }
+
+  #key(): Buffer {
+    return bytesOf(`{a}${this.#chooser.text(limits.keyBytes)}`.slice(0, limits.keyBytes))
+  }
+
+  #slots(): Uint8Array {
+    return new Uint8Array(limits.slots / 8).fill(this.#chooser.pick([0xff, 0xff, 0x55, 0x01]))
+  }
+
+  /** Repeats one request, as often as fits a frame. */
+  #requests(make: () => ClientRequest): ClientFrame {
+    const request = make()
+    const bytes =
+      32 +
+      (request.type === 'write'
+        ? request.section.length
+        : request.type === 'scan'
+          ? 4_200
+          : request.section.keys.reduce((sum, key) => sum + key.length + 10, 0))
+    const requests = this.#some(Math.max(1, Math.floor(LIST_BYTES_MAX / bytes)), bytes, () => ({
+      ...request,
+      requestId: (this.#requestId += 1),
+    }))
+    return { type: 'requests', mapEpoch: this.#chooser.below(3), requests }
+  }
+
+  #write(): ClientRequest {
+    const session = this.#session
+    const { group } = session
+    const commands = this.#some(limits.sectionCommands, 100, () => this.#command())
+    const section = this.#chooser.chance(0.9)
+      ? encodeSection({ kind: 'commands', group, session, ackedUpTo: 0, commands })
+      : encodeSection({ kind: 'openSession', group, notAfter: this.#notAfter })
+    return { type: 'write', requestId: 0, group: this.#group(), section }
+  }
+
+  #command(): Command {
+    const chooser = this.#chooser
+    const key = this.#key()
+    const condition = chooser.pick<Condition>([
+      { type: 'always' },
+      { type: 'ifVersion', version: this.#positive() },
+    ])
+    const ttl = chooser.pick([1, 60_000, limits.ttlMs])
+    const body = chooser.oneOf<CommandBody>(
+      () => ({ op: 'set', value: this.#value(), condition, ttl: chooser.pick([0, ttl]) }),
+      () => ({ op: 'set', value: this.#value(), condition: { type: 'ifAbsent' }, ttl, evict: false }),
+      () => ({ op: chooser.pick(['del', 'persist']), condition }),
+      () => ({ op: 'touch', condition, ttl }),
+      () => ({ op: 'incr', by: this.#positive() * chooser.pick([1, -1]) }),
+      () => {
+        const others = chooser.many(999, 40, (index) => bytesOf(`{a}-${index}`))
+        const value = { type: 'integer', integer: 1 } as const
+        return {
+          op: 'transact',
+          changes: [key, ...others].map((one) => ({ op: 'set', key: one, value, condition, ttl })),
+        }
+      },
+    )
+    return { ...body, key, sequence: (this.#sequence += 1), notAfter: this.#notAfter }
+  }
+
+  #value(): Value {
+    if (this.#chooser.chance(0.3)) return { type: 'integer', integer: this.#positive() }
+    return {
+      type: 'bytes',
+      bytes: bytesOf(this.#chooser.text(limits.valueBytes).slice(0, limits.valueBytes)),
+    }
+  }
+
+  #read(): ClientRequest {
+    const keys = this.#some(limits.sectionCommands, 20, () => this.#key())
+    const read = { type: 'read', requestId: 0, section: { group: this.#group(), keys } } as const
+    return this.#chooser.pick<ClientRequest>([
+      read,
+      { ...read, how: { consistency: 'stale', maxAge: this.#chooser.pick([null, 0, 0.5, 2 ** 52]) } },
+      { ...read, how: { consistency: 'lease' }, near: { versions: keys.map(() => 1), remembers: true } },
+    ])
+  }
+
+  #scan(): ClientRequest {
+    const prefix = this.#chooser.chance(0.5) ? this.#key() : new Uint8Array()
+    const limit = this.#chooser.pick([1, limits.scanEntries])
+    const section = { group: this.#group(), slots: this.#slots(), after: new Uint8Array(), prefix, limit }
+    return { type: 'scan', requestId: 0, section }
+  }
+
+  #lock(): LockQuestion {
+    const chooser = this.#chooser
+    const asked = { number: (this.#requestId += 1), group: this.#group(), key: this.#key() }
+    const id = Buffer.from(chooser.bytes(16)).toString('hex')
+    return chooser.pick<LockQuestion>([
+      {
+        ...asked,
+        type: 'acquire',
+        id,
+        ttl: limits.lockTtlMsMin,
+        holder: 'a',
+        place: 0,
+        waits: chooser.chance(0.5),
+      },
+      { ...asked, type: 'renew', token: this.#positive() },
+      { ...asked, type: 'release', id },
+    ])
+  }
+
+  #watch(): ClientFrame {
+    const chooser = this.#chooser
+    const after = { type: 'after', version: this.#positive(), index: chooser.below(3) } as const
+    return {
+      type: 'watch',
+      stream: 1 + chooser.below(3),
+      group: this.#group(),
+      filter: { key: this.#key(), isPrefix: chooser.chance(0.5), renewals: chooser.chance(0.5) },
+      origin: chooser.pick([{ type: 'now' }, { type: 'birth' }, after] as const),
+      credit: chooser.pick([1, limits.frameBytes]),
+    }
+  }
+
+  /** `view` parses and plans a change, but does not make it: the cluster stays as the next input expects it. */
+  #operation(): string {
+    const chooser = this.#chooser
+    const any = (): string => jsonOf(chooser, limits.operationBytes / 2)
+    const change = chooser.oneOf(
+      () =>
+        `"${chooser.pick(['copies', 'maxBytes', 'movesAtOnce', 'leaders', 'drain', 'moves', 'shards', 'tokens'])}":${any()}`,
+      () => `"labels":{"n1":{"zone":${any()}}}`,
+      () =>
+        `"shards":{"do":"${chooser.pick(['add', 'weight', 'split'])}","shard":1,"count":${any()},"weight":${any()}}`,
+      () => `"shards":{"do":"move","to":1,"slots":${any()}}`,
+    )
+    const json = chooser.chance(0.8) ? `{"do":"view","change":{${change}}}` : any()
+    return bytesOf(json)
+      .toString()
+      .slice(0, limits.operationBytes / 3)
+  }
+}

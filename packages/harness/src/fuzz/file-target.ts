@@ -1,0 +1,63 @@
+// Makes a target of a `quorate` command that reads a file. With `--check`, the command parses all of the file and needs no cluster.
+import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import path from 'node:path'
+import { type CliContext, run } from '@quorate/cli'
+import type { Chooser } from './chooser.ts'
+import type { FuzzTarget, Outcome } from './target.ts'
+
+export interface GeneratedFile {
+  readonly bytes: Buffer
+  readonly flags?: readonly string[]
+}
+
+/** A documented refusal has a hint, or names the line or the backup. An error that the command did not expect has neither. */
+const NAMES_ITS_PLACE = /\bline \d|\bbackup\b/
+
+export const fileTarget = (
+  name: string,
+  command: 'import' | 'restore',
+  generate: (chooser: Chooser) => GeneratedFile,
+): FuzzTarget => ({
+  name,
+  isInNode: false,
+  open: async (directory) => async (chooser) => {
+    const file = path.join(directory, 'input')
+    const { bytes, flags = [] } = generate(chooser)
+    await writeFile(file, bytes)
+    return { bytes, flags, feed: () => check([command, file, '--check', '--output', 'jsonl', ...flags]) }
+  },
+})
+
+async function check(args: readonly string[]): Promise<Outcome> {
+  let [answer, lastError] = ['', '']
+  const code = await run(args, {
+    ...unusedContext,
+    out: (text) => void (answer += text),
+    err: (text) => void (lastError = text),
+  })
+  if (code === 0) return 'accepted'
+  assert.ok(code === 1 || code === 2, `exit code ${code}: ${lastError}`)
+  // The command has read the whole file, and has listed the lines that it refuses.
+  if (answer !== '') return 'refused'
+  assert.ok(lastError.startsWith('{'), `the error is not JSON: ${lastError}`)
+  const error = JSON.parse(lastError) as { code: string; message: string; hint?: string }
+  const isDocumented =
+    error.code === 'USAGE' || error.hint !== undefined || NAMES_ITS_PLACE.test(error.message)
+  assert.ok(isDocumented, `an undocumented error: ${lastError}`)
+  return 'refused'
+}
+
+const unused = (): never => assert.fail('a check of a file needs no cluster and no standard input')
+
+const unusedContext: Omit<CliContext, 'out' | 'err'> = {
+  outBytes: unused,
+  ask: unused,
+  input: unused,
+  inputChunks: unused,
+  connect: unused,
+  wantsMore: () => Promise.resolve(true),
+  signal: new AbortController().signal,
+  screen: { inIsTerminal: false, outIsTerminal: false, errIsTerminal: false, columns: 80, rows: 24 },
+  launch: { threadsBefore: null },
+}

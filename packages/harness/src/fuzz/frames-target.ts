@@ -1,0 +1,113 @@
+// The target of the native protocol. Each input is one WebSocket connection to a real node, with well-formed and damaged frames.
+import assert from 'node:assert/strict'
+import {
+  BadFrameError,
+  type ClientFrame,
+  decodeClientFrame,
+  decodeServerFrame,
+  encodeClientFrame,
+  encodeSection,
+  limits,
+  PROTOCOL_VERSION_MAX,
+  PROTOCOL_VERSION_MIN,
+  type ServerFrame,
+  type SessionId,
+} from '@quorate/protocol'
+import { connect } from '@quorate/client'
+import { createWebSocketNetwork } from '@quorate/transport'
+import type { Chooser } from './chooser.ts'
+import { FrameGenerator } from './client-frames.ts'
+import { startLocalNode } from './local-node.ts'
+import { mutate } from './mutate.ts'
+import type { FuzzTarget, Outcome } from './target.ts'
+
+const SHARD = 1
+/** The request that follows an input. No generated request has this id. */
+const LAST_ID = 987_654_321_987
+const network = createWebSocketNetwork()
+
+const hello = encodeClientFrame({
+  type: 'hello',
+  protocolMin: PROTOCOL_VERSION_MIN,
+  protocolMax: PROTOCOL_VERSION_MAX,
+  clusterId: null,
+  features: 0xffff,
+})
+
+export const framesTarget: FuzzTarget = {
+  name: 'frames',
+  isInNode: true,
+  open: async (directory) => {
+    const { clientAddress } = await startLocalNode(directory)
+    const cache = await connect(clientAddress, { codec: 'raw' })
+    // The first transaction raises the level of the cluster.
+    await cache.transact([{ op: 'del', key: 'a' }])
+    return async (chooser) => {
+      const session = (await exchange(clientAddress, [hello])) ?? assert.fail('the node no longer serves')
+      const frames = framesOf(chooser, session)
+      const feed = async (): Promise<Outcome> => {
+        const areWellFormed = frames.every(isWellFormed)
+        const isAccepted = (await exchange(clientAddress, frames)) !== null
+        assert.ok(areWellFormed || !isAccepted, 'the node went on after a bad frame')
+        return isAccepted ? 'accepted' : 'refused'
+      }
+      return { bytes: Buffer.concat(frames), feed }
+    }
+  },
+}
+
+function framesOf(chooser: Chooser, session: SessionId): Uint8Array[] {
+  const generator = new FrameGenerator(chooser, session)
+  const frames = Array.from({ length: 1 + chooser.below(5) }, () => encodeClientFrame(generator.frame()))
+  const damaged = (frame: Uint8Array, probability: number): Uint8Array =>
+    chooser.chance(probability)
+      ? mutate(chooser, Buffer.from(frame), limits.frameBytes).subarray(0, limits.frameBytes)
+      : frame
+  return [damaged(hello, 0.05), ...frames.map((frame) => damaged(frame, 0.25))].filter(
+    ({ length }) => length > 0,
+  )
+}
+
+/** The node takes any error of the decoder for a bad frame, so only a call of the decoder shows an error of another kind. */
+function isWellFormed(frame: Uint8Array): boolean {
+  try {
+    decodeClientFrame(frame)
+    return true
+  } catch (error) {
+    if (error instanceof BadFrameError) return false
+    throw error
+  }
+}
+
+/**
+ * Sends the frames, and then opens a session: that write is applied after those in the frames. Resolves with the session; with null if the
+ * node ends the connection or refuses the write. A frame that a client cannot decode ends the process.
+ */
+function exchange(address: string, frames: readonly Uint8Array[]): Promise<SessionId | null> {
+  const section = encodeSection({ kind: 'openSession', group: SHARD, notAfter: Date.now() + 50_000 })
+  const request = { type: 'write', requestId: LAST_ID, group: SHARD, section } as const
+  const last: ClientFrame = { type: 'requests', mapEpoch: 0, requests: [request] }
+  return new Promise((resolve) => {
+    const connection = network.dial(address, {
+      opened: () => {
+        for (const frame of [...frames, encodeClientFrame(last)]) connection.send(frame)
+      },
+      frame: (bytes) => {
+        const session = sessionIn(decodeServerFrame(bytes))
+        if (session === undefined) return
+        resolve(session)
+        connection.close()
+      },
+      closed: () => resolve(null),
+    })
+  })
+}
+
+/** Returns undefined unless the frame answers the last request. */
+function sessionIn(frame: ServerFrame): SessionId | null | undefined {
+  if (frame.type !== 'replies') return undefined
+  const reply = frame.replies.find((one) => 'requestId' in one && one.requestId === LAST_ID)
+  if (reply === undefined) return undefined
+  const [answer] = reply.type === 'answers' ? reply.answers : []
+  return answer?.type === 'applied' && answer.result.type === 'sessionOpened' ? answer.result.session : null
+}

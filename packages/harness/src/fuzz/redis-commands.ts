@@ -1,0 +1,120 @@
+// Generates Redis commands from their signatures. Arguments are mostly of the right kind, so that they get past the first checks.
+import { MIB } from './caps.ts'
+import type { Chooser } from './chooser.ts'
+
+/** Its strings have one character for each byte. */
+export type Command = readonly string[]
+
+/** A little more than the port takes in one argument, and in one command. */
+export const ARGUMENT_BYTES_MAX: number = MIB + 1
+const COMMAND_BYTES_MAX = 4 * MIB + 64
+/** The frame and the text of a short argument. */
+const SHORT_ARGUMENT_BYTES = 10
+
+const LIFETIMES = 'EX number|PX number|EXAT number|PXAT number'
+
+/** Names; the fixed arguments; the groups of arguments that may follow any number of times. `|` separates alternatives. */
+const SIGNATURES: readonly (readonly [names: string, fixed: string, repeated?: string])[] = [
+  ['get getdel strlen incr decr ttl pttl expiretime pexpiretime persist type', 'key'],
+  ['mget del unlink exists touch watch', 'key', 'key'],
+  ['set', 'key text', `NX|XX|GET|KEEPTTL|IFEQ text|${LIFETIMES}`],
+  ['setnx getset append delifeq', 'key text'],
+  ['setex psetex setrange', 'key number text'],
+  ['getex', 'key', `PERSIST|${LIFETIMES}`],
+  ['delex', 'key|key IFEQ text|key IFNE text'],
+  ['mset msetnx', 'key text', 'key text'],
+  ['rename renamenx', 'key key'],
+  ['copy', 'key key', 'REPLACE|DB number'],
+  ['incrby decrby incrbyfloat getbit', 'key number'],
+  ['getrange substr', 'key number number'],
+  ['expire pexpire expireat pexpireat', 'key number', 'NX|XX|GT|LT'],
+  ['setbit', 'key number 0|key number 1'],
+  ['bitcount', 'key|key number number|key number number BIT'],
+  ['bitpos', 'key 0|key 1 number|key 1 number number BIT'],
+  ['bitop', 'AND key key|OR key key|XOR key key|NOT key key', 'key'],
+  ['bitfield', 'key', 'GET field offset|SET field offset number|INCRBY field offset number|OVERFLOW SAT'],
+  ['bitfield_ro', 'key', 'GET field offset'],
+  ['keys', 'pattern'],
+  ['scan', '0|number', 'MATCH pattern|COUNT number|TYPE text'],
+  ['flushdb flushall', '|SYNC|ASYNC'],
+  ['select', 'number'],
+  ['wait', 'number 1'],
+  ['echo ping auth', 'text'],
+  ['hello', '2|3|number', 'SETNAME text|AUTH text text'],
+  ['client', 'SETNAME text|SETINFO LIB-NAME text|GETNAME|INFO|LIST|KILL ADDR text|REPLY OFF|REPLY SKIP'],
+  ['command', '|COUNT|INFO|DOCS', 'get|text'],
+  ['config', 'GET pattern|SET NOTIFY-KEYSPACE-EVENTS text', 'pattern'],
+  ['info', '', 'server|all|text'],
+  ['cluster', 'KEYSLOT key|SLOTS|SHARDS|NODES|INFO|MYID'],
+  ['sentinel', 'MASTERS|MASTER text|SENTINELS text|GET-MASTER-ADDR-BY-NAME text'],
+  ['memory object', 'USAGE key|USAGE key SAMPLES number|ENCODING key|text key'],
+  ['subscribe ssubscribe unsubscribe sunsubscribe', 'key', 'key'],
+  ['psubscribe punsubscribe', 'pattern', 'pattern'],
+  ['publish spublish', 'key text'],
+  ['pubsub', 'CHANNELS pattern|SHARDCHANNELS pattern|NUMPAT|NUMSUB', 'key'],
+  ['eval evalsha', 'text number', 'key'],
+  ['script function', 'LOAD text|EXISTS|FLUSH|LIST', 'text'],
+  ['multi exec discard unwatch reset dbsize randomkey role time readonly readwrite', ''],
+]
+
+const signatures = new Map(
+  SIGNATURES.flatMap(([names, ...forms]) => names.split(' ').map((name) => [name, forms] as const)),
+)
+
+/** Most keys share a slot, and `{a}big` is the key to which `setUp` gives a long value. */
+export const keyOf = (chooser: Chooser): string =>
+  chooser.chance(0.9)
+    ? chooser.pick(['{a}1', '{a}2', '{a}big', '{a}big', 'b'])
+    : chooser.pick(['', '{a}']) + chooser.text(1_030)
+
+/** Returns commands that give the keys something to work on. */
+export const setUp = (chooser: Chooser): Command[] => [
+  ['set', '{a}1', chooser.numeral(20)],
+  ['set', '{a}big', chooser.repeated(chooser.pick(['1', 'a', '\xff']), MIB - 5)],
+  ['set', `a${chooser.repeated('a', 1_023)}`, '1'],
+]
+
+const patternOf = (chooser: Chooser): string =>
+  chooser.pick(['', '*']) +
+  chooser.repeated(
+    chooser.pick(['a', '*a', '?', '[a-z]', '[\0-\xff]', '[', '\\']),
+    chooser.pick([512, 2_048, 16_390]),
+  ) +
+  chooser.pick(['*', 'b'])
+
+const kinds: Readonly<Record<string, (chooser: Chooser) => string>> = {
+  key: keyOf,
+  text: (chooser) => chooser.text(ARGUMENT_BYTES_MAX),
+  number: (chooser) => chooser.numeral(ARGUMENT_BYTES_MAX),
+  pattern: patternOf,
+  field: (chooser) => chooser.pick(['u1', 'u8', 'i16', 'u63', 'i64', 'u64']),
+  offset: (chooser) => chooser.pick(['', '#']) + chooser.numeral(30),
+}
+
+function argumentsOf(chooser: Chooser, forms: string): string[] {
+  const words = chooser.pick(forms.split('|')).split(' ')
+  return words.filter((word) => word !== '').map((word) => kinds[word]?.(chooser) ?? word)
+}
+
+/** A command without a signature gets arguments of any kind, and so does any other command now and then. */
+export function commandOf(chooser: Chooser, name: string): Command {
+  const signature = chooser.chance(0.9) ? signatures.get(name) : undefined
+  const [fixed, repeated] = signature ?? ['', Object.keys(kinds).join('|')]
+  const head = [name, ...argumentsOf(chooser, fixed)]
+  if (repeated === undefined) return head
+  if (chooser.chance(0.5)) return head.concat(chooser.many(4, 1, () => argumentsOf(chooser, repeated)).flat())
+  const group = argumentsOf(chooser, repeated)
+  const groupBytes = group.join('').length + group.length * SHORT_ARGUMENT_BYTES
+  const isNumbered = chooser.chance(0.3)
+  const groups = chooser.many(Math.floor(COMMAND_BYTES_MAX / groupBytes), groupBytes, (index) =>
+    isNumbered ? numbered(group, `{a}${index}`) : group,
+  )
+  return head.concat(groups.flat())
+}
+
+/** Returns the arguments with another key in place of the usual ones. */
+export const numbered = (words: Command, key: string): Command =>
+  words.map((word) => (word.startsWith('{a}') ? key : word))
+
+export const encodeCommand = (command: Command): string =>
+  `*${command.length}\r\n${command.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`

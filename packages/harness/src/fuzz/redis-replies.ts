@@ -1,0 +1,61 @@
+// Checks the bytes that the Redis port sends, as they come and without keeping them.
+import assert from 'node:assert/strict'
+
+/** The first words of the errors that a healthy node gives. */
+const ERROR = /^(?:ERR|CROSSSLOT|EXECABORT|NOPROTO|NOSCRIPT|OOM|TRYAGAIN|WRONGPASS) /
+const INTEGER = /^-?\d{1,19}$/
+const WEB_ANSWER = 'HTTP/1.1 400 '
+
+export class ReplyChecker {
+  /** Whole replies so far, and whether any error was among or in them. */
+  replies = 0
+  hasError = false
+  /** The beginning of a line whose end has not come. */
+  #line = ''
+  /** Bytes of a bulk string that are still to come. */
+  #skipped = 0
+  /** Values that the current reply still lacks. */
+  #missing = 0
+
+  /** Throws at the first thing that is not RESP, or is an undocumented error. */
+  push(chunk: Buffer): void {
+    for (let at = 0; at < chunk.length;) {
+      if (this.#skipped > 0) {
+        const length = Math.min(this.#skipped, chunk.length - at)
+        this.#skipped -= length
+        at += length
+        continue
+      }
+      const end = chunk.indexOf('\n', at) + 1
+      this.#line += chunk.toString('latin1', at, end === 0 ? chunk.length : end)
+      if (end === 0) return
+      assert.ok(this.#line.endsWith('\r\n'), 'a line of a reply ends without CR')
+      this.#take(this.#line.slice(0, -2))
+      this.#line = ''
+      at = end
+    }
+  }
+
+  end(): void {
+    if (this.#skipped === Infinity) return
+    assert.ok(this.#line === '' && this.#skipped === 0 && this.#missing === 0, 'the last reply is cut off')
+  }
+
+  #take(line: string): void {
+    const [type, rest] = [line.charAt(0), line.slice(1)]
+    if (this.#missing === 0) this.replies += 1
+    else this.#missing -= 1
+    if (line.startsWith(WEB_ANSWER)) {
+      this.hasError = true
+      this.#skipped = Infinity
+    } else if (type === '-') {
+      this.hasError = true
+      if (!ERROR.test(rest)) assert.fail(`an undocumented error: ${rest.slice(0, 200)}`)
+    } else if (/[:$*>%]/.test(type)) {
+      if (!INTEGER.test(rest)) assert.fail(`not an integer: ${line.slice(0, 200)}`)
+      const count = Number(rest)
+      if (type === '$' && count >= 0) this.#skipped = count + 2
+      else if (type !== ':' && count > 0) this.#missing += type === '%' ? 2 * count : count
+    } else if (!/[+_#,]/.test(type)) assert.fail(`not a reply: ${line.slice(0, 200)}`)
+  }
+}

@@ -1,0 +1,136 @@
+// The targets behind the Redis port: its protocol, the arguments of its commands, and scripts. Each input is one connection to a real node.
+import assert from 'node:assert/strict'
+import { connect as connectSocket } from 'node:net'
+import { connect } from '@quorate/client'
+import { openRedisDoor, redisCodec } from '@quorate/redis'
+import { Redis } from 'ioredis'
+import { MIB } from './caps.ts'
+import { bytesOf, type Chooser } from './chooser.ts'
+import { crash, startLocalNode } from './local-node.ts'
+import { scriptOf } from './lua-scripts.ts'
+import { mutate } from './mutate.ts'
+import {
+  ARGUMENT_BYTES_MAX,
+  type Command,
+  commandOf,
+  encodeCommand,
+  keyOf,
+  numbered,
+  setUp,
+} from './redis-commands.ts'
+import { ReplyChecker } from './redis-replies.ts'
+import type { FuzzTarget, Outcome } from './target.ts'
+
+const HOST = '127.0.0.1'
+/** Copies of one command, and of one script, in a pipeline or a transaction. The cap on CPU time is for all copies together. */
+const COMMAND_COPIES_MAX = 500
+const SCRIPT_COPIES_MAX = 20
+/** These commands change how many replies a connection gets. */
+const UNCOUNTED = /subscribe$|^client$/
+
+interface Stream {
+  readonly bytes: Buffer
+  /** The number of replies that must come, if it is known. */
+  readonly replies?: number
+}
+
+export const respTarget: FuzzTarget = redisTarget('resp', (chooser, names) => {
+  const command = (): Command => commandOf(chooser, chooser.pick(names))
+  const quoted = (word: string): string => chooser.pick([word, word, `"${word}"`, `'${word}'`])
+  const piece = (): string =>
+    chooser.oneOf(
+      () => encodeCommand(command()),
+      () => encodeCommand(command()),
+      () => command().map(quoted).join(' ') + chooser.pick(['\r\n', '\n']),
+      () =>
+        `${chooser.pick(['*', '*1\r\n$', 'echo ', 'echo "', 'GET / HTTP/1.1'])}${chooser.text(70_000)}\r\n`,
+      () => chooser.repeated(chooser.pick(['\r\n', '*0\r\n', '*1\r\n', '*-1\r\n', 'ping\n']), MIB / 4),
+      () => {
+        const count = chooser.count(MIB + 1, 6)
+        return `*${count + 1}\r\n$4\r\n${chooser.pick(['ping', 'info', 'mget'])}\r\n${'$0\r\n\r\n'.repeat(count)}`
+      },
+    )
+  const bytes = bytesOf(piece() + chooser.many(3, 1, piece).join(''))
+  return { bytes: chooser.chance(0.7) ? mutate(chooser, bytes, 5 * MIB) : bytes }
+})
+
+export const commandsTarget: FuzzTarget = redisTarget('commands', (chooser, names) => {
+  const next = (): Command[] => copiesOf(chooser, commandOf(chooser, chooser.pick(names)), COMMAND_COPIES_MAX)
+  return streamOf(chooser, [...next(), ...chooser.many(2, 1, next).flat()])
+})
+
+export const scriptsTarget: FuzzTarget = redisTarget('scripts', (chooser) => {
+  const script = scriptOf(chooser)
+  const text = chooser.chance(0.15) ? mutate(chooser, bytesOf(script), 16_000).toString('latin1') : script
+  const keys = chooser.pick([[keyOf(chooser)], [keyOf(chooser), '{a}2']])
+  const given = [chooser.text(ARGUMENT_BYTES_MAX), ...chooser.many(200_000, 8, () => 'x')]
+  const command = ['eval', text, String(keys.length), ...keys].concat(given)
+  return streamOf(chooser, copiesOf(chooser, command, SCRIPT_COPIES_MAX))
+})
+
+/** Returns the command and some copies: with the same keys, with other keys of their slot, or with keys of other slots. */
+function copiesOf(chooser: Chooser, command: Command, max: number): Command[] {
+  const prefix = chooser.pick([null, '{a}', 'k'])
+  const copy = (index: number): Command =>
+    prefix === null ? command : numbered(command, `${prefix}${index}`)
+  return [command, ...chooser.many(max, encodeCommand(command).length, copy)]
+}
+
+function streamOf(chooser: Chooser, commands: readonly Command[]): Stream {
+  const all = [...setUp(chooser), ...(chooser.chance(0.4) ? [['multi'], ...commands, ['exec']] : commands)]
+  const encoded = all.map(encodeCommand)
+  // The port ends the connection at a command that is too long.
+  const isCounted =
+    encoded.every(({ length }) => length <= 4 * MIB) && !all.some(([name = '']) => UNCOUNTED.test(name))
+  return { bytes: bytesOf(encoded.join('')), ...(isCounted && { replies: all.length }) }
+}
+
+/** `generate` gets the names of all commands that the port lists, so that no new command is left out. */
+function redisTarget(
+  name: string,
+  generate: (chooser: Chooser, names: readonly string[]) => Stream,
+): FuzzTarget {
+  return {
+    name,
+    isInNode: true,
+    open: async (directory) => {
+      const port = await openPort(directory)
+      const redis = new Redis(port, HOST)
+      const names = ((await redis.call('command', 'list')) as string[]).toSorted()
+      return async (chooser) => {
+        // Each input finds an empty cluster, whatever came before it. This also shows that the node still serves.
+        await redis.config('SET', 'notify-keyspace-events', '')
+        await redis.flushall()
+        const stream = generate(chooser, names)
+        return { bytes: stream.bytes, feed: () => send(port, stream) }
+      }
+    },
+  }
+}
+
+async function openPort(directory: string): Promise<number> {
+  const node = await startLocalNode(directory)
+  let port = 0
+  const door = await openRedisDoor({
+    host: HOST,
+    port,
+    connect: () => connect(node.clientAddress, { codec: redisCodec }),
+    openMessages: (token, listener) => node.openMessages(token, listener),
+    openShare: (address) => node.openShare(address),
+    ownAddress: node.clientAddress,
+    placeOf: () => ({ host: HOST, port }),
+    failed: crash,
+  })
+  port = Number(door.address.split(':').at(-1))
+  return port
+}
+
+/** The port answers all that came before the end of the stream, and then closes the connection. */
+async function send(port: number, { bytes, replies }: Stream): Promise<Outcome> {
+  const checker = new ReplyChecker()
+  for await (const chunk of connectSocket(port, HOST).end(bytes)) checker.push(chunk as Buffer)
+  checker.end()
+  if (replies !== undefined)
+    assert.equal(checker.replies, replies, `${checker.replies} replies to ${replies} commands`)
+  return checker.hasError ? 'refused' : 'accepted'
+}

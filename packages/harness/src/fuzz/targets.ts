@@ -1,0 +1,16 @@
+// The parsers that the fuzzer knows.
+import { backupTarget } from './backup-files.ts'
+import { framesTarget } from './frames-target.ts'
+import { csvTarget, jsonLinesTarget } from './import-files.ts'
+import { commandsTarget, respTarget, scriptsTarget } from './redis-targets.ts'
+import type { FuzzTarget } from './target.ts'
+
+export const targets: readonly FuzzTarget[] = [
+  respTarget,
+  commandsTarget,
+  scriptsTarget,
+  framesTarget,
+  backupTarget,
+  jsonLinesTarget,
+  csvTarget,
+]

@@ -1,0 +1,62 @@
+// Feeds generated and damaged inputs to the parsers that this project wrote (docs/contributing/harness.md, "The fuzzer").
+import { checkRun } from '../command/check-run.ts'
+import { amount, count, optional, repeatCommand, text, trialFlags } from '../command/flags.ts'
+import type { NamedRun } from '../command/named-run.ts'
+import { defaultCaps, MIB } from '../fuzz/caps.ts'
+import { fuzz, type FuzzResult } from '../fuzz/fuzz.ts'
+import { UsageError } from '../process/refusal.ts'
+import { printLine, progress } from '../process/report.ts'
+import { formatTable } from '../process/table.ts'
+
+const TARGETS = new URL('../fuzz/targets.js', import.meta.url).href
+/** Enough to pass the largest limit of one record or line, which is 16 MiB. */
+const INPUT_BYTES_MAX = 20 * MIB
+
+export const fuzzRun: NamedRun = checkRun({
+  name: 'fuzz',
+  about: 'no input may hang or crash a parser, exhaust its memory, or get an undocumented error',
+  flags: {
+    time: amount('seconds, for all targets together', 60),
+    seed: { ...trialFlags.seed, about: 'the seed of all inputs' },
+    target: optional(text('only this parser: resp, commands, scripts, frames, backup, jsonl or csv')),
+    input: optional(count('only the input with this number, which is kept in a file if it fails', 1)),
+  },
+  check: async ({ time, seed, target: wanted, input }, directory) => {
+    // The targets load the whole product, which no other run should wait for.
+    const { targets } = await import('../fuzz/targets.ts')
+    const chosen = targets.filter(({ name }) => wanted === undefined || name === wanted)
+    if (chosen.length === 0)
+      throw new UsageError(`--target is one of ${targets.map(({ name }) => name).join(', ')}`)
+    const endsAt = Date.now() + 1_000 * time
+    const rows: string[][] = []
+    const violations: string[] = []
+    for (const [index, { name, isInNode }] of chosen.entries()) {
+      progress(`fuzzing ${name} with seed ${seed}`)
+      const result = await fuzz({
+        module: TARGETS,
+        target: name,
+        seed,
+        first: input ?? 1,
+        last: input ?? Number.MAX_SAFE_INTEGER,
+        endsAt: Date.now() + (endsAt - Date.now()) / (chosen.length - index),
+        bytesMax: INPUT_BYTES_MAX,
+        caps: defaultCaps,
+        directory,
+      })
+      rows.push(rowOf(name, isInNode, result))
+      for (const finding of result.findings) {
+        const repeat = repeatCommand({ seed, target: name, input: finding.input }, 'fuzz')
+        violations.push(`${name}: ${finding.reason}\n  input: ${finding.preview}\n  repeat: ${repeat}`)
+      }
+    }
+    const header = ['target', 'inputs', 'refused', 'findings', 'most CPU ms', 'longest block ms', 'most MiB']
+    printLine(formatTable(header, rows))
+    return violations
+  },
+})
+
+function rowOf(name: string, isInNode: boolean, result: FuzzResult): string[] {
+  const { inputs, refused, findings, cpuMs, blockedMs, memoryBytes } = result
+  const figures = [inputs, refused, findings.length, cpuMs, isInNode ? blockedMs : null, memoryBytes / MIB]
+  return [name, ...figures.map((figure) => figure?.toFixed(0) ?? '-')]
+}

@@ -16,7 +16,7 @@ const checkout = process.env['QUORATE_CHECKOUT'] ?? path.resolve(import.meta.dir
 const modules = path.join(checkout, 'node_modules')
 const released = path.join(import.meta.dirname, 'released')
 /** Files that are no programs of their own: modules that the others import, and the cluster that they use. */
-const parts = new Set(['shape.mjs', 'quorate.mjs', 'cluster.mjs'])
+const parts = new Set(['shape.mjs', 'quorate.mjs', 'ports.mjs', 'cluster.mjs'])
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))
 const project = path.join(directory, 'project')

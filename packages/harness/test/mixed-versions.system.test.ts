@@ -1,4 +1,4 @@
-// What only today's nodes know waits until all nodes are upgraded; from then on a node of the release stays outside, and does no harm.
+// A feature works as soon as all nodes know it, and waits until then. Once it was used, an older node stays outside, and does no harm.
 import { type Cache, connect } from '@quorate/client'
 import path from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
@@ -9,7 +9,8 @@ import { launcher } from '../src/store/quorate-serve.ts'
 
 const TIMEOUT_MS = 60_000
 const directory = makeWorkDirectory('mixed')
-const released = unpackRelease(lastRelease, path.join(directory, 'release')).launcher
+/** The last release without locks, watches and changes of the size limit. */
+const released = unpackRelease('02fa112', path.join(directory, 'release')).launcher
 let cluster: QuorateCluster
 let cache: Cache
 
@@ -19,6 +20,15 @@ async function restart(build: string, of = cluster): Promise<void> {
   await node.stop()
   of.install(node, { launcher: build })
   node.start()
+}
+
+async function gatherLeaders(leader: string): Promise<void> {
+  await cluster.waitFor(`${leader} leads`, TIMEOUT_MS, (statuses) => {
+    const others = statuses.filter(({ id }) => id !== leader).flatMap(({ shards }) => shards)
+    const led = others.filter(({ group, role }) => group > 0 && role === 'leader')
+    for (const { group } of led) cache.admin.transferLeader(group, leader).catch(() => {})
+    return led.length === 0
+  })
 }
 
 beforeAll(async () => {
@@ -33,15 +43,10 @@ afterAll(async () => {
   removeWorkDirectory(directory)
 })
 
-test('locks and watches are refused while a node is of the release, whichever node leads', async () => {
+test('locks and watches are refused while a node is of 02fa112, whichever node leads', async () => {
   const refusal = { code: 'MIXED_VERSIONS' }
   for (const leader of ['n3', 'n1']) {
-    await cluster.waitFor(`${leader} leads`, TIMEOUT_MS, (statuses) => {
-      const others = statuses.filter(({ id }) => id !== leader).flatMap(({ shards }) => shards)
-      const led = others.filter(({ group, role }) => group > 0 && role === 'leader')
-      for (const { group } of led) cache.admin.transferLeader(group, leader).catch(() => {})
-      return led.length === 0
-    })
+    await gatherLeaders(leader)
     await expect(cache.lock('lock')).rejects.toMatchObject(refusal)
     await expect(cache.watch({ prefix: '' }).ready).rejects.toMatchObject(refusal)
   }
@@ -73,6 +78,33 @@ test('another limit of bytes waits until the last node is upgraded, and then kee
   })
   expect(await cache.get('while it is outside')).toBe(1)
 }, 240_000)
+
+test('locks, watches and near caches go on while the lead passes between the last release and today', async () => {
+  await restart(unpackRelease(lastRelease, path.join(directory, 'last')).launcher)
+  await cluster.waitUntilServed(TIMEOUT_MS)
+  const near = await connect(cluster.endpoints, {
+    timeout: 30_000,
+    nearCacheBytes: 2 ** 20,
+    consistency: 'lease',
+  })
+  const watch = cache.watch({ key: 'leader' })
+  try {
+    const lock = await cache.lock('held', { ttl: 600_000 })
+    await watch.ready
+    for (const leader of ['n3', 'n1']) {
+      await gatherLeaders(leader)
+      await near.get('leader')
+      await cache.set('leader', leader)
+      expect(await near.get('leader')).toBe(leader)
+      expect((await watch.next()).value).toMatchObject({ type: 'set', value: leader })
+      await expect(near.lock('held', { timeout: 0 })).rejects.toMatchObject({ code: 'LOCK_HELD' })
+      expect(await near.lock('free', ({ token }) => token)).toBeGreaterThan(0)
+    }
+    expect(lock.signal.aborted).toBe(false)
+  } finally {
+    await near.close()
+  }
+}, 180_000)
 
 test('a node of 507e88b that is upgraded beside others of it stays outside, and can go back', async () => {
   const place = path.join(directory, 'first')

@@ -1,16 +1,25 @@
-// Nodes of the last release become today's under load, one by one: no operation fails, and one history explains all. The load comes from
+// Nodes of a release become today's under load, one by one: no operation fails, and one history explains all. The load comes from
 // clients of today and of each release. What the release founded moves to other shards once all nodes are upgraded.
 import { expect, test } from 'vitest'
+import { lastRelease } from '../src/process/released-build.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../src/process/work-directory.ts'
 import { runBuilt } from './run-built.ts'
 
-test('a cluster of the last release is upgraded half-way, goes back, and is upgraded, while clients of all versions work', async () => {
-  const out = makeWorkDirectory('upgrade')
-  const flags = ['--steps', 'n1,n2,n1,n2,n1,n2,n3', '--clients', '6', '--out', out]
-  const { code, output } = await runBuilt('main-harness', 'run', 'upgrade', ...flags)
-  expect(output).toContain('verdict: ok')
-  expect(output).toContain('nodes of today at the end: n1, n2, n3\n')
-  expect(output).toMatch(/^\d\d slots move: \d/m)
-  expect(code).toBe(0)
-  removeWorkDirectory(out)
-}, 360_000)
+test.each([
+  { from: lastRelease, steps: 'n1,n2,n1,n2,n1,n2,n3' },
+  // The oldest release that can run beside today's nodes.
+  { from: '02fa112', steps: 'n1,n1,n1,n2,n3' },
+])(
+  'a cluster of $from is upgraded in part, goes back, and is upgraded, while clients of all versions work',
+  async ({ from, steps }) => {
+    const out = makeWorkDirectory('upgrade')
+    const flags = ['--from', from, '--steps', steps, '--clients', '8', '--out', out]
+    const { code, output } = await runBuilt('main-harness', 'run', 'upgrade', ...flags)
+    expect(output).toContain('verdict: ok')
+    expect(output).toContain('nodes of today at the end: n1, n2, n3\n')
+    expect(output).toMatch(/^\d\d slots move: \d/m)
+    expect(code).toBe(0)
+    removeWorkDirectory(out)
+  },
+  360_000,
+)

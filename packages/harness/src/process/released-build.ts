@@ -8,9 +8,9 @@ import { NotHereError } from './refusal.ts'
 import { progress } from './report.ts'
 
 /** The releases whose builds are packed. */
-export const packedReleases = ['507e88b', '02fa112'] as const
+export const packedReleases = ['507e88b', '02fa112', '66dfe779'] as const
 export type PackedRelease = (typeof packedReleases)[number]
-export const lastRelease: PackedRelease = '02fa112'
+export const lastRelease: PackedRelease = '66dfe779'
 
 export interface ReleasedBuild {
   readonly name: string

@@ -65,6 +65,7 @@ test.each<[string, string | Uint8Array, ...string[]]>([
   ['the column "Expiry" is unknown', 'key,value,Expiry\na,1,5\n'],
   ['two columns are called value', 'key,value,Value\na,1,5\n'],
   ['the row in line 5 has a quote in the middle', `${sheet}a,5" disk\n`],
+  ['the row in line 7 has a quote in the middle', `${sheet}\n\r\na,5" disk\n`],
   ['the row in line 5 does not end', `${sheet}a,"5\nb,6\n`],
   ['cut off in line 3', 'key,value,type,expiresAt\r\n"a",1,number,\r\n"b",12'],
   ['the file has NUL bytes', 'key,value\na,\0b\nc,d\n'],

@@ -48,10 +48,22 @@ test('a line that is nested too deeply or has too many parts is refused briefly,
   expect(refusals[9]).toContain('more parts than fit')
 })
 
-test('millions of escapes or groups of digits overflow no regular expression', () => {
+test.each([
+  ['line 2, key a: the value is too long', `key,value\na,${'1'.repeat(limits.valueBytes + 2)}\nb,1\n`],
+  [
+    'line 1: the line has more than 16384 members',
+    `{"key":"a","value":1${Array.from({ length: 16_383 }, (_, at) => `,"m${at}":0`).join('')}}\n{"key":"b","value":1}`,
+  ],
+])('an import says "%s", and goes on', async (message, file) => {
+  const target = openStored()
+  expect((await imported(target, file)).err).toContain(message)
+  expect(target.values()).toEqual({ b: 1 })
+})
+
+test('millions of escapes or digits overflow no regular expression', () => {
   expect([...roundedNumbersIn(`["${'\\"'.repeat(4_000_000)}",1e-400]`)]).toEqual(['1e-400'])
-  const groups = `1${',000'.repeat(4_000_000)}`
-  expect(valueInCell(groups, undefined, { delimiter: ';' }) === groups).toBe(true)
+  for (const cell of [`1${',000'.repeat(4_000_000)}`, `${'1'.repeat(15_000_000)}x`])
+    expect(valueInCell(cell, undefined, { delimiter: ';' }) === cell).toBe(true)
 })
 
 test('a text has the same lines, wherever it is cut into pieces', () => {

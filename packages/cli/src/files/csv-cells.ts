@@ -41,7 +41,7 @@ const forms: Readonly<Record<DecimalMark, RegExp>> = {
   comma: /^(-?(?:\d+|[1-9]\d{0,2}(?:[.'’\u00a0\u202f]\d{3})+))(?:,(\d+))?(e[+-]?\d+)?$/i,
 }
 /** Texts that also have the form of a number: leading zeros, more digits than a spreadsheet keeps, an IP address, hexadecimal 12e34. */
-const CODE = /^-?0\d|^-0$|^-?\d{16,}$|^\d+(?:\.\d+){3}$|^\d+e\d+$/i
+const CODE = /^-?0\d|^-0$|^-?\d{15}\d+$|^\d+(?:\.\d+){3}$|^\d+e\d+$/i
 
 /** Returns the value of a cell. Without a type, a cell is a number if it is written as one. @throws UnfitError if it could be two values. */
 export function valueInCell(cell: string, type: CellType | undefined, style: CellStyle): string | number {

@@ -1,5 +1,6 @@
 // Reads the rows of a CSV file as entries. Only an import of CSV loads this module, and the parser with it.
 import type { CodecName } from '@quorate/client'
+import { limits } from '@quorate/protocol'
 import { CsvError, parse } from 'csv-parse'
 import { HintedError } from '../exit-code.ts'
 import { escapedLineEnds, unescaped, withHexEscapes } from './backslash-escapes.ts'
@@ -94,6 +95,8 @@ class Rows {
   /** The latest row; null if it is empty. A short row lacks cells. */
   #latest: { readonly line: number; readonly isShort: boolean } | null = null
   #hasLineEnd = true
+  /** The empty lines that the parser has skipped, as far as `#line` includes them. */
+  #emptyLines = 0
 
   constructor(layout: Layout, reading: CsvReading) {
     this.#layout = layout
@@ -110,6 +113,8 @@ class Rows {
       delimiter: layout.delimiter,
       trim: layout.isPadded,
       max_record_size: LINE_CHARACTERS_MAX,
+      // The parser makes an error object for each row with fewer cells than the first, which is slow.
+      skip_empty_lines: true,
       on_record: (cells: string[]) => this.#add(cells),
     })
     // `take` gets the same error.
@@ -121,6 +126,7 @@ class Rows {
     const error = await new Promise<unknown>((resolve) =>
       text === null ? this.#parser.end(resolve) : this.#parser.write(text, resolve),
     )
+    this.#countEmptyLines()
     if (error instanceof CsvError) throw brokenRow(error, this.#line)
     if (error instanceof Error) throw error
     if (text === null && !this.#hasLineEnd) this.#checkLastRow()
@@ -130,7 +136,15 @@ class Rows {
     return lines
   }
 
+  #countEmptyLines(): void {
+    const skipped = this.#parser.info.empty_lines - this.#emptyLines
+    if (skipped > 0) this.#latest = null
+    this.#emptyLines += skipped
+    this.#line += skipped
+  }
+
   #add(cells: readonly string[]): null {
+    this.#countEmptyLines()
     if (cells.length > CELLS_MAX) throw tooManyCells(this.#line)
     const isEmpty =
       cells.every((cell) => cell.trim() === '') || (cells.length === 1 && ROW_COUNT.test(cells[0] ?? ''))
@@ -203,6 +217,9 @@ class Rows {
   /** Returns a key or value without its backslash escapes, or warns if it seems to have some. @throws UnfitError */
   #contentOf(field: 'key' | 'value', cell: string, row: readonly string[]): string {
     const { backslashEscapes, quotes } = this.#reading
+    // An escape has up to four characters for a byte, and an apostrophe may stand before a text. Later steps are slow on longer cells.
+    if (cell.length > (backslashEscapes ? 4 : 1) * limits.valueBytes + 1)
+      throw new UnfitError(`the ${field} is too long: a value has at most ${limits.valueBytes} bytes`)
     const isPlainTsv = quotes === false && this.#layout.delimiter === '\t'
     if (isPlainTsv && cell === 'NULL') this.#warnings.nullAsText(this.#line)
     if (backslashEscapes && cell === '\\N') throw new UnfitError(`the ${field} is NULL`)

@@ -140,8 +140,13 @@ function objectIn(json: string): object {
     throw new UnfitError(`not a whole object of JSON on one line: ${messageOf(error)}`)
   }
   if (!isRecord(parsed)) throw new UnfitError('not an object with "key" and "value"')
+  if (Object.keys(parsed).length > MEMBERS_MAX)
+    throw new UnfitError(`the line has more than ${MEMBERS_MAX} members`)
   return parsed
 }
+
+/** An entry needs a few members. Each unknown one costs a warning, and a line could have a million. */
+const MEMBERS_MAX = 16_384
 
 /** Fills `given`. Returns why the line is refused; null if its members are in order. */
 function takeMembers(members: object, given: Given, { note }: JsonReading): string | null {

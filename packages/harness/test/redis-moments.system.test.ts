@@ -19,10 +19,13 @@ const oneOf = <One>(all: readonly One[]): One | undefined => all[Math.floor(rand
 const noWriter = async (): Promise<void> => undefined
 /** The port waits for this in front of each read. */
 let beforeRead: (key: unknown) => Promise<void> = noWriter
+/** No read is late, so that reads which begin together share a request. */
+let isPunctual = false
 
 /** Lets one of four reads be late, in front of its question or behind its answer, as where it is repeated after a change of leader. */
 const late = (cache: Cache): Cache => {
   const getEntry = async (...given: Parameters<Cache['getEntry']>): Promise<unknown> => {
+    if (isPunctual) return cache.getEntry(...given)
     const [before, behind] = [random.next() < 0.125, random.next() < 0.125]
     if (before) await pause(random.next() * LATE_MS_MAX)
     await beforeRead(given[0])
@@ -43,6 +46,7 @@ const door = await startWithClients({ through: late })
 const { redis, other, cache } = door
 beforeEach(async () => {
   beforeRead = noWriter
+  isPunctual = false
   await redis.flushall()
 })
 afterAll(() => door.close())
@@ -136,3 +140,27 @@ it('a transaction that only reads comes to its end while others write its key al
   await Promise.all(writers)
   expect(replies.flatMap((reply) => reply ?? []).filter(([error]) => error !== null)).toEqual([])
 })
+
+it.each([
+  [900, 'missing'],
+  [2_100, 'there'],
+  [2_100, 'missing'],
+])(
+  'MGET of %i keys of a busy slot shows two of them at one moment, while the others are %s',
+  async (count, others) => {
+    const keys = Array.from({ length: count }, (_, at) => `{m}${at}`)
+    const pair = [keys[0] ?? '', keys.at(-1) ?? '']
+    if (others === 'there') await cache.setMany(keys.map((key) => [key, 0]))
+    let value = 0
+    const write = () => cache.transact(pair.map((key) => ({ op: 'set', key, value })))
+    await write()
+    const over = new AbortController()
+    const writing = (async () => {
+      for (value = 1; !over.signal.aborted; value += 1) await write()
+    })()
+    isPunctual = true
+    const values = await redis.mget(keys).finally(() => over.abort())
+    await writing
+    expect([values.length, values[0]]).toEqual([count, values.at(-1)])
+  },
+)

@@ -1,6 +1,7 @@
 // Reads a key as conditions see it: one that somebody is loading (`getOrSet`) is a miss for reads, and an entry for conditions.
 import type { Entry } from '@quorate/client'
 import type { Position } from '@quorate/protocol'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import { Refused } from './commands/read-argument.ts'
 import { Failure, REPLY_BYTES_MAX } from './protocol/reply.ts'
 import type { Store } from './store.ts'
@@ -71,12 +72,16 @@ export async function lookAtOnce(
   await lookAtAll(keys)
   if (haveOneMoment([...looks.values()])) return looks
   // Only missing keys and keys that keep changing need to share a request. The others show the same moment if they are read after it.
-  const isStable = (key: Buffer): boolean => {
+  const [changing, missing, stable]: [Buffer[], Buffer[], Buffer[]] = [[], [], []]
+  for (const key of keys) {
     const version = looks.get(nameOf(key))?.version
-    return version !== 0 && version === (before?.get(nameOf(key))?.version ?? version)
+    if (version !== (before?.get(nameOf(key))?.version ?? version)) changing.push(key)
+    else if (version === 0) missing.push(key)
+    else stable.push(key)
   }
-  const stable = keys.filter(isStable)
-  await lookAtAll(keys.filter((key) => !isStable(key)))
+  // The reads of other connections leave first. They would otherwise take up a part of that request.
+  await nextTurn()
+  await lookAtAll([...changing, ...missing])
   await lookAtAll(stable)
   return looks
 }

@@ -55,7 +55,11 @@ function lookAtOneMoment(
   let earlier: Looks | undefined
   return retryOnConflict(now, async () => {
     earlier = await lookAtOnce(cache, keys, { earlier, withValues })
-    return haveOneMoment([...earlier.values()]) ? earlier : CONFLICT
+    const looks = [...earlier.values()]
+    const present = looks.filter(({ version }) => version > 0)
+    // On a busy shard only one request can show that keys are missing together. To refuse more would keep a cold cache from ever being read.
+    const checked = looks.length - present.length > limits.sectionCommands ? present : looks
+    return haveOneMoment(checked) ? earlier : CONFLICT
   })
 }
 

@@ -113,3 +113,10 @@ it('scripts from EVAL push out each other, but no script from SCRIPT LOAD', asyn
   expect(await send('script', 'exists', loaded, 'e0e1f9fabfc9d4800c877a703b823ac0578ff8db')).toEqual([1, 0])
   expect(await multi(['evalsha', loaded, '0'])).toEqual(['loaded'])
 })
+
+it('DEL of more keys than a transaction holds deletes and counts them all', async () => {
+  const { store, send } = open()
+  const keys = Array.from({ length: 1_002 }, (_, at) => `{x}${at}`)
+  store.write(keys.slice(1).map((key) => [key, 1]))
+  expect([await send('del', ...keys), store.state.size, store.commits.length]).toEqual([1_001, 0, 2])
+})

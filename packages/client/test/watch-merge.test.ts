@@ -54,7 +54,12 @@ class Scene {
       this.open.set(wish.group, { wish, listener })
       return () => void this.open.delete(wish.group)
     }
-    const links = { to: () => ({ watches: { open } }), refresh: { request: () => {} }, failedRounds: 0 }
+    const links = {
+      to: () => ({ watches: { open } }),
+      refresh: { request: () => {} },
+      failedRounds: 0,
+      replaced: null,
+    }
     const runtime = {
       timers: this.time.timers,
       clock: { monotonicMs: () => this.time.nowMs },

@@ -167,6 +167,23 @@ describe('a cluster with TLS and tokens', () => {
     }
   })
 
+  it('tells a client of a lost cluster that it is another cluster, although it does not know the client’s token', async () => {
+    const lost = await closed()
+    const first = await opened(lost, 'first')
+    const cache = await opened(lost, await first.admin.createToken('web', { rights: ['read'] }))
+    await first.close()
+    const replaced = new Promise((resolve) => cache.on('replaced', ({ error }) => resolve(error.code)))
+    const watch = cache.watch({ key: 'flag' })
+    await watch.ready
+    const listen = lost.clientAddress
+    await lost.stop()
+    rmSync(directory, { recursive: true })
+    await closed('n1', { listen })
+    await expect(watch.next()).rejects.toMatchObject({ code: 'WRONG_CLUSTER' })
+    expect(await replaced).toBe('WRONG_CLUSTER')
+    await cache.close()
+  })
+
   it('lets nobody use the session of another token, whose answers and whose next writes are in it', async () => {
     const node = await closed()
     const first = await opened(node, 'first')

@@ -119,3 +119,8 @@ test('zeros follow each other where the system takes only a part of them at once
   await expect(file.writeZeros?.(0, 9_000)).rejects.toMatchObject({ code: 'ENOSPC' })
   file.close()
 })
+
+test('a callback without arguments, as Deno calls it, means success', async () => {
+  vi.spyOn(fs, 'rename').mockImplementation((_from, _to, done) => done())
+  await expect(createRealDisk().replace('a', 'b')).resolves.toBeUndefined()
+})

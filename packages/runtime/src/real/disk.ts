@@ -135,7 +135,7 @@ async function writeZeros(descriptor: number, file: string, position: number, le
 function writeSome(descriptor: number, file: string, bytes: Uint8Array, position: number): Promise<number> {
   return new Promise((resolve, reject) => {
     fs.write(descriptor, bytes, 0, bytes.length, position, (error, written) => {
-      if (error !== null) reject(diskError('write', file, error))
+      if (error) reject(diskError('write', file, error))
       else if (written === 0) reject(new DiskError('EIO', `write ${file}: it took no bytes`))
       else resolve(written)
     })
@@ -156,10 +156,11 @@ function readAll(descriptor: number, position: number, length: number, memory?: 
 function completed(
   what: string,
   file: string,
-  start: (done: (error: Error | null) => void) => void,
+  start: (done: (error?: Error | null) => void) => void,
 ): Promise<void> {
   return new Promise((resolve, reject) => {
-    start((error) => (error === null ? resolve() : reject(diskError(what, file, error))))
+    // On success Node passes null to the callback, but Deno passes nothing.
+    start((error) => (error ? reject(diskError(what, file, error)) : resolve()))
   })
 }
 

@@ -34,8 +34,8 @@ const histograms: readonly Histogram[] = [
     name: 'quorate_client_request_seconds',
     help: 'Time from the arrival of a request to its reply, without refused requests',
     labels: ['kind'],
-    // Each bucket is a series of its own for each kind and node.
-    boundsMs: [0.5, 1, 2.5, 5, 10, 50, 250, 1000],
+    // Each bucket is a series of its own for each kind and node. The last two are the default timeout and the longest.
+    boundsMs: [0.5, 1, 2.5, 5, 10, 50, 250, 1000, 5000, 60_000],
     read: ({ clients }) =>
       Object.entries(clients.durations).map(([kind, durations]) => ({ labels: { kind }, durations })),
   },

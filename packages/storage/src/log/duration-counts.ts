@@ -2,7 +2,7 @@
 
 /** Upper bounds of the classes, ms; longer durations are counted in one more class. */
 export const durationBoundsMs: readonly number[] = [
-  0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000,
+  0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000, 60_000,
 ]
 
 export interface Durations {

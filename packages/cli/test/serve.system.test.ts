@@ -1,7 +1,7 @@
 // A real node with a file of settings and a port for operators, as its operator sees it from the start to the stop.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { closeSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
+import { closeSync, existsSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
@@ -184,8 +184,10 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
   expect(node.err()).not.toContain('thread_pool_small')
 })
 
-test('a log that nobody reads, or whose disk is full, is no reason for a node to end', async () => {
-  for (const broken of ['/dev/full', 'closed pipe']) {
+test.for(['/dev/full', 'closed pipe'])(
+  'a log that cannot be written is no reason for a node to end: %s',
+  async (broken, { skip }) => {
+    skip(broken === '/dev/full' && !existsSync(broken), 'this system has no /dev/full')
     const [listen, peerListen] = [await freePort(), await freePort()].map((port) => `127.0.0.1:${port}`) as [
       string,
       string,
@@ -221,5 +223,5 @@ test('a log that nobody reads, or whose disk is full, is no reason for a node to
     } finally {
       child.kill('SIGKILL')
     }
-  }
-})
+  },
+)

@@ -160,7 +160,8 @@ test('a server that sends its answer byte by byte does not hold a dial beyond it
   slow.close()
 })
 
-test('where nobody listens at any address of a name, the reason tells which were tried', async () => {
+test('where nobody listens at any address of a name, the reason tells which were tried', async ({ skip }) => {
+  skip(process.platform !== 'linux', 'only Linux has all of 127.0.0.0/8 on its loopback interface')
   const addresses = ['127.0.0.2', '127.0.0.3'].map((address) => ({ address, family: 4 }))
   const resolver = vi.spyOn(dns, 'lookup').mockImplementation(((_name, _options, found) => {
     queueMicrotask(() => found(null, addresses))

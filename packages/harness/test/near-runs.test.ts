@@ -1,6 +1,6 @@
 // How the runs `near` and `near-controls` judge what they have seen.
 import { expect, it } from 'vitest'
-import { atLeast, atMost, missesOf, shown } from '../src/runs/near/figure.ts'
+import { atLeast, atMost, formatFigures, missesOf, shown, speed } from '../src/runs/near/figure.ts'
 import { judgeSteps, type Step } from '../src/runs/near-controls/recorder.ts'
 
 it('a figure misses its target if it is beyond it, or could not be measured', () => {
@@ -24,4 +24,10 @@ it('an old value is legal during a write; after the write, the shortest history 
   const legal = [first, step('get', 'old', 5), step('get', 'old', 15), second, step('get', 'new', 30)]
   expect(judgeSteps(legal)).toEqual({ verdict: 'ok', shortest: [] })
   expect(judgeSteps([...legal, stale])).toEqual({ verdict: 'illegal', shortest: [first, second, stale] })
+})
+
+it('a figure of speed that misses its target is marked in the table, and fails no run', () => {
+  const figures = [speed(atLeast('reads', 1, 2, '/s'))]
+  expect(missesOf(figures)).toEqual([])
+  expect(formatFigures('title', figures)).toContain('missed (only measured)')
 })

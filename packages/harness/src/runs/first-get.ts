@@ -46,24 +46,24 @@ export const firstGet: NamedRun = checkRun({
     const project = path.join(directory, 'project')
     await install(project, git ? `git+file://${checkout}` : await packed(directory))
     writeFileSync(path.join(project, 'program.mjs'), PROGRAM)
-    return [
-      ...judge('quorate dev', Number(promised['cluster']), await repeated(() => firstOfCluster(project))),
-      ...judge(
-        'embedded',
-        Number(promised['embedded']),
-        await repeated((run) => firstOfProgram(project, run)),
-      ),
-    ]
+    printTimes('quorate dev', Number(promised['cluster']), await repeated(() => firstOfCluster(project)))
+    printTimes(
+      'embedded',
+      Number(promised['embedded']),
+      await repeated((run) => firstOfProgram(project, run)),
+    )
+    return []
   },
 })
 
-function judge(what: string, promisedSeconds: number, runs: readonly number[]): string[] {
-  const middle = percentile(runs, 0.5)
+/** The times depend on the machine, so a difference from the README is printed but does not fail the run. */
+function printTimes(what: string, promisedSeconds: number, runs: readonly number[]): void {
+  const factor = percentile(runs, 0.5) / (promisedSeconds * 1_000)
+  const remark =
+    factor <= FACTOR && factor >= 1 / FACTOR ? '' : `, which is off by more than a factor of ${FACTOR}`
   printLine(
-    `${what}: the first get after ${runs.map(seconds).join(', ')} s; the README says ${promisedSeconds} s`,
+    `${what}: the first get after ${runs.map(seconds).join(', ')} s; the README says ${promisedSeconds} s${remark}`,
   )
-  const factor = middle / (promisedSeconds * 1_000)
-  return factor <= FACTOR && factor >= 1 / FACTOR ? [] : [`${what}: the README is not right`]
 }
 
 async function packed(directory: string): Promise<string> {

@@ -1,4 +1,4 @@
-// A measured figure, beside the target that it has to meet.
+// A measured figure, beside its target.
 import { formatTable } from '../../process/table.ts'
 
 export interface Figure {
@@ -6,6 +6,8 @@ export interface Figure {
   readonly seen: string
   /** Absent for a figure that is only shown. */
   readonly target?: { readonly asked: string; readonly isMet: boolean }
+  /** A figure of speed depends on the machine, so a run prints its miss but does not fail for it. */
+  readonly isSpeed?: boolean
 }
 
 /** Formats a number with three digits or all of its whole ones, and its unit. */
@@ -29,18 +31,20 @@ export const atMost = (what: string, value: number, most: number, unit: string):
   target: { asked: `at most ${written(most, unit)}`, isMet: value <= most },
 })
 
+export const speed = (figure: Figure): Figure => ({ ...figure, isSpeed: true })
+
 export function formatFigures(title: string, figures: readonly Figure[]): string {
-  const rows = figures.map(({ what, seen, target }) => [
+  const rows = figures.map(({ what, seen, target, isSpeed }) => [
     what,
     seen,
     target?.asked ?? '',
-    target?.isMet === false ? 'MISSED' : '',
+    target?.isMet === false ? (isSpeed === true ? 'missed (only measured)' : 'MISSED') : '',
   ])
   return formatTable([title, 'seen', 'asked', ''], rows)
 }
 
-/** Returns a sentence for each figure that misses its target. */
+/** Returns a sentence for each figure that misses its target and fails the run. */
 export const missesOf = (figures: readonly Figure[]): string[] =>
-  figures.flatMap(({ what, seen, target }) =>
-    target?.isMet === false ? [`${what}: ${seen}, asked ${target.asked}`] : [],
+  figures.flatMap(({ what, seen, target, isSpeed }) =>
+    target?.isMet === false && isSpeed !== true ? [`${what}: ${seen}, asked ${target.asked}`] : [],
   )

@@ -4,7 +4,7 @@ import { LRUCache } from 'lru-cache'
 import { startRedisServer } from '../../answers/redis-server.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { leaseClient } from './clients.ts'
-import { atLeast, type Figure, shown } from './figure.ts'
+import { atLeast, type Figure, shown, speed } from './figure.ts'
 import { countOf, type Sizes, type Stage } from './stage.ts'
 
 const KEYS = Array.from({ length: 1000 }, (_, index) => `key:${index}`)
@@ -63,12 +63,14 @@ export async function measureReads(stage: Stage, { rounds, seconds }: Sizes): Pr
   const reads = ours.flatMap((one) => one.rounds).reduce((sum, round) => sum + round.reads, 0)
   return [
     ...ours.flatMap(({ name, rounds: all }) => [
-      atLeast(`${name}: reads`, median(all, 'perSecond'), READS_PER_SECOND_MIN, '/s'),
-      atLeast(
-        `${name}: share of lru-cache`,
-        median(all, 'perSecond') / median(local.rounds, 'perSecond'),
-        SHARE_OF_LRU_MIN,
-        '',
+      speed(atLeast(`${name}: reads`, median(all, 'perSecond'), READS_PER_SECOND_MIN, '/s')),
+      speed(
+        atLeast(
+          `${name}: share of lru-cache`,
+          median(all, 'perSecond') / median(local.rounds, 'perSecond'),
+          SHARE_OF_LRU_MIN,
+          '',
+        ),
       ),
       shown(`${name}: p50`, median(all, 'medianUs'), 'µs'),
     ]),

@@ -2,7 +2,7 @@
 import type { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { leaseClient, timed } from './clients.ts'
-import { atLeast, atMost, type Figure, shown } from './figure.ts'
+import { atLeast, atMost, type Figure, shown, speed } from './figure.ts'
 import { Program } from './program.ts'
 import { countOf, type Sizes, type Stage } from './stage.ts'
 
@@ -61,7 +61,7 @@ async function writeRemembered(
       return [
         shown(`${who}: p${percent} of a remembered key`, near, 'ms'),
         shown(`${who}: p${percent} of another key`, far, 'ms'),
-        atMost(`${who}: p${percent}, remembered to other`, near / far, factorMax, 'times'),
+        speed(atMost(`${who}: p${percent}, remembered to other`, near / far, factorMax, 'times')),
       ]
     }),
     // With fewer recalls the programs did not remember the keys, and the times above would be too good.
@@ -96,6 +96,6 @@ export async function measureCounter(stage: Stage, { rounds, seconds }: Sizes): 
   return [
     shown(`${COUNTING_CLIENTS} clients get and incr, with near caches`, withNear, '/s'),
     shown(`${COUNTING_CLIENTS} clients get and incr, without`, without, '/s'),
-    atLeast('share of the rate without near caches', withNear / without, COUNTER_SHARE_MIN, ''),
+    speed(atLeast('share of the rate without near caches', withNear / without, COUNTER_SHARE_MIN, '')),
   ]
 }

@@ -15,7 +15,7 @@ import { OrderedProcess } from '../../process/ordered-process.ts'
 import { UsageError } from '../../process/refusal.ts'
 import { printLine } from '../../process/report.ts'
 import { percentile } from '../../trial/percentile.ts'
-import { atLeast, atMost, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
+import { atLeast, atMost, type Figure, formatFigures, missesOf, shown, speed } from '../near/figure.ts'
 import { openConnections } from './connections.ts'
 import type { Asked, GreedyOrder } from './greedy-client.ts'
 import { type Load, loads } from './loads.ts'
@@ -154,7 +154,7 @@ async function measureTogether({ site, greedy }: Side, load: Load, sizes: Sizes)
       ...phases.map(([when, { p50Ms }]) => shown(`p50 of the ten ${when}`, p50Ms, 'ms')),
       ...phases.map(([when, { p99Ms }]) => shown(`p99 of the ten ${when}`, p99Ms, 'ms')),
       ...phases.map(([when, { rate }]) => shown(`rate of the ten ${when}`, rate, '/s')),
-      atMost('p99 during, as a multiple of before', during.p99Ms / before.p99Ms, P99_FACTOR_MAX, ''),
+      speed(atMost('p99 during, as a multiple of before', during.p99Ms / before.p99Ms, P99_FACTOR_MAX, '')),
       atLeast('rate during, as a share of before', during.rate / before.rate, RATE_SHARE_MIN, ''),
       shown('rate of the greedy client during', asked.operations / asked.seconds, '/s'),
       shown('its operations that failed', asked.failures, ''),

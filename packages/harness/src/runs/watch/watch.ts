@@ -14,7 +14,7 @@ import { UsageError } from '../../process/refusal.ts'
 import { printLine } from '../../process/report.ts'
 import { pairedRatio } from '../../trial/paired-ratio.ts'
 import { percentile } from '../../trial/percentile.ts'
-import { atLeast, type Figure, formatFigures, missesOf, shown, written } from '../near/figure.ts'
+import { atLeast, type Figure, formatFigures, missesOf, shown, speed, written } from '../near/figure.ts'
 import { Audience, type AudienceOrder } from './audience.ts'
 import { Site } from './site.ts'
 
@@ -164,7 +164,7 @@ async function measureOtherShard(
   return [
     shown('writes of another shard', percentile(beside, 0.5), '/s'),
     shown('writes of another shard without watchers', percentile(alone, 0.5), '/s'),
-    atLeast('share of the rate without watchers', mean, OTHER_SHARD_SHARE_MIN, ''),
+    speed(atLeast('share of the rate without watchers', mean, OTHER_SHARD_SHARE_MIN, '')),
     { what: 'its 95 % confidence interval', seen: `${written(least, '')} to ${written(most, '')}` },
   ]
 }

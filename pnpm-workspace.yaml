@@ -4,6 +4,7 @@ packages:
 publicHoistPattern:
   - '@quorate/*'
   - '@types/node'
+  - '@vitest/coverage-v8'
   - express-session
   - fast-check
   - keyv
@@ -14,6 +15,9 @@ publicHoistPattern:
   - typescript
   - unstorage
   - vitest
+# pnpm leaves out an optional package whose `engines` exclude the running Node. The bindings of rolldown and oxlint exclude 22.2 to 22.11,
+# although they work there, so every Node installs what Node 20.19 would.
+nodeVersion: 20.19.0
 allowBuilds:
   classic-level: false
   msgpackr-extract: false
@@ -31,6 +35,7 @@ catalog:
   '@types/express-session': ^1.18.2
   '@types/node': ^20.19.0
   '@types/ws': ^8.18.1
+  '@vitest/coverage-v8': 4.1.12
   level: 10.0.0
   bentocache: 1.6.1
   commander: 14.0.3
@@ -62,5 +67,5 @@ catalog:
   unstorage: 1.17.6
   uplot: 1.6.32
   vitest: 4.1.12
-  ws: 8.23.0
+  ws: 8.23.4
   yaml: 2.9.1

@@ -2,7 +2,9 @@
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
+import { parseTier, selectTests } from './scripts/test-tiers.ts'
 
+const tier = parseTier(process.env['TEST_TIER'])
 const packages = readdirSync(new URL('packages', import.meta.url))
 const propertySeed = fileURLToPath(new URL('scripts/property-seed.ts', import.meta.url))
 
@@ -17,7 +19,7 @@ const project = (name: string, kind: 'unit' | 'system') => ({
   root: `packages/${name}`,
   test: {
     name: `${name}:${kind}`,
-    include: [kind === 'unit' ? 'test/**/!(*.system).test.ts' : 'test/**/*.system.test.ts'],
+    ...selectTests(name, kind, tier),
     // Real processes and clocks: one file at a time, after everything that only computes.
     ...(kind === 'system'
       ? { fileParallelism: false, sequence: { groupOrder: 1 }, testTimeout: 120_000, hookTimeout: 90_000 }
@@ -35,6 +37,7 @@ export default defineConfig({
   ssr: { resolve: { conditions: ['quorate-source', 'module', 'node', 'development|production'] } },
   test: {
     maxWorkers: 2,
+    coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
     projects: packages.flatMap((name) => [project(name, 'unit'), project(name, 'system')]),
   },
 })

@@ -4,9 +4,14 @@
 import { copyFileSync, readFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { builtinModules } from 'node:module'
 import path from 'node:path'
+import process from 'node:process'
 import { entries } from './entries.mjs'
+import { isPackageOld } from './package-age.mjs'
 import { stampCommit } from './stamp.mjs'
 import { root, runScript } from './steps.mjs'
+
+// In a clone, each `npx quorate` links the clone into npm's cache and runs `preprepare`. A build would delay each command by seconds.
+if (process.env.npm_command === 'exec' && !isPackageOld()) process.exit(0)
 
 /** Becomes `dist` when it is whole: a running command may load a part of that at any time. */
 const dist = path.join(root, 'node_modules', '.quorate-dist')

@@ -10,9 +10,9 @@ const CODE_OR_LINK =
 
 export const isShipped = (file) => SHIPPED.test(file)
 
-/** Returns the manifest to publish. It has no scripts, as these need the checkout. */
+/** Returns the manifest to publish. It has no scripts and names no package manager, as these need the checkout. */
 export function publishedManifest(manifest, repository) {
-  const { scripts: _, devDependencies: __, files: ___, ...kept } = manifest
+  const { scripts: _, devDependencies: __, files: ___, packageManager: ____, ...kept } = manifest
   return {
     ...kept,
     repository: { type: 'git', url: `git+${repository}.git` },

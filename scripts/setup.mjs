@@ -2,12 +2,14 @@
 // has nothing to do, and needs no network, when what it last did is still true. Every root script runs it first.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 import { refusalOf } from '../packages/cli/bin/node-version.js'
 import { entries } from './entries.mjs'
+import { isPackageOld } from './package-age.mjs'
 import { stampCommit } from './stamp.mjs'
+import { programOf, root } from './steps.mjs'
 
 const refusal = refusalOf(process.version)
 if (refusal !== null) {
@@ -15,12 +17,11 @@ if (refusal !== null) {
   process.exit(2)
 }
 
-const pnpmVersion = '12.21.0'
-const root = path.resolve(import.meta.dirname, '..')
+const { packageManager } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
 const stamp = path.join(root, 'node_modules', '.quorate-setup')
 const packages = readdirSync(path.join(root, 'packages')).toSorted()
 
-/** Returns a hash of what an installation depends on: the lock, the manifests' dependencies, and the platform that its binaries are for. */
+/** Returns a hash of what an installation depends on: the lock, the manifests' dependencies, and the platform and Node that it is for. */
 function installationKey() {
   const hash = createHash('sha256')
   for (const file of ['pnpm-lock.yaml', 'pnpm-workspace.yaml'])
@@ -34,7 +35,9 @@ function installationKey() {
     )
     hash.update(JSON.stringify([name, bin, dependencies, devDependencies, peerDependencies]))
   }
-  return hash.update([process.platform, process.arch, pnpmVersion].join(' ')).digest('hex')
+  return hash
+    .update([process.platform, process.arch, process.version, packageManager].join(' '))
+    .digest('hex')
 }
 
 /** Removes the outputs of deleted sources, as `tsc -b` leaves them and they can still be imported. */
@@ -63,32 +66,9 @@ function offerPackage() {
       writeFileSync(path.join(directory, `${entry}.${extension}`), `export * from '@quorate/${name}'\n`)
 }
 
-/** Returns whether a source is newer than the package that the command runs. A folder is newer too when something in it was deleted. */
-function isPackageOld() {
-  const made = path.join(root, 'dist', 'quorate.cjs')
-  if (!existsSync(made)) return true
-  const madeAt = statSync(made).mtimeMs
-  const isNewer = (file) => statSync(path.join(root, file)).mtimeMs > madeAt
-  const makers = [
-    'package.json',
-    'pnpm-lock.yaml',
-    'scripts/package.mjs',
-    'scripts/entries.mjs',
-    'packages/cli/bin/quorate.js',
-    'packages/cli/bin/node-version.js',
-  ]
-  return (
-    makers.some(isNewer) || packages.some((name) => isAnyNewer(path.join('packages', name, 'src'), isNewer))
-  )
-}
-
-function isAnyNewer(directory, isNewer) {
-  const names = readdirSync(path.join(root, directory), { recursive: true, encoding: 'utf8' })
-  return isNewer(directory) || names.some((name) => isNewer(path.join(directory, name)))
-}
-
 function run(command, args) {
-  const shell = process.platform === 'win32'
+  // On Windows npx is a batch file, which needs a shell. Node must not get one, because the shell would split its path at a space.
+  const shell = process.platform === 'win32' && command === 'npx'
   // stdout belongs to the command that the user asked for; set-up speaks on stderr.
   const { status, error } = spawnSync(command, args, {
     cwd: root,
@@ -109,11 +89,11 @@ if (!existsSync(stamp) || readFileSync(stamp, 'utf8') !== key) {
   // The installation runs no scripts. They would make the package `quorate`, and that may be what set-up is called for. Only its errors are
   // shown: some tools warn that they want a newer Node, and work with this one.
   const install = ['install', '--frozen-lockfile', '--ignore-scripts', '--loglevel=error']
-  run('npx', ['--yes', `pnpm@${pnpmVersion}`, ...install])
+  run('npx', ['--yes', packageManager, ...install])
   writeFileSync(stamp, key)
 }
 for (const name of packages) removeStaleOutputs(path.join(root, 'packages', name))
-run(process.execPath, [path.join(root, 'node_modules/typescript/bin/tsc'), '-b'])
+run(process.execPath, [programOf('tsc'), '-b'])
 if (isPackageOld()) run(process.execPath, [path.join(root, 'scripts/package.mjs')])
 else stampCommit(root, path.join(root, 'dist'))
 offerPackage()

@@ -1,5 +1,7 @@
-// Runs the installed tools by name, for the scripts beside this one.
+// Runs the installed tools by name, for the scripts beside this one. No shell is involved, because on Windows a shell would split a path
+// such as `C:\Program Files\nodejs\node.exe` at its space.
 import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 
@@ -7,25 +9,28 @@ export const root = path.resolve(import.meta.dirname, '..')
 
 /** Runs a tool of this workspace, with its output passed through. Returns the exit code. */
 export function runTool(name, ...args) {
-  return run(path.join(root, 'node_modules/.bin', name), ...args)
+  return runNode(programOf(name), ...args)
 }
 
 /** Runs a script of this folder. Returns the exit code. */
 export function runScript(name, ...args) {
-  return run(process.execPath, path.join(root, 'scripts', name), ...args)
+  return runNode(path.join(root, 'scripts', name), ...args)
 }
 
 /** Runs a built program of `packages/harness`. Returns the exit code. */
 export function runHarness(program, ...args) {
-  return run(process.execPath, path.join(root, 'packages/harness/dist', `${program}.js`), ...args)
+  return runNode(path.join(root, 'packages/harness/dist', `${program}.js`), ...args)
 }
 
-function run(command, ...args) {
-  const { status, error } = spawnSync(command, args, {
-    cwd: root,
-    stdio: 'inherit',
-    shell: process.platform === 'win32',
-  })
-  if (error) console.error(`${command}: ${error.message}`)
+/** Returns the JavaScript file that starts a tool. */
+export function programOf(name) {
+  const directory = path.join(root, 'node_modules', name === 'tsc' ? 'typescript' : name)
+  const { bin } = JSON.parse(readFileSync(path.join(directory, 'package.json'), 'utf8'))
+  return path.join(directory, bin[name])
+}
+
+function runNode(program, ...args) {
+  const { status, error } = spawnSync(process.execPath, [program, ...args], { cwd: root, stdio: 'inherit' })
+  if (error) console.error(`${program}: ${error.message}`)
   return status ?? 1
 }

@@ -1,10 +1,20 @@
 // A reporter of Vitest for `npm test`: counts the tests, and keeps why some were skipped.
-import { writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import process from 'node:process'
 import { root } from './steps.mjs'
 
-/** Where the counts are when Vitest has ended: `{ passed, failed, skipped, lacks }`. */
-export const reportFile = path.join(root, 'node_modules', '.quorate-tests.json')
+/** Returns the file that has a tier's counts when Vitest has ended: `{ passed, failed, skipped, files, lacks }`. */
+export const reportFileOf = (tier = 'selected') =>
+  path.join(root, 'node_modules', `.quorate-tests-${tier}.json`)
+
+export const writeReport = (file, report) => writeFileSync(file, JSON.stringify(report))
+
+/** Without a report Vitest itself has failed, which must not read as "0 failed". */
+export const readReport = (file) =>
+  existsSync(file)
+    ? JSON.parse(readFileSync(file, 'utf8'))
+    : { passed: 0, failed: 1, skipped: 0, files: 0, lacks: [] }
 
 // oxlint-disable-next-line import/no-default-export -- Vitest looks for a reporter there
 export default class TestReport {
@@ -24,6 +34,6 @@ export default class TestReport {
       // A file that cannot be loaded, or whose preparation failed, has no test that did.
       if (module.state() === 'failed' && counts.failed === failedBefore) counts.failed += 1
     }
-    writeFileSync(reportFile, JSON.stringify({ ...counts, lacks: [...lacks] }))
+    writeReport(reportFileOf(process.env.TEST_TIER), { ...counts, files: modules.length, lacks: [...lacks] })
   }
 }

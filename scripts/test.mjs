@@ -1,32 +1,54 @@
-// `npm test` verifies types, lint, format, dead code, the bug catalogue and the mutants, runs every test, lets some mutants be
-// found, tells which tests this machine cannot run, and ends with one line of counts.
-// With arguments it passes them to Vitest and skips the verification: `npm test -- --project raft:unit -t election`.
-import { existsSync, readFileSync, rmSync } from 'node:fs'
+// Runs one tier of the tests (docs/contributing/testing.md, "The three tiers"), says what it left out, and ends with one line of counts.
+// With more arguments it passes them to Vitest, which then looks in both tiers: `npm test -- --project raft:unit -t election`.
+import { readdirSync, rmSync } from 'node:fs'
+import path from 'node:path'
 import process from 'node:process'
-import { runHarness, runScript, runTool } from './steps.mjs'
-import { reportFile } from './test-report.mjs'
+import { root, runHarness, runScript, runTool } from './steps.mjs'
+import { readReport, reportFileOf, writeReport } from './test-report.mjs'
 
-const args = process.argv.slice(2)
-
-const verified = args.length > 0 || runScript('verify.mjs') === 0
+const [tier, ...args] = process.argv.slice(2)
+const isWhole = args.length === 0
+if (isWhole) process.env.TEST_TIER = tier
+else delete process.env.TEST_TIER
+const reportFile = reportFileOf(process.env.TEST_TIER)
 rmSync(reportFile, { force: true })
-const reporters = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
-const passed = runTool('vitest', 'run', '--config', 'vitest.workspace.ts', ...reporters, ...args) === 0
-const proved = args.length > 0 || runHarness('main-mutants', '--short', '--jobs', '2') === 0
-if (!verified) console.log('verify failed: see above; `npm run verify` repeats it alone')
-if (!proved) console.log('a mutant was not found: see above; `npm run mutants -- --short` repeats it alone')
 
-// Without a report Vitest itself has failed, which must not read as "0 failed".
-const {
-  passed: count,
-  failed,
-  skipped,
-  lacks,
-} = existsSync(reportFile)
-  ? JSON.parse(readFileSync(reportFile, 'utf8'))
-  : { passed: 0, failed: 1, skipped: 0, lacks: [] }
-for (const [lack, tests] of lacks) console.log(`NOT TESTED HERE: ${lack}\n  ${tests.join('\n  ')}`)
-// CI has to be able to run every test, so a skipped one is a failure there. Elsewhere a skip says what the machine cannot do.
-const isSkipRefused = process.env.CI === 'true' && skipped > 0
-process.exitCode = verified && passed && proved && failed === 0 && !isSkipRefused ? 0 : 1
-console.log(`${count} passed, ${failed} failed, ${skipped} skipped`)
+// Every step runs, so that one run shows everything that is wrong.
+const failures = []
+if (isWhole && tier === 'quick' && runScript('verify.mjs') !== 0)
+  failures.push('verify failed: see above; `npm run verify` repeats it alone')
+const reporters = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
+const vitestCode = runTool('vitest', 'run', '--config', 'vitest.workspace.ts', ...reporters, ...args)
+const report = readReport(reportFile)
+if (vitestCode !== 0 && report.failed === 0) failures.push('Vitest failed outside of any test: see above')
+delete process.env.TEST_TIER
+if (isWhole && tier === 'slow' && runHarness('main-mutants', '--short', '--jobs', '2') !== 0)
+  failures.push('a mutant was not found: see above; `npm run mutants -- --short` repeats it alone')
+// CI has to be able to run every test. Elsewhere a skipped test says what the machine lacks.
+if (isWhole && process.env.CI === 'true' && report.skipped > 0) failures.push('CI must not skip a test')
+
+// A failed step counts as a failed test, so that a run that fails never ends with "0 failed".
+const failed = report.failed + failures.length
+writeReport(reportFile, { ...report, failed })
+for (const failure of failures) console.log(failure)
+for (const [lack, tests] of report.lacks) console.log(`NOT TESTED HERE: ${lack}\n  ${tests.join('\n  ')}`)
+if (isWhole) printLeftOut()
+console.log(`${report.passed} passed, ${failed} failed, ${report.skipped} skipped`)
+process.exitCode = failed === 0 ? 0 : 1
+
+function printLeftOut() {
+  const others = `${countTestFiles() - report.files} test files`
+  console.log(
+    tier === 'quick'
+      ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long simulations) and a few mutants`
+      : `LEFT OUT: \`npm test\` has types, lint and ${others}`,
+  )
+  console.log('LEFT OUT: `npm run test:nightly` has fresh seeds, fuzzing, all mutants and the named runs')
+}
+
+function countTestFiles() {
+  const packages = path.join(root, 'packages')
+  return readdirSync(packages)
+    .flatMap((name) => readdirSync(path.join(packages, name, 'test'), { recursive: true, encoding: 'utf8' }))
+    .filter((file) => file.endsWith('.test.ts')).length
+}

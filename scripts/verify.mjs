@@ -3,7 +3,7 @@ import process from 'node:process'
 import { runHarness, runScript, runTool } from './steps.mjs'
 
 const steps = {
-  types: () => runTool('tsc', '-p', 'tsconfig.tests.json'),
+  types: () => runTool('tsc', '-b') || runTool('tsc', '-p', 'scripts'),
   lint: () => runTool('oxlint', '--deny-warnings', '--report-unused-disable-directives'),
   format: () => runTool('oxfmt', '--check', '.'),
   wrap: () => runScript('wrap.mjs'),

@@ -75,7 +75,9 @@ test('a release closes the open section, and the next version opens one above it
 })
 
 test('repository, bugs and homepage come from the one setting, and scripts are not published', () => {
-  expect(publishedManifest({ name: 'a', scripts: {}, devDependencies: {} }, repository)).toEqual({
+  expect(
+    publishedManifest({ name: 'a', scripts: {}, devDependencies: {}, packageManager: 'pnpm@1' }, repository),
+  ).toEqual({
     name: 'a',
     repository: { type: 'git', url: `git+${repository}.git` },
     bugs: { url: `${repository}/issues` },

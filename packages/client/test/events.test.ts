@@ -1,6 +1,6 @@
 // A client reports on itself and its cluster: events, tracing channels, health, topology.
 import { subscribe, tracingChannel, unsubscribe } from 'node:diagnostics_channel'
-import { expect, expectTypeOf, test } from 'vitest'
+import { expect, test } from 'vitest'
 import type { Cache, CommandTrace } from '../src/index.ts'
 import { createMap, must } from './support/fake-cluster.ts'
 import { createScripted, ending, refused } from './support/scripted.ts'
@@ -205,12 +205,4 @@ test('health tells whether all is up, something is down, or a shard has no leade
   cluster.statusOf = () => ({ shards: [null, 5, { group: 'x' }] })
   expect((await health()).status).toBe('unavailable')
   await cluster.time.until(cache.close())
-})
-
-test('a listener is typed by its event', () => {
-  expectTypeOf((cache: Cache) =>
-    cache.on('leader', (event) =>
-      expectTypeOf(event).toEqualTypeOf<{ readonly shard: number; readonly address: string }>(),
-    ),
-  ).returns.toEqualTypeOf<() => void>()
 })

@@ -1,7 +1,7 @@
 // One loader runs for a key in the whole cluster, whatever happens to it.
 import { getEventListeners } from 'node:events'
-import { expect, expectTypeOf, test } from 'vitest'
-import type { Cache, QuorateError } from '../src/index.ts'
+import { expect, test } from 'vitest'
+import type { QuorateError } from '../src/index.ts'
 import { placeholder } from '../src/values/placeholder.ts'
 import { openTwo as open, slow } from './support/loaders.ts'
 import { ending } from './support/scripted.ts'
@@ -432,10 +432,4 @@ test('bytes that mark a key being loaded are no value', async () => {
   expect(await ending(run(raw.set('key', bytes)))).toEqual({ code: 'VALUE_INVALID', outcome: 'not-done' })
   await run(raw.set('key', bytes.subarray(1)))
   expect(await run(raw.get('key'))).toEqual(bytes.subarray(1))
-})
-
-test('the type of getOrSet is that of its loader', () => {
-  expectTypeOf((cache: Cache) => cache.getOrSet('key', async () => ({ name: 'Ada' }))).returns.toEqualTypeOf<
-    Promise<{ name: string }>
-  >()
 })

@@ -1,5 +1,5 @@
-import { expect, expectTypeOf, test } from 'vitest'
-import { type Entry, type Keyspace, QuorateError, type Written, connect } from '../src/index.ts'
+import { expect, test } from 'vitest'
+import { type Entry, QuorateError, connect } from '../src/index.ts'
 import { type FakeCluster, createFakeCluster } from './support/fake-cluster.ts'
 
 interface User {
@@ -128,18 +128,4 @@ test('a key of a keyspace is empty, too long with its prefix, or ill-formed: KEY
     await expect(run(space.update(key, () => 1))).rejects.toMatchObject(refusal)
   }
   await run(cache.close())
-})
-
-test('the types of a keyspace follow its values', () => {
-  expectTypeOf<Keyspace<User>['get']>().returns.toEqualTypeOf<Promise<User | undefined>>()
-  expectTypeOf<Keyspace<User>['getEntry']>().returns.toEqualTypeOf<Promise<Entry<User> | undefined>>()
-  expectTypeOf<Keyspace<User>['set']>().parameter(1).toEqualTypeOf<User>()
-  expectTypeOf((users: Keyspace<User>) => users.set('1', { name: 'Ada' })).returns.toEqualTypeOf<
-    Promise<Written>
-  >()
-  expectTypeOf((users: Keyspace<User>, keys: string[]) => users.getMany(keys)).returns.toEqualTypeOf<
-    Promise<Map<string, User>>
-  >()
-  // @ts-expect-error a user is no number
-  expectTypeOf((users: Keyspace<User>) => users.set('1', 5)).toBeFunction()
 })

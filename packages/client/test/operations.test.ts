@@ -1,6 +1,6 @@
 import { getEventListeners } from 'node:events'
-import { expect, expectTypeOf, test } from 'vitest'
-import { type OperationEvent, QuorateError, type SetOptions, connect } from '../src/index.ts'
+import { expect, test } from 'vitest'
+import { type OperationEvent, QuorateError, connect } from '../src/index.ts'
 import { createFakeCluster } from './support/fake-cluster.ts'
 import { ending } from './support/scripted.ts'
 
@@ -114,8 +114,6 @@ test('the version of an entry that was not there is no condition: nothing is wri
   ])
     expect(await time.until(ending(write()))).toEqual({ code: 'ARGUMENT_INVALID', outcome: 'not-done' })
   expect(await time.until(cache.get('key'))).toBe('of somebody else')
-  // With `exactOptionalPropertyTypes` the compiler refuses it.
-  expectTypeOf<{ ifVersion: undefined }>().not.toExtend<SetOptions>()
 })
 
 test('a condition that is switched off is a write that was applied, in the form of every other', async () => {

@@ -1,6 +1,6 @@
 import { FEATURE_RELAXED_READS, limits, slotOf } from '@quorate/protocol'
-import { describe, expect, expectTypeOf, test } from 'vitest'
-import { type Cache, type OperationEvent, type Scanned, connect } from '../src/index.ts'
+import { describe, expect, test } from 'vitest'
+import { type Cache, type OperationEvent, connect } from '../src/index.ts'
 import { placeholder } from '../src/values/placeholder.ts'
 import { type FakeCluster, createFakeCluster, createMap, must } from './support/fake-cluster.ts'
 import { ending, refused } from './support/scripted.ts'
@@ -216,7 +216,6 @@ describe('a scan', () => {
     const binary = Uint8Array.of(0x62, 0xff, 0)
     await run(cache.set(binary, 1))
     const found = await run(all(cache.scan(Uint8Array.of(0x62))))
-    expectTypeOf(found).toEqualTypeOf<Scanned<unknown, Uint8Array>[]>()
     expect(found).toMatchObject([{ key: binary, value: 1 }])
     expect(await run(ending(all(cache.scan('b'))))).toEqual({ code: 'KEY_INVALID', outcome: 'not-done' })
     await run(cache.close())
@@ -227,7 +226,6 @@ describe('a scan', () => {
     await run(cache.set('user:', 'the prefix alone'))
     const users = cache.keyspace<{ of: string }>('user:')
     const found = await run(all(users.scan()))
-    expectTypeOf(found).toEqualTypeOf<Scanned<{ of: string }>[]>()
     expect(keysOf(found)).toEqual(['0', '1', '2', '3'])
     expect(keysOf(await run(all(users.scan('2'))))).toEqual(['2'])
     expect(await run(all(users.scan('', { limit: 3 })))).toHaveLength(3)

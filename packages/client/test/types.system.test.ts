@@ -38,3 +38,8 @@ test('a program without @types/node compiles, every declaration checked', () => 
     rmSync(directory, { recursive: true })
   }
 })
+
+test('results have the types of their keyspace, loader or event', () => {
+  const { status, stdout } = spawnSync(process.execPath, [compiler, '-p', join(import.meta.dirname, 'types')])
+  expect([status, stdout.toString()]).toEqual([0, ''])
+})

@@ -1,5 +1,5 @@
-import { expect, expectTypeOf, test } from 'vitest'
-import { type Cache, connect, type Updated, type UpdateOptions } from '../src/index.ts'
+import { expect, test } from 'vitest'
+import { connect, type UpdateOptions } from '../src/index.ts'
 import { must } from './support/fake-cluster.ts'
 import { createScripted, ending, open, refused, type Scripted } from './support/scripted.ts'
 
@@ -241,10 +241,4 @@ test('an update with a number of tries, a ttl or a timeout that is none runs not
     expect(await ending(cluster.time.until(cache.update('key', count, { timeout })))).toEqual(wrong)
   expect(calls).toBe(0)
   await cluster.time.until(cache.close())
-})
-
-test('the type of an update is that of its function', () => {
-  expectTypeOf((cache: Cache) => cache.update('n', (n: number = 0) => n + 1)).returns.toEqualTypeOf<
-    Promise<Updated<number>>
-  >()
 })

@@ -23,7 +23,7 @@ const usage = `usage: npm run mutants -- [flags]
   --write          record the results in packages/harness/mutants/found-by.json; those of other mutants are kept
   --check          run nothing; fail unless every patch fits and every mutant is recorded as found
   --named          only test files that a mutant names, and no simulator: a quick look while writing one
-  --short          only the few that npm test runs`
+  --short          only the few that npm run test:slow runs`
 
 const packages = path.join(workspace, 'packages')
 const tableFile = path.join(packages, 'harness/mutants/found-by.json')
@@ -54,7 +54,7 @@ function parseFlags() {
   const jobs = Number(values.jobs)
   if (!Number.isSafeInteger(jobs) || jobs < 1) throw new Error(`--jobs ${values.jobs}: write 1 or more`)
   const seeds = parseSeeds(values.seeds)
-  // The short run is about tests; `npm test` runs the simulator by itself.
+  // The short run is about tests; CI runs the simulator in tests of its own.
   return { ...values, layers: chosen, jobs, seeds: values.short || values.named ? [] : seeds }
 }
 

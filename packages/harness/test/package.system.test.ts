@@ -1,5 +1,5 @@
 /**
- * The package `quorate` as a user has it who follows the README in an empty folder. `npm run install-test` does what takes longer
+ * The package `quorate` as a user has it who follows the README in an empty folder. `quorate-harness run install` does what takes longer
  * and needs other packages of the registry.
  */
 import { build } from 'esbuild'

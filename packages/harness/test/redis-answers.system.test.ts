@@ -18,7 +18,7 @@ it('the port answers each command of the table as Redis does, or differs as the 
 })
 
 it(
-  'redis-server answers as the table says (`npm run redis-answers` writes it anew)',
+  'redis-server answers as the table says (`npm run harness -- run redis-answers` writes it anew)',
   async (context) => {
     skipWithout(context, redisPackage)
     const server = await startRedisServer()

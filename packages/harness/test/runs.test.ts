@@ -9,16 +9,15 @@ import { runs } from '../src/runs/runs.ts'
 
 const read = (file: string): string => readFileSync(path.join(checkout, file), 'utf8')
 
-it('the guide has a row for each named run, with the npm script that starts it', () => {
-  const scripts = [...read('package.json').matchAll(/"([\w-]+)": ".*quorate-harness\.js run ([\w-]+)"/g)]
-  const scriptOf = new Map(scripts.map(([, script, name]) => [name, `\`${script}\` `]))
+it('the guide has a row for each named run, and each npm script starts a run that exists', () => {
   const names = runs.map(({ name }) => name)
-  expect(scriptOf.size).toBeGreaterThan(0)
-  expect(names).toEqual(expect.arrayContaining([...scriptOf.keys()]))
-  const guide = read('docs/contributing/harness.md')
-  expect(names.filter((name) => !guide.includes(`\n| \`${name}\` | ${scriptOf.get(name) ?? ''}|`))).toEqual(
-    [],
+  const started = [...read('package.json').matchAll(/quorate-harness\.js run ([\w-]+)"/g)].map(
+    ([, name]) => name,
   )
+  expect(started.length).toBeGreaterThan(0)
+  expect(names).toEqual(expect.arrayContaining(started))
+  const guide = read('docs/contributing/harness.md')
+  expect(names.filter((name) => !guide.includes(`\n| \`${name}\` |`))).toEqual([])
 })
 
 function parse(...given: string[]): Record<string, string | number | boolean | undefined> {

@@ -1,8 +1,8 @@
 // Keyv 5 keeps its promises to users over a fake cluster in virtual time. Keyv's own suite runs in suite.system.test.ts.
 import process from 'node:process'
 import fc from 'fast-check'
-import { Keyv, type KeyvOptions, type KeyvStoreAdapter } from 'keyv'
-import { afterAll, beforeAll, beforeEach, describe, expect, expectTypeOf, test, vi } from 'vitest'
+import { Keyv, type KeyvOptions } from 'keyv'
+import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest'
 import { QuorateKeyv } from '../src/index.ts'
 import { type VirtualCache, openVirtualCache } from './support/virtual-cache.ts'
 
@@ -35,10 +35,6 @@ async function entriesOf(keyv: Keyv): Promise<Record<string, unknown>> {
   for await (const entry of keyv.iterator?.(undefined) ?? []) found.push(entry as [string, unknown])
   return Object.fromEntries(found)
 }
-
-test('the adapter is what Keyv’s types want', () => {
-  expectTypeOf<QuorateKeyv>().toExtend<KeyvStoreAdapter>()
-})
 
 describe('a clock that goes wrong', () => {
   const packed: Record<string, Omit<KeyvOptions, 'store'>> = {

@@ -90,6 +90,6 @@ const spell = (name: string): string =>
   `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 
 /** Quotes an argument for a shell of POSIX, in which nothing has a meaning between single quotes. */
-function quote(given: string): string {
+export function quote(given: string): string {
   return PLAIN.test(given) ? given : `'${given.replaceAll("'", `'\\''`)}'`
 }

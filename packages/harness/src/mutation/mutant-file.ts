@@ -14,7 +14,7 @@ export interface Mutant {
   readonly replacement: string
   /** Test files, relative to `packages/`, that are expected to find it. May be empty. */
   readonly tests: readonly string[]
-  /** Belongs to the short run in `npm test`. */
+  /** Belongs to the short run in `npm run test:slow`. */
   readonly short: boolean
 }
 

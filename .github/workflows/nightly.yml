@@ -1,0 +1,24 @@
+name: Nightly
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+permissions:
+  contents: read
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    # The named runs install Debian packages, and need root for network namespaces and disk images.
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npm run test:nightly -- --minutes 270 --out nightly
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: nightly
+          path: nightly

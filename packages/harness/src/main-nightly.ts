@@ -1,0 +1,60 @@
+// `npm run test:nightly` runs fresh seeds, all mutants and the named runs for a given time, and prints how to repeat each failure.
+import { Command } from 'commander'
+import { randomInt } from 'node:crypto'
+import { mkdirSync } from 'node:fs'
+import path from 'node:path'
+import { addFlags, amount, count, optional, text, type Values } from './command/flags.ts'
+import { checkout } from './install/package.ts'
+import { allJobs, FOREIGN_SUITE, plannedJobs } from './nightly/jobs.ts'
+import { runJob } from './nightly/run-job.ts'
+import { commandOf, type JobResult, summarize } from './nightly/summary.ts'
+import { EXIT_USAGE, UsageError } from './process/refusal.ts'
+import { printLine, runMain } from './process/report.ts'
+import { runs } from './runs/runs.ts'
+
+/** Smaller seeds are those that tests and contributors use all the time. */
+const FRESH_SEED_MIN = 100_000
+const FRESH_SEED_MAX = 1_000_000_000
+
+const flags = {
+  minutes: amount('how long to run; the job that runs then is stopped', 240),
+  seed: count('the first seed (default: a fresh one)', randomInt(FRESH_SEED_MIN, FRESH_SEED_MAX), 0),
+  only: optional(text('names of jobs, with commas: seeds, properties, mutants, a named run, ...')),
+  out: text('the directory for the output of each job, and for the files of failing seeds', 'nightly'),
+}
+
+function parseFlags(): Values<typeof flags> {
+  const command = new Command('npm run test:nightly --')
+  addFlags(command, flags)
+  command.exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : EXIT_USAGE))
+  return command.parse().opts()
+}
+
+await runMain(async () => {
+  const { minutes, seed, ...given } = parseFlags()
+  const [out, only] = [path.resolve(given.out), given.only?.split(',')]
+  const planned = plannedJobs(seed, runs)
+  const names = ['seeds', ...planned.map(({ name }) => name)]
+  const unknown = only?.find((name) => !names.includes(name))
+  if (unknown !== undefined)
+    throw new UsageError(`there is no job "${unknown}"; the jobs are ${names.toSorted().join(', ')}`)
+  mkdirSync(out, { recursive: true })
+  printLine(`--seed ${seed} --minutes ${minutes}`)
+
+  const endMs = performance.now() + minutes * 60_000
+  const results: JobResult[] = []
+  for (const job of allJobs(planned, { seed, out, only })) {
+    const startMs = performance.now()
+    if (startMs >= endMs) break
+    const logFile = path.join(out, `${results.length + 1}-${job.name}.log`)
+    const outcome = await runJob(job, { directory: checkout, logFile, remainingMs: endMs - startMs })
+    results.push({ job, outcome, logFile })
+    const seconds = ((performance.now() - startMs) / 1_000).toFixed(0)
+    printLine(`${outcome.padEnd(11)} ${seconds.padStart(5)} s  ${commandOf(job)}`)
+  }
+
+  if (only === undefined) printLine(`LEFT OUT: the run ${FOREIGN_SUITE}, which needs the source of Redis`)
+  const { lines, isOk } = summarize(results, only ?? names)
+  for (const line of lines) printLine(line)
+  return isOk ? 0 : 1
+})

@@ -1,0 +1,78 @@
+// The jobs of `npm run test:nightly`, in their order (docs/contributing/testing.md, "The three tiers"). No I/O.
+import type { NamedRun } from '../command/named-run.ts'
+
+export interface Job {
+  /** Selects the job in `--only`. */
+  readonly name: string
+  /** `npm run` starts this script, so the command that is printed for a failure is the command that ran. */
+  readonly script: string
+  readonly args: readonly string[]
+  readonly environment?: Readonly<Record<string, number>>
+}
+
+/** This named run needs the source of Redis, which the user has to supply. */
+export const FOREIGN_SUITE = 'redis-suite'
+
+const SEEDS_PER_JOB = 20
+const FUZZ_SECONDS = 1_200
+/** Jobs of seeds take these flags in turn: first the features that each seed draws, then all of them. */
+const SEED_FLAGS = [[], ['--near', '--cache', '--moves', '--plans', '--slot-moves']] as const
+
+/** CI runs a short case of each of these repetitions. The variables are read by the test files. */
+const repetitions = (seed: number): Job[] => [
+  unitTests('hostile-wire', 'node', 'hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
+  unitTests('census', 'node', 'census.', { CENSUS_RUNS: 5_000, PROPERTY_SEED: seed }),
+  unitTests('recovered-slots', 'node', 'recovered-slots', { RECOVERY_SEEDS: 20, RECOVERY_SEED: seed }),
+  unitTests('slot-moves', 'node', 'slot-moves', { SLOT_MOVES_RUNS: 100, SLOT_MOVES_SEED: seed }),
+  unitTests('slot-states', 'state-machine', 'slot-', { SLOT_RUNS: 1_000, PROPERTY_SEED: seed }),
+]
+
+function unitTests(name: string, project: string, file: string, environment: Record<string, number>): Job {
+  return { name, script: 'test', args: ['--project', `${project}:unit`, `test/${file}`], environment }
+}
+
+/** Returns the job of simulated seeds with this number, counted from 0. No two of them share a seed. */
+export function seedsJob(seed: number, number: number, out: string): Job {
+  const first = seed + number * SEEDS_PER_JOB
+  const flags = SEED_FLAGS[number % SEED_FLAGS.length] ?? []
+  const seeds = `${first}..${first + SEEDS_PER_JOB - 1}`
+  return { name: 'seeds', script: 'sim', args: ['--seeds', seeds, ...flags, '--jobs', '2', '--out', out] }
+}
+
+function namedRunJob({ name, flags }: NamedRun, seed: number): Job {
+  const seedFlag = Object.hasOwn(flags, 'seed') ? ['--seed', `${seed}`] : []
+  const timeFlag = name === 'fuzz' ? ['--time', `${FUZZ_SECONDS}`] : []
+  return { name, script: 'harness', args: ['run', name, ...timeFlag, ...seedFlag] }
+}
+
+/**
+ * Returns the jobs that run once. The seed chooses the first of them, so that nights which are too short for all jobs do not always leave
+ * out the same ones.
+ */
+export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
+  const jobs: Job[] = [
+    {
+      name: 'properties',
+      script: 'test',
+      args: ['--project', '*:unit'],
+      environment: { PROPERTY_SEED: seed },
+    },
+    ...repetitions(seed),
+    { name: 'mutants', script: 'mutants', args: ['--jobs', '2'] },
+    ...runs.filter(({ name }) => name !== FOREIGN_SUITE).map((run) => namedRunJob(run, seed)),
+  ]
+  const first = seed % jobs.length
+  return [...jobs.slice(first), ...jobs.slice(0, first)]
+}
+
+/** Yields two jobs of seeds, then the planned jobs, and then more seeds without end. `only` selects jobs by name. */
+export function* allJobs(
+  planned: readonly Job[],
+  { seed, out, only }: { seed: number; out: string; only: readonly string[] | undefined },
+): Generator<Job> {
+  const isSelected = (name: string): boolean => only === undefined || only.includes(name)
+  const firstSeeds = SEED_FLAGS.map((_, number) => seedsJob(seed, number, out))
+  yield* [...firstSeeds, ...planned].filter(({ name }) => isSelected(name))
+  if (!isSelected('seeds')) return
+  for (let number = firstSeeds.length; ; number += 1) yield seedsJob(seed, number, out)
+}

@@ -1,0 +1,6 @@
+// types.system.test.ts compiles this program, and nothing runs it.
+import type { KeyvStoreAdapter } from 'keyv'
+import { expectTypeOf } from 'vitest'
+import type { QuorateKeyv } from '../../dist/index.js'
+
+expectTypeOf<QuorateKeyv>().toExtend<KeyvStoreAdapter>()

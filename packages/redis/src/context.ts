@@ -7,6 +7,7 @@ import type { Reply, Version } from './protocol/reply.ts'
 import type { Store, Watched } from './store.ts'
 import type { Subscriber } from './subscriber.ts'
 import { TimeSlice } from './time-slice.ts'
+import type { HeldBytes } from './transaction-memory.ts'
 import type { Turns } from './turns.ts'
 
 /** One client: it changes with some of its commands. */
@@ -22,6 +23,7 @@ export interface ClientState extends KnownClient {
   /** Keys that the next transaction depends on. */
   watched: Watched
   readonly slice: TimeSlice
+  readonly heldBytes: HeldBytes
 }
 
 export const newClient = (
@@ -42,6 +44,7 @@ export const newClient = (
   queue: null,
   watched: new Map(),
   slice: new TimeSlice(),
+  heldBytes: { total: 0 },
 })
 
 export interface Queue {

@@ -14,6 +14,7 @@ import { Refused } from './commands/read-argument.ts'
 import { haveOneMoment, type Look, look, lookAtOnce, type Looks, nameOf } from './look.ts'
 import { crossSlot } from './slots.ts'
 import type { Store, StoreOptions, Watched } from './store.ts'
+import type { TransactionMemory } from './transaction-memory.ts'
 
 /** Ms to live from a moment on; `ttl` undefined for ever. */
 interface Life {
@@ -48,6 +49,7 @@ interface Place {
 export class PendingTransaction implements Store {
   readonly #store: Store
   readonly #now: () => number
+  readonly #memory: TransactionMemory
   readonly #places = new Map<string, Place>()
   /** The newest looks at the cluster. */
   readonly #looks: Map<string, Look>
@@ -59,7 +61,8 @@ export class PendingTransaction implements Store {
   #undo = new Map<string, Place | undefined>()
 
   /** `looks`: what is known already, and not asked for again. Without `slot`, the first key decides it. */
-  constructor(store: Store, now: () => number, looks: Looks, slot?: number) {
+  constructor(store: Store, now: () => number, memory: TransactionMemory, looks: Looks, slot?: number) {
+    this.#memory = memory
     this.#slot = slot
     this.#store = store
     this.#now = now
@@ -229,7 +232,12 @@ export class PendingTransaction implements Store {
       if (!this.#places.has(name) && !this.#looks.has(name)) unknown.set(name, key)
     }
     for (const [name, seen] of await lookAtOnce(this.#store, [...unknown.values()]))
-      this.#looks.set(name, seen)
+      this.#remember(name, seen)
+  }
+
+  #remember(name: string, seen: Look): void {
+    this.#memory.hold(name, seen.bytes)
+    this.#looks.set(name, seen)
   }
 
   async #look(key: Buffer): Promise<Place> {
@@ -238,7 +246,7 @@ export class PendingTransaction implements Store {
     if (known !== undefined) return known
     this.#checkSlot(key)
     const seen = this.#looks.get(name) ?? (await look(this.#store, key))
-    this.#looks.set(name, seen)
+    this.#remember(name, seen)
     const { entry, version } = seen
     const read =
       entry === undefined ? null : { value: entry.value, isKept: true, life: this.#lifeOf(entry.ttl) }
@@ -248,6 +256,9 @@ export class PendingTransaction implements Store {
   }
 
   #change(place: Place, held: Held | null): ConditionalResult {
+    const value = held?.value
+    if (typeof value === 'string' || value instanceof Uint8Array)
+      this.#memory.hold(nameOf(place.key), value.length)
     this.#lastVersion -= 1
     this.#put({ ...place, held, version: this.#lastVersion })
     return { applied: true, version: this.#lastVersion }

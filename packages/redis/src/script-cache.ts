@@ -3,66 +3,98 @@
 import { createHash } from 'node:crypto'
 import { type Script, scriptOf } from './lua/syntax.ts'
 
-const PARSED_MAX = 1_000
+const EVALUATED_MAX = 1_000
 /** 32 MiB for the scripts from SCRIPT LOAD, where each counts 256 bytes extra. Beyond that the least recently used ones are forgotten. */
 const LOADED_BYTES_MAX = 33_554_432
+/** Syntax trees are kept for 2 MiB of scripts, counted in the same way. A tree may take fifty times as much memory as its text. */
+const PARSED_BYTES_MAX = 2_097_152
 const SCRIPT_BYTES = 256
 
 export class ScriptCache {
-  /** Both maps are in the order of use, the most recent script last. */
-  readonly #parsed = new Map<string, Script>()
-  /** The texts from SCRIPT LOAD, a character for each byte. A text takes much less memory than its syntax tree. */
-  readonly #loaded = new Map<string, string>()
-  #loadedBytes = 0
+  /** The texts from EVAL and from SCRIPT LOAD, a character for each byte. */
+  readonly #evaluated = new RecentlyUsed<string>(EVALUATED_MAX)
+  readonly #loaded = new RecentlyUsed<string>(LOADED_BYTES_MAX)
+  readonly #parsed = new RecentlyUsed<Script>(PARSED_BYTES_MAX)
 
   has(hash: string): boolean {
-    return this.#parsed.has(hash) || this.#loaded.has(hash)
+    return this.#evaluated.has(hash) || this.#loaded.has(hash)
   }
 
   get(hash: string): Script | undefined {
-    const text = this.#loaded.get(hash)
-    if (text !== undefined) putLast(this.#loaded, hash, text)
-    const script =
-      this.#parsed.get(hash) ?? (text === undefined ? undefined : scriptOf(Buffer.from(text, 'latin1')))
-    if (script !== undefined) this.#keep(hash, script)
-    return script
+    const text = this.#loaded.get(hash) ?? this.#evaluated.get(hash)
+    if (text === undefined) return undefined
+    return this.#parsed.get(hash) ?? this.#parse(hash, Buffer.from(text, 'latin1'))
   }
 
   /** Keeps a script from EVAL, and returns its SHA1. @throws Refused */
   add(text: Buffer): string {
-    const hash = createHash('sha1').update(text).digest('hex')
-    if (!this.#parsed.has(hash)) this.#keep(hash, scriptOf(text))
+    const hash = this.#check(text)
+    if (!this.#evaluated.has(hash)) this.#evaluated.add(hash, text.toString('latin1'), 1)
     return hash
   }
 
   /** Keeps a script from SCRIPT LOAD, and returns its SHA1. @throws Refused */
   load(text: Buffer): string {
-    const hash = this.add(text)
-    if (!this.#loaded.has(hash)) this.#loadedBytes += text.length + SCRIPT_BYTES
-    putLast(this.#loaded, hash, text.toString('latin1'))
-    for (const [oldest, { length }] of this.#loaded) {
-      if (this.#loadedBytes <= LOADED_BYTES_MAX) break
-      this.#loaded.delete(oldest)
-      this.#loadedBytes -= length + SCRIPT_BYTES
-    }
+    const hash = this.#check(text)
+    if (this.#loaded.get(hash) === undefined)
+      this.#loaded.add(hash, text.toString('latin1'), text.length + SCRIPT_BYTES)
     return hash
   }
 
   clear(): void {
-    this.#parsed.clear()
-    this.#loaded.clear()
-    this.#loadedBytes = 0
+    for (const scripts of [this.#evaluated, this.#loaded, this.#parsed]) scripts.clear()
   }
 
-  #keep(hash: string, script: Script): void {
-    putLast(this.#parsed, hash, script)
-    if (this.#parsed.size <= PARSED_MAX) return
-    const [oldest = ''] = this.#parsed.keys()
-    this.#parsed.delete(oldest)
+  /** Returns the SHA1 of a script that can be parsed. @throws Refused */
+  #check(text: Buffer): string {
+    const hash = createHash('sha1').update(text).digest('hex')
+    if (!this.#parsed.has(hash)) this.#parse(hash, text)
+    return hash
+  }
+
+  #parse(hash: string, text: Buffer): Script {
+    const script = scriptOf(text)
+    this.#parsed.add(hash, script, text.length + SCRIPT_BYTES)
+    return script
   }
 }
 
-function putLast<Value>(map: Map<string, Value>, key: string, value: Value): void {
-  map.delete(key)
-  map.set(key, value)
+/** Forgets the least recently used values while their sizes add up to more than `sizeMax`. */
+class RecentlyUsed<Value> {
+  readonly #sizeMax: number
+  /** In the order of use, the most recent last. */
+  readonly #entries = new Map<string, { readonly value: Value; readonly size: number }>()
+  #size = 0
+
+  constructor(sizeMax: number) {
+    this.#sizeMax = sizeMax
+  }
+
+  has(key: string): boolean {
+    return this.#entries.has(key)
+  }
+
+  get(key: string): Value | undefined {
+    const entry = this.#entries.get(key)
+    if (entry === undefined) return undefined
+    this.#entries.delete(key)
+    this.#entries.set(key, entry)
+    return entry.value
+  }
+
+  /** The key must be new. */
+  add(key: string, value: Value, size: number): void {
+    this.#entries.set(key, { value, size })
+    this.#size += size
+    for (const [oldest, entry] of this.#entries) {
+      if (this.#size <= this.#sizeMax) break
+      this.#entries.delete(oldest)
+      this.#size -= entry.size
+    }
+  }
+
+  clear(): void {
+    this.#entries.clear()
+    this.#size = 0
+  }
 }

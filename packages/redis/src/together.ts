@@ -9,6 +9,7 @@ import { Outgoing } from './outgoing.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
 import { whileThereIsRoom } from './room.ts'
 import type { Store, Watched } from './store.ts'
+import { TransactionMemory } from './transaction-memory.ts'
 
 const PAUSE_MS_MAX = 32
 
@@ -35,8 +36,10 @@ export async function together<Result>(
   const { cache, now } = context
   if (cache instanceof PendingTransaction) return finish(await attempt(context, cache, run))
   let looks = nothing
+  const memory = new TransactionMemory(context.client.heldBytes)
   return retryOnConflict(now, async (conflicts) => {
-    const pending = new PendingTransaction(cache, now, looks, slot)
+    memory.release()
+    const pending = new PendingTransaction(cache, now, memory, looks, slot)
     const end = await attempt(context, pending, run)
     const changes = pending.changes(watched)
     if (changes === null) return null
@@ -52,7 +55,7 @@ export async function together<Result>(
     // The next run finds its values there. A transaction that only reads therefore ends, however often others write.
     looks = await lookAtOnce(cache, read, { earlier: pending.looks })
     return CONFLICT
-  })
+  }).finally(() => memory.release())
 }
 
 type Attempt<Result> = { readonly result: Result; readonly outgoing: Outgoing } | Refused

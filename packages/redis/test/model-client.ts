@@ -28,10 +28,11 @@ export function modelClient(store: ModelStore, parts: Partial<Context> = {}) {
     now: () => 0,
     ...parts,
   } as unknown as Context
-  const send = async (...words: readonly string[]) =>
+  /** A command with too many words for a call comes as an array. */
+  const send = async (...words: readonly (string | readonly string[])[]) =>
     shown(
       await carryOut(
-        words.map((word) => Buffer.from(word, 'latin1')),
+        words.flat().map((word) => Buffer.from(word, 'latin1')),
         context,
       ),
     )

@@ -8,6 +8,8 @@ import { bitAt } from './bits.ts'
 import { integerOf, Refused, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
+/** 256 MiB for the sources of one BITOP, which may name one key many times. */
+const SOURCE_BYTES_MAX = 268_435_456
 /** How many bits of each byte are 1. */
 const ONES = Uint8Array.from({ length: 256 }, (_, byte) => byte.toString(2).replaceAll('0', '').length)
 
@@ -85,7 +87,7 @@ const operations: Readonly<Record<string, (one: number, other: number) => number
   AND: (one, other) => one & other,
   OR: (one, other) => one | other,
   XOR: (one, other) => one ^ other,
-  NOT: (one) => ~one,
+  NOT: (_, other) => ~other,
 }
 
 function bitop(
@@ -93,35 +95,52 @@ function bitop(
   context: Context,
 ): Promise<Reply> {
   const word = wordOf(name)
-  const operation = Object.hasOwn(operations, word) ? operations[word] : undefined
-  if (operation === undefined) return syntaxError()
+  if (!Object.hasOwn(operations, word)) return syntaxError()
   if (word === 'NOT' && sources.length !== 1)
     throw new Refused('ERR BITOP NOT must be called with a single source key.')
   checkSlots([target, ...sources].map((key) => keyOf(context, key)))
   return together<Reply>(context, async (own) => {
-    const texts: Buffer[] = []
-    for (const source of sources) texts.push((await textAt(own, source)) ?? NOTHING)
-    const length = Math.max(...texts.map((text) => text.length))
+    const texts = await sourcesOf(own, sources)
+    const length = texts.reduce((longest, text) => Math.max(longest, text.length), 0)
     const key = keyOf(own, target)
     if (length === 0) await own.cache.del(key)
-    else await own.cache.set(key, valueOf(combined(texts, length, operation)))
+    else await own.cache.set(key, valueOf(await combined(own, texts, length, word)))
     return length
   })
 }
 
-/** Shorter texts end with zeros. */
-function combined(
-  [first = NOTHING, ...others]: readonly Buffer[],
+async function sourcesOf(context: Context, names: readonly Buffer[]): Promise<Buffer[]> {
+  const texts: Buffer[] = []
+  let bytes = 0
+  for (const name of names) {
+    await context.client.slice.yieldIfOver()
+    const text = (await textAt(context, name)) ?? NOTHING
+    bytes += text.length
+    if (bytes > SOURCE_BYTES_MAX)
+      throw new Refused(`ERR the sources have more than ${SOURCE_BYTES_MAX} bytes together`)
+    texts.push(text)
+  }
+  return texts
+}
+
+/** Shorter texts end with zeros. Each text costs only its own length, so that many short ones beside a long one are quick. */
+async function combined(
+  { client }: Context,
+  texts: readonly Buffer[],
   length: number,
-  operation: (one: number, other: number) => number,
-): Buffer {
+  word: string,
+): Promise<Buffer> {
+  const operation = operations[word] ?? syntaxError()
   const result = Buffer.alloc(length)
-  for (let at = 0; at < length; at += 1) {
-    const begin = first[at] ?? 0
-    result[at] =
-      others.length === 0 && operation === operations['NOT']
-        ? operation(begin, 0)
-        : others.reduce((byte, text) => operation(byte, text[at] ?? 0), begin)
+  if (word === 'AND')
+    result.fill(
+      0xff,
+      0,
+      texts.reduce((shortest, text) => Math.min(shortest, text.length), length),
+    )
+  for (const text of texts) {
+    await client.slice.yieldIfOver()
+    for (let at = 0; at < text.length; at += 1) result[at] = operation(result[at] ?? 0, text[at] ?? 0)
   }
   return result
 }

@@ -3,10 +3,12 @@ import { change } from '../change.ts'
 import type { Commands, Context } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { integerIn } from '../values.ts'
-import { bitAt, BITS_MAX, writeBit } from './bits.ts'
+import { BITS_MAX } from './bits.ts'
 import { notInteger, Refused, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
+/** The node does nothing else during one command, and the widest field takes some microseconds. */
+const OPERATIONS_MAX = 50_000
 
 interface Field {
   readonly isSigned: boolean
@@ -56,6 +58,8 @@ function operationsIn(given: readonly Buffer[]): Operation[] {
       const field = fieldIn(given[at + 1], given[at + 2])
       operations.push({ name, field, by: isWrite ? wholeIn(given[at + 3]) : 0n, overflow })
     } else return syntaxError()
+    if (operations.length > OPERATIONS_MAX)
+      throw new Refused(`ERR BITFIELD takes at most ${OPERATIONS_MAX} operations`)
     at += count
   }
   return operations
@@ -68,15 +72,29 @@ function wholeIn(given: Buffer | undefined): bigint {
   return isWhole ? BigInt(text) : notInteger()
 }
 
-function read(text: Buffer, { isSigned, bits, at }: Field): bigint {
-  let value = 0n
-  for (let bit = at; bit < at + bits; bit += 1) value = (value << 1n) | BigInt(bitAt(text, bit))
-  return isSigned ? BigInt.asIntN(bits, value) : value
+/** Returns the whole bytes that hold a field as one number, and how many bits of them follow the field. */
+function bytesAround(text: Buffer, { bits, at }: Field): { readonly bytes: bigint; readonly after: bigint } {
+  const end = (at + bits + 7) >> 3
+  let bytes = 0n
+  for (let index = at >> 3; index < end; index += 1) bytes = (bytes << 8n) | BigInt(text[index] ?? 0)
+  return { bytes, after: BigInt(8 * end - at - bits) }
 }
 
-function write(text: Buffer, { bits, at }: Field, value: bigint): void {
-  for (let place = 0; place < bits; place += 1)
-    writeBit(text, at + place, ((value >> BigInt(bits - 1 - place)) & 1n) === 1n)
+function read(text: Buffer, field: Field): bigint {
+  const { bytes, after } = bytesAround(text, field)
+  return field.isSigned
+    ? BigInt.asIntN(field.bits, bytes >> after)
+    : BigInt.asUintN(field.bits, bytes >> after)
+}
+
+function write(text: Buffer, field: Field, value: bigint): void {
+  const { bits, at } = field
+  const { bytes, after } = bytesAround(text, field)
+  let changed = bytes ^ (BigInt.asUintN(bits, (bytes >> after) ^ value) << after)
+  for (let index = (at + bits - 1) >> 3; index >= at >> 3; index -= 1) {
+    text[index] = Number(changed & 0xffn)
+    changed >>= 8n
+  }
 }
 
 /** Returns the value as its field can hold it; null if it does not fit and is to fail then. */
@@ -104,7 +122,7 @@ function carriedOut(text: Buffer, { name, field, by, overflow }: Operation): big
 function bitfield([key = NOTHING, ...given]: readonly Buffer[], context: Context): Promise<Reply> {
   const operations = operationsIn(given)
   const written = operations.filter(({ name }) => name !== 'GET').map(({ field }) => field.at + field.bits)
-  const length = Math.ceil(Math.max(0, ...written) / 8)
+  const length = Math.ceil(written.reduce((last, end) => Math.max(last, end), 0) / 8)
   return change<Reply>(context, key, (held) => {
     const before = held?.text ?? NOTHING
     const text = Buffer.alloc(Math.max(before.length, length))

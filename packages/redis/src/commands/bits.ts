@@ -14,7 +14,7 @@ const REDIS_BITS_MAX = 2 ** 32
 export const bitAt = (text: Buffer, at: number): number => ((text[at >>> 3] ?? 0) >> (7 - (at & 7))) & 1
 
 /** Changes one bit. The text has to be long enough. */
-export function writeBit(text: Buffer, at: number, isSet: boolean): void {
+function writeBit(text: Buffer, at: number, isSet: boolean): void {
   const mask = 0x80 >> (at & 7)
   const { [at >>> 3]: byte = 0 } = text
   text[at >>> 3] = isSet ? byte | mask : byte & ~mask

@@ -9,10 +9,14 @@ const EVENTS = 'notify-keyspace-events'
 
 const lowerOf = (word: Buffer | undefined): string => wordOf(word).toLowerCase()
 
-async function config([part, ...given]: readonly Buffer[], { subscriber }: Context): Promise<Reply> {
+async function config([part, ...given]: readonly Buffer[], { subscriber, client }: Context): Promise<Reply> {
   const wanted = wordOf(part)
   if (wanted === 'GET') {
-    const isAsked = given.some((pattern) => matcherOf(Buffer.from(lowerOf(pattern)))(Buffer.from(EVENTS)))
+    let isAsked = false
+    for (const pattern of given) {
+      await client.slice.yieldIfOver()
+      isAsked ||= matcherOf(Buffer.from(lowerOf(pattern)))(Buffer.from(EVENTS))
+    }
     return new Pairs(isAsked ? [[EVENTS, formatKeyspaceEvents(await subscriber.client.events())]] : [])
   }
   const [name, value] = given

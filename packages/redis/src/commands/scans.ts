@@ -18,6 +18,7 @@ const COUNT = 10
 const PAGE_MAX = 10_000
 /** RANDOMKEY draws one of so many, from a random slot on: nobody knows how many there are. */
 const DRAWN = 100
+const MATCHES_PER_CHECK = 16
 
 /** A longer beginning would be no key, in front of which a database may stand. */
 const BEGIN_BYTES_MAX = limits.keyBytes - 8
@@ -68,7 +69,23 @@ async function scan([cursor = NOTHING, ...rest]: readonly Buffer[], context: Con
   const isText = !Buffer.isBuffer(type) || type.toString().toLowerCase() === 'string'
   const begin = Buffer.isBuffer(pattern) ? beginOf(pattern) : NOTHING
   const page = await pageFrom(context, cursor.toString('latin1'), count, begin)
-  return [page.cursor, isText ? page.names.filter(matches) : []]
+  return [page.cursor, isText ? await matching(context, page.names, matches) : []]
+}
+
+/** A long pattern may take a millisecond for each long key. */
+async function matching(
+  { client }: Context,
+  names: AsyncIterable<Buffer> | Iterable<Buffer>,
+  matches: (name: Buffer) => boolean,
+): Promise<Buffer[]> {
+  const found: Buffer[] = []
+  let count = 0
+  for await (const name of names) {
+    if (matches(name)) found.push(name)
+    count += 1
+    if (count % MATCHES_PER_CHECK === 0) await client.slice.yieldIfOver()
+  }
+  return found
 }
 
 interface NamePage {
@@ -189,12 +206,8 @@ export const scanCommands: Commands = {
   keys: {
     wide: listedAmong,
     arguments: [1, 1],
-    run: async ([pattern = NOTHING], context) => {
-      const matches = matcherOf(pattern)
-      const found: Buffer[] = []
-      for await (const name of namesOf(context, beginOf(pattern))) if (matches(name)) found.push(name)
-      return found
-    },
+    run: ([pattern = NOTHING], context) =>
+      matching(context, namesOf(context, beginOf(pattern)), matcherOf(pattern)),
   },
   scan: { wide: listedAmong, arguments: [1, Infinity], run: scan },
   randomkey: {

@@ -12,6 +12,8 @@ const nobody: Watched = new Map()
 
 /** A missing key can be watched for so long. After that the transaction does not take place. */
 const MARK_MS = 60_000
+/** All of them are read at once, and each missing one is written twice. */
+const WATCHED_MAX = 10_000
 
 async function watch(names: readonly Buffer[], context: Context): Promise<Reply> {
   const { cache, client } = context
@@ -20,6 +22,8 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
   const keys = new Map(names.map((name) => keyOf(context, name)).map((key) => [nameOf(key), key]))
   // A key is watched from the first time on.
   const added = [...keys].filter(([name]) => !watched.has(name))
+  if (watched.size + added.length > WATCHED_MAX)
+    throw new Refused(`ERR a connection watches at most ${WATCHED_MAX} keys`)
   const seen = await Promise.all(
     added.map(async ([name, key]) => [name, await watchedKey(cache, key)] as const),
   )

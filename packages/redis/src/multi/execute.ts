@@ -6,11 +6,26 @@ import { Refused } from '../commands/read-argument.ts'
 import type { Carrier, Command, Context } from '../context.ts'
 import { failureOf, failureOfSome } from '../failure-of.ts'
 import { nameOf } from '../look.ts'
-import { bytesOf, Failure, NO_LIST, OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
+import {
+  bytesOf,
+  Failure,
+  NO_LIST,
+  OK,
+  Pairs,
+  type Reply,
+  REPLY_BYTES_MAX,
+  Status,
+} from '../protocol/reply.ts'
 import { tryAgain } from '../retry.ts'
 import { checkSlots } from '../slots.ts'
 import { together } from '../together.ts'
 import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
+
+/** Values within the lists of all replies. Each takes memory and time to encode, also if it has no bytes. */
+const VALUES_MAX = 1_048_576
+
+const tooManyBytes = new Failure(`ERR the answers have more than ${REPLY_BYTES_MAX} bytes together`)
+const tooManyValues = new Failure(`ERR the answers have more than ${VALUES_MAX} values together`)
 
 /** Resolves with the reply of EXEC. @throws Refused, QuorateError if the MULTI is one transaction, and that fails. */
 export async function executeMulti(
@@ -19,7 +34,12 @@ export async function executeMulti(
   carrier: Carrier,
 ): Promise<Reply> {
   const plan = planOf(commands, context.client.prefix, carrier)
-  for (const command of commands) carrier.definitionOf(command)?.prepare?.(command.slice(1))
+  for (const command of commands) {
+    const prepare = carrier.definitionOf(command)?.prepare
+    if (prepare === undefined) continue
+    await context.client.slice.yieldIfOver()
+    prepare(command.slice(1))
+  }
   const execution = new Execution(context, carrier)
   if (!(await execution.run(plan))) return NO_LIST
   return commands.map((command, place) => joined(execution.repliesTo(place), carrier.definitionOf(command)))
@@ -38,6 +58,7 @@ class Execution {
   readonly #overlays = new Map<Part, Map<string, Buffer | null>>()
   /** Bytes of the replies so far, also of those whose transactions have not committed yet. */
   #bytes = 0
+  #values = 0
 
   constructor(context: Context, carrier: Carrier) {
     this.#context = context
@@ -101,21 +122,23 @@ class Execution {
   }
 
   async #commit(transaction: Transaction, slot: number | undefined): Promise<boolean> {
-    let ownBytes = 0
+    let [ownBytes, ownValues] = [0, 0]
     const forget = (): void => {
       this.#bytes -= ownBytes
+      this.#values -= ownValues
       ownBytes = 0
+      ownValues = 0
     }
     const run = async (context: Context): Promise<PartReply[]> => {
       forget()
       const replies: PartReply[] = []
       for (const part of transaction.parts) {
         const reply = await this.#runPart(part, transaction, inDatabase(context, part))
-        const bytes = bytesOf(reply)
+        const [bytes, values] = [bytesOf(reply), valuesOf(reply)]
+        const excess = this.#count(bytes, values)
+        if (excess !== null) throw new Refused(excess)
         ownBytes += bytes
-        this.#bytes += bytes
-        if (this.#bytes > REPLY_BYTES_MAX)
-          throw new Refused(`ERR the answers have more than ${REPLY_BYTES_MAX} bytes together`)
+        ownValues += values
         replies.push({ part, reply })
       }
       return replies
@@ -140,7 +163,19 @@ class Execution {
   }
 
   async #runAlone(part: Part, context: Context): Promise<void> {
-    this.#record({ part, reply: await this.#carrier.run(part.command, context) })
+    const reply = await this.#carrier.run(part.command, context)
+    // A write answers with a number, a status or an error. That reply has to stay, because the write has happened.
+    const isShort = typeof reply === 'number' || reply instanceof Status || reply instanceof Failure
+    this.#record({ part, reply: isShort ? reply : (this.#count(bytesOf(reply), valuesOf(reply)) ?? reply) })
+  }
+
+  /** Adds a reply to the counts. If it does not fit, returns the error and adds nothing. */
+  #count(bytes: number, values: number): Failure | null {
+    if (this.#bytes + bytes > REPLY_BYTES_MAX) return tooManyBytes
+    if (this.#values + values > VALUES_MAX) return tooManyValues
+    this.#bytes += bytes
+    this.#values += values
+    return null
   }
 
   /** Notes which keys of a transaction existed at the place of a command about all keys. The store shows a later state of these keys. */
@@ -168,6 +203,12 @@ class Execution {
   #definitionOf({ command }: Part): Command | undefined {
     return this.#carrier.definitionOf(command)
   }
+}
+
+function valuesOf(reply: Reply): number {
+  const inner =
+    reply instanceof Pairs ? reply.entries : Array.isArray(reply) ? (reply as readonly Reply[]) : []
+  return inner.reduce<number>((sum, each) => sum + 1 + valuesOf(each), 0)
 }
 
 const keysOf = ({ parts }: Transaction): Buffer[] => parts.flatMap(({ keys }) => keys)

@@ -1,4 +1,4 @@
-// Counts the work and the memory of one run of a script, and ends the run at a limit (docs/operations/limits.md, "The Redis port").
+// Counts the work and the memory of one run of a script, and ends the run at a limit (docs/operations/limits.md, "Sizes and counts").
 import { Refused } from '../commands/read-argument.ts'
 
 /** Statements and turns of loops. A transaction has up to 1,000 keys. */

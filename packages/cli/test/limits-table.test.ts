@@ -1,0 +1,72 @@
+// Keeps the figures in the table of limits (docs/operations/limits.md) equal to the constants in the sources.
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+import { expect, test } from 'vitest'
+import { packages } from './imports-of.ts'
+
+const read = (file: string): string => readFileSync(path.join(packages, file), 'utf8')
+const page = read('../docs/operations/limits.md')
+
+/** The beginning of a row, the source file below `src` of its package, and the constants there that the row has to state. */
+const rows = [
+  ['key |', 'protocol/limits', 'keyBytes'],
+  ['encoded value', 'protocol/limits', 'valueBytes'],
+  ['nesting of a value', 'client/values/plain-data', 'DEPTH_MAX'],
+  ['changes of a `transact`', 'protocol/limits', 'sectionCommands'],
+  ['keys and values of a `transact`', 'client/api/transaction', 'BYTES_MAX'],
+  ['operations in flight', 'client/limits', 'OUTSTANDING_OPERATIONS_MAX OUTSTANDING_BYTES_MAX'],
+  ['shards |', 'protocol/limits', 'shardBytesMin'],
+  ['[connections]', 'cli/serve/redis-port', 'CONNECTIONS_MAX'],
+  ['frame of', 'protocol/limits', 'frameBytes'],
+  ['requests of one connection', 'node/doors/native/client-connection', 'requests bytes'],
+  ['requests of one node', 'node/doors/native/client-acceptor', 'requests bytes'],
+  ['sessions of', 'protocol/limits', 'sessionsPerShard'],
+  ['locks held', 'node/locks/lock-table', 'SHARD_LOCKS_MAX'],
+  ['streams of', 'protocol/limits', 'watchStreams'],
+  ['messages of one transaction', 'redis/outgoing', 'BYTES_MAX'],
+  ['channels of one', 'node/pubsub/broker-client', 'NAMES_MAX'],
+  ['messages that wait', 'node/pubsub/broker', 'WAITING_BYTES_MAX'],
+  ['messages that a subscriber', 'redis/pushes', 'UNREAD_BYTES_MAX'],
+  ['unread messages', 'redis/pushes', 'PORT_BYTES_MAX'],
+  ['command |', 'redis/protocol/command-reader', 'COMMAND_BYTES_MAX ARGUMENTS_MAX'],
+  ['command before', 'redis/protocol/command-reader', 'arguments bytes'],
+  ['inline command', 'redis/protocol/command-reader', 'LINE_BYTES_MAX'],
+  ['number of `INCRBYFLOAT`', 'redis/commands/decimal', 'DIGITS_MAX PLACES'],
+  ['databases', 'redis/commands/read-argument', 'DATABASES'],
+  ['reply of', 'redis/protocol/reply', 'REPLY_BYTES_MAX'],
+  ['values in the lists', 'redis/multi/execute', 'VALUES_MAX'],
+  ['values that the open', 'redis/transaction-memory', 'HELD_BYTES_MAX'],
+  ['`KEYS`, `DBSIZE`', 'redis/multi/plan', 'SPANNED_MAX'],
+  ['keys that one connection', 'redis/commands/transactions', 'WATCHED_MAX'],
+  ['pattern of', 'redis/glob', 'PATTERN_BYTES_MAX'],
+  ['open `SCAN`s', 'redis/cursors', 'CURSORS_MAX'],
+  ['sources of', 'redis/commands/bit-counts', 'SOURCE_BYTES_MAX'],
+  ['operations of one `BITFIELD`', 'redis/commands/bit-fields', 'OPERATIONS_MAX'],
+  ['names in', 'redis/commands/describe', 'NAMES_MAX'],
+  ['script |', 'redis/lua/syntax', 'SCRIPT_BYTES_MAX DEPTH_MAX'],
+  ['statements and', 'redis/lua/budget', 'STEPS_MAX'],
+  ['operators and', 'redis/lua/budget', 'OPERATIONS_MAX'],
+  ['tables that', 'redis/lua/budget', 'SCRIPT_DATA_BYTES_MAX'],
+  ['values that a script', 'redis/lua/run', 'REPLY_VALUES_MAX REPLY_DEPTH_MAX'],
+  ['scripts that', 'redis/script-cache', 'LOADED_BYTES_MAX EVALUATED_MAX'],
+  ['cells in', 'cli/files/csv-layout', 'CELLS_MAX'],
+  ['value in a file', 'cli/files/json-lines', 'DEPTH_MAX'],
+  ['keys that a file', 'cli/files/last-lines', 'REPEATED_BYTES_MAX'],
+  ['record of', 'cli/backup/format', 'PAYLOAD_BYTES_MAX'],
+  ['Keyv namespaces', 'cli/backup/saved-generations', 'GENERATIONS_MAX KEY_BYTES_MAX'],
+  ['shards that one node', 'node/checkpoint/shard-copies', 'COPIES_MAX'],
+] as const
+
+const UNITS: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20 }
+
+test.each(rows)('the row "%s" states the limits of %s', (start, source, names) => {
+  const [, , maximum = ''] = (page.split('\n').find((line) => line.startsWith(`| ${start}`)) ?? '').split('|')
+  const stated = [...maximum.matchAll(/(\d[\d,]*)(?: ([KM]iB))?/g)].map(
+    ([, digits = '', unit = '']) => Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1),
+  )
+  const code = read(`${source.replace('/', '/src/')}.ts`)
+  for (const name of names.split(' ')) {
+    const [, literal = `no ${name}`] = new RegExp(`\\b${name}(?::| =) (\\d[\\d_]*)`).exec(code) ?? []
+    expect(stated).toContain(Number(literal.replaceAll('_', '')))
+  }
+})

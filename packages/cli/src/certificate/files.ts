@@ -28,12 +28,22 @@ export async function makeAuthority(directory: string, days: number): Promise<re
 export async function makeNodeCertificate(
   directory: string,
   name: string,
-  hosts: readonly string[],
+  /** Undefined: the hosts of the node's present certificate. */
+  given: readonly string[] | undefined,
   /** Undefined: a time after which no other certificate in the directory ends. */
   days: number | undefined,
+  /** Gets a line about the hosts if none were given, or if some of the present certificate's are dropped. */
+  note: (line: string) => void = () => {},
 ): Promise<readonly string[]> {
   if (name === AUTHORITY)
     throw new UsageError(`no node is called ${AUTHORITY}: so are the files of the authority`)
+  const before = hostsIn(certificateFile(directory, name))
+  const hosts = given ?? before
+  if (hosts === null)
+    throw new UsageError(
+      `cannot read the hosts in ${certificateFile(directory, name)}`,
+      'name them with --hosts',
+    )
   const wrong = hosts.find(
     (host) => isIP(host) === 0 && !/^(?:\*\.)?[a-z0-9_-]+(?:\.[a-z0-9_-]+)*\.?$/i.test(host),
   )
@@ -55,8 +65,39 @@ export async function makeNodeCertificate(
     uris: [`${NODE_URI}${name}`],
     days: Math.min(days ?? daysApart(directory, name), daysOfAuthority),
   })
-  return write(directory, name, pair)
+  const files = write(directory, name, pair)
+  const after = hostsIn(certificateFile(directory, name)) ?? []
+  const dropped = before?.filter((host) => !after.includes(host)) ?? []
+  if (given === undefined)
+    note(
+      hosts.length > 0
+        ? `kept the hosts ${hosts.join(',')}\n`
+        : 'it is valid only for localhost; --hosts names other hosts\n',
+    )
+  if (dropped.length > 0)
+    note(`warning: the new certificate is not valid for ${dropped.join(',')}, as the old one was\n`)
+  return files
 }
+
+/**
+ * Returns the hosts in a certificate, without those that every certificate gets: none if the file is missing, and null if it is
+ * unreadable.
+ */
+function hostsIn(file: string): string[] | null {
+  if (!existsSync(file)) return []
+  try {
+    const { subjectAltName = '' } = new X509Certificate(readFileSync(file))
+    return [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([^,]+)/g)]
+      .map(([, host = '']) => canonicalHost(host))
+      .filter((host) => !OWN_HOSTS.includes(host))
+  } catch {
+    return null
+  }
+}
+
+/** OpenSSL writes `::1` as `0:0:0:0:0:0:0:1`. */
+const canonicalHost = (host: string): string =>
+  isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host.toLowerCase()
 
 function readAuthority(directory: string): KeyPair {
   const [cert, key] = [certificateFile(directory, AUTHORITY), keyFile(directory, AUTHORITY)]

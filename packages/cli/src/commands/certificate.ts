@@ -46,12 +46,16 @@ export const addCertificate: AddCommand = (program, context, finish) => {
     })
   addOptions(certificate.command('node <name>'), '397 or less, so that no two certificates expire together')
     .description('create or renew the certificate of a node; a running node reloads it')
-    .option('--hosts <list>', 'names and addresses of the node; localhost is always included')
-    .action(async (name: string, { dir, days, hosts = '' }: CertificateOptions) => {
+    .option(
+      '--hosts <list>',
+      'names and addresses of the node; localhost is always included (default: those of its present certificate)',
+    )
+    .action(async (name: string, { dir, days, hosts }: CertificateOptions) => {
       finish(
         await report(context, async () => {
           const { makeNodeCertificate } = await import('../certificate/files.ts')
-          return makeNodeCertificate(dir, parseNodeName(name), hosts.split(/[\s,]+/).filter(Boolean), days)
+          const given = hosts?.split(/[\s,]+/).filter(Boolean)
+          return makeNodeCertificate(dir, parseNodeName(name), given, days, context.err)
         }),
       )
     })

@@ -210,7 +210,9 @@ describe('rebalance', () => {
     const forecast = { maxBytesLeast: 0, bytes: 1.1e9, entries: 540_000, ms: 26_000 }
     admin.follows = ({ maxBytes }) => (maxBytes === undefined ? {} : { maxBytes, forecast })
     const { err } = await terminal.type('rebalance', 'set', '--max-bytes', '2gib', '--yes')
-    expect(err).toContain('about 1.1 GB in 540000 entries are evicted, in about 26 s\n')
+    expect(err).toContain(
+      'about 1.1 GB are evicted; that takes about 26 s, or longer if the evicted entries are smaller than average\n',
+    )
     expect(admin.asked).toEqual([{ maxBytes: 2_147_483_648 }])
     expect((await terminal.type('rebalance', 'status')).out).toContain('keeps 2.1 GB')
   })

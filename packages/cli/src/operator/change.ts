@@ -114,14 +114,17 @@ export function explainMoves({ view, sizes }: Look): string[] {
   return waits === null ? [summary] : [summary, `something has to wait: ${waits}`]
 }
 
-/** Tells what a smaller limit evicts. */
+/**
+ * Tells what a smaller limit evicts. Only the bytes are known beforehand: the forecast's count and time assume entries of average size, but
+ * the least recently used ones may be far smaller or larger.
+ */
 function explainLimit({ forecast }: ClusterView): string[] {
   if (forecast === undefined) return []
-  const { bytes, entries, ms } = forecast
+  const { bytes, ms } = forecast
   return bytes === 0
     ? ['nothing is evicted for it']
     : [
-        `about ${readableBytes(bytes)} in ${counted(entries, 'entry')} are evicted, in about ${readableTime(ms)}`,
+        `about ${readableBytes(bytes)} are evicted; that takes about ${readableTime(ms)}, or longer if the evicted entries are smaller than average`,
       ]
 }
 

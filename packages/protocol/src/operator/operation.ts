@@ -116,8 +116,9 @@ export interface LimitForecast {
   readonly maxBytesLeast: number
   /** Estimate of the bytes to evict. */
   readonly bytes: number
+  /** The number of entries of average size in `bytes`. Many more are evicted if the least recently used ones are small. */
   readonly entries: number
-  /** Estimate of how long the evictions take. */
+  /** Estimate of how long the evictions take, for entries of average size. */
   readonly ms: number
 }
 

@@ -1,9 +1,10 @@
 // The options that every command of a client has, and the life of its connection.
-import { limits } from '@quorate/protocol'
+import { limits, QuorateError } from '@quorate/protocol'
 import { Command, Option } from 'commander'
 import { type AccessFlags, accessOf, addAccessOptions, refuseShownToken } from './access.ts'
 import { choiceOption, parseDuration, parseEndpoints } from './arguments.ts'
 import { type ColorChoice, colorChoices, useColor } from './color.ts'
+import { connectHint } from './connect-hint.ts'
 import type { Cache, CallOptions, CliContext, CodecChoice } from './context.ts'
 import { clientAddresses, devDefaults } from './dev/plan.ts'
 import { connectFailure, type ExitCode, exitCodeOf, exitCodes } from './exit-code.ts'
@@ -101,6 +102,9 @@ export async function openCache(
   try {
     return await context.connect(endpoints, { ...call, ...access, ...choice })
   } catch (error) {
+    const hint = error instanceof QuorateError ? connectHint(error.message, options) : null
+    if (error instanceof QuorateError && hint !== null)
+      throw connectFailure(new QuorateError(error.code, error.outcome, error.message, { cause: error, hint }))
     // A user who named no endpoints may not have a cluster yet.
     const areNamed = endpoints.join() !== clientAddresses(devDefaults).join()
     throw connectFailure(

@@ -6,6 +6,7 @@ import { parseAddress } from '../arguments.ts'
 import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
 import { listNodes } from '../cluster-status.ts'
 import { paint } from '../color.ts'
+import { connectHint } from '../connect-hint.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { type Health, healthOf } from '../health.ts'
@@ -45,7 +46,10 @@ export const addHealth: AddCommand = (program, context, finish) => {
       const isPatient = command.getOptionValueSource('timeout') !== 'default'
       const patienceMs = isPatient ? timeout : probeTimeoutMs
       const health = await healthOfNode(address, patienceMs, context.signal, accessOf(options))
-      return finish(await report(context, options, options.alive ? onlyLife(health) : health))
+      const shown = options.alive ? onlyLife(health) : health
+      finish(await report(context, options, shown))
+      const hint = connectHint(shown.checks.find(({ ok }) => !ok)?.detail ?? '', options)
+      if (hint !== null && options.output === 'table') context.err(`hint: ${hint}\n`)
     })
 }
 

@@ -28,17 +28,22 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Boo
     let timer: Timer | null = null
     let next = 0
     let leftMs = timeoutMs
+    /** By address, the nodes whose last answer was about TLS or the token. That says more than another node that is down. */
+    const refusals = new Map<string, Failure>()
     const finish = (settle: () => void): void => {
       if (finished) return
       finished = true
       timer?.cancel()
       stopListening()
+      stopCollecting()
       settle()
     }
     const tryNext = (): void => {
       if (finished) return
       if (leftMs <= 0 || calls.links.isUnwanted || calls.isClosed)
-        return finish(() => reject(cannotConnect(calls.links.lastFailure, topology)))
+        return finish(() =>
+          reject(cannotConnect([...refusals.values()].at(-1) ?? calls.links.lastFailure, topology)),
+        )
       const address = topology.seeds[next % topology.seeds.length]
       next += 1
       if (address !== undefined) calls.links.to(address)
@@ -52,6 +57,10 @@ export function findCluster({ runtime, calls, topology, events, timeoutMs }: Boo
     }
     const stopListening = events.on('topology', () => {
       if (isServing(topology)) finish(resolve)
+    })
+    const stopCollecting = events.on('reconnecting', ({ address, code, message }) => {
+      refusals.delete(address)
+      if (/\b(?:TLS|certificate|token)\b/.test(message)) refusals.set(address, { code, message })
     })
     tryNext()
   })

@@ -7,7 +7,7 @@ import { waitingMax } from '../src/serve/hot-reports.ts'
 import type { HttpPort } from '../src/serve/http-port.ts'
 import { openOperatorHttp, type OperatorParts } from '../src/serve/operator-http.ts'
 import { RecentEvents } from '../src/serve/recent-events.ts'
-import { openTerminal } from './fake-cache.ts'
+import { answered, nodeStatus, openTerminal, unanswered } from './fake-cache.ts'
 import { operatorParts, quietNode } from './operator-parts.ts'
 
 let http: HttpPort
@@ -138,6 +138,66 @@ describe('/events', () => {
   })
 })
 
+const bytes = (text: string, encoding: BufferEncoding = 'utf8'): Uint8Array => Buffer.from(text, encoding)
+const report: HotReport = {
+  seconds: 2.001,
+  shards: [1],
+  operations: 40,
+  busiestKeys: [
+    { key: bytes('user:\u001b[2J\u009b'), operations: 30 },
+    { key: bytes('ff00', 'hex'), operations: 10 },
+  ],
+  busiestPrefixes: [{ prefix: bytes('user:'), operations: 30 }],
+  entries: 1000,
+  entriesSeen: 100,
+  largestKeys: [{ key: bytes('film'), bytes: 1_000_000 }],
+  largestPrefixes: [],
+}
+
+describe('operator ports', () => {
+  afterEach(() => vi.unstubAllEnvs())
+  const node = (id: string, clientAddress: string, httpAddress?: string | null) =>
+    answered({ ...nodeStatus(id, []), clientAddress, ...(httpAddress === undefined ? {} : { httpAddress }) })
+
+  test.each([['events'], ['clients'], ['hot', '--seconds', '1']])(
+    'are learnt by %s from the nodes at QUORATE_ENDPOINTS; a node that cannot be asked is named',
+    async (...command) => {
+      await open()
+      hotKeys = async () => report
+      vi.stubEnv('QUORATE_ENDPOINTS', 'cache.example')
+      const terminal = openTerminal()
+      terminal.cache.reports = [
+        node('n1', '127.0.0.1:1', http.address.replace('127.0.0.1', '0.0.0.0')),
+        node('n2', 'n2.example:7400', http.address),
+        node('n3', 'n3.example:7400', null),
+        node('n4', 'n4.example:7400'),
+        unanswered('n5'),
+      ]
+      const { code, err } = await terminal.type(...command)
+      expect(terminal.connections).toMatchObject([{ endpoints: ['cache.example:7400'] }])
+      expect([code, ...err.trimEnd().split('\n')]).toEqual([
+        0,
+        `n2: its operator port ${http.address} is open only on its own machine`,
+        'n3: it runs without --http',
+        'n4: its version does not tell its operator port',
+        'n5: no answer at n5:7400',
+      ])
+    },
+  )
+
+  test('are not learnt where QUORATE_HTTP names one, unless --endpoints is given', async () => {
+    await open()
+    vi.stubEnv('QUORATE_HTTP', http.address).stubEnv('QUORATE_ENDPOINTS', 'cache.example')
+    const terminal = openTerminal()
+    terminal.cache.reports = [node('n1', '127.0.0.1:1', null)]
+    expect([(await terminal.type('events')).code, terminal.connections]).toEqual([0, []])
+    expect(await terminal.type('events', '--endpoints', 'other.example')).toMatchObject({
+      code: 4,
+      err: expect.stringMatching(/n1: it runs without --http\nhint: --node/),
+    })
+  })
+})
+
 describe('/clients', () => {
   const client = (address: string, done: number): ClientReport => ({
     address,
@@ -189,22 +249,6 @@ describe('/clients', () => {
 })
 
 describe('/hot', () => {
-  const bytes = (text: string, encoding: BufferEncoding = 'utf8'): Uint8Array => Buffer.from(text, encoding)
-  const report: HotReport = {
-    seconds: 2.001,
-    shards: [1],
-    operations: 40,
-    busiestKeys: [
-      { key: bytes('user:\u001b[2J\u009b'), operations: 30 },
-      { key: bytes('ff00', 'hex'), operations: 10 },
-    ],
-    busiestPrefixes: [{ prefix: bytes('user:'), operations: 30 }],
-    entries: 1000,
-    entriesSeen: 100,
-    largestKeys: [{ key: bytes('film'), bytes: 1_000_000 }],
-    largestPrefixes: [],
-  }
-
   test('counts for as long as was asked, and shows keys as text that moves no cursor', async () => {
     await open()
     const durations: number[] = []

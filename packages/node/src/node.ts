@@ -91,6 +91,8 @@ export interface NodeOptions {
   readonly openStateStore?: OpenStateStore
   /** Internal sizes and intervals, mainly for tests. Default: {@link defaultSettings}. */
   readonly settings?: Partial<NodeSettings>
+  /** Returns where this process serves the node's operator port, for the status. `quorate serve` sets it. Default: null. */
+  readonly httpAddress?: () => string | null
   /** Called for each event of the node's log. */
   readonly log?: (event: NodeEvent) => void
   /**

@@ -24,6 +24,8 @@ export interface NodeStatus {
   readonly clientAddress: string
   /** The address that other nodes dial. */
   readonly peerAddress: string
+  /** Where the operator port listens, perhaps at `0.0.0.0`; null without one. Absent from nodes of older versions. */
+  readonly httpAddress?: string | null
   /** `blank` until the node belongs to a cluster, then `recovering`, `serving` or `halted`. */
   readonly state: 'blank' | 'recovering' | 'serving' | 'halted'
   /** Version of the shard map on this node. */

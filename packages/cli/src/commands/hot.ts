@@ -31,7 +31,7 @@ export const addHot: AddCommand = (program, context, finish) => {
       'after',
       examples(
         ['quorate hot', 'what ten seconds show of quorate dev'],
-        ['quorate hot --node 10.0.0.1:7600,10.0.0.2:7600,10.0.0.3:7600', 'the whole cluster, of three nodes'],
+        ['quorate hot --endpoints 10.0.0.1:7400', 'all nodes of that cluster'],
       ),
     )
     .action(async (options: HotOptions) => {

@@ -1,20 +1,24 @@
-// Asks nodes at their ports for operators for what those tell in JSON. No node tells where the others have that port.
+// Asks nodes at their ports for operators for what those tell in JSON.
 import process from 'node:process'
 import { connectCodeOf, messageOf } from '@quorate/runtime'
 import { QuorateError } from '@quorate/protocol'
 import { canBeBearer, Credentials, isLoopback } from '@quorate/transport'
 import { type Command, Option } from 'commander'
 import { type Access, type AccessFlags, accessOf, addAccessOptions } from '../access.ts'
-import { parseAddresses, parseDuration } from '../arguments.ts'
+import { parseAddresses, parseDuration, parseEndpoints } from '../arguments.ts'
 import { addOutputOption, type OutputOptions } from '../client-options.ts'
+import { connectHint } from '../connect-hint.ts'
 import type { CliContext } from '../context.ts'
 import { devDefaults, httpAddresses } from '../dev/plan.ts'
+import { UsageError } from '../exit-code.ts'
 import { visibleLine } from '../visible.ts'
 import { badRequest, request, upgradeRequired } from './ask-http.ts'
 import { ownAddress } from './health.ts'
+import { findOperatorPorts } from './operator-ports.ts'
 
 export interface ReportOptions extends OutputOptions, AccessFlags {
   readonly node?: readonly string[]
+  readonly endpoints?: readonly string[]
   /** Milliseconds. */
   readonly timeout: number
 }
@@ -22,14 +26,21 @@ export interface ReportOptions extends OutputOptions, AccessFlags {
 /** A thousand events with long facts. */
 const lettersMax = 16_777_216
 const timeoutMsDefault = 5000
+const nodeHint = '--node names the ports that nodes open with --http'
 
 export function addReportOptions(command: Command): Command {
   command
     .addOption(
       new Option(
         '--node <list>',
-        'operator ports (--http) to ask, as host:port,... (default: QUORATE_HTTP, or those of quorate dev)',
+        'operator ports (--http) to ask, as host:port,... (default: those of all nodes)',
       ).argParser(parseAddresses),
+    )
+    .addOption(
+      new Option(
+        '--endpoints <list>',
+        'client ports at which to find the nodes (default: the node at QUORATE_HTTP, else QUORATE_ENDPOINTS, else quorate dev)',
+      ).argParser(parseEndpoints),
     )
     .addOption(
       new Option('--timeout <duration>', 'how long to wait for answers')
@@ -48,9 +59,7 @@ export async function askReports(
   patienceMs: number = options.timeout,
 ): Promise<unknown[]> {
   const access = accessOf(options)
-  const { QUORATE_HTTP } = process.env
-  const addresses =
-    options.node ?? (QUORATE_HTTP === undefined ? httpAddresses(devDefaults) : [ownAddress(process.env, '')])
+  const addresses = await addressesOf(context, options)
   const end = new AbortController()
   const abort = (): void => end.abort()
   const timer = setTimeout(abort, patienceMs)
@@ -76,13 +85,35 @@ export async function askReports(
       throw first.error instanceof QuorateError
         ? first.error
         : new QuorateError('CANNOT_CONNECT', 'not-done', lines.join('; '), {
-            hint: '--node names the ports that nodes open with --http',
+            hint: connectHint(messageOf(first.error), options) ?? nodeHint,
           })
     for (const line of lines) context.err(`${visibleLine(line)}\n`)
     return answers.flatMap((answer) => ('report' in answer ? [answer.report] : []))
   } finally {
     clearTimeout(timer)
     context.signal.removeEventListener('abort', abort)
+  }
+}
+
+async function addressesOf(context: CliContext, options: ReportOptions): Promise<readonly string[]> {
+  if (options.node !== undefined) return options.node
+  const { QUORATE_HTTP, QUORATE_ENDPOINTS } = process.env
+  if (options.endpoints === undefined && QUORATE_HTTP !== undefined) return [ownAddress(process.env, '')]
+  const endpoints =
+    options.endpoints ?? (QUORATE_ENDPOINTS === undefined ? null : endpointsIn(QUORATE_ENDPOINTS))
+  if (endpoints === null) return httpAddresses(devDefaults)
+  const { addresses, missing } = await findOperatorPorts(context, { ...options, endpoints })
+  if (addresses.length === 0)
+    throw new QuorateError('CANNOT_CONNECT', 'not-done', missing.join('; '), { hint: nodeHint })
+  for (const line of missing) context.err(`${visibleLine(line)}\n`)
+  return addresses
+}
+
+function endpointsIn(variable: string): readonly string[] {
+  try {
+    return parseEndpoints(variable)
+  } catch (error) {
+    throw new UsageError(`QUORATE_ENDPOINTS is invalid. ${messageOf(error)}`)
   }
 }
 

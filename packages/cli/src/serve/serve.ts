@@ -42,6 +42,7 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
   }
   const tls = tlsOf(flags)
   const adminToken = new AdminToken(data, log)
+  let httpAddress: string | null = null
   const node = checkedNode({
     name: id,
     dataDirectory: data,
@@ -64,6 +65,7 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
     ...(flags.tokens === true ? { tokens: { admin: adminToken.secret } } : {}),
     allowAdmin: flags.allowAdmin === true,
     allowTestAdmin: flags.allowTestAdmin === true,
+    httpAddress: () => httpAddress,
     log,
   })
   onRecordSignal(node, log)
@@ -74,7 +76,7 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
   const redisDoors: RedisDoor[] = []
   const reports = { events, redisClients: () => redisDoors.flatMap((door) => door.clients()) }
   const ports = [
-    ...(http === undefined ? [] : [httpOf(http, flags, log, reports)]),
+    ...(http === undefined ? [] : [httpOf(http, flags, log, reports, (address) => (httpAddress = address))]),
     ...(flags.redis === undefined ? [] : [redisOf(flags.redis, false, flags, log, redisDoors)]),
     ...(flags.redisCluster === undefined ? [] : [redisOf(flags.redisCluster, true, flags, log, redisDoors)]),
   ]
@@ -94,6 +96,7 @@ const httpOf = (
   flags: ServeFlags,
   log: (event: NodeEvent) => void,
   reports: Pick<OperatorParts, 'events' | 'redisClients'>,
+  opened: (address: string) => void,
 ): Port => ({
   code: 'http_listening',
   open: async (node) => {
@@ -107,7 +110,9 @@ const httpOf = (
     const ownNames = [hostname(), listen, peerListen, advertise, peerAdvertise]
     const tls = networkTlsOf(flags)
     const parts = { address, name, node, ownNames, allowHosts, allowOrigins, tls, log }
-    return openOperatorHttp({ ...parts, ...reports, connect })
+    const port = await openOperatorHttp({ ...parts, ...reports, connect })
+    opened(port.address)
+    return port
   },
 })
 

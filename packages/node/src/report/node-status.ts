@@ -139,6 +139,7 @@ export function nodeStatus(parts: NodeParts, facts: NodeFacts): NodeStatus {
     ...(parts.machineBoot !== null && { machineBoot: parts.machineBoot }),
     clientAddress: facts.clientAddress,
     peerAddress: facts.peerAddress,
+    httpAddress: parts.options.httpAddress?.() ?? null,
     state: facts.state,
     mapEpoch: parts.map.epoch,
     lowOnSpace: storage.lowOnSpace,

@@ -1,0 +1,50 @@
+// Finds the operator ports of a cluster's nodes. Each node tells its own in its status, which it serves at its client port.
+import { networkInterfaces, hostname } from 'node:os'
+import { isLoopback, isWildcard } from '@quorate/transport'
+import { type ClientOptions, openCache } from '../client-options.ts'
+import { type ListedNode, listNodes } from '../cluster-status.ts'
+import type { CliContext } from '../context.ts'
+import { clientAddresses, devDefaults, httpAddresses } from '../dev/plan.ts'
+
+export interface OperatorPorts {
+  readonly addresses: readonly string[]
+  /** For each node that cannot be asked, a line that says why. */
+  readonly missing: readonly string[]
+}
+
+export async function findOperatorPorts(context: CliContext, options: ClientOptions): Promise<OperatorPorts> {
+  const call = { timeout: options.timeout, signal: context.signal }
+  const cache = await openCache(context, options, call)
+  try {
+    const ports = listNodes(await cache.status(call)).map((node) => ({ id: node.id, ...portOf(node) }))
+    return {
+      addresses: ports.flatMap((port) => ('address' in port ? [port.address] : [])),
+      missing: ports.flatMap((port) => ('why' in port ? [`${port.id}: ${port.why}`] : [])),
+    }
+  } finally {
+    await cache.close()
+  }
+}
+
+function portOf(node: ListedNode): { readonly address: string } | { readonly why: string } {
+  if (node.state === 'unreachable') return { why: `no answer at ${node.clientAddress}` }
+  const { clientAddress, httpAddress } = node
+  if (httpAddress === null) return { why: 'it runs without --http' }
+  if (httpAddress === undefined) {
+    // The nodes of `quorate dev` have known ports in every version.
+    const address = httpAddresses(devDefaults)[clientAddresses(devDefaults).indexOf(clientAddress)]
+    return address === undefined ? { why: 'its version does not tell its operator port' } : { address }
+  }
+  const host = clientAddress.slice(0, clientAddress.lastIndexOf(':'))
+  if (isWildcard(httpAddress)) return { address: host + httpAddress.slice(httpAddress.lastIndexOf(':')) }
+  // The same loopback port on this machine would belong to another node, or to a stranger that must not get our token.
+  if (isLoopback(httpAddress) && !isLoopback(clientAddress) && !isOwnHost(host))
+    return { why: `its operator port ${httpAddress} is open only on its own machine` }
+  return { address: httpAddress }
+}
+
+const isOwnHost = (host: string): boolean =>
+  host === hostname() ||
+  Object.values(networkInterfaces())
+    .flat()
+    .some((own) => own?.address === host.replace(/^\[(.*)\]$/, '$1'))

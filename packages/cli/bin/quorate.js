@@ -8,12 +8,13 @@ if (refusal !== null) {
   process.stderr.write(`${refusal}\n`)
   process.exit(2)
 }
+const environment = { ...process.env }
 const threadsBefore = process.env.UV_THREADPOOL_SIZE ? null : threadsNow()
 // libuv would read an empty variable as one thread.
 process.env.UV_THREADPOOL_SIZE ||= '12'
 // What users install, in a few files. It starts in half the time that hundreds of modules take, and a node that comes back is waited for.
 import('../../../dist/cli.js')
-  .then(({ main }) => main(process.argv.slice(2), { threadsBefore }))
+  .then(({ main }) => main(process.argv.slice(2), { threadsBefore, environment }))
   .catch((error) => {
     process.stderr.write(`${error?.stack ?? error}\n`)
     process.exitCode = 1

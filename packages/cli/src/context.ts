@@ -85,6 +85,7 @@ export interface Cache {
       TtlOption &
       Pick<OperationOptions, 'observer'> & { readonly evict?: boolean },
   ): Promise<ConditionalResult>
+  del(key: string, options: CallOptions & { readonly ifVersion: number }): Promise<ConditionalResult>
   del(key: string, options: CallOptions): Promise<boolean>
   delMany<K extends string | Uint8Array>(
     keys: Iterable<K>,

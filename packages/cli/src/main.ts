@@ -6,7 +6,11 @@ import { addAbortSignal } from 'node:stream'
 import { isatty } from 'node:tty'
 import { connect } from '@quorate/client'
 import { anyCodec } from './any-codec.ts'
+import type { CliContext } from './context.ts'
 import { type ExitCode, exitCodes } from './exit-code.ts'
+import { runKeeper } from './lock/keeper.ts'
+import { KEEPER_ARGUMENT, WATCHDOG_ARGUMENT } from './lock/messages.ts'
+import { runWatchdog } from './lock/watchdog.ts'
 import type { Launch } from './process-tuning.ts'
 import { run } from './run.ts'
 
@@ -22,7 +26,7 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
   })
   // A node goes on if its log cannot be written (the disk is full, or the reader is gone).
   process.stderr.on('error', () => undefined)
-  const code = await run(args, {
+  const code = await start(args, {
     launch,
     out: (text) => process.stdout.write(text),
     outBytes: (bytes) => process.stdout.write(bytes),
@@ -54,12 +58,18 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
   })
   process.exitCode = code
   // Output leaves first. Sockets that are still open then are needed by nobody.
-  await new Promise((resolve) => process.stdout.write('', resolve))
+  if (process.stdout.writableLength > 0) await new Promise((resolve) => process.stdout.write('', resolve))
   // The stream reports its error in a later turn.
   await new Promise((resolve) => setImmediate(resolve))
   const end = codeOfOutput(code, outFailure)
   if (end !== code) process.stderr.write(`error: the answer cannot be written: ${String(outFailure)}\n`)
   process.stderr.write('', () => process.exit(end))
+}
+
+function start(args: readonly string[], context: CliContext): Promise<ExitCode> {
+  if (args[0] === KEEPER_ARGUMENT) return runKeeper(context)
+  if (args[0] === WATCHDOG_ARGUMENT) return runWatchdog(args[1] ?? '')
+  return run(args, context)
 }
 
 /** Reads one line from standard input. Without `terminal`, Ctrl-C stays a signal, which ends the command as ever. */

@@ -8,6 +8,8 @@ import { setFlagsFromString } from 'node:v8'
 export interface Launch {
   /** Threads of this process before the launcher sized the pool; null if the environment sets the size, or the number is unknown. */
   readonly threadsBefore: number | null
+  /** The environment as the caller gave it, for a program that `quorate lock` starts. Default: the environment of this process. */
+  readonly environment?: NodeJS.ProcessEnv
 }
 
 /**

@@ -1,13 +1,5 @@
 // The command line without a cluster: a terminal that remembers what was written, and a cache that is a map.
-import type {
-  ConditionalResult,
-  Lock,
-  LockOptions,
-  NodeReport,
-  ReadOptions,
-  ScanOptions,
-  ShardMap,
-} from '@quorate/client'
+import type { ConditionalResult, NodeReport, ReadOptions, ScanOptions, ShardMap } from '@quorate/client'
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { QuorateError } from '@quorate/protocol'
 import type {
@@ -58,9 +50,15 @@ export class FakeCache implements Cache {
     this.entries.set(key, { value, version: this.version, expiresAt: options.ttl })
     return { applied: true, version: this.version }
   }
-  async del(key: string): Promise<boolean> {
+  del(key: string, options: { readonly ifVersion: number }): Promise<ConditionalResult>
+  del(key: string): Promise<boolean>
+  async del(key: string, { ifVersion }: WriteCondition = {}): Promise<boolean | ConditionalResult> {
     this.failIfTold()
-    return this.entries.delete(key)
+    if (ifVersion === undefined) return this.entries.delete(key)
+    const { version = 0, value } = this.entries.get(key) ?? {}
+    if (version !== ifVersion) return { applied: false, version, value }
+    this.entries.delete(key)
+    return { applied: true, version }
   }
   async delMany<K extends string | Uint8Array>(keys: Iterable<K>): Promise<Map<K, boolean | QuorateError>> {
     this.failIfTold()
@@ -106,17 +104,9 @@ export class FakeCache implements Cache {
   watch: Cache['watch'] = () => {
     throw new Error('nothing can be watched here')
   }
-  /** The locks that were taken. A test lets one be lost by its controller. */
-  readonly locks: { options: LockOptions; controller: AbortController; isReleased: boolean }[] = []
-  async lock(_name: string, options: LockOptions): Promise<Lock> {
-    this.failIfTold()
-    const lock = { options, controller: new AbortController(), isReleased: false }
-    this.locks.push(lock)
-    const release = async (): Promise<void> => {
-      lock.isReleased = true
-      lock.controller.abort()
-    }
-    return { token: 41, signal: lock.controller.signal, release, [Symbol.asyncDispose]: release }
+  /** `quorate lock` takes its lock in another process, which needs a real cluster. */
+  lock(): never {
+    throw new Error('a fake cache has no locks')
   }
   map: ShardMap = shardMap([])
   shardMap(): ShardMap {

@@ -1,109 +1,122 @@
-// `quorate lock` with real commands and a cache that is a map.
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import path from 'node:path'
+// The parts of `quorate lock` that need no cluster. The harness runs the whole command beside `flock`.
+import { spawn, spawnSync } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import { once } from 'node:events'
 import process from 'node:process'
-import { QuorateError } from '@quorate/protocol'
-import { afterAll, expect, test, vi } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { claimPeriod } from '../src/lock/claim-period.ts'
-import { runGuarded } from '../src/lock/run-guarded.ts'
-import { FakeCache, openTerminal } from './fake-cache.ts'
+import { Job } from '../src/lock/job.ts'
+import {
+  JOBS_VARIABLE,
+  type ProcessRow,
+  type ProcessTable,
+  procTable,
+  psTable,
+} from '../src/lock/process-table.ts'
+import { FakeCache } from './fake-cache.ts'
 
-const directory = mkdtempSync(path.join(tmpdir(), 'quorate-lock-'))
-afterAll(() => rmSync(directory, { recursive: true }))
-const patiently = { timeout: 10_000, interval: 10 }
 const HOUR = 3_600_000
 
-/** Returns a command that runs `before`, says that it has started, and waits; and a function that resolves when it has started. */
-function waiting(
-  name: string,
-  before = ':',
-): { command: string[]; file: string; started: () => Promise<void> } {
-  const file = path.join(directory, name)
-  return {
-    command: ['sh', '-c', `${before}; touch "$0"; while :; do sleep 0.05; done`, file],
-    file,
-    started: () => vi.waitFor(() => expect(existsSync(file)).toBe(true), patiently),
+describe('the processes of a job', () => {
+  const row = (pid: number, parent: number, group: number, started = pid) => ({ pid, parent, group, started })
+  const wrapper = row(10, 1, 5)
+  const command = row(20, 10, 5)
+  /** Returns the pids that each scan finds. Process 99 has the job's marks. */
+  function scans(...lists: ProcessRow[][]): number[][] {
+    let rows: ProcessRow[] = []
+    const table: ProcessTable = { find: () => undefined, list: () => rows, isMarked: (pid) => pid === 99 }
+    const job = new Job({ id: 'id', socket: null, wrapper, command }, true, table)
+    return lists.map((list) => {
+      rows = list
+      return job.scan().map(({ pid }) => pid)
+    })
   }
-}
 
-test.each([
-  [['sh', '-c', 'exit $QUORATE_LOCK_TOKEN'], 41, ''],
-  [['sh', '-c', 'kill -9 $$'], 137, ''],
-  [['no-such-command', '--flag'], 127, 'error: cannot run no-such-command: not found\n'],
-  [['/'], 126, 'error: cannot run /: spawn / EACCES\n'],
-])('%j exits %i, and the lock is released', async (command, code, err) => {
-  const terminal = openTerminal()
-  expect(await terminal.type('lock', 'job', '--ttl', '1m', '--', ...command)).toEqual({ code, out: '', err })
-  expect(terminal.cache.locks).toMatchObject([
-    { options: { ttl: 60_000, timeout: Infinity }, isReleased: true },
-  ])
-})
-
-test('a lock that stays held exits 75', async () => {
-  const terminal = openTerminal()
-  terminal.cache.failure = new QuorateError('LOCK_HELD', 'not-done', 'held')
-  expect(await terminal.type('lock', 'job', '--wait', '0', '--', 'true')).toMatchObject({ code: 75 })
-})
-
-test('a lost lock ends the command and exits 76, even if the command exits 0', async () => {
-  const terminal = openTerminal()
-  const { command, started } = waiting('lost', 'exec 2>/dev/null; trap "exit 0" TERM')
-  const typed = terminal.type('lock', 'job', '--', ...command)
-  await started()
-  terminal.cache.locks[0]?.controller.abort(new QuorateError('LOCK_LOST', 'unknown', 'gone'))
-  expect(await typed).toMatchObject({ code: 76, err: 'error: LOCK_LOST (unknown): gone\n' })
-})
-
-test('a child of the command that ignores SIGTERM is killed', async () => {
-  const { command, file, started } = waiting('deaf', 'trap "" TERM; echo $$ > "$0.pid"')
-  const lost = new AbortController()
-  const ended = runGuarded(['sh', '-c', '"$@" & wait', 'sh', ...command], process.env, lost.signal, 100)
-  await started()
-  lost.abort()
-  expect(await ended).toBe(143)
-  const pid = Number(readFileSync(`${file}.pid`, 'utf8'))
-  await vi.waitFor(() => expect(isRunning(pid)).toBe(false), patiently)
-})
-
-/** A process that nobody has reaped yet still takes signals. */
-function isRunning(pid: number): boolean {
-  try {
-    process.kill(pid, 0)
-    return process.platform !== 'linux' || !readFileSync(`/proc/${pid}/stat`, 'utf8').includes(') Z')
-  } catch {
-    return false
-  }
-}
-
-test('signals reach the command', async () => {
-  const { command, started } = waiting('signalled', 'exec 2>/dev/null; trap "exit 9" USR2')
-  const ended = runGuarded(command, process.env, new AbortController().signal)
-  await started()
-  process.emit('SIGUSR2', 'SIGUSR2')
-  expect(await ended).toBe(9)
-})
-
-test('with --once one host runs the command, and the others exit 0 in silence', async () => {
-  const terminal = openTerminal()
-  const type = (): Promise<unknown> =>
-    terminal.type('lock', 'job', '--once', '1h', '--', 'sh', '-c', 'exit 3')
-  expect(await type()).toMatchObject({ code: 3 })
-  expect(await type()).toEqual({ code: 0, out: '', err: '' })
-  expect(terminal.cache.locks).toMatchObject([{ options: { timeout: 0 } }])
-})
-
-test.each([
-  ['the next run, although cron is a second early', HOUR - 1_000, HOUR - 1_000, true],
-  ['no run for a host whose clock is an hour late', 0, HOUR, false],
-  ['no run for a host whose clock is an hour ahead', HOUR, 1_000, false],
-])('a period has %s', async (_, wallMs, clusterMs, isDue) => {
-  const cache = new FakeCache()
-  const call = { timeout: 1_000, signal: new AbortController().signal }
-  cache.entries.set('job:once', {
-    value: { startedAt: 0, keptMs: 2 * HOUR },
-    version: 1,
-    ttl: 2 * HOUR - clusterMs,
+  test("are its descendants and the marked processes, but not the others in the caller's group", () => {
+    const neighbour = row(21, 1, 5)
+    expect(scans([row(31, 30, 5), row(30, 20, 5), wrapper, command, neighbour, row(99, 1, 5)])).toEqual([
+      [20, 30, 31, 99],
+    ])
   })
-  expect(await claimPeriod(cache, call, { name: 'job', periodMs: HOUR, wallMs })).toBe(isDue)
+
+  test('include an orphan that was seen before, and one in a group that the job founded', () => {
+    expect(
+      scans([command, row(30, 20, 5), row(40, 20, 40)], [row(30, 1, 5), row(41, 1, 40)], [row(42, 1, 40)]),
+    ).toEqual([[20, 30, 40], [30, 41], [42]])
+  })
+
+  test('do not include a stranger that got the number of a process or group', () => {
+    expect(scans([command, row(40, 20, 40)], [row(20, 1, 7, 500)], [row(40, 1, 40, 600)])).toEqual([
+      [20, 40],
+      [],
+      [],
+    ])
+  })
+
+  const lacks = {
+    '/proc': process.platform !== 'linux',
+    ps: spawnSync('ps', ['-p', String(process.pid)]).status !== 0,
+  }
+  test.for([
+    ['/proc', procTable],
+    ['ps', psTable],
+  ] as const)('are found by %s, and killed if they ignore SIGTERM', async ([source, openTable], { skip }) => {
+    skip(lacks[source], `this system has no ${source}`)
+    const table = openTable()
+    const start = (id: string) => {
+      const env = { ...process.env, [JOBS_VARIABLE]: `outer,${id}` }
+      // The script ends with its input, should the test fail.
+      return spawn('sh', ['-c', 'trap "" TERM; echo; read -r line'], { env })
+    }
+    const id = randomUUID()
+    const [member, stranger] = [start(id), start(randomUUID())]
+    await Promise.all([member, stranger].map(({ stdout }) => once(stdout, 'data')))
+    const self = table.find(process.pid) as ProcessRow
+    expect(self).toMatchObject({ pid: process.pid, parent: process.ppid })
+    const job = new Job({ id, socket: null, wrapper: self, command: null }, false, table)
+    expect(job.scan().map(({ pid }) => pid)).toEqual([member.pid])
+    await job.stop(100)
+    await vi.waitFor(() => expect(member.signalCode).toBe('SIGKILL'), { timeout: 10_000 })
+    stranger.stdin.end('\n')
+    expect(await once(stranger, 'exit')).toEqual([0, null])
+  })
+})
+
+describe('a period of --once', () => {
+  const call = { timeout: 1_000, signal: new AbortController().signal }
+  const earlier = { startedAt: 0, keptMs: 2 * HOUR }
+  const claim = (cache: FakeCache, wallMs = HOUR) =>
+    claimPeriod(cache, call, { name: 'job', periodMs: HOUR, wallMs })
+  function startedAgo(clusterMs: number): FakeCache {
+    const cache = new FakeCache()
+    cache.entries.set('job:once', { value: earlier, version: 77, ttl: 2 * HOUR - clusterMs })
+    return cache
+  }
+
+  test.each([
+    ['the next run, although cron is a second early', HOUR - 1_000, HOUR - 1_000, true],
+    ['no run for a host whose clock is an hour late', 0, HOUR, false],
+    ['no run for a host whose clock is an hour ahead', HOUR, 1_000, false],
+  ])('has %s', async (_, wallMs, clusterMs, isDue) => {
+    expect((await claim(startedAgo(clusterMs), wallMs)) !== null).toBe(isDue)
+  })
+
+  test('that is given back has the record of the run before, with the rest of its time to live', async () => {
+    const cache = startedAgo(HOUR)
+    await (await claim(cache))?.undo()
+    // The fake cache stores the time to live as `expiresAt`.
+    expect(cache.entries.get('job:once')).toMatchObject({
+      value: earlier,
+      expiresAt: expect.closeTo(HOUR, -5),
+    })
+  })
+
+  test("is not given back over another host's record", async () => {
+    const cache = new FakeCache()
+    const first = await claim(cache)
+    await cache.del('job:once')
+    await claim(cache, 5)
+    await first?.undo()
+    expect(cache.entries.get('job:once')).toMatchObject({ value: { startedAt: 5 } })
+  })
 })

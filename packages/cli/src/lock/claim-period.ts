@@ -24,29 +24,44 @@ interface Start {
   readonly keptMs: number
 }
 
+export interface PeriodClaim {
+  /** Gives the period back, for a command that was never started. Leaves a record alone that another host has written since. */
+  undo(): Promise<void>
+}
+
 /**
- * Records a start and resolves with true if a run is due. It must be due by the cluster's clock, and by this host's clock as well: cron on a
- * host whose clock is an hour late asks for the run of an hour ago.
+ * Records a start if a run is due, and resolves with null otherwise. A run must be due by the cluster's clock, and by this host's clock as
+ * well: cron on a host whose clock is an hour late asks for the run of an hour ago.
  */
 export async function claimPeriod(
-  cache: Pick<Cache, 'getEntry' | 'set'>,
+  cache: Pick<Cache, 'getEntry' | 'set' | 'del'>,
   call: CallOptions,
   { name, periodMs, wallMs }: Period,
-): Promise<boolean> {
+): Promise<PeriodClaim | null> {
   const key = `${name}:once`
   const last = await cache.getEntry(key, call)
+  const readAt = performance.now()
   if (last !== undefined) {
     if (!isStart(last.value))
       throw new HintedError(`the key ${key} has a value of its own`, 'give the lock another name')
     const { startedAt, keptMs } = last.value
-    if (Math.min(wallMs - startedAt, keptMs - (last.ttl ?? 0)) < DUE_PART * periodMs) return false
+    if (Math.min(wallMs - startedAt, keptMs - (last.ttl ?? 0)) < DUE_PART * periodMs) return null
   }
   const start: Start = { startedAt: wallMs, keptMs: Math.min(KEPT_PERIODS * periodMs, limits.ttlMs) }
   const condition = last === undefined ? { ifAbsent: true } : { ifVersion: last.version }
   const written = await cache.set(key, start, { ...call, ...condition, ttl: start.keptMs, evict: false })
   // The record has expired since it was read, and no other host has written one.
   if (!written.applied && written.version === 0) return claimPeriod(cache, call, { name, periodMs, wallMs })
-  return written.applied
+  if (!written.applied) return null
+  return {
+    async undo() {
+      const unchanged = { ...call, ifVersion: written.version }
+      // The earlier record comes back, because it still keeps a host with a late clock from repeating that run.
+      const ttl = Math.round((last?.ttl ?? 0) - (performance.now() - readAt))
+      if (ttl > 0) await cache.set(key, last?.value, { ...unchanged, ttl, evict: false })
+      else await cache.del(key, unchanged)
+    },
+  }
 }
 
 function isStart(value: unknown): value is Start {

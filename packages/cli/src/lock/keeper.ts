@@ -1,0 +1,233 @@
+// The keeper process of `quorate lock`: takes the lock, and holds it until the last process of the job has ended.
+import { EventEmitter, once } from 'node:events'
+import { readSync } from 'node:fs'
+import { Socket } from 'node:net'
+import { hostname } from 'node:os'
+import process from 'node:process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Lock } from '@quorate/client'
+import { withCache } from '../client-options.ts'
+import type { Cache, CallOptions, CliContext } from '../context.ts'
+import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { formatError } from '../output.ts'
+import { claimPeriod } from './claim-period.ts'
+import { Job } from './job.ts'
+import { KEEPER_SOCKET_FD, type LockRequest, type ToKeeper, type ToWrapper } from './messages.ts'
+import type { ProcessRow } from './process-table.ts'
+import { forwardedSignals } from './signals.ts'
+import { startWatchdog } from './watchdog.ts'
+
+/** A wrapper that takes longer to answer has been stopped, for example by Ctrl-Z. */
+const PONG_TIMEOUT_MS = 2_000
+/** Regular scans find the children that have dropped the job's marks, while their parents still live. */
+const SCAN_INTERVAL_MS = 1_000
+/** The interval after the last process with the job's socket has ended. The next holder is then waiting for these scans. */
+const LAST_SCANS_INTERVAL_MS = 200
+/** As in the client's default name of a holder. */
+const HOSTNAME_LENGTH_MAX = 64
+
+export async function runKeeper(context: CliContext): Promise<ExitCode> {
+  // A service manager signals every process of a service. The lock must stay while the job shuts down.
+  for (const signal of forwardedSignals) process.on(signal, () => {})
+  const wrapper = new Wrapper()
+  const request = await wrapper.request
+  if (request === null) return exitCodes.done
+  const own: CliContext = {
+    ...context,
+    screen: request.screen,
+    signal: wrapper.cancelled,
+    err: (text) => {
+      if (!wrapper.cancelled.aborted) void wrapper.send({ type: 'print', text })
+    },
+    // Connecting ignores the signal, and the user would wait for its timeout.
+    connect: (endpoints, options) =>
+      Promise.race([
+        context.connect(endpoints, options),
+        aborted(wrapper.cancelled).then(() => Promise.reject(wrapper.cancelled.reason)),
+      ]),
+  }
+  const code = await withCache(own, request.flags, (cache, call) =>
+    new Keeper({ context: own, cache, call, wrapper, request }).run(),
+  )
+  await wrapper.send({ type: 'done', code })
+  return code
+}
+
+type SignalMessage = Extract<ToKeeper, { type: 'signal' }>
+
+/** The wrapper as the keeper sees it. Each promise also resolves when the wrapper dies. */
+class Wrapper {
+  readonly #messages = new EventEmitter()
+  readonly #earlySignals: SignalMessage[] = []
+  readonly #cancel = new AbortController()
+  /** Aborted when the wrapper gives up or is gone. */
+  readonly cancelled: AbortSignal = this.#cancel.signal
+  readonly request: Promise<LockRequest | null> = this.next('request').then((got) => got?.request ?? null)
+  /** Resolves with the command's process; with null if the wrapper died before it could tell. */
+  readonly started: Promise<ProcessRow | 'never' | null> = Promise.race([
+    this.next('started').then((got) => got?.command ?? null),
+    this.next('cancel').then((got) => (got === null ? null : 'never')),
+  ])
+  /** Resolves with false if the wrapper died before its command. */
+  readonly exited: Promise<boolean> = this.next('exited').then((got) => got !== null)
+
+  constructor() {
+    const disconnected = (): void => {
+      this.#messages.emit('disconnect')
+      this.#cancel.abort()
+    }
+    this.#messages.on('cancel', () => this.#cancel.abort())
+    this.#messages.on('signal', (message: SignalMessage) => this.#earlySignals.push(message))
+    process.on('message', (message: ToKeeper) => this.#messages.emit(message.type, message))
+    if (process.connected) process.on('disconnect', disconnected)
+    else disconnected()
+  }
+
+  /** Also passes on the signals that arrived together with the news of the command's start. */
+  forwardSignalsTo(job: Job): void {
+    const forward = ({ signal, wasSentToGroup }: SignalMessage): void => job.forward(signal, wasSentToGroup)
+    for (const message of this.#earlySignals) forward(message)
+    this.#messages.removeAllListeners('signal').on('signal', forward)
+  }
+
+  send(message: ToWrapper): Promise<void> {
+    return new Promise((resolve) => process.send?.(message, () => resolve()))
+  }
+
+  next<Type extends ToKeeper['type']>(type: Type): Promise<Extract<ToKeeper, { type: Type }> | null> {
+    return new Promise((resolve) =>
+      this.#messages.once(type, resolve).once('disconnect', () => resolve(null)),
+    )
+  }
+}
+
+interface KeeperDeps {
+  readonly context: CliContext
+  readonly cache: Cache
+  readonly call: CallOptions
+  readonly wrapper: Wrapper
+  readonly request: LockRequest
+}
+
+class Keeper {
+  readonly #deps: KeeperDeps
+  /** True from the moment at which the command may have started. Until then the period of `--once` is given back. */
+  #mayHaveStarted = false
+
+  constructor(deps: KeeperDeps) {
+    this.#deps = deps
+  }
+
+  async run(): Promise<ExitCode> {
+    const { context, cache, call, request } = this.#deps
+    const { name, flags } = request
+    if (flags.once === undefined) return this.#lockAndRun()
+    // An aborted write could leave a record that nobody takes back.
+    const unabortable = { ...call, signal: new AbortController().signal }
+    const claim = await claimPeriod(cache, unabortable, { name, periodMs: flags.once, wallMs: Date.now() })
+    if (claim === null) {
+      // Cron mails whatever a job prints.
+      if (context.screen.errIsTerminal) context.err('not run: the command has been started in this period\n')
+      return exitCodes.done
+    }
+    try {
+      return await this.#lockAndRun()
+    } finally {
+      if (!this.#mayHaveStarted) await claim.undo().catch(() => this.#warnOfClaim())
+    }
+  }
+
+  #warnOfClaim(): Promise<void> {
+    const { wrapper, request } = this.#deps
+    const text = `warning: the command was not run, but its period may be used up; delete the key ${request.name}:once to allow another run\n`
+    return wrapper.send({ type: 'print', text })
+  }
+
+  async #lockAndRun(): Promise<ExitCode> {
+    const { call, wrapper } = this.#deps
+    const lock = await this.#acquire()
+    try {
+      call.signal.throwIfAborted()
+      lock.signal.throwIfAborted()
+      this.#mayHaveStarted = true
+      void wrapper.send({ type: 'start', token: lock.token })
+      const command = await wrapper.started
+      // After an unexpected error the job may still run. Exiting keeps the lock for its `ttl`, and makes the wrapper or
+      // the watchdog stop the job.
+      if (command !== 'never')
+        return await this.#guard(lock, command).catch(() => process.exit(exitCodes.failed))
+      this.#mayHaveStarted = false
+      return exitCodes.done
+    } finally {
+      await lock.release()
+    }
+  }
+
+  /** Waits for the lock. It is not kept for a stopped wrapper, which would block all other waiters without running anything. */
+  async #acquire(): Promise<Lock> {
+    const { cache, call, wrapper, request } = this.#deps
+    const { ttl, once: period, wait = period === undefined ? Infinity : 0 } = request.flags
+    const holder = `${hostname().slice(0, HOSTNAME_LENGTH_MAX)}:${request.job.wrapper.pid}`
+    const deadline = performance.now() + wait
+    for (let timeout = wait; ; timeout = Math.max(0, Math.round(deadline - performance.now()))) {
+      const lock = await cache.lock(request.name, { ttl, timeout, holder, signal: call.signal })
+      const pong = Promise.race([wrapper.next('pong'), aborted(call.signal)])
+      void wrapper.send({ type: 'ping' })
+      if ((await Promise.race([pong, sleep(PONG_TIMEOUT_MS, 'late')])) !== 'late') return lock
+      await lock.release()
+      await pong
+    }
+  }
+
+  /** Resolves when the lock may be released. Stops the job if the lock is lost, or if the wrapper is killed while the command runs. */
+  async #guard(lock: Lock, command: ProcessRow | null): Promise<ExitCode> {
+    const { context, wrapper, request } = this.#deps
+    const identity = { ...request.job, command }
+    const job = new Job(identity, true)
+    const socket = watchSocket(identity.socket !== null)
+    const dismissWatchdog = startWatchdog(identity)
+    const lost = aborted(lock.signal)
+    const scans = setInterval(() => job.scan(), SCAN_INTERVAL_MS)
+    wrapper.forwardSignalsTo(job)
+
+    const hasExited = await Promise.race([wrapper.exited, lost.then(() => false)])
+    if (!hasExited && !lock.signal.aborted) await job.stop()
+    if (!(hasExited && request.flags.close)) {
+      const hasEnded = (): boolean => !socket.isOpen && job.hasEnded()
+      if (!lock.signal.aborted && !hasEnded()) {
+        await wrapper.send({ type: 'done', code: exitCodes.done })
+        await Promise.race([socket.closed, lost])
+        while (!lock.signal.aborted && !hasEnded()) await sleep(LAST_SCANS_INTERVAL_MS)
+      }
+    }
+    // Reading the signal also finds a loss that no timer has noticed yet.
+    const isLost = lock.signal.aborted
+    if (isLost) {
+      context.err(formatError(lock.signal.reason, request.flags.output))
+      await job.stop()
+    }
+    clearInterval(scans)
+    await dismissWatchdog()
+    return isLost ? exitCodes.lockLost : exitCodes.done
+  }
+}
+
+/** The socket shows that processes are left even where the system does not list them. */
+function watchSocket(exists: boolean): { readonly isOpen: boolean; readonly closed: Promise<unknown> } {
+  if (!exists) return { isOpen: false, closed: Promise.resolve() }
+  const socket = new Socket({ fd: KEEPER_SOCKET_FD, writable: false }).on('error', () => {}).resume()
+  return {
+    get isOpen() {
+      // The stream may report its end only after the news of the command's exit, so this asks the system.
+      try {
+        return socket.readable && readSync(KEEPER_SOCKET_FD, Buffer.alloc(1)) > 0
+      } catch (error) {
+        return (error as NodeJS.ErrnoException).code === 'EAGAIN'
+      }
+    },
+    closed: new Promise((resolve) => socket.once('close', resolve)),
+  }
+}
+
+const aborted = (signal: AbortSignal): Promise<unknown> =>
+  signal.aborted ? Promise.resolve() : once(signal, 'abort')

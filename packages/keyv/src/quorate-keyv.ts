@@ -4,6 +4,7 @@ import { type Cache, isWriteRefused } from '@quorate/client'
 import { shownNow } from './envelope.ts'
 import { Generations } from './generations.ts'
 import { lifetimeOf } from './lifetime.ts'
+import { inSlices, SLICE_KEYS } from './in-slices.ts'
 import { Namespaces } from './namespaces.ts'
 import type { Place } from './place.ts'
 import { Places } from './places.ts'
@@ -71,6 +72,7 @@ export class QuorateKeyv extends EventEmitter {
 
   /** Resolves with the value of each key, or undefined for a miss. */
   async getMany<Value>(keys: string[]): Promise<(Value | undefined)[]> {
+    if (keys.length > SLICE_KEYS) return inSlices(keys, (slice) => this.getMany<Value>(slice))
     const [first] = keys
     if (first === undefined) return []
     return this.#told(() => {
@@ -95,7 +97,9 @@ export class QuorateKeyv extends EventEmitter {
     const [first] = entries
     if (first === undefined) return []
     const generation = this.#generations.begun(this.#namespaces.of(first.key))
-    const results = await Promise.allSettled(entries.map((entry) => this.#write(generation, entry)))
+    const results = await inSlices(entries, (slice) =>
+      Promise.allSettled(slice.map((entry) => this.#write(generation, entry))),
+    )
     for (const result of results) if (result.status === 'rejected') throw result.reason
     return entries.map(() => true)
   }
@@ -112,8 +116,10 @@ export class QuorateKeyv extends EventEmitter {
   /** The same method, with the result type that Keyv 6 declares. */
   async deleteMany(keys: string[]): Promise<boolean[]>
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
-    const deleted = new Map([...new Set(keys)].map((key) => [key, this.delete(key)]))
-    const answers = await Promise.all(keys.map(async (key) => deleted.get(key) ?? false))
+    const distinct = [...new Set(keys)]
+    const existed = await inSlices(distinct, (slice) => Promise.all(slice.map((key) => this.delete(key))))
+    const deleted = new Set(distinct.filter((_, at) => existed[at]))
+    const answers = keys.map((key) => deleted.has(key))
     return this.#namespaces.areOurs ? answers : answers.includes(true)
   }
 

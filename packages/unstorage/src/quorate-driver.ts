@@ -13,6 +13,8 @@ export interface QuorateDriverOptions {
 
 /** How many keys `clear` deletes together. */
 const CLEARED_TOGETHER = 1_000
+/** How many items `setItems` writes together. A client allows only 100,000 operations under way. */
+const WRITES_AT_ONCE = 2_000
 const TEN_YEARS_MS = 3_650 * 86_400_000
 
 /**
@@ -55,8 +57,13 @@ export function quorateDriver(
     setItem: set,
     setItemRaw: set,
     setItems: async (given, common) => {
-      const all = given.map(({ key, value, options }) => set(key, value, { ...common, ...options }))
-      throwFirst(await Promise.allSettled(all))
+      const results: PromiseSettledResult<void>[] = []
+      for (let at = 0; at < given.length; at += WRITES_AT_ONCE) {
+        const slice = given.slice(at, at + WRITES_AT_ONCE)
+        const all = slice.map(({ key, value, options }) => set(key, value, { ...common, ...options }))
+        results.push(...(await Promise.allSettled(all)))
+      }
+      throwFirst(results)
     },
     removeItem: async (key) => {
       await items.del(key)

@@ -2,6 +2,7 @@
 import { createStorage, prefixStorage, type Storage, type StorageValue } from 'unstorage'
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { quorateDriver } from '../src/index.ts'
+import { mostAtOnce } from '../../keyv/test/support/most-at-once.ts'
 import { type VirtualCache, openVirtualCache } from '../../keyv/test/support/virtual-cache.ts'
 
 let virtual: VirtualCache
@@ -211,5 +212,15 @@ test(
     ]
     await expect(storage.setItems(items)).rejects.toMatchObject({ code: 'KEY_INVALID' })
     expect(await storage.getItem('good')).toBe(1)
+  }),
+)
+
+test(
+  'setItems of very many items leaves room for the client’s other operations',
+  inTime(async () => {
+    const items = Array.from({ length: 2_100 }, (_, at) => ({ key: `item${at}`, value: at }))
+    const [, most] = await mostAtOnce(() => storage.setItems(items))
+    expect(most).toBe(2_000)
+    expect(await storage.getItem('item2099')).toBe(2_099)
   }),
 )

@@ -1,0 +1,15 @@
+// Keeps a call with very many keys from using up the 100,000 operations that a client allows under way.
+
+/** Enough to keep all shards busy. A key takes up to two operations at a time. */
+export const SLICE_KEYS = 2_000
+
+/** Calls `run` for one slice of the items after the other, and resolves with all results. The first failure ends it. */
+export async function inSlices<Item, Result>(
+  items: readonly Item[],
+  run: (slice: Item[]) => Promise<Result[]>,
+): Promise<Result[]> {
+  const results: Result[][] = []
+  for (let at = 0; at < items.length; at += SLICE_KEYS)
+    results.push(await run(items.slice(at, at + SLICE_KEYS)))
+  return results.flat()
+}

@@ -1,0 +1,27 @@
+// Calls with very many keys leave room for the client's other operations.
+import { expect, onTestFinished, test } from 'vitest'
+import { SLICE_KEYS } from '../src/in-slices.ts'
+import { QuorateKeyv } from '../src/index.ts'
+import { mostAtOnce } from './support/most-at-once.ts'
+import { openVirtualCache } from './support/virtual-cache.ts'
+
+test('setMany, getMany and deleteMany work through their keys in slices', async () => {
+  const virtual = await openVirtualCache()
+  onTestFinished(() => virtual.close())
+  const store = new QuorateKeyv(virtual.cache)
+  store.namespace = 'many'
+  const keys = Array.from({ length: SLICE_KEYS + 100 }, (_, at) => `many:${at}`)
+  const inSlices = async <T>(work: () => Promise<T>, perKey = 1): Promise<T> => {
+    const [result, most] = await virtual.run(mostAtOnce(work))
+    expect(most).toBeGreaterThanOrEqual(SLICE_KEYS)
+    expect(most).toBeLessThan(perKey * keys.length)
+    return result
+  }
+  await inSlices(() => store.setMany(keys.map((key) => ({ key, value: key }))))
+  expect(await inSlices(() => store.getMany(keys))).toEqual(keys)
+  await inSlices(() => store.deleteMany(keys), 2)
+  expect(await virtual.run(store.getMany([...keys.slice(0, 1), ...keys.slice(-1)]))).toEqual([
+    undefined,
+    undefined,
+  ])
+})

@@ -38,6 +38,8 @@ export interface LookOptions {
   readonly earlier?: Looks | undefined
   /** False leaves the values out of the entries, so that their size does not matter. Default true. */
   readonly withValues?: boolean
+  /** Returns true if the looks need not be repeated. Default: `haveOneMoment`. */
+  readonly suffice?: (looks: readonly Look[]) => boolean
 }
 
 /** Reads under way at a time. A client refuses more than 100,000, and other connections share it. */
@@ -55,7 +57,7 @@ export const valuesTooLarge: Failure = new Failure(
 export async function lookAtOnce(
   store: Pick<Store, 'getEntry'>,
   keys: readonly Buffer[],
-  { earlier: before, withValues = true }: LookOptions = {},
+  { earlier: before, withValues = true, suffice = haveOneMoment }: LookOptions = {},
 ): Promise<Looks> {
   const looks = new Map<string, Look>()
   let bytes = 0
@@ -70,7 +72,7 @@ export async function lookAtOnce(
       await Promise.all(some.slice(at, at + LOOKS_MAX).map(lookAt))
   }
   await lookAtAll(keys)
-  if (haveOneMoment([...looks.values()])) return looks
+  if (suffice([...looks.values()])) return looks
   // Only missing keys and keys that keep changing need to share a request. The others show the same moment if they are read after it.
   const [changing, missing, stable]: [Buffer[], Buffer[], Buffer[]] = [[], [], []]
   for (const key of keys) {

@@ -3,7 +3,7 @@ import { type Change, QuorateError } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { forEachGroup } from './batches.ts'
 import type { Context } from './context.ts'
-import { haveOneMoment, lookAtOnce, type LookOptions, type Looks, nameOf } from './look.ts'
+import { haveOneMoment, type Look, lookAtOnce, type LookOptions, type Looks, nameOf } from './look.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
 import { groupBySlot } from './slots.ts'
@@ -54,13 +54,15 @@ function lookAtOneMoment(
 ): Promise<Looks> {
   let earlier: Looks | undefined
   return retryOnConflict(now, async () => {
-    earlier = await lookAtOnce(cache, keys, { earlier, withValues })
-    const looks = [...earlier.values()]
-    const present = looks.filter(({ version }) => version > 0)
-    // On a busy shard only one request can show that keys are missing together. To refuse more would keep a cold cache from ever being read.
-    const checked = looks.length - present.length > limits.sectionCommands ? present : looks
-    return haveOneMoment(checked) ? earlier : CONFLICT
+    earlier = await lookAtOnce(cache, keys, { earlier, withValues, suffice: areConsistent })
+    return areConsistent([...earlier.values()]) ? earlier : CONFLICT
   })
+}
+
+/** On a busy shard only one request can show that keys are missing together. To refuse more would keep a cold cache from ever being read. */
+function areConsistent(looks: readonly Look[]): boolean {
+  const present = looks.filter(({ version }) => version > 0)
+  return haveOneMoment(looks.length - present.length > limits.sectionCommands ? present : looks)
 }
 
 /** Resolves with true for each key that existed, false for each that did not, and an error for each that may still exist. */

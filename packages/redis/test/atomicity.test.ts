@@ -93,16 +93,11 @@ const aboutKeys: fc.Arbitrary<Words> = fc.oneof(
 const transactionOf = (...others: readonly Words[]) =>
   fc.array(fc.oneof(aboutKeys, aboutKeys, fc.constantFrom(...others)), { minLength: 1, maxLength: 6 })
 
-/** Another client writes or deletes all keys of a slot at one moment. */
+const stored = fc.oneof(fc.nat(50), fc.constantFrom(undefined, undefined, undefined, 'text'))
+/** Another client writes or deletes all keys of a slot at one moment. If it treats them alike, a torn read shows a state that never was. */
 const write = fc
-  .tuple(
-    tag,
-    fc.array(fc.oneof(fc.nat(50), fc.constantFrom(undefined, undefined, 'text')), {
-      minLength: 3,
-      maxLength: 3,
-    }),
-  )
-  .map(([all, values]) => NAMES.map((one, at) => [all + one, values[at]] as const))
+  .tuple(tag, fc.oneof(fc.tuple(stored), fc.tuple(stored), fc.tuple(stored, stored, stored)))
+  .map(([all, values]) => NAMES.map((one, at) => [all + one, values[at % values.length]] as const))
 const fault = fc.constantFrom<Fault>('refused', 'request lost', 'answer lost')
 /** What happens before each of the port's first operations. */
 const events = fc.array(
@@ -143,6 +138,7 @@ function explains(
 
 it.each([
   ['a command', aboutKeys.map((command) => [command]), false],
+  ['a script', pair.map((both) => [['eval', TOTAL, '2', ...both]]), false],
   ['MULTI', transactionOf(['dbsize'], ['select', '0']), true],
 ])(
   '%s shows one moment of each slot, commits it at most once, and never denies a commit',

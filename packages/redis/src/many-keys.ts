@@ -25,7 +25,10 @@ export async function readMany(
   { withValues }: Required<Pick<LookOptions, 'withValues'>>,
   found: (index: number, value: unknown) => void,
 ): Promise<void> {
-  const { cache } = context
+  const {
+    cache,
+    client: { slice },
+  } = context
   const readSlot = async (group: readonly (readonly [number, Buffer])[]): Promise<void> => {
     const [first] = group
     if (first !== undefined && group.length === 1) {
@@ -33,11 +36,13 @@ export async function readMany(
       if (value !== undefined) found(first[0], value)
       return
     }
-    const looks = await lookAtOneMoment(context, distinct(group.map(([, key]) => key)), withValues)
-    for (const [index, key] of group) {
+    const named = new Map<string, Buffer>()
+    await slice.forEach(group, ([, key]) => named.set(nameOf(key), key))
+    const looks = await lookAtOneMoment(context, [...named.values()], withValues)
+    await slice.forEach(group, ([index, key]) => {
       const entry = looks.get(nameOf(key))?.entry
       if (entry !== undefined) found(index, entry.value)
-    }
+    })
   }
   if (cache instanceof PendingTransaction) {
     const values = await cache.getMany(keys)

@@ -3,6 +3,7 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 
 const SLICE_MS = 10
+const ITEMS_PER_CHECK = 1_024
 
 export class TimeSlice {
   /** Null until the connection has worked in this turn of the event loop. */
@@ -16,5 +17,13 @@ export class TimeSlice {
     setImmediate(() => {
       this.#endsAt = null
     })
+  }
+
+  /** Visits the arguments of a command, of which there may be a million. */
+  async forEach<Item>(items: readonly Item[], visit: (item: Item) => unknown): Promise<void> {
+    for (const [at, item] of items.entries()) {
+      if ((at + 1) % ITEMS_PER_CHECK === 0) await this.yieldIfOver()
+      visit(item)
+    }
   }
 }

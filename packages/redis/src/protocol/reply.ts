@@ -100,11 +100,14 @@ export const bytesOf = (reply: Reply): number =>
 
 export const OK: Status = new Status('OK')
 
-/** Returns the pieces of a reply in their order. Long texts are not copied. */
+/** Writes the pieces straight into one buffer: a buffer for each would take seconds for a million values. */
 export function encodeReply(reply: Reply, version: Version): Buffer {
   const pieces: (string | Buffer)[] = []
   write(reply, version, pieces)
-  return Buffer.concat(pieces.map((piece) => (typeof piece === 'string' ? Buffer.from(piece) : piece)))
+  const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0))
+  let at = 0
+  for (const piece of pieces) at += typeof piece === 'string' ? bytes.write(piece, at) : piece.copy(bytes, at)
+  return bytes
 }
 
 function write(reply: Reply, version: Version, pieces: (string | Buffer)[]): void {

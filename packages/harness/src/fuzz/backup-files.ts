@@ -64,7 +64,7 @@ function recordsOf(chooser: Chooser): BackupRecord[] {
       quorate: '1',
       prefixes: ['k'],
     }),
-    ...chooser.many(50_000, fillerBytes, () => filler).flat(),
+    ...chooser.many(10_000, fillerBytes, () => filler).flat(),
     part(),
     [ENTRIES, payload],
     json(PART_END, totals),

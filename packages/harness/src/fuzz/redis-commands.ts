@@ -10,6 +10,8 @@ export const ARGUMENT_BYTES_MAX: number = MIB + 1
 const COMMAND_BYTES_MAX = 4 * MIB + 64
 /** The frame and the text of a short argument. */
 const SHORT_ARGUMENT_BYTES = 10
+/** An argument counts this much extra towards the size of an input. Each key takes its time, and the cap is for the whole input. */
+export const ARGUMENT_COST_BYTES = 100
 
 const LIFETIMES = 'EX number|PX number|EXAT number|PXAT number'
 
@@ -106,8 +108,10 @@ export function commandOf(chooser: Chooser, name: string): Command {
   const group = argumentsOf(chooser, repeated)
   const groupBytes = group.join('').length + group.length * SHORT_ARGUMENT_BYTES
   const isNumbered = chooser.chance(0.3)
-  const groups = chooser.many(Math.floor(COMMAND_BYTES_MAX / groupBytes), groupBytes, (index) =>
-    isNumbered ? numbered(group, `{a}${index}`) : group,
+  const groups = chooser.many(
+    Math.floor(COMMAND_BYTES_MAX / groupBytes),
+    groupBytes + group.length * ARGUMENT_COST_BYTES,
+    (index) => (isNumbered ? numbered(group, `{a}${index}`) : group),
   )
   return head.concat(groups.flat())
 }

@@ -11,6 +11,7 @@ import { scriptOf } from './lua-scripts.ts'
 import { mutate } from './mutate.ts'
 import {
   ARGUMENT_BYTES_MAX,
+  ARGUMENT_COST_BYTES,
   type Command,
   commandOf,
   encodeCommand,
@@ -23,7 +24,7 @@ import type { FuzzTarget, Outcome } from './target.ts'
 
 const HOST = '127.0.0.1'
 /** Copies of one command, and of one script, in a pipeline or a transaction. The cap on CPU time is for all copies together. */
-const COMMAND_COPIES_MAX = 500
+const COMMAND_COPIES_MAX = 200
 const SCRIPT_COPIES_MAX = 20
 /** These commands change how many replies a connection gets. */
 const UNCOUNTED = /subscribe$|^client$/
@@ -65,7 +66,8 @@ export const scriptsTarget: FuzzTarget = redisTarget('scripts', (chooser) => {
   const keys = chooser.pick([[keyOf(chooser)], [keyOf(chooser), '{a}2']])
   const given = [chooser.text(ARGUMENT_BYTES_MAX), ...chooser.many(200_000, 8, () => 'x')]
   const command = ['eval', text, String(keys.length), ...keys].concat(given)
-  return streamOf(chooser, copiesOf(chooser, command, SCRIPT_COPIES_MAX))
+  // A script whose commands work on long values may take seconds within its limits.
+  return streamOf(chooser, copiesOf(chooser, command, script.includes('redis.') ? 1 : SCRIPT_COPIES_MAX))
 })
 
 /** Returns the command and some copies: with the same keys, with other keys of their slot, or with keys of other slots. */
@@ -73,7 +75,10 @@ function copiesOf(chooser: Chooser, command: Command, max: number): Command[] {
   const prefix = chooser.pick([null, '{a}', 'k'])
   const copy = (index: number): Command =>
     prefix === null ? command : numbered(command, `${prefix}${index}`)
-  return [command, ...chooser.many(max, encodeCommand(command).length, copy)]
+  return [
+    command,
+    ...chooser.many(max, encodeCommand(command).length + command.length * ARGUMENT_COST_BYTES, copy),
+  ]
 }
 
 function streamOf(chooser: Chooser, commands: readonly Command[]): Stream {

@@ -47,6 +47,7 @@ const rows = [
   ['statements and', 'redis/lua/budget', 'STEPS_MAX'],
   ['operators and', 'redis/lua/budget', 'OPERATIONS_MAX'],
   ['tables that', 'redis/lua/budget', 'SCRIPT_DATA_BYTES_MAX'],
+  ['values that the commands', 'redis/commands/scripts', 'HANDLED_BYTES_MAX'],
   ['values that a script', 'redis/lua/run', 'REPLY_VALUES_MAX REPLY_DEPTH_MAX'],
   ['scripts that', 'redis/script-cache', 'LOADED_BYTES_MAX EVALUATED_MAX'],
   ['cells in', 'cli/files/csv-layout', 'CELLS_MAX'],
@@ -57,11 +58,11 @@ const rows = [
   ['shards that one node', 'node/checkpoint/shard-copies', 'COPIES_MAX'],
 ] as const
 
-const UNITS: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20 }
+const UNITS: Readonly<Record<string, number>> = { KiB: 2 ** 10, MiB: 2 ** 20, GiB: 2 ** 30 }
 
 test.each(rows)('the row "%s" states the limits of %s', (start, source, names) => {
   const [, , maximum = ''] = (page.split('\n').find((line) => line.startsWith(`| ${start}`)) ?? '').split('|')
-  const stated = [...maximum.matchAll(/(\d[\d,]*)(?: ([KM]iB))?/g)].map(
+  const stated = [...maximum.matchAll(/(\d[\d,]*)(?: ([KMG]iB))?/g)].map(
     ([, digits = '', unit = '']) => Number(digits.replaceAll(',', '')) * (UNITS[unit] ?? 1),
   )
   const code = read(`${source.replace('/', '/src/')}.ts`)

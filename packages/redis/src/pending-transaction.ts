@@ -55,6 +55,7 @@ export class PendingTransaction implements Store {
   readonly #looks: Map<string, Look>
   /** Versions that the transaction gives: the cluster gives none below 1. */
   #lastVersion = 0
+  #handledBytes = 0
   /** Invariant: all keys of `#places` are in this slot. */
   #slot: number | undefined
   /** The places as they were before the innermost `withRollback` changed them; undefined for a key that had none. */
@@ -67,6 +68,11 @@ export class PendingTransaction implements Store {
     this.#store = store
     this.#now = now
     this.#looks = new Map(looks)
+  }
+
+  /** Bytes of values that commands have read or written so far, each time anew. The time of the commands grows with them. */
+  get handledBytes(): number {
+    return this.#handledBytes
   }
 
   get looks(): Looks {
@@ -113,7 +119,9 @@ export class PendingTransaction implements Store {
   }
 
   async get(key: Buffer): Promise<unknown> {
-    return (await this.#look(key)).held?.value
+    const { held } = await this.#look(key)
+    this.#handledBytes += sizeOf(held)
+    return held?.value
   }
 
   async getEntry(key: Buffer, { observer }: LookOptions = {}): Promise<Entry | undefined> {
@@ -124,6 +132,7 @@ export class PendingTransaction implements Store {
         observer?.({ result: { type: 'entry', version, value: { type: 'integer' } } } as OperationEvent)
       return undefined
     }
+    this.#handledBytes += sizeOf(held)
     const { ttl, since } = held.life
     if (ttl === undefined) return { value: held.value, version, expiresAt: undefined }
     const left = Math.max(1, ttl - (this.#now() - since))
@@ -256,9 +265,9 @@ export class PendingTransaction implements Store {
   }
 
   #change(place: Place, held: Held | null): ConditionalResult {
-    const value = held?.value
-    if (typeof value === 'string' || value instanceof Uint8Array)
-      this.#memory.hold(nameOf(place.key), value.length)
+    const bytes = sizeOf(held)
+    this.#memory.hold(nameOf(place.key), bytes)
+    this.#handledBytes += bytes
     this.#lastVersion -= 1
     this.#put({ ...place, held, version: this.#lastVersion })
     return { applied: true, version: this.#lastVersion }
@@ -273,6 +282,11 @@ export class PendingTransaction implements Store {
   #lifeOf(ttl?: number): Life {
     return { ttl, since: this.#now() }
   }
+}
+
+function sizeOf(held: Held | null): number {
+  const value = held?.value
+  return typeof value === 'string' || value instanceof Uint8Array ? value.length : 0
 }
 
 const newPlace = (key: Buffer, seen: number | null, read: Held | null): Place => ({

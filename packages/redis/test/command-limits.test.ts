@@ -17,6 +17,13 @@ it('a script cannot fill the memory with short writes of long values', async () 
   expect(await send('eval', script(2), '0')).toBe(null)
 })
 
+it('a script cannot go through one long value for minutes', async () => {
+  const { send } = open()
+  await send('set', 'a', '\xff'.repeat(1_000_000))
+  const script = `for i = 1, 4000 do redis.call('getbit', KEYS[1], 0) end`
+  expect(await send('eval', script, '1', 'a')).toContain('more than 1073741824 bytes of values')
+})
+
 it('the replies of a MULTI are bounded also for commands without keys', async () => {
   const { send, multi } = open()
   await send('client', 'setname', 'x'.repeat(1_000_000))

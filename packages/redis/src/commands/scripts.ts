@@ -2,8 +2,9 @@
 // scripts that need it: the port knows these scripts by their SHA1, and carries each out as one change of one key.
 import { change } from '../change.ts'
 import { type Carrier, type Commands, type Context, keyOf } from '../context.ts'
-import { AllowanceExceeded } from '../lua/budget.ts'
+import { AllowanceExceeded, fail } from '../lua/budget.ts'
 import { runScript } from '../lua/run.ts'
+import { PendingTransaction } from '../pending-transaction.ts'
 import { OK, type Reply } from '../protocol/reply.ts'
 import { stay } from '../room.ts'
 import { ScriptCache } from '../script-cache.ts'
@@ -79,6 +80,12 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
 /** 1 MiB for a script beside the others of its pipeline, which may be 256. A script that needs more begins again after the earlier ones. */
 const PIPELINED_BYTES = 1_048_576
 
+/** 1 GiB of values for the commands of one run, which takes some seconds. SETBIT is short, but copies its whole value. */
+const HANDLED_BYTES_MAX = 1_073_741_824
+
+const handledBytesOf = ({ cache }: Context): number =>
+  cache instanceof PendingTransaction ? cache.handledBytes : 0
+
 /** The commands without keys that a script may call. */
 const keyless = new Set(['select', 'publish', 'spublish'])
 
@@ -108,7 +115,11 @@ class Scripts {
       together<Reply>(context, (own) => {
         // A SELECT in a script is about that run alone.
         const inside = { ...own, client: { ...own.client }, isInScript: true } as const
-        const call = (command: readonly Buffer[]): Promise<Reply> => this.#call(command, inside)
+        const before = handledBytesOf(own)
+        const call = (command: readonly Buffer[]): Promise<Reply> =>
+          handledBytesOf(own) - before > HANDLED_BYTES_MAX
+            ? fail(`its commands read and write more than ${HANDLED_BYTES_MAX} bytes of values`)
+            : this.#call(command, inside)
         return runScript(script, { keys, given, call, slice: own.client.slice, allowanceBytes })
       })
     if (keys.length === 0) return run()

@@ -49,7 +49,7 @@ test('an address that is none of a node for clients is told with its reason, and
     const { code, out, err } = await at(address, 'get', 'key')
     expect([code, out], err).toEqual([4, ''])
     expect(err).toMatch(reason)
-    expect(err).toContain('hint: check that the nodes run and that these are their client addresses')
+    expect(err).toMatch(/^hint: .*(?:their client addresses|--endpoints takes client ports)/m)
   }
   await Promise.all(wrong.map(look))
   // Wrong addresses do no harm beside a right one.

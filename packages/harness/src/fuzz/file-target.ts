@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
-import { type CliContext, run } from '@quorate/cli'
+import type { CliContext } from '@quorate/cli'
 import type { Chooser } from './chooser.ts'
 import type { FuzzTarget, Outcome } from './target.ts'
 
@@ -21,15 +21,26 @@ export const fileTarget = (
 ): FuzzTarget => ({
   name,
   isInNode: false,
-  open: async (directory) => async (chooser) => {
-    const file = path.join(directory, 'input')
-    const { bytes, flags = [] } = generate(chooser)
-    await writeFile(file, bytes)
-    return { bytes, flags, feed: () => check([command, file, '--check', '--output', 'jsonl', ...flags]) }
+  open: async (directory) => {
+    // Loaded only here, and before the first input is measured: each process of the other targets would pay for it.
+    const { run } = await import('@quorate/cli')
+    return async (chooser) => {
+      const file = path.join(directory, 'input')
+      const { bytes, flags = [] } = generate(chooser)
+      await writeFile(file, bytes)
+      return {
+        bytes,
+        flags,
+        feed: () => check(run, [command, file, '--check', '--output', 'jsonl', ...flags]),
+      }
+    }
   },
 })
 
-async function check(args: readonly string[]): Promise<Outcome> {
+async function check(
+  run: (args: readonly string[], context: CliContext) => Promise<number>,
+  args: readonly string[],
+): Promise<Outcome> {
   let [answer, lastError] = ['', '']
   const code = await run(args, {
     ...unusedContext,

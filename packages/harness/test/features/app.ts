@@ -1,0 +1,65 @@
+// An application of a cluster, with the three ways in which users reach it: Quorate's client, a Redis client and the command.
+import { type Cache, connect } from '@quorate/client'
+import { Redis } from 'ioredis'
+import { outputOf } from '../../src/process/restartable.ts'
+import type { QuorateCluster } from '../../src/store/quorate-cluster.ts'
+import { launcher } from '../../src/store/quorate-serve.ts'
+
+export const TIMEOUT_MS = 60_000
+
+export class App {
+  readonly cache: Cache
+  readonly #cluster: QuorateCluster
+  readonly #token: string | undefined
+  readonly #connections: Redis[] = []
+
+  private constructor(cache: Cache, cluster: QuorateCluster, token: string | undefined) {
+    this.cache = cache
+    this.#cluster = cluster
+    this.#token = token
+  }
+
+  static async open(cluster: QuorateCluster, token?: string): Promise<App> {
+    return new App(await connect(cluster.endpoints, { timeout: TIMEOUT_MS, token }), cluster, token)
+  }
+
+  /** Opens a connection to a Redis database. It does not reconnect, so open one for each step. */
+  redis(database = 0): Redis {
+    const url = `redis://${this.#cluster.machine('n1').address('redis').listen}/${database}`
+    const redis = new Redis(url, { password: this.#token, retryStrategy: () => null })
+    this.#connections.push(redis)
+    return redis
+  }
+
+  /** Runs a command, and resolves with its output. Rejects unless it exits 0. */
+  quorate(...args: string[]): Promise<string> {
+    const env = {
+      ...process.env,
+      QUORATE_ENDPOINTS: this.#cluster.endpoints.join(),
+      QUORATE_TIMEOUT: `${TIMEOUT_MS}ms`,
+      QUORATE_TOKEN: this.#token,
+    }
+    return outputOf(process.execPath, [launcher, ...args], { env })
+  }
+
+  /** Lists all keys of the cluster, whichever codec wrote them. A scan does not count as a use, so it saves no entry from eviction. */
+  async keys(): Promise<{ key: string; isPinned: boolean }[]> {
+    const raw = await connect(this.#cluster.endpoints, {
+      timeout: TIMEOUT_MS,
+      token: this.#token,
+      codec: 'raw',
+    })
+    try {
+      const keys = []
+      for await (const { key, evict } of raw.scan('')) keys.push({ key, isPinned: evict === false })
+      return keys
+    } finally {
+      await raw.close()
+    }
+  }
+
+  async close(): Promise<void> {
+    for (const redis of this.#connections) redis.disconnect()
+    await this.cache.close()
+  }
+}

@@ -1,0 +1,12 @@
+// A column of the table in which features meet.
+import type { AppOf } from './row.ts'
+import type { Scenario } from './scenario.ts'
+
+/** Something that happens to data. */
+export interface Column {
+  readonly name: string
+  /** The outcome of every row that no limit names. */
+  readonly outcome: 'kept' | 'lost'
+  /** Starts a cluster, has all rows written, and lets the thing happen once. Returns the apps that read. */
+  readonly run: (scenario: Scenario) => Promise<AppOf>
+}

@@ -1,0 +1,17 @@
+// A Redis client empties database 0, or all databases.
+import type { Column } from '../column.ts'
+
+function flush(command: 'FLUSHDB' | 'FLUSHALL', outcome: Column['outcome']): Column {
+  return {
+    name: command,
+    outcome,
+    run: async (scenario) => {
+      const app = await scenario.start()
+      await scenario.write(() => app)
+      await app.redis().call(command)
+      return () => app
+    },
+  }
+}
+
+export const flushes: readonly Column[] = [flush('FLUSHDB', 'kept'), flush('FLUSHALL', 'lost')]

@@ -1,0 +1,10 @@
+// All that can happen to data.
+import type { Column } from '../column.ts'
+import { copies } from './copies.ts'
+import { flushes } from './flushes.ts'
+import { fullCluster } from './full-cluster.ts'
+import { slotMove } from './slot-move.ts'
+import { token } from './token.ts'
+import { upgrade } from './upgrade.ts'
+
+export const columns: readonly Column[] = [...copies, ...flushes, token, fullCluster, slotMove, upgrade]

@@ -1,0 +1,96 @@
+// The cells whose outcome differs from their column's, each with the sentence of the manual that says so.
+import type { Column } from './column.ts'
+import type { Row } from './row.ts'
+
+export interface Limit {
+  readonly columns: readonly string[]
+  /** Matches the names of rows. */
+  readonly rows: RegExp
+  /** One of the rows' `outcomes`. */
+  readonly outcome: string
+  /** A page under `docs`. */
+  readonly page: string
+  /** Without emphasis and the targets of links. */
+  readonly sentence: string
+}
+
+const locks = /^lock$|One cron job/
+
+/** The first limit that matches a cell applies. */
+export const limits: readonly Limit[] = [
+  {
+    columns: ['restore'],
+    rows: /^lock$|One cron job|^express-session$/,
+    outcome: 'lost',
+    page: 'operations/backup.md',
+    sentence: 'Sessions and locks are skipped',
+  },
+  {
+    columns: ['restore --prefix'],
+    rows: locks,
+    outcome: 'orphaned',
+    page: 'operations/backup.md',
+    sentence: 'a lock would have a dead owner. `--prefix` includes them if they match',
+  },
+  {
+    columns: ['restore --except'],
+    rows: /express-session, ended/,
+    outcome: 'kept',
+    page: 'operations/backup.md',
+    sentence:
+      "`--except` keeps the marks of ended sessions and Keyv's generations if their adapter has a prefix of its own",
+  },
+  {
+    columns: ['import', 'import --prefix'],
+    rows: locks,
+    outcome: 'lost',
+    page: 'operations/files.md',
+    sentence: 'Locks are left out',
+  },
+  {
+    columns: ['import', 'import --prefix'],
+    rows: /check its token/,
+    outcome: 'refused',
+    page: 'operations/files.md',
+    sentence: 'In a new cluster, fencing tokens therefore begin again',
+  },
+  {
+    columns: ['FLUSHDB', 'FLUSHALL'],
+    rows: /^lock$|One cron job|--once/,
+    outcome: 'kept',
+    page: 'guide/from-redis.md',
+    sentence: 'Only its locks and the records of `quorate lock --once` stay.',
+  },
+  {
+    columns: ['FLUSHDB'],
+    rows: /^(?!Redis database [1-9])/,
+    outcome: 'lost',
+    page: 'guide/from-redis.md',
+    sentence: "Quorate's client sees the keys of database 0, so `FLUSHDB` deletes its entries too.",
+  },
+  {
+    columns: ['full cluster'],
+    rows: /express-session, ended/,
+    outcome: 'lost',
+    page: 'guide/adapters.md',
+    sentence: 'If a full cluster evicts that mark, a slow request can bring the session back.',
+  },
+  {
+    columns: ['full cluster'],
+    rows: /Rate limit/,
+    outcome: 'lost',
+    page: 'guide/recipes.md',
+    sentence: 'A full cluster can evict an idle counter, which restarts its window.',
+  },
+  {
+    columns: ['full cluster'],
+    rows: /^(plain|expiring) entry|^getOrSet|^express-session$|^Keyv|^unstorage|Cache-aside|^Redis database/,
+    outcome: 'lost',
+    page: 'guide/client.md',
+    sentence: 'A full cluster evicts entries that were not used recently',
+  },
+]
+
+export function limitOf(column: Column, row: Row): Limit | undefined {
+  return limits.find((limit) => limit.columns.includes(column.name) && limit.rows.test(row.name))
+}

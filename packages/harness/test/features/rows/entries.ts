@@ -1,0 +1,56 @@
+// Entries of Quorate's client.
+import type { SetOptions } from '@quorate/client'
+import { expect } from 'vitest'
+import { TIMEOUT_MS } from '../app.ts'
+import type { Row } from '../row.ts'
+
+const HOUR = 3_600_000
+const value = { name: 'Ada', picture: new Uint8Array([137, 80]) }
+
+/** A scan shows both options of an entry. */
+function entry(name: string, options: Pick<SetOptions, 'ttl' | 'evict'>): Row {
+  const prefix = `${name}:`
+  return {
+    name: `${name} entry`,
+    prefix,
+    write: async (writer) => {
+      await writer.cache.set(`${prefix}1`, value, options)
+      return async ({ cache }) => {
+        const found = []
+        for await (const one of cache.scan(prefix)) {
+          const hours = one.ttl === undefined ? undefined : Math.round(one.ttl / HOUR)
+          found.push({ value: one.value, ttl: hours && hours * HOUR, evict: one.evict })
+        }
+        return found
+      }
+    },
+    outcomes: { kept: [{ value, ...options }], lost: [] },
+  }
+}
+
+/** Its value is stale at once, so the read gets the old value and starts a reload, which takes a key of its own. */
+const revalidated: Row = {
+  name: 'getOrSet with staleWhileRevalidate',
+  prefix: 'report:',
+  write: async (writer) => {
+    const options = { ttl: 1, staleWhileRevalidate: HOUR }
+    // On a busy machine the loader can lose its lease, and then its value is not stored.
+    do await writer.cache.getOrSet('report:1', () => 'old', options)
+    while ((await writer.cache.get('report:1')) === undefined)
+    return async ({ cache }) => {
+      const load = (): Promise<unknown> => cache.getOrSet('report:1', () => 'new', options)
+      const first = await load()
+      await expect.poll(load, { timeout: TIMEOUT_MS }).toBe('new')
+      return first
+    }
+  },
+  outcomes: { kept: 'old', lost: 'new' },
+}
+
+export const entries: readonly Row[] = [
+  entry('plain', {}),
+  entry('expiring', { ttl: HOUR }),
+  entry('pinned', { evict: false }),
+  entry('pinned expiring', { ttl: HOUR, evict: false }),
+  revalidated,
+]

@@ -1,0 +1,9 @@
+// All kinds of data that the product writes.
+import type { Row } from '../row.ts'
+import { adapters } from './adapters.ts'
+import { entries } from './entries.ts'
+import { locks } from './locks.ts'
+import { recipes } from './recipes.ts'
+import { redis } from './redis.ts'
+
+export const rows: readonly Row[] = [...entries, ...locks, ...adapters, ...recipes, ...redis]

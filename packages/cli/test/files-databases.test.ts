@@ -119,6 +119,7 @@ test.each([
   [{ ttl: '3 days' }, { ttl: 259_200_000 }],
   [{ ttlSeconds: '59.999871' }, { ttl: 60_000 }],
   [{ expiresAt: '\\N', ttlMs: 'NULL', ttlSeconds: 60 }, { ttl: 60_000 }],
+  [{ ttlSeconds: '86 400' }, { ttl: 86_400_000 }],
   [{ expiresAt: 'infinity' }, {}],
   [{ expiresAt: -1, ttlMs: -1, ttlSeconds: '-1', ttl: -1 }, {}],
   [{ ttlSeconds: -2 }, { expiresAt: 0 }],

@@ -43,7 +43,9 @@ function ttlIn(field: Field, text: string, unit: string): number {
 
 /** Returns the length of an interval, or of a bare number in this unit; null for any other text. Databases count microseconds. */
 function millisecondsIn(text: string, unit: string): number | null {
-  if (unit !== '' && /^\d+(?:\.\d+)?$/.test(text)) return Number(text) * (unit === 's' ? 1_000 : 1)
+  // French spreadsheets write a day as 86 400 seconds.
+  const number = text.replace(' ', '')
+  if (unit !== '' && /^\d+(?:\.\d+)?$/.test(number)) return Number(number) * (unit === 's' ? 1_000 : 1)
   const interval = INTERVAL.exec(text)
   if (interval === null) return null
   const [, days = 0, hours = 0, minutes = 0, seconds = 0] = interval

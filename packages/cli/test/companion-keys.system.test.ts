@@ -8,6 +8,7 @@ import { type Cache, type CodecName, connect } from '@quorate/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { QuorateSessionStore } from '../../express-session/src/index.ts'
 import { QuorateKeyv } from '../../keyv/src/index.ts'
+import { type ScannedCache, scanSelected } from '../src/backup/scan-selected.ts'
 import { binPath } from '../src/bin-path.ts'
 import type { CliContext } from '../src/context.ts'
 import { run } from '../src/run.ts'
@@ -156,7 +157,7 @@ describe.each([
     await store.setMany(keys.slice(1).map((key) => ({ key, value: grace })))
     await load()
     expect(await store.getMany(keys)).toEqual([ada, grace, grace])
-    await load('--replace')
+    expect(await load('--replace')).toMatchObject({ written: 3, present: 0 })
     expect(await store.getMany(keys)).toEqual([ada, ada, grace])
   })
 
@@ -191,6 +192,49 @@ describe.each([
     ])
     expect(await keyvOf('users').getMany(['users:1', '2'])).toEqual([ada, ada])
   })
+})
+
+test.each([
+  ['restore', 'quorate.bak'],
+  ['import', 'entries.jsonl'],
+])('%s gives Keyv its entries back from the %s that 66dfe779 wrote', async (command, name) => {
+  const saved = path.join(import.meta.dirname, '../../harness/test/released/66dfe779/files', name)
+  // The files have a key that is no text, which `loseEverything` cannot name.
+  onTestFinished(async () => void (await cache.del(Uint8Array.of(255, 254, 0, 10))))
+  expect(await typed(command, saved)).toMatchObject({ cleared: 1 })
+  const found = await keyvOf('kept').getMany(['kept:ada', 'kept:grace'])
+  expect(found).toEqual(['{"value":{"name":"Ada"}}', undefined])
+})
+
+test('--ttl applies to a line without a version that only looks like a generation', async () => {
+  writeFileSync(file('flags.csv'), 'key,value\nimage/generation/7,1\n')
+  await typed('import', file('flags.csv'), '--ttl', '1h')
+  expect((await cache.getEntry('image/generation/7'))?.ttl).toBeGreaterThan(0)
+})
+
+test('the scans of an export do not grow with the number of namespaces', async () => {
+  const namespaces = Array.from({ length: 40 }, (_, at) => `user${at}`)
+  await Promise.all([...namespaces, 'other'].map((namespace) => keyvOf(namespace).set('1', ada)))
+  let scans = 0
+  const counting = {
+    getEntry: raw.getEntry.bind(raw),
+    scan: (...args: Parameters<Cache['scan']>) => {
+      scans += 1
+      return raw.scan(...args)
+    },
+  } as ScannedCache
+  const call = { timeout: 30_000, signal: new AbortController().signal }
+  const keys = []
+  for await (const { key } of scanSelected(counting, ['keyv:user'], call))
+    keys.push(Buffer.from(key).toString())
+  expect(keys.toSorted()).toEqual((await allKeys()).filter((key) => key.includes('/user')))
+  expect(scans).toBeLessThan(10)
+
+  // This token may not scan the entries of all namespaces at once.
+  await limitedTo('many', 'keyv:user')
+  const { code, err } = await typedAs('many', 'export', file('many.jsonl'), '--prefix', 'keyv:user')
+  expect(code, err).toBe(0)
+  expect(readFileSync(file('many.jsonl'), 'utf8').trim().split('\n')).toHaveLength(80)
 })
 
 describe('a token with a prefix', () => {

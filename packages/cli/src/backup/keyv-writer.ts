@@ -34,7 +34,8 @@ export class KeyvWriter {
   async write(entry: SavedEntry, role: KeyvRole, options: SetOptions): Promise<KeyvOutcome> {
     switch (role.type) {
       case 'generation':
-        return (await this.#begin(role.generation, options)).isNew ? 'written' : 'present'
+        // With `--replace` the key has the file's value either way, and no key counts as kept.
+        return (await this.#begin(role.generation, options)).isNew || this.#replace ? 'written' : 'present'
       case 'current': {
         const { version } = await this.#begin(role.generation, options)
         return this.#writeEntry(entry, role.value, version, options)

@@ -15,6 +15,8 @@ import { selectionOf } from './selection.ts'
 export type ScannedCache = Pick<Cache, 'scan' | 'getEntry'>
 
 const ANY_DATABASE = Buffer.from('\0db')
+/** Each scan visits every slot. For more namespaces than this, one scan covers all of an adapter, if the token allows it. */
+const NAMESPACE_SCANS_MAX = 8
 
 /** Yields each selected key once. The codec of `cache` is `raw`. */
 export async function* scanSelected(
@@ -30,24 +32,51 @@ export async function* scanSelected(
     select({ key }) === null && !prefixes.some((prefix) => startsWith(key, prefix))
   const heads = [ENDED_SESSION_PREFIX, ...((await mayHaveDatabases(cache, call)) ? DATABASE_PREFIXES : [])]
   const companions = prefixes.flatMap((prefix) => heads.map((head) => Buffer.concat([head, prefix])))
-  for (const generation of await generationsOf(cache, texts, call)) {
-    if (isNew(generation)) yield generation
-    const keyv = keyvCompanionOf(generation.key)
-    if (keyv !== null) companions.push(Buffer.from(apartPrefixOf(keyv)))
-  }
-  for (const prefix of companions)
+  const generations = await generationsOf(cache, texts, call)
+  yield* generations.filter(isNew)
+  for (const prefix of [...companions, ...(await apartPrefixesOf(cache, generations, call))])
     for await (const entry of scanCompanions(cache, prefix, call)) if (isNew(entry)) yield entry
 }
 
 /** Most clusters have no keys in the Redis databases 1 to 15. One scan then saves fifteen for each prefix. */
-async function mayHaveDatabases(cache: ScannedCache, call: CallOptions): Promise<boolean> {
+const mayHaveDatabases = async (cache: ScannedCache, call: CallOptions): Promise<boolean> =>
+  (await probe(cache, ANY_DATABASE, call)) !== 'empty'
+
+async function probe(
+  cache: ScannedCache,
+  prefix: Uint8Array,
+  call: CallOptions,
+): Promise<'found' | 'empty' | 'refused'> {
   try {
-    for await (const _ of cache.scan(ANY_DATABASE, { ...call, limit: 1 })) return true
-    return false
+    for await (const _ of cache.scan(prefix, { ...call, limit: 1 })) return 'found'
+    return 'empty'
   } catch (error) {
     ignoreRefusal(error)
-    return true
+    return 'refused'
   }
+}
+
+/** Returns the prefixes to scan for the entries that Keyv stores apart in the namespaces of these generations. */
+async function apartPrefixesOf(
+  cache: ScannedCache,
+  generations: readonly ScannedKey[],
+  call: CallOptions,
+): Promise<Uint8Array[]> {
+  const byAdapter = new Map<string, Uint8Array[]>()
+  for (const { key } of generations) {
+    const keyv = keyvCompanionOf(key)
+    if (keyv === null) continue
+    const prefixes = byAdapter.get(keyv.prefix) ?? []
+    prefixes.push(Buffer.from(apartPrefixOf(keyv)))
+    byAdapter.set(keyv.prefix, prefixes)
+  }
+  const chosen: Uint8Array[][] = []
+  for (const [adapter, prefixes] of byAdapter) {
+    const all = Buffer.from(`${adapter}/apart/`)
+    const found = prefixes.length > NAMESPACE_SCANS_MAX ? await probe(cache, all, call) : null
+    if (found !== 'empty') chosen.push(found === 'found' ? [all] : prefixes)
+  }
+  return chosen.flat()
 }
 
 /** Finds the generations of all namespaces that the prefixes reach. Any colon in a prefix may end the adapter's own prefix. */

@@ -186,7 +186,8 @@ export class EntryWriter {
     const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#parts.ttl ?? entry.ttl)
     if (ttl !== undefined && ttl <= 0) return 'expired'
     const options = { ...this.#call, ttl, evict: entry.evict ?? evict }
-    const role = this.#parts.generations.roleOf(entry)
+    // A generation must not expire. Without a version the line may be any program's own, and gets the `--ttl` that was asked for.
+    const role = this.#parts.generations.roleOf(entry.version === undefined ? { ...entry, ttl } : entry)
     if (role !== null) return this.#keyv.write(entry, role, options)
     const result = await cache.set(key, stored, replace ? options : { ...options, ifAbsent: true })
     if (result.applied) return 'written'

@@ -210,7 +210,11 @@ class Rows {
         if (/^\s*\d+[.,]\d/.test(cell))
           given[field] = String(valueInCell(cell, 'number', { delimiter, decimal }))
       }
-      return { stored: storedOf(value, codecOf(given, codec)), ...lifeOf(given, timeZone), ...evictOf(given) }
+      return {
+        stored: storedOf(value, codecOf(given, codec)),
+        ...lifeOf(given, timeZone),
+        ...evictOf(given, note),
+      }
     })
   }
 

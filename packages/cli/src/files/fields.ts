@@ -55,9 +55,10 @@ export function codecOf({ codec }: Given, otherwise: CodecName): CodecName {
 const TRUE = /^(?:true|t|yes|1)$/i
 const FALSE = /^(?:false|f|no|0)$/i
 
-/** @throws UnfitError */
-export function evictOf({ evict }: Given): Pick<FileEntry, 'evict'> {
+/** Another value only causes a warning, because earlier releases imported files with any column of this name. */
+export function evictOf({ evict }: Given, warn: (message: string) => void): Pick<FileEntry, 'evict'> {
   if (isMissing(evict) || TRUE.test(textOf(evict))) return {}
   if (FALSE.test(textOf(evict))) return { evict: false }
-  throw new UnfitError(`evict is true or false, not ${quoted(textOf(evict))}`)
+  warn('evict is ignored where it is neither true nor false, so the cluster may evict those entries')
+  return {}
 }

@@ -124,7 +124,7 @@ function lineIn(json: string, line: number, reading: JsonReading, rounded: (toke
         stored: storedOf(valueIn(given.value, codec, json, rounded), codec),
         version: typeof given.version === 'number' ? given.version : undefined,
         ...lifeOf(given, reading.timeZone),
-        ...evictOf(given),
+        ...evictOf(given, reading.note),
       }
     },
   )

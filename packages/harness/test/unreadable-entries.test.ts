@@ -26,37 +26,65 @@ async function mixed(prefix: string) {
   return { space, spoil, skipped, onUnreadable }
 }
 
-test('a watch with current reports the key, drops its former value, and goes on', async () => {
+test('a watch reports an unreadable current entry and goes on, but ends at such a change, which its cursor skips', async () => {
   const { space, spoil } = await mixed('{current}')
   const errors: unknown[] = []
   const stop = program.cache.on('error', ({ error }) => errors.push(error))
   const listener = await listen(near, space.watch({ prefix: '' }, { current: true }))
-  const first = ['a=1', 'b unreadable', 'c=1', 'current']
-  await expectLines(near, listener, first)
+  const failure = listener.done.catch((error: unknown) => error)
+  await expectLines(near, listener, ['a=1', 'c=1', 'current'])
   await spoil('a')
-  await near.wait(space.del(BINARY))
-  await near.wait(space.set('b', 2))
-  await expectLines(near, listener, [...first, 'a unreadable', 'b=2'])
+  await near.wait(space.set('c', 2))
+  expect(await near.wait(failure)).toMatchObject({
+    code: 'VALUE_INVALID',
+    message: expect.stringContaining('{current}a: '),
+  })
+  const { cursor } = listener.watch
+  await expectLines(near, new Listener(space.watch({ prefix: '' }, { current: true, cursor })), ['c=2'])
   stop()
   expect(errors).toMatchObject([
     { code: 'VALUE_INVALID', message: expect.stringContaining('{current}b: ') },
     { code: 'KEY_INVALID' },
-    { code: 'VALUE_INVALID', message: expect.stringContaining('{current}a: ') },
-    { code: 'KEY_INVALID' },
   ])
 })
 
-test('a watch without current ends there, unless it has onUnreadable; its cursor skips the change', async () => {
-  const { space, spoil, skipped, onUnreadable } = await mixed('{changes}')
-  const strict = await listen(near, space.watch({ prefix: '' }))
-  const failure = strict.done.catch((error: unknown) => error)
-  const lenient = await listen(near, space.watch({ prefix: '' }, { onUnreadable }))
+test('a watch of one key fails at its unreadable value, and does not say that the key is missing', async () => {
+  const { space } = await mixed('{one}')
+  await expect(near.wait(space.watch({ key: 'b' }, { current: true }).next())).rejects.toMatchObject({
+    code: 'VALUE_INVALID',
+  })
+})
+
+test('a watch calls onUnreadable in place of the event, after the loop has had the events before it', async () => {
+  const { space, spoil } = await mixed('{changes}')
+  const calls: [code: string, eventsBefore: number][] = []
+  const onUnreadable = ({ code }: QuorateError): void => void calls.push([code, listener.events.length])
+  const listener = new Listener(space.watch({ prefix: '' }, { current: true, onUnreadable }))
+  await expectLines(near, listener, ['a=1', 'c=1', 'current'])
   await spoil('a')
-  await near.wait(space.set('c', 2))
-  await expectLines(near, lenient, ['a unreadable', 'c=2'])
-  expect(skipped).toEqual([['VALUE_INVALID', 'a']])
-  expect(await near.wait(failure)).toMatchObject({ code: 'VALUE_INVALID' })
-  await expectLines(near, new Listener(space.watch({ prefix: '' }, { cursor: strict.watch.cursor })), ['c=2'])
+  await near.wait(space.del(BINARY))
+  await near.wait(space.set('b', 2))
+  await expectLines(near, listener, ['a=1', 'c=1', 'current', 'b=2'])
+  expect(calls).toEqual([
+    ['VALUE_INVALID', 1],
+    ['KEY_INVALID', 2],
+    ['VALUE_INVALID', 3],
+    ['KEY_INVALID', 3],
+  ])
+})
+
+test('onUnreadable is not called again after it has ended the watch', async () => {
+  const { space, spoil } = await mixed('{ending}')
+  await spoil('a')
+  const keys: Key[] = []
+  const ending = new AbortController()
+  const onUnreadable = (_: QuorateError, key: Key): void => {
+    keys.push(key)
+    ending.abort()
+  }
+  const watch = space.watch({ prefix: '' }, { current: true, onUnreadable, signal: ending.signal })
+  await near.wait(new Listener(watch).done)
+  expect(keys).toEqual(['a'])
 })
 
 test('a scan with onUnreadable leaves such entries out, and its limit does not count them', async () => {

@@ -124,8 +124,7 @@ export interface Cache extends AsyncDisposable, Locking {
    * of a key come in order, each once, also when leaders change and slots move. If changes were left out, a `gap` says so
    * (docs/guide/watch.md). The watch begins at once, has no timeout, and ends without an error at `signal` or `close`.
    * @throws QuorateError `KEY_INVALID` or `ARGUMENT_INVALID` at once. The iteration throws `NOT_ALLOWED`, `MIXED_VERSIONS`, `OVERLOADED`
-   * at a node's limit of watches, `WRONG_CLUSTER`, and without `current` or `onUnreadable` the error of a key or value that cannot be
-   * decoded.
+   * at a node's limit of watches, `WRONG_CLUSTER`, and without `onUnreadable` the error of a change that cannot be decoded.
    */
   watch<Value = unknown>(target: WatchTarget, options?: WatchOptions): Watch<Value>
   /** Watches a key or prefix of bytes. Keys are told as bytes. */

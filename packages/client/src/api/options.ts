@@ -97,8 +97,8 @@ export interface ReadOptions extends OperationOptions {
 export interface UnreadableOption {
   /**
    * Called for each value that the codec cannot read (`VALUE_INVALID`), and for each key that is not UTF-8 (`KEY_INVALID`; the key comes as
-   * bytes). The entry then counts as missing, and the call goes on. Default: the call fails with that error, except a watch with `current`,
-   * which emits it as the client's `error` event and goes on.
+   * bytes). The call leaves the entry or change out, and goes on. Default: the call fails with that error. Only for the `current` entries
+   * of a prefix, a watch emits it as the client's `error` event and goes on.
    */
   readonly onUnreadable?: ((error: QuorateError, key: Key) => void) | undefined
 }

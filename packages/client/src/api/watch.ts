@@ -33,8 +33,7 @@ export type WatchEvent<Value = unknown, K extends Key = string> =
       readonly type: 'gone'
       readonly key: K
       readonly version: number
-      /** `unreadable`: the key has a value that the codec cannot read; see `onUnreadable`. */
-      readonly why: 'deleted' | 'expired' | 'evicted' | 'unreadable'
+      readonly why: 'deleted' | 'expired' | 'evicted'
       readonly cursor: string
     }
   /** All entries have been told. An entry that was not told since the start or the last `gap` does not exist. */

@@ -40,8 +40,10 @@ export interface WatchWish {
   readonly keyOf: (key: Uint8Array) => Key
   /** Returns undefined for a placeholder. */
   readonly valueOf: (key: Uint8Array, value: Value) => unknown
-  /** Undefined if a key or value that cannot be decoded ends the watch. */
-  readonly onUnreadable: OnUnreadable
+  /** Undefined if a current entry that cannot be decoded ends the watch. */
+  readonly onUnreadableEntry: OnUnreadable
+  /** Undefined if a change that cannot be decoded ends the watch. */
+  readonly onUnreadableChange: OnUnreadable
 }
 
 type Told = WatchEvent<unknown, Key>
@@ -255,8 +257,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       return { type: 'gap' }
     }
     for (let next = scan?.entries.take() ?? null; next !== null; next = scan?.entries.take() ?? null) {
-      const event = this.#eventOf(next.entry, next.t)
-      if (event !== null) return event
+      const event = this.#eventOf(next.entry, next.t, this.#wish.onUnreadableEntry)
+      if (event !== null || this.#end !== null) return event
     }
     for (;;) {
       const isScanDue = scan !== null && scan.passed >= RECORDS_BETWEEN_PAGES && streams.isBetweenBatches
@@ -272,8 +274,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       const { record, t } = taken
       if (scan !== null) scan.passed += 1
       if ('slots' in record || scan?.entries.isNews(record) === false) continue
-      const event = this.#eventOf(record, t)
-      if (event !== null) return event
+      const event = this.#eventOf(record, t, this.#wish.onUnreadableChange)
+      if (event !== null || this.#end !== null) return event
     }
   }
 
@@ -309,15 +311,16 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#serve()
   }
 
-  /** Returns null for a change that the program is not told. Throws for an undecodable key or value, unless there is an `onUnreadable`. */
-  #eventOf(change: ScannedEntry | WatchedChange, t: number): Told | null {
+  /**
+   * Returns null for a change that the loop does not get. Throws for an undecodable key or value, unless there is an `onUnreadable`, which
+   * may end the watch.
+   */
+  #eventOf(change: ScannedEntry | WatchedChange, t: number, onUnreadable: OnUnreadable): Told | null {
     try {
-      return 'why' in change ? this.#goneEvent(change, change.why) : this.#setEvent(change, t)
+      return 'why' in change ? this.#goneEvent(change) : this.#setEvent(change, t)
     } catch (error) {
-      const key = decodedKey(change.key, this.#wish.keyOf)
-      reportUnreadable(error, key ?? change.key, this.#wish.onUnreadable)
-      // A program that keeps a copy must drop the key's former value.
-      return key === null ? null : this.#goneEvent(change, 'unreadable')
+      reportUnreadable(error, decodedKey(change.key, this.#wish.keyOf) ?? change.key, onUnreadable)
+      return null
     }
   }
 
@@ -337,10 +340,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  #goneEvent(
-    { key, version }: Pick<WatchedChange, 'key' | 'version'>,
-    why: Extract<Told, { type: 'gone' }>['why'],
-  ): Told {
+  #goneEvent({ key, version, why }: Extract<WatchedChange, { type: 'gone' }>): Told {
     const cursor = this.#holdCursor()
     return {
       type: 'gone',

@@ -39,11 +39,12 @@ export class Watches {
     const cursor = options.cursor === undefined ? null : parseCursor(options.cursor, filter)
     const keyOf = isBytes(name) ? (key: Uint8Array): Key => key : keyText
     const { operations, events } = this.#parts
-    // A cursor cannot skip one of the current entries, so a watch that ended there could never get past it.
+    const onUnreadableChange = checkedOnUnreadable(options)
+    // A cursor cannot skip a current entry, so one such entry would hide all others. A single key has no others, and must not seem missing.
     const emit = (error: QuorateError): void => events.emit('error', { error })
-    const onUnreadable = checkedOnUnreadable(options) ?? (current ? emit : undefined)
+    const onUnreadableEntry = onUnreadableChange ?? (filter.isPrefix ? emit : undefined)
     const run = new WatchRun(
-      { filter, current, cursor, keyOf, valueOf, onUnreadable },
+      { filter, current, cursor, keyOf, valueOf, onUnreadableEntry, onUnreadableChange },
       { ...this.#parts, page: (wish, abort) => operations.page(wish, { signal: abort }), ended: this.#ended },
     )
     const aborted = (): void =>

@@ -1,6 +1,15 @@
 // What a user's compiler infers from the client's types. types.system.test.ts compiles this program, and nothing runs it.
 import { expectTypeOf } from 'vitest'
-import type { Cache, Entry, Keyspace, Scanned, SetOptions, Updated, Written } from '../../dist/index.js'
+import type {
+  Cache,
+  Entry,
+  Keyspace,
+  Scanned,
+  SetOptions,
+  Updated,
+  WatchEvent,
+  Written,
+} from '../../dist/index.js'
 
 interface User {
   readonly name: string
@@ -36,3 +45,9 @@ for await (const found of users.scan()) expectTypeOf(found).toEqualTypeOf<Scanne
 
 // With `exactOptionalPropertyTypes`, the compiler refuses a condition that is undefined.
 expectTypeOf<{ ifVersion: undefined }>().not.toExtend<SetOptions>()
+
+// Released programs switch over the types of a watch's events and over `why`, so a further value would break them.
+expectTypeOf<WatchEvent['type']>().toEqualTypeOf<'set' | 'gone' | 'current' | 'gap'>()
+expectTypeOf<Extract<WatchEvent, { type: 'gone' }>['why']>().toEqualTypeOf<
+  'deleted' | 'expired' | 'evicted'
+>()

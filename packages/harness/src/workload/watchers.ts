@@ -179,7 +179,5 @@ function toldOf(event: WatchEvent): Told {
   const { key, version } = event
   if (event.type === 'set')
     return { type: 'set', key, version, value: event.value, hasTtl: event.ttl !== undefined }
-  if (event.why === 'unreadable')
-    throw new Error(`the value of ${key} at version ${version} cannot be decoded`)
   return { type: 'gone', key, version, why: event.why }
 }

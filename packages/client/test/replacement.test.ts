@@ -4,6 +4,7 @@ import { Replacement } from '../src/route/replacement.ts'
 import { createFakeCluster } from './support/fake-cluster.ts'
 
 const { map } = await createFakeCluster({ nodes: 3 })
+const { map: larger } = await createFakeCluster({ nodes: 5 })
 
 test.each([
   ['the address that the user gave', [['cache:7400'], ['cache:7400']], true],
@@ -21,5 +22,14 @@ test.each([
 ])('another cluster at %s', (_, rounds, isReplaced) => {
   const replacement = new Replacement({ seeds: ['cache:7400'], map })
   for (const [second, foreign] of rounds.entries()) replacement.roundFailed(new Set(foreign), 1_000 * second)
+  expect(replacement.failure !== null).toBe(isReplaced)
+})
+
+test.each([
+  [['a:7400'], false],
+  [['a:7400', 'c:7400'], true],
+])('another cluster at %j of three addresses that the user gave', (foreign, isReplaced) => {
+  const replacement = new Replacement({ seeds: ['a:7400', 'b:7400', 'c:7400'], map: larger })
+  for (const now of [0, 1_000]) replacement.roundFailed(new Set(foreign), now)
   expect(replacement.failure !== null).toBe(isReplaced)
 })

@@ -23,9 +23,9 @@ export class Replacement {
   /** Notes a round in which no node of the client's own cluster answered. Nodes of another cluster answered at the `foreign` addresses. */
   roundFailed(foreign: ReadonlySet<string>, now: number): void {
     const { seeds, map } = this.#topology
-    // During an outage, another cluster may get the former address of a single node. That proves nothing, unless the user gave the address.
-    const isConclusive =
-      seeds.some((seed) => foreign.has(seed)) || 2 * foreign.size > (map?.nodes.length ?? 0)
+    // Another cluster may get the former address of a single node, and the user's list may still have it. In an outage that proves nothing.
+    const foreignSeeds = seeds.filter((seed) => foreign.has(seed))
+    const isConclusive = 2 * foreignSeeds.length > seeds.length || 2 * foreign.size > (map?.nodes.length ?? 0)
     if (!isConclusive) return this.reset()
     this.#since ??= now
     if (now - this.#since < REPLACED_MS_MIN) return

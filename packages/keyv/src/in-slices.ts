@@ -13,3 +13,15 @@ export async function inSlices<Item, Result>(
     results.push(await run(items.slice(at, at + SLICE_KEYS)))
   return results.flat()
 }
+
+/** Calls `run` for every item, also after a failure. Resolves with all results, or rejects with the first failure when all have ended. */
+export async function eachInSlices<Item, Result>(
+  items: readonly Item[],
+  run: (item: Item) => Promise<Result>,
+): Promise<Result[]> {
+  const results = await inSlices(items, (slice) => Promise.allSettled(slice.map((item) => run(item))))
+  return results.map((result) => {
+    if (result.status === 'rejected') throw result.reason
+    return result.value
+  })
+}

@@ -4,7 +4,7 @@ import { type Cache, isWriteRefused } from '@quorate/client'
 import { shownNow } from './envelope.ts'
 import { Generations } from './generations.ts'
 import { lifetimeOf } from './lifetime.ts'
-import { inSlices, SLICE_KEYS } from './in-slices.ts'
+import { eachInSlices, inSlices, SLICE_KEYS } from './in-slices.ts'
 import { Namespaces } from './namespaces.ts'
 import type { Place } from './place.ts'
 import { Places } from './places.ts'
@@ -97,10 +97,7 @@ export class QuorateKeyv extends EventEmitter {
     const [first] = entries
     if (first === undefined) return []
     const generation = this.#generations.begun(this.#namespaces.of(first.key))
-    const results = await inSlices(entries, (slice) =>
-      Promise.allSettled(slice.map((entry) => this.#write(generation, entry))),
-    )
-    for (const result of results) if (result.status === 'rejected') throw result.reason
+    await eachInSlices(entries, (entry) => this.#write(generation, entry))
     return entries.map(() => true)
   }
 
@@ -117,7 +114,7 @@ export class QuorateKeyv extends EventEmitter {
   async deleteMany(keys: string[]): Promise<boolean[]>
   async deleteMany(keys: string[]): Promise<boolean | boolean[]> {
     const distinct = [...new Set(keys)]
-    const existed = await inSlices(distinct, (slice) => Promise.all(slice.map((key) => this.delete(key))))
+    const existed = await eachInSlices(distinct, (key) => this.delete(key))
     const deleted = new Set(distinct.filter((_, at) => existed[at]))
     const answers = keys.map((key) => deleted.has(key))
     return this.#namespaces.areOurs ? answers : answers.includes(true)

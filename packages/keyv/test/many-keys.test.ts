@@ -25,3 +25,13 @@ test('setMany, getMany and deleteMany work through their keys in slices', async 
     undefined,
   ])
 })
+
+test('deleteMany deletes the keys of later slices, although a key has failed', async () => {
+  const virtual = await openVirtualCache()
+  onTestFinished(() => virtual.close())
+  const store = new QuorateKeyv(virtual.cache)
+  await virtual.run(store.set('last', 'stale'))
+  const keys = ['too long'.repeat(200), ...Array.from({ length: SLICE_KEYS }, (_, at) => `${at}`), 'last']
+  await expect(virtual.run(store.deleteMany(keys))).rejects.toMatchObject({ code: 'KEY_INVALID' })
+  expect(await virtual.run(store.get('last'))).toBeUndefined()
+})

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { cgroupLimitBytes } from '../src/real/cgroup-limit.ts'
+import { findCgroupLimit } from '../src/real/cgroup-limit.ts'
 
 const GIB = 2 ** 30
 const V2 = '30 23 0:26 / /sys/fs/cgroup rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate'
@@ -16,7 +16,7 @@ const v1 = (root: string): string =>
 const stat = (bytes: number): string =>
   `rss 4096\nhierarchical_memory_limit ${bytes}\nhierarchical_memsw_limit 1`
 
-function limitIn(cgroup: string, mounts: string, groups: Record<string, number | string>): number {
+function treeOf(cgroup: string, mounts: string, groups: Record<string, number | string>) {
   const root = mkdtempSync(path.join(tmpdir(), 'quorate-cgroup-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   const write = (name: string, text: number | string): void => {
@@ -26,8 +26,10 @@ function limitIn(cgroup: string, mounts: string, groups: Record<string, number |
   write('proc/self/cgroup', cgroup)
   write('proc/self/mountinfo', `22 1 8:1 / / rw - ext4 /dev/sda1 rw\n${mounts}`)
   for (const [name, text] of Object.entries(groups)) write(`sys/fs/cgroup/${name}`, text)
-  return cgroupLimitBytes(root)
+  return { limit: findCgroupLimit(root), write }
 }
+
+const limitIn = (...tree: Parameters<typeof treeOf>): number => treeOf(...tree).limit()
 
 test('v2: the lowest limit of the cgroup and its parents counts, and no limit of a sibling', () => {
   const groups = {
@@ -58,8 +60,15 @@ test('v1: the limit of the hierarchy counts, on a host and in a container that c
 })
 
 test('there is no limit without files, with `max`, or if the mount shows another cgroup', () => {
-  expect(cgroupLimitBytes(path.join(tmpdir(), 'no such directory'))).toBe(Infinity)
+  expect(findCgroupLimit(path.join(tmpdir(), 'no such directory'))()).toBe(Infinity)
   expect(limitIn('0::/a', V2, { 'a/memory.max': 'max', 'a/memory.high': 'max' })).toBe(Infinity)
   expect(limitIn('0::/../other', V2, { 'memory.max': GIB })).toBe(Infinity)
   expect(limitIn('9:memory:/mine', v1('/other'), { 'memory/memory.stat': stat(GIB) })).toBe(Infinity)
+})
+
+test('a limit that is raised while the process runs counts from then on', () => {
+  const { limit, write } = treeOf('0::/', V2, { 'memory.max': GIB })
+  expect(limit()).toBe(GIB)
+  write('sys/fs/cgroup/memory.max', 2 * GIB)
+  expect(limit()).toBe(2 * GIB)
 })

@@ -10,26 +10,35 @@ interface Mount {
   readonly point: string
 }
 
-/** Returns the lowest limit of this process's cgroup and its parents; infinite if there is none. `fileRoot` is `/`, except in tests. */
-export function cgroupLimitBytes(fileRoot: string = '/'): number {
+/**
+ * Returns a function that reads the lowest limit of this process's cgroup and its parents, in bytes; infinite if there is none. The mounts
+ * are searched only once, because a busy machine has thousands. The limit is read each time, because a running container can be resized.
+ * `fileRoot` is `/`, except in tests.
+ */
+export function findCgroupLimit(fileRoot: string = '/'): () => number {
   const read = (...path: string[]): string => readOrEmpty(posix.join(fileRoot, ...path))
   const memberships = read('proc/self/cgroup')
-  const limits = memoryMounts(read('proc/self/mountinfo')).flatMap((mount) => {
-    const directories = directoriesOf(mount, cgroupPath(memberships, mount.isV2))
-    // `memory.high` throttles a process almost to a standstill, so it counts as a limit, as it does for Node.
-    if (mount.isV2)
-      return directories.flatMap((directory) => [
-        read(directory, 'memory.max'),
-        read(directory, 'memory.high'),
-      ])
-    // In v1 the kernel reports the lowest limit of all parents, also of those that a container cannot see.
-    const [own] = directories
-    return own === undefined
-      ? []
-      : (/^hierarchical_memory_limit (\d+)$/m.exec(read(own, 'memory.stat'))?.[1] ?? [])
-  })
-  // A missing file is empty, and v2 writes `max` for no limit.
-  return Math.min(...limits.map(Number).filter((bytes) => bytes > 0))
+  const hierarchies = memoryMounts(read('proc/self/mountinfo')).map((mount) => ({
+    isV2: mount.isV2,
+    directories: directoriesOf(mount, cgroupPath(memberships, mount.isV2)),
+  }))
+  return () => {
+    const limits = hierarchies.flatMap(({ isV2, directories }) => {
+      // `memory.high` throttles a process almost to a standstill, so it counts as a limit, as it does for Node.
+      if (isV2)
+        return directories.flatMap((directory) => [
+          read(directory, 'memory.max'),
+          read(directory, 'memory.high'),
+        ])
+      // In v1 the kernel reports the lowest limit of all parents, also of those that a container cannot see.
+      const [own] = directories
+      return own === undefined
+        ? []
+        : (/^hierarchical_memory_limit (\d+)$/m.exec(read(own, 'memory.stat'))?.[1] ?? [])
+    })
+    // A missing file is empty, and v2 writes `max` for no limit.
+    return Math.min(...limits.map(Number).filter((bytes) => bytes > 0))
+  }
 }
 
 /** Parses lines such as `36 25 0:30 / /sys/fs/cgroup/memory rw shared:15 - cgroup cgroup rw,memory`. */

@@ -2,18 +2,17 @@ import { readFileSync } from 'node:fs'
 import { totalmem } from 'node:os'
 import process from 'node:process'
 import type { ProcessMemory } from '../process-memory.ts'
-import { cgroupLimitBytes } from './cgroup-limit.ts'
+import { findCgroupLimit } from './cgroup-limit.ts'
 
 /** Asks the system only when somebody wants to know: clients have this runtime, too. */
 export function createRealProcessMemory(): ProcessMemory {
-  // Every status reports the limit, and a busy machine has thousands of mounts to look through.
-  let inherited: number | undefined
+  let cgroupLimit: (() => number) | undefined
   return {
     get containerBytes() {
       // Without a limit Node says 0, or a number beyond all memory.
       const own = process.constrainedMemory() || Infinity
-      inherited ??= cgroupLimitBytes()
-      const limit = Math.min(own, inherited)
+      cgroupLimit ??= findCgroupLimit()
+      const limit = Math.min(own, cgroupLimit())
       return limit < totalmem() ? limit : null
     },
     get machineBytes() {

@@ -3,6 +3,7 @@ import { spawn, spawnSync } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import process from 'node:process'
+import { QuorateError } from '@quorate/protocol'
 import { describe, expect, test, vi } from 'vitest'
 import { claimPeriod } from '../src/lock/claim-period.ts'
 import { Job } from '../src/lock/job.ts'
@@ -108,6 +109,18 @@ describe('a period of --once', () => {
     expect(cache.entries.get('job:once')).toMatchObject({
       value: earlier,
       expiresAt: expect.closeTo(HOUR, -5),
+    })
+  })
+
+  test('that cannot be recorded fails with an error that names the key', async () => {
+    const cache = new FakeCache()
+    vi.spyOn(cache, 'set').mockRejectedValue(
+      new QuorateError('OVERLOADED', 'not-done', 'n1 answered OVERLOADED'),
+    )
+    await expect(claim(cache)).rejects.toMatchObject({
+      code: 'OVERLOADED',
+      outcome: 'not-done',
+      message: expect.stringMatching(/command was not run.*job:once.*evict: false/),
     })
   })
 

@@ -1,5 +1,5 @@
 // Decides which of several hosts runs a periodic command (decision 41).
-import { limits } from '@quorate/protocol'
+import { limits, QuorateError } from '@quorate/protocol'
 import type { Cache, CallOptions } from '../context.ts'
 import { HintedError } from '../exit-code.ts'
 
@@ -49,7 +49,9 @@ export async function claimPeriod(
   }
   const start: Start = { startedAt: wallMs, keptMs: Math.min(KEPT_PERIODS * periodMs, limits.ttlMs) }
   const condition = last === undefined ? { ifAbsent: true } : { ifVersion: last.version }
-  const written = await cache.set(key, start, { ...call, ...condition, ttl: start.keptMs, evict: false })
+  const written = await cache
+    .set(key, start, { ...call, ...condition, ttl: start.keptMs, evict: false })
+    .catch((error: unknown) => Promise.reject(explained(error, key)))
   // The record has expired since it was read, and no other host has written one.
   if (!written.applied && written.version === 0) return claimPeriod(cache, call, { name, periodMs, wallMs })
   if (!written.applied) return null
@@ -62,6 +64,13 @@ export async function claimPeriod(
       else await cache.del(key, unchanged)
     },
   }
+}
+
+/** The user of `--once` has not asked for an entry with `evict: false`, and would not understand why there is no room for one. */
+function explained(error: unknown, key: string): unknown {
+  if (!(error instanceof QuorateError) || error.code !== 'OVERLOADED') return error
+  const message = `the command was not run, because its start could not be recorded in ${key}, an entry with evict: false: ${error.message}`
+  return new QuorateError(error.code, error.outcome, message, { cause: error, hint: error.hint })
 }
 
 function isStart(value: unknown): value is Start {

@@ -60,7 +60,7 @@ import type { Codec } from './values/codec.ts'
 import { checkedBytes, withBuffers } from './values/buffers.ts'
 import { type Reading, withFrozen } from './values/kept-value.ts'
 import { isBytes } from './values/realm.ts'
-import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './values/unreadable.ts'
+import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
 import { existed, lifeOf, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
 import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
 

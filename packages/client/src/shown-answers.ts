@@ -5,7 +5,7 @@ import type { Transacted } from './api/transaction.ts'
 import type { Age, AppliedAnswer } from './calls/outcome.ts'
 import type { Seen } from './compound/seen.ts'
 import type { KeptValue, Reading } from './values/kept-value.ts'
-import { withKey } from './values/unreadable.ts'
+import { withKey } from './api/unreadable.ts'
 import { decodeUserValue } from './values/value.ts'
 
 export class ShownAnswers {

@@ -1,6 +1,6 @@
 // When a client takes its cluster for replaced.
 import { expect, test } from 'vitest'
-import { Replacement } from '../src/route/replacement.ts'
+import { Replacement } from '../src/link/replacement.ts'
 import { createFakeCluster } from './support/fake-cluster.ts'
 
 const { map } = await createFakeCluster({ nodes: 3 })

@@ -1,7 +1,7 @@
 // Lets a read of many keys go on after an entry that it cannot decode (docs/guide/client.md, "Entries that cannot be decoded").
 import { QuorateError } from '@quorate/protocol'
-import { argumentInvalid } from '../api/argument-invalid.ts'
-import type { Key, UnreadableOption } from '../api/options.ts'
+import { argumentInvalid } from './argument-invalid.ts'
+import type { Key, UnreadableOption } from './options.ts'
 
 export type OnUnreadable = UnreadableOption['onUnreadable']
 

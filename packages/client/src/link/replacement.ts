@@ -2,7 +2,7 @@
 // versions and fencing tokens may have begun again there, or it may be somebody else's cluster (docs/guide/client.md, "When the cluster is replaced").
 import type { Failure } from '../calls/outcome.ts'
 import { REPLACED_MS_MIN } from '../limits.ts'
-import type { Topology } from './topology.ts'
+import type { Topology } from '../route/topology.ts'
 
 export class Replacement {
   /** Null unless the cluster counts as replaced. */

@@ -81,6 +81,34 @@ describe('the processes of a job', () => {
     stranger.stdin.end('\n')
     expect(await once(stranger, 'exit')).toEqual([0, null])
   })
+
+  test('include one that is starting another program, when /proc shows no environment', async ({ skip }) => {
+    skip(lacks['/proc'], 'this system has no /proc')
+    const id = randomUUID()
+    // The script ends with this process, should the test be killed.
+    const env = {
+      ...process.env,
+      [JOBS_VARIABLE]: id,
+      AGAIN: `kill -0 ${process.pid} && exec sh -c "$AGAIN"`,
+    }
+    const member = spawn('sh', ['-c', env.AGAIN], { env, stdio: 'ignore' })
+    const table = procTable()
+    const marks = { id, socket: null }
+    const misses = Array.from({ length: 500 }).filter(() => !table.isMarked(member.pid as number, marks))
+    member.kill('SIGKILL')
+    await once(member, 'exit')
+    expect(misses.length).toBe(0)
+  })
+
+  test('are looked for without reading a stranger twice', ({ skip }) => {
+    skip(lacks['/proc'], 'this system has no /proc')
+    const table = procTable()
+    const { started } = table.find(process.pid) as ProcessRow
+    const isListed = () => table.list(started)?.some(({ pid }) => pid === process.pid)
+    expect(isListed()).toBe(true)
+    expect(table.isMarked(process.pid, { id: randomUUID(), socket: null })).toBe(false)
+    expect([isListed(), isListed()]).toEqual([false, false])
+  })
 })
 
 describe('a period of --once', () => {

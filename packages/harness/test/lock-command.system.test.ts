@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type Cache, connect, type Watch } from '@quorate/client'
 import { createNode } from '@quorate/node'
-import { afterAll, beforeAll, describe, test, type TestContext } from 'vitest'
+import { afterAll, beforeAll, describe, test } from 'vitest'
+import { lackOf } from '../src/process/debian-package.ts'
 import { flockLocker, quorateLocker, runScript, type Script } from './lock-scripts.ts'
 import { INSTALL_MS_MAX, skipWithout } from './skip.ts'
 
@@ -74,13 +75,19 @@ const compared: readonly Situation[] = [
     withFlock: ['free', 'worker ends', 'free'],
   },
   {
+    name: 'a descriptor that the background process has closed is closed',
+    needs: linux,
+    text: `out=$(${LOCK} bash -c 'echo high >&30; worker 30>&- &' 30>&1 > /dev/null); see $out; look; touch go; freed`,
+    seen: ['high', 'held', 'worker ends', 'free'],
+  },
+  {
     name: 'with --close a background process goes on without the lock',
     text: `"\${CLOSE[@]}" sh -c 'worker & look'; see $?; look; touch go; await ended`,
     seen: ['held', '0', 'free', 'worker ends'],
   },
   {
     name: 'a command that is missing or cannot be run',
-    text: `${LOCK} no-such-command; see $?; ${LOCK} ./main; see $?; look`,
+    text: `${LOCK} ./no-such-command; see $?; ${LOCK} ./main; see $?; look`,
     seen: ['127', '126', 'free'],
     withFlock: ['69', '69', 'free'],
   },
@@ -129,13 +136,13 @@ const compared: readonly Situation[] = [
   {
     name: 'the command can prompt at the terminal',
     terminal: true,
-    text: `ask type secret; ${LOCK} sh -c 'read -r x < /dev/tty; see $x' < /dev/null; see $?`,
+    text: `press secret; ${LOCK} sh -c 'read -r x < /dev/tty; see $x' < /dev/null; see $?`,
     seen: ['secret', '0'],
   },
   {
     name: 'Ctrl-C ends the script around the command, and reaches the job once',
     terminal: true,
-    text: `(await begun; ask type ^C) & trap : INT
+    text: `(await begun; press ^C) & trap : INT
       echo $(bash -c '"$@"; see script goes on' bash ${LOCK} "$NODE" -e "child_process.spawn('worker', { stdio: 'ignore' })")
       await signalled; touch go; await ended; freed`,
     seen: ['worker got INT', 'worker ends', 'free'],
@@ -143,7 +150,7 @@ const compared: readonly Situation[] = [
   {
     name: 'a command that handles Ctrl-C decides whether the script goes on',
     terminal: true,
-    text: `(await begun; ask type ^C; await signalled; touch go) & trap : INT
+    text: `(await begun; press ^C; await signalled; touch go) & trap : INT
       echo $(bash -c '"$@"; see script goes on' bash ${LOCK} worker); freed`,
     seen: ['worker got INT', 'worker ends', 'script goes on', 'free'],
     withFlock: ['worker got INT', 'worker ends', 'free'],
@@ -151,7 +158,7 @@ const compared: readonly Situation[] = [
   {
     name: 'Ctrl-Z stops the job, which keeps the lock',
     terminal: true,
-    text: `mkfifo line; (await begun; ask type ^Z) &
+    text: `mkfifo line; (await begun; press ^Z) &
       ${LOCK} sh -c 'exec 5<> line; : > begun; read -r x <&5; see $x'; see $?; echo resumed > line; look; fg; see $?; look`,
     seen: ['148', 'held', 'resumed', '0', 'free'],
   },
@@ -193,16 +200,39 @@ const own: readonly Situation[] = [
     seen: ['worker got TERM', 'next', 'worker got HUP', 'worker ends', '0'],
   },
   {
+    // The command's grandparent is the outer wrapper. `kill -0` finds a zombie too.
+    name: 'nested locks leave no process behind, so the outer lock is free at once',
+    needs: { procps: 'ps' },
+    text: `inner=("\${LOCK[@]}"); inner[3]+=-inner
+      ${LOCK} "\${inner[@]}" sh -c 'keeper $(ps -o ppid= -p $PPID) > pid'
+      kill -0 $(cat pid); see $?; see $(wc -l < pid); look`,
+    seen: ['1', '1', 'free'],
+  },
+  {
+    // Only a parent that is no shell can tell exit code 143 from death by SIGTERM.
+    name: 'a command that handles SIGTERM and exits 143 gives that exit code',
+    text: `"$NODE" -e "child_process.spawn(process.argv[1], process.argv.slice(2)).on('exit', (...end) => console.log(...end))" \\
+      ${LOCK} sh -c 'trap "exit 143" TERM; kill $PPID; while [ -e seen ]; do sleep 0.05; done' >> seen`,
+    seen: ['143 null'],
+  },
+  {
+    name: 'the certificate of --tls-ca may come from a descriptor',
+    text: `"$NODE" -p 'tls.rootCertificates[0]' > ca.pem
+      ${QUORATE} --timeout 1s --tls-ca /dev/stdin -- true < ca.pem 2> err; see $?; see $(grep -c PEM err)`,
+    // The node has no TLS, so the command gets as far as connecting.
+    seen: ['4', '0'],
+  },
+  {
     name: 'with --once only a command that has started uses up the period',
     text: `once() { ${QUORATE} --once 1h -- "$@"; see $?; }
-      once no-such-command; ask hold; once see first; ask release; once sh -c 'see second; exit 127'; once see third`,
+      once ./no-such-command; ask hold; once see first; ask release; once sh -c 'see second; exit 127'; once see third`,
     seen: ['127', '75', 'second', '127', '0'],
   },
   {
     name: 'a signal ends the wait for the lock, and gives the period back',
     text: `ask hold; ${QUORATE} --once 1h --wait 1m -- see ran & until [ $(ask period) = true ]; do sleep 0.05; done
       kill -TERM $!; wait $!; see $?; see $(ask period); ask release; look`,
-    seen: ['143', 'false', 'free'],
+    seen: ['130', 'false', 'free'],
   },
   {
     name: 'a stopped waiter does not keep the lock, and runs when it is continued',
@@ -217,24 +247,26 @@ const root = mkdtempSync(path.join(tmpdir(), 'quorate-lock-command-'))
 const node = createNode({ name: 'n1', dataDirectory: path.join(root, 'n1'), shards: 1, log: () => {} })
 let cache: Cache
 beforeAll(async () => {
+  // In CI this installs what is missing. That blocks this process, so it must happen before the node and the scripts run.
+  lackOf(Object.assign({}, ...[...compared, ...own].map(packagesOf)))
   await node.start()
   cache = await connect(node.clientAddress, { timeout: 60_000 })
-})
+}, INSTALL_MS_MAX)
 afterAll(async () => {
   await cache.close()
   await node.stop()
   rmSync(root, { recursive: true, force: true })
 })
 
-function skipIfUnable(context: TestContext, { needs, terminal }: Situation): void {
+function packagesOf({ needs, terminal }: Situation): Record<string, string> {
   // The `script` of other systems has other flags, and comes without `setsid`.
-  skipWithout(context, { bash: 'bash', ...needs, ...(terminal ? { bsdutils: 'script', ...linux } : {}) })
+  return { bash: 'bash', ...needs, ...(terminal ? { bsdutils: 'script', ...linux } : {}) }
 }
 
 describe.concurrent('quorate lock', { timeout: INSTALL_MS_MAX }, () => {
   for (const [index, situation] of [...compared, ...own].entries())
     test(`${index + 1}. ${situation.name}`, async (context) => {
-      skipIfUnable(context, situation)
+      skipWithout(context, packagesOf(situation))
       const name = `lock-${index}`
       let watch: Watch | undefined
       const seen = await runScript(root, situation, quorateLocker(cache, node.clientAddress, name), {
@@ -253,7 +285,7 @@ describe.concurrent('flock', { timeout: INSTALL_MS_MAX }, () => {
   for (const [index, situation] of compared.entries())
     test(`${situation.withFlock === undefined ? 'agrees' : 'differs'}: ${situation.name}`, async (context) => {
       skipWithout(context, { 'util-linux': 'flock' })
-      skipIfUnable(context, situation)
+      skipWithout(context, packagesOf(situation))
       const seen = await runScript(root, situation, flockLocker(path.join(root, `lock-${index}`)))
       context.expect(seen).toEqual(situation.withFlock ?? situation.seen)
     })

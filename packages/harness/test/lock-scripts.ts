@@ -39,6 +39,8 @@ const commands = {
   await: 'until [ -e "$1" ] || [ ! -e "$SEEN" ]; do sleep 0.05; done',
   /** Sends a request to the test, which `runScript` answers. */
   ask: 'echo "$*" >&8; read -r answer <&8; echo "$answer"',
+  /** Types at the terminal. It gets no answer, which an `ask` that runs at the same time could read as its own. */
+  press: 'echo "press $*" >&8',
   /** Records whether the lock is held. */
   look: 'see "$(ask state)"',
   /** Waits until the lock is free, and records that. */
@@ -60,7 +62,7 @@ export const quorateLocker = (cache: Cache, endpoint: string, name: string): Loc
     TRY=("\${QUORATE[@]}" --wait 0 --); BRIEFLY=("\${QUORATE[@]}" --wait 2s --)`,
   isHeld: async () => (await cache.get(name)) !== undefined,
   async hold() {
-    const lock = await cache.lock(name)
+    const lock = await cache.lock(name, { ttl: 600_000 })
     return () => lock.release()
   },
 })
@@ -117,7 +119,7 @@ export async function runScript(
   let output = ''
   for (const stream of [shell.stdout, shell.stderr]) stream?.on('data', (chunk) => (output += chunk))
   let release = async (): Promise<unknown> => {}
-  const answers: Record<string, (argument: string) => Promise<unknown>> = {
+  const answers: Record<string, () => Promise<unknown>> = {
     state: async () => ((await locker.isHeld()) ? 'held' : 'free'),
     free: () =>
       vi
@@ -128,7 +130,6 @@ export async function runScript(
         ),
     hold: async () => void (release = await locker.hold()),
     release: () => release(),
-    type: async (keys) => shell.stdin?.write({ '^C': '\u0003', '^Z': '\u001a' }[keys] ?? `${keys}\n`),
     ...requests,
   }
   const channel = shell.stdio.at(8) as Duplex
@@ -136,7 +137,9 @@ export async function runScript(
     .on('error', () => {})
     .on('line', (line) => {
       const [request = '', argument = ''] = line.split(' ')
-      void answers[request]?.(argument).then((answer) => channel.write(`${String(answer)}\n`))
+      if (request === 'press')
+        shell.stdin?.write({ '^C': '\u0003', '^Z': '\u001a' }[argument] ?? `${argument}\n`)
+      else void answers[request]?.().then((answer) => channel.write(`${String(answer)}\n`))
     })
   const [, signal] = await once(shell, 'exit')
   await release()

@@ -32,6 +32,7 @@ export async function runKeeper(context: CliContext): Promise<ExitCode> {
   const wrapper = new Wrapper()
   const request = await wrapper.request
   if (request === null) return exitCodes.done
+  const trust = request.ca === null ? {} : { tls: { ca: request.ca } }
   const own: CliContext = {
     ...context,
     screen: request.screen,
@@ -42,7 +43,7 @@ export async function runKeeper(context: CliContext): Promise<ExitCode> {
     // Connecting ignores the signal, and the user would wait for its timeout.
     connect: (endpoints, options) =>
       Promise.race([
-        context.connect(endpoints, options),
+        context.connect(endpoints, { ...options, ...trust }),
         aborted(wrapper.cancelled).then(() => Promise.reject(wrapper.cancelled.reason)),
       ]),
   }
@@ -195,7 +196,7 @@ class Keeper {
     if (!(hasExited && request.flags.close)) {
       const hasEnded = (): boolean => !socket.isOpen && job.hasEnded()
       if (!lock.signal.aborted && !hasEnded()) {
-        await wrapper.send({ type: 'done', code: exitCodes.done })
+        await wrapper.send({ type: 'detach' })
         await Promise.race([socket.closed, lost])
         while (!lock.signal.aborted && !hasEnded()) await sleep(LAST_SCANS_INTERVAL_MS)
       }

@@ -26,6 +26,8 @@ export interface LockFlags extends ClientOptions {
 export interface LockRequest {
   readonly name: string
   readonly flags: LockFlags
+  /** The text of `--tls-ca`, if it names a descriptor of the wrapper, such as /dev/stdin. */
+  readonly ca: string | null
   readonly screen: Screen
   readonly job: JobIdentity
 }
@@ -45,5 +47,7 @@ export type ToWrapper =
   | { readonly type: 'print'; readonly text: string }
   | { readonly type: 'ping' }
   | { readonly type: 'start'; readonly token: number }
-  /** The wrapper may exit. A code other than 0 outranks the command's. */
+  /** The command has left processes behind. The wrapper exits, and the keeper stays with them. */
+  | { readonly type: 'detach' }
+  /** The keeper is about to exit. A code other than 0 outranks the command's. */
   | { readonly type: 'done'; readonly code: ExitCode }

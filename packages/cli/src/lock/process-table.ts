@@ -26,7 +26,10 @@ export const JOBS_VARIABLE = 'QUORATE_LOCK_JOBS'
 export interface ProcessTable {
   /** Returns one process, even if it has ended and its parent has not collected it yet. */
   find(pid: number): ProcessRow | undefined
-  /** Returns the running processes that started at `since` or later. Returns null if the system does not tell. */
+  /**
+   * Returns the running processes that started at `since` or later. It may leave out those that `isMarked` has denied. Returns null if the
+   * system does not tell.
+   */
   list(since: number): readonly ProcessRow[] | null
   /** Takes a process of the last list. */
   isMarked(pid: number, marks: Marks): boolean
@@ -35,29 +38,58 @@ export interface ProcessTable {
 export const openProcessTable = (): ProcessTable =>
   process.platform === 'linux' && existsSync('/proc/self/stat') ? procTable() : psTable()
 
+/** How long to wait for a process that is starting another program. The wait blocks the renewals of the lock. */
+const EXEC_WAIT_MS = 500
+
 export function procTable(): ProcessTable {
-  // A busy host has thousands of older processes, and the list is read every second.
-  let older = new Set<string>()
+  // A busy host has thousands of processes that are older or unmarked, and the list is read every second.
+  let strangers = new Set<string>()
+  // Sandboxes such as gVisor show no addresses, so every process would seem to be starting a program.
+  const showsExec = readStat('self')?.isInExec === false
   return {
     find: (pid) => readStat(String(pid)),
     list(since) {
-      const known = older
-      older = new Set()
+      const known = strangers
+      strangers = new Set()
       return readdirSync('/proc').flatMap((name) => {
         const row = known.has(name) || !/^\d+$/.test(name) ? undefined : readStat(name)
-        if (known.has(name) || (row !== undefined && row.started < since)) older.add(name)
+        if (known.has(name) || (row !== undefined && row.started < since)) strangers.add(name)
         return row === undefined || row.hasEnded || row.started < since ? [] : [row]
       })
     },
-    isMarked: (pid, { id, socket }) =>
-      (socket !== null &&
-        attempt(() => readlinkSync(`/proc/${pid}/fd/${socket.fd}`)) === `socket:[${socket.inode}]`) ||
-      hasId(attempt(() => readFileSync(`/proc/${pid}/environ`, 'latin1')) ?? '', id),
+    isMarked(pid, marks) {
+      // During execve(2) the environment reads as empty. So a missing mark counts only if the process ran one program all the while.
+      const deadline = performance.now() + EXEC_WAIT_MS
+      do {
+        const before = readStat(String(pid))
+        if (hasMark(pid, marks)) return true
+        if (before === undefined) return false
+        if (!(showsExec && before.isInExec) && before.addresses === readStat(String(pid))?.addresses) {
+          strangers.add(String(pid))
+          return false
+        }
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)
+      } while (performance.now() < deadline)
+      return false
+    },
   }
 }
 
-/** Reads fields 3, 4, 5, 20 and 22 of proc_pid_stat(5). They follow the program's name, which may contain spaces and parentheses. */
-function readStat(pid: string): (ProcessRow & { readonly hasEnded: boolean }) | undefined {
+const hasMark = (pid: number, { id, socket }: Marks): boolean =>
+  (socket !== null &&
+    attempt(() => readlinkSync(`/proc/${pid}/fd/${socket.fd}`)) === `socket:[${socket.inode}]`) ||
+  hasId(attempt(() => readFileSync(`/proc/${pid}/environ`, 'latin1')) ?? '', id)
+
+interface Stat extends ProcessRow {
+  readonly hasEnded: boolean
+  /** The process has new memory, but no code in it yet. */
+  readonly isInExec: boolean
+  /** Where the code and the stack are. Linux chooses these places anew for each program. */
+  readonly addresses: string
+}
+
+/** Reads fields 3 to 28 of proc_pid_stat(5). They follow the program's name, which may contain spaces and parentheses. */
+function readStat(pid: string): Stat | undefined {
   const text = attempt(() => readFileSync(`/proc/${pid}/stat`, 'latin1'))
   if (text === undefined) return undefined
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ')
@@ -68,6 +100,8 @@ function readStat(pid: string): (ProcessRow & { readonly hasEnded: boolean }) | 
     started: Number(fields[19]),
     // A process whose first thread has ended shows as a zombie while its other threads still run.
     hasEnded: /[ZX]/.test(fields[0] ?? '') && Number(fields[17]) <= 1,
+    isInExec: fields[20] !== '0' && fields[23] === '0',
+    addresses: fields.slice(23, 26).join(),
   }
 }
 

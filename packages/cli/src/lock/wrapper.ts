@@ -1,15 +1,17 @@
 // The process of `quorate lock` that the user starts. It runs the command while the keeper holds the lock, and ends as the command does.
 import { type ChildProcess, spawn, type StdioOptions } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
-import { fstatSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'
 import type { Socket } from 'node:net'
-import { constants } from 'node:os'
+import { constants, devNull } from 'node:os'
 import process from 'node:process'
 import { QuorateError } from '@quorate/protocol'
+import { messageOf } from '@quorate/runtime'
 import { accessOf } from '../access.ts'
 import { binPath } from '../bin-path.ts'
+import { decodeText } from '../config/file-text.ts'
 import type { CliContext } from '../context.ts'
-import { type ExitCode, exitCodes } from '../exit-code.ts'
+import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { formatError } from '../output.ts'
 import { inheritedDescriptors, isUnderNohup } from './inheritance.ts'
 import { Job, type JobIdentity } from './job.ts'
@@ -17,6 +19,7 @@ import {
   KEEPER_ARGUMENT,
   KEEPER_SOCKET_FD,
   type LockFlags,
+  type LockRequest,
   type ToKeeper,
   type ToWrapper,
 } from './messages.ts'
@@ -37,19 +40,57 @@ export async function runWrapper(
   flags: LockFlags,
 ): Promise<ExitCode> {
   if (context.signal.aborted) return exitCodes.interrupted
+  const ca = readCaOfDescriptor(flags)
   // Node makes a pipe non-blocking for everybody who shares it, and does not undo that if it dies of a signal.
   for (const stream of [process.stdout, process.stderr]) handleOf(stream)?.setBlocking?.(true)
-  const wrapper = new Wrapper(context, name, command, flags)
+  const wrapper = new Wrapper(context, { name, flags, ca }, command)
   const status = await wrapper.run()
   // Bash ends a script at Ctrl-C only if the running step died of the signal. SIGQUIT would write a core dump of Node.
   const signal = [...wrapper.received].find((one) => status === statusOf(one) && one !== 'SIGQUIT')
-  if (isUnix && signal !== undefined) process.removeAllListeners(signal).kill(process.pid, signal)
+  // An exit code stays one, as with the JVM's 143 after SIGTERM. But 130 after Ctrl-C should end the script too.
+  const isExitCode = wrapper.hasExitCode && signal !== 'SIGINT'
+  if (isUnix && signal !== undefined && !isExitCode)
+    process.removeAllListeners(signal).kill(process.pid, signal)
   // The only exit code that is not one of ours.
   return status as ExitCode
 }
 
+/** The keeper has none of the caller's descriptors. It reads an ordinary file itself. */
+function readCaOfDescriptor({ tlsCa }: LockFlags): string | null {
+  if (tlsCa === undefined || !/^\/(?:dev\/stdin$|dev\/fd\/|proc\/self\/)/.test(tlsCa)) return null
+  try {
+    const text = decodeText(readFileSync(tlsCa))
+    // The client would take any other text for a path.
+    if (!text.includes('-----BEGIN ')) throw new Error(`${tlsCa} is not a certificate in PEM form`)
+    return text
+  } catch (error) {
+    throw new UsageError(`cannot read --tls-ca: ${messageOf(error)}`)
+  }
+}
+
+/** Node would pass high descriptors on to the keeper, where they would outlive the job's copies. /dev/null takes their places. */
+function startKeeper(token: string | undefined, inherited: readonly number[]): ChildProcess {
+  const own = ['ignore', 'ignore', 'ignore', 'ipc', ...(isUnix ? (['pipe', 'pipe'] as const) : [])] as const
+  const nothing = openSync(devNull, 'r')
+  try {
+    return spawn(process.execPath, [binPath, KEEPER_ARGUMENT], {
+      stdio: Array.from(
+        { length: Math.max(own.length - 1, ...inherited) + 1 },
+        (_, fd) => own[fd] ?? (inherited.includes(fd) ? nothing : 'ignore'),
+      ),
+      env: { ...process.env, QUORATE_TOKEN: token },
+      detached: true,
+      windowsHide: true,
+    })
+  } finally {
+    closeSync(nothing)
+  }
+}
+
 class Wrapper {
   readonly received: Set<NodeJS.Signals> = new Set()
+  /** True once the command has exited by itself. */
+  hasExitCode = false
   readonly #context: CliContext
   readonly #command: readonly string[]
   readonly #flags: LockFlags
@@ -69,7 +110,11 @@ class Wrapper {
     | { readonly phase: 'cancelled'; readonly status: number }
     | { readonly phase: 'started'; readonly status: Promise<number> } = { phase: 'waiting' }
 
-  constructor(context: CliContext, name: string, command: readonly string[], flags: LockFlags) {
+  constructor(
+    context: CliContext,
+    { name, flags, ca }: Pick<LockRequest, 'name' | 'flags' | 'ca'>,
+    command: readonly string[],
+  ) {
     const { screen, launch } = context
     this.#context = context
     this.#command = command
@@ -80,12 +125,7 @@ class Wrapper {
     // The token's file may be a pipe or standard input, which only this process can read.
     const { token } = accessOf(flags)
     const { tokenFile: _, ...keeperFlags } = flags
-    this.#keeper = spawn(process.execPath, [binPath, KEEPER_ARGUMENT], {
-      stdio: ['ignore', 'ignore', 'ignore', 'ipc', ...(isUnix ? (['pipe', 'pipe'] as const) : [])],
-      env: { ...process.env, QUORATE_TOKEN: token },
-      detached: true,
-      windowsHide: true,
-    })
+    this.#keeper = startKeeper(token, this.#descriptors)
     let fd = JOB_SOCKET_FD_MIN
     while (this.#descriptors.includes(fd)) fd += 1
     const ownFd = handleOf(this.#socket)?.fd
@@ -96,7 +136,7 @@ class Wrapper {
       wrapper: this.#table.find(pid) ?? { pid, parent: ppid, group: 0, started: 0 },
       command: null,
     }
-    this.#send({ type: 'request', request: { name, flags: keeperFlags, screen, job: this.#job } })
+    this.#send({ type: 'request', request: { name, flags: keeperFlags, ca, screen, job: this.#job } })
   }
 
   /** Resolves with the status as a shell shows it. */
@@ -117,7 +157,7 @@ class Wrapper {
     return (this.#keeper.stdio[KEEPER_SOCKET_FD] as Socket | undefined) ?? null
   }
 
-  /** Resolves with the code of `done`. Rejects if the keeper ends without it. */
+  /** Resolves when the wrapper may exit. Rejects if the keeper ends without `done`. */
   #followKeeper(): Promise<ExitCode> {
     return new Promise((resolve, reject) => {
       const keeper = this.#keeper
@@ -132,7 +172,9 @@ class Wrapper {
       keeper.on('message', (message: ToWrapper) => {
         if (message.type === 'print') this.#context.err(message.text)
         else if (message.type === 'start') this.#start(message.token)
-        else if (message.type === 'done') resolve(message.code)
+        else if (message.type === 'detach') resolve(exitCodes.done)
+        // A keeper that outlived us would keep an outer lock, and stay as a zombie where nobody collects orphans.
+        else if (message.type === 'done') void ended.then(() => resolve(message.code))
         // The shell must have set its traps before the command starts.
         else void Promise.resolve(this.#groupSignals?.roundTrip()).then(() => this.#send({ type: 'pong' }))
       })
@@ -169,6 +211,7 @@ class Wrapper {
     const status = new Promise<number>((resolve) => {
       child.once('exit', (code, signal) => {
         this.#send({ type: 'exited' })
+        this.hasExitCode = code !== null
         resolve(code ?? statusOf(signal ?? 'SIGKILL'))
       })
     })
@@ -194,7 +237,9 @@ class Wrapper {
     const wasWaiting = this.#state.phase === 'waiting'
     if (signal !== 'SIGWINCH') this.received.add(signal)
     // These signals end the wait whoever sent them, and the command must not start while we ask the shell.
-    if (wasWaiting && signal !== 'SIGWINCH' && signal !== 'SIGHUP') return this.#cancel(statusOf(signal))
+    if (wasWaiting && signal !== 'SIGWINCH' && signal !== 'SIGHUP')
+      // After SIGTERM the other commands exit 130 too.
+      return this.#cancel(signal === 'SIGTERM' ? exitCodes.interrupted : statusOf(signal))
     const wasSentToGroup = (await this.#groupSignals?.wasSentToGroup(signal)) ?? false
     // A hang-up goes to the whole group. A SIGHUP to this process alone asks the command to reload.
     const mayBeNohup = wasSentToGroup || isUnderNohup(this.#environment, this.#context.screen)

@@ -14,7 +14,7 @@ import { type BackupHeader, type BackupPart, type BackupTotals, nothing, sizeOf 
 import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
 import type { Pace } from './pace.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
-import type { LeftOut, Selection } from './selection.ts'
+import { isSavedLock, type LeftOut, type Selection } from './selection.ts'
 import { type AskedCluster, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
 import type { Source } from './source.ts'
 
@@ -242,10 +242,11 @@ async function write(
   }
   const role = checked.generations.roleOf(saved)
   if (role !== null) return keyv.write(saved, role, options)
+  // A saved lock must not take the place of one that is held now, because its holder may still be working.
   const { applied } = await cache.set(
     saved.key,
     saved.stored,
-    replaces ? options : { ...options, ifAbsent: true },
+    replaces && !isSavedLock(entry) ? options : { ...options, ifAbsent: true },
   )
   return applied ? 'written' : 'present'
 }

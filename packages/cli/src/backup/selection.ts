@@ -52,9 +52,12 @@ export function restoredSelectionOf(flags: SelectionFlags): Selection {
     if (withoutSessions(entry) !== null || (entry.expiresAt > 0 && isSessionData(entry.value)))
       return 'sessions'
     // A lock of `SET NX PX` looks like a receipt or any other mark that must not be lost. It is restored, and ends at its deadline.
-    return entry.pinned && lockClaimIn(entry.value.subarray(1)) !== null ? 'locks' : null
+    return isSavedLock(entry) ? 'locks' : null
   }
 }
+
+export const isSavedLock = ({ pinned, value }: Pick<CopiedEntry, 'pinned' | 'value'>): boolean =>
+  pinned && lockClaimIn(value.subarray(1)) !== null
 
 function isWanted(key: Uint8Array, prefixes: readonly Uint8Array[]): boolean {
   if (isIn(key, prefixes)) return true

@@ -1,0 +1,31 @@
+// What a restore does with keys that exist already.
+import { encodeLockValue } from '@quorate/protocol'
+import { expect, test } from 'vitest'
+import { noCounts, restoreEntries, type RestoreWork } from '../src/backup/restore-entries.ts'
+import { SavedGenerations } from '../src/backup/saved-generations.ts'
+import { restoredSelectionOf } from '../src/backup/selection.ts'
+
+test('--replace overwrites a value, but does not put a saved lock over one that is held now', async () => {
+  const claim = encodeLockValue({ id: 'ab'.repeat(16), ttl: 600_000, holder: '' })
+  const entries = [
+    { key: Buffer.from('app:leader'), value: Uint8Array.of(0, ...claim), pinned: true },
+    { key: Buffer.from('app:name'), value: Uint8Array.of(0, 1), pinned: false },
+  ].map((entry) => Object.assign(entry, { version: 1, expiresAt: 600_000 }))
+  const overwritten: string[] = []
+  const set = async (key: Buffer, _: unknown, { ifAbsent = false }) => {
+    if (!ifAbsent) overwritten.push(String(key))
+    return { applied: !ifAbsent }
+  }
+  const work = {
+    cache: { set },
+    source: { items: () => [{ type: 'part' }, { type: 'entries', entries }] },
+    checked: { parts: [true], generations: new SavedGenerations() },
+    select: restoredSelectionOf({ prefix: ['app:'] }),
+    replaces: true,
+    clock: () => 0,
+    pace: { passed: () => 0 },
+  }
+  const counts = noCounts()
+  await restoreEntries(work as unknown as RestoreWork, counts)
+  expect([overwritten, counts.written, counts.present]).toEqual([['app:name'], 1, 1])
+})

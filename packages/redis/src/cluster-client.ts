@@ -16,6 +16,11 @@ const LATE_PROOF_SLOTS = 40
 const REDIRECT_MS = 1_000
 /** The pause between two redirections while the layout stays the same. A node may restart so quickly that the layout never changes. */
 const PAUSE_MS = 60_000
+/**
+ * A client also sends foreign keys when their node has just died, which this node notices only after a second. MOVED would send it back to
+ * the dead node until its library gives up. Foreign keys are therefore served for this long, unless their node is known to have been away.
+ */
+const GRACE_MS = 2_000
 
 export class ClusterClient {
   /** `plain`: the client sends any key here, and would not understand MOVED. */
@@ -24,6 +29,8 @@ export class ClusterClient {
   readonly #proof = new Set<number>()
   /** The slots that this node had while another was away, as long as the client may not know that the other is back. */
   #borrowed: readonly Run[] | null = null
+  /** When the first and the last of the recent foreign keys came. */
+  #foreign: { readonly since: number; readonly at: number; readonly layout: Layout } | null = null
   #redirected: { readonly slot: number; readonly at: number; readonly layout: Layout } | null = null
 
   /** Returns the slots whose keys the client expects from this node. In doubt it lists a key twice rather than never. */
@@ -66,9 +73,13 @@ export class ClusterClient {
 
   /** One redirection makes a library reload all slots. More would only fail the pipelines that it has sent meanwhile. */
   #mayRedirect(slot: number, layout: Layout, now: number): boolean {
+    const earlier = this.#foreign
+    const since = earlier?.layout === layout && now - earlier.at < PAUSE_MS ? earlier.since : now
+    this.#foreign = { since, at: now, layout }
     const last = this.#redirected
     if (last?.layout === layout && now - last.at < PAUSE_MS)
       return slot === last.slot && now - last.at < REDIRECT_MS
+    if (this.#borrowed === null && now - since < GRACE_MS) return false
     this.#redirected = { slot, at: now, layout }
     return true
   }

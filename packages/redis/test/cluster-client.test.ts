@@ -60,3 +60,10 @@ it.each([
   learn(client)
   expect(slotsIn(client.listedRuns(whole))).toBe(5_461)
 })
+
+it('a client that turns to this node is not sent back to one that may just have died', () => {
+  const client = useOwnSlots(new ClusterClient(), whole)
+  const isRedirectedAt = (now: number) => client.redirect(BORROWED, whole, now) !== null
+  expect([0, 1_500, 2_000].map(isRedirectedAt)).toEqual([false, false, true])
+  expect([600_000, 601_500, 602_000].map(isRedirectedAt)).toEqual([false, false, true])
+})

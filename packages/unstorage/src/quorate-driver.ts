@@ -72,12 +72,12 @@ export function quorateDriver(
     // The types require a prefix, but a storage gives none for the keys of a whole mount.
     getKeys: async (prefix?: string) => {
       const keys: string[] = []
-      for await (const { key } of items.scan(baseOf(prefix))) keys.push(key)
+      for await (const key of keysBelow(items, prefix)) keys.push(key)
       return keys
     },
     clear: async (prefix?: string) => {
       let keys: string[] = []
-      for await (const { key } of items.scan(baseOf(prefix))) {
+      for await (const key of keysBelow(items, prefix)) {
         keys.push(key)
         if (keys.length < CLEARED_TOGETHER) continue
         await deleteAll(items, keys)
@@ -86,6 +86,12 @@ export function quorateDriver(
       await deleteAll(items, keys)
     },
   }
+}
+
+/** Leaves out held locks: if one were cleared, the next waiter would begin while the holder still works. */
+async function* keysBelow(items: Keyspace<StorageValue>, prefix?: string): AsyncGenerator<string> {
+  for await (const { key, value } of items.scan(baseOf(prefix)))
+    if (typeof value !== 'object' || value === null || !('quorateLock' in value)) yield key
 }
 
 /** Returns the value as the cache takes it: an `ArrayBuffer` as bytes, anything else as it is. */

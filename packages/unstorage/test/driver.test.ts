@@ -97,6 +97,20 @@ test(
 )
 
 test(
+  'a held lock below the base is no item, and outlasts clear',
+  inTime(async () => {
+    const lock = { quorateLock: 'ab'.repeat(16), ttl: 10_000, holder: 'worker' }
+    await virtual.cache.set('unstorage:jobs:lock', lock)
+    await storage.setItem('jobs:last', 1)
+    const keys = await storage.getKeys()
+    await storage.clear()
+    const left = await virtual.cache.getMany(['unstorage:jobs:lock', 'unstorage:jobs:last'])
+    await virtual.cache.del('unstorage:jobs:lock')
+    expect([keys, [...left.values()]]).toEqual([['jobs:last'], [lock]])
+  }),
+)
+
+test(
   'many items are set and read at once, in their order, misses as null',
   inTime(async () => {
     await storage.setItems<StorageValue>([

@@ -47,6 +47,7 @@ it.each([
     'at most 50000 operations',
   ],
   ['COMMAND INFO', ['command', 'info', ...many(1_001, () => 'get')], 'at most 1000 names'],
+  ['INFO', ['info', ...many(1_001, () => 'server')], 'at most 1000 names'],
   ['WATCH', ['watch', ...many(10_001, String)], 'at most 10000 keys'],
 ])('%s names its limit', async (_, command, limit) => {
   const { send } = open()

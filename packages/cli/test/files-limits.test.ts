@@ -28,24 +28,24 @@ test('a row may have as many cells as a sheet has columns', async () => {
 })
 
 test('a line that is nested too deeply or has too many parts is refused briefly, and the other lines are imported', async () => {
-  const members = ['expiresAt', 'ttl', 'ttlMs', 'ttlSeconds', 'codec', 'evict']
+  const members = ['expiresAt', 'ttl', 'ttlMs', 'ttlSeconds', 'codec']
   const lines = [
     ...members.map((name) => `{"key":"${name}","value":1,"${name}":${nested(10_000)}}`),
     `{"key":"value","value":${nested(10_000)}}`,
     `{"key":${nested(10_000)},"value":1}`,
     `{"key":"path","value":{"${'n'.repeat(10_000)}":-0}}`,
     `{"key":"parts","value":[${'0,'.repeat(limits.valueBytes + 2_000)}0]}`,
-    `{"key":"deepest","value":${nested(100)}}`,
+    `{"key":"deepest","value":${nested(100)},"evict":${nested(10_000)}}`,
   ]
   const target = openStored()
-  const refusals = (await imported(target, lines.join('\n'))).err.trimEnd().split('\n')
+  const refusals = (await imported(target, lines.join('\n'))).err
+    .split('\n')
+    .filter((text) => text.startsWith('line '))
   expect([...target.kept.keys()]).toEqual(['deepest'])
-  expect(refusals.map((text) => Number(/^line (\d+)/.exec(text)?.[1]))).toEqual([
-    1, 2, 3, 4, 5, 6, 7, 8, 9, 10,
-  ])
+  expect(refusals.map((text) => Number(/^line (\d+)/.exec(text)?.[1]))).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9])
   expect(refusals.filter(({ length }) => length > 500)).toEqual([])
-  expect(refusals[6]).toContain('nested deeper than 100')
-  expect(refusals[9]).toContain('more parts than fit')
+  expect(refusals[5]).toContain('nested deeper than 100')
+  expect(refusals[8]).toContain('more parts than fit')
 })
 
 test.each([

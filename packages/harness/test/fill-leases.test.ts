@@ -15,10 +15,11 @@ interface Crowd {
   readonly callersOfEach: number
 }
 
+/** The nightly tier sets FILL_CLIENTS=1000. */
 const crowds: readonly Crowd[] = [
   { seed: 1, clients: 8, callersOfEach: 25 },
   { seed: 2, clients: 8, callersOfEach: 25 },
-  { seed: 3, clients: 1_000, callersOfEach: 1 },
+  { seed: 3, clients: Number(process.env['FILL_CLIENTS'] ?? 200), callersOfEach: 1 },
 ]
 
 interface Loading {

@@ -27,7 +27,7 @@ import { codeOf, type TestClient, valueIn, written } from './support/test-client
 vi.setConfig({ testTimeout: 600_000 })
 
 /** Each delivers about a thousand. For a long run: HOSTILE_BATCHES=1000. */
-const BATCHES = Number(process.env['HOSTILE_BATCHES'] ?? 40)
+const BATCHES = Number(process.env['HOSTILE_BATCHES'] ?? 12)
 /** Attempts at a request that is refused while leadership moves. */
 const ATTEMPTS = 20
 /** Inputs of one batch for each of the two nodes; 1,000 in all. */

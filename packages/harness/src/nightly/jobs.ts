@@ -21,6 +21,7 @@ const SEED_FLAGS = [[], ['--near', '--cache', '--moves', '--plans', '--slot-move
 /** CI runs a short case of each of these repetitions. The variables are read by the test files. */
 const repetitions = (seed: number): Job[] => [
   unitTests('hostile-wire', 'node', 'hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
+  unitTests('fill-leases', 'harness', 'fill-leases', { FILL_CLIENTS: 1_000 }),
   unitTests('census', 'node', 'census.', { CENSUS_RUNS: 5_000, PROPERTY_SEED: seed }),
   unitTests('recovered-slots', 'node', 'recovered-slots', { RECOVERY_SEEDS: 20, RECOVERY_SEED: seed }),
   unitTests('slot-moves', 'node', 'slot-moves', { SLOT_MOVES_RUNS: 100, SLOT_MOVES_SEED: seed }),

@@ -6,6 +6,8 @@ import process from 'node:process'
 import { root, runHarness, runScript, runTool } from './steps.mjs'
 import { readReport, reportFileOf, writeReport } from './test-report.mjs'
 
+const VERIFY_STEPS = { quick: ['types', 'lint', 'format', 'wrap'], slow: ['unused', 'catalogue', 'mutants'] }
+
 const [tier, ...args] = process.argv.slice(2)
 const isWhole = args.length === 0
 if (isWhole) process.env.TEST_TIER = tier
@@ -15,7 +17,7 @@ rmSync(reportFile, { force: true })
 
 // Every step runs, so that one run shows everything that is wrong.
 const failures = []
-if (isWhole && tier === 'quick' && runScript('verify.mjs') !== 0)
+if (isWhole && runScript('verify.mjs', ...VERIFY_STEPS[tier]) !== 0)
   failures.push('verify failed: see above; `npm run verify` repeats it alone')
 const reporters = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
 const vitestCode = runTool('vitest', 'run', '--config', 'vitest.workspace.ts', ...reporters, ...args)
@@ -40,7 +42,7 @@ function printLeftOut() {
   const others = `${countTestFiles() - report.files} test files`
   console.log(
     tier === 'quick'
-      ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long simulations) and a few mutants`
+      ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long properties), the search for unused code and a few mutants`
       : `LEFT OUT: \`npm test\` has types, lint and ${others}`,
   )
   console.log('LEFT OUT: `npm run test:nightly` has fresh seeds, fuzzing, all mutants and the named runs')

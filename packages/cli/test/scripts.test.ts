@@ -14,7 +14,7 @@ test('the lists of the tiers name existing files of their kind', () => {
 
 test.each([
   ['node', 'unit', 'quick', 'slow', 'test/census.test.ts'],
-  ['cli', 'system', 'slow', 'quick', 'test/dev.system.test.ts'],
+  ['cli', 'system', 'slow', 'quick', 'test/kill-leader.system.test.ts'],
 ])('a file of %s:%s that the tier %s excludes is in the tier %s', (name, kind, usual, other, file) => {
   const { include, exclude } = selectTests(name, kind, usual)
   expect(include).toEqual(selectTests(name, kind, undefined).include)

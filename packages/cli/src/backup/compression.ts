@@ -3,7 +3,7 @@ import { pipeline, Readable } from 'node:stream'
 import { createGunzip } from 'node:zlib'
 import { BackupFileError } from './format.ts'
 
-/** So many bytes at the beginning of a file tell its compression. */
+/** The first six bytes of a file identify its compression. */
 export const MAGIC_BYTES = 6
 
 const GZIP = '1f8b'

@@ -8,7 +8,7 @@ import { toJson } from '../output.ts'
 import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
 import { lifeOf } from './expiry.ts'
 import { codecOf, evictOf, fieldOf, type Given, LIFE_FIELDS, suggestsLife } from './fields.ts'
-import { hasMorePartsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
+import { hasMoreElementsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
 import { LineSplitter } from './line-splitter.ts'
 import { exactly, type Notation, storedOf } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
@@ -87,10 +87,10 @@ export async function* readJsonLines(
 }
 
 /** Each part of a value takes a stored byte at least. Millions of parts would take `JSON.parse` gigabytes, so they are counted first. */
-const PARTS_MAX = limits.valueBytes + 1_000
+const ELEMENTS_MAX = limits.valueBytes + 1_000
 
 function isCutOff(json: string): boolean {
-  if (hasMorePartsThan(json, PARTS_MAX)) return !json.endsWith('}')
+  if (hasMoreElementsThan(json, ELEMENTS_MAX)) return !json.endsWith('}')
   try {
     JSON.parse(json)
     return false
@@ -131,7 +131,7 @@ function lineIn(json: string, line: number, reading: JsonReading, rounded: (toke
 }
 
 function objectIn(json: string): object {
-  if (hasMorePartsThan(json, PARTS_MAX))
+  if (hasMoreElementsThan(json, ELEMENTS_MAX))
     throw new UnfitError(`the line has more parts than fit in a value of ${limits.valueBytes} bytes`)
   let parsed: unknown
   try {

@@ -12,7 +12,7 @@ function* tokensOf(json: string): Generator<string> {
 }
 
 /** Whether the text has more than `max` commas, or more than `max` arrays and objects. */
-export function hasMorePartsThan(json: string, max: number): boolean {
+export function hasMoreElementsThan(json: string, max: number): boolean {
   if (json.length <= max) return false
   let [commas, brackets] = [0, 0]
   for (const token of tokensOf(json)) {

@@ -24,7 +24,7 @@ export class Job {
   readonly #table: ProcessTable
   /** The start times of the members at the last scan, by pid. A member stays one when its parent ends. */
   #known: ReadonlyMap<number, number>
-  /** Groups that members have founded. An empty group is dropped, because the system may give its number to a stranger. */
+  /** Groups that members have founded. An empty group is dropped, because the system may reuse its number for another group. */
   #groups: ReadonlySet<number>
 
   /** Pass `isNew` only just after the command's start: later the number of the command's group may have been reused. */

@@ -43,17 +43,17 @@ const EXEC_WAIT_MS = 500
 
 export function procTable(): ProcessTable {
   // A busy host has thousands of processes that are older or unmarked, and the list is read every second.
-  let strangers = new Set<string>()
+  let unrelatedPids = new Set<string>()
   // Sandboxes such as gVisor show no addresses, so every process would seem to be starting a program.
   const showsExec = readStat('self')?.isInExec === false
   return {
     find: (pid) => readStat(String(pid)),
     list(since) {
-      const known = strangers
-      strangers = new Set()
+      const known = unrelatedPids
+      unrelatedPids = new Set()
       return readdirSync('/proc').flatMap((name) => {
         const row = known.has(name) || !/^\d+$/.test(name) ? undefined : readStat(name)
-        if (known.has(name) || (row !== undefined && row.started < since)) strangers.add(name)
+        if (known.has(name) || (row !== undefined && row.started < since)) unrelatedPids.add(name)
         return row === undefined || row.hasEnded || row.started < since ? [] : [row]
       })
     },
@@ -65,7 +65,7 @@ export function procTable(): ProcessTable {
         if (hasMark(pid, marks)) return true
         if (before === undefined) return false
         if (!(showsExec && before.isInExec) && before.addresses === readStat(String(pid))?.addresses) {
-          strangers.add(String(pid))
+          unrelatedPids.add(String(pid))
           return false
         }
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)

@@ -3,7 +3,7 @@ import { type Cache, QuorateError } from '@quorate/client'
 import type { App } from '../app.ts'
 import type { Row } from '../row.ts'
 
-/** So long that no holder loses its lock on a busy machine, or while a node restarts. */
+/** The lock lasts an hour, so that no holder loses its lock on a busy machine, or while a node restarts. */
 export const LOCK_TTL_MS = 3_600_000
 
 /** Returns whether another program can take the lock now. */

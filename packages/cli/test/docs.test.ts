@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
@@ -129,4 +130,11 @@ test('every npm script is named on a page', () => {
   expect(['no-such-script', ...Object.keys(scripts)].filter((name) => !isNamed(name))).toEqual([
     'no-such-script',
   ])
+})
+
+test('no tracked text file has the markers of a merge conflict', () => {
+  const search = ['grep', '-I', '--line-number', '--extended-regexp', '^(<{7}|>{7})( |$)']
+  const { status, stdout, stderr } = spawnSync('git', search, { cwd: root, encoding: 'utf8' })
+  // Git exits with 1 if it has searched and found nothing.
+  expect({ status, stdout, stderr }).toEqual({ status: 1, stdout: '', stderr: '' })
 })

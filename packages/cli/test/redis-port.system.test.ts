@@ -43,7 +43,7 @@ async function open(
       admits: (token) => node.admits(token),
       measures: () => node.measures(),
       openMessages: (token, listener) => node.openMessages(token, listener),
-      openShare: (address) => node.openShare(address),
+      openShare: (address, resume) => node.openShare(address, resume),
     },
     log: (event) => void events.push(event),
   })

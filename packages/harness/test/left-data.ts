@@ -122,7 +122,7 @@ export class LeftCluster {
       port: 0,
       connect: () => this.open({ codec: redisCodec }),
       openMessages: (token, listener) => node.openMessages(token, listener),
-      openShare: (address) => node.openShare(address),
+      openShare: (address, resume) => node.openShare(address, resume),
       ownAddress: node.clientAddress,
       placeOf: () => null,
       failed: (error) => {

@@ -46,7 +46,7 @@ export async function startDoor({
     port: 0,
     connect: async () => through(await connect(node.clientAddress, { codec: redisCodec })),
     openMessages: (token, listener) => node.openMessages(token, listener),
-    openShare: (address) => node.openShare(address),
+    openShare: (address, resume) => node.openShare(address, resume),
     ownAddress: node.clientAddress,
     placeOf: () => ({ host: '127.0.0.1', port }),
     failed: (error) => {

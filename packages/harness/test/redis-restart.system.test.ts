@@ -37,7 +37,7 @@ async function start(name: string): Promise<void> {
     isAway: (other) => !doors.has(other),
     connect: connectAsThree,
     openMessages: (token, listener) => node.openMessages(token, listener),
-    openShare: (address) => node.openShare(address),
+    openShare: (address, resume) => node.openShare(address, resume),
     failed: (error) => {
       throw error
     },

@@ -38,7 +38,6 @@ import { nodeStatus } from './report/node-status.ts'
 import { type CompleteOptions, completeOptions } from './life/complete-options.ts'
 import { handOver, transferLeadership } from './fitness/hand-over.ts'
 import { completeSettings } from './settings.ts'
-import { LateShare } from './shares/late-share.ts'
 import { nodeMeasures } from './report/measures.ts'
 import { factsOf, readinessOf } from './report/readiness.ts'
 import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
@@ -237,9 +236,8 @@ class Node implements QuorateNode {
     return new BrokerClient(this.#running().broker, this.#access, token, listener)
   }
 
-  openShare(address: string): CommandShare {
-    const nameOf = (token: string): string | null => this.tokenName(token)
-    return new LateShare(() => this.#parts?.shares.openRedis(address, nameOf) ?? null)
+  openShare(address: string, resume: () => void): CommandShare | null {
+    return this.#parts?.shares.openRedis(address, resume, (token) => this.tokenName(token)) ?? null
   }
 
   tokenName(token: string): string | null {

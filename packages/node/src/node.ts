@@ -167,10 +167,10 @@ export interface QuorateNode {
    */
   openMessages(token: string | undefined, listener: MessageListener): MessageClient
   /**
-   * Opens the share of one connection of the port for Redis clients, also before the node has started.
+   * Opens the share of one connection of the port for Redis clients. Returns null while the node has not started.
    * @internal
    */
-  openShare(address: string): CommandShare
+  openShare(address: string, resume: () => void): CommandShare | null
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

@@ -264,20 +264,18 @@ it('E11: a request is answered as it is alone, whatever came before it or in its
 
 it('refuses reads beyond what one client may have waiting, instead of closing its connection: it asks again', () => {
   const { ask, settle } = connected(new Uint8Array(900_000))
-  let open = Array.from({ length: 90 }, (_, at) => at + 1)
-  const rounds: number[] = []
-  while (open.length > 0 && rounds.length < 5) {
-    ask([open.map((requestId) => requestOf({ kind: 'read', group: OWN, size: 1 }, requestId))])
+  /** Returns the reads that were refused. */
+  const refusedOf = (ids: number[]): number[] => {
+    ask([ids.map((requestId) => requestOf({ kind: 'read', group: OWN, size: 1 }, requestId))])
     const replies = settle([])
-    const refused = open.filter((requestId) => {
-      const [reply] = replies.get(requestId) ?? []
-      return reply !== undefined && 'code' in reply && reply.code === 'OVERLOADED'
-    })
-    expect(replies.size).toBe(open.length)
-    rounds.push(open.length - refused.length)
-    open = refused
+    expect(replies.size).toBe(ids.length)
+    return ids.filter((id) =>
+      replies.get(id)?.some((reply) => 'code' in reply && reply.code === 'OVERLOADED'),
+    )
   }
-  expect(rounds).toEqual([37, 37, 16])
+  const refused = refusedOf(Array.from({ length: 45 }, (_, at) => at + 1))
+  expect(refused).toHaveLength(45 - 37)
+  expect(refusedOf(refused)).toEqual([])
 })
 
 it('counts how long a request took from its arrival to its reply, by kind, unless it was refused', () => {

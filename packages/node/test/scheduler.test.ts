@@ -1,66 +1,77 @@
-// The scheduler of shares, without a node: whatever clients ask for, in whatever order the answers come.
+// The shares of one port, without a node: whatever clients ask for, in whatever order the answers come.
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { describe, expect, it } from 'vitest'
-import { BACKLOG_BYTES } from '../src/shares/backlog.ts'
-import { ALONE_AFTER_MS, NEWS_MS } from '../src/shares/census.ts'
-import {
-  ALLOWANCE,
-  type Client,
-  COUNTED_COST_PER_MS,
-  COUNTED_MS,
-  Scheduler,
-  type Ticket,
-} from '../src/shares/scheduler.ts'
-import { RESTART_MS, WINDOW_MAX, WINDOW_MIN } from '../src/shares/window.ts'
-
-const WAIT_MS = 1_000
-const COST_MAX = 300
+import { expect, it } from 'vitest'
+import { BACKLOG_BYTES, type RequestQueue, WAIT_MS_MAX } from '../src/shares/request-queue.ts'
+import { CAPACITY, CAPACITY_ALONE, QUANTUM } from '../src/shares/scheduler.ts'
+import { PERIOD_MS } from '../src/shares/shares.ts'
+import { bareShares } from './support/bare-shares.ts'
 
 interface Asked {
-  readonly client: Client
+  readonly client: RequestQueue
   readonly cost: number
   readonly askedAt: number
   readonly ends: ('begun' | 'refused')[]
+  period: number
 }
 
-/** A scheduler with its clock, and a record of all that it did. */
+/** The shares with their clock, and a record of all that they did. */
 class Bench {
   now = 0
-  readonly scheduler = new Scheduler(WAIT_MS)
   readonly asked: Asked[] = []
   readonly begun: Asked[] = []
   /** The requests that have begun and not ended, oldest first. */
-  readonly open: Ticket[] = []
+  readonly open: Asked[] = []
+  readonly #turn = new Set<() => void>()
+  readonly shares = bareShares({ now: () => this.now, turn: { at: (_, work) => void this.#turn.add(work) } })
 
-  join(token: string | null = null): Client {
-    return this.scheduler.join(token, { waited: () => {}, refused: () => {} })
+  constructor() {
+    this.shares.tick(0)
   }
 
-  ask(client: Client, cost: number, bytes = 0): Asked {
-    const asked: Asked = { client, cost, askedAt: this.now, ends: [] }
+  join(token: string | null = null): RequestQueue {
+    const client = this.shares.open('client:1')
+    client.share.useToken(token)
+    return client
+  }
+
+  ask(client: RequestQueue, cost: number, bytes = 0): Asked {
+    const asked: Asked = { client, cost, askedAt: this.now, ends: [], period: -1 }
     this.asked.push(asked)
-    const begin = (ticket: Ticket): void => {
+    const begin = (): void => {
+      asked.period = client.share.begin(cost)
       asked.ends.push('begun')
       this.begun.push(asked)
-      this.open.push(ticket)
+      this.open.push(asked)
     }
-    const ticket = this.scheduler.tryBegin(client, cost, this.now)
-    if (ticket !== null) begin(ticket)
-    else
-      this.scheduler.wait(client, { cost, bytes, begin, refuse: () => asked.ends.push('refused') }, this.now)
+    const refuse = (): void => void asked.ends.push('refused')
+    if (client.share.mayBegin(cost)) begin()
+    else if (client.admits(bytes)) client.add({ cost, bytes, since: this.now, begin, refuse })
+    else refuse()
     return asked
   }
 
+  /** Makes the clients active, so that none of them is alone. */
+  greet(...clients: RequestQueue[]): void {
+    for (const client of clients) this.ask(client, 1)
+    while (this.open.length > 0) this.answer()
+    this.begun.length = 0
+  }
+
   answer(at = 0): void {
-    for (const ticket of this.open.splice(at, 1)) this.scheduler.end(ticket, 'write', this.now)
-    this.scheduler.serve(this.now)
+    for (const { client, cost, period } of this.open.splice(at, 1)) client.share.end(cost, period)
+    this.#endTurn()
   }
 
   pass(ms: number): void {
     this.now += ms
-    this.scheduler.expire(this.now)
-    this.scheduler.serve(this.now)
+    this.shares.tick(this.now)
+    this.#endTurn()
+  }
+
+  #endTurn(): void {
+    for (const work of this.#turn) work()
+    this.#turn.clear()
   }
 }
 
@@ -68,203 +79,155 @@ const sum = (all: readonly { readonly cost: number }[]): number =>
   all.reduce((total, { cost }) => total + cost, 0)
 
 const who = fc.nat(4)
-const token = fc.constantFrom(null, 'a', 'b')
-const cost = fc.oneof(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: COST_MAX }))
+const anyCost = fc.oneof(fc.integer({ min: 1, max: 20 }), fc.integer({ min: 1, max: 3 * CAPACITY }))
 const step = fc.oneof(
-  {
-    weight: 12,
-    arbitrary: fc.record({
-      do: fc.constant('ask'),
-      who,
-      cost,
-      bytes: fc.constantFrom(0, 0, BACKLOG_BYTES / 5),
-    }),
-  },
-  { weight: 4, arbitrary: fc.record({ do: fc.constant('answer'), at: fc.nat(3) }) },
-  {
-    weight: 2,
-    arbitrary: fc.record({ do: fc.constant('pass'), ms: fc.constantFrom(1, 1, 15, WAIT_MS / 2) }),
-  },
-  { weight: 1, arbitrary: fc.record({ do: fc.constantFrom('reconnect', 'changeToken'), who, token }) },
+  { weight: 8, arbitrary: fc.record({ do: fc.constant('ask'), who, cost: anyCost, large: fc.boolean() }) },
+  { weight: 4, arbitrary: fc.record({ do: fc.constant('answer'), at: fc.nat(5) }) },
+  fc.record({ do: fc.constant('pass'), ms: fc.nat(2 * PERIOD_MS) }),
+  fc.record({ do: fc.constant('token'), who, name: fc.constantFrom(null, 'a', 'b') }),
+  fc.record({ do: fc.constant('reconnect'), who }),
 )
 
-it('each request begins or is refused once, in the order of its client, and none waits beside an empty window', () => {
+it('each request begins or is refused once, in the order of its client, and none waits beside an idle port', () => {
   fc.assert(
-    fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {
+    fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
       const bench = new Bench()
-      const { scheduler } = bench
-      const clients = [null, null, 'a', 'a', 'b'].map((name) => bench.join(name))
-      for (const one of steps) {
-        const client = clients['who' in one ? one.who : 0] ?? bench.join()
-        if (one.do === 'ask') bench.ask(client, one.cost, one.bytes)
-        else if (one.do === 'answer') bench.answer(one.at)
-        else if (one.do === 'pass') bench.pass(one.ms)
-        else if (one.do === 'changeToken') scheduler.changeToken(client, one.token)
-        else {
-          scheduler.leave(client)
-          clients[one.who] = bench.join(one.token)
+      const clients = [null, null, 'a', 'a', 'b'].map((token) => bench.join(token))
+      const waiting = (): Asked[] => bench.asked.filter(({ ends }) => ends.length === 0)
+      for (const next of steps) {
+        const client = clients['who' in next ? next.who : 0]
+        assert(client !== undefined)
+        if (next.do === 'ask') bench.ask(client, next.cost, next.large ? BACKLOG_BYTES / 5 : 0)
+        else if (next.do === 'answer') bench.answer(next.at)
+        else if (next.do === 'token') client.share.useToken(next.name)
+        else if (next.do === 'pass') {
+          bench.pass(next.ms)
+          assert(waiting().every(({ askedAt }) => bench.now - askedAt < WAIT_MS_MAX))
+        } else {
+          client.close()
+          clients[next.who] = bench.join()
         }
-        const waiting = bench.asked.filter(({ ends }) => ends.length === 0)
-        const counted = bench.open.filter(
-          (ticket) =>
-            ticket.allowedBy === null &&
-            bench.now - ticket.beganAt < COUNTED_MS + ticket.cost / COUNTED_COST_PER_MS,
-        )
-        const isRight =
-          scheduler.waiting === waiting.length &&
-          (waiting.length === 0 || sum(counted) >= scheduler.windowSize) &&
-          waiting.every((asked) => clients.includes(asked.client) && bench.now - asked.askedAt < WAIT_MS)
-        assert(isRight, `${waiting.length} wait beside ${sum(counted)} of ${scheduler.windowSize}`)
+        assert.equal(bench.shares.measures.waiting, waiting().length)
+        assert(waiting().length === 0 || sum(bench.open) >= CAPACITY)
       }
       while (bench.open.length > 0) bench.answer()
-      expect(bench.asked.filter(({ ends }) => ends.length !== 1)).toEqual([])
-      for (const client of new Set(bench.asked.map((asked) => asked.client))) {
-        const order = bench.begun
-          .filter((asked) => asked.client === client)
-          .map((asked) => bench.asked.indexOf(asked))
-        expect(order).toEqual(order.toSorted((one, other) => one - other))
-        expect(client.underWay).toBe(0)
+      assert(bench.asked.every(({ ends }) => ends.length === 1))
+      for (const client of new Set(bench.begun.map((one) => one.client))) {
+        const places = bench.begun
+          .filter((one) => one.client === client)
+          .map((one) => bench.asked.indexOf(one))
+        expect(places).toEqual(places.toSorted((one, other) => one - other))
       }
     }),
   )
 })
 
-it('while they wait, tokens are served alike, and so are the clients of a token, to within one request of each', () => {
-  const crowd = fc.array(fc.record({ token, costs: fc.array(cost, { minLength: 1, maxLength: 4 }) }), {
-    minLength: 2,
-    maxLength: 6,
-  })
+it('however many connections ask, at most twice the capacity and one request are under way', () => {
+  const asks = fc.array(fc.tuple(fc.nat(39), anyCost, fc.boolean()), { maxLength: 300, size: 'max' })
   fc.assert(
-    fc.property(crowd, (programs) => {
+    fc.property(asks, (steps) => {
       const bench = new Bench()
-      bench.ask(bench.join(), WINDOW_MAX)
-      const clients = programs.map((program) => {
-        const client = bench.join(program.token)
-        // The first request is too large for the allowance, and the others wait behind it.
-        let asked = bench.ask(client, ALLOWANCE + 1).cost
-        while (asked < 8 * COST_MAX) for (const each of program.costs) asked += bench.ask(client, each).cost
-        return client
-      })
-      while (bench.open.length > 0) bench.answer()
-      const served = new Map<object, number>()
-      const spread = (all: readonly object[]): number => {
-        const sums = all.map((one) => served.get(one) ?? 0)
-        return Math.max(...sums) - Math.min(...sums)
-      }
-      for (const { client, cost: given } of bench.begun.slice(1)) {
-        for (const party of [client, client.token]) served.set(party, (served.get(party) ?? 0) + given)
-        if ((served.get(client) ?? 0) >= 8 * COST_MAX) break
-        const unfairness = Math.max(
-          spread(clients.map((one) => one.token)),
-          spread(clients.filter((one) => one.token === client.token)),
-        )
-        assert(unfairness <= 2 * COST_MAX, `one was served ${unfairness} more than another`)
+      const clients = Array.from({ length: 40 }, (_, at) => bench.join(at < 3 ? `${at}` : null))
+      bench.greet(...clients)
+      for (const [at, cost, isAnswered] of steps) {
+        bench.ask(clients[at], cost)
+        if (isAnswered) bench.answer()
+        assert(sum(bench.open) - Math.max(0, ...bench.open.map((one) => one.cost)) < 2 * CAPACITY)
       }
     }),
-    { numRuns: 40 },
   )
 })
 
-it('a client saves up no service while it is idle', () => {
+it('nothing waits while the port has room, whoever else asks', () => {
   const bench = new Bench()
-  const [early, late] = [bench.join(), bench.join()]
-  for (let count = 0; count < 200; count += 1) bench.ask(early, 100)
-  for (let count = 0; count < 10; count += 1) bench.answer()
-  const before = bench.begun.length
-  for (let count = 0; count < 20; count += 1) bench.ask(late, 100)
-  while (bench.begun.length < before + 10) bench.answer()
-  expect(bench.begun.slice(before, before + 10).filter(({ client }) => client === late)).toHaveLength(5)
+  const [busy, light] = [bench.join(), bench.join()]
+  for (let cost = 0; cost < CAPACITY; cost += 16) bench.ask(cost % 1_024 === 0 ? light : busy, 16)
+  expect(bench.begun).toEqual(bench.asked)
+  expect(bench.shares.measures).toEqual({ waiting: 0, tokens: [] })
 })
 
-it('small requests pass a full window, but a token gains no more than a window by opening connections', () => {
+it('a client that is alone may have more under way, until another asks, and again a while after that', () => {
   const bench = new Bench()
-  bench.ask(bench.join('shop'), WINDOW_MAX)
-  const crowd = Array.from({ length: 100 }, () => bench.ask(bench.join('batch'), 8))
-  expect(sum(crowd.filter(({ ends }) => ends.length > 0))).toBe(WINDOW_MIN)
-  expect(bench.ask(bench.join('shop'), ALLOWANCE).ends).toEqual(['begun'])
+  const [busy, light] = [bench.join(), bench.join()]
+  const taken = (): number => {
+    for (let count = 0; count < 100; count += 1) bench.ask(busy, 1_024)
+    const cost = sum(bench.open)
+    while (bench.open.length > 0) bench.answer()
+    return cost
+  }
+  expect(taken()).toBe(CAPACITY_ALONE)
+  bench.greet(light)
+  expect(taken()).toBe(CAPACITY)
+  bench.pass(PERIOD_MS)
+  bench.pass(PERIOD_MS)
+  expect(taken()).toBe(CAPACITY_ALONE)
+})
+
+it('small requests pass a full port, but a token gains no more than its part by opening connections', () => {
+  const bench = new Bench()
+  const [shop, many] = [bench.join('shop'), Array.from({ length: 256 }, () => bench.join('batch'))]
+  bench.greet(shop, ...many)
+  for (let round = 0; round < 20; round += 1) for (const client of many) bench.ask(client, 8)
+  expect(sum(bench.open)).toBeLessThanOrEqual(1.5 * CAPACITY)
+  const before = sum(bench.open)
+  for (let count = 0; count < 1_000; count += 1) bench.ask(shop, 8)
+  expect(sum(bench.open) - before).toBe(CAPACITY / 2)
+})
+
+it('while they wait, tokens are served alike, and so are the clients of a token', () => {
+  fc.assert(
+    fc.property(fc.array(fc.constantFrom(QUANTUM, 100, 1_000), { minLength: 9, maxLength: 9 }), (costs) => {
+      const bench = new Bench()
+      const clients = costs.map((_, at) => bench.join(at === 0 ? 'one' : 'eight'))
+      bench.greet(...clients)
+      // Each client has more than its part under way, so that all its further requests wait for their turn.
+      for (const client of clients) client.share.begin(CAPACITY / 2)
+      for (const [at, client] of clients.entries())
+        for (let cost = 0; cost < 10 * CAPACITY; cost += costs[at] ?? 1) bench.ask(client, costs[at] ?? 1)
+      for (const client of clients) client.share.end(CAPACITY / 2, 1)
+      while (sum(bench.begun) < 16 * CAPACITY)
+        for (let open = bench.open.length + 1; open > 0; open -= 1) bench.answer()
+      const [one = 0, ...eight] = clients.map((client) =>
+        sum(bench.begun.filter((asked) => asked.client === client)),
+      )
+      expect(one / sum(bench.begun)).toBeGreaterThan(0.4)
+      expect(Math.min(...eight) / Math.max(...eight)).toBeGreaterThan(0.5)
+    }),
+    { numRuns: 20 },
+  )
+})
+
+it('a request that is larger than its part waits for one request of another token, however many connections that has', () => {
+  const bench = new Bench()
+  const [shop, many] = [bench.join('shop'), Array.from({ length: 50 }, () => bench.join('batch'))]
+  bench.greet(shop, ...many)
+  for (const client of [...many, ...many]) bench.ask(client, CAPACITY)
+  const large = bench.ask(shop, CAPACITY)
+  bench.answer()
+  bench.answer()
+  expect(large.ends).toEqual(['begun'])
 })
 
 it('a full backlog refuses the client that has filled it, and not the others', () => {
   const bench = new Bench()
-  const greedy = bench.join()
-  bench.ask(greedy, WINDOW_MAX)
-  const large = Array.from({ length: 6 }, () => bench.ask(greedy, 100, BACKLOG_BYTES / 4))
-  expect(large.map(({ ends }) => ends.join())).toEqual(['', '', '', '', 'refused', 'refused'])
-  const others = Array.from({ length: 200 }, () => bench.ask(bench.join(), 100, BACKLOG_BYTES / 128))
-  // The backlog ends at twice its bound, however many clients come.
-  expect(others.filter(({ ends }) => ends.length === 0).length).toBeOneOf([127, 128])
-})
-
-it('a client is alone until another asks, here or elsewhere, and again a while after that', () => {
-  const { scheduler } = new Bench()
-  const listener = { waited: () => {}, refused: () => {} }
-  const [one, other] = [scheduler.join(null, listener), scheduler.join(null, listener)]
-  expect([scheduler.asksAlone(one, 0), scheduler.asksAlone(other, 10)]).toEqual([true, false])
-  const later = 10 + ALONE_AFTER_MS
-  expect([scheduler.asksAlone(one, later - 1), scheduler.asksAlone(one, later)]).toEqual([false, true])
-  scheduler.census.heard(0, later)
-  expect([scheduler.asksAlone(one, later), scheduler.asksAlone(one, later + NEWS_MS)]).toEqual([false, true])
+  const [greedy, other] = [bench.join(), bench.join()]
+  bench.greet(greedy, other)
+  const asked = Array.from({ length: 6 }, () => bench.ask(greedy, CAPACITY, BACKLOG_BYTES / 4))
+  expect(asked.map(({ ends }) => ends)).toEqual([['begun'], [], [], [], [], ['refused']])
+  expect(bench.ask(other, CAPACITY, BACKLOG_BYTES / 4).ends).toEqual([])
 })
 
 it.each([
-  { pauseMs: RESTART_MS - 1, window: 'keeps its size', begun: 40 },
-  { pauseMs: RESTART_MS, window: 'is small again', begun: 1 },
-])('a window that has grown $window after a pause of $pauseMs ms', ({ pauseMs, begun }) => {
+  ['is named beside another client', true],
+  ['is not named while it is alone', false],
+])('a client that is held back for seconds %s', (_, hasCompany) => {
   const bench = new Bench()
-  const [greedy, light] = [bench.join(), bench.join()]
-  while (bench.scheduler.windowSize < WINDOW_MAX) {
-    for (let count = 0; count < 100; count += 1) bench.ask(greedy, COST_MAX)
-    while (bench.open.length > 0) bench.answer()
+  const [greedy, light] = [bench.join('batch'), bench.join('shop')]
+  for (let ms = 0; ms < 3_000; ms += 50) {
+    for (let count = 0; count < 10; count += 1) bench.ask(greedy, CAPACITY)
+    if (hasCompany) bench.ask(light, 1)
+    bench.pass(50)
   }
-  // Requests on an allowance say nothing about the window.
-  bench.pass(pauseMs - 1)
-  bench.ask(light, 5)
-  bench.answer()
-  bench.pass(1)
-  for (let count = 0; count < 40; count += 1) bench.ask(greedy, WINDOW_MIN)
-  expect(bench.open).toHaveLength(begun)
-})
-
-describe('in a cluster that does 100 units a millisecond, in the order of their arrival', () => {
-  const RATE = 100
-
-  /** Returns the part of the cluster's time that was used, and the longest time of the small requests; both after the first half. */
-  function run(latencyMs: number, other: 'small' | 'greedy'): { used: number; longestMs: number } {
-    const bench = new Bench()
-    const [first, second] = [bench.join(), bench.join()]
-    const dueAt = new Map<Ticket, number>()
-    let [freeAt, done, longestMs] = [0, 0, 0]
-    for (; bench.now < 1_000; bench.pass(0.1)) {
-      for (const greedy of other === 'greedy' ? [first, second] : [first])
-        while (greedy.line.bytes < 40) bench.ask(greedy, 30, 1)
-      if (other === 'small' && Math.round(10 * bench.now) % 50 === 0) bench.ask(second, 5)
-      for (const ticket of bench.open.slice(dueAt.size)) {
-        freeAt = Math.max(freeAt, bench.now) + ticket.cost / RATE
-        dueAt.set(ticket, freeAt + latencyMs)
-      }
-      for (const [ticket, at] of dueAt) {
-        if (at > bench.now) break
-        dueAt.delete(ticket)
-        bench.answer()
-        if (bench.now < 500) continue
-        done += ticket.cost
-        if (ticket.client === second) longestMs = Math.max(longestMs, bench.now - ticket.beganAt)
-      }
-    }
-    return { used: done / (500 * RATE), longestMs }
-  }
-
-  it.each([0.5, 2])(
-    'with %d ms of disk, small requests stay quick, and a greedy client gets the rest',
-    (latencyMs) => {
-      const { used, longestMs } = run(latencyMs, 'small')
-      // Without shares it would wait for 12 ms of the greedy client's requests.
-      expect(longestMs).toBeLessThan(4 * (latencyMs + 30 / RATE))
-      expect(used).toBeGreaterThan(0.95)
-    },
-  )
-
-  it('two greedy clients use all of it', () => {
-    expect(run(10, 'greedy').used).toBeGreaterThan(0.95)
-  })
+  expect(greedy.share.heldMs).toBeGreaterThan(2_900)
+  expect(bench.shares.held.map(({ token }) => token)).toEqual(hasCompany ? ['batch'] : [])
 })

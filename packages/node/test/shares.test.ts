@@ -3,11 +3,12 @@ import {
   type ClientReply,
   decodeServerFrame,
   encodeClientFrame,
+  limits,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
 } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { anyAdmin, type Denial } from '../src/access/access.ts'
 import type { Caller } from '../src/access/caller.ts'
 import { TokenUses } from '../src/access/token-uses.ts'
@@ -15,7 +16,8 @@ import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
 import type { ServedShard, Service } from '../src/doors/service.ts'
 import type { NodeEvent } from '../src/event.ts'
 import type { ReadRequest } from '../src/requests.ts'
-import { WAIT_MS_MAX } from '../src/shares/shares.ts'
+import { WAIT_MS_MAX } from '../src/shares/request-queue.ts'
+import { CAPACITY } from '../src/shares/scheduler.ts'
 import { Turn } from '../src/turn.ts'
 import { bareShares } from './support/bare-shares.ts'
 import { TestCluster } from './support/cluster.ts'
@@ -25,8 +27,9 @@ import { noWatches, unwatched } from './support/no-watches.ts'
 
 const LED_HERE = 1
 const LED_ELSEWHERE = 2
-/** A read of so many keys fills the smallest window. */
-const MANY_KEYS = 130
+/** Two reads of so many long keys fill the port. */
+const MANY_KEYS = 500
+const KEY_BYTES = 1_000
 
 /** A node whose shard answers nothing by itself. The token `shop` has asked for one key, so that no other client is alone. */
 function openNode() {
@@ -34,7 +37,12 @@ function openNode() {
   const now = (): number => time.nowMs
   const turn = new Turn(time.timers, (error) => expect.fail(error.message))
   const events: NodeEvent[] = []
-  const shares = bareShares({ now, turn, timers: time.timers }, (event) => events.push(event))
+  const shares = bareShares({ now, turn, event: (event) => events.push(event) })
+  const tick = (): void => {
+    shares.tick(now())
+    time.timers.after(limits.heartbeatMs, tick)
+  }
+  tick()
   const reads: ReadRequest[] = []
   const shard: ServedShard = {
     clock: 1,
@@ -76,9 +84,12 @@ function openNode() {
     const wire = acceptor.accept({ remote: `${token}:1`, token, bufferedBytes: 0, send, close: () => {} })
     const version = { protocolMin: PROTOCOL_VERSION_MIN, protocolMax: PROTOCOL_VERSION_MAX }
     wire.frame(encodeClientFrame({ type: 'hello', ...version, clusterId: null, features: 0 }))
-    /** Each key is one byte, the id of the request. */
+    /** Each byte of a key is the id of the request. */
     const read = (requestId: number, count = MANY_KEYS, group = LED_HERE): void => {
-      const section = { group, keys: Array.from({ length: count }, () => Uint8Array.of(requestId)) }
+      const section = {
+        group,
+        keys: Array.from({ length: count }, () => new Uint8Array(KEY_BYTES).fill(requestId)),
+      }
       const frame = encodeClientFrame({
         type: 'requests',
         mapEpoch: 1,
@@ -108,22 +119,26 @@ function openNode() {
 
 it('large requests begin one after the other with their own keys, while small ones and refusals do not wait', async () => {
   const { time, shop, greedy, reads, begun } = openNode()
-  for (const id of [1, 2, 3]) greedy.read(id)
-  greedy.read(4, MANY_KEYS, LED_ELSEWHERE)
+  for (const id of [1, 2, 3, 4]) greedy.read(id)
+  greedy.read(5, MANY_KEYS, LED_ELSEWHERE)
   shop.read(101, 1)
   await time.run(1)
-  expect(begun()).toEqual([1, 101])
-  expect(greedy.replies).toMatchObject([{ requestId: 4, code: 'NOT_LEADER' }])
+  expect(begun()).toEqual([1, 2, 101])
+  expect(greedy.replies).toMatchObject([{ requestId: 5, code: 'NOT_LEADER' }])
   reads[0]?.answers([])
   await time.run(1)
-  expect(begun()).toEqual([1, 101, 2])
+  expect(begun()).toEqual([1, 2, 101, 3])
 })
 
 it('requests that a shard does not answer stop counting, and those that have waited too long are refused', async () => {
-  const { time, shares, events, acceptor, greedy, begun } = openNode()
+  const { time, shares, events, acceptor, shop, greedy, reads, begun } = openNode()
   for (let id = 1; id <= 80; id += 1) greedy.read(id)
-  await time.run(WAIT_MS_MAX - 1)
-  expect(begun().length).toBeGreaterThan(40)
+  for (let ms = 10; ms < WAIT_MS_MAX; ms += 10) {
+    shop.read(100, 1)
+    reads.pop()?.answers([])
+    await time.run(10)
+  }
+  expect(begun()).toEqual([1, 2, 3, 4, 5, 6])
   expect(greedy.replies).toEqual([])
   await time.run(10)
   const refused = greedy.replies.filter((reply) => reply.type === 'refused' && reply.code === 'OVERLOADED')
@@ -134,7 +149,7 @@ it('requests that a shard does not answer stop counting, and those that have wai
   expect(acceptor.reports()).toMatchObject([{ heldMs: 0 }, { heldMs, underWay: begun().length }])
   expect(shares.measures).toEqual({
     waiting: 0,
-    tokens: [{ token: 'batch', heldMs, waited: 79, refused: refused.length }],
+    tokens: [{ token: 'batch', heldMs, waited: 78, refused: refused.length }],
   })
   expect(shares.held).toMatchObject([{ address: 'batch:1', token: 'batch', protocol: 'quorate' }])
   expect(events).toEqual([{ code: 'client_held_back', by: 'batch', from: 'batch:1', protocol: 'quorate' }])
@@ -142,66 +157,66 @@ it('requests that a shard does not answer stop counting, and those that have wai
 
 it('a request that has waited needs the rights that its token has when it begins', async () => {
   const { time, callers, acceptor, greedy, begun } = openNode()
-  for (const id of [1, 2]) greedy.read(id)
+  for (const id of [1, 2, 3]) greedy.read(id)
   callers.set('batch', { ...anyAdmin, name: 'batch', rights: new Set(['write']) })
   acceptor.checkAccess()
-  await time.run(100)
-  expect(begun()).toEqual([1])
-  expect(greedy.replies).toMatchObject([{ requestId: 2, code: 'NOT_ALLOWED' }])
+  await time.run(1_000)
+  expect(begun()).toEqual([1, 2])
+  expect(greedy.replies).toMatchObject([{ requestId: 3, code: 'NOT_ALLOWED' }])
 })
 
-it.each(['is revoked', 'hangs up'])(
-  'nothing more begins for a client that %s, and no timer is left',
-  async (how) => {
-    const { time, callers, acceptor, greedy, reads, begun } = openNode()
-    await time.run(1_000)
-    const atRest = time.armed()
-    for (const id of [1, 2, 3]) greedy.read(id)
-    callers.set('batch', { code: 'NOT_ALLOWED', message: 'revoked' })
-    if (how === 'is revoked') acceptor.checkAccess()
-    else greedy.wire.closed('by the client')
-    reads[0]?.answers([])
-    await time.run(1_000)
-    expect(begun()).toEqual([1])
-    expect(time.armed()).toBe(atRest)
-  },
-)
+it.each(['is revoked', 'hangs up'])('nothing more begins for a client that %s', async (how) => {
+  const { time, shares, callers, acceptor, greedy, reads, begun } = openNode()
+  for (const id of [1, 2, 3]) greedy.read(id)
+  callers.set('batch', { code: 'NOT_ALLOWED', message: 'revoked' })
+  if (how === 'is revoked') acceptor.checkAccess()
+  else greedy.wire.closed('by the client')
+  reads[0]?.answers([])
+  await time.run(1_000)
+  expect(begun()).toEqual([1, 2])
+  expect(shares.measures.waiting).toBe(0)
+})
 
-it.each(['connection', 'node'])(
-  'a Redis pipeline waits in order, but not beyond the end of its %s',
-  async (ending) => {
-    const { time, shares } = openNode()
-    const [other, pipeline] = [shares.openRedis('other:1', String), shares.openRedis('pipeline:1', String)]
-    expect([other.asksAlone(), pipeline.asksAlone()]).toEqual([true, false])
-    const size = { kind: 'get', words: 2, bytes: 10 }
-    const begun: number[] = []
-    const answers: (() => void)[] = []
-    const run = (id: number) => (): Promise<number> => {
-      begun.push(id)
-      return new Promise((resolve) => answers.push(() => resolve(id)))
-    }
-    const ids = Array.from({ length: 100 }, (_, id) => id)
-    const replies = ids.map((id) => pipeline.carryOut(size, run(id)))
-    const atOnce = begun.length
-    expect(atOnce).toBeLessThan(32)
-    expect(await other.carryOut(size, async () => 'served')).toBe('served')
-    for (const answer of answers.splice(0)) answer()
-    await time.run(1)
-    expect(begun.length).toBeGreaterThan(atOnce)
-    expect(begun.length).toBeLessThan(ids.length)
-    if (ending === 'connection') pipeline.close()
-    else shares.stop()
-    for (const answer of answers) answer()
-    expect([begun, await Promise.all(replies)]).toEqual([ids, ids])
-  },
-)
+it('a frame of many requests that are answered at once is spread over several turns', async () => {
+  const { time, greedy, reads } = openNode()
+  const section = { group: LED_HERE, keys: [Uint8Array.of(1)] }
+  const requests = Array.from(
+    { length: 5_000 },
+    (_, at) => ({ type: 'read', requestId: at + 1, section }) as const,
+  )
+  vi.spyOn(reads, 'push').mockImplementation((read) => (read.answers([]), 0))
+  greedy.wire.frame(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
+  expect(reads.push).toHaveBeenCalledTimes(Math.ceil((CAPACITY - 8) / 5))
+  await time.run(1)
+  expect(greedy.replies.map(({ requestId }) => requestId)).toEqual(requests.map(({ requestId }) => requestId))
+})
+
+it.each(['room', 'stop'])('a Redis connection that fills its port is resumed after %s', async (cause) => {
+  const { time, shares } = openNode()
+  const resume = vi.fn<() => void>()
+  const [other, pipeline] = [
+    shares.openRedis('other:1', resume, String),
+    shares.openRedis('pipeline:1', resume, String),
+  ]
+  expect(other.mayBegin()).toBe(true)
+  const periods: number[] = []
+  while (pipeline.mayBegin()) periods.push(pipeline.begin(8))
+  expect(periods).toHaveLength(CAPACITY / 8)
+  expect([other.mayBegin(), shares.measures.waiting]).toEqual([true, 1])
+  await time.run(10)
+  expect(resume).not.toHaveBeenCalled()
+  if (cause === 'room') pipeline.end(8, periods[0] ?? 0)
+  else shares.stop()
+  await time.run(1)
+  expect(resume).toHaveBeenCalledOnce()
+  expect([pipeline.mayBegin(), pipeline.heldMs, shares.measures.waiting]).toEqual([true, 10, 0])
+})
 
 it('Redis clients may connect while the node starts, and have their shares afterwards', async () => {
   const cluster = new TestCluster({ names: ['n1'], shards: 1 })
   const machine = cluster.machine('n1')
   machine.start()
-  const early = ['one:1', 'other:1'].map((address) => machine.node?.openShare(address))
-  expect(early.map((share) => share?.asksAlone())).toEqual([true, true])
+  expect(machine.node?.openShare('one:1', () => {})).toBeNull()
   await cluster.until('it has started', () => machine.started)
-  expect(early.map((share) => share?.asksAlone())).toEqual([true, false])
+  expect(machine.node?.openShare('one:1', () => {})?.mayBegin()).toBe(true)
 })

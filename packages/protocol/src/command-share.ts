@@ -1,23 +1,36 @@
-// The interface between the port for Redis clients and the shares of its node (docs/internals/node.md, "Shares").
+// What requests cost, and the interface between the port for Redis clients and the shares of its node (docs/internals/node.md, "Shares").
+// The unit of cost is about the time of one small operation in a batch.
 
-export interface CommandSize {
-  /** Commands of one kind take about equally long on an idle node. Null if the time of this command says nothing. */
-  readonly kind: string | null
-  /** The number of its arguments, with its name. */
-  readonly words: number
-  /** The bytes of the command, and those that its reply is expected to have. */
-  readonly bytes: number
-}
+/** A request takes several times as long as one more operation in it. */
+const REQUEST_COST = 4
+/** A cluster logs, replicates and stores this many bytes in about the time of one small operation. */
+const BYTES_PER_UNIT = 256
+/** The port for Redis clients parses and answers each command on its own, in the node's thread. */
+const REDIS_COMMAND_COST = 3
+
+/** `bytes` are those of the request, and those that its answer is expected to have. */
+export const requestCost = (operations: number, bytes: number): number =>
+  REQUEST_COST + operations + Math.floor(bytes / BYTES_PER_UNIT)
+
+/** `words` counts the name and the arguments. `bytes` are those of the command, and those that its reply is expected to have. */
+export const redisCommandCost = (words: number, bytes: number): number =>
+  REDIS_COMMAND_COST + Math.floor(words / 2) + Math.floor(bytes / BYTES_PER_UNIT)
 
 /** The share of one connection. */
 export interface CommandShare {
-  /** For how long commands of the connection have waited for their share, ms. */
+  /** For how long the connection has waited for its share, ms. */
   readonly heldMs: number
   /** Sets the secret that the connection has shown; null for none. */
   useToken(token: string | null): void
-  /** Called for each command. Returns true if nobody else asks: then the command needs no `carryOut`. */
-  asksAlone(): boolean
-  /** Calls `run` when it is the command's turn, or when the share is closed. Commands begin in the order of these calls. */
-  carryOut<Reply>(size: CommandSize, run: () => Promise<Reply>): Promise<Reply>
+  /** Asked before each command. After false, the connection begins nothing until its `resume` is called, in a later turn. */
+  mayBegin(): boolean
+  /** Counts a command, and returns the period that `end` needs. */
+  begin(cost: number): number
+  /** Called once for each `begin`, also after `close`. */
+  end(cost: number, period: number): void
+  /** Ends a wait without a call of `resume`. */
   close(): void
 }
+
+/** Opens the share of a connection from this address. Returns null while the node has not started. */
+export type OpenShare = (address: string, resume: () => void) => CommandShare | null

@@ -25,7 +25,7 @@ export const levels = {
   watches: 6,
   /** Published messages travel between nodes, which needs no plan. */
   messages: 6,
-  /** Nodes tell each other of their clients, which needs no plan. */
+  /** Nodes accept `demand`, which needs no plan. */
   shares: 7,
   /** Nodes tell each other where they reach a member that has moved, which needs no plan. */
   sightings: 8,

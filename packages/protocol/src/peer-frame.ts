@@ -79,7 +79,7 @@ export type PeerFrame =
   | { readonly type: 'metaReport'; readonly command: Uint8Array }
   /** How many shards the sender leads, and how busy it is. */
   | { readonly type: 'load'; readonly leads: number; readonly time: NodeTime | null }
-  /** Several clients ask at the sender, and the lightest has taken `least` of its window. Repeated while that lasts. */
+  /** Only nodes of 66dfe779 send this, about their lightest client. Later nodes ignore it. */
   | { readonly type: 'demand'; readonly least: number }
   /** The sender reaches a member at this address, which is not the one in the sender's map. */
   | { readonly type: 'sighting'; readonly dirId: DirId; readonly peerAddress: string }

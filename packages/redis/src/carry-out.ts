@@ -80,12 +80,6 @@ export function onlyKeyOf(command: readonly Buffer[]): string | null {
   return keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null
 }
 
-/** Returns the name of a command that goes to the cluster now; null for others. Between MULTI and EXEC, commands are only queued. */
-export function timedNameOf(command: readonly Buffer[], isQueuing: boolean): string | null {
-  const name = nameOf(command[0])
-  return (isQueuing ? name === 'exec' : keysOf(command).length > 0) ? name : null
-}
-
 /** Compares lengths first, because every command with one key passes here. */
 export const isScript = ([name]: readonly Buffer[]): boolean =>
   (name?.length === 4 || name?.length === 7) && commandOf(nameOf(name))?.keys === 'counted'

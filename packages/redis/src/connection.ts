@@ -1,8 +1,8 @@
 // One connection: reads commands, and sends the answers in the same order.
 import type { Socket } from 'node:net'
 import { type Cache, QuorateError } from '@quorate/client'
-import type { CommandShare } from '@quorate/protocol'
-import { carryOut, isScript, onlyKeyOf, pubsubPartOf, timedNameOf } from './carry-out.ts'
+import { type CommandShare, type OpenShare, redisCommandCost } from '@quorate/protocol'
+import { carryOut, isScript, onlyKeyOf, pubsubPartOf } from './carry-out.ts'
 import type { Caches } from './caches.ts'
 import { ClusterClient } from './cluster-client.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
@@ -29,7 +29,7 @@ export interface ConnectionParts extends Pick<Context, 'turns' | 'cursors' | 'no
   readonly plainLayoutOf: (cache: Cache) => Layout
   /** Returns what a client with this token may know of the port and its node. */
   readonly factsFor: (token: string | null) => DoorFacts
-  readonly openShare: (address: string) => CommandShare
+  readonly openShare: OpenShare
   /** Returns false while clients need a token. */
   readonly admitsAnybody: () => boolean
   /** Called with the name of a command, or of a part of one, that is not there. */
@@ -90,7 +90,9 @@ export class Connection {
   readonly #reader = new CommandReader()
   readonly #client: ClientState
   readonly #subscriber: Subscriber
-  readonly #share: CommandShare
+  /** Null until the first command that finds the node started. */
+  #share: CommandShare | null = null
+  #resume = (): void => undefined
   /** The bytes of the last reply, by which the next ones are judged. */
   #replyBytes = 0
   #token: string | null = null
@@ -111,7 +113,6 @@ export class Connection {
     const address = `${socket.remoteAddress}:${socket.remotePort}`
     this.#client = newClient(id, address, parts.now(), () => void socket.destroy())
     this.#subscriber = new Subscriber(socket, this.#client, parts)
-    this.#share = parts.openShare(address)
     socket.setNoDelay(true)
     const silence = setTimeout(() => {
       if (!this.#hasEntered) socket.destroy()
@@ -130,7 +131,8 @@ export class Connection {
         clearTimeout(silence)
         this.#subscriber.unsubscribeAll()
         this.#subscriber.pushes.end()
-        this.#share.close()
+        this.#share?.close()
+        this.#resume()
         this.#leave()
       })
   }
@@ -146,7 +148,7 @@ export class Connection {
 
   get report(): ConnectionReport {
     const { address, since } = this.#client
-    const { heldMs } = this.#share
+    const heldMs = this.#share?.heldMs ?? 0
     return { address, since, token: this.#token, underWay: this.#pipeline.underWay, done: this.#done, heldMs }
   }
 
@@ -157,6 +159,7 @@ export class Connection {
     this.#socket.pause()
     try {
       for (let command = this.#next(); command !== null; command = this.#next()) {
+        while (!this.#mayBegin()) await new Promise<void>((resolve) => (this.#resume = resolve))
         await this.#begin(command)
         if (this.#socket.writableNeedDrain) await this.#drained()
         if (this.#hasQuit) return this.#discard()
@@ -206,16 +209,23 @@ export class Connection {
       })
   }
 
-  /** Adds a command that begins when the connection's share allows it. A stranger only gets errors, and must not count as a client. */
+  /** A stranger only gets errors, and must not count as a client. */
+  #mayBegin(): boolean {
+    if (this.#socket.destroyed || (!this.#hasEntered && this.#isStranger)) return true
+    if (this.#share === null) {
+      this.#share = this.#parts.openShare(this.#client.address, () => this.#resume())
+      this.#share?.useToken(this.#token)
+    }
+    return this.#share?.mayBegin() ?? true
+  }
+
+  /** Adds a command that counts against the connection's share. */
   #addShared(key: string | null, command: readonly Buffer[], run: () => Promise<Reply>): Promise<void> {
-    return this.#pipeline.add(key, () => {
-      if ((!this.#hasEntered && this.#isStranger) || this.#share.asksAlone()) return run()
-      const kind = timedNameOf(command, this.#client.queue !== null)
-      return this.#share.carryOut(
-        { kind, words: command.length, bytes: bytesOf(command) + this.#replyBytes },
-        run,
-      )
-    })
+    const share = this.#share
+    if (share === null) return this.#pipeline.add(key, run)
+    const cost = redisCommandCost(command.length, bytesOf(command) + this.#replyBytes)
+    const period = share.begin(cost)
+    return this.#pipeline.add(key, () => run().finally(() => share.end(cost, period)))
   }
 
   /** Reads on behind AUTH and HELLO only once they are answered, so that it is known who sends the next command. */
@@ -362,7 +372,7 @@ export class Connection {
     if (this.#hasEntered) this.#parts.caches.leave(this.#token)
     this.#hasEntered = false
     this.#token = next
-    this.#share.useToken(next)
+    this.#share?.useToken(next)
   }
 
   #drained(): Promise<void> {

@@ -1,59 +1,45 @@
 // The port lets each command begin when the share of its connection allows it.
 import { once } from 'node:events'
-import { connect, type Socket } from 'node:net'
+import { connect } from 'node:net'
 import type { Cache } from '@quorate/client'
-import type { CommandShare, CommandSize } from '@quorate/protocol'
+import type { CommandShare } from '@quorate/protocol'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { openRedisDoor, type RedisDoor } from '../src/door.ts'
-import { wholeShare } from './whole-share.ts'
+import { openRedisDoor } from '../src/door.ts'
 
-/** Opens a port without a cluster, and connects to it. The client is never alone. */
-async function open(share: Partial<CommandShare>): Promise<{ door: RedisDoor; socket: Socket }> {
+test('a command waits for the share, which knows the token and ends with the connection', async () => {
+  const share = {
+    heldMs: 7,
+    useToken: vi.fn<CommandShare['useToken']>(),
+    mayBegin: vi.fn<CommandShare['mayBegin']>(() => false),
+    begin: vi.fn<CommandShare['begin']>(() => 3),
+    end: vi.fn<CommandShare['end']>(),
+    close: vi.fn<CommandShare['close']>(),
+  }
+  const resumes: (() => void)[] = []
   const door = await openRedisDoor({
     host: '127.0.0.1',
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
     openMessages: () => expect.unreachable(),
-    openShare: () => ({ ...wholeShare(), asksAlone: () => false, ...share }),
+    openShare: (_address, resume) => (resumes.push(resume), share),
     admitsAnybody: () => false,
     ownAddress: '',
     placeOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
   })
   onTestFinished(() => door.close())
-  return { door, socket: connect(Number(door.address.split(':').at(-1)), '127.0.0.1').setEncoding('latin1') }
-}
-
-test('a command waits for the share, which knows the token and ends with the connection', async () => {
-  const waiting: { readonly size: CommandSize; readonly begin: () => void }[] = []
-  const [useToken, close] = [vi.fn<(token: string | null) => void>(), vi.fn<() => void>()]
-  const { door, socket } = await open({
-    heldMs: 7,
-    useToken,
-    close,
-    carryOut: (size, run) => new Promise((resolve) => waiting.push({ size, begin: () => resolve(run()) })),
-  })
+  const socket = connect(Number(door.address.split(':').at(-1)), '127.0.0.1').setEncoding('latin1')
   socket.write('AUTH secret\r\nECHO hello\r\n')
   // A stranger's command does not count.
   expect(await once(socket, 'data')).toEqual(['+OK\r\n'])
-  expect(useToken).toHaveBeenLastCalledWith('secret')
-  expect(waiting).toMatchObject([{ size: { kind: null, words: 2, bytes: 'ECHOhello+OK\r\n'.length } }])
-  expect(door.clients()).toMatchObject([{ heldMs: 7 }])
-  waiting[0]?.begin()
+  await vi.waitUntil(() => share.mayBegin.mock.calls.length > 0)
+  expect(share.useToken).toHaveBeenLastCalledWith('secret')
+  expect(share.begin).not.toHaveBeenCalled()
+  expect(door.clients()).toMatchObject([{ heldMs: 7, done: 1 }])
+  share.mayBegin.mockReturnValue(true)
+  for (const resume of resumes) resume()
   expect(await once(socket, 'data')).toEqual(['$5\r\nhello\r\n'])
+  expect(share.end.mock.calls).toEqual([[share.begin.mock.calls[0]?.[0], 3]])
   socket.destroy()
-  await vi.waitUntil(() => close.mock.calls.length === 1)
-})
-
-test('each command that goes to the cluster is timed, as the window grows only with timed commands', async () => {
-  const kinds: (string | null)[] = []
-  const { socket } = await open({
-    carryOut: ({ kind }, run) => {
-      kinds.push(kind)
-      return run()
-    },
-  })
-  socket.end('AUTH secret\r\nGET a\r\nMGET a b\r\nNONSENSE a\r\nMULTI\r\nGET a\r\nEXEC\r\n').resume()
-  await once(socket, 'close')
-  expect(kinds).toEqual(['get', 'mget', null, null, null, 'exec'])
+  await vi.waitUntil(() => share.close.mock.calls.length === 1)
 })

@@ -4,7 +4,8 @@ import type { CommandShare } from '@quorate/protocol'
 export const wholeShare = (): CommandShare => ({
   heldMs: 0,
   useToken: () => {},
-  asksAlone: () => true,
-  carryOut: (_size, run) => run(),
+  mayBegin: () => true,
+  begin: () => 0,
+  end: () => {},
   close: () => {},
 })

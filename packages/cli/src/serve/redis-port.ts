@@ -81,7 +81,7 @@ export function openRedisPort(parts: RedisPortParts): Promise<RedisDoor> {
     admitsAnybody: () => node.admits(undefined),
     connect: (token) => connectOwn(clientAddress, flags, token, redisCodec),
     openMessages: (token, listener) => node.openMessages(token, listener),
-    openShare: (from) => node.openShare(from),
+    openShare: (from, resume) => node.openShare(from, resume),
     tooSlow: (from) => log({ code: 'redis_subscriber_slow', from }),
     missing,
     failed: (error) => log({ code: 'redis_door_fault', reason: messageOf(error) }),

@@ -121,7 +121,7 @@ async function openPort(directory: string): Promise<number> {
     port,
     connect: () => connect(node.clientAddress, { codec: redisCodec }),
     openMessages: (token, listener) => node.openMessages(token, listener),
-    openShare: (address) => node.openShare(address),
+    openShare: (address, resume) => node.openShare(address, resume),
     ownAddress: node.clientAddress,
     placeOf: () => ({ host: HOST, port }),
     failed: crash,

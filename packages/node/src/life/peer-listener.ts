@@ -18,7 +18,6 @@ import type { PlanHolder } from '../members/plan-holder.ts'
 import type { SlotMovesHolder } from '../members/slot-moves-holder.ts'
 import type { SlotMover } from '../moving/slot-mover.ts'
 import type { Broker } from '../pubsub/broker.ts'
-import type { Shares } from '../shares/shares.ts'
 import { haltIfForGood } from './directory-refused-error.ts'
 import type { Joining } from './joining.ts'
 
@@ -36,7 +35,6 @@ export interface PeerListenerParts extends Pick<NodeContext, 'storage' | 'event'
   readonly router: OperationRouter
   readonly slotMover: SlotMover
   readonly broker: Broker
-  readonly shares: Shares
 }
 
 export class PeerListener implements PairsListener {
@@ -88,7 +86,7 @@ export class PeerListener implements PairsListener {
         if (this.#isMember(peer)) parts.balancer.heard(peer, frame)
         return
       case 'demand':
-        if (this.#isMember(peer)) parts.shares.heard(frame.least)
+        // Nodes of 66dfe779 send this for their own scheduler.
         return
       case 'sighting':
         if (this.#isMember(peer)) parts.pairs.sighted(frame.dirId, frame.peerAddress)

@@ -21,15 +21,9 @@ export class HeldClients {
     return this.#tokens.list()
   }
 
-  /** Counts a request that has waited. `heldMs` is the part of its wait in which no earlier request of its connection waited. */
-  waited(token: string | null, heldMs: number): void {
-    const counts = this.#tokens.of(token)
-    counts.waited += 1
-    counts.heldMs += heldMs
-  }
-
-  refused(token: string | null): void {
-    this.#tokens.of(token).refused += 1
+  /** Returns the counts that the caller adds to. */
+  countsOf(token: string | null): { heldMs: number; waited: number; refused: number } {
+    return this.#tokens.of(token)
   }
 
   name(client: Pick<HeldClient, 'address' | 'protocol' | 'token'>, heldMs: number): void {

@@ -1,81 +1,106 @@
 // The share of one connection: its place in the scheduler of its port, and the time for which it was held back.
 import type { HeldClient } from '../status.ts'
 import type { HeldClients } from './held-clients.ts'
-import type { PortShares } from './port-shares.ts'
-import type { Client, Job, Ticket, WaitListener } from './scheduler.ts'
+import { Client, type Scheduler } from './scheduler.ts'
 
 /** A client is named to operators when it was held back for a second within two. A burst does not get it named. */
 const NAMED_HELD_MS = 1_000
 const NAMED_WITHIN_MS = 2_000
 
-export class Share implements WaitListener {
-  /** For how long requests of this connection have waited, ms. Time in which several waited counts once. */
+/** What the connections of one port have in common. */
+export interface Port {
+  readonly protocol: HeldClient['protocol']
+  readonly scheduler: Scheduler
+  readonly held: HeldClients
+  /** The connections that are held back. */
+  readonly waiting: Set<Share>
+  /** Monotonic ms. */
+  readonly now: () => number
+  /** Calls `Scheduler.serve` at the end of this turn, or of the next. */
+  readonly serveSoon: () => void
+  /** A stopped node has no more turns, so nothing may wait. The port for Redis clients may outlive it. */
+  isStopped: boolean
+}
+
+export class Share {
+  /** For how long this connection was held back, ms. */
   heldMs = 0
-  readonly #port: PortShares
-  readonly #held: HeldClients
-  readonly #who: Pick<HeldClient, 'address' | 'protocol'>
+  readonly #port: Port
+  readonly #address: string
   readonly #client: Client
-  /** `heldMs` has the waits up to this time. */
-  #heldUntil = -Infinity
+  /** While it is held back, `heldMs` has the time up to this moment. */
+  #heldUntil = 0
   /** The present span of `NAMED_WITHIN_MS`: when it began, and `heldMs` at that time. */
   #span = { since: -Infinity, heldMs: 0 }
-  #isClosed = false
 
-  constructor(port: PortShares, held: HeldClients, who: Pick<HeldClient, 'address' | 'protocol'>) {
+  /** After `mayBegin` has returned false, `resume` is called once, unless `stopWaiting` comes first. */
+  constructor(port: Port, address: string, resume: () => void) {
     this.#port = port
-    this.#held = held
-    this.#who = who
-    this.#client = port.scheduler.join(null, this)
+    this.#address = address
+    this.#client = new Client(() => {
+      this.stopWaiting()
+      resume()
+    })
   }
 
-  /** Sets the name of the connection's token; null without one. */
+  /** The name of the connection's token; null without one. */
+  get token(): string | null {
+    return this.#client.token === '' ? null : this.#client.token
+  }
+
+  /** The part of the port that the connection is entitled to. */
+  get fraction(): number {
+    return this.#port.scheduler.fractionOf(this.#client)
+  }
+
   useToken(name: string | null): void {
-    if (!this.#isClosed) this.#port.scheduler.changeToken(this.#client, name)
+    this.#port.scheduler.changeToken(this.#client, name ?? '')
   }
 
-  /** Called for each request. Returns true if it begins at once and without a ticket, as nobody else asks. */
-  asksAlone(now: number): boolean {
-    return this.#port.scheduler.asksAlone(this.#client, now)
+  mayBegin(cost: number): boolean {
+    const port = this.#port
+    if (this.#client.isWaiting) return false
+    if (port.isStopped || port.scheduler.mayBegin(this.#client, cost)) return true
+    port.waiting.add(this)
+    this.#heldUntil = port.now()
+    return false
   }
 
-  /** Returns null if the request has to `wait`. */
-  tryBegin(cost: number, now: number): Ticket | null {
-    return this.#port.scheduler.tryBegin(this.#client, cost, now)
+  /** Counts a request, and returns the period that `end` needs. */
+  begin(cost: number): number {
+    return this.#port.scheduler.begin(this.#client, cost)
   }
 
-  wait(job: Job, now: number): void {
-    if (this.#isClosed) job.refuse()
-    else this.#port.wait(this.#client, job, now)
+  end(cost: number, period: number): void {
+    const { scheduler, serveSoon } = this.#port
+    scheduler.end(this.#client, cost, period)
+    if (scheduler.hasWaiting) serveSoon()
   }
 
-  /** `kind` is as in `Scheduler.end`. */
-  end(ticket: Ticket, kind: string | null): void {
-    this.#port.end(ticket, kind)
+  /** Resumes the connection out of turn. */
+  resume(): void {
+    this.#client.resume()
   }
 
-  /** Refuses the requests that wait. May be called again. */
-  close(): void {
-    if (this.#isClosed) return
-    this.#isClosed = true
-    this.#port.scheduler.leave(this.#client)
+  /** Called when the connection has nothing left to begin. May be called again. */
+  stopWaiting(): void {
+    if (!this.#port.waiting.delete(this)) return
+    this.#port.scheduler.stopWaiting(this.#client)
+    this.noteHeld(this.#port.now())
   }
 
-  // Calls of the scheduler (`WaitListener`).
-
-  waited(since: number, now: number): void {
-    const token = this.#client.token.name
-    const from = Math.max(since, this.#heldUntil)
+  /** Adds the time for which the connection has been held back since the last call. */
+  noteHeld(now: number): void {
+    const { held, protocol, scheduler } = this.#port
+    const from = this.#heldUntil
     if (from - this.#span.since >= NAMED_WITHIN_MS) this.#span = { since: from, heldMs: this.heldMs }
     this.#heldUntil = now
     this.heldMs += now - from
-    this.#held.waited(token, now - from)
+    held.countsOf(this.token).heldMs += now - from
     const spanMs = this.heldMs - this.#span.heldMs
-    if (spanMs < NAMED_HELD_MS) return
-    this.#held.name({ ...this.#who, token }, spanMs)
+    // A bulk job that is alone takes nothing from anybody, so operators need not hear of it.
+    if (spanMs < NAMED_HELD_MS || scheduler.isAlone) return
+    held.name({ address: this.#address, protocol, token: this.token }, spanMs)
     this.#span = { since: now, heldMs: this.heldMs }
-  }
-
-  refused(): void {
-    this.#held.refused(this.#client.token.name)
   }
 }

@@ -1,40 +1,38 @@
-// The shares of all clients of a node, at both of its ports, and what it tells other nodes of them (docs/internals/node.md, "Shares").
-import { type CommandShare, type DirId, levels, limits, type PeerFrame } from '@quorate/protocol'
+// The shares of all clients of a node, at both of its ports (docs/internals/node.md, "Shares").
+import type { CommandShare } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { HeldClient, ShareMeasures } from '../status.ts'
-import { NEWS_MS } from './census.ts'
 import { HeldClients } from './held-clients.ts'
-import { PortShares, type PortSharesParts } from './port-shares.ts'
-import { RedisShare } from './redis-share.ts'
-import { Share } from './share.ts'
+import { type Backlog, RequestQueue } from './request-queue.ts'
+import { Scheduler } from './scheduler.ts'
+import { type Port, Share } from './share.ts'
 
-/**
- * A request that has waited for so long is refused as OVERLOADED. After a third of its timeout the client would send the request again, and
- * both copies would wait and be served.
- */
-export const WAIT_MS_MAX: number = limits.operationTimeoutMsDefault / 4
-/** News is repeated twice before it runs out, so that one late frame changes nothing. */
-const TELL_MS = NEWS_MS / 3
+/** The length of the scheduler's periods. A request counts for one to two of them. */
+export const PERIOD_MS = 250
 
-export interface SharesParts extends PortSharesParts, Pick<NodeContext, 'self' | 'event'> {
-  readonly map: { readonly map: { readonly nodes: readonly { readonly dirId: DirId }[] } | null }
-  readonly nodes: { knows(node: DirId, level: number): boolean }
-  readonly pairs: { send(peer: DirId, frame: PeerFrame): void }
+export interface SharesParts extends Pick<NodeContext, 'now' | 'event'> {
+  readonly turn: Pick<NodeContext['turn'], 'at'>
 }
 
 export class Shares {
-  readonly #parts: SharesParts
   readonly #held: HeldClients
-  /** Each port has a window of its own: a Redis command that is under way needs room at the other port. */
-  readonly #native: PortShares
-  readonly #redis: PortShares
-  #toldAt = -Infinity
+  /** Each port has a scheduler of its own: a Redis command that is under way needs room at the other port. */
+  readonly #native: Port
+  readonly #redis: Port
+  readonly #backlog: Backlog = { queues: new Set(), requests: 0, bytes: 0 }
+  #periodEndsAt = -Infinity
 
   constructor(parts: SharesParts) {
-    this.#parts = parts
-    this.#held = new HeldClients(parts)
-    this.#native = new PortShares(parts, WAIT_MS_MAX)
-    this.#redis = new PortShares(parts, Infinity)
+    const held = new HeldClients(parts)
+    const portFor = (protocol: Port['protocol']): Port => {
+      const scheduler = new Scheduler()
+      const serve = (): void => scheduler.serve()
+      const serveSoon = (): void => parts.turn.at('admit', serve)
+      return { protocol, scheduler, held, waiting: new Set(), now: parts.now, serveSoon, isStopped: false }
+    }
+    this.#held = held
+    this.#native = portFor('quorate')
+    this.#redis = portFor('redis')
   }
 
   get held(): HeldClient[] {
@@ -42,41 +40,52 @@ export class Shares {
   }
 
   get measures(): ShareMeasures {
+    // The Redis port does not read behind a command that waits.
+    return { waiting: this.#backlog.requests + this.#redis.waiting.size, tokens: this.#held.tokens }
+  }
+
+  open(address: string): RequestQueue {
+    return new RequestQueue(this.#native, this.#backlog, address)
+  }
+
+  /** `nameOf` returns the name of a token, or null if the node does not know it. */
+  openRedis(address: string, resume: () => void, nameOf: (token: string) => string | null): CommandShare {
+    const share = new Share(this.#redis, address, () => {
+      this.#held.countsOf(share.token).waited += 1
+      resume()
+    })
+    // The next command has not been read yet, so it is expected to be like the last one.
+    let lastCost = 1
     return {
-      waiting: this.#native.scheduler.waiting + this.#redis.scheduler.waiting,
-      tokens: this.#held.tokens,
+      get heldMs() {
+        return Math.round(share.heldMs)
+      },
+      useToken: (token) => share.useToken(token === null ? null : nameOf(token)),
+      mayBegin: () => share.mayBegin(lastCost),
+      begin: (cost) => {
+        lastCost = cost
+        return share.begin(cost)
+      },
+      end: (cost, period) => share.end(cost, period),
+      close: () => share.stopWaiting(),
     }
   }
 
-  open(address: string): Share {
-    return new Share(this.#native, this.#held, { address, protocol: 'quorate' })
-  }
-
-  openRedis(address: string, nameOf: (token: string) => string | null): CommandShare {
-    const share = new Share(this.#redis, this.#held, { address, protocol: 'redis' })
-    return new RedisShare(share, this.#parts.now, nameOf)
-  }
-
-  /** Called when a peer tells of its lightest client. The peer follows shards that this node leads, and its clients feel their load. */
-  heard(least: number): void {
-    const now = this.#parts.now()
-    this.#native.scheduler.census.heard(least, now)
-    this.#redis.scheduler.census.heard(least, now)
-  }
-
-  /** Tells the peers, and the port for Redis clients, of the lightest client here. */
   tick(now: number): void {
-    const least = now - this.#toldAt < TELL_MS ? null : this.#native.scheduler.census.least(now)
-    if (least === null) return
-    this.#toldAt = now
-    this.#redis.scheduler.census.heard(least, now)
-    const { self, map, nodes, pairs } = this.#parts
-    for (const { dirId } of map.map?.nodes ?? [])
-      if (dirId !== self && nodes.knows(dirId, levels.shares)) pairs.send(dirId, { type: 'demand', least })
+    const isNewPeriod = now >= this.#periodEndsAt
+    if (isNewPeriod) this.#periodEndsAt = now + PERIOD_MS
+    for (const queue of this.#backlog.queues) queue.expire(now)
+    for (const { scheduler, waiting, serveSoon } of [this.#native, this.#redis]) {
+      if (isNewPeriod) scheduler.nextPeriod()
+      for (const share of waiting) share.noteHeld(now)
+      if (scheduler.hasWaiting) serveSoon()
+    }
   }
 
   stop(): void {
-    this.#native.stop()
-    this.#redis.stop()
+    this.#native.isStopped = true
+    this.#redis.isStopped = true
+    for (const queue of this.#backlog.queues) queue.close()
+    for (const share of this.#redis.waiting) share.resume()
   }
 }

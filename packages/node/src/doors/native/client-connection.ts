@@ -37,7 +37,6 @@ import type { TokenUses } from '../../access/token-uses.ts'
 import type { HotWatch } from '../../report/hot/hot-watch.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { Requester } from '../../requests.ts'
-import type { Ticket } from '../../shares/scheduler.ts'
 import type { Shares } from '../../shares/shares.ts'
 import type { Turn } from '../../turn.ts'
 import { onlyHere, OperatorRequests, type OperatorRequestsParts } from './operator-requests.ts'
@@ -45,7 +44,7 @@ import { Outbox, type Outgoing } from './outbox.ts'
 import { OwnSessions } from './own-sessions.ts'
 import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
-import { type Arrival, groupOf, SharedRequests, timingOf } from './shared-requests.ts'
+import { type Arrival, groupOf, SharedRequests, type Ticket } from './shared-requests.ts'
 import { SlotHints } from './slot-hints.ts'
 import { WatchRequests, type WatchRequestsParts } from './watch-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
@@ -203,7 +202,7 @@ export class ClientConnection {
   /** Called when the client is gone: later answers are dropped. */
   ended(): void {
     this.#outbox.close()
-    this.#shared.share.close()
+    this.#shared.close()
     this.#locks?.closed()
     this.#copies?.close()
     this.#watches.close()
@@ -344,10 +343,9 @@ export class ClientConnection {
     const { requestId, type } = request
     const group = groupOf(request)
     const kind = kindOf(type)
-    const timing = timingOf(request)
     const reply = (given: ClientReply): void => {
       this.#budget.giveBack(bytes)
-      if (ticket !== null) this.#shared.replied(ticket, timing, given)
+      if (ticket !== null) this.#shared.replied(ticket, type, given)
       if (given.type !== 'refused') this.#parts.counts.took(type, this.#parts.service.now() - arrivedAt)
       this.#reply(kind, given)
     }
@@ -427,6 +425,7 @@ export class ClientConnection {
     if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })
     for (const grants of this.#sessions.takeGrants()) this.#outbox.send({ type: 'grants', grants })
     this.#outbox.flush()
+    this.#shared.endReplied()
   }
 
   #refuse(code: ErrorCode, message: string): void {

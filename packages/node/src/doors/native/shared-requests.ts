@@ -7,9 +7,9 @@ import {
   type ClientRequest,
   limits,
   passingCopy,
+  requestCost,
 } from '@quorate/protocol'
-import { requestCost } from '../../shares/cost.ts'
-import type { Ticket } from '../../shares/scheduler.ts'
+import type { RequestQueue } from '../../shares/request-queue.ts'
 import type { Share } from '../../shares/share.ts'
 import type { Service } from '../service.ts'
 import { ownCopyOf } from './read-request.ts'
@@ -29,6 +29,12 @@ export interface Arrival {
   readonly arrivedAt: number
 }
 
+/** What a request that has begun takes of the share. */
+export interface Ticket {
+  readonly cost: number
+  readonly period: number
+}
+
 /** For each arrival, exactly one of these is called, once. */
 export interface RequestHandler {
   /** `ticket` is null for a request that is not counted. */
@@ -38,40 +44,57 @@ export interface RequestHandler {
 
 export class SharedRequests {
   readonly share: Share
+  readonly #queue: RequestQueue
   readonly #service: Pick<Service, 'shard'>
   readonly #handler: RequestHandler
+  /** The requests that were answered in this turn. */
+  readonly #replied: Ticket[] = []
   /** The bytes that the answer for one key is expected to have. A read of large values is short, and costs much. */
   #answerBytes = 0
 
-  constructor(share: Share, service: Pick<Service, 'shard'>, handler: RequestHandler) {
-    this.share = share
+  constructor(queue: RequestQueue, service: Pick<Service, 'shard'>, handler: RequestHandler) {
+    this.share = queue.share
+    this.#queue = queue
     this.#service = service
     this.#handler = handler
   }
 
   arrive(arrival: Arrival): void {
     const { request, bytes, arrivedAt } = arrival
-    if (this.share.asksAlone(arrivedAt)) return this.#handler.begin(arrival, null)
+    if (this.#isMisdirected(request)) return this.#handler.begin(arrival, null)
     const cost = this.#costOf(arrival)
-    const ticket = this.share.tryBegin(cost, arrivedAt)
-    if (ticket !== null || this.#isMisdirected(request)) return this.#handler.begin(arrival, ticket)
+    if (this.share.mayBegin(cost)) return this.#begin(arrival, cost)
+    const keys = request.type === 'read' ? request.section.keys.length : 0
+    const memory = bytes + WAITING_BYTES + keys * WAITING_KEY_BYTES
+    if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival)
     // The bytes of the frame belong to the connection again at the end of this turn.
     const own =
       request.type === 'write' ? { ...request, section: passingCopy(request.section) } : ownCopyOf(request)
     const kept = { request: own, bytes, arrivedAt }
-    const begin = (given: Ticket): void => this.#handler.begin(kept, given)
+    const begin = (): void => this.#begin(kept, cost)
     const refuse = (): void => this.#handler.overloaded(kept)
-    const keys = own.type === 'read' ? own.section.keys.length : 0
-    this.share.wait(
-      { cost, bytes: bytes + WAITING_BYTES + keys * WAITING_KEY_BYTES, begin, refuse },
-      arrivedAt,
-    )
+    this.#queue.add({ cost, bytes: memory, since: arrivedAt, begin, refuse })
   }
 
   /** Called with the reply to a request that has a ticket. */
-  replied(ticket: Ticket, kind: RequestTiming, reply: ClientReply): void {
-    this.share.end(ticket, reply.type === 'answers' ? kind : null)
-    if (reply.type === 'answers' && kind !== 'write' && kind !== 'scan') this.#expect(reply.answers[0])
+  replied(ticket: Ticket, type: ClientRequest['type'], reply: ClientReply): void {
+    this.#replied.push(ticket)
+    if (reply.type === 'answers' && type === 'read') this.#expect(reply.answers[0])
+  }
+
+  /** Called when the replies of a turn leave. If requests ended at once, a client could fill a turn with any number of lease reads. */
+  endReplied(): void {
+    for (const { cost, period } of this.#replied) this.share.end(cost, period)
+    this.#replied.length = 0
+  }
+
+  /** Refuses the requests that wait. */
+  close(): void {
+    this.#queue.close()
+  }
+
+  #begin(arrival: Arrival, cost: number): void {
+    this.#handler.begin(arrival, { cost, period: this.share.begin(cost) })
   }
 
   #expect(answer: Answer | undefined): void {
@@ -89,15 +112,12 @@ export class SharedRequests {
   /** Returns true if the request needs a leader that is not here. Its refusal does not wait, so that the client finds the leader at once. */
   #isMisdirected(request: ClientRequest): boolean {
     const shard = this.#service.shard(groupOf(request))
-    return shard === null || (shard.leaderTime === null && timingOf(request) !== 'stale')
+    return shard === null || (shard.leaderTime === null && !isStaleRead(request))
   }
 }
 
+const isStaleRead = (request: ClientRequest): boolean =>
+  request.type === 'read' && request.how?.consistency === 'stale'
+
 export const groupOf = (request: ClientRequest): number =>
   request.type === 'write' ? request.group : request.section.group
-
-/** Requests of one timing take about equally long on an idle node. */
-type RequestTiming = ClientRequest['type'] | 'lease' | 'stale'
-
-export const timingOf = (request: ClientRequest): RequestTiming =>
-  request.type === 'read' ? (request.how?.consistency ?? 'read') : request.type

@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"flag"
 	"fmt"
+	"math"
 	"math/rand"
 	"os"
 	"sort"
@@ -23,6 +24,10 @@ const (
 	fillOutstanding = 512
 	dialTimeout     = 10 * time.Second
 	loadTimeMax     = time.Minute
+	// These three are the same as in packages/bench/src/load.
+	lightPeriod  = 100 * time.Millisecond
+	mixPeriod    = 10
+	zipfExponent = 0.99
 )
 
 type task struct {
@@ -43,17 +48,20 @@ type result struct {
 	Failed    int     `json:"failed"`
 	// The index of the endpoint that leads.
 	Leader int `json:"leader"`
+	// The reads of the light client that succeeded.
+	LightReads int `json:"lightReads"`
 }
 
 func main() {
 	endpoints := flag.String("endpoints", "", "host:port,...")
-	kind := flag.String("kind", "write", "write, read (linearizable) or fill (every key once)")
+	kind := flag.String("kind", "write", "write, read (linearizable), mix (nine reads for each write, on skewed keys) or fill (every key once)")
 	outstanding := flag.Int("outstanding", 1, "operations in flight")
 	keys := flag.Int("keys", 10000, "distinct keys")
 	valueBytes := flag.Int("value", 128, "bytes of a value")
 	warm := flag.Duration("warm", time.Second, "load before what counts")
 	measured := flag.Duration("measured", 4*time.Second, "what counts")
 	seed := flag.Int64("seed", 1, "of the choice of keys")
+	light := flag.Bool("light", false, "whether another client reads ten times a second")
 	flag.Parse()
 	if *measured > loadTimeMax || *warm > loadTimeMax {
 		fail(fmt.Errorf("at most %v", loadTimeMax))
@@ -61,12 +69,19 @@ func main() {
 	value := make([]byte, *valueBytes)
 	rand.New(rand.NewSource(*seed)).Read(value)
 	addresses := strings.Split(*endpoints, ",")
-	clients := connect(addresses)
+	clients := connect(addresses, connections)
 	if *kind == "fill" {
 		fill(clients, *keys, string(value))
 		return
 	}
+	lightReads := make(chan int, 1)
+	if *light {
+		go func() { lightReads <- readLightly(connect(addresses, 1)[0], *keys, *warm+*measured) }()
+	} else {
+		lightReads <- 0
+	}
 	answer := load(clients, task{*kind, *outstanding, *keys, string(value), *warm, *measured, *seed})
+	answer.LightReads = <-lightReads
 	answer.Leader = leaderOf(clients[0], addresses)
 	if err := json.NewEncoder(os.Stdout).Encode(answer); err != nil {
 		fail(err)
@@ -79,8 +94,8 @@ func fail(err error) {
 }
 
 // Spreads the connections over the members, as clients of a real cluster are spread.
-func connect(addresses []string) []*clientv3.Client {
-	clients := make([]*clientv3.Client, connections)
+func connect(addresses []string, count int) []*clientv3.Client {
+	clients := make([]*clientv3.Client, count)
 	for i := range clients {
 		config := clientv3.Config{Endpoints: []string{addresses[i%len(addresses)]}, DialTimeout: dialTimeout}
 		client, err := clientv3.New(config)
@@ -112,7 +127,36 @@ func fill(clients []*clientv3.Client, keys int, value string) {
 	workers.Wait()
 }
 
+// Returns how many reads succeeded.
+func readLightly(client *clientv3.Client, keys int, duration time.Duration) int {
+	ticker := time.NewTicker(lightPeriod)
+	defer ticker.Stop()
+	succeeded := 0
+	for key, end := 0, time.Now().Add(duration); time.Now().Before(end); key++ {
+		if _, err := client.Get(context.Background(), keyName(key%keys)); err == nil {
+			succeeded++
+		}
+		<-ticker.C
+	}
+	return succeeded
+}
+
+// Returns a function that draws the number of a key. The Zipf generator of Go's library takes only exponents above 1.
+func keyChooser(work task) func(*rand.Rand) int {
+	if work.kind != "mix" {
+		return func(random *rand.Rand) int { return random.Intn(work.keys) }
+	}
+	cumulative := make([]float64, work.keys)
+	total := 0.0
+	for number := range cumulative {
+		total += math.Pow(float64(number+1), -zipfExponent)
+		cumulative[number] = total
+	}
+	return func(random *rand.Rand) int { return sort.SearchFloat64s(cumulative, random.Float64()*total) }
+}
+
 func load(clients []*clientv3.Client, work task) result {
+	chooseKey := keyChooser(work)
 	begin := time.Now().Add(work.warm)
 	end := begin.Add(work.measured)
 	latencies := make([][]time.Duration, work.outstanding)
@@ -129,7 +173,8 @@ func load(clients []*clientv3.Client, work task) result {
 				if started.After(end) {
 					return
 				}
-				err := operate(client, work, keyName(random.Intn(work.keys)))
+				isWrite := work.kind == "write" || (work.kind == "mix" && random.Intn(mixPeriod) == 0)
+				err := operate(client, isWrite, keyName(chooseKey(random)), work.value)
 				ended := time.Now()
 				if ended.Before(begin) || ended.After(end) {
 					continue
@@ -146,9 +191,9 @@ func load(clients []*clientv3.Client, work task) result {
 	return summarise(latencies, failures, work.measured)
 }
 
-func operate(client *clientv3.Client, work task, key string) error {
-	if work.kind == "write" {
-		_, err := client.Put(context.Background(), key, work.value)
+func operate(client *clientv3.Client, isWrite bool, key string, value string) error {
+	if isWrite {
+		_, err := client.Put(context.Background(), key, value)
 		return err
 	}
 	_, err := client.Get(context.Background(), key)

@@ -1,13 +1,18 @@
 // The flags of `npm run bench`.
 import process from 'node:process'
 import { parseArgs } from 'node:util'
-import { loadKinds, type SystemName, systemNames, type Work } from './measurement.ts'
-import { type Build, buildIn } from './quorate/build.ts'
+import { parseLine } from './lines.ts'
+import { type SystemName, systemNames, type Work } from './measurement.ts'
+import { type Build, findBaseline } from './quorate/build.ts'
 import type { Point } from './sizing/figures.ts'
 
-/** One Quorate is enough: the idle servers of others would take a little from all. */
-const usual: readonly string[] = systemNames.filter((name) => !name.startsWith('quorate-'))
-const USUAL_LINES = 'write-1,write-256,write-1024,read-1,lease-1,read-256'
+/** One Quorate and one Redis are enough: the idle servers of others would take a little from all. */
+const usual: readonly SystemName[] = ['quorate', 'ceiling', 'etcd', 'redis', 'valkey']
+const NATIVE_LINES = 'write-1,write-256,write-1024,write-16x64,read-1,lease-1,read-256,mix-256'
+/** `--lines redis` stands for these. */
+const REDIS_LINES = 'redis-set-50,redis-get-50,redis-set-50x16,redis-get-50x16,redis-incr-50'
+/** One client, 16 clients and a Redis pipeline, each with 1,024 writes in flight. */
+const ALONE_TOO_LINES = 'write-1024,write-16x64,redis-pipeline-1024'
 /** Two builds are compared under full load, where the CPU time is that of operations and not that of waiting. */
 const BASELINE_LINES = 'write-256,read-256'
 /** Keys, bytes of a value and shards each vary alone. The values of 100 KB are more than eight shards keep in memory. */
@@ -18,6 +23,8 @@ const SIZING_CHECK = '150000x1000x24'
 export interface Baseline {
   /** Default: this build. */
   readonly build: Build | undefined
+  /** The commit that has to be built first, if `--against` names no directory. */
+  readonly commit?: string
   readonly shards: number
 }
 
@@ -25,6 +32,10 @@ export interface BenchOptions {
   readonly systems: readonly SystemName[]
   readonly against: Baseline | undefined
   readonly works: readonly Work[]
+  /** Whether loads run beside a client that reads ten times a second. */
+  readonly lightClient: boolean
+  /** Whether each run is also made without the light client. */
+  readonly aloneToo: boolean
   readonly runs: number
   readonly measuredMs: number
   readonly warmMs: number
@@ -60,39 +71,42 @@ export interface BenchOptions {
 /** The longest time that a flag may ask for. It bounds the loops that measure. */
 const SECONDS_MAX = 60
 
+const flags = {
+  systems: { type: 'string' },
+  against: { type: 'string' },
+  'against-shards': { type: 'string' },
+  lines: { type: 'string' },
+  alone: { type: 'boolean', default: false },
+  'alone-too': { type: 'boolean', default: false },
+  runs: { type: 'string', default: '5' },
+  seconds: { type: 'string' },
+  warm: { type: 'string' },
+  settle: { type: 'string', default: '20' },
+  keys: { type: 'string', default: '10000' },
+  value: { type: 'string', default: '128' },
+  shards: { type: 'string', default: '8' },
+  seed: { type: 'string', default: '1' },
+  kills: { type: 'string' },
+  json: { type: 'string' },
+  directory: { type: 'string' },
+  profile: { type: 'string' },
+  check: { type: 'boolean', default: false },
+  scale: { type: 'boolean', default: false },
+  'scale-shards': { type: 'string', default: '8,64,256,1024' },
+  'scale-keys': { type: 'string', default: '10000,1000000,10000000' },
+  'idle-shards': { type: 'string', default: '1000' },
+  'restart-keys': { type: 'string', default: '1000000' },
+  'move-keys': { type: 'string', default: '1000000' },
+  sizing: { type: 'boolean', default: false },
+  'sizing-points': { type: 'string', default: SIZING_POINTS },
+  'sizing-check': { type: 'string', default: SIZING_CHECK },
+} as const
+
 /** @throws on a flag that is unknown or has no sense. */
 export function parseBenchOptions(args: readonly string[]): BenchOptions {
   const { values } = parseArgs({
     args: [...args],
-    options: {
-      systems: { type: 'string' },
-      against: { type: 'string' },
-      'against-shards': { type: 'string' },
-      lines: { type: 'string' },
-      runs: { type: 'string', default: '5' },
-      seconds: { type: 'string' },
-      warm: { type: 'string' },
-      settle: { type: 'string', default: '20' },
-      keys: { type: 'string', default: '10000' },
-      value: { type: 'string', default: '128' },
-      shards: { type: 'string', default: '8' },
-      seed: { type: 'string', default: '1' },
-      kills: { type: 'string' },
-      json: { type: 'string' },
-      directory: { type: 'string' },
-      profile: { type: 'string' },
-      system: { type: 'boolean', default: process.env['CI'] === 'true' },
-      check: { type: 'boolean', default: false },
-      scale: { type: 'boolean', default: false },
-      'scale-shards': { type: 'string', default: '8,64,256,1024' },
-      'scale-keys': { type: 'string', default: '10000,1000000,10000000' },
-      'idle-shards': { type: 'string', default: '1000' },
-      'restart-keys': { type: 'string', default: '1000000' },
-      'move-keys': { type: 'string', default: '1000000' },
-      sizing: { type: 'boolean', default: false },
-      'sizing-points': { type: 'string', default: SIZING_POINTS },
-      'sizing-check': { type: 'string', default: SIZING_CHECK },
-    },
+    options: { ...flags, system: { type: 'boolean', default: process.env['CI'] === 'true' } },
   })
   const { sizing } = values
   const shards = whole('shards', values.shards, 1)
@@ -101,19 +115,34 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
     throw new Error('--sizing goes with none of --against, --against-shards, --systems and --scale')
   if (against !== undefined && (values.systems !== undefined || values.scale))
     throw new Error(`--${against} compares Quorate with itself, and goes with neither --systems nor --scale`)
+  const aloneToo = values['alone-too']
+  if (aloneToo && (values.alone || values.scale || sizing))
+    throw new Error('--alone-too goes with none of --alone, --scale and --sizing')
+  const isComparison = against !== undefined || aloneToo
+  const comparedLines = aloneToo ? ALONE_TOO_LINES : BASELINE_LINES
+  const lines = values.lines ?? (isComparison ? comparedLines : `${NATIVE_LINES},redis`)
+  // The usual run has many lines, so each of its measurements is shorter.
+  const seconds = values.lines === undefined && !isComparison && !values.scale ? '3' : '4'
   return {
-    systems: against === undefined ? systemsNamed(values.systems) : ['quorate', 'baseline'],
+    systems:
+      against === undefined
+        ? systemsNamed(values.systems ?? (aloneToo ? 'quorate' : undefined))
+        : ['quorate', 'baseline'],
     against: against === undefined ? undefined : baselineOf(values.against, values['against-shards'], shards),
-    works: list(values.lines ?? (against === undefined ? USUAL_LINES : BASELINE_LINES)).map(workNamed),
+    works: list(lines)
+      .flatMap((name) => (name === 'redis' ? list(REDIS_LINES) : name))
+      .map(workNamed),
+    lightClient: !values.alone && !sizing,
+    aloneToo,
     runs: whole('runs', values.runs, 1),
-    measuredMs: milliseconds('seconds', values.seconds ?? (sizing ? '2' : '4')),
+    measuredMs: milliseconds('seconds', values.seconds ?? (sizing ? '2' : seconds)),
     warmMs: milliseconds('warm', values.warm ?? (sizing ? '2' : '1')),
     settleMs: milliseconds('settle', values.settle),
     keys: whole('keys', values.keys, 1),
     valueBytes: whole('value', values.value, 1),
     shards,
     seed: whole('seed', values.seed, 0),
-    kills: whole('kills', values.kills ?? (against === undefined ? '6' : '0'), 0),
+    kills: whole('kills', values.kills ?? (isComparison ? '0' : '6'), 0),
     json: values.json,
     directory: values.directory,
     profile: values.profile,
@@ -131,9 +160,10 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
   }
 }
 
-function baselineOf(directory: string | undefined, shards: string | undefined, ownShards: number): Baseline {
+function baselineOf(against: string | undefined, shards: string | undefined, ownShards: number): Baseline {
   return {
-    build: directory === undefined ? undefined : buildIn(directory),
+    build: undefined,
+    ...(against === undefined ? {} : findBaseline(against)),
     shards: shards === undefined ? ownShards : whole('against-shards', shards, 1),
   }
 }
@@ -143,18 +173,19 @@ function list(text: string): string[] {
 }
 
 function systemsNamed(text: string | undefined): SystemName[] {
-  const names = text === undefined ? usual : list(text)
+  const names: readonly string[] = text === undefined ? usual : list(text)
   const unknown = names.find((name) => !systemNames.some((known) => known === name))
   if (unknown !== undefined) throw new Error(`--systems knows ${systemNames.join(', ')}, not ${unknown}`)
   return systemNames.filter((known) => names.includes(known))
 }
 
 function workNamed(name: string): Work {
-  const match = /^([a-z]+)-(\d+)$/.exec(name)
-  const kind = loadKinds.find((one) => one === match?.[1])
-  if (match === null || kind === undefined)
-    throw new Error(`--lines are like write-256, read-1 or lease-1, not ${name}`)
-  return { kind, outstanding: whole('lines', match[2] ?? '', 1) }
+  const work = parseLine(name)
+  if (work === null)
+    throw new Error(
+      `--lines are like write-256, write-16x64, read-1, lease-1, mix-256 or redis-get-50, not ${name}`,
+    )
+  return work
 }
 
 function pointNamed(flag: string, text: string): Point {

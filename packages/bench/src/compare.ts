@@ -4,43 +4,72 @@ import path from 'node:path'
 import { missingPackages, needPrograms, printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
 import { measureGaps } from './gaps.ts'
-import type { SystemName } from './measurement.ts'
-import { baselineTable, nameOf, serverTable, throughputTable } from './report/report.ts'
+import { clientsOf, isPlain, usesRedisBenchmark, usesRedisProtocol } from './lines.ts'
+import { redisBenchmarkPackages } from './load/redis-benchmark.ts'
+import type { SystemName, Work } from './measurement.ts'
+import { aloneTable, baselineTable, nameOf, serverTable, throughputTable } from './report/report.ts'
 import type { Results } from './report/results.ts'
-import { measure, settle, type System } from './system.ts'
+import { measure, settle, type System, taskOf } from './system.ts'
 import { startCeiling } from './systems/ceiling.ts'
 import { etcdPackages, startEtcd } from './systems/etcd.ts'
 import { QuorateSystem } from './systems/quorate.ts'
-import { redisPackages, startRedis, startRedisBenchmark } from './systems/redis.ts'
+import { redisPackages, startRedis } from './systems/redis.ts'
+
+/** Nodes of 66dfe779 treat a client as alone only 5 s after the last request of another. */
+const ALONE_AFTER_MS = 5_500
 
 interface Starter {
   /** Resolves when the servers run and have all keys. */
   readonly start: (directory: string, options: BenchOptions) => Promise<System>
   /** Debian packages, with a program or file of each by which it is found. */
   readonly packages?: Readonly<Record<string, string>>
+  /** Returns whether the system runs a line. Default: it runs all. */
+  readonly runs?: (work: Work) => boolean
 }
 
 const starters: Record<SystemName, Starter> = {
   quorate: { start: (directory, options) => QuorateSystem.start(directory, options) },
   'quorate-even': { start: (directory, options) => QuorateSystem.start(directory, options, 'quorate-even') },
-  'quorate-tls': { start: (directory, options) => QuorateSystem.start(directory, options, 'quorate-tls') },
+  'quorate-tls': {
+    start: (directory, options) => QuorateSystem.start(directory, options, 'quorate-tls'),
+    runs: (work) => !usesRedisProtocol(work),
+  },
   baseline: { start: (directory, options) => QuorateSystem.start(directory, options, 'baseline') },
-  ceiling: { start: startCeiling },
-  etcd: { start: startEtcd, packages: etcdPackages },
-  redis: { start: startRedis, packages: redisPackages },
-  'redis-benchmark': { start: startRedisBenchmark, packages: redisPackages },
+  ceiling: { start: startCeiling, runs: isPlain },
+  etcd: {
+    start: startEtcd,
+    packages: etcdPackages,
+    runs: (work) => clientsOf(work) === 1 && !usesRedisProtocol(work),
+  },
+  redis: { start: (directory, options) => startRedis(directory, options, 'redis'), packages: redisPackages },
+  'redis-benchmark': {
+    start: (directory, options) => startRedis(directory, options, 'redis-benchmark'),
+    packages: redisPackages,
+    runs: isPlain,
+  },
+  valkey: { start: (directory, options) => startRedis(directory, options, 'valkey') },
 }
 
-export async function compare(options: BenchOptions, directory: string, results: Results): Promise<void> {
+const linesOf = (name: SystemName, works: readonly Work[]): Work[] =>
+  works.filter(starters[name].runs ?? (() => true))
+
+export async function compare(given: BenchOptions, directory: string, results: Results): Promise<void> {
+  const options = withInstalledLines(given)
   const systems: System[] = []
   try {
-    for (const name of options.systems.filter((one) => isInstalled(one, options.install))) {
-      const system = await starters[name].start(path.join(directory, name), options)
+    for (const name of options.systems) {
+      const works = linesOf(name, options.works)
+      // Without any line, Quorate is still needed for the kills.
+      if ((works.length === 0 && name !== 'quorate') || !isInstalled(name, options.install)) continue
+      const system = await starters[name].start(path.join(directory, name), { ...options, works })
       systems.push(system)
       progress(`${name} ${system.version} is ready`)
     }
-    for (const system of systems) await settle(system, options)
-    await takeTurns(systems, options, results)
+    for (const system of systems) await settle(system, linesOf(system.name, options.works), options)
+    for (const work of options.works) {
+      const running = systems.filter(({ name }) => linesOf(name, [work]).length > 0)
+      await takeTurns(running, work, options, results)
+    }
     const quorate = systems.find(({ name }) => name === 'quorate')
     if (quorate instanceof QuorateSystem) await measureGaps(quorate.cluster, options, results)
   } finally {
@@ -49,22 +78,65 @@ export async function compare(options: BenchOptions, directory: string, results:
   printLine(throughputTable(results, options.works, options.systems))
   if (options.systems.includes('quorate')) printLine(`\n${serverTable(results, options.works)}`)
   if (options.against !== undefined) printLine(`\n${baselineTable(results, options.works)}`)
+  if (options.aloneToo) printLine(`\n${aloneTable(results, options.works, options.systems)}`)
 }
 
 /** Every second run goes through the systems backwards, as a system is measured while the one before it still tidies up. */
-async function takeTurns(systems: readonly System[], options: BenchOptions, results: Results): Promise<void> {
-  for (const work of options.works)
-    for (let run = 1; run <= options.runs; run++)
-      for (const system of run % 2 === 1 ? systems : systems.toReversed()) {
-        const measured = await measure(system, work, run, options)
-        results.addLoad(measured)
-        progress(`${nameOf(work)}, run ${run}: ${system.name} ${measured.perSecond}/s`)
+async function takeTurns(
+  systems: readonly System[],
+  work: Work,
+  options: BenchOptions,
+  results: Results,
+): Promise<void> {
+  const withLightClient = options.aloneToo ? [true, false] : [options.lightClient]
+  const turns = systems.flatMap((system) => withLightClient.map((lightClient) => ({ system, lightClient })))
+  /** The systems whose last load was this line, without the light client. */
+  const alone = new Set<System>()
+  for (let run = 1; run <= options.runs; run++)
+    for (const { system, lightClient } of run % 2 === 1 ? turns : turns.toReversed()) {
+      if (lightClient) alone.delete(system)
+      else if (!alone.has(system)) {
+        await loadUntilAlone(system, work, options)
+        alone.add(system)
       }
+      const measured = await measure(system, work, run, { ...options, lightClient })
+      results.addLoad(measured)
+      progress(
+        `${nameOf(work)}, run ${run}: ${system.name}${lightClient ? '' : ' alone'} ${measured.perSecond}/s`,
+      )
+    }
+}
+
+/** Keeps Quorate under an unmeasured load until its nodes have forgotten the clients of earlier loads. */
+async function loadUntilAlone(system: System, work: Work, options: BenchOptions): Promise<void> {
+  if (system instanceof QuorateSystem)
+    await system.load({
+      ...taskOf(work, 0, options),
+      lightClient: false,
+      warmMs: 0,
+      measuredMs: ALONE_AFTER_MS,
+    })
+}
+
+/** Leaves out the lines of `redis-benchmark` if that program is missing. */
+function withInstalledLines(options: BenchOptions): BenchOptions {
+  const { works, install } = options
+  if (!works.some(usesRedisBenchmark) || hasPackages('redis-benchmark', redisBenchmarkPackages, install))
+    return options
+  return { ...options, works: works.filter((work) => !usesRedisBenchmark(work)) }
+}
+
+function isInstalled(name: SystemName, install: boolean): boolean {
+  if (name !== 'valkey') return hasPackages(name, starters[name].packages ?? {}, install)
+  // Debian 12 has no such package, so the benchmark never tries to install it.
+  const isFound = missingPackages([{ name, packages: { 'valkey-server': 'valkey-server' } }]).length === 0
+  if (!isFound) progress('no comparison with Valkey: valkey-server is not on the PATH')
+  return isFound
 }
 
 /** Installs packages only on request, as a benchmark does not change the computer that it runs on. */
-function isInstalled(name: SystemName, install: boolean): boolean {
-  const needs = [{ name, ...starters[name] }]
+function hasPackages(name: string, packages: Readonly<Record<string, string>>, install: boolean): boolean {
+  const needs = [{ name, packages }]
   if (install) needPrograms(needs, true)
   const missing = missingPackages(needs)
   if (missing.length > 0)

@@ -1,8 +1,9 @@
 // The parts that tests use. The programs are `main-bench` and the processes that it starts.
 export { parseBenchOptions } from './arguments.ts'
-export { everyKeyOnce, randomKeys } from './load/keys.ts'
+export { lineName } from './lines.ts'
+export { everyKeyOnce, randomKeys, skewedKeys } from './load/keys.ts'
 export { type Measurement, median } from './measurement.ts'
 export { summarise } from './profile/summarise.ts'
-export { baselineTable, formatNumber } from './report/report.ts'
+export { aloneTable, baselineTable, formatNumber } from './report/report.ts'
 export { Results, pairedRatio } from './report/results.ts'
 export { judge, type Target, targets } from './report/targets.ts'

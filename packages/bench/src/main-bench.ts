@@ -11,6 +11,7 @@ import { compare } from './compare.ts'
 import { placeOnDisk } from './host.ts'
 import { median } from './measurement.ts'
 import { summariseProfiles } from './profile/summarise.ts'
+import { cachedBuildOf } from './quorate/build.ts'
 import { targetTable } from './report/report.ts'
 import { Results } from './report/results.ts'
 import { judge, targets } from './report/targets.ts'
@@ -37,7 +38,7 @@ async function main(options: BenchOptions): Promise<number> {
   }
   printLine(
     `medians of ${runs} runs of ${measuredMs / 1_000} s after ${warmMs / 1_000} s, each system ${settleMs / 1_000} s under load before, ` +
-      `${keys} keys, ${valueBytes}-byte values, ${shards} shards${baselineShards}, seed ${seed}\n`,
+      `${keys} keys, ${valueBytes}-byte values, ${shards} shards${baselineShards}, seed ${seed}, ${company(options)}\n`,
   )
   const results = new Results(options.json, { ...settings, valueBytes })
   await (options.scale ? scale : compare)(options, directory, results)
@@ -47,6 +48,17 @@ async function main(options: BenchOptions): Promise<number> {
   if (options.profile !== undefined) printLine(`\n${summariseProfiles(options.profile, PROFILE_LINES)}`)
   if (options.against === undefined) printLine(`\n${targetTable(results)}`)
   return options.check && targets.some((target) => judge(target, target.first, results) === 'not met') ? 1 : 0
+}
+
+function company({ lightClient, aloneToo }: BenchOptions): string {
+  if (!lightClient) return 'alone'
+  return `beside a client that reads ten times a second${aloneToo ? ', and alone' : ''}`
+}
+
+function withBaselineBuilt(options: BenchOptions): BenchOptions {
+  const { against } = options
+  if (against?.commit === undefined) return options
+  return { ...options, against: { ...against, build: cachedBuildOf(against.commit) } }
 }
 
 /** Ends the process if a flag is wrong, with the reason and without a stack. */
@@ -59,4 +71,4 @@ function readFlags(): BenchOptions {
   }
 }
 
-await runMain(() => main(readFlags()))
+await runMain(() => main(withBaselineBuilt(readFlags())))

@@ -9,21 +9,34 @@ export const systemNames = [
   'etcd',
   'redis',
   'redis-benchmark',
+  'valkey',
 ] as const
 /** `baseline` is the Quorate that `--against` and `--against-shards` describe. */
 export type SystemName = (typeof systemNames)[number] | 'baseline'
 
 /**
  * A `read` is linearizable, except at the ceiling, which confirms nothing. A `lease` read is one that Quorate's leader answers by its lease;
- * to all others it is a read.
+ * to all others it is a read. A `mix` has nine reads for each write, on skewed keys. The other kinds speak the Redis protocol, to Quorate
+ * too: `redis-pipeline` writes through ioredis with automatic pipelining, and the rest are tests of `redis-benchmark`.
  */
-export const loadKinds = ['write', 'read', 'lease'] as const
+export const loadKinds = [
+  'write',
+  'read',
+  'lease',
+  'mix',
+  'redis-pipeline',
+  'redis-set',
+  'redis-get',
+  'redis-incr',
+] as const
 export type LoadKind = (typeof loadKinds)[number]
 
 /** The load on a system: `outstanding` operations are in flight at all times, and each is followed by the next at once. */
 export interface Work {
   readonly kind: LoadKind
   readonly outstanding: number
+  /** How many clients, each with its own connections, share the outstanding operations evenly. Default: 1. */
+  readonly clients?: number
 }
 
 export interface LoadTask extends Work {
@@ -35,6 +48,8 @@ export interface LoadTask extends Work {
   readonly warmMs: number
   readonly measuredMs: number
   readonly seed: number
+  /** Whether another client reads ten times a second during the load. */
+  readonly lightClient: boolean
 }
 
 export interface LoadResult {
@@ -47,14 +62,14 @@ export interface LoadResult {
 
 /** Figures from inside Quorate's servers and its client. */
 export interface ServerFigures extends WrittenFigures, BusyFigures {
-  /** CPU time of the client's process per operation, in microseconds. */
+  /** CPU time of the client's process per operation, in microseconds. Both figures are NaN (null in JSON) for `redis-benchmark`. */
   readonly clientCpuUs: number
   readonly clientLoopUtilization: number
 }
 
 /** What the servers wrote, over the whole load. */
 export interface WrittenFigures {
-  /** Operations of the whole cluster per sync of one node (mean of the nodes); null for reads. */
+  /** Operations of the whole cluster per sync of one node (mean of the nodes); null unless all operations are writes. */
   readonly operationsPerSync: number | null
   readonly operationsPerEntry: number | null
   /** Entries of all groups, led or followed, per batch appended to a node's log. */
@@ -83,6 +98,10 @@ export interface Measurement extends Work, LoadResult {
   readonly system: SystemName
   /** The number of the run, from 1. */
   readonly run: number
+  /** Whether the load ran beside the light client, or alone. */
+  readonly lightClient: boolean
+  /** How many reads of the light client succeeded, also during the warm-up. */
+  readonly lightReads: number
   /** How many shards each server leads. For etcd and the ceiling it is the one group that they have. */
   readonly leaders: readonly number[]
   readonly shards: number

@@ -3,6 +3,7 @@
 import type { Machine } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
 import { cpuMsOrNaN, foreignCpu } from './host.ts'
+import { clientsOf, usesRedisProtocol } from './lines.ts'
 import type { LoadResult, LoadTask, Measurement, ServerFigures, SystemName, Work } from './measurement.ts'
 
 export interface System {
@@ -19,6 +20,7 @@ export interface Loaded {
   readonly result: LoadResult
   /** How many operations succeeded in all, also before and after the measured time. */
   readonly operations: number
+  readonly lightReads: number
   readonly leaders: readonly number[]
   /** Default: 1. */
   readonly shards?: number
@@ -35,12 +37,12 @@ const SETTLING: readonly Work[] = [
 
 /**
  * Loads a system for `settleMs`, and then until the current load ends. A server is not restarted before each request, so what a
- * start costs is not part of its speed.
+ * start costs is not part of its speed. If all of the system's lines speak the Redis protocol, they are the load.
  */
-export async function settle(system: System, options: BenchOptions): Promise<void> {
+export async function settle(system: System, works: readonly Work[], options: BenchOptions): Promise<void> {
   const untilMs = performance.now() + options.settleMs
   for (;;)
-    for (const work of SETTLING) {
+    for (const work of works.length > 0 && works.every(usesRedisProtocol) ? works : SETTLING) {
       if (performance.now() >= untilMs) return
       await system.load(taskOf(work, 0, options))
     }
@@ -56,13 +58,17 @@ export async function measure(
   const cpuMs = (): number => system.machines.reduce((sum, { pid }) => sum + cpuMsOrNaN(pid), 0)
   const foreign = await foreignCpu()
   const beforeMs = cpuMs()
-  const { result, operations, leaders, shards = 1, servers } = await system.load(taskOf(work, run, options))
+  const task = taskOf(work, run, options)
+  const { result, operations, lightReads, leaders, shards = 1, servers } = await system.load(task)
   const usedMs = cpuMs() - beforeMs
   return {
     system: system.name,
     ...work,
+    clients: clientsOf(work),
     run,
     ...result,
+    lightClient: task.lightClient,
+    lightReads,
     leaders,
     shards,
     keys: options.keys,
@@ -74,6 +80,6 @@ export async function measure(
 
 /** Returns the task of a run. Every run draws other keys, which are the same for every system. */
 export function taskOf(work: Work, run: number, options: BenchOptions): LoadTask {
-  const { keys, valueBytes, warmMs, measuredMs, seed } = options
-  return { ...work, run, keys, valueBytes, warmMs, measuredMs, seed: seed + run }
+  const { keys, valueBytes, warmMs, measuredMs, seed, lightClient } = options
+  return { ...work, run, keys, valueBytes, warmMs, measuredMs, seed: seed + run, lightClient }
 }

@@ -87,6 +87,8 @@ describe('the benchmark', () => {
         p99Ms: positive,
         failed: 0,
         seed: 1,
+        lightClient: true,
+        lightReads: positive,
       })
     for (const { p50Ms, p99Ms, maxMs, perSecond } of loads) {
       expect(p50Ms).toBeLessThanOrEqual(Number(p99Ms))

@@ -5,14 +5,17 @@ import { expect, onTestFinished, test } from 'vitest'
 import {
   type Measurement,
   Results,
+  aloneTable,
   baselineTable,
   everyKeyOnce,
   formatNumber,
   judge,
+  lineName,
   median,
   pairedRatio,
   parseBenchOptions,
   randomKeys,
+  skewedKeys,
   summarise,
   targets,
 } from '../src/index.ts'
@@ -28,6 +31,8 @@ function measured(system: Measurement['system'], run: number, perSecond: number,
     p99Ms: 2,
     maxMs: 3,
     failed: 0,
+    lightClient: true,
+    lightReads: 50,
     leaders: [1, 0, 0],
     shards: 8,
     keys: 10_000,
@@ -50,6 +55,60 @@ test('one seed draws one sequence of keys, and all keys of the range come', () =
   expect(draw(7)).toEqual(draw(7))
   expect(draw(7)).not.toEqual(draw(8))
   expect(new Set(draw(0)).size).toBe(10)
+})
+
+test("skewed keys follow Zipf's law, and stay within the range", () => {
+  const next = skewedKeys(100, 7)
+  const counts = new Map<string | null, number>()
+  for (let draw = 0; draw < 50_000; draw++) {
+    const key = next()
+    counts.set(key, (counts.get(key) ?? 0) + 1)
+  }
+  expect(counts.size).toBe(100)
+  // The weights of 100 keys add up to 5.29.
+  expect(Number(counts.get('key-00000000')) / 50_000).toBeCloseTo(1 / 5.29, 2)
+  expect(Number(counts.get('key-00000009')) / 50_000).toBeCloseTo(10 ** -0.99 / 5.29, 2)
+})
+
+test('a line names its kind, its clients and the operations that each has in flight', () => {
+  const names = ['write-256', 'write-16x64', 'redis-pipeline-8', 'redis-get-50', 'redis-set-50x16']
+  const { works } = parseBenchOptions(['--lines', names.join()])
+  expect(works).toEqual([
+    { kind: 'write', outstanding: 256 },
+    { kind: 'write', outstanding: 1_024, clients: 16 },
+    { kind: 'redis-pipeline', outstanding: 8 },
+    { kind: 'redis-get', outstanding: 50, clients: 50 },
+    { kind: 'redis-set', outstanding: 800, clients: 50 },
+  ])
+  expect(works.map(lineName)).toEqual(names)
+})
+
+test('runs beside the light client are compared with the runs alone of the same line', () => {
+  const results = new Results(undefined, {})
+  const { works } = parseBenchOptions(['--alone-too'])
+  for (const [index, work] of works.entries()) {
+    results.addLoad({ ...measured('quorate', 1, 95 - 40 * index), ...work })
+    results.addLoad({ ...measured('quorate', 1, 100), ...work, lightClient: false })
+  }
+  expect(aloneTable(results, works, ['quorate'])).toMatch(/16 clients +quorate +55 +100 +0\.550 /)
+  const figures = targets
+    .filter(({ what }) => what.includes('light client'))
+    .map(({ first }) => first.figure(results))
+  expect(figures).toEqual([0.95, 0.55, 0.15])
+})
+
+test('the default lines run beside the light client, and measure every target of the Redis port', () => {
+  const results = new Results(undefined, {})
+  const { works, lightClient } = parseBenchOptions([])
+  expect([lightClient, parseBenchOptions(['--alone']).lightClient]).toEqual([true, false])
+  for (const work of works) {
+    results.addLoad({ ...measured('quorate', 1, 35), ...work })
+    results.addLoad({ ...measured('redis', 1, 100), ...work })
+  }
+  const verdicts = targets
+    .filter(({ what }) => what.startsWith('Redis port'))
+    .map((target) => judge(target, target.first, results))
+  expect(verdicts).toEqual(['met', 'not met', 'met', 'met', 'met'])
 })
 
 test('a median of two lies between them, and nothing has none', () => {
@@ -127,6 +186,10 @@ test('numbers keep three digits, thousands get commas, and nothing is a dash', (
 test('flags that have no sense are refused by name', () => {
   for (const flags of [
     ['--lines', 'scan-1'],
+    ['--lines', 'write-0'],
+    ['--lines', 'write-16x0'],
+    ['--alone-too', '--alone'],
+    ['--against', 'no-such-directory-or-commit'],
     ['--systems', 'other'],
     ['--seconds', '0'],
     ['--runs', '1.5'],

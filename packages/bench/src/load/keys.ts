@@ -1,10 +1,13 @@
-// Chooses the keys of operations: each one once, to fill a store, or evenly drawn by a seeded generator.
+// Chooses the keys of operations: each one once, to fill a store, or drawn by a seeded generator, evenly or skewed.
 
 /** Returns the next key, or null after the last one. */
 export type NextKey = () => string | null
 
 /** Up to this many keys are made beforehand, so that making them costs the measurement nothing. */
 const NAMES_MAX = 100_000
+
+/** The exponent of YCSB's workloads. Of 10,000 keys, the first gets a tenth of the operations, and the first hundred get half. */
+const ZIPF_EXPONENT = 0.99
 
 /** All keys have this length, so that user bytes are a plain multiplication. */
 export const KEY_BYTES = 12
@@ -24,12 +27,38 @@ export function eachOnce(keys: readonly string[]): NextKey {
 }
 
 export function randomKeys(count: number, seed: number): NextKey {
-  const names = count <= NAMES_MAX ? Array.from({ length: count }, (_, number) => keyName(number)) : null
+  const names = firstNames(count <= NAMES_MAX ? count : 0)
   const draw = xorshift32(seed)
   return () => {
     const number = draw() % count
-    return names?.[number] ?? keyName(number)
+    return names[number] ?? keyName(number)
   }
+}
+
+/** Draws keys by Zipf's law, with a binary search in the cumulative weights. */
+export function skewedKeys(count: number, seed: number): NextKey {
+  const names = firstNames(Math.min(count, NAMES_MAX))
+  let total = 0
+  const cumulative = Float64Array.from(
+    { length: count },
+    (_, number) => (total += (number + 1) ** -ZIPF_EXPONENT),
+  )
+  const draw = xorshift32(seed)
+  return () => {
+    const point = (draw() / 2 ** 32) * total
+    let low = 0
+    let high = count - 1
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((cumulative[middle] ?? total) < point) low = middle + 1
+      else high = middle
+    }
+    return names[low] ?? keyName(low)
+  }
+}
+
+function firstNames(count: number): string[] {
+  return Array.from({ length: count }, (_, number) => keyName(number))
 }
 
 /** The generator of Marsaglia, "Xorshift RNGs" (2003), with the shifts 13, 17 and 5. */

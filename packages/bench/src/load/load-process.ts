@@ -16,7 +16,16 @@ export interface Order {
 }
 export type Answer = { readonly value?: unknown; readonly error?: string }
 
-export class LoadProcess {
+/** The steps of a load. Between them, the benchmark can look at the servers. */
+export interface LoadSteps {
+  /** `redisAddress` is the port for Redis clients, if the system has one. */
+  warm(task: LoadTask, redisAddress: string | null): Promise<void>
+  measure(task: LoadTask, profile: string | null): Promise<Measured>
+  /** Resolves with the number of operations that succeeded in the whole load. */
+  drain(): Promise<number>
+}
+
+export class LoadProcess implements LoadSteps {
   /** It ends when its channel closes, so it never outlives the benchmark. */
   readonly #child: ChildProcess = fork(program)
   readonly #exited = once(this.#child, 'exit')
@@ -34,14 +43,30 @@ export class LoadProcess {
   }
 
   /** Does the three steps of a load, for a system of which nothing else is measured between them. */
-  async load(task: LoadTask): Promise<{ result: LoadResult; operations: number }> {
-    await this.warm(task)
-    const { result } = await this.measure(task, null)
-    return { result, operations: await this.drain() }
+  load(
+    task: LoadTask,
+    redisAddress: string | null = null,
+    steps: LoadSteps = this,
+  ): Promise<{ result: LoadResult; operations: number; lightReads: number }> {
+    return this.withLightClient(task, async () => {
+      await steps.warm(task, redisAddress)
+      const { result } = await steps.measure(task, null)
+      return { result, operations: await steps.drain() }
+    })
   }
 
-  warm(task: LoadTask): Promise<void> {
-    return this.#call(task.warmMs, 'warm', task)
+  /** Runs `load` beside the light client if the task asks for that, and adds the number of its reads to the outcome. */
+  async withLightClient<Outcome>(
+    { lightClient, keys }: LoadTask,
+    load: () => Promise<Outcome>,
+  ): Promise<Outcome & { lightReads: number }> {
+    if (lightClient) await this.#call(0, 'startLightClient', keys)
+    const outcome = await load()
+    return { ...outcome, lightReads: lightClient ? await this.#call(0, 'stopLightClient') : 0 }
+  }
+
+  warm(task: LoadTask, redisAddress: string | null = null): Promise<void> {
+    return this.#call(task.warmMs, 'warm', task, redisAddress)
   }
 
   measure({ measuredMs }: LoadTask, profile: string | null): Promise<Measured> {

@@ -4,11 +4,19 @@ import { writeFileSync } from 'node:fs'
 import { createHistogram } from 'node:perf_hooks'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { clientsOf } from '../lines.ts'
 import type { LoadResult, LoadTask } from '../measurement.ts'
 import { beginProfile, endProfile } from '../profile/recorder.ts'
 import { connectCeiling } from './ceiling-target.ts'
-import { eachOnce, everyKeyOnce, randomKeys } from './keys.ts'
-import { connectQuorate, connectRedis, type QuorateDestination, type Target } from './target.ts'
+import { eachOnce, everyKeyOnce, randomKeys, skewedKeys } from './keys.ts'
+import { LightClient } from './light-client.ts'
+import {
+  connectQuorate,
+  connectRedis,
+  type QuorateDestination,
+  type Target,
+  type TargetWork,
+} from './target.ts'
 
 const FILL_OUTSTANDING = 512
 /** 4 MiB. More bytes in flight would only wait at the servers until they time out, and be sent again. */
@@ -30,24 +38,29 @@ export interface Measured {
 }
 
 export class Loader {
-  #target: Target = () => Promise.reject(new Error('`connect` comes first'))
+  #connect: () => Promise<Target> = () => Promise.reject(new Error('`connect` comes first'))
+  /** The clients by their names. Each connects at its first use, and stays connected. */
+  readonly #targets = new Map<string, Promise<Target>>()
+  #lightClient: LightClient | null = null
   /** In ns. Its memory and the cost of a record stay the same for any number of operations. */
   readonly #latencies = createHistogram()
   #failed = 0
   /** Counts from `warm` on; the other figures count only in the measured time. */
   #succeeded = 0
   #isLoading = false
-  #drained: Promise<void> = Promise.resolve()
+  #drained: Promise<unknown> = Promise.resolve()
 
   async connect(destination: Destination): Promise<void> {
-    if (destination.to === 'quorate') this.#target = await connectQuorate(destination)
-    else if (destination.to === 'redis') this.#target = await connectRedis(destination.address)
-    else this.#target = await connectCeiling(destination.address)
+    if (destination.to === 'quorate') this.#connect = () => connectQuorate(destination)
+    else if (destination.to === 'redis') this.#connect = () => connectRedis(destination.address)
+    else this.#connect = () => connectCeiling(destination.address)
+    await this.#target('0')
   }
 
   /** Writes every key once. All have to be there, as reads of missing keys are cheaper than others. */
   async fill(keys: number, valueBytes: number): Promise<void> {
     const outstanding = Math.min(FILL_OUTSTANDING, Math.ceil(FILL_BYTES_MAX / valueBytes))
+    const target = await this.#target('0')
     let nextKey = everyKeyOnce(keys)
     for (let attempt = 1; ; attempt++) {
       const missed: string[] = []
@@ -57,7 +70,7 @@ export class Loader {
         missed.push(key)
       }
       const work = { kind: 'write', outstanding, valueBytes } as const
-      await this.#target({ ...work, nextKey, completed: () => {}, failed })
+      await target({ ...work, nextKey, completed: () => {}, failed })
       if (missed.length === 0) return
       if (attempt === FILL_ATTEMPTS_MAX)
         throw new Error(`${missed.length} keys could not be written: ${String(last)}`)
@@ -65,13 +78,30 @@ export class Loader {
     }
   }
 
-  /** Begins the load, and resolves after the warm-up. The load goes on. */
-  async warm(task: LoadTask): Promise<void> {
-    const randomKey = randomKeys(task.keys, task.seed)
+  async startLightClient(keys: number): Promise<void> {
+    this.#lightClient = new LightClient(await this.#target('light'), keys)
+  }
+
+  /** Resolves with the number of its reads that succeeded. */
+  async stopLightClient(): Promise<number> {
+    return (await this.#lightClient?.stop()) ?? 0
+  }
+
+  /** Begins the load, and resolves after the warm-up. The load goes on. A `redis-pipeline` goes to `redisAddress`. */
+  async warm(task: LoadTask, redisAddress: string | null): Promise<void> {
+    const targets = await Promise.all(
+      Array.from({ length: clientsOf(task) }, (_, client) =>
+        task.kind === 'redis-pipeline' && redisAddress !== null
+          ? this.#target(`${client} at ${redisAddress}`, () => connectRedis(redisAddress, true))
+          : this.#target(String(client)),
+      ),
+    )
+    const randomKey = (task.kind === 'mix' ? skewedKeys : randomKeys)(task.keys, task.seed)
     this.#succeeded = 0
     this.#isLoading = true
-    this.#drained = this.#target({
+    const work: TargetWork = {
       ...task,
+      outstanding: task.outstanding / targets.length,
       nextKey: () => (this.#isLoading ? randomKey() : null),
       completed: (ms) => {
         this.#succeeded += 1
@@ -80,7 +110,8 @@ export class Loader {
       failed: () => {
         this.#failed += 1
       },
-    })
+    }
+    this.#drained = Promise.all(targets.map((target) => target(work)))
     await sleep(task.warmMs)
   }
 
@@ -116,5 +147,11 @@ export class Loader {
   async drain(): Promise<number> {
     await this.#drained
     return this.#succeeded
+  }
+
+  #target(name: string, connect: () => Promise<Target> = this.#connect): Promise<Target> {
+    const target = this.#targets.get(name) ?? connect()
+    this.#targets.set(name, target)
+    return target
   }
 }

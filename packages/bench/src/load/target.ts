@@ -4,9 +4,14 @@ import { performance } from 'node:perf_hooks'
 import { pathToFileURL } from 'node:url'
 import type * as Client from '@quorate/client'
 import { Redis } from 'ioredis'
-import type { LoadKind, Work } from '../measurement.ts'
+import type { Work } from '../measurement.ts'
 import type { Access } from '../quorate/secured.ts'
 import type { NextKey } from './keys.ts'
+
+/** In a `mix`, one of so many operations is a write. */
+const MIX_PERIOD = 10
+
+type Operation = (key: string) => Promise<unknown>
 
 export interface TargetWork extends Work {
   readonly valueBytes: number
@@ -32,24 +37,30 @@ export async function connectQuorate({ endpoints, module, access }: QuorateDesti
   const cache = await connect(endpoints, { ...access, codec: 'raw' })
   return (work) => {
     const value = valueOf(work.valueBytes)
-    const operations: Record<LoadKind, (key: string) => Promise<unknown>> = {
-      write: (key) => cache.set(key, value),
-      read: (key) => cache.get(key),
-      lease: (key) => cache.get(key, { consistency: 'lease' }),
-    }
-    return runWorkers(work, operations[work.kind])
+    const read: Operation =
+      work.kind === 'lease' ? (key) => cache.get(key, { consistency: 'lease' }) : (key) => cache.get(key)
+    return runWorkers(
+      work,
+      operationOf(work, read, (key) => cache.set(key, value)),
+    )
   }
 }
 
-/** Uses ioredis with its defaults. */
-export async function connectRedis(address: string): Promise<Target> {
-  const redis = new Redis(`redis://${address}`, { lazyConnect: true })
+/** Uses ioredis with its defaults. With `enableAutoPipelining`, it sends the commands of one turn of the event loop together. */
+export async function connectRedis(address: string, enableAutoPipelining: boolean = false): Promise<Target> {
+  const redis = new Redis(`redis://${address}`, { lazyConnect: true, enableAutoPipelining })
+  // Operations report their own errors. An idle client would print one at each attempt to reach a node that the benchmark has killed.
+  redis.on('error', () => {})
   await redis.connect()
   return (work) => {
     const value = Buffer.from(valueOf(work.valueBytes))
     return runWorkers(
       work,
-      work.kind === 'write' ? (key) => redis.set(key, value) : (key) => redis.getBuffer(key),
+      operationOf(
+        work,
+        (key) => redis.getBuffer(key),
+        (key) => redis.set(key, value),
+      ),
     )
   }
 }
@@ -59,7 +70,13 @@ export function valueOf(bytes: number): Uint8Array {
   return Uint8Array.from({ length: bytes }, (_, index) => (index * 167 + 13) & 0xff)
 }
 
-async function runWorkers(work: TargetWork, operate: (key: string) => Promise<unknown>): Promise<void> {
+function operationOf({ kind }: Work, read: Operation, write: Operation): Operation {
+  if (kind !== 'mix') return kind === 'read' || kind === 'lease' ? read : write
+  let count = 0
+  return (key) => (++count % MIX_PERIOD === 0 ? write(key) : read(key))
+}
+
+async function runWorkers(work: TargetWork, operate: Operation): Promise<void> {
   const worker = async (): Promise<void> => {
     for (let key = work.nextKey(); key !== null; key = work.nextKey()) {
       const begunMs = performance.now()

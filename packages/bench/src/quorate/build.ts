@@ -1,6 +1,10 @@
 // A built checkout of this repository: this one, or the one that `--against` names.
-import { existsSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { existsSync, rmSync, writeFileSync } from 'node:fs'
+import { homedir } from 'node:os'
 import path from 'node:path'
+import process from 'node:process'
+import { buildCommit, lastRelease } from '@quorate/harness'
 
 export interface Build {
   readonly directory: string
@@ -15,10 +19,44 @@ const CLIENT = 'packages/client/dist/index.js'
 /** What `npm run setup` leaves, and a node or a client needs. */
 const BUILT = ['node_modules', 'dist/cli.js', CLIENT]
 
-export const thisBuild = (): Build => buildIn(path.resolve(import.meta.dirname, '../../../..'))
+const root = path.resolve(import.meta.dirname, '../../../..')
+
+export const thisBuild = (): Build => buildIn(root)
+
+/**
+ * Finds what `--against` names: a directory, the last release, or a commit of this repository, in this order.
+ * @throws if it is none of them, or a directory that is not built.
+ */
+export function findBaseline(given: string): { build: Build } | { commit: string } {
+  // `npm run release` leaves a directory with this name, which is no checkout.
+  const isRelease = given === 'release' && !existsSync(path.join(given, LAUNCHER))
+  if (!isRelease && existsSync(given)) return { build: buildIn(given) }
+  const revision = isRelease ? lastRelease : given
+  const query = ['rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`]
+  const { status, stdout } = spawnSync('git', query, { cwd: root, encoding: 'utf8' })
+  if (status !== 0)
+    throw new Error(
+      `--against: ${revision} is neither a directory nor a commit of this repository. In a shallow clone, run \`git fetch --unshallow\`.`,
+    )
+  return { commit: stdout.trim() }
+}
+
+/** Builds a commit in the user's cache directory, unless an earlier run has done that. The packed releases of the tests have no client. */
+export function cachedBuildOf(commit: string): Build {
+  const cache = process.env['XDG_CACHE_HOME'] || path.join(homedir(), '.cache')
+  const directory = path.resolve(cache, 'quorate-bench', commit)
+  // This file is written last, so that an interrupted build is made again.
+  const finished = path.join(directory, '.built')
+  if (!existsSync(finished)) {
+    rmSync(directory, { recursive: true, force: true })
+    buildCommit(commit, directory)
+    writeFileSync(finished, '')
+  }
+  return buildIn(directory)
+}
 
 /** @throws if the directory is no checkout, or is not built. */
-export function buildIn(given: string): Build {
+function buildIn(given: string): Build {
   const directory = path.resolve(given)
   const lacks = (file: string): boolean => !existsSync(path.join(directory, file))
   if (lacks(LAUNCHER)) throw new Error(`${directory} is no checkout of Quorate: it has no ${LAUNCHER}`)

@@ -17,17 +17,28 @@ interface ClusterPlan {
   readonly launcher?: string
   readonly environment?: Readonly<Record<string, string>>
   readonly secured?: Secured | undefined
+  /** Whether each node listens for Redis clients, on its port `redis`. */
+  readonly redis?: boolean
 }
 
 /** Resolves when every shard is served. */
-export async function startCluster({ secured, ...plan }: ClusterPlan): Promise<QuorateCluster> {
+export async function startCluster({
+  secured,
+  redis = false,
+  ...plan
+}: ClusterPlan): Promise<QuorateCluster> {
   const observer = { ...secured?.admin, timeout: STATUS_MS_MAX }
-  const cluster = await QuorateCluster.open({ ...plan, nodes: NODES, morePorts: ['probe'], observer })
+  const cluster = await QuorateCluster.open({
+    ...plan,
+    nodes: NODES,
+    morePorts: ['probe', 'redis'],
+    observer,
+  })
   for (const machine of cluster.machines) {
     const probe = new URL(`probe.js?listen=${machine.address('probe').listen}`, import.meta.url)
     cluster.install(machine, {
       nodeArguments: ['--import', probe.href],
-      flags: secured?.enrol(machine) ?? {},
+      flags: { ...secured?.enrol(machine), ...(redis ? { redis: machine.address('redis').listen } : {}) },
     })
   }
   await cluster.start(SERVED_MS_MAX)

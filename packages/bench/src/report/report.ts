@@ -1,6 +1,14 @@
 // The tables that a benchmark prints when it is done.
 import { formatTable, percentile } from '@quorate/harness'
-import { type Measurement, type ServerFigures, type SystemName, type Work, median } from '../measurement.ts'
+import { clientsOf, redisBenchmarkTests } from '../lines.ts'
+import {
+  type LoadKind,
+  type Measurement,
+  type ServerFigures,
+  type SystemName,
+  type Work,
+  median,
+} from '../measurement.ts'
 import { type Results, type Size, pairedRatio, pairedRatios } from './results.ts'
 import { judge, targets } from './targets.ts'
 
@@ -26,11 +34,13 @@ export function throughputTable(
   return formatTable([...header, 'leaders', 'failed'], rows)
 }
 
+const rate = ({ perSecond }: Measurement): number => perSecond
+
 const comparedFigures: Readonly<Record<string, (measurement: Measurement) => number>> = {
   'servers, CPU us/op': ({ serverCpuUs }) => serverCpuUs ?? Number.NaN,
   'client, CPU us/op': ({ servers }) => servers?.clientCpuUs ?? Number.NaN,
   'operations/entry': ({ servers }) => servers?.operationsPerEntry ?? Number.NaN,
-  'operations/s': ({ perSecond }) => perSecond,
+  'operations/s': rate,
 }
 
 /** Compares this build with the baseline: the medians of both, and the median and the spread of their ratios, run by run. */
@@ -41,15 +51,31 @@ export function baselineTable(results: Results, works: readonly Work[]): string 
       const ratios = pairedRatios(ours, theirs, read)
       // For example, reads make no log entries.
       if (ratios.every(Number.isNaN)) return []
-      const between = (...shares: number[]): string =>
-        shares.map((share) => percentile(ratios, share).toFixed(3)).join(' to ')
       const medians = [ours, theirs].map((runs) => formatNumber(median(runs.map(read))))
-      return [
-        [nameOf(work), figure, ...medians, median(ratios).toFixed(3), between(0.25, 0.75), between(0, 1)],
-      ]
+      return [[nameOf(work), figure, ...medians, ...spreadOf(ratios)]]
     }),
   )
   return formatTable(['line', 'figure', 'this build', 'baseline', 'ratio', 'middle half', 'all runs'], rows)
+}
+
+/** Compares the rate beside the light client with the rate alone, run by run. */
+export function aloneTable(results: Results, works: readonly Work[], systems: readonly SystemName[]): string {
+  const rows = works.flatMap((work) =>
+    systems.flatMap((system) => {
+      const [beside, alone] = [results.runs(system, work, true), results.runs(system, work, false)]
+      if (beside.length === 0) return []
+      const medians = [beside, alone].map((runs) => formatNumber(median(runs.map(rate))))
+      return [[nameOf(work), system, ...medians, ...spreadOf(pairedRatios(beside, alone, rate))]]
+    }),
+  )
+  return formatTable(['line', 'system', 'beside /s', 'alone /s', 'ratio', 'middle half', 'all runs'], rows)
+}
+
+/** Returns the median, the quartiles and the range. */
+function spreadOf(ratios: readonly number[]): string[] {
+  const between = (...shares: number[]): string =>
+    shares.map((share) => percentile(ratios, share).toFixed(3)).join(' to ')
+  return [median(ratios).toFixed(3), between(0.25, 0.75), between(0, 1)]
 }
 
 /** Compares Quorate at several sizes under the same load, each with the first size. */
@@ -115,8 +141,23 @@ export function targetTable(results: Results): string {
   return formatTable(['target', 'unit', 'first', 'is', '', 'then', 'is', ''], rows)
 }
 
-export function nameOf({ kind, outstanding }: Work): string {
-  return `${kind === 'lease' ? 'lease read' : kind}s, ${formatNumber(outstanding)} outstanding`
+const titles: Readonly<Record<LoadKind, string>> = {
+  write: 'writes',
+  read: 'reads',
+  lease: 'lease reads',
+  mix: '90 % reads on skewed keys',
+  'redis-pipeline': 'Redis pipeline',
+  'redis-set': 'SET',
+  'redis-get': 'GET',
+  'redis-incr': 'INCR of one key',
+}
+
+export function nameOf(work: Work): string {
+  const { kind, outstanding } = work
+  const clients = clientsOf(work)
+  if (kind in redisBenchmarkTests)
+    return `${titles[kind]}, -c ${clients}${outstanding > clients ? ` -P ${outstanding / clients}` : ''}`
+  return `${titles[kind]}, ${formatNumber(outstanding)} outstanding${clients > 1 ? `, ${clients} clients` : ''}`
 }
 
 /** Shows three significant digits, or every digit before the point, with commas for thousands; `-` where there is no number. */

@@ -1,5 +1,6 @@
 // All measurements of one benchmark, and the figures that tables and targets take from them.
 import { appendFileSync, writeFileSync } from 'node:fs'
+import { lineName } from '../lines.ts'
 import {
   type Measurement,
   type ScalarMeasurement,
@@ -37,12 +38,18 @@ export class Results {
     this.#write(measurement)
   }
 
-  of(system: SystemName, { kind, outstanding }: Work, { shards, keys }: Size = {}): Measurement[] {
+  /** Returns the runs of a line beside the light client, or the runs alone if there are no others. */
+  of(system: SystemName, work: Work, size: Size = {}): Measurement[] {
+    const beside = this.runs(system, work, true, size)
+    return beside.length > 0 ? beside : this.runs(system, work, false, size)
+  }
+
+  runs(system: SystemName, work: Work, lightClient: boolean, { shards, keys }: Size = {}): Measurement[] {
     return this.loads.filter(
       (one) =>
         one.system === system &&
-        one.kind === kind &&
-        one.outstanding === outstanding &&
+        lineName(one) === lineName(work) &&
+        one.lightClient === lightClient &&
         (shards === undefined || one.shards === shards) &&
         (keys === undefined || one.keys === keys),
     )

@@ -1,6 +1,6 @@
 // The targets, and whether the measurements meet them (docs/contributing/performance.md).
 import { percentile } from '@quorate/harness'
-import { type Measurement, type Work, median } from '../measurement.ts'
+import { type LoadKind, type Measurement, type Work, median } from '../measurement.ts'
 import { type Results, type Size, pairedRatio } from './results.ts'
 
 export interface Goal {
@@ -19,7 +19,11 @@ export interface Target {
 
 const perSecond = ({ perSecond: rate }: Measurement): number => rate
 
-function against(system: 'etcd' | 'ceiling', work: Work, read: (measurement: Measurement) => number) {
+function against(
+  system: 'etcd' | 'ceiling' | 'redis',
+  work: Work,
+  read: (measurement: Measurement) => number,
+) {
   return (results: Results): number | null =>
     pairedRatio(results.of('quorate', work), results.of(system, work), read)
 }
@@ -68,6 +72,18 @@ function lower(
 
 const write = (outstanding: number): Work => ({ kind: 'write', outstanding })
 
+function besideLightClient(what: string, work: Work): Target {
+  return ratio(`${what} beside a light client, against alone`, 0.9, 0.9, (results) =>
+    pairedRatio(results.runs('quorate', work, true), results.runs('quorate', work, false), perSecond),
+  )
+}
+
+/** Returns a target for `redis-benchmark` with 50 connections, which each send `pipeline` commands at once. */
+function redisPort(what: string, kind: LoadKind, pipeline: number, bound: number): Target {
+  const work = { kind, outstanding: 50 * pipeline, clients: 50 }
+  return ratio(`Redis port, ${what}, against Redis`, bound, bound, against('redis', work, perSecond))
+}
+
 export const targets: readonly Target[] = [
   ratio('writes, 256 outstanding, against etcd', 4, 6, against('etcd', write(256), perSecond)),
   ratio('writes, 1,024 outstanding, against etcd', 8, 13, against('etcd', write(1_024), perSecond)),
@@ -91,6 +107,14 @@ export const targets: readonly Target[] = [
     0.9,
     against('ceiling', write(1_024), perSecond),
   ),
+  besideLightClient('one client', write(1_024)),
+  besideLightClient('16 clients', { ...write(1_024), clients: 16 }),
+  besideLightClient('a Redis pipeline', { kind: 'redis-pipeline', outstanding: 1_024 }),
+  redisPort('SET', 'redis-set', 1, 0.3),
+  redisPort('GET', 'redis-get', 1, 0.4),
+  redisPort('SET with -P 16', 'redis-set', 16, 0.2),
+  redisPort('GET with -P 16', 'redis-get', 16, 0.2),
+  redisPort('INCR of one key', 'redis-incr', 1, 0.3),
   {
     what: 'gap of a shard after kill -9 of its leader: first the median, then the p99',
     unit: 's',

@@ -18,7 +18,8 @@ const works: readonly Work[] = [
   { kind: 'read', outstanding: 256 },
 ]
 
-export async function scale(options: BenchOptions, directory: string, results: Results): Promise<void> {
+export async function scale(given: BenchOptions, directory: string, results: Results): Promise<void> {
+  const options = { ...given, works }
   const { shards, keys } = options
   const byShards = options.scaleShards.map((count) => ({ shards: count, keys }))
   const byKeys = options.scaleKeys.map((count) => ({ shards, keys: count }))
@@ -50,7 +51,7 @@ async function measureSize(
   const { shards, keys } = options
   const system = await QuorateSystem.start(directory, options)
   try {
-    await settle(system, options)
+    await settle(system, works, options)
     for (const work of works) {
       const measured = await measure(system, work, run, options)
       results.addLoad(measured)

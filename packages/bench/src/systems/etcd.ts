@@ -34,14 +34,22 @@ export async function startEtcd(directory: string, { keys, valueBytes }: BenchOp
     name: 'etcd',
     version: /etcd Version: (\S+)/.exec(await outputOf('etcd', ['--version']))?.[1] ?? 'of unknown version',
     machines: servers.machines,
-    load: async ({ kind, outstanding, seed, warmMs, measuredMs }) => {
+    load: async ({ kind, outstanding, seed, warmMs, measuredMs, lightClient }) => {
       const times = { warm: `${warmMs}ms`, measured: `${measuredMs}ms` }
-      const flags = { ...common, kind: kind === 'write' ? 'write' : 'read', outstanding, seed, ...times }
-      const output = await outputOf(program, flagsOf(flags))
-      const { leader, ...result } = JSON.parse(output) as LoadResult & { leader: number }
+      const flags = { ...common, kind: kind === 'lease' ? 'read' : kind, outstanding, seed, ...times }
+      const output = await outputOf(program, [...flagsOf(flags), `--light=${lightClient}`])
+      const { leader, lightReads, ...result } = JSON.parse(output) as LoadResult & {
+        leader: number
+        lightReads: number
+      }
       // The program counts only in the measured time. The warm-up works as fast.
       const operations = (result.perSecond * (warmMs + measuredMs)) / 1_000
-      return { result, operations, leaders: servers.machines.map((_, index) => (index === leader ? 1 : 0)) }
+      return {
+        result,
+        operations,
+        lightReads,
+        leaders: servers.machines.map((_, index) => (index === leader ? 1 : 0)),
+      }
     },
     stop: () => servers.kill(),
   }

@@ -4,9 +4,11 @@ import path from 'node:path'
 import { connect } from '@quorate/client'
 import type { Machine, QuorateCluster } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
+import { lineName, usesRedisBenchmark, usesRedisProtocol } from '../lines.ts'
 import { KEY_BYTES } from '../load/keys.ts'
 import { LoadProcess } from '../load/load-process.ts'
-import type { LoadTask } from '../measurement.ts'
+import { RedisBenchmark } from '../load/redis-benchmark.ts'
+import type { LoadKind, LoadTask } from '../measurement.ts'
 import { PROFILE_ENDING } from '../profile/recorder.ts'
 import { thisBuild } from '../quorate/build.ts'
 import { askProbe, sampleAll, shardsLed, startCluster } from '../quorate/cluster.ts'
@@ -17,6 +19,13 @@ import type { Loaded, System } from '../system.ts'
 /** The longest deadline that the client takes. */
 export const ANSWER_MS_MAX = 60_000
 
+/** The bytes of a key in the lines that only write values. `redis-benchmark` makes keys like `key:000000000001`. */
+const writtenKeyBytes: Partial<Record<LoadKind, number>> = {
+  write: KEY_BYTES,
+  'redis-pipeline': KEY_BYTES,
+  'redis-set': 16,
+}
+
 type QuorateName = 'quorate' | 'quorate-even' | 'quorate-tls' | 'baseline'
 
 export class QuorateSystem implements System {
@@ -24,6 +33,7 @@ export class QuorateSystem implements System {
   readonly version: string
   readonly cluster: QuorateCluster
   readonly #client: LoadProcess
+  readonly #redisBenchmark = new RedisBenchmark()
   /** The directory for a CPU profile of every process over the measured time. */
   readonly #profiles: string | undefined
 
@@ -55,6 +65,7 @@ export class QuorateSystem implements System {
       shards: baseline?.shards ?? options.shards,
       launcher: build.launcher,
       secured,
+      redis: options.works.some(usesRedisProtocol),
     })
     const { endpoints } = cluster
     if (name === 'quorate-even') await spreadLeaders(endpoints)
@@ -63,6 +74,8 @@ export class QuorateSystem implements System {
       { to: 'quorate', endpoints, module: build.client, access },
       options,
     )
+    if (options.works.some(usesRedisBenchmark))
+      await RedisBenchmark.fill(await redisAddressOf(cluster), options)
     // A profiler costs CPU time, so two builds that are compared both have it.
     const profiles = name === 'quorate' || name === 'baseline' ? options.profile : undefined
     return new QuorateSystem(name, `of ${build.directory}`, cluster, client, profiles)
@@ -72,23 +85,33 @@ export class QuorateSystem implements System {
     return this.cluster.machines
   }
 
-  async load(task: LoadTask): Promise<Loaded> {
+  load(task: LoadTask): Promise<Loaded> {
+    return this.#client.withLightClient(task, () => this.#load(task))
+  }
+
+  async stop(): Promise<void> {
+    await this.#client.close()
+    await this.cluster.kill()
+  }
+
+  async #load(task: LoadTask): Promise<Omit<Loaded, 'lightReads'>> {
     const { cluster } = this
+    const steps = usesRedisBenchmark(task) ? this.#redisBenchmark : this.#client
     const profiled = this.machines.flatMap((machine) => {
       const file = this.#profileOf(task, machine.name)
       return file === null ? [] : [{ machine, file }]
     })
     const before = await readLedger(cluster)
-    await this.#client.warm(task)
+    await steps.warm(task, usesRedisProtocol(task) ? await redisAddressOf(cluster) : null)
     for (const { machine } of profiled) await askProbe(machine, 'beginProfile')
     const begun = await sampleAll(cluster)
-    const { result, cpu, loopUtilization } = await this.#client.measure(task, this.#profileOf(task, 'client'))
+    const { result, cpu, loopUtilization } = await steps.measure(task, this.#profileOf(task, 'client'))
     const ended = await sampleAll(cluster)
     for (const { machine, file } of profiled)
       writeFileSync(file, JSON.stringify(await askProbe(machine, 'endProfile')))
-    const operations = await this.#client.drain()
+    const operations = await steps.drain()
     const after = await readLedger(cluster)
-    const userBytes = operations * (KEY_BYTES + task.valueBytes)
+    const keyBytes = writtenKeyBytes[task.kind]
     return {
       result,
       operations,
@@ -98,22 +121,26 @@ export class QuorateSystem implements System {
         ...busyBetween(begun, ended),
         clientCpuUs: (cpu * 1_000_000) / result.perSecond,
         clientLoopUtilization: loopUtilization,
-        ...(task.kind === 'write' ? writtenBetween(before, after, operations, userBytes) : nothingWritten),
+        ...(keyBytes === undefined
+          ? nothingWritten
+          : writtenBetween(before, after, operations, operations * (keyBytes + task.valueBytes))),
       },
     }
   }
 
-  async stop(): Promise<void> {
-    await this.#client.close()
-    await this.cluster.kill()
-  }
-
   /** Returns the file for the profile of one process; null if none is wanted. */
-  #profileOf({ kind, outstanding, run }: LoadTask, process: string): string | null {
-    if (this.#profiles === undefined || run === 0) return null
+  #profileOf(task: LoadTask, process: string): string | null {
+    if (this.#profiles === undefined || task.run === 0) return null
     const whose = this.name === 'baseline' ? `baseline-${process}` : process
-    return path.join(this.#profiles, `${kind}-${outstanding}-${run}-${whose}${PROFILE_ENDING}`)
+    const alone = task.lightClient ? '' : '-alone'
+    return path.join(this.#profiles, `${lineName(task)}-${task.run}-${whose}${alone}${PROFILE_ENDING}`)
   }
+}
+
+/** Returns the Redis port of the node that leads the most shards. A fixed node would lead in some runs, and pass commands on in others. */
+async function redisAddressOf(cluster: QuorateCluster): Promise<string> {
+  const led = (await shardsLed(cluster)).map(({ length }) => length)
+  return cluster.machines[led.indexOf(Math.max(...led))]?.address('redis').listen ?? ''
 }
 
 async function spreadLeaders(endpoints: readonly string[]): Promise<void> {

@@ -1,28 +1,49 @@
-// One Redis that syncs each write before it answers: the least that keeps acknowledged writes when the process dies. It has no copies.
-import { outputOf, redis, singleRedis, startServers } from '@quorate/harness'
+// One Redis or Valkey that syncs each write before it answers: the least that keeps acknowledged writes when the process dies. It has no
+// copies.
+import { outputOf, redis, type Server, singleRedis, startServers } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
+import { usesRedisBenchmark } from '../lines.ts'
 import { LoadProcess } from '../load/load-process.ts'
-import type { LoadResult, Work } from '../measurement.ts'
+import { RedisBenchmark, redisBenchmarkPackages } from '../load/redis-benchmark.ts'
+import type { Work } from '../measurement.ts'
 import type { System } from '../system.ts'
 
 export const redisPackages: Readonly<Record<string, string>> = {
   ...redis.packages,
-  'redis-tools': 'redis-benchmark',
+  ...redisBenchmarkPackages,
 }
 
 const syncedRedis = singleRedis({ appendonly: 'yes', appendfsync: 'always' })
-/** The requests of each connection in the short run that finds the rate. */
-const FIRST_REQUESTS = 200
 
-/** Loaded through ioredis, one promise per operation, as Node programs use it. */
-export async function startRedis(directory: string, options: BenchOptions): Promise<System> {
-  const servers = await startServers(syncedRedis, 1, directory)
-  const client = await LoadProcess.start({ to: 'redis', address: servers.endpoints[0] ?? '' }, options)
+/**
+ * The systems `redis` and `valkey` are loaded through ioredis, one promise per operation, unless a line names `redis-benchmark`. The system
+ * `redis-benchmark` is a Redis that this program loads in every line.
+ */
+export async function startRedis(
+  directory: string,
+  options: BenchOptions,
+  name: 'redis' | 'redis-benchmark' | 'valkey',
+): Promise<System> {
+  const program = name === 'valkey' ? 'valkey-server' : 'redis-server'
+  const server: Server = {
+    ports: syncedRedis.ports,
+    command: (...place) => ({ ...syncedRedis.command(...place), program }),
+  }
+  const servers = await startServers(server, 1, directory)
+  const address = servers.endpoints[0] ?? ''
+  const client = await LoadProcess.start({ to: 'redis', address }, options)
+  const benchmark = new RedisBenchmark()
+  if (name === 'redis-benchmark' || options.works.some(usesRedisBenchmark))
+    await RedisBenchmark.fill(address, options)
   return {
-    name: 'redis',
-    version: await redisVersion(),
+    name,
+    version: /v=(\S+)/.exec(await outputOf(program, ['--version']))?.[1] ?? 'of unknown version',
     machines: servers.machines,
-    load: async (task) => ({ ...(await client.load(task)), leaders: [1] }),
+    load: async (given) => {
+      const task = name === 'redis-benchmark' ? { ...given, ...asRedisBenchmark(given) } : given
+      const loaded = await client.load(task, address, usesRedisBenchmark(task) ? benchmark : client)
+      return { ...loaded, leaders: [1] }
+    },
     stop: async () => {
       await client.close()
       await servers.kill()
@@ -30,56 +51,7 @@ export async function startRedis(directory: string, options: BenchOptions): Prom
   }
 }
 
-/** Loaded by its own benchmark, with a connection for each operation in flight. */
-export async function startRedisBenchmark(directory: string, options: BenchOptions): Promise<System> {
-  const servers = await startServers(syncedRedis, 1, directory)
-  const { port } = new URL(`redis://${servers.endpoints[0]}`)
-  const run = async ({ kind, outstanding }: Work, requests: number): Promise<LoadResult> => {
-    const test = kind === 'write' ? 'set' : 'get'
-    const flags = { p: port, t: test, c: outstanding, n: requests, d: options.valueBytes, r: options.keys }
-    const given = Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)])
-    return readTable(await outputOf('redis-benchmark', [...given, '--csv']))
-  }
-  await run({ kind: 'write', outstanding: 1 }, 1)
-  /** The last rate of each load. The program takes a number of requests and no time: the rate says how many fit. */
-  const rates = new Map<string, number>()
-  return {
-    name: 'redis-benchmark',
-    version: await redisVersion(),
-    machines: servers.machines,
-    load: async (task) => {
-      const name = `${task.kind}-${task.outstanding}`
-      const first = rates.has(name) ? 0 : task.outstanding * FIRST_REQUESTS
-      const rate = rates.get(name) ?? (await run(task, first)).perSecond
-      const requests = Math.ceil((rate * task.measuredMs) / 1_000)
-      const result = await run(task, requests)
-      rates.set(name, result.perSecond)
-      return { result, operations: first + requests, leaders: [1] }
-    },
-    stop: () => servers.kill(),
-  }
-}
-
-async function redisVersion(): Promise<string> {
-  return /v=(\S+)/.exec(await outputOf('redis-server', ['--version']))?.[1] ?? 'of unknown version'
-}
-
-/** Reads what `redis-benchmark --csv` prints: a line of names, and one of figures. Throws for a table without these columns. */
-function readTable(text: string): LoadResult {
-  const [names = [], figures = []] = text
-    .trim()
-    .split('\n')
-    .map((line) => line.split(',').map((cell) => cell.trim().replaceAll('"', '')))
-  const figure = (name: string): number => {
-    const value = Number(figures[names.indexOf(name)] ?? Number.NaN)
-    if (Number.isNaN(value)) throw new Error(`redis-benchmark prints no ${name}:\n${text}`)
-    return value
-  }
-  return {
-    perSecond: Math.round(figure('rps')),
-    p50Ms: figure('p50_latency_ms'),
-    p99Ms: figure('p99_latency_ms'),
-    maxMs: figure('max_latency_ms'),
-    failed: 0,
-  }
+/** Returns the load with a connection for each operation in flight. */
+function asRedisBenchmark({ kind, outstanding }: Work): Work {
+  return { kind: kind === 'write' ? 'redis-set' : 'redis-get', outstanding, clients: outstanding }
 }

@@ -1,6 +1,6 @@
 // Finds the programs of a release: in the archive that `test/released` has of it, in a checkout, or in a commit.
 import { execFileSync, spawnSync } from 'node:child_process'
-import { mkdirSync, readFileSync, symlinkSync } from 'node:fs'
+import { mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { checkout as root } from '../install/package.ts'
@@ -49,6 +49,7 @@ export function buildCommit(commit: string, directory: string): ReleasedBuild {
   const archive = `${directory}.tar`
   execFileSync('git', ['archive', '--output', archive, commit], { cwd: root })
   execFileSync('tar', ['-x', '-f', archive, '-C', directory])
+  rmSync(archive)
   execFileSync(process.execPath, ['scripts/setup.mjs'], {
     cwd: directory,
     stdio: ['ignore', 'ignore', 'inherit'],

@@ -1,0 +1,41 @@
+// The light client reads ten times a second, as a health check or a quiet service does. Every cluster in use has such a client.
+import { eachOnce, keyName } from './keys.ts'
+import type { Target } from './target.ts'
+
+const PERIOD_MS = 100
+
+export class LightClient {
+  readonly #target: Target
+  readonly #keys: number
+  readonly #timer: NodeJS.Timeout
+  /** The read in flight. There is at most one. */
+  #reading: Promise<void> | null = null
+  #begun = 0
+  #succeeded = 0
+
+  /** `target` has a connection of its own. The reads go through all keys, so that they reach every shard. */
+  constructor(target: Target, keys: number) {
+    this.#target = target
+    this.#keys = keys
+    this.#timer = setInterval(() => this.#read(), PERIOD_MS)
+    this.#read()
+  }
+
+  /** Resolves with the number of reads that succeeded. */
+  async stop(): Promise<number> {
+    clearInterval(this.#timer)
+    await this.#reading
+    return this.#succeeded
+  }
+
+  #read(): void {
+    this.#reading ??= this.#target({
+      kind: 'read',
+      outstanding: 1,
+      valueBytes: 0,
+      nextKey: eachOnce([keyName(this.#begun++ % this.#keys)]),
+      completed: () => (this.#succeeded += 1),
+      failed: () => {},
+    }).finally(() => (this.#reading = null))
+  }
+}

@@ -1,0 +1,106 @@
+// Loads a port for Redis clients with `redis-benchmark`, in the same three steps as a load process.
+import { outputOf } from '@quorate/harness'
+import { Redis } from 'ioredis'
+import { clientsOf, lineName, redisBenchmarkTests } from '../lines.ts'
+import type { LoadResult, LoadTask } from '../measurement.ts'
+import type { LoadSteps } from './load-process.ts'
+import type { Measured } from './loader.ts'
+import { valueOf } from './target.ts'
+
+/** The requests for each operation in flight, in the short run that finds the rate. */
+const FIRST_REQUESTS = 20
+const FILL_OUTSTANDING = 64
+
+export const redisBenchmarkPackages: Readonly<Record<string, string>> = { 'redis-tools': 'redis-benchmark' }
+
+export class RedisBenchmark implements LoadSteps {
+  /** The last rate of each line. The program takes a number of requests and no time, so the rate says how many fit. */
+  readonly #rates = new Map<string, number>()
+  #address = ''
+  /** Counts from `warm` on. */
+  #requests = 0
+
+  /** Writes the keys that `redis-benchmark -r` draws from, as reads of missing keys are cheaper than others. */
+  static async fill(
+    address: string,
+    { keys, valueBytes }: Pick<LoadTask, 'keys' | 'valueBytes'>,
+  ): Promise<void> {
+    const redis = new Redis(`redis://${address}`)
+    const value = Buffer.from(valueOf(valueBytes))
+    let next = 0
+    const write = async (): Promise<void> => {
+      while (next < keys) await redis.set(`key:${String(next++).padStart(12, '0')}`, value)
+    }
+    try {
+      await Promise.all(Array.from({ length: FILL_OUTSTANDING }, write))
+    } finally {
+      redis.disconnect()
+    }
+  }
+
+  async warm(task: LoadTask, redisAddress: string | null): Promise<void> {
+    if (redisAddress === null) throw new Error('redis-benchmark needs a port for Redis clients')
+    this.#address = redisAddress
+    this.#requests = 0
+    if (!this.#rates.has(lineName(task))) await this.#run(task, task.outstanding * FIRST_REQUESTS)
+    await this.#runFor(task, task.warmMs)
+  }
+
+  async measure(task: LoadTask): Promise<Measured> {
+    const result = await this.#runFor(task, task.measuredMs)
+    return { result, cpu: Number.NaN, loopUtilization: Number.NaN }
+  }
+
+  drain(): Promise<number> {
+    return Promise.resolve(this.#requests)
+  }
+
+  #runFor(task: LoadTask, ms: number): Promise<LoadResult> {
+    const requests = ((this.#rates.get(lineName(task)) ?? 0) * ms) / 1_000
+    // A connection always sends a whole pipeline, so any other number would count fewer requests than the server answers.
+    return this.#run(task, Math.max(1, Math.ceil(requests / task.outstanding)) * task.outstanding)
+  }
+
+  /** The program ends with a failure at the first error that a server answers, so `failed` is always 0. */
+  async #run(task: LoadTask, requests: number): Promise<LoadResult> {
+    const { hostname, port } = new URL(`redis://${this.#address}`)
+    const flags = {
+      h: hostname,
+      p: port,
+      t: redisBenchmarkTests[task.kind],
+      c: clientsOf(task),
+      P: task.outstanding / clientsOf(task),
+      n: requests,
+      d: task.valueBytes,
+      // Without `-r`, all commands use one key.
+      ...(task.kind === 'redis-incr' ? {} : { r: task.keys }),
+    }
+    const given = Object.entries(flags).flatMap(([name, value]) => [`-${name}`, String(value)])
+    const result = readTable(await outputOf('redis-benchmark', [...given, '--csv']), requests)
+    this.#rates.set(lineName(task), result.perSecond)
+    this.#requests += requests
+    return result
+  }
+}
+
+/** Reads what `redis-benchmark --csv` prints: a line of names, and one of figures. Throws for a table without these columns. */
+function readTable(text: string, requests: number): LoadResult {
+  const [names = [], figures = []] = text
+    .trim()
+    .split('\n')
+    .map((line) => line.split(',').map((cell) => cell.trim().replaceAll('"', '')))
+  const cell = (name: string): string | undefined => figures[names.indexOf(name)]
+  const figure = (name: string): number => {
+    const value = Number(cell(name) ?? Number.NaN)
+    if (Number.isNaN(value)) throw new Error(`redis-benchmark prints no ${name}:\n${text}`)
+    return value
+  }
+  return {
+    // The program counts whole milliseconds, and divides by zero after a shorter run.
+    perSecond: cell('rps') === 'inf' ? requests * 1_000 : Math.round(figure('rps')),
+    p50Ms: figure('p50_latency_ms'),
+    p99Ms: figure('p99_latency_ms'),
+    maxMs: figure('max_latency_ms'),
+    failed: 0,
+  }
+}

@@ -44,6 +44,9 @@ export function encodeValue(value: Value): Uint8Array {
  * @throws BadFrameError
  */
 export function decodeValue(bytes: Uint8Array): Value {
+  // Each read of an entry comes here, and a reader would cost more than the rest of that read.
+  if (bytes[0] === TAG_BYTES && bytes.length <= VALUE_LENGTH_MAX && bytes.constructor === Uint8Array)
+    return { type: 'bytes', bytes: bytes.subarray(1) }
   const reader = new ByteReader(bytes)
   return readValue(reader, bytes.length, 'view')
 }

@@ -4,6 +4,8 @@ import { isInteger, isMilliseconds, isNatural } from './numbers.ts'
 import { ownCopy, passingCopy } from './own-bytes.ts'
 import { hexOf, IDENTITY_BYTES, textOf } from './text.ts'
 
+/** V8 keeps arrays up to this length on its heap, where they are cheap to make. */
+const ON_HEAP_BYTES_MAX = 64
 const SMALL_BYTES_MAX = 1_024
 const COPIED_BYTES_MAX = 8_192
 const nothing = new Uint8Array(0)
@@ -103,6 +105,15 @@ export class ByteReader {
   /** Returns a copy, safe to keep: it never refers to the frame, and pins at most one slab of Node's 8 KiB pool. */
   copy(length: number): Uint8Array {
     return ownCopy(this.view(length))
+  }
+
+  /** As `copy`, and quicker for bytes that are usually few, such as a key. */
+  slice(length: number): Uint8Array {
+    const at = this.#take(length)
+    if (length > ON_HEAP_BYTES_MAX) return ownCopy(this.#bytes.subarray(at, at + length))
+    const copy = new Uint8Array(length)
+    for (let index = 0; index < length; index += 1) copy[index] = this.#bytes[at + index] ?? 0
+    return copy
   }
 
   /** As `copy`, for bytes that are not kept for long. */

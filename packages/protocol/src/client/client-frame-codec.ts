@@ -75,7 +75,7 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
 }
 
 /**
- * Decodes a client's frame. Sections and keys in it are *views* of `bytes`: copy them before keeping them longer. The section of a write
+ * Decodes a client's frame. The sections of writes and scans are *views* of `bytes`: copy them before keeping them longer. The section of a write
  * is not checked here, but by `validateSection`.
  * @throws BadFrameError for anything else than exactly one well-formed frame
  */
@@ -267,7 +267,7 @@ function readReadSection(reader: ByteReader): ReadSection {
   for (let left = count; left > 0; left -= 1) {
     const length = reader.u16()
     if (length === 0 || length > limits.keyBytes) reader.fail('a key length out of range')
-    keys.push(reader.view(length))
+    keys.push(reader.slice(length))
   }
   return { group, keys }
 }

@@ -33,29 +33,22 @@ export class PointReads {
   }
 
   begin(keys: readonly Uint8Array[], t: number): ReadStep {
-    const places = keys.map((key) => ({ key, hash: this.#known.hash(key), slot: slotOf(key) }))
-    return this.#look(places, t)
-  }
-
-  #look(keys: readonly Pick<ReadPlace, 'key' | 'hash' | 'slot'>[], t: number): ReadStep {
     const places: ReadPlace[] = []
+    const missing: ReadPlace[] = []
     let bytes = 0
-    for (const { key, hash, slot } of keys) {
+    for (const key of keys) {
+      const hash = this.#known.hash(key)
       const known = this.#findUsed(key, hash)
       bytes += known?.value.length ?? 0
       // Every value is a copy.
       if (bytes > limits.frameBytes) return { type: 'tooLarge' }
-      places.push({ key, hash, slot, known })
+      const place = { key, hash, slot: slotOf(key), known }
+      places.push(place)
+      if (known === undefined && this.#slots.isServed(place.slot)) missing.push(place)
     }
-    const missing = places.filter(({ known, slot }) => known === undefined && this.#slots.isServed(slot))
+    if (missing.length === 0) return this.#answerAll(places, t)
     const { count, bytes: held } = this.#slots.totals
     if (missing.length > 1 && missing.length * (held / count) > FETCHED_BYTES_MAX) return { type: 'tooLarge' }
-    if (missing.length === 0) {
-      return this.#answerAll(
-        places.map((place) => ({ place, known: place.known ?? null })),
-        t,
-      )
-    }
     const ticket: ReadTicket = {
       owner: this,
       t,
@@ -84,7 +77,11 @@ export class PointReads {
     const isCurrent =
       ticket.releases === this.#now.releases &&
       places.every(({ slot }, at) => this.#slots.ownerOf(slot) === ticket.owners[at])
-    if (!isCurrent) return this.#look(places, t)
+    if (!isCurrent)
+      return this.begin(
+        places.map(({ key }) => key),
+        t,
+      )
     const fetched = new Map<string, Known>()
     for (const [at, { key, hash }] of ticket.missing.entries()) {
       const row = rows[at]
@@ -98,30 +95,28 @@ export class PointReads {
       places.map((place) => {
         const dirty = this.#known.findDirty(place.key, place.hash)
         const clean = place.known === undefined ? fetched.get(keyName(place.key)) : place.known
-        return { place, known: (dirty === undefined ? clean : dirty) ?? null }
+        return { ...place, known: dirty === undefined ? clean : dirty }
       }),
       t,
     )
   }
 
-  #answerAll(
-    found: readonly { readonly place: ReadPlace; readonly known: Known }[],
-    wanted: number,
-  ): ReadStep {
+  /** An entry that is still unknown belongs to a slot that is not served. */
+  #answerAll(places: readonly ReadPlace[], wanted: number): ReadStep {
     // The clock may have passed `wanted` while the read waited for a tick. Entries that expired since may have been swept, so the answer
     // must not claim an earlier time.
     const t = Math.max(wanted, this.#now.clock)
-    for (const { place, known } of found)
-      if (known !== null && this.#slots.isServed(place.slot) && this.#expiresUntil(known, t))
+    for (const { slot, known = null } of places)
+      if (known !== null && this.#expiresUntil(known, t) && this.#slots.isServed(slot))
         return { type: 'tick', t }
-    return { type: 'answers', answers: found.map(({ place, known }) => this.#answer(place, known, t)) }
+    return { type: 'answers', answers: places.map((place) => this.#answer(place, t)) }
   }
 
   #expiresUntil(entry: Entry, t: number): boolean {
     return isExpired(entry, t) && !isExpired(entry, this.#now.clock)
   }
 
-  #answer({ slot }: ReadPlace, known: Known, t: number): Answer {
+  #answer({ slot, known = null }: ReadPlace, t: number): Answer {
     const position = { epoch: this.#slots.epoch(slot), version: this.#now.lastVersion, t }
     if (!this.#slots.isServed(slot)) return { type: 'refused', code: 'MOVED', position }
     if (known === null || isExpired(known, t)) {

@@ -5,13 +5,9 @@ import type { ServedShard } from '../service.ts'
 
 export type ClientRead = Exclude<ClientRequest, { type: 'write' }>
 
-/** Copies the bytes of a read: those of the frame belong to the connection again at the end of this turn. */
+/** Copies the bytes of a scan: those of the frame belong to the connection again at the end of this turn. Keys are decoded as copies. */
 export function ownCopyOf(request: ClientRead): ClientRead {
-  if (request.type === 'read')
-    return {
-      ...request,
-      section: { ...request.section, keys: request.section.keys.map((key) => key.slice()) },
-    }
+  if (request.type === 'read') return request
   const { slots, after, prefix, ...rest } = request.section
   return {
     ...request,

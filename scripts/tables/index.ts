@@ -23,6 +23,14 @@ export async function makeTables(): Promise<Record<string, string>> {
     'metrics of a shard': metrics('shard'),
     'log events': logEvents(),
     'error codes': errorCodes(project),
+    'reasons for OVERLOADED': table(
+      ['reason', 'cause', 'what to do'],
+      Object.entries(protocol.overloadReasons).map(([name, { cause, advice }]) => [
+        code(name),
+        cause,
+        advice,
+      ]),
+    ),
     'redis commands': Object.keys(redisCommands)
       .toSorted()
       .map((name) => code(name.toUpperCase()))

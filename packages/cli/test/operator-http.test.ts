@@ -43,6 +43,7 @@ const measures: NodeMeasures = {
     },
   },
   locks: { held: 1, waiters: 2, grants: 3, renewals: 4, expiries: 0, missedTurns: 0 },
+  overloads: { fair_share: 2, eviction: 0 } as NodeMeasures['overloads'],
   shares: { waiting: 3, tokens: [{ token: 'batch', heldMs: 1_500, waited: 40, refused: 2 }] },
   pubsub: {
     subscriptions: 0,
@@ -279,6 +280,8 @@ describe('/metrics', () => {
       'quorate_near_grants_total{node="n1"} 30',
       'quorate_near_recalls_total{node="n1"} 12',
       'quorate_near_holders{node="n1"} 2',
+      'quorate_overloaded_total{reason="fair_share",node="n1"} 2',
+      'quorate_overloaded_total{reason="eviction",node="n1"} 0',
       'quorate_share_waiting_requests{node="n1"} 3',
       'quorate_share_waits_total{token="batch",node="n1"} 40',
       'quorate_share_held_seconds_total{token="batch",node="n1"} 1.5',

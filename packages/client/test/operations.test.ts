@@ -252,6 +252,33 @@ test.each([
   await time.until(cache.close())
 })
 
+test.each([
+  ['read_too_large', true],
+  ['node_requests', false],
+] as const)('reads that were refused as %s are repeated apart: %s', async (reason, isApart) => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime }))
+  await time.until(cache.get('warm up'))
+  let requests = 0
+  cluster.script = (request, node) => {
+    if (request.type !== 'read' || ++requests > 1) return 'serve'
+    const reply = {
+      type: 'refused',
+      requestId: request.requestId,
+      code: 'OVERLOADED',
+      reason,
+      leader: node.address,
+    } as const
+    cluster.send(node, { type: 'replies', mapEpoch: cluster.map.epoch, replies: [reply] })
+    return 'silent'
+  }
+  const keys = Array.from({ length: 1_000 }, (_, index) => `key ${index}`)
+  expect(await time.until(cache.getMany(keys))).toEqual(new Map())
+  expect(requests > keys.length / 10).toBe(isApart)
+  await time.until(cache.close())
+})
+
 test('large values of one turn leave in sections and frames of their own', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster

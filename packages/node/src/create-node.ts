@@ -399,6 +399,7 @@ class Node implements QuorateNode {
       nearClients: parts.nearClients,
       watches: parts.watches,
       shares: parts.shares,
+      overloads: parts.overloads,
       hot,
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,

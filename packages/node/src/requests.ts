@@ -1,12 +1,13 @@
 // The requests of clients as a door hands them to a shard. Each is answered exactly once (rule 19).
-import type { Answer, ErrorCode, NearGrant, ScanSection } from '@quorate/protocol'
+import type { Answer, NearGrant, ScanSection } from '@quorate/protocol'
+import type { PlainErrorCode, Rejection } from './overloads.ts'
 
 /** Gets the outcome of a proposed section; exactly one method is called, once. */
 export interface Requester {
   answers(answers: readonly Answer[]): void
-  refused(code: ErrorCode): void
+  refused(code: Rejection): void
   /** The outcome is unknown: the commands may still be applied. */
-  open(code: ErrorCode): void
+  open(code: PlainErrorCode): void
 }
 
 export interface ReadRequest {
@@ -15,5 +16,5 @@ export interface ReadRequest {
   readonly scan?: ScanSection | undefined
   /** `age`, for stale reads only: ms, null if unknown. `grant`, only for a read that asked to remember: it must be queued for the client at once. */
   readonly answers: (answers: readonly Answer[], age?: number | null, grant?: NearGrant) => void
-  readonly refused: (code: ErrorCode) => void
+  readonly refused: (code: Rejection) => void
 }

@@ -1,5 +1,5 @@
 // The reports of a node about itself: its status document, its numbers, and whether it can do its part.
-import type { ErrorCode, HealthCheck } from '@quorate/protocol'
+import type { ErrorCode, HealthCheck, OverloadReason } from '@quorate/protocol'
 import type { Durations } from '@quorate/storage'
 
 /** The document of `quorate status -o json`, one per node. Fields are only added, so a node of an older version omits newer ones. */
@@ -316,6 +316,8 @@ export interface NodeMeasures {
     readonly operations: Readonly<Record<RequestKind, number>>
     readonly durations: RequestDurations
   }
+  /** How often this node has answered `OVERLOADED` since it started, by reason. */
+  readonly overloads: Readonly<Record<OverloadReason, number>>
   /** The near caches of this node's clients. */
   readonly near: NearMeasures
   /** The requests that had to wait for their client's share. */

@@ -158,3 +158,11 @@ describe('the map', () => {
     expect(state.stateHash()).toMatch(/^[0-9a-f]{32}$/)
   })
 })
+
+it("a refused request names the budget that is full: its connection's or the node's", () => {
+  const node = new RequestBudget({ requests: 3, bytes: 100 })
+  const [busy, other] = [1, 2].map(() => new RequestBudget({ requests: 2, bytes: 100 }, node))
+  expect([busy?.take(1), busy?.take(1), other?.take(1)]).toEqual([true, true, true])
+  expect([busy?.take(1), busy?.reasonFor(1)]).toEqual([false, 'client_requests'])
+  expect([other?.take(1), other?.reasonFor(1)]).toEqual([false, 'node_requests'])
+})

@@ -16,6 +16,7 @@ import { bareShares } from './support/bare-shares.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
+import { OverloadCounts } from '../src/overloads.ts'
 
 /** A client takes a node for dead that says nothing for so long, ms. */
 const SILENCE_MS = 500
@@ -57,6 +58,7 @@ it('a client that waits for a slow answer is never left in silence, and a node w
     },
     admin: null,
     hot: { counts: null },
+    overloads: new OverloadCounts(),
     access: { callerOf: () => anyAdmin },
     audit: { tell: () => undefined, operation: () => undefined },
     tokenUses: new TokenUses(() => time.nowMs),

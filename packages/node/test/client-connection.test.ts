@@ -26,6 +26,7 @@ import { bareShares } from './support/bare-shares.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
+import { OverloadCounts } from '../src/overloads.ts'
 
 const NOW = 1_000_000
 const OWN = 1
@@ -169,6 +170,7 @@ function connected(value?: Uint8Array): {
     budget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     admin: null,
     hot: { counts: null },
+    overloads: new OverloadCounts(),
     access: { callerOf: () => caller },
     audit: { tell: () => undefined, operation: () => undefined },
   })

@@ -22,7 +22,7 @@ it('what is refused is proposed again at the next tick, and not in the same mome
     proposals: { enqueue: (request: QueuedSection) => void queued.push(request) },
     proposeQueued: () => {
       proposed += queued.length
-      for (const { requester } of queued.splice(0)) requester.refused('OVERLOADED')
+      for (const { requester } of queued.splice(0)) requester.refused('write_queue')
     },
   }
   const founding = { nodes: [], shards: 1, replicas: 3, bytesMax: 0 }

@@ -1,11 +1,12 @@
 // A client gets copies of shards only with the right to read all keys, and they end with its connection.
-import type { CopyAnswer, CopyQuestion, ErrorCode, Right } from '@quorate/protocol'
+import type { CopyAnswer, CopyQuestion, Right } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { anyAdmin } from '../src/access/access.ts'
 import type { Caller } from '../src/access/caller.ts'
 import { CopyRequests } from '../src/doors/native/copy-requests.ts'
 import type { RaisedVersions, ServedShard, ShardCopy } from '../src/doors/service.ts'
 import { unwatched } from './support/no-watches.ts'
+import { OverloadCounts, type Rejection } from '../src/overloads.ts'
 
 const slots = new Uint8Array(2048).fill(0xff)
 const begin: CopyQuestion = { type: 'begin', group: 1, slots }
@@ -20,7 +21,7 @@ const holder = (rights: readonly Right[], prefixes: readonly string[] | null = n
 
 function desk(
   opened: Promise<void> = Promise.resolve(),
-  raised: RaisedVersions | ErrorCode = { lastVersion: 5, clock: 6 },
+  raised: RaisedVersions | Rejection = { lastVersion: 5, clock: 6 },
 ) {
   const closed: number[] = []
   const noted: string[] = []
@@ -55,6 +56,7 @@ function desk(
     audit: ({ name }, { type, group }) => void noted.push(`${name}: ${type} ${group}`),
     showMap: () => void shown.push('the newest map'),
     onlyHere: () => 'go there',
+    overloads: new OverloadCounts(),
   })
   return { requests, closed, noted, shown }
 }
@@ -105,6 +107,6 @@ it('whoever lets versions rise hears first of shards that have taken slots meanw
   const { requests, shown } = desk()
   expect(codeOf(await requests.answer(raise, anyAdmin))).toBe('raised')
   expect(shown).toEqual(['the newest map'])
-  const busy = desk(Promise.resolve(), 'OVERLOADED')
+  const busy = desk(Promise.resolve(), 'not_ready')
   expect([codeOf(await busy.requests.answer(raise, anyAdmin)), busy.shown]).toEqual(['OVERLOADED', []])
 })

@@ -148,7 +148,7 @@ describe('answers', () => {
       return [world.read('k'), world.read('k'), world.read('k')]
     }
     for (let round = 0; round < 2; round += 1) {
-      expect(fill().map(({ is }) => is)).toEqual(['waiting', 'waiting', 'refused OVERLOADED'])
+      expect(fill().map(({ is }) => is)).toEqual(['waiting', 'waiting', 'refused near_invalidation'])
       near.confirm()
       world.read('k', near)
     }
@@ -352,7 +352,7 @@ describe('slots that leave', () => {
     expect(vacate(world, 'b').proposed).toHaveLength(1)
     world.write(['a'])
     // It shows the new a and the old b. The next shard of b would answer a write while the near cache still has the old a.
-    expect(world.scan('').is).toBe('refused OVERLOADED')
+    expect(world.scan('').is).toBe('refused not_ready')
     near.confirm()
     expect(world.scan('').is).toBe('answered')
   })

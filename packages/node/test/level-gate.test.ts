@@ -17,14 +17,14 @@ it('asks once for it to be allowed, and says soon that a node is too old', async
     router: { operate: async () => answers[asked++] ?? { ok: true, view: null } },
     now: () => nowMs,
   })
-  expect([gate.refusal(3), gate.refusal(3)]).toEqual(['OVERLOADED', 'OVERLOADED'])
+  expect([gate.refusal(3), gate.refusal(3)]).toEqual(['not_ready', 'not_ready'])
   expect(asked).toBe(1)
   await new Promise(setImmediate)
-  expect(gate.refusal(3)).toBe('OVERLOADED')
+  expect(gate.refusal(3)).toBe('not_ready')
   await new Promise(setImmediate)
   expect([gate.refusal(3), asked]).toEqual(['MIXED_VERSIONS', 2])
   nowMs = 2_000
-  expect([gate.refusal(3), asked]).toEqual(['OVERLOADED', 3])
+  expect([gate.refusal(3), asked]).toEqual(['not_ready', 3])
   expect(gate.refusal(1)).toBe(null)
   plan.record = recordOf(3)
   expect(gate.refusal(3)).toBe(null)

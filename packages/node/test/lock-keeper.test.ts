@@ -5,6 +5,8 @@ import { expect, test } from 'vitest'
 import { type KeeperTable, LockKeeper } from '../src/locks/lock-keeper.ts'
 import { LockAsker, type LockReply, TURN_MS } from '../src/locks/waiter.ts'
 import type { ReadRequest } from '../src/requests.ts'
+import { OverloadCounts } from '../src/overloads.ts'
+import { Refusals } from '../src/doors/native/refusals.ts'
 
 const KEY = Uint8Array.of(1)
 const TTL = 4_000
@@ -42,13 +44,15 @@ class Scene {
 
   /** Returns the list that gets the answers to this question. */
   ask(question: (reply: LockReply) => void): LockOutcome[] {
+    const refusals = new Refusals(new OverloadCounts())
     const outcomes: LockOutcome[] = []
     this.#questions += 1
     question({
       number: this.#questions,
       asker: this.#asker,
       answer: (outcome) => void outcomes.push(outcome),
-      refuse: (code) => void outcomes.push({ type: 'refused', code, leader: null }),
+      refuse: (code) => void outcomes.push({ type: 'refused', ...refusals.report(code), leader: null }),
+      fail: (code, message) => void outcomes.push({ type: 'failed', ...refusals.report(code), message }),
     })
     return outcomes
   }

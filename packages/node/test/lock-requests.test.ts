@@ -6,6 +6,8 @@ import { LockRequests, type LockRequestsParts } from '../src/doors/native/lock-r
 import { RequestBudget } from '../src/doors/native/request-budget.ts'
 import { type KeeperTable, LockKeeper } from '../src/locks/lock-keeper.ts'
 import type { LockTable } from '../src/locks/lock-table.ts'
+import { OverloadCounts } from '../src/overloads.ts'
+import { Refusals } from '../src/doors/native/refusals.ts'
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value)
 const writer = (prefix: string): Caller => ({
@@ -52,6 +54,7 @@ function openDoor(levelRefusal: ErrorCode | null = null): {
   const door = new LockRequests(
     { send: (frame) => void (frame.type === 'locks' && answers.push(...frame.answers)) },
     budget,
+    new Refusals(new OverloadCounts()),
     parts,
   )
   return { door, keeper, answers }
@@ -75,7 +78,17 @@ test('every question needs the right to write the key, and a waiter that loses t
 test('a waiter beyond the bound fails, a repeated question takes no room, and a closed connection leaves none behind', () => {
   const { door, keeper, answers } = openDoor()
   door.receive([acquire(1), acquire(2), { ...acquire(2), number: 3 }, acquire(4)], writer('jobs/'))
-  expect([keeper.waiters, answers]).toMatchObject([2, [{ number: 4, type: 'failed', code: 'OVERLOADED' }]])
+  expect([keeper.waiters, answers]).toMatchObject([
+    2,
+    [
+      {
+        number: 4,
+        type: 'failed',
+        code: 'OVERLOADED',
+        message: expect.stringContaining('(lock_limit)') as string,
+      },
+    ],
+  ])
   door.closed()
   expect(keeper.waiters).toBe(0)
 })

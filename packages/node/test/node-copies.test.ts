@@ -110,7 +110,10 @@ it('a node makes a few copies at a time, and ends those whose client is gone', a
   const gone = await cluster.client(leader.name)
   for (let count = 1; count < COPIES_MAX; count += 1) await begin(cluster, gone)
   const question = { type: 'begin', group: 1, slots: all } as const
-  expect(await cluster.wait(client.copy(question))).toMatchObject({ code: 'OVERLOADED' })
+  expect(await cluster.wait(client.copy(question))).toMatchObject({
+    code: 'OVERLOADED',
+    message: expect.stringContaining('(admin_limit); wait') as string,
+  })
   gone.close()
   await cluster.run(10)
   await begin(cluster, client)

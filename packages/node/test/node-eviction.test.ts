@@ -250,6 +250,7 @@ describe('a bounded shard', () => {
     expect(written(reply)).toBe(true)
     world.watch()
     expect(codeOf(await large(CEILING))).toBe('refused OVERLOADED')
+    expect((await cluster.served()).node?.measures()?.overloads.eviction).toBeGreaterThan(0)
     await cluster.run(500)
     expect((await cluster.served()).shard(1)?.keys).toBeGreaterThan(10)
   })

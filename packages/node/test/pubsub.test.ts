@@ -15,6 +15,7 @@ import { BrokerClient } from '../src/pubsub/broker-client.ts'
 import { mayList, mayReceive, maySubscribe } from '../src/pubsub/channel-rights.ts'
 import { PostStream } from '../src/pubsub/post-stream.ts'
 import { notificationsOf } from '../src/shard/notifications.ts'
+import { OverloadCounts } from '../src/overloads.ts'
 
 const messageOf = (bytes: number): ChannelMessage => ({
   kind: 'channel',
@@ -40,6 +41,7 @@ function world(level = 6): World {
   let now = 0
   const parts = {
     self: 'self',
+    overloads: new OverloadCounts(),
     now: () => (now += 1),
     clock: { wallMs: () => 1 },
     turn: { at: (_: string, run: () => void) => work.add(run) },
@@ -164,7 +166,11 @@ test.each([
   const large = messageOf(1_048_576)
   for (let count = 0; count < 63; count += 1) void client.publish(large)
   while (turn());
-  await expect(client.publish(large)).rejects.toMatchObject({ code: 'OVERLOADED', outcome: 'not-done' })
+  await expect(client.publish(large)).rejects.toMatchObject({
+    code: 'OVERLOADED',
+    outcome: 'not-done',
+    message: expect.stringContaining('(pubsub_limit)') as string,
+  })
 })
 
 test('a stream keeps 1 MiB in flight, repeats it unchanged, and gives a silent peer up', () => {

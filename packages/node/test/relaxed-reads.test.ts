@@ -202,7 +202,7 @@ describe('a lease read', () => {
     const world = new World()
     world.commitIndex = 9
     for (let count = 0; count < 4_096; count += 1) expect(lease(world).heard).toEqual([])
-    expect(lease(world).heard).toEqual(['OVERLOADED'])
+    expect(lease(world).heard).toEqual(['node_requests'])
   })
 })
 

@@ -24,6 +24,7 @@ import { TestCluster } from './support/cluster.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
+import { OverloadCounts } from '../src/overloads.ts'
 
 const LED_HERE = 1
 const LED_ELSEWHERE = 2
@@ -71,6 +72,7 @@ function openNode() {
     watches: noWatches,
     admin: null,
     hot: { counts: null },
+    overloads: new OverloadCounts(),
     access: { callerOf: ({ token }) => callers.get(token) ?? { ...anyAdmin, name: token ?? null } },
     audit: { tell: () => undefined, operation: () => undefined },
     tokenUses: new TokenUses(now),
@@ -145,6 +147,8 @@ it('requests that a shard does not answer stop counting, and those that have wai
   expect([...begun(), ...refused.map(({ requestId }) => requestId)]).toEqual(
     Array.from({ length: 80 }, (_, at) => at + 1),
   )
+  // This client has not announced that it reads reasons.
+  expect(refused.filter((reply) => 'reason' in reply)).toEqual([])
   const heldMs = expect.closeTo(WAIT_MS_MAX, -1) as number
   expect(acceptor.reports()).toMatchObject([{ heldMs: 0 }, { heldMs, underWay: begun().length }])
   expect(shares.measures).toEqual({

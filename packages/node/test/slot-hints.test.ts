@@ -24,6 +24,7 @@ import { bareShares } from './support/bare-shares.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
+import { OverloadCounts } from '../src/overloads.ts'
 
 const NOW = 1_000_000
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))
@@ -87,6 +88,7 @@ function tell({ features, said = [] }: Options, ...requests: ClientRequest[]): S
       now: () => NOW,
     },
     counts: new RequestCounts(),
+    overloads: new OverloadCounts(),
     frames: new MapFrames(),
     waiterBudget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     budget: new RequestBudget({ requests: 100, bytes: 100_000 }),

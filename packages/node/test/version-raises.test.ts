@@ -34,12 +34,12 @@ it('versions have risen once the shard serves all slots that the map gives it', 
 })
 
 it('a slot that went to a shard which the map does not name yet keeps a restore waiting', async () => {
-  expect(await raise('gone').raised).toBe('OVERLOADED')
-  expect(await raise('none').raised).toBe('OVERLOADED')
-  expect(await raise('owned', 'gone').raised).toBe('OVERLOADED')
+  expect(await raise('gone').raised).toBe('not_ready')
+  expect(await raise('none').raised).toBe('not_ready')
+  expect(await raise('owned', 'gone').raised).toBe('not_ready')
 })
 
 it('versions do not rise while a slot is on its way to the shard, as it may bring higher ones', async () => {
   const { raised, isWritten } = raise('arriving')
-  expect([await raised, isWritten()]).toEqual(['OVERLOADED', false])
+  expect([await raised, isWritten()]).toEqual(['not_ready', false])
 })

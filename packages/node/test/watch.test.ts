@@ -20,6 +20,7 @@ import type { ReadRequest, Requester } from '../src/requests.ts'
 import { Turn } from '../src/turn.ts'
 import { ShardWatch, type ShardWatchParts } from '../src/watch/shard-watch.ts'
 import { WINDOW_MS, WINDOWS_BYTES, Watches } from '../src/watch/watches.ts'
+import { OverloadCounts } from '../src/overloads.ts'
 
 const group = 1
 const never = Number.MAX_SAFE_INTEGER
@@ -82,7 +83,12 @@ class Leader {
     const shard = { watch: this.watch, read: ({ answers }: ReadRequest) => answers([]) }
     const service = { shard: () => shard, leaderHint: () => null, levelRefusal: () => null }
     const outbox = new Outbox(this.wire, { map: { epoch: 1 }, close: this.wire.close }, { now })
-    const parts = { service, audit: { tell: () => {} }, watches: this.watches }
+    const parts = {
+      service,
+      audit: { tell: () => {} },
+      watches: this.watches,
+      overloads: new OverloadCounts(),
+    }
     this.requests = new WatchRequests(this.wire, outbox, parts as unknown as WatchRequestsParts)
     this.append({ kind: 'found', group, epoch: 1, slots: new Uint8Array(limits.slots / 8).fill(255) })
     this.append({ kind: 'openSession', group, notAfter: never })

@@ -7,6 +7,7 @@ import type { NearFrame, NearGrant, NearNotice, NearRead } from './near.ts'
 import type { ScanSection } from './scan.ts'
 import type { ShardMap } from './shard-map.ts'
 import type { WatchNotice, WatchRequest } from './watch.ts'
+import type { OverloadReason } from './overload.ts'
 
 /** From client to node. The first frame of a connection is `hello`; after any other the node closes it. */
 export type ClientFrame =
@@ -172,6 +173,7 @@ export type ClientReply =
       readonly type: 'refused'
       readonly requestId: number
       readonly code: ErrorCode
+      readonly reason?: OverloadReason
       readonly leader: string | null
       /** L at the refusal, if the leader refused because of `notAfter`. */
       readonly leaderTime?: number

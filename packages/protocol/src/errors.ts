@@ -16,9 +16,9 @@ export const errorCodes = [
    */
   'NO_LEADER',
   /**
-   * A queue or table is full, eviction has not freed space yet, or `evict: false` entries fill their tenth of the size limit.
+   * A queue or table is full, or the shard has no room yet. The message names the reason.
    * @outcome not-done
-   * @do Send less and retry, or delete `evict: false` entries.
+   * @do Look up the [reason](docs/guide/errors.md#why-a-node-is-overloaded).
    */
   'OVERLOADED',
   /**

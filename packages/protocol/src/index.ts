@@ -10,6 +10,14 @@
 export { type ClusterId, type DirId, type GroupId, META_GROUP } from './identity.ts'
 export { limits } from './limits.ts'
 export { type ErrorCode, errorCodes, type Outcome, QuorateError } from './errors.ts'
+export {
+  type CodeWithReason,
+  describeOverload,
+  isOverloadReason,
+  overloadError,
+  type OverloadReason,
+  overloadReasons,
+} from './overload.ts'
 export { BadFrameError } from './bad-frame-error.ts'
 
 // Keys, the slots that they belong to, and values.
@@ -149,6 +157,7 @@ export {
   FEATURE_TOKENS,
   FEATURE_TRANSACTIONS,
   FEATURE_PACKED_MAPS,
+  FEATURE_OVERLOAD_REASONS,
   FEATURE_PINNED_IN_PAGES,
   FEATURE_RELAXED_READS,
   FEATURE_SCANS,

@@ -1,9 +1,9 @@
 // What clients and leaders say to each other about locks, and the value of a lock's entry (docs/internals/locks.md).
 import { isIdentity, textOf, utf8 } from './bytes/text.ts'
-import type { ErrorCode } from './errors.ts'
 import type { GroupId } from './identity.ts'
 import { limits } from './limits.ts'
 import { startsWith } from './scan-codec.ts'
+import type { CodeWithReason } from './overload.ts'
 
 /** One program's wish to hold one lock once. */
 export interface LockClaim {
@@ -39,9 +39,9 @@ export type LockOutcome =
   /** The claim neither holds nor waits: it was released, it has lost the lock, or it did not want to wait. */
   | { readonly type: 'ended' }
   /** Ask again, later or elsewhere. */
-  | { readonly type: 'refused'; readonly code: ErrorCode; readonly leader: string | null }
+  | ({ readonly type: 'refused'; readonly leader: string | null } & CodeWithReason)
   /** Asking again would not help. */
-  | { readonly type: 'failed'; readonly code: ErrorCode; readonly message: string }
+  | ({ readonly type: 'failed'; readonly message: string } & CodeWithReason)
 
 export type LockAnswer = LockOutcome & { readonly number: number }
 

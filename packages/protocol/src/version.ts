@@ -71,6 +71,11 @@ export const FEATURE_LOCKS = 262_144
  * @sender both
  */
 export const FEATURE_PINNED_IN_PAGES = 524_288
+/**
+ * The client reads a reason behind the code `OVERLOADED`.
+ * @sender client
+ */
+export const FEATURE_OVERLOAD_REASONS = 1_048_576
 
 /** The bits that a node of this version announces to its clients. */
 export const NODE_FEATURES: number =

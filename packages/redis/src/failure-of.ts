@@ -41,8 +41,9 @@ export function failureOfSome(failed: readonly Failure[], all: number): Failure 
   return isNothingDone ? first : partialFailure(first)
 }
 
-function wordsOf({ code, message }: QuorateError): string {
+function wordsOf({ code, message, hint }: QuorateError): string {
   if (code === 'NOT_ALLOWED') return `NOPERM ${message}`
+  if (code === 'OVERLOADED' && hint !== undefined) return `ERR ${code}: ${message}; ${hint}`
   const isDown = code === 'NO_LEADER' || code === 'CANNOT_CONNECT'
   return `${isDown ? 'CLUSTERDOWN' : 'ERR'} ${code}: ${message}`
 }

@@ -142,6 +142,14 @@ const nodeDefinitions: readonly MetricDefinition[] = [
       clients.requests.map(({ kind, outcome, count }) => ({ labels: { kind, outcome }, value: count })),
   },
   {
+    name: 'quorate_overloaded_total',
+    type: 'counter',
+    help: 'Refusals as OVERLOADED, including those that clients retry with success',
+    labels: ['reason'],
+    read: ({ overloads }) =>
+      Object.entries(overloads).map(([reason, value]) => ({ labels: { reason }, value })),
+  },
+  {
     name: 'quorate_client_operations_total',
     type: 'counter',
     help: 'Keys read and commands executed in answered requests',

@@ -4,6 +4,7 @@ import {
   type ErrorCode,
   type OperationRefusal,
   type Outcome,
+  overloadReasons,
   QuorateError,
 } from '@quorate/protocol'
 import { REPLACED_HINT } from '../calls/failures.ts'
@@ -72,6 +73,7 @@ export function errorOf({ code, outcome, message, cause }: Refusal): QuorateErro
 }
 
 const hints: ReadonlyMap<ErrorCode, string> = new Map([
+  ['OVERLOADED', overloadReasons.admin_limit.advice],
   ['STALE', 'nothing was changed: plan again, and apply the new plan'],
   ['UNKNOWN_COMMAND', 'upgrade the nodes'],
   ['WRONG_CLUSTER', REPLACED_HINT],

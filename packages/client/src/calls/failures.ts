@@ -1,5 +1,13 @@
 // Sorts failures by what their codes tell of the cluster, and words them for the user.
-import { type ErrorCode, limits, type Outcome, QuorateError } from '@quorate/protocol'
+import {
+  describeOverload,
+  type ErrorCode,
+  limits,
+  type Outcome,
+  type OverloadReason,
+  overloadReasons,
+  QuorateError,
+} from '@quorate/protocol'
 import type { Call } from './call.ts'
 import type { Failure } from './outcome.ts'
 
@@ -77,6 +85,10 @@ export function missingRight(call: Call, code: ErrorCode): string {
   return `: the token does not give the right to ${call.kind === 'read' ? 'read' : 'write'}${call.target()}`
 }
 
+/** Says why a node is overloaded, if it has given a reason. */
+export const overloadCause = (reason: OverloadReason | undefined): string =>
+  reason === undefined ? '' : `: ${describeOverload(reason)}`
+
 export function errorOf(failure: Failure, outcome: Outcome): QuorateError {
   return new QuorateError(failure.code, outcome, failure.message, {
     hint: hintFor(failure, outcome),
@@ -87,6 +99,7 @@ export function errorOf(failure: Failure, outcome: Outcome): QuorateError {
 function hintFor(failure: Failure, outcome: Outcome): string {
   if (outcome === 'unknown')
     return `it may have happened, or may still happen until ${limits.clockSkewMs} ms after the deadline: wait until then, and read the key to see`
+  if (failure.reason !== undefined) return overloadReasons[failure.reason].advice
   return hints.get(failure.code) ?? 'nothing happened: it is safe to try again'
 }
 
@@ -100,7 +113,7 @@ const hints: ReadonlyMap<ErrorCode, string> = new Map([
   ['TOO_OLD', 'allow for an older value, or read it linearizably'],
   [
     'OVERLOADED',
-    'nothing happened: try again later, with less at once; entries with `evict: false` have a tenth of the limit, and room only once some are deleted',
+    'try again later, with less at once; entries with `evict: false` have a tenth of the limit, and room only once some are deleted',
   ],
   ['WRONG_CLUSTER', REPLACED_HINT],
   ['DISK_FULL', 'free space on the nodes; reads and deletes go on'],

@@ -1,5 +1,5 @@
 // The two ends of a call: an answer or a failure.
-import type { Answer, ErrorCode } from '@quorate/protocol'
+import type { Answer, ErrorCode, OverloadReason } from '@quorate/protocol'
 
 /** The answer of a shard that executed the operation. */
 export type AppliedAnswer = Extract<Answer, { type: 'applied' }>
@@ -9,6 +9,8 @@ export type Age = number | null | undefined
 
 export interface Failure {
   readonly code: ErrorCode
+  /** Why the code is `OVERLOADED`. Older nodes do not say. */
+  readonly reason?: OverloadReason | undefined
   readonly message: string
   readonly cause?: unknown
   /** A later failure at another node, which says less than this one. */

@@ -1,9 +1,16 @@
 // The life of every call, from its start to its one end: attempts, names, retries, outcomes (docs/internals/sessions.md).
-import type { Answer, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
+import type { Answer, CodeWithReason, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
 import type { Call, Request } from '../calls/call.ts'
 import { Deadlines, type DeadlinesOwner } from '../calls/deadlines.ts'
 import { Drafts } from '../calls/drafts.ts'
-import { clientClosed, explain, isLeaderless, missingRight, timedOut } from '../calls/failures.ts'
+import {
+  clientClosed,
+  explain,
+  isLeaderless,
+  missingRight,
+  overloadCause,
+  timedOut,
+} from '../calls/failures.ts'
 import type { Age, Failure } from '../calls/outcome.ts'
 import { backoffMs, isFinal, isPromptly, type Reaction, reactionTo } from '../calls/refusal.ts'
 import { OpenCall, type OpenCallOwner, type SessionPool, SessionPools } from '../calls/session-pools.ts'
@@ -233,7 +240,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   answered(call: Call, request: Request, answer: Answer, time: LogTime, age: Age): void {
     if (answer.type === 'refused') {
       if (answer.code === 'MOVED' && request.isMarked) this.#settle(call, request)
-      return this.refused(call, request, answer.code, null, null)
+      return this.refused(call, request, answer, null, null)
     }
     if (answer.result.type === 'sessionOpened' && call instanceof OpenCall) {
       const { session } = answer.result
@@ -260,7 +267,14 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     this.#releaseName(call)
   }
 
-  refused(call: Call, request: Request, given: ErrorCode, leader: string | null, time: LogTime | null): void {
+  refused(
+    call: Call,
+    request: Request,
+    why: CodeWithReason,
+    leader: string | null,
+    time: LogTime | null,
+  ): void {
+    const { code: given, reason } = why
     // An older version cannot read a transaction.
     const code = given === 'BAD_FRAME' && call.op === 'transact' ? 'MIXED_VERSIONS' : given
     call.unrefused -= 1
@@ -269,8 +283,8 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     const isShared = code === 'NOT_ALLOWED' && request.commands > call.commands
     if (isShared) call.alone = true
     const reaction = time !== null || isShared ? 'again' : reactionTo(code)
-    const message = `${request.destination.address} answered ${code}${missingRight(call, code)}`
-    this.#react(call, request, { code, message }, leader, reaction)
+    const message = `${request.destination.address} answered ${code}${missingRight(call, code)}${overloadCause(reason)}`
+    this.#react(call, request, { code, reason, message }, leader, reaction)
   }
 
   leftOpen(call: Call, request: Request, code: ErrorCode, leader: string | null): void {
@@ -338,9 +352,9 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     } else if ((leader !== null && !isLeader) || reaction === 'elsewhere' || code === 'WRONG_SHARD')
       this.#topology.doesNotLead(group, destination.address, leader)
     if (reaction === 'rename' && !this.#rename(call, request, failure)) return
-    // All answers to one section have to fit into one frame. Many large values may not, a single one does. But a read that the node held back
-    // never came to its shard, and in a request of its own it would cost five times as much of the client's share.
-    if (call.kind === 'read' && code === 'OVERLOADED' && !this.#wasHeldBack(request, leader))
+    // All answers to one section have to fit into one frame. Many large values may not, a single one does. But if the size was not the
+    // reason, a request of its own would only cost five times as much of the client's share.
+    if (call.kind === 'read' && code === 'OVERLOADED' && this.#mayBeTooLarge(request, failure, leader))
       call.alone = true
     const isLast = isFinal(code) || (code === 'OVERLOADED' && call.endsIfOverloaded)
     if (call.unrefused === 0 && isLast && reaction !== 'again') return this.fail(call, failure)
@@ -352,9 +366,10 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     this.#retry(call, request, isPrompt)
   }
 
-  /** Tells the refusal of a request that has waited for its share: it comes late and, unlike a shard's refusal, names no leader. */
-  #wasHeldBack({ sentAt }: Request, leader: string | null): boolean {
-    return leader === null && this.now - sentAt >= HELD_BACK_MS_MIN
+  /** An older node gives no reason. Its refusal of a request that has waited for its share comes late and names no leader. */
+  #mayBeTooLarge({ sentAt }: Request, { reason }: Failure, leader: string | null): boolean {
+    if (reason === undefined) return leader !== null || this.now - sentAt < HELD_BACK_MS_MIN
+    return reason === 'read_too_large' || reason === 'slow_client' || reason === 'near_invalidation'
   }
 
   /** Sends the next attempt to another node. A stale read says nothing about who leads, so it leaves the topology as it is. */

@@ -1,6 +1,7 @@
 // Starts users' operations within the client's bounds, and tells observers of their ends.
 import {
   ABORT_IF_REFUSED,
+  describeOverload,
   type ErrorCode,
   type GroupId,
   type Outcome,
@@ -345,8 +346,12 @@ export class UserOperations implements CallOwner {
   #refusal(bytes: number, isLast: boolean): Failure | null {
     if (this.#closed && (!isLast || this.#calls.isClosed)) return clientClosed
     if (this.#count >= OUTSTANDING_OPERATIONS_MAX || this.#bytes + bytes > OUTSTANDING_BYTES_MAX) {
-      const message = `${this.#count} operations of ${this.#bytes} bytes are under way in this client`
-      return { code: 'OVERLOADED', message }
+      const cause = `${this.#count} operations of ${this.#bytes} bytes are under way in this client`
+      return {
+        code: 'OVERLOADED',
+        reason: 'client_requests',
+        message: describeOverload('client_requests', cause),
+      }
     }
     return null
   }

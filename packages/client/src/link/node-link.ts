@@ -2,6 +2,7 @@
 import {
   type Answer,
   type ClientReply,
+  type CodeWithReason,
   type ErrorCode,
   type GroupId,
   type ServerFrame,
@@ -50,7 +51,13 @@ export interface AttemptEvents {
   /** One call was answered. `age` is given for stale reads only. */
   answered(call: Call, request: Request, answer: Answer, time: LogTime, age: Age): void
   /** One call was refused: this attempt has no effect. `time` is the log time that came with the refusal, or null. */
-  refused(call: Call, request: Request, code: ErrorCode, leader: string | null, time: LogTime | null): void
+  refused(
+    call: Call,
+    request: Request,
+    why: CodeWithReason,
+    leader: string | null,
+    time: LogTime | null,
+  ): void
   /** One call may still take effect: the node said so, or the connection closed after the frame had left. */
   leftOpen(call: Call, request: Request, code: ErrorCode, leader: string | null): void
   /** One call did not leave before the connection ended: this attempt has no effect. */
@@ -235,7 +242,9 @@ export class NodeLink implements Destination {
     this.#closeReason = reason
     this.formerHolders = this.#near?.close() ?? []
     this.release(this.formerHolders)
-    this.#links.closed(this, { code, message: `${this.address}: ${reason}` })
+    // A node refuses a whole connection as `OVERLOADED` for only one reason.
+    const overload = code === 'OVERLOADED' ? { reason: 'connection_limit' as const } : {}
+    this.#links.closed(this, { code, ...overload, message: `${this.address}: ${reason}` })
     this.locks.closed(code)
     this.watches.closed(code)
     this.#connection.close()
@@ -405,7 +414,7 @@ export class NodeLink implements Destination {
       const time = leaderTime === undefined ? null : { leaderTime, sentAt, receivedAt: this.#heardAt }
       for (const call of this.end(request)) {
         if (!call.awaits(request)) continue
-        if (reply.type === 'refused') this.#calls.refused(call, request, reply.code, reply.leader, time)
+        if (reply.type === 'refused') this.#calls.refused(call, request, reply, reply.leader, time)
         else this.#calls.leftOpen(call, request, reply.code, reply.leader)
       }
       return

@@ -1,5 +1,5 @@
 // Puts one question about a lock to the leader of its shard, wherever that is, until the leader answers.
-import { type ErrorCode, type GroupId, type LockOutcome, type LockWish, slotOf } from '@quorate/protocol'
+import { type CodeWithReason, type GroupId, type LockOutcome, type LockWish, slotOf } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { Failure } from '../calls/outcome.ts'
 import { backoffMs, reactionTo } from '../calls/refusal.ts'
@@ -10,6 +10,7 @@ import type { Sent } from '../near/holding.ts'
 import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
+import { overloadCause } from '../calls/failures.ts'
 
 /** Earlier attempts stay open up to this number, so that a slow answer counts. */
 const OPEN_ATTEMPTS_MAX = 4
@@ -115,7 +116,7 @@ export class Inquiry {
   #answered(attempt: Attempt, outcome: LockOutcome): void {
     // A leader keeps only the newest question of a waiter. But a lock that it has confirmed is held, whichever question it answered.
     if (attempt !== this.#newest && outcome.type !== 'held') return
-    if (outcome.type === 'refused') return this.#refused(attempt, outcome.code, outcome.leader)
+    if (outcome.type === 'refused') return this.#refused(attempt, outcome, outcome.leader)
     const { topology, events } = this.#parts
     const { group, address } = attempt
     this.lastFailure = null
@@ -132,9 +133,9 @@ export class Inquiry {
     if (isNews) events.emit('leader', { shard: group, address })
   }
 
-  #refused({ group, address }: Attempt, code: ErrorCode, leader: string | null): void {
+  #refused({ group, address }: Attempt, { code, reason }: CodeWithReason, leader: string | null): void {
     const { topology, links } = this.#parts
-    this.lastFailure = { code, message: `${address}: ${code}` }
+    this.lastFailure = { code, reason, message: `${address}: ${code}${overloadCause(reason)}` }
     if (code === 'NOT_ALLOWED' && links.isUnwanted) return this.#unwanted()
     if (code === 'DISK_FULL') return this.#fail({ code, message: `${address} answered ${code}` })
     const reaction = reactionTo(code)

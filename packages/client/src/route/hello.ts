@@ -1,5 +1,6 @@
 import {
   type ClusterId,
+  FEATURE_OVERLOAD_REASONS,
   FEATURE_PACKED_MAPS,
   FEATURE_PINNED_IN_PAGES,
   FEATURE_SLOT_MOVES,
@@ -15,6 +16,6 @@ export function encodeHello(clusterId: ClusterId | null): Uint8Array {
     protocolMin: PROTOCOL_VERSION_MIN,
     protocolMax: PROTOCOL_VERSION_MAX,
     clusterId,
-    features: FEATURE_PACKED_MAPS | FEATURE_SLOT_MOVES | FEATURE_PINNED_IN_PAGES,
+    features: FEATURE_PACKED_MAPS | FEATURE_SLOT_MOVES | FEATURE_PINNED_IN_PAGES | FEATURE_OVERLOAD_REASONS,
   })
 }

@@ -3,6 +3,7 @@ import {
   type GroupId,
   isAfter,
   limits,
+  overloadError,
   QuorateError,
   type StreamEnd,
   quotedKey,
@@ -237,14 +238,7 @@ function bytesOf(record: WatchRecord): number {
 }
 
 const full = (address: string): QuorateError =>
-  new QuorateError(
-    'OVERLOADED',
-    'not-done',
-    `${address} has its limit of ${limits.watchStreams} watch streams`,
-    {
-      hint: 'a watch of a prefix takes one stream for each shard: end some watches, or watch one prefix in place of many keys',
-    },
-  )
+  overloadError('watch_limit', `${address} has its limit of ${limits.watchStreams} watch streams`)
 
 function refused(code: QuorateError['code'], address: string, { key, isPrefix }: WatchFilter): QuorateError {
   const reasons: Partial<Record<typeof code, string>> = {

@@ -1,6 +1,7 @@
 // One machine of a simulated cluster: disks that outlive crashes, and at most one living node process.
 import {
   createNode,
+  type NodeMeasures,
   type NodeOptions,
   type NodeSettings,
   type NodeStatus,
@@ -267,6 +268,10 @@ export class SimulatedMachine {
   /** Returns null while the node does not run, is paused, or has not recovered. */
   status(): NodeStatus | null {
     return this.#asked?.status() ?? null
+  }
+
+  measures(): NodeMeasures | null {
+    return this.#asked?.measures() ?? null
   }
 
   /** Returns who owns the slot as the group's replica here has it; null if that cannot be asked. */

@@ -1,7 +1,8 @@
 // Keeps what older versions cannot read out of the logs until every node knows it.
 import type { PlanRecord } from '@quorate/cluster'
-import { type ErrorCode, levels, type Operation, type OperationAnswer } from '@quorate/protocol'
+import { levels, type Operation, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
+import type { Rejection } from '../overloads.ts'
 
 export interface LevelGateParts extends Pick<NodeContext, 'now'> {
   readonly plan: { readonly record: PlanRecord }
@@ -23,12 +24,12 @@ export class LevelGate {
   }
 
   /** Returns null if a command that needs this level may be proposed now. The first one in the life of a cluster has to wait for a moment. */
-  refusal(level: number): ErrorCode | null {
+  refusal(level: number): Rejection | null {
     const { plan, now } = this.#parts
     if (plan.record.plan.level >= level) return null
     if (now() < (this.#refusedUntil.get(level) ?? -Infinity)) return 'MIXED_VERSIONS'
     if (!this.#asking.has(level)) void this.#raise(level)
-    return 'OVERLOADED'
+    return 'not_ready'
   }
 
   /** Asks the node that decides to raise the level, which keeps older versions out from then on. */

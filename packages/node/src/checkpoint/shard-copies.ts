@@ -1,5 +1,5 @@
 // Copies of shards for backups: frozen views of the store, read page by page (docs/internals/storage.md, "Copies for backups").
-import { type CopiedEntry, copiedEntryBytes, type ErrorCode, type GroupId } from '@quorate/protocol'
+import { type CopiedEntry, copiedEntryBytes, type GroupId } from '@quorate/protocol'
 import { asError, type Timer } from '@quorate/runtime'
 import { FrozenEntries } from '@quorate/state-machine'
 import { DamagedRowError, type StateSnapshot, type StateStore, StoreFailedError } from '@quorate/storage'
@@ -7,6 +7,7 @@ import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Checkpointer } from './checkpointer.ts'
 import { PacedCheckpoints } from './paced-checkpoints.ts'
+import type { Rejection } from '../overloads.ts'
 
 /** Copies of one node that may be open. LevelDB keeps every table that a view began with. */
 export const COPIES_MAX = 4
@@ -23,8 +24,8 @@ const STEP_BYTES = 65_536
 /** Why a copy cannot begin or go on. */
 export class CopyRefusedError extends Error {
   override readonly name = 'CopyRefusedError'
-  readonly code: ErrorCode
-  constructor(code: ErrorCode, message: string) {
+  readonly code: Rejection
+  constructor(code: Rejection, message: string) {
     super(message)
     this.code = code
   }
@@ -85,7 +86,7 @@ export class ShardCopies {
     if (this.#isClosed) throw stopped()
     if (this.#parts.storage.lowOnSpace) throw full()
     if (this.#open.size + this.#opening >= COPIES_MAX)
-      throw new CopyRefusedError('OVERLOADED', `this node is making ${COPIES_MAX} copies, and takes no more`)
+      throw new CopyRefusedError('admin_limit', `this node is making ${COPIES_MAX} copies, and takes no more`)
   }
 
   async #freeze(group: GroupId, wanted: Uint8Array): Promise<ShardCopy> {
@@ -216,7 +217,7 @@ export class ShardCopy {
 
   /** Reads rows until `isEnough` says so, or until there are no more. */
   async #read(isEnough: () => boolean): Promise<void> {
-    if (this.#isReading) throw new CopyRefusedError('OVERLOADED', 'the copy is being read already')
+    if (this.#isReading) throw new CopyRefusedError('admin_limit', 'the copy is being read already')
     this.#isReading = true
     try {
       while (this.#end === null && !isEnough() && !this.#frozen.isEnded) await this.#step()

@@ -1,19 +1,12 @@
 // The interface between a node and its doors for clients. Each door speaks one protocol; everything behind this interface is the same for
 // all.
-import type {
-  BegunCopy,
-  CopiedEntry,
-  ErrorCode,
-  GroupId,
-  RelaxedRead,
-  SectionHeader,
-  ShardMap,
-} from '@quorate/protocol'
+import type { BegunCopy, CopiedEntry, GroupId, RelaxedRead, SectionHeader, ShardMap } from '@quorate/protocol'
 import type { ShardLocks } from '../locks/shard-locks.ts'
 import type { NearAsker } from '../near/gate.ts'
 import type { NearClient } from '../near/near-client.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
 import type { ShardWatch } from '../watch/shard-watch.ts'
+import type { Rejection } from '../overloads.ts'
 
 export interface Service {
   identity(): { readonly name: string; readonly boot: number; readonly clusterId: string | null }
@@ -35,7 +28,7 @@ export interface Service {
   /** Returns the status document, short enough for one frame; `withTokens` for those who may change tokens. */
   statusJson(withTokens: boolean): string
   /** Returns why nothing can be taken now that needs this level of the plan; null if it can. */
-  levelRefusal(level: number): ErrorCode | null
+  levelRefusal(level: number): Rejection | null
   /** Carries out an operation on the cluster, here or at the node that decides. Takes and returns JSON texts; never rejects. */
   operate(json: string): Promise<string>
   /**
@@ -44,7 +37,7 @@ export interface Service {
    */
   copyShard(group: GroupId, slots: Uint8Array): Promise<ShardCopy>
   /** Makes versions of the shard begin above all that exist. `ahead` is as in `CopyQuestion`. Resolves with a code if this node could not. */
-  raiseVersions(group: GroupId, ahead: number): Promise<RaisedVersions | ErrorCode>
+  raiseVersions(group: GroupId, ahead: number): Promise<RaisedVersions | Rejection>
   /** Monotonic ms. */
   now(): number
 }

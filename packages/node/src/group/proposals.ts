@@ -1,7 +1,8 @@
 // Commands between their arrival and their answers: queued for the next log entry, then in the log until an entry is applied at their
 // index.
-import { type Answer, type ErrorCode, limits } from '@quorate/protocol'
+import { type Answer, limits } from '@quorate/protocol'
 import type { Requester } from '../requests.ts'
+import type { Rejection } from '../overloads.ts'
 
 export interface QueuedSection {
   readonly bytes: Uint8Array
@@ -100,7 +101,7 @@ export class Proposals {
     this.#appended.clear()
   }
 
-  refuseQueued(code: ErrorCode): void {
+  refuseQueued(code: Rejection): void {
     this.#queuedBytes = 0
     this.#queuedAlone = 0
     for (const { requester } of this.#queue.splice(0)) requester.refused(code)

@@ -372,7 +372,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #dropped(reason: NonNullable<Effects['dropped']>): void {
     const batch = this.#entries.takeProposed()
     if (batch === null) return
-    const code = reason === 'uncommittedFull' || reason === 'transferring' ? 'OVERLOADED' : 'NOT_LEADER'
+    const code =
+      reason === 'uncommittedFull' ? 'write_queue' : reason === 'transferring' ? 'not_ready' : 'NOT_LEADER'
     for (const section of batch) section.requester.refused(code)
   }
 

@@ -52,6 +52,7 @@ import { Joining, type JoiningStart } from './joining.ts'
 import { LeaderNews } from './leader-news.ts'
 import type { OwnAddresses } from './own-address.ts'
 import { PeerListener, raiseFormat } from './peer-listener.ts'
+import { OverloadCounts } from '../overloads.ts'
 
 /** What `create-node.ts` has opened and worked out before there are any parts. */
 export interface NodeStart
@@ -87,6 +88,7 @@ export class NodeParts implements NodeContext {
   readonly startedAt: number
   readonly event: (event: NodeEvent) => void
   readonly halt: (error: Error) => void
+  readonly overloads: OverloadCounts = new OverloadCounts()
 
   // This node's log and memory, and its copies of what the meta group has decided.
   readonly journal: Journal

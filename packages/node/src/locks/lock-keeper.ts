@@ -1,11 +1,11 @@
 // One lock at its shard's leader: who holds it until when, and who waits (docs/internals/locks.md).
 import {
   type Answer,
-  type ErrorCode,
   type LockClaim,
   lockClaimIn,
   type LockSection,
   type LockWish,
+  type OverloadReason,
   type Result,
 } from '@quorate/protocol'
 import type { Timer, Timers } from '@quorate/runtime'
@@ -14,6 +14,7 @@ import type { ReadRequest, Requester } from '../requests.ts'
 import type { LockCounts } from '../status.ts'
 import { type LockReply, TURN_MS, type Waiter } from './waiter.ts'
 import { WaitingLine } from './waiting-line.ts'
+import type { Rejection } from '../overloads.ts'
 
 /** Pause after the shard has refused a read or a proposal of the leader's own, ms. */
 const RETRY_MS = 100
@@ -28,7 +29,10 @@ export interface KeeperTable {
   read(read: ReadRequest): void
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void
   /** Returns the limit that a new lock would exceed, in words; null if there is room. */
-  limitAgainst(key: Uint8Array, claim: LockClaim): string | null
+  limitAgainst(
+    key: Uint8Array,
+    claim: LockClaim,
+  ): { readonly reason: OverloadReason; readonly message: string } | null
   /** Calls `advance` at the end of this turn. */
   advanceSoon(keeper: LockKeeper): void
   /** The keeper has nothing left to do, as the key is no lock. */
@@ -51,7 +55,7 @@ interface Held {
 }
 
 interface Reader {
-  readonly refused: (code: ErrorCode) => void
+  readonly refused: (code: Rejection) => void
   readonly seen: (version: number) => void
 }
 
@@ -80,7 +84,7 @@ export class LockKeeper {
   readonly #gathersUntil: number
   #pausedUntil = 0
   #alarm: { readonly at: number; readonly timer: Timer } | null = null
-  #endCode: ErrorCode | null = null
+  #endCode: Rejection | null = null
 
   constructor(table: KeeperTable, key: Uint8Array, epoch: number, gathersUntil: number) {
     this.#table = table
@@ -119,7 +123,7 @@ export class LockKeeper {
     this.#unanswered.delete(waiter)
     if (reply.asker.add(waiter)) this.#confirm(waiter)
     else
-      this.#fail(waiter, 'OVERLOADED', 'too many claims wait for locks, of this connection or at this node')
+      this.#fail(waiter, 'lock_limit', 'too many claims wait for locks, of this connection or at this node')
   }
 
   /** Renews the lock if it has this token. Call it only after a read that began after the question had arrived. */
@@ -135,7 +139,7 @@ export class LockKeeper {
   /** Answers a renewal after a read of the key: the keeper may not know the lock yet, and the news of a loss has to pass the gate. */
   renewAfterRead(token: number, reply: LockReply): void {
     this.#read(reply.refuse, () => {
-      if (this.#held === undefined) reply.refuse('OVERLOADED')
+      if (this.#held === undefined) reply.refuse('not_ready')
       else reply.answer(this.renew(token) ? { type: 'held', token } : { type: 'ended' })
     })
   }
@@ -152,7 +156,7 @@ export class LockKeeper {
   /** Reads the key, and tells the waiter if it holds the lock. `advance` gives every other answer. */
   #confirm(waiter: Waiter): void {
     const { reply, claim } = waiter
-    const refused = (code: ErrorCode): void => {
+    const refused = (code: Rejection): void => {
       if (waiter.reply === reply) this.#remove(waiter)
       reply.refuse(code)
     }
@@ -176,9 +180,9 @@ export class LockKeeper {
     this.#table.advanceSoon(this)
   }
 
-  #fail(waiter: Waiter, code: ErrorCode, message: string): void {
+  #fail(waiter: Waiter, code: Rejection, message: string): void {
     this.#remove(waiter)
-    waiter.reply.answer({ type: 'failed', code, message })
+    waiter.reply.fail(code, message)
   }
 
   // The entry.
@@ -206,10 +210,10 @@ export class LockKeeper {
   #beginRead(): void {
     const readers = this.#readers.splice(0)
     const changes = this.#changes
-    const refuse = (code: ErrorCode): void => {
+    const refuse = (code: Rejection): void => {
       for (const { refused } of readers) refused(code)
     }
-    const ended = (answer: Answer | ErrorCode): void => {
+    const ended = (answer: Answer | Rejection): void => {
       this.#reads -= 1
       if (this.#endCode !== null) return refuse(this.#endCode)
       this.#table.advanceSoon(this)
@@ -222,7 +226,7 @@ export class LockKeeper {
     this.#reads += 1
     this.#table.read({
       keys: [this.key],
-      answers: ([answer]) => ended(answer ?? 'OVERLOADED'),
+      answers: ([answer]) => ended(answer ?? 'not_ready'),
       refused: ended,
     })
   }
@@ -305,13 +309,13 @@ export class LockKeeper {
       }
       const limit = this.#held === null ? this.#table.limitAgainst(this.key, waiter.claim) : null
       if (limit === null) return waiter
-      this.#fail(waiter, 'OVERLOADED', limit)
+      this.#fail(waiter, limit.reason, limit.message)
     }
   }
 
   #propose(held: Held | null, next: Waiter | null): void {
     const { key, epoch } = this
-    const ended = (answer: Answer | ErrorCode): void => {
+    const ended = (answer: Answer | Rejection): void => {
       this.#proposal = null
       if (this.#endCode !== null) return
       this.#table.advanceSoon(this)
@@ -333,11 +337,11 @@ export class LockKeeper {
         claim: next?.claim ?? null,
         hasExpired: held?.end === 'expired',
       },
-      { answers: ([answer]) => ended(answer ?? 'OVERLOADED'), refused: ended, open: ended },
+      { answers: ([answer]) => ended(answer ?? 'not_ready'), refused: ended, open: ended },
     )
   }
 
-  #notProposed(next: Waiter | null, code: ErrorCode): void {
+  #notProposed(next: Waiter | null, code: Rejection): void {
     this.#pause()
     if (next === null || next.isGone) return
     this.#remove(next)
@@ -382,7 +386,7 @@ export class LockKeeper {
   }
 
   /** Sends all waiters away: the term has ended, or the slot has left. */
-  end(code: ErrorCode): void {
+  end(code: Rejection): void {
     this.#endCode = code
     this.#alarm?.timer.cancel()
     for (const waiter of this.#line.all()) {

@@ -2,7 +2,6 @@
 import {
   encodeLockValue,
   encodeSection,
-  type ErrorCode,
   type LockClaim,
   type LockQuestion,
   type LockSection,
@@ -19,6 +18,7 @@ import type { ReadRequest, Requester } from '../requests.ts'
 import type { LockCounts } from '../status.ts'
 import { type KeeperTable, LockKeeper } from './lock-keeper.ts'
 import type { LockReply } from './waiter.ts'
+import type { Rejection } from '../overloads.ts'
 
 /** Locks that one shard holds at a time. */
 const SHARD_LOCKS_MAX = 100_000
@@ -101,7 +101,7 @@ export class LockTable implements KeeperTable {
    * begins to count later than the holders do (rule 30).
    */
   renew(renewals: readonly Renewal[], ended: () => void): void {
-    const refused = (code: ErrorCode): void => {
+    const refused = (code: Rejection): void => {
       ended()
       for (const { reply } of renewals) reply.refuse(code)
     }
@@ -175,7 +175,7 @@ export class LockTable implements KeeperTable {
     })
   }
 
-  end(code: ErrorCode): void {
+  end(code: Rejection): void {
     this.#hasEnded = true
     this.#adopting?.cancel()
     for (const keeper of this.#keepers.values()) keeper.end(code)
@@ -195,16 +195,18 @@ export class LockTable implements KeeperTable {
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void {
     const { host, shard } = this.#parts
     // An older replica could not read the section. A lock from a backup stays until a client's first lock raises the level.
-    if (!host.mayLock()) return requester.refused('OVERLOADED')
+    if (!host.mayLock()) return requester.refused('not_ready')
     const bytes = encodeSection({ kind: 'lock', group: shard.replica.group, ...section })
     shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)
   }
 
-  limitAgainst(key: Uint8Array, claim: LockClaim): string | null {
+  limitAgainst(key: Uint8Array, claim: LockClaim): ReturnType<KeeperTable['limitAgainst']> {
     const { names, shard } = this.#parts
-    if (names.size >= SHARD_LOCKS_MAX) return `the shard holds ${SHARD_LOCKS_MAX} locks`
+    if (names.size >= SHARD_LOCKS_MAX)
+      return { reason: 'lock_limit', message: `the shard holds ${SHARD_LOCKS_MAX} locks` }
     if (shard.hasRoomForLock(key.length + encodeLockValue(claim).length)) return null
-    return `locks and entries with evict: false fill their tenth of maxBytes, and the shard's ${names.size} locks fill the reserve for locks`
+    const message = `locks and entries with evict: false fill their tenth of maxBytes, and the shard's ${names.size} locks fill the reserve for locks`
+    return { reason: 'protected_entries', message }
   }
 
   advanceSoon(keeper: LockKeeper): void {

@@ -1,5 +1,6 @@
 // A claim that waits for a lock, and the connection over which it was made.
-import type { ErrorCode, LockClaim, LockOutcome } from '@quorate/protocol'
+import type { LockClaim, LockOutcome } from '@quorate/protocol'
+import type { Rejection } from '../overloads.ts'
 
 /** A waiter whose turn has come must ask for the lock within this time, ms. Otherwise the next waiter gets the lock. */
 export const TURN_MS = 1_000
@@ -9,8 +10,11 @@ export interface LockReply {
   /** The number of the question. */
   readonly number: number
   readonly asker: LockAsker
-  readonly answer: (outcome: Exclude<LockOutcome, { type: 'refused' }>) => void
-  readonly refuse: (code: ErrorCode) => void
+  readonly answer: (outcome: Exclude<LockOutcome, { type: 'refused' | 'failed' }>) => void
+  /** The client asks again. */
+  readonly refuse: (code: Rejection) => void
+  /** The client gives up. */
+  readonly fail: (code: Rejection, message: string) => void
 }
 
 /** Bounds what waits. */

@@ -1,5 +1,6 @@
 // Brings an operator's operation to the node that leads the group it is about. Any node takes operations.
 import {
+  describeOverload,
   type DirId,
   type GroupId,
   META_GROUP,
@@ -15,6 +16,7 @@ import type { Pairs } from '../links/pairs.ts'
 import { Waits } from '../waits.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type OperationExecutor, refusal } from './operation-executor.ts'
+import type { OverloadCounts } from '../overloads.ts'
 
 /** What nodes ask each other. `who`: only the node that leads the group answers. */
 type Question = Operation | { readonly do: 'who'; readonly group: GroupId }
@@ -26,6 +28,7 @@ export interface OperationRouterParts extends Pick<NodeContext, 'self' | 'boot' 
   readonly replicas: Pick<Replicas, 'get'>
   readonly pairs: Pick<Pairs, 'send'>
   readonly executor: Pick<OperationExecutor, 'carryOut'>
+  readonly overloads: OverloadCounts
 }
 
 /** Operations that are under way at a node; more are refused. */
@@ -85,16 +88,23 @@ export class OperationRouter {
 
   async #operate(operation: unknown): Promise<OperationAnswer> {
     if (!isQuestion(operation)) return refusal('BAD_REQUEST', 'this is no operation')
-    if (this.#underWay >= UNDER_WAY_MAX) return refusal('OVERLOADED', 'too many operations are under way')
+    if (this.#underWay >= UNDER_WAY_MAX) return this.#overloaded('too many operations are under way')
     this.#underWay += 1
     try {
-      return await this.#passOn(operation)
+      const answer = await this.#passOn(operation)
+      // The node that decides has only one reason for this code.
+      return !answer.ok && answer.code === 'OVERLOADED' ? this.#overloaded(answer.message) : answer
     } catch (error) {
       this.#parts.halt(asError(error))
       return refusal('UNKNOWN', 'the node halted')
     } finally {
       this.#underWay -= 1
     }
+  }
+
+  #overloaded(cause: string): OperationAnswer {
+    this.#parts.overloads.add('admin_limit')
+    return refusal('OVERLOADED', describeOverload('admin_limit', cause))
   }
 
   async #passOn(operation: Question): Promise<OperationAnswer> {

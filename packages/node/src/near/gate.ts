@@ -196,7 +196,7 @@ export class Gate {
     const inherited = this.#inherited.length > 0 && answers.some(this.#isYoung) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
     // A page ties its slots, and a slot that is leaving would not take the tie to its next shard.
-    if (read.scan !== undefined && awaited.length > 0 && this.#closings > 0) return read.refused('OVERLOADED')
+    if (read.scan !== undefined && awaited.length > 0 && this.#closings > 0) return read.refused('not_ready')
     const recalls = ofOthers([...awaited, ...inherited], asker?.client ?? null)
     if (recalls.length > 0) return this.#holdRead(read, answers, recalls)
     if (asker?.remembers !== true) return read.answers(answers)
@@ -223,7 +223,7 @@ export class Gate {
 
   #holdRead(read: ReadRequest, answers: readonly Answer[], recalls: readonly Recall[]): void {
     const bytes = answers.reduce((sum, answer) => sum + answerBytesMax(answer), 0)
-    if (this.#heldReadBytes + bytes > HELD_READ_BYTES) return read.refused('OVERLOADED')
+    if (this.#heldReadBytes + bytes > HELD_READ_BYTES) return read.refused('near_invalidation')
     this.#heldReadBytes += bytes
     this.#held.hold(recalls, {
       // Nothing is granted: the keys may have changed meanwhile.

@@ -35,13 +35,9 @@ const noTopics = (): Readonly<Record<TopicKind, Map<string, Topic>>> => ({
 const notAllowed = (what: string): QuorateError =>
   new QuorateError('NOT_ALLOWED', 'not-done', `the token may not ${what}`)
 
-function checkCount(count: number): void {
-  if (count <= NAMES_MAX) return
-  throw new QuorateError(
-    'OVERLOADED',
-    'not-done',
-    `a connection or a command has at most ${NAMES_MAX} channels`,
-  )
+function checkCount(broker: Broker, count: number): void {
+  if (count > NAMES_MAX)
+    throw broker.overloaded(`a connection or a command has at most ${NAMES_MAX} channels`)
 }
 
 function checkName(name: Uint8Array): void {
@@ -85,11 +81,12 @@ export class BrokerClient implements MessageClient {
     const { topics, office, subscribers } = this.#broker
     const own = this.#own[kind]
     const caller = this.#caller()
-    checkCount(names.length)
+    checkCount(this.#broker, names.length)
     for (const name of names) checkName(name)
     const added = names.filter((name) => !own.has(idOf(name)))
-    checkCount(own.size + added.length)
-    topics.checkRoom(kind, added)
+    checkCount(this.#broker, own.size + added.length)
+    const limit = topics.limitAgainst(kind, added)
+    if (limit !== null) throw this.#broker.overloaded(limit)
     if (!added.every((name) => maySubscribe(caller, kind, name))) throw notAllowed('read this channel')
     this.#reader = caller
     subscribers.add(this)
@@ -156,7 +153,7 @@ export class BrokerClient implements MessageClient {
   async subscribers(kind: TopicKind, names: readonly Uint8Array[], scope: TopicScope): Promise<number[]> {
     const broker = this.#broker
     const caller = this.#caller()
-    checkCount(names.length)
+    checkCount(this.#broker, names.length)
     if (!names.every((name) => mayList(caller, name))) throw notAllowed('read this channel')
     await broker.informed()
     return names.map((name) => {

@@ -4,6 +4,7 @@ import {
   type DirId,
   levels,
   limits,
+  overloadError,
   QuorateError,
   type TopicScope,
 } from '@quorate/protocol'
@@ -15,6 +16,7 @@ import { PostOffice, type PostOfficeParts, type PostTargets } from './post-offic
 import type { PostPeer } from './post-peer.ts'
 import { postBytes } from './post-stream.ts'
 import { type Topic, Topics } from './topics.ts'
+import type { OverloadCounts } from '../overloads.ts'
 
 /** 64 MiB of messages may wait in a node for their turn or for a peer. Beyond that, publishers are refused. */
 const WAITING_BYTES_MAX = 67_108_864
@@ -27,6 +29,7 @@ const RECEIVERS_PER_STEP = 64
 
 export interface BrokerParts extends PostOfficeParts, Pick<NodeContext, 'now' | 'clock'> {
   readonly pairs: PostOfficeParts['pairs'] & { levelOf(peer: DirId): number | null }
+  readonly overloads: OverloadCounts
 }
 
 /** The topics that a message has matched, and the number of its receivers on this node. */
@@ -115,8 +118,13 @@ export class Broker implements PostTargets {
   /** @throws QuorateError `OVERLOADED` */
   checkRoom(message: ChannelMessage): void {
     if (this.#waitingBytes + bytesOf(message) <= WAITING_BYTES_MAX) return
-    const reason = `at most ${WAITING_BYTES_MAX} bytes of messages wait in a node`
-    throw new QuorateError('OVERLOADED', 'not-done', reason)
+    throw this.overloaded(`at most ${WAITING_BYTES_MAX} bytes of messages wait in a node`)
+  }
+
+  /** Counts a refusal at a limit of pub/sub, and returns its error. */
+  overloaded(cause: string): QuorateError {
+    this.#parts.overloads.add('pubsub_limit')
+    return overloadError('pubsub_limit', cause)
   }
 
   /** @throws QuorateError `MIXED_VERSIONS` */

@@ -1,5 +1,5 @@
 // The channels and patterns that have subscribers, on this node or on a peer.
-import { type ChannelMessage, Glob, QuorateError, type TopicKind } from '@quorate/protocol'
+import { type ChannelMessage, Glob, type TopicKind } from '@quorate/protocol'
 import type { Job } from './jobs.ts'
 
 /** Bounds for the subscriptions of one node's clients. Patterns have less room, because every message is matched against all of them. */
@@ -62,14 +62,14 @@ export class Topics {
     return found
   }
 
-  /** @throws QuorateError `OVERLOADED` unless there is room for subscriptions to all these names. */
-  checkRoom(kind: TopicKind, names: readonly Uint8Array[]): void {
+  /** Describes the limit that subscriptions to all these names would exceed. Returns null if there is room. */
+  limitAgainst(kind: TopicKind, names: readonly Uint8Array[]): string | null {
     const family = familyOf(kind)
     const [used, { count, bytes }] = [this.#used[family], bounds[family]]
     const wanted = names.reduce((sum, { length }) => sum + length, 0)
-    if (used.count + names.length <= count && used.bytes + wanted <= bytes) return
+    if (used.count + names.length <= count && used.bytes + wanted <= bytes) return null
     const bound = `${count} subscriptions to ${family}, whose names have at most ${bytes} bytes together`
-    throw new QuorateError('OVERLOADED', 'not-done', `a node takes at most ${bound}`)
+    return `a node takes at most ${bound}`
   }
 
   /** Adds a receiver that the topic does not have. */

@@ -39,6 +39,7 @@ export function nodeMeasures(
       operations: clients?.counts.operations ?? { read: 0, write: 0 },
       durations: clients?.counts.durations ?? noDurations,
     },
+    overloads: parts.overloads.byReason,
     near: parts.nearClients.measures,
     shares: parts.shares.measures,
     locks: lockFigures(parts),

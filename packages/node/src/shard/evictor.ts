@@ -2,7 +2,13 @@
  * Keeps a shard within its limit of bytes (docs/internals/time.md, "Eviction"). The leader admits a write only if it fits beside all
  * writes that are under way, and proposes evictions as soon as the shard is above the limit. Apply never checks the limit.
  */
-import { encodeSection, limits, type SectionHeader, type Victim } from '@quorate/protocol'
+import {
+  encodeSection,
+  limits,
+  type OverloadReason,
+  type SectionHeader,
+  type Victim,
+} from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES, type ShardState } from '@quorate/state-machine'
 import { fixed } from '../settings.ts'
@@ -94,24 +100,27 @@ export class Evictor {
     this.look()
   }
 
-  /** Returns the requester for a section that is admitted, which also counts it as under way; null if there is no room. */
-  admit({ kind, bytes, count, changes, pins, keeps }: SectionHeader, requester: Requester): Requester | null {
+  /** Returns the requester for a section that is admitted, which also counts it as under way; otherwise the reason. */
+  admit(
+    { kind, bytes, count, changes, pins, keeps }: SectionHeader,
+    requester: Requester,
+  ): Requester | OverloadReason {
     const limit = this.#limit
     if (limit === 0) return requester
     // Entries that an earlier leader admitted may not be in the bytes of this state yet.
-    if (!this.#knowsAll) return null
+    if (!this.#knowsAll) return 'not_ready'
     const growth = bytes + count * COMMAND_GROWTH + changes * CHANGE_GROWTH
     const { bytes: held, pinnedBytes } = this.#state.stats
     const locks = kind === 'lock' ? 1 : 0
     const isReserved = locks > 0 && this.#reserveHolds(this.#pendingLocks + locks)
     const pinnedPart = pins && !isReserved ? PINNED_PART : keeps && pinnedBytes > 0 ? GROWN_PART : Infinity
-    if (pinnedBytes + this.#pendingPinned + growth > limit * pinnedPart) return null
+    if (pinnedBytes + this.#pendingPinned + growth > limit * pinnedPart) return 'protected_entries'
     const ceiling = this.#shrinking.ceiling(limit, this.#state.stats)
     if (held + this.#pending + growth > ceiling) {
       // No room is made for a section that would not fit into an empty shard either.
       if (growth <= ceiling - limit * PINNED_PART) this.#wanted = Math.max(this.#wanted, growth)
       this.look()
-      return null
+      return 'eviction'
     }
     const pinned = pins || (keeps && pinnedBytes > 0) ? growth : 0
     this.#pending += growth

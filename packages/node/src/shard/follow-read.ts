@@ -1,17 +1,18 @@
 // Follows a read from its first step to its answers. Rows are fetched from the store until they and the state in memory belong to one
 // moment (rule 27).
 import { asError } from '@quorate/runtime'
-import type { Answer, ErrorCode } from '@quorate/protocol'
+import type { Answer } from '@quorate/protocol'
 import type { ReadStep, ScanStep, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
 import type { ReadRequest } from '../requests.ts'
 import type { Replica } from '../group/replica.ts'
+import type { Rejection } from '../overloads.ts'
 
 export interface ReadEnd {
   readonly answers: (answers: readonly Answer[]) => void
   /** The read has to wait until the log clock has reached `t`. */
   readonly tick: (t: number) => void
-  readonly refused: (code: ErrorCode) => void
+  readonly refused: (code: Rejection) => void
 }
 
 type Fetch = Extract<ReadStep | ScanStep, { type: 'fetch' }>
@@ -41,7 +42,7 @@ export function followRead(
   const follow = (step: ReadStep | ScanStep): void => {
     if (step.type === 'answers') return end.answers(step.answers)
     if (step.type === 'tick') return end.tick(step.t)
-    if (step.type === 'tooLarge') return end.refused('OVERLOADED')
+    if (step.type === 'tooLarge') return end.refused('read_too_large')
     fetch(step)
       .then((complete) => {
         // Applies what was committed meanwhile, so that the answer is as young as possible.

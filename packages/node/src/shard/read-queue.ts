@@ -1,7 +1,7 @@
 // Reads of one group that wait: linearizable ones for their round and then for apply (docs/internals/node.md, "Read rounds"), others for
 // apply or the log clock alone.
-import type { ErrorCode } from '@quorate/protocol'
 import type { ReadRequest } from '../requests.ts'
+import type { Rejection } from '../overloads.ts'
 
 interface RoundReads {
   readonly round: number
@@ -63,7 +63,7 @@ export class ReadQueue {
   /**
    * Refuses the reads of a tag that lost its leader. Returns the round and the reads that no longer wait for it; null if it was confirmed.
    */
-  dropped(tag: number, code: ErrorCode): { readonly round: number; readonly count: number } | null {
+  dropped(tag: number, code: Rejection): { readonly round: number; readonly count: number } | null {
     const waiting = this.#waiting.get(tag)
     if (waiting === undefined) return null
     this.#waiting.delete(tag)
@@ -73,13 +73,13 @@ export class ReadQueue {
   }
 
   /** Refuses the reads that have arrived and have no tag yet. */
-  refuseArrived(code: ErrorCode): void {
+  refuseArrived(code: Rejection): void {
     this.#count -= this.#arrived.length
     for (const read of this.#arrived.splice(0)) read.refused(code)
   }
 
   /** Refuses all reads, confirmed or not: leadership is lost or the replica stopped. Returns the rounds for which they no longer wait. */
-  refuseAll(code: ErrorCode): { readonly round: number; readonly count: number }[] {
+  refuseAll(code: Rejection): { readonly round: number; readonly count: number }[] {
     this.refuseArrived(code)
     const released: { readonly round: number; readonly count: number }[] = []
     for (const tag of this.#waiting.keys()) {
@@ -117,7 +117,7 @@ export class TimedReads {
     return ready
   }
 
-  refuseAll(code: ErrorCode): void {
+  refuseAll(code: Rejection): void {
     for (const { read } of this.#waiting.splice(0)) read.refused(code)
   }
 }

@@ -3,7 +3,6 @@
 import {
   commandKeys,
   encodeSection,
-  type ErrorCode,
   type LimitForecast,
   limits,
   type RelaxedRead,
@@ -37,6 +36,7 @@ import { forecast } from './shrinking.ts'
 import { Sweeper } from './sweeper.ts'
 import { ShardWatch } from '../watch/shard-watch.ts'
 import type { Watches } from '../watch/watches.ts'
+import type { Rejection } from '../overloads.ts'
 
 /** 16 MiB: encoded commands of one group that may wait in memory for the next log entry. */
 const QUEUED_BYTES = 16_777_216
@@ -140,23 +140,23 @@ export class Shard implements ReplicaBehaviour {
     if (gate === null) return requester.refused('NOT_LEADER')
     if (this.state.goneSlots > 0 && this.#haveGone(keysOf(bytes, header))) return requester.refused('MOVED')
     // An older replica could not read it in its log.
-    if (header.settles && !this.#host.slotsMayMove()) return requester.refused('OVERLOADED')
+    if (header.settles && !this.#host.slotsMayMove()) return requester.refused('not_ready')
     const admission = this.#host.memory.admission
     if (admission === 'diskFull' && !deletesOnly) return requester.refused('DISK_FULL')
     if (!deletesOnly && this.#host.fitness.quorumIsFull(replica)) return requester.refused('DISK_FULL')
-    if (admission === 'overloaded') return requester.refused('OVERLOADED')
+    if (admission === 'overloaded') return requester.refused('checkpoint_lag')
     if (replica.proposals.queuedBytes + roomBeside(bytes.length) > QUEUED_BYTES)
-      return requester.refused('OVERLOADED')
+      return requester.refused('write_queue')
     if (this.state.storedAnswerBytes > limits.storedAnswersBytesPerShard) {
       const admitted = relief(bytes)
       if (admitted?.type === 'acknowledgement')
         replica.proposals.enqueue({ bytes: admitted.bytes, requester: nobody })
       if (admitted !== null) this.#host.turn.at('propose', this.#propose)
-      if (admitted?.type !== 'whole') return requester.refused('OVERLOADED')
+      if (admitted?.type !== 'whole') return requester.refused('stored_answers')
     }
     const gated = gate.write(bytes, header, requester, client)
     const admitted = deletesOnly ? gated : this.#evictor.admit(header, gated)
-    if (admitted === null) return gated.refused('OVERLOADED')
+    if (typeof admitted === 'string') return gated.refused(admitted)
     replica.proposals.enqueue({ bytes, requester: admitted })
     this.#host.turn.at('propose', this.#propose)
   }
@@ -208,7 +208,7 @@ export class Shard implements ReplicaBehaviour {
     const waiting = this.#reads.count + this.#ticks.count + this.#leases.count + this.#scans.count
     if (replica.condition !== 'live') read.refused('REPLICA_STOPPED')
     else if (gate === null) read.refused('NOT_LEADER')
-    else if (waiting >= READS_WAITING_MAX) read.refused('OVERLOADED')
+    else if (waiting >= READS_WAITING_MAX) read.refused('node_requests')
     else if (this.state.goneSlots > 0 && this.#haveGone(read.keys)) read.refused('MOVED')
     else return gate.read(read, asker)
     return null
@@ -375,7 +375,7 @@ export class Shard implements ReplicaBehaviour {
   #proposeTick(): void {
     if (this.#isTicking) return
     this.#isTicking = true
-    const failed = (code: ErrorCode): void => {
+    const failed = (code: Rejection): void => {
       this.#isTicking = false
       this.#ticks.refuseAll(code)
     }

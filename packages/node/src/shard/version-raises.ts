@@ -1,6 +1,7 @@
 // Lets the versions of a shard begin anew above all that any cluster has given, before entries of a backup come (decision 36).
-import { encodeSection, type ErrorCode, type GroupId, limits, validateSection } from '@quorate/protocol'
+import { encodeSection, type GroupId, limits, validateSection } from '@quorate/protocol'
 import type { Shard } from './shard.ts'
+import type { Rejection } from '../overloads.ts'
 
 /**
  * No shard has ever changed more than a million times a second since 1970. So versions that begin here are above all that any shard has
@@ -28,10 +29,10 @@ type RaisedShard = Pick<Shard, 'leaderTime' | 'write'> & {
 
 /** The log command says by how much the versions rise, and not up to where. So two at a time would rise twice. */
 export class VersionRaises {
-  readonly #underWay = new Map<GroupId, Promise<Raised | ErrorCode>>()
+  readonly #underWay = new Map<GroupId, Promise<Raised | Rejection>>()
 
   /** Resolves with a code if not all is known to have happened; to raise versions again does no harm. */
-  async raise(group: GroupId, shard: RaisedShard, wanted: Wanted): Promise<Raised | ErrorCode> {
+  async raise(group: GroupId, shard: RaisedShard, wanted: Wanted): Promise<Raised | Rejection> {
     for (let before = this.#underWay.get(group); before !== undefined; before = this.#underWay.get(group))
       await before
     const raising = raise(group, shard, wanted)
@@ -48,17 +49,17 @@ async function raise(
   group: GroupId,
   shard: RaisedShard,
   { ahead, slots }: Wanted,
-): Promise<Raised | ErrorCode> {
+): Promise<Raised | Rejection> {
   // A leader that has not applied what earlier ones committed may lack a rise.
   if (!shard.moving.leads || shard.leaderTime === null) return 'NOT_LEADER'
   // Such a slot may bring the versions of a shard that has risen already, and these would rise once more.
-  if (shard.state.slotsIn('arriving').length > 0 || lacksMapped(group, shard, slots)) return 'OVERLOADED'
+  if (shard.state.slotsIn('arriving').length > 0 || lacksMapped(group, shard, slots)) return 'not_ready'
   const clock = Math.floor(shard.leaderTime)
   const target = Math.min(clock * VERSIONS_PER_MS + ahead, limits.moveMax)
   const versions = target - shard.state.lastVersion
   if (versions <= 0) return { lastVersion: shard.state.lastVersion, clock }
   const section = encodeSection({ kind: 'raise', group, versions })
-  const code = await new Promise<ErrorCode | null>((resolve) => {
+  const code = await new Promise<Rejection | null>((resolve) => {
     shard.write(section, validateSection(section, { origin: 'log' }), {
       answers: () => resolve(null),
       refused: resolve,
@@ -66,7 +67,7 @@ async function raise(
     })
   })
   if (code !== null) return code
-  return lacksMapped(group, shard, slots) ? 'OVERLOADED' : { lastVersion: shard.state.lastVersion, clock }
+  return lacksMapped(group, shard, slots) ? 'not_ready' : { lastVersion: shard.state.lastVersion, clock }
 }
 
 /**

@@ -5,7 +5,6 @@ import {
   isAfter,
   limits,
   slotOfFilter,
-  type StreamEnd,
   type WatchPosition,
   type WatchProgress,
 } from '@quorate/protocol'
@@ -14,7 +13,7 @@ import type { Replica } from '../group/replica.ts'
 import type { Gate } from '../near/gate.ts'
 import { batchesOf, isSameTransact } from './batches.ts'
 import { Topic, Topics } from './topics.ts'
-import type { Watcher } from './watcher.ts'
+import type { WatchEnd, Watcher } from './watcher.ts'
 import type { Watches } from './watches.ts'
 import type { KeptRecord, Window } from './window.ts'
 
@@ -33,7 +32,7 @@ export interface FeedParts {
 /** A watcher that is about to begin, with what the shard's state said when the head was taken. */
 interface Joiner {
   readonly watcher: Watcher
-  readonly from: WatchPosition | StreamEnd
+  readonly from: WatchPosition | WatchEnd
   readonly served: Uint8Array | null
 }
 
@@ -73,7 +72,7 @@ export class Feed {
     this.#topics.remove(watcher)
   }
 
-  end(why: StreamEnd): void {
+  end(why: WatchEnd): void {
     // The next leader may have got its state a moment ago, later than the last progress that a quiet stream has heard of.
     if (why !== 'gap') {
       const batch = { bytes: encodeWatchBatch(this.#told, this.parts.replica.state.clock, []), changes: 0 }

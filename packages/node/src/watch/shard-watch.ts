@@ -1,11 +1,11 @@
 // What a replica of a shard does for watches in all its roles: it keeps a window while that is wanted, and has a feed while it leads.
-import { encodeSection, isAfter, type StreamEnd, type WatchProgress } from '@quorate/protocol'
+import { encodeSection, isAfter, type WatchProgress } from '@quorate/protocol'
 import type { ShardState, SlotChange } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Gates } from '../near/gates.ts'
 import { Feed } from './feed.ts'
-import type { Watcher } from './watcher.ts'
+import type { WatchEnd, Watcher } from './watcher.ts'
 import { WINDOW_MS, WINDOWS_BYTES, type Watches } from './watches.ts'
 import { Window } from './window.ts'
 
@@ -72,7 +72,7 @@ export class ShardWatch {
     this.#wantedAt = host.now()
     if (!state.isWatched) this.#propose(true)
     // No stream begins before all replicas will keep its changes. The client asks again.
-    if (this.#isProposing || window?.head.index !== state.appliedIndex) return watcher.end('OVERLOADED')
+    if (this.#isProposing || window?.head.index !== state.appliedIndex) return watcher.end('not_ready')
     this.#feed ??= new Feed({ replica, gate, window, watches })
     this.#feed.join(watcher)
   }
@@ -127,7 +127,7 @@ export class ShardWatch {
     this.#parts.watches.keeps(this, window !== null)
   }
 
-  #endFeed(why: StreamEnd): void {
+  #endFeed(why: WatchEnd): void {
     this.#feed?.end(why)
     this.#feed = null
   }

@@ -1,5 +1,5 @@
 // One stream of a client, as a shard's leader sees it.
-import type { StreamEnd, WatchFilter, WatchOrigin, WatchProgress } from '@quorate/protocol'
+import type { OverloadReason, StreamEnd, WatchFilter, WatchOrigin, WatchProgress } from '@quorate/protocol'
 
 /** Encoded records, for all watchers that want them. */
 export interface Batch {
@@ -7,6 +7,9 @@ export interface Batch {
   /** The number of changes among the records. */
   readonly changes: number
 }
+
+/** Why a stream ends, with the reason in place of `OVERLOADED`. */
+export type WatchEnd = Exclude<StreamEnd, 'OVERLOADED'> | OverloadReason
 
 export interface Watcher {
   readonly filter: WatchFilter
@@ -18,5 +21,5 @@ export interface Watcher {
   /** Sends the batch, or ends the stream if the client takes no more. */
   tell(batch: Batch): void
   /** Ends the stream, unless it has ended, and makes the watcher leave its shard. */
-  end(why: StreamEnd): void
+  end(why: WatchEnd): void
 }

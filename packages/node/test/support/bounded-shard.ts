@@ -95,7 +95,7 @@ export class BoundedShard {
   #admit(bytes: Uint8Array, origin: 'client' | 'log'): void {
     const requester = { answers: () => {}, refused: () => {}, open: () => {} }
     const admitted = this.evictor.admit(validateSection(bytes, { origin }), requester)
-    if (admitted === null) this.refused += 1
+    if (typeof admitted === 'string') this.refused += 1
     else this.proposals.enqueue({ bytes, requester: admitted })
   }
 

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
-import { type ErrorCode, errorCodes } from '../errors.ts'
 import { checkedFrame } from '../frame-length.ts'
 import { clientFrameTypes, serverFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
@@ -16,11 +15,11 @@ import {
   type LockWish,
 } from '../lock.ts'
 import { readLockKey, writeLockKey } from '../section/lock-section.ts'
+import { readCode, writeCode } from '../overload.ts'
 
 // On the wire a type is its position in these lists, from 1. Stable.
 const questionTypes = ['acquire', 'renew', 'release'] as const
 const answerTypes = ['held', 'queued', 'turn', 'ended', 'refused', 'failed'] as const
-const CODE_BYTES = 64
 const MESSAGE_BYTES = 1_024
 /** A guess of the length of a question or an answer. The writer grows if it is too low. */
 const USUAL_BYTES = 96
@@ -77,7 +76,7 @@ export function encodeLockAnswers({ answers }: LockAnswersFrame): Uint8Array {
     writer.positive(answer.number, 'number')
     if (answer.type === 'held') writer.positive(answer.token, 'token')
     if (answer.type === 'queued') writer.positive(answer.place, 'place')
-    if ('code' in answer) writer.text(answer.code, CODE_BYTES, 'code')
+    if ('code' in answer) writeCode(writer, answer)
     if (answer.type === 'refused') writer.text(answer.leader ?? '', limits.addressBytes, 'leader')
     if (answer.type === 'failed') writer.text(answer.message, MESSAGE_BYTES, 'message')
   }
@@ -102,15 +101,10 @@ function readOutcome(reader: ByteReader, type: LockOutcome['type']): LockOutcome
     case 'ended':
       return { type }
     case 'refused':
-      return { type, code: readCode(reader), leader: reader.text(limits.addressBytes) || null }
+      return { type, ...readCode(reader), leader: reader.text(limits.addressBytes) || null }
     case 'failed':
-      return { type, code: readCode(reader), message: reader.text(MESSAGE_BYTES) }
+      return { type, ...readCode(reader), message: reader.text(MESSAGE_BYTES) }
   }
-}
-
-function readCode(reader: ByteReader): ErrorCode {
-  const text = reader.text(CODE_BYTES)
-  return errorCodes.find((code) => code === text) ?? reader.fail('an unknown error code')
 }
 
 function begin(frameType: number, count: number): ByteWriter {

@@ -8,7 +8,7 @@ import { FieldReader } from '../bytes/field-reader.ts'
 import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
 import type { ClientReply, ServerFrame } from '../client-frame.ts'
 import type { Answer } from '../command.ts'
-import { type ErrorCode, errorCodes } from '../errors.ts'
+import { errorCodes } from '../errors.ts'
 import { checkedFrame, decodableFrame, frameTypeOf } from '../frame-length.ts'
 import { serverFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
@@ -23,6 +23,7 @@ import { noticeBytesMax, readNotice, RECALL, RENEWED, writeNotice } from './near
 import { unreachable } from '../unreachable.ts'
 import { decodeWatchNotice, encodeWatchNotice } from './watch-codec.ts'
 import type { WatchNotice } from '../watch.ts'
+import { CODE_BYTES, readCode, writeCode } from '../overload.ts'
 
 /** `type u8 | mapEpoch f64 | count u32`. */
 export const REPLIES_HEADER_BYTES = 13
@@ -36,8 +37,6 @@ const GRANTED_ANSWERS = 5
 const ANSWERS_BYTES = 19
 /** `hasAge u8 | age f64`, or the `holder f64` of a grant. The byte that a grant has for each answer is within `answerBytesMax`. */
 const AGE_BYTES_MAX = 9
-/** The longest code, an ASCII word. */
-const CODE_BYTES = 64
 
 /**
  * Encodes a frame in bytes of its own. Asserts that it is not above `limits.frameBytes`: `clientReplyBytesMax` helps to cut before. `form`
@@ -162,7 +161,7 @@ function writeReply(writer: ByteWriter, reply: ClientReply | NearNotice): void {
   if (reply.type === 'recall' || reply.type === 'renewed') return writeNotice(writer, reply)
   writer.u8(reply.type === 'refused' ? REFUSED : OPEN, 'reply type')
   writer.natural(reply.requestId, 'requestId')
-  writer.text(reply.code, CODE_BYTES, 'code')
+  writeCode(writer, reply)
   writer.flag(reply.leader !== null)
   if (reply.leader !== null) writer.text(reply.leader, limits.addressBytes, 'leader')
   if (reply.type === 'open') return
@@ -235,11 +234,11 @@ function readReply(reader: ByteReader): ClientReply | NearNotice {
     }
     case REFUSED:
     case OPEN: {
-      const code = readCode(reader)
+      const why = readCode(reader)
       const leader = reader.flag() ? reader.text(limits.addressBytes) : null
-      if (type === OPEN) return { type: 'open', requestId, code, leader }
-      if (!reader.flag()) return { type: 'refused', requestId, code, leader }
-      return { type: 'refused', requestId, code, leader, leaderTime: reader.natural() }
+      if (type === OPEN) return { type: 'open', requestId, code: why.code, leader }
+      if (!reader.flag()) return { type: 'refused', requestId, ...why, leader }
+      return { type: 'refused', requestId, ...why, leader, leaderTime: reader.natural() }
     }
     default:
       return reader.fail('an unknown type of reply')
@@ -257,9 +256,4 @@ function readAnswers(reader: ByteReader): Answer[] {
     previous = answer.position
   }
   return answers
-}
-
-function readCode(reader: ByteReader): ErrorCode {
-  const text = reader.text(CODE_BYTES)
-  return errorCodes.find((code) => code === text) ?? reader.fail('an unknown error code')
 }

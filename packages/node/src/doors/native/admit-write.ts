@@ -1,7 +1,6 @@
 // What a write has to be before its shard sees it: well-formed, allowed, and neither too late nor too early.
 import {
   BadFrameError,
-  type ErrorCode,
   type GroupId,
   levels,
   limits,
@@ -10,10 +9,11 @@ import {
 } from '@quorate/protocol'
 import { type Caller, mayPropose } from '../../access/caller.ts'
 import type { Service } from '../service.ts'
+import type { Rejection } from '../../overloads.ts'
 
 export type Admission =
   | { readonly type: 'admitted'; readonly header: SectionHeader }
-  | { readonly type: 'refused'; readonly code: ErrorCode }
+  | { readonly type: 'refused'; readonly code: Rejection }
   /** The caller's token does not allow it. */
   | { readonly type: 'denied' }
   /** The client learns L from the refusal. */

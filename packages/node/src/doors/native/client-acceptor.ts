@@ -1,5 +1,5 @@
 // Accepts the connections of clients, and closes those that are idle for long.
-import { encodeServerFrame } from '@quorate/protocol'
+import { describeOverload, encodeServerFrame } from '@quorate/protocol'
 import type { Connection, Timer, Timers } from '@quorate/runtime'
 import { type Accept, limitedAccept } from '../accept-limits.ts'
 import { ClientConnection, type ClientConnectionParts } from './client-connection.ts'
@@ -54,7 +54,8 @@ export class ClientAcceptor {
       connectionsMax: CLIENT_CONNECTIONS,
       helloMs: HELLO_MS,
       full: (connection) => {
-        const message = `this node has ${CLIENT_CONNECTIONS} clients`
+        parts.overloads.add('connection_limit')
+        const message = describeOverload('connection_limit', `this node has ${CLIENT_CONNECTIONS} clients`)
         connection.send(encodeServerFrame({ type: 'unwelcome', code: 'OVERLOADED', message }))
       },
     })

@@ -9,13 +9,14 @@ import {
   type ClientRequest,
   type CopyFrame,
   decodeClientFrame,
-  type ErrorCode,
+  FEATURE_OVERLOAD_REASONS,
   type LockQuestion,
   FEATURE_PACKED_MAPS,
   FEATURE_PINNED_IN_PAGES,
   FEATURE_SLOT_MOVES,
   NODE_FEATURES,
   offersOnlyOtherVersions,
+  type OverloadReason,
   passingCopy,
   PROTOCOL_VERSION_MAX,
   PROTOCOL_VERSION_MIN,
@@ -49,6 +50,8 @@ import { SlotHints } from './slot-hints.ts'
 import { WatchRequests, type WatchRequestsParts } from './watch-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
 import type { RequestCounts } from '../../report/request-counts.ts'
+import type { OverloadCounts, PlainErrorCode, Rejection } from '../../overloads.ts'
+import { Refusals } from './refusals.ts'
 
 /** Unanswered requests of one connection, and 64 MiB of their sections and keys. Beyond, requests are refused as OVERLOADED. */
 const CONNECTION_REQUESTS = { requests: 65_536, bytes: 67_108_864 }
@@ -58,7 +61,7 @@ type WriteRequest = Extract<ClientRequest, { type: 'write' }>
 /** How a request ends; one of these is called, once. */
 interface End {
   readonly reply: (reply: ClientReply) => void
-  readonly refused: (code: ErrorCode) => void
+  readonly refused: (code: Rejection) => void
   readonly denied: () => void
 }
 
@@ -69,6 +72,7 @@ export interface ClientConnectionParts extends LockRequestsParts, NearRequestsPa
   /** The budget of all connections of this node. */
   readonly budget: RequestBudget
   readonly counts: RequestCounts
+  readonly overloads: OverloadCounts
   /** Shared by all connections of this node. */
   readonly frames: MapFrames
   readonly access: Pick<Access, 'callerOf'>
@@ -85,6 +89,7 @@ export class ClientConnection {
   readonly #operator: OperatorRequests
   readonly #budget: RequestBudget
   readonly #shared: SharedRequests
+  readonly #refusals: Refusals
   /** Null for a client that knows no hints. */
   #hints: SlotHints | null = null
   #slotForm: SlotForm = 'runs'
@@ -106,6 +111,7 @@ export class ClientConnection {
     this.#connection = connection
     this.#parts = parts
     this.#outbox = new Outbox(connection, this, parts.service)
+    this.#refusals = new Refusals(parts.overloads)
     this.#watches = new WatchRequests(connection, this.#outbox, parts)
     this.#operator = new OperatorRequests(connection, this.#outbox, parts)
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, parts.budget)
@@ -232,6 +238,7 @@ export class ClientConnection {
     if ((hello.features & FEATURE_PACKED_MAPS) !== 0) this.#slotForm = 'packed'
     if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#parts.service)
     this.#readsPinned = (hello.features & FEATURE_PINNED_IN_PAGES) !== 0
+    this.#refusals.readsReasons = (hello.features & FEATURE_OVERLOAD_REASONS) !== 0
     const features = NODE_FEATURES
     const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
     this.#outbox.sendBytes(this.#parts.frames.welcome(welcome, this.#slotForm))
@@ -260,15 +267,16 @@ export class ClientConnection {
   }
 
   #lock(questions: readonly LockQuestion[], caller: Caller): void {
-    this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#parts)
+    this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#parts)
     if (!this.#locks.receive(questions, caller)) this.#denied(caller, 'write')
   }
 
   #copy({ requestId, question }: CopyFrame, caller: Caller): void {
-    const { service, audit } = this.#parts
+    const { service, audit, overloads } = this.#parts
     const { remote, listensAt } = this.#connection
     this.#copies ??= new CopyRequests({
       service,
+      overloads,
       denied: (who, right) => this.#denied(who, right),
       audit: (who, { type, group }) =>
         audit.operation(JSON.stringify({ do: type === 'begin' ? 'copy' : type, group }), who.name, remote),
@@ -302,11 +310,11 @@ export class ClientConnection {
     if (counts !== null && request.type === 'read' && shard.leaderTime !== null)
       counts.read(request.section.keys)
     const own = ownCopyOf(request)
-    const mayWait = (answers: readonly Answer[]): boolean => {
+    const reserve = (answers: readonly Answer[]): OverloadReason | null => {
       this.#hints?.answered(request.section.group, own, answers)
-      return this.#outbox.mayWait(answers)
+      return this.#outbox.reserve(answers)
     }
-    const refused = (code: ErrorCode): void => {
+    const refused = (code: Rejection): void => {
       if (code === 'MOVED') this.#hints?.refused(request.section.group, own)
       replies.refused(code)
     }
@@ -315,7 +323,7 @@ export class ClientConnection {
     beginRead(shard, own, asker ?? null, {
       ...replies,
       refused,
-      mayWait,
+      reserve,
       readsPinned: this.#readsPinned,
     })
   }
@@ -323,17 +331,18 @@ export class ClientConnection {
   #request(request: ClientRequest): void {
     const bytes = clientRequestBytes(request)
     if (this.#budget.take(bytes)) this.#shared.arrive({ request, bytes, arrivedAt: this.#heardAt })
-    else this.#overloaded(request)
+    else this.#overloaded(request, this.#budget.reasonFor(bytes))
   }
 
   /** Ends a request that has not begun, and never will. */
   #giveUp({ request, bytes }: Arrival): void {
     this.#budget.giveBack(bytes)
-    this.#overloaded(request)
+    // The requests of a client that has gone are given up too, which says nothing about the load.
+    if (!this.#outbox.isClosed) this.#overloaded(request, 'fair_share')
   }
 
-  #overloaded({ type, requestId }: ClientRequest): void {
-    this.#reply(kindOf(type), { type: 'refused', requestId, code: 'OVERLOADED', leader: null })
+  #overloaded({ type, requestId }: ClientRequest, reason: OverloadReason): void {
+    this.#reply(kindOf(type), { type: 'refused', requestId, ...this.#refusals.report(reason), leader: null })
   }
 
   /** Hands a request to its shard, with the rights that the token has now: they may have changed while the request waited. */
@@ -349,8 +358,13 @@ export class ClientConnection {
       if (given.type !== 'refused') this.#parts.counts.took(type, this.#parts.service.now() - arrivedAt)
       this.#reply(kind, given)
     }
-    const refused = (code: ErrorCode): void =>
-      reply({ type: 'refused', requestId, code, leader: this.#parts.service.leaderHint(group) })
+    const refused = (code: Rejection): void =>
+      reply({
+        type: 'refused',
+        requestId,
+        ...this.#refusals.report(code),
+        leader: this.#parts.service.leaderHint(group),
+      })
     const shard = this.#parts.service.shard(group)
     if (shard === null) {
       if (this.#parts.service.isMapped(group)) return refused('NOT_LEADER')
@@ -428,7 +442,7 @@ export class ClientConnection {
     this.#shared.endReplied()
   }
 
-  #refuse(code: ErrorCode, message: string): void {
+  #refuse(code: PlainErrorCode, message: string): void {
     this.#outbox.send({ type: 'unwelcome', code, message })
     this.close()
   }

@@ -2,14 +2,18 @@
 import {
   type CopyAnswer,
   type CopyQuestion,
-  type ErrorCode,
+  describeOverload,
   errorCodes,
   type GroupId,
+  isOverloadReason,
+  type OverloadReason,
+  overloadReasons,
   type Right,
 } from '@quorate/protocol'
 import { isError, messageOf } from '@quorate/runtime'
 import type { Caller } from '../../access/caller.ts'
 import type { ServedShard, Service, ShardCopy } from '../service.ts'
+import type { OverloadCounts, PlainErrorCode, Rejection } from '../../overloads.ts'
 
 type Begin = Extract<CopyQuestion, { type: 'begin' }>
 type Raise = Extract<CopyQuestion, { type: 'raise' }>
@@ -22,9 +26,12 @@ export interface CopyRequestsParts {
   readonly audit: (caller: Caller, question: Begin | Raise) => void
   /** Sends the newest shard map, unless the client has it. */
   readonly showMap: () => void
+  readonly overloads: OverloadCounts
   /** Why changes of the cluster are not taken from somebody without a token. */
   readonly onlyHere: () => string
 }
+
+type Refused = Extract<CopyAnswer, { type: 'refused' }>
 
 /** The copies of one connection. They end with it. */
 export class CopyRequests {
@@ -49,7 +56,10 @@ export class CopyRequests {
       // The rights of a token may change while a copy is read.
       return question.type === 'next' ? this.#deny(caller) : { type: 'ended' }
     } catch (error) {
-      return refusal(codeIn(error), messageOf(error))
+      const code = codeIn(error)
+      return isOverloadReason(code)
+        ? this.#overloaded(code, messageOf(error))
+        : refusal(code, messageOf(error))
     }
   }
 
@@ -106,28 +116,36 @@ export class CopyRequests {
     return { type: 'raised', lastVersion: raised.lastVersion, clock: raised.clock }
   }
 
-  #elsewhere(group: GroupId, code: ErrorCode): CopyAnswer {
-    const message = messages[code] ?? 'this node cannot do it now'
-    return { ...refusal(code, message), leader: this.#parts.service.leaderHint(group) }
+  #elsewhere(group: GroupId, code: Rejection): CopyAnswer {
+    const answer = isOverloadReason(code)
+      ? this.#overloaded(code)
+      : refusal(code, messages[code] ?? 'this node cannot do it now')
+    return { ...answer, leader: this.#parts.service.leaderHint(group) }
+  }
+
+  /** The message carries the reason and the advice, so that clients of every version show them. */
+  #overloaded(reason: OverloadReason, cause?: string): Refused {
+    this.#parts.overloads.add(reason)
+    const message = `${describeOverload(reason, cause)}; ${overloadReasons[reason].advice}`
+    return { type: 'refused', code: 'OVERLOADED', leader: null, message }
   }
 }
 
 const mayCopy = ({ rights, prefixes }: Caller): boolean => rights.has('read') && prefixes === null
 
-const messages: Readonly<Partial<Record<ErrorCode, string>>> = {
+const messages: Readonly<Partial<Record<Rejection, string>>> = {
   NOT_LEADER: 'another node leads the shard',
   WRONG_SHARD: 'there is no such shard',
-  OVERLOADED: 'the shard has too much to do, or slots are on their way',
 }
 
 /**
  * Resolves with null once the node has proved that it leads the shard, and has applied everything that was acknowledged before; else with
  * the code of the refusal. That is a linearizable read of no key.
  */
-const confirmed = (shard: ServedShard): Promise<ErrorCode | null> =>
+const confirmed = (shard: ServedShard): Promise<Rejection | null> =>
   new Promise((resolve) => shard.read({ keys: [], answers: () => resolve(null), refused: resolve }, null))
 
-const refusal = (code: ErrorCode, message: string): Extract<CopyAnswer, { type: 'refused' }> => ({
+const refusal = (code: PlainErrorCode, message: string): Refused => ({
   type: 'refused',
   code,
   leader: null,
@@ -135,5 +153,11 @@ const refusal = (code: ErrorCode, message: string): Extract<CopyAnswer, { type: 
 })
 
 /** Errors of Node and of LevelDB have codes, too, which no client knows. */
-const codeIn = (error: unknown): ErrorCode =>
-  errorCodes.find((code) => isError(error) && 'code' in error && error.code === code) ?? 'REPLICA_STOPPED'
+function codeIn(error: unknown): Rejection {
+  const given = isError(error) && 'code' in error ? String(error.code) : ''
+  if (isOverloadReason(given)) return given
+  return (
+    errorCodes.find((code): code is PlainErrorCode => code === given && code !== 'OVERLOADED') ??
+    'REPLICA_STOPPED'
+  )
+}

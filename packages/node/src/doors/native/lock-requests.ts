@@ -1,11 +1,11 @@
 // The questions of one client about locks: checks each, hands it to its shard, and sends the answers of a turn together.
 import {
-  type ErrorCode,
+  describeOverload,
   type GroupId,
+  isOverloadReason,
   levels,
   limits,
   type LockAnswer,
-  type LockOutcome,
   type LockQuestion,
   quotedKey,
   slotOf,
@@ -18,22 +18,16 @@ import type { Service } from '../service.ts'
 import type { Outbox } from './outbox.ts'
 import { RequestBudget } from './request-budget.ts'
 import { SlotHints } from './slot-hints.ts'
+import type { Rejection } from '../../overloads.ts'
+import type { Refusals } from './refusals.ts'
 
 /** Claims of one connection that wait for locks. Beyond, `lock` fails as OVERLOADED. */
 const CONNECTION_WAITERS = { requests: 65_536, bytes: 67_108_864 }
 /** About what a renewal takes in memory beside its key, bytes. */
 const RENEWAL_BYTES = 256
 
-const notAllowed = (key: Uint8Array): Extract<LockOutcome, { type: 'failed' }> => ({
-  type: 'failed',
-  code: 'NOT_ALLOWED',
-  message: `the token does not give the right to write the key ${quotedKey(key)}`,
-})
-const mixedVersions = {
-  type: 'failed',
-  code: 'MIXED_VERSIONS',
-  message: 'a node is too old for locks',
-} as const
+const notAllowed = (key: Uint8Array): string =>
+  `the token does not give the right to write the key ${quotedKey(key)}`
 
 export interface LockRequestsParts {
   readonly service: Service
@@ -47,14 +41,21 @@ export class LockRequests {
   readonly #outbox: Pick<Outbox, 'send'>
   /** The connection's budget of requests. */
   readonly #budget: RequestBudget
+  readonly #refusals: Refusals
   readonly #asker: LockAsker
   readonly #hints: SlotHints
   readonly #answers: LockAnswer[] = []
 
-  constructor(outbox: Pick<Outbox, 'send'>, budget: RequestBudget, parts: LockRequestsParts) {
+  constructor(
+    outbox: Pick<Outbox, 'send'>,
+    budget: RequestBudget,
+    refusals: Refusals,
+    parts: LockRequestsParts,
+  ) {
     this.#parts = parts
     this.#outbox = outbox
     this.#budget = budget
+    this.#refusals = refusals
     this.#asker = new LockAsker(new RequestBudget(CONNECTION_WAITERS, parts.waiterBudget))
     this.#hints = new SlotHints(parts.service)
   }
@@ -69,7 +70,7 @@ export class LockRequests {
       const reply = this.#replyTo(question)
       if (!mayWrite(caller, question.key)) {
         isAllowed = false
-        reply.answer(notAllowed(question.key))
+        reply.fail('NOT_ALLOWED', notAllowed(question.key))
       } else if (question.type !== 'renew') this.#ask(question, reply)
       else if (renewals.get(question.group)?.push({ question, reply }) === undefined)
         renewals.set(question.group, [{ question, reply }])
@@ -83,7 +84,7 @@ export class LockRequests {
     for (const waiter of this.#asker.waiters) {
       if (mayWrite(caller, waiter.key)) continue
       waiter.leave()
-      waiter.reply.answer(notAllowed(waiter.key))
+      waiter.reply.fail('NOT_ALLOWED', notAllowed(waiter.key))
     }
   }
 
@@ -94,7 +95,7 @@ export class LockRequests {
 
   #ask(question: Exclude<LockQuestion, { type: 'renew' }>, reply: LockReply): void {
     const notYet = question.type === 'acquire' ? this.#parts.service.levelRefusal(levels.locks) : null
-    if (notYet === 'MIXED_VERSIONS') return reply.answer(mixedVersions)
+    if (notYet === 'MIXED_VERSIONS') return reply.fail(notYet, 'a node is too old for locks')
     const table = notYet ?? this.#tableOf(question.group)
     if (typeof table === 'string') reply.refuse(table)
     else table.ask(question, reply)
@@ -105,10 +106,11 @@ export class LockRequests {
     const bytes = renewals.reduce((sum, { question }) => sum + RENEWAL_BYTES + question.key.length, 0)
     if (typeof table !== 'string' && this.#budget.take(bytes))
       return table.renew(renewals, () => this.#budget.giveBack(bytes))
-    for (const { reply } of renewals) reply.refuse(typeof table === 'string' ? table : 'OVERLOADED')
+    for (const { reply } of renewals)
+      reply.refuse(typeof table === 'string' ? table : this.#budget.reasonFor(bytes))
   }
 
-  #tableOf(group: GroupId): LockTable | ErrorCode {
+  #tableOf(group: GroupId): LockTable | Rejection {
     const { service } = this.#parts
     return service.shard(group)?.locks.table ?? (service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
   }
@@ -120,7 +122,12 @@ export class LockRequests {
       answer: (outcome) => this.#queue({ number, ...outcome }),
       refuse: (code) => {
         if (code === 'MOVED' || code === 'WRONG_SHARD') this.#hints.refusedSlot(group, slotOf(key))
-        this.#queue({ number, type: 'refused', code, leader: this.#parts.service.leaderHint(group) })
+        const leader = this.#parts.service.leaderHint(group)
+        this.#queue({ number, type: 'refused', ...this.#refusals.report(code), leader })
+      },
+      fail: (code, text) => {
+        const message = isOverloadReason(code) ? describeOverload(code, text) : text
+        this.#queue({ number, type: 'failed', ...this.#refusals.report(code), message })
       },
     }
   }

@@ -6,6 +6,7 @@ import {
   encodeServerFrame,
   limits,
   type NearNotice,
+  type OverloadReason,
   REPLIES_HEADER_BYTES,
   type ServerFrame,
 } from '@quorate/protocol'
@@ -64,15 +65,16 @@ export class Outbox {
   }
 
   /**
-   * Returns false if the answers of a read are too large for one frame, or for what may wait to be sent. The read is then refused, and the
-   * client asks for fewer keys at once.
+   * Reserves room for the answers of a read. Returns the reason if they are too large for one frame, or for what may wait to be sent. The
+   * read is then refused, and the client asks for fewer keys at once.
    */
-  mayWait(answers: readonly Answer[]): boolean {
+  reserve(answers: readonly Answer[]): OverloadReason | null {
     const bytes = answersFrameBytes(answers)
     const waiting = this.#connection.bufferedBytes + this.#readBytes + bytes
-    if (bytes > limits.frameBytes || waiting > READ_ANSWER_BYTES) return false
+    if (bytes > limits.frameBytes) return 'read_too_large'
+    if (waiting > READ_ANSWER_BYTES) return 'slow_client'
     this.#readBytes += bytes
-    return true
+    return null
   }
 
   /** Sends all replies that wait in one frame, or in more if they exceed its limit. */

@@ -1,7 +1,8 @@
 // Hands the reads of clients to their shards.
-import type { Answer, ClientReply, ClientRequest, ErrorCode, NearGrant } from '@quorate/protocol'
+import type { Answer, ClientReply, ClientRequest, NearGrant, OverloadReason } from '@quorate/protocol'
 import type { NearAsker } from '../../near/gate.ts'
 import type { ServedShard } from '../service.ts'
+import type { Rejection } from '../../overloads.ts'
 
 export type ClientRead = Exclude<ClientRequest, { type: 'write' }>
 
@@ -22,8 +23,9 @@ export function beginRead(
   asker: NearAsker | null,
   end: {
     readonly reply: (reply: ClientReply) => void
-    readonly refused: (code: ErrorCode) => void
-    readonly mayWait: (answers: readonly Answer[]) => boolean
+    readonly refused: (code: Rejection) => void
+    /** Reserves room for the answers until they are sent. Returns null, or the reason why there is none. */
+    readonly reserve: (answers: readonly Answer[]) => OverloadReason | null
     /** Whether the client announced `FEATURE_PINNED_IN_PAGES`. */
     readonly readsPinned: boolean
   },
@@ -34,7 +36,8 @@ export function beginRead(
   const answers = (whole: readonly Answer[], age?: number | null, grant?: NearGrant): void => {
     const given =
       versions === undefined ? whole : whole.map((answer, at) => unlessKnown(answer, versions[at]))
-    if (!end.mayWait(given)) return refused('OVERLOADED')
+    const overload = end.reserve(given)
+    if (overload !== null) return refused(overload)
     if (grant !== undefined)
       end.reply({ type: 'answers', requestId, leaderTime: timeOf(shard), answers: given, grant })
     else if (age === undefined)

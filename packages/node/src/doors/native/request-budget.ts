@@ -1,4 +1,5 @@
 // Counts the requests that are not answered yet: those of one connection, and those of all connections together.
+import type { OverloadReason } from '@quorate/protocol'
 
 export interface RequestLimits {
   readonly requests: number
@@ -30,18 +31,26 @@ export class RequestBudget {
 
   /** Returns false if the request has to be refused. If no other is open, it is admitted whatever its size. */
   take(bytes: number): boolean {
-    const { requests, bytes: bytesMax } = this.#limits
-    const full = this.#requests >= requests || this.#bytes + bytes > bytesMax
-    if (full && !this.idle) return false
+    if (this.#isFull(bytes)) return false
     if (this.#whole !== null && !this.#whole.take(bytes)) return false
     this.#requests += 1
     this.#bytes += bytes
     return true
   }
 
+  /** Returns why the budget of a connection has just refused to `take` these bytes. */
+  reasonFor(bytes: number): OverloadReason {
+    return this.#isFull(bytes) ? 'client_requests' : 'node_requests'
+  }
+
   giveBack(bytes: number): void {
     this.#requests -= 1
     this.#bytes -= bytes
     this.#whole?.giveBack(bytes)
+  }
+
+  #isFull(bytes: number): boolean {
+    const { requests, bytes: bytesMax } = this.#limits
+    return (this.#requests >= requests || this.#bytes + bytes > bytesMax) && !this.idle
   }
 }

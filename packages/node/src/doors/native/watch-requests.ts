@@ -1,9 +1,9 @@
 // The streams of one client: who may have them, how much is sent on each, and when they end (docs/internals/watch.md).
 import {
   type GroupId,
+  isOverloadReason,
   levels,
   limits,
-  type StreamEnd,
   watchBatchFrame,
   type WatchFilter,
   type WatchOrigin,
@@ -13,10 +13,11 @@ import {
 import type { Connection } from '@quorate/runtime'
 import type { Audit } from '../../access/audit.ts'
 import { type Caller, mayRead, mayReadPrefix } from '../../access/caller.ts'
-import type { Batch, Watcher } from '../../watch/watcher.ts'
+import type { Batch, WatchEnd, Watcher } from '../../watch/watcher.ts'
 import type { Watches } from '../../watch/watches.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { Outbox } from './outbox.ts'
+import type { OverloadCounts } from '../../overloads.ts'
 
 /** 4 MiB: bytes that a stream gets for one request at most, whatever the client asks for. */
 const STREAM_CREDIT_BYTES = 4_194_304
@@ -26,6 +27,7 @@ const UNREAD_BYTES = 8_388_608
 export interface WatchRequestsParts {
   readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'levelRefusal'>
   readonly audit: Pick<Audit, 'tell'>
+  readonly overloads: OverloadCounts
   readonly watches: Pick<Watches, 'counts' | 'serves'>
 }
 
@@ -59,7 +61,7 @@ class Stream implements Watcher {
     if (!this.hasEnded) this.#owner.tell(this, batch)
   }
 
-  end(why: StreamEnd): void {
+  end(why: WatchEnd): void {
     if (!this.hasEnded) this.#owner.end(this, why)
   }
 }
@@ -86,7 +88,7 @@ export class WatchRequests {
     if (request.type === 'unwatch') return
     const { service, watches } = this.#parts
     const { group } = request
-    const refuse = (why: StreamEnd): void => this.#ended(request.stream, group, why)
+    const refuse = (why: WatchEnd): void => this.#ended(request.stream, group, why)
     if (!this.#allows(caller, request.filter)) return refuse('NOT_ALLOWED')
     const shard = service.shard(group)
     if (shard === null) return refuse(service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
@@ -123,19 +125,23 @@ export class WatchRequests {
 
   tell(stream: Stream, { bytes, changes }: Batch): void {
     if (stream.credit <= 0) return stream.end('more')
-    if (this.#connection.bufferedBytes > UNREAD_BYTES) return stream.end('OVERLOADED')
+    if (this.#connection.bufferedBytes > UNREAD_BYTES) return stream.end('slow_client')
     stream.credit -= bytes.length
     this.#parts.watches.counts.changes += changes
     this.outbox.sendBytes(watchBatchFrame(stream.id, bytes))
   }
 
-  end(stream: Stream, why: StreamEnd): void {
+  end(stream: Stream, why: WatchEnd): void {
     this.#forget(stream)
     if (why === 'gap') this.#parts.watches.counts.gaps += 1
     this.#ended(stream.id, stream.group, why)
   }
 
-  #ended(stream: number, group: GroupId, why: StreamEnd): void {
+  /** The frame has no reason: a client asks again after `OVERLOADED` without telling anybody, and knows what `full` means. */
+  #ended(stream: number, group: GroupId, end: WatchEnd): void {
+    if (end === 'full') this.#parts.overloads.add('watch_limit')
+    if (isOverloadReason(end)) this.#parts.overloads.add(end)
+    const why = isOverloadReason(end) ? 'OVERLOADED' : end
     this.outbox.send({ type: 'ended', stream, why, leader: this.#parts.service.leaderHint(group) })
   }
 

@@ -1,0 +1,116 @@
+// The reasons for `OVERLOADED`. Errors, the metric `quorate_overloaded_total` and the table in docs/guide/errors.md all come from here.
+import type { ByteReader } from './bytes/byte-reader.ts'
+import type { ByteWriter } from './bytes/byte-writer.ts'
+import { type ErrorCode, errorCodes, QuorateError } from './errors.ts'
+
+/** The names travel to clients and label a metric, so they are stable. The texts reach Redis clients, so they are ASCII. */
+export const overloadReasons = {
+  client_requests: {
+    cause: 'this client has too many operations in flight',
+    advice: 'wait for answers before you start more operations',
+  },
+  fair_share: {
+    cause: 'this client asks for more than its share of a busy node',
+    advice: 'keep at most a few thousand operations in flight, or use a longer timeout',
+  },
+  slow_client: {
+    cause: 'too many answers wait for this client to receive them',
+    advice: "read fewer large values at once, and check the program's network and event loop",
+  },
+  read_too_large: {
+    cause: 'the answer to one read would be too large',
+    advice: 'read fewer keys at once',
+  },
+  node_requests: {
+    cause: 'too many requests of all clients wait at the node',
+    advice: 'find the busiest clients with `quorate clients`, and look for slow nodes with `quorate doctor`',
+  },
+  write_queue: {
+    cause: 'writes arrive faster than the shard commits them',
+    advice: 'write fewer bytes at once, and look for slow disks or links with `quorate doctor`',
+  },
+  checkpoint_lag: {
+    cause: 'changed entries fill the memory of the node until a checkpoint has written them to disk',
+    advice: 'write more slowly, or give the node a faster disk or more memory',
+  },
+  stored_answers: {
+    cause: 'the shard stores too many answers that clients have not acknowledged',
+    advice: 'keep fewer writes in flight that return large values, and close unused clients',
+  },
+  near_invalidation: {
+    cause: 'too many reads wait for near caches to confirm an invalidation',
+    advice: 'look for a stalled program with a near cache',
+  },
+  eviction: {
+    cause: 'the shard is at its size limit, and eviction has not freed enough room',
+    advice: 'write smaller values or fewer at once, or raise maxBytes',
+  },
+  protected_entries: {
+    cause: 'entries with `evict: false` would exceed their tenth of the size limit',
+    advice: 'delete some entries with `evict: false`, or raise maxBytes',
+  },
+  not_ready: {
+    cause: 'the shard is changing its leader, moving slots, or preparing the first use of a feature',
+    advice: 'try again; if it lasts, see `quorate status`',
+  },
+  connection_limit: {
+    cause: 'the node has reached its limit of client connections',
+    advice: 'share one client in each process, and close unused clients',
+  },
+  lock_limit: {
+    cause: 'too many locks are held or waited for',
+    advice: 'hold and wait for fewer locks at once',
+  },
+  watch_limit: {
+    cause: 'the node has reached its limit of watch streams',
+    advice:
+      'a watch of a prefix takes one stream for each shard: end some watches, or watch one prefix in place of many keys',
+  },
+  pubsub_limit: {
+    cause: 'there are too many subscriptions, or too many messages wait',
+    advice: 'subscribe to fewer channels, or publish more slowly',
+  },
+  admin_limit: {
+    cause: 'too many backups or changes of the cluster are under way',
+    advice: 'wait until the others have ended',
+  },
+} as const
+
+export type OverloadReason = keyof typeof overloadReasons
+
+export const isOverloadReason = (text: string): text is OverloadReason => Object.hasOwn(overloadReasons, text)
+
+/** An error code as it travels. Only `OVERLOADED` has a reason, and only for a client that announced `FEATURE_OVERLOAD_REASONS`. */
+export interface CodeWithReason {
+  readonly code: ErrorCode
+  readonly reason?: OverloadReason
+}
+
+/** Returns the cause, followed by the name that users look up. `cause` replaces the general words, for example to give a number. */
+export function describeOverload(
+  reason: OverloadReason,
+  cause: string = overloadReasons[reason].cause,
+): string {
+  return `${cause} (${reason})`
+}
+
+export function overloadError(reason: OverloadReason, cause?: string): QuorateError {
+  const hint = overloadReasons[reason].advice
+  return new QuorateError('OVERLOADED', 'not-done', describeOverload(reason, cause), { hint })
+}
+
+/** The longest code with its reason, in ASCII. */
+export const CODE_BYTES = 64
+
+export function writeCode(writer: ByteWriter, { code, reason }: CodeWithReason): void {
+  writer.text(reason === undefined ? code : `${code}:${reason}`, CODE_BYTES, 'code')
+}
+
+/** Drops a reason that this version does not know, so that later versions can add reasons without a new feature bit. */
+export function readCode(reader: ByteReader): CodeWithReason {
+  const text = reader.text(CODE_BYTES)
+  if (!text.startsWith('OVERLOADED:'))
+    return { code: errorCodes.find((code) => code === text) ?? reader.fail('an unknown error code') }
+  const reason = text.slice('OVERLOADED:'.length)
+  return isOverloadReason(reason) ? { code: 'OVERLOADED', reason } : { code: 'OVERLOADED' }
+}

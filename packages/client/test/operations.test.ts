@@ -279,6 +279,30 @@ test.each([
   await time.until(cache.close())
 })
 
+test('followers that point back to an overloaded leader do not hide its reason', async () => {
+  const cluster = await createFakeCluster({ shards: 1 })
+  const { time, runtime } = cluster
+  const cache = await time.until(connect(cluster.addresses, { runtime }))
+  await time.until(cache.get('warm up'))
+  let leader: string | null = null
+  cluster.script = (request, node) => {
+    if (request.type !== 'read') return 'serve'
+    if (leader !== null) return { type: 'refused', code: 'NOT_LEADER', leader }
+    leader = node.address
+    const reply = {
+      type: 'refused',
+      requestId: request.requestId,
+      code: 'OVERLOADED',
+      reason: 'fair_share',
+      leader: null,
+    } as const
+    cluster.send(node, { type: 'replies', mapEpoch: cluster.map.epoch, replies: [reply] })
+    return 'silent'
+  }
+  await expect(time.until(cache.get('key', { timeout: 500 }))).rejects.toThrow('(fair_share)')
+  await time.until(cache.close())
+})
+
 test('large values of one turn leave in sections and frames of their own', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time } = cluster

@@ -63,6 +63,13 @@ test('a client that has waited too long for its share is told so', async () => {
   const writes: Promise<unknown>[] = []
   const write = () => program.cache.set('large', new Uint8Array(500_000), { timeout: 1_400 })
   while (writes.push(write()) < 30) await near.pass(0.1)
+  const ended = Promise.allSettled(writes)
+  // A client that is alone gets a larger share.
+  for (let ms = 0; ms < 1_400; ms += 100) {
+    await near.wait(other.cache.get('other', { consistency: 'lease' }))
+    await near.pass(100)
+  }
+  await near.wait(ended)
   const messages = (await failuresOf(writes)).map(({ message }) => message)
   expect(messages).toContainEqual(expect.stringContaining('more than its share of a busy node (fair_share)'))
   expect(counted('fair_share')).toBeGreaterThan(0)

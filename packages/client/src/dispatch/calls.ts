@@ -341,7 +341,12 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     const { destination, group } = request
     const { code } = failure
     const isRepeated = call.lastFailure?.code === code
-    call.lastFailure = failure
+    // A follower that only points back to the leader must not hide why the leader has refused.
+    const overload =
+      code === 'NOT_LEADER' && leader !== null && call.lastFailure?.reason !== undefined
+        ? call.lastFailure
+        : null
+    call.lastFailure = overload ?? failure
     // A leader that only has no room names itself: the next attempt belongs there, too.
     const isLeader = code === 'OVERLOADED' && leader === destination.address
     // `WRONG_SHARD` too: the node may have led the shard before it lost it, and is not asked again before the others. A replica that says

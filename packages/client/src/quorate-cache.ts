@@ -1,8 +1,11 @@
 // The cache over its calls: keys and values in, results out.
 import {
   type Change as WireChange,
+  type CommandBody,
   type KeyCommandBody,
+  type OrderedWriter,
   QuorateError,
+  type Result,
   type ShardMap,
 } from '@quorate/protocol'
 import type { Admin } from './api/admin.ts'
@@ -49,6 +52,7 @@ import { updateKey } from './compound/update.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { quiet } from './dispatch/quiet.ts'
 import type { AnswerMap } from './dispatch/user-call.ts'
+import { writeInOrder } from './dispatch/write-in-order.ts'
 import { getOrSet, isStale } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/revalidate.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
@@ -67,7 +71,7 @@ import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
 
-export class QuorateCache implements Cache {
+export class QuorateCache implements Cache, OrderedWriter {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -174,6 +178,10 @@ export class QuorateCache implements Cache {
 
   incr(key: Key, by = 1, options: IncrOptions = none): Promise<number> {
     return started(() => increment(this.#operations, key, by, options))
+  }
+
+  writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]> {
+    return started(() => writeInOrder(this.#operations, key, commands))
   }
 
   async getMany<V = unknown, K extends Key = string>(

@@ -97,7 +97,7 @@ function meet(fate: Fate, asked: Asked, node: FakeNode, scripted: Scripted): rea
 }
 
 /**
- * With a ttl an `incr` is two commands on the wire (`BoundedCount`). Its outcome is as honest, and never is one of the two executed
+ * With a ttl an `incr` is two commands on the wire (`Series`). Its outcome is as honest, and never is one of the two executed
  * alone.
  */
 test.each([undefined, 60_000])(

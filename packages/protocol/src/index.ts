@@ -63,6 +63,7 @@ export { copiedEntryBytes } from './client/copy-codec.ts'
 // Frames between a client and a node.
 export type * from './client-frame.ts'
 export type * from './near.ts'
+export type * from './ordered-writer.ts'
 export type * from './watch.ts'
 export { isAfter, slotOfFilter } from './watch.ts'
 export { changeBytes, ChangeChunk, type TaggedChange } from './client/change-chunk.ts'

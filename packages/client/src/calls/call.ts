@@ -19,7 +19,7 @@ import type { Alarm, AlarmStep } from '../time/wheel.ts'
 import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
 import type { Session } from './session.ts'
-import type { UserBody } from './user-body.ts'
+import type { CommandsBefore, UserBody } from './user-body.ts'
 
 /** A message names at most this many keys of a transaction. */
 const KEYS_NAMED_MAX = 10
@@ -55,7 +55,9 @@ export abstract class Call implements DraftOwner {
   chunk: DraftChunk = NO_DRAFT.chunk
   offset = 0
   length = 0
-  second = 0
+  further: readonly number[] = NO_DRAFT.further
+  /** Null unless other commands travel in front of the call's own. */
+  before: CommandsBefore | null = null
   done = false
   /** The call waits for a session, for the end of a backoff, or for the answer to its newest attempt. */
   phase: 'new' | 'session' | 'backoff' | 'attempt' = 'new'
@@ -100,8 +102,8 @@ export abstract class Call implements DraftOwner {
   }
 
   /** How many commands the call is on the wire. Each has a sequence and an answer of its own; the last answer is the call's. */
-  get commands(): 1 | 2 {
-    return this.second === 0 ? 1 : 2
+  get commands(): number {
+    return 1 + this.further.length
   }
 
   get kind(): 'write' | 'read' | 'open' {

@@ -1,14 +1,21 @@
 // The memory in which operations keep their keys and values, encoded as they travel.
-import { type Draft, DraftChunk, type GroupId, commandDraftBytes, keyDraftBytes } from '@quorate/protocol'
+import {
+  type CommandBody,
+  type Draft,
+  DraftChunk,
+  type GroupId,
+  commandDraftBytes,
+  keyDraftBytes,
+} from '@quorate/protocol'
 import { DRAFT_CHUNK_BYTES_MAX, DRAFT_CHUNK_BYTES_MIN } from '../limits.ts'
 import type { UserBody } from './user-body.ts'
 
 /** The empty draft, of calls that send no command of a user and of calls that are over. Copying from it fails an assertion. */
-export const NO_DRAFT: Draft & Pick<DraftOwner, 'second'> = {
+export const NO_DRAFT: Draft & Pick<DraftOwner, 'further'> = {
   chunk: new DraftChunk(0),
   offset: 0,
   length: 0,
-  second: 0,
+  further: [],
 }
 
 /** The place of a call's draft in a chunk. */
@@ -17,10 +24,10 @@ export interface DraftOwner {
   offset: number
   length: number
   /**
-   * Offset of the second command in the draft; 0 if there is one command. It stays when the draft is released: it tells how many answers
+   * Offsets of the commands after the first in the draft. They stay when the draft is released: they tell how many answers
    * belong to the call, also if they come after its end.
    */
-  second: number
+  further: readonly number[]
 }
 
 /**
@@ -32,19 +39,20 @@ export class Drafts {
 
   /** Encodes key and value into memory of its own: the caller may change its arrays afterwards. `group` only chooses the chunk. */
   write(owner: DraftOwner, group: GroupId, key: Uint8Array, body: UserBody): void {
-    const begin = 'begin' in body ? body.begin : null
-    const second = begin === null ? 0 : commandDraftBytes(key, begin)
-    const length = second + (body.op === 'get' ? keyDraftBytes(key) : commandDraftBytes(key, body))
+    const before = 'before' in body ? body.before.commands : null
+    const further = before === null ? NO_DRAFT.further : endsOf(key, before)
+    const last = before === null ? 0 : (further.at(-1) ?? 0)
+    const length = last + (body.op === 'get' ? keyDraftBytes(key) : commandDraftBytes(key, body))
     const chunk = this.#chunkFor(group, length)
     const offset = chunk.length
-    if (begin !== null) chunk.command(key, begin)
+    if (before !== null) for (const command of before) chunk.command(key, command)
     if (body.op === 'get') chunk.key(key)
     else chunk.command(key, body)
     chunk.live += 1
     owner.chunk = chunk
     owner.offset = offset
     owner.length = length
-    owner.second = second
+    owner.further = further
   }
 
   /** Frees the draft: nothing is sent for the owner any more. */
@@ -80,4 +88,10 @@ export class Drafts {
     this.#chunks.set(group, chunk)
     return chunk
   }
+}
+
+/** Returns where each command ends if their drafts follow each other. */
+function endsOf(key: Uint8Array, commands: readonly CommandBody[]): number[] {
+  let end = 0
+  return commands.map((command) => (end += commandDraftBytes(key, command)))
 }

@@ -1,15 +1,19 @@
 // The body of an operation: what its user asks of the key.
-import type { Change, CommandBody, RelaxedRead } from '@quorate/protocol'
+import type { Answer, Change, CommandBody, RelaxedRead } from '@quorate/protocol'
 
-export type UserBody = CommandBody | BoundedCount | ReadBody
+export type UserBody = CommandBody | Series | ReadBody
 
 /**
- * An `incr` with a `ttl`. The command `begin`, which creates the count with its deadline, travels in front of the `incr` in the same
- * section. The shard applies both in one step at one time, so nothing expires, is evicted or is written by others between the two; and
- * both are executed, repeated and refused as one.
+ * A command with others on the same key in front of it, such as the `set` that creates the count of an `incr` with a `ttl`. They travel in
+ * one section in every attempt. The shard applies them in their order in one step at one time, so nothing expires, is evicted or is written
+ * by others between them; and all are executed, repeated and refused as one.
  */
-export interface BoundedCount extends Extract<CommandBody, { op: 'incr' }> {
-  readonly begin: CommandBody
+type Series = CommandBody & { readonly before: CommandsBefore }
+
+export interface CommandsBefore {
+  readonly commands: readonly CommandBody[]
+  /** Set just before the call gets the answer to its last command. */
+  answers: readonly Answer[]
 }
 
 export interface ReadBody {
@@ -33,5 +37,6 @@ export function isConditional(body: Exclude<UserBody, ReadBody>): boolean {
 export function valueBytesOf(body: UserBody | Change): number {
   if (body.op === 'transact')
     return body.changes.reduce((sum, change) => sum + change.key.length + valueBytesOf(change), 0)
-  return body.op === 'set' && body.value.type === 'bytes' ? body.value.bytes.byteLength : 0
+  const own = body.op === 'set' && body.value.type === 'bytes' ? body.value.bytes.byteLength : 0
+  return 'before' in body ? body.before.commands.reduce((sum, one) => sum + valueBytesOf(one), own) : own
 }

@@ -18,7 +18,7 @@ export function increment(
   // `+ 0` turns -0 into 0: integers on the wire have no -0.
   const count = { op: 'incr', by: by + 0 } as const
   const ttl = ttlOf(options)
-  const body = ttl === 0 ? count : { ...count, begin: { ...zero, ttl } }
+  const body = ttl === 0 ? count : { ...count, before: { commands: [{ ...zero, ttl }], answers: [] } }
   return operations.run(key, body, options, ({ result }) => {
     if (result.type === 'counted') return result.integer
     throw result.type === 'overflow' ? overflow(by) : notANumber()

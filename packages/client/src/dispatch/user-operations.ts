@@ -215,6 +215,7 @@ export class UserOperations implements CallOwner {
     // A node that cannot carry out a transaction refuses the whole section.
     call.alone = body.op === 'transact'
     call.pins = body.op === 'set' && body.evict === false
+    if ('before' in body) call.before = body.before
     call.slot = slotOf(key)
     call.bytes = bytes
     const group = this.#topology.groupOf(call.slot)

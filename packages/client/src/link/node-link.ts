@@ -434,6 +434,7 @@ export class NodeLink implements Destination {
       index += call.commands
       const given = reply.answers[index]
       if (given === undefined || !call.awaits(request)) continue
+      if (call.before !== null) call.before.answers = reply.answers.slice(index + 1 - call.commands, index)
       const granted = reply.grant?.keys[index] === true ? holding : null
       const answer =
         call.near === null

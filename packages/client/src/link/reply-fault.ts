@@ -1,6 +1,7 @@
 // Judges whether answers can belong to the request that they name.
 import type { Answer, ClientReply, GroupId, Result } from '@quorate/protocol'
 import type { Call, Request } from '../calls/call.ts'
+import { type CommandsBefore, isConditional } from '../calls/user-body.ts'
 
 /** Returns why these answers cannot belong to that request, or null. If one does not fit, none of them is believed. */
 export function faultOf(
@@ -15,7 +16,7 @@ export function faultOf(
   for (const call of calls) {
     index += call.commands
     const answer = given[index]
-    if (call.commands === 2 && !isBegun(given[index - 1], answer))
+    if (call.before !== null && !isBegun(call.before, given, index, group))
       return `${call.op} came without its beginning`
     if (answer?.type === 'applied' && !answers(call, answer.result, group))
       return `${answer.result.type} is no answer to ${call.op}`
@@ -24,12 +25,13 @@ export function faultOf(
 }
 
 /** Whether a result can be the answer to this call. Any other result comes from a confused node, and proves nothing. */
-function answers({ op, isConditional, near }: Call, result: Result, group: GroupId): boolean {
+function answers(call: Pick<Call, 'op' | 'isConditional' | 'near'>, result: Result, group: GroupId): boolean {
+  const { op, near } = call
   switch (result.type) {
     case 'written':
       return op === 'set' || op === 'transact'
     case 'lost':
-      return isConditional
+      return call.isConditional
     case 'deleted':
       return op === 'del'
     case 'touched':
@@ -53,8 +55,21 @@ function answers({ op, isConditional, near }: Call, result: Result, group: Group
   }
 }
 
-/** Whether both commands of a `BoundedCount` were executed, or neither: a correct shard never executes one alone. */
-function isBegun(begin: Answer | undefined, count: Answer | undefined): boolean {
-  if (begin?.type !== 'applied') return begin?.type === count?.type
-  return count?.type === 'applied' && (begin.result.type === 'written' || begin.result.type === 'lost')
+/** Whether all commands of a series were executed, or none: a correct shard never executes only some. `last` is the index of the last answer. */
+function isBegun(
+  { commands }: CommandsBefore,
+  given: readonly Answer[],
+  last: number,
+  group: GroupId,
+): boolean {
+  return commands.every((command, at) => {
+    const answer = given[last - commands.length + at]
+    if (answer?.type !== given[last]?.type) return false
+    if (answer?.type !== 'applied') return true
+    return answers(
+      { op: command.op, isConditional: isConditional(command), near: null },
+      answer.result,
+      group,
+    )
+  })
 }

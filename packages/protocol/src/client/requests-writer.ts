@@ -36,12 +36,14 @@ export const REQUEST_HEAD_BYTES_MAX: number = WRITE_BYTES + SECTION_HEADER_BYTES
 /** The length of a whole scan, which has no draft. */
 export const SCAN_REQUEST_BYTES_MAX: number = SCAN_BYTES + 10 + limits.slots / 8 + 2 * limits.keyBytes
 
-/** A command, or two that only travel together, with the name for this attempt. */
+/** A command, or several that only travel together, with the name for this attempt. */
 export interface NamedDraft extends Draft {
   readonly sequence: number
-  /** Offset of the second command, which has the next sequence; 0 or missing if there is none. */
-  readonly second?: number
+  /** Offsets of the commands after the first, which have the next sequences. */
+  readonly further?: readonly number[]
 }
+
+const NONE: readonly number[] = []
 
 export interface CommandsHeader {
   readonly requestId: number
@@ -76,9 +78,9 @@ export class RequestsWriter {
     if (length > limits.sectionBytes) assert.fail(`a section of ${length} bytes`)
     let count = drafts.length
     let firstSequence = Number.MAX_SAFE_INTEGER
-    for (const { sequence, second = 0 } of drafts) {
+    for (const { sequence, further = NONE } of drafts) {
       if (sequence < firstSequence) firstSequence = sequence
-      if (second > 0) count += 1
+      count += further.length
     }
     checkCount(count)
     this.#writeHead(header, length)
@@ -96,14 +98,15 @@ export class RequestsWriter {
     this.#writeDrafts(drafts)
     for (const draft of drafts) {
       const distance = draft.sequence - firstSequence
-      const { second = 0 } = draft
+      const { further = NONE } = draft
       const latest = notAfter(draft)
-      if (header.settles === true) markDraft(writer, at, second)
+      if (header.settles === true) markDraft(writer, at, further)
       writer.replaceU32(at + SEQUENCE_OFFSET, distance, 'sequence')
       writer.replaceNatural(at + NOT_AFTER_OFFSET, latest, 'notAfter')
-      if (second > 0) {
-        writer.replaceU32(at + second + SEQUENCE_OFFSET, distance + 1, 'sequence')
-        writer.replaceNatural(at + second + NOT_AFTER_OFFSET, latest, 'notAfter')
+      for (let index = 0; index < further.length; index += 1) {
+        const start = at + (further[index] ?? 0)
+        writer.replaceU32(start + SEQUENCE_OFFSET, distance + index + 1, 'sequence')
+        writer.replaceNatural(start + NOT_AFTER_OFFSET, latest, 'notAfter')
       }
       at += draft.length
     }
@@ -184,10 +187,10 @@ export class RequestsWriter {
   }
 }
 
-/** Marks the command at `at`, and the second one of its draft if there is one. */
-function markDraft(writer: ByteWriter, at: number, second: number): void {
+/** Marks the command at `at`, and the further commands of its draft. */
+function markDraft(writer: ByteWriter, at: number, further: readonly number[]): void {
   writer.setBits(at + FLAGS_OFFSET, SETTLES)
-  if (second > 0) writer.setBits(at + second + FLAGS_OFFSET, SETTLES)
+  for (const offset of further) writer.setBits(at + offset + FLAGS_OFFSET, SETTLES)
 }
 
 function checkCount(count: number): void {

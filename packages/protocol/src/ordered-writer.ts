@@ -1,0 +1,10 @@
+// The part of a client that only the port for Redis clients uses.
+import type { CommandBody, Result } from './command.ts'
+
+export interface OrderedWriter {
+  /**
+   * Applies commands to one key in their order, in one log entry, and resolves with the result of each. They are retried together, and an
+   * error holds for all of them. The caller checks the values, and keeps the commands within the limits of one section.
+   */
+  writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]>
+}

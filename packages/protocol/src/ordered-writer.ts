@@ -1,4 +1,4 @@
-// The part of a client that only the port for Redis clients uses.
+// The part of a client that only the port for Redis clients uses (docs/internals/redis-port.md, "Order").
 import type { CommandBody, Result } from './command.ts'
 
 export interface OrderedWriter {

@@ -1,7 +1,7 @@
 // Finds a command by its name and carries it out. Errors are told in Redis's words where it has some.
 import { QuorateError } from '@quorate/client'
 import { limits, slotOf } from '@quorate/protocol'
-import type { Carrier, Command, Commands, Context } from './context.ts'
+import type { Carrier, Command, Commands, Context, Request } from './context.ts'
 import { bitCountCommands } from './commands/bit-counts.ts'
 import { bitFieldCommands } from './commands/bit-fields.ts'
 import { bitCommands } from './commands/bits.ts'
@@ -21,7 +21,7 @@ import { severalKeysCommands } from './commands/several.ts'
 import { textCommands } from './commands/texts.ts'
 import { transactionCommands } from './commands/transactions.ts'
 import { PendingTransaction } from './pending-transaction.ts'
-import { failureOf } from './failure-of.ts'
+import { failureOf, mayStillHappen } from './failure-of.ts'
 import { COMMAND_BYTES_MAX } from './protocol/command-reader.ts'
 import { Confirmations, Failure, Missing, NO_REPLY, type Reply, Status } from './protocol/reply.ts'
 import { TEXT_BYTES_MAX } from './values.ts'
@@ -29,10 +29,10 @@ import { TEXT_BYTES_MAX } from './values.ts'
 const carrier: Carrier = {
   run: async (command, context) => {
     await context.client.slice.yieldIfOver()
-    return runCommand(command, context)
+    return runCommand(requestOf(command), context)
   },
-  keysOf: (command) => keysOf(command),
-  definitionOf: ([name]) => commandOf(nameOf(name)),
+  keysOf: (command) => requestOf(command).keys,
+  definitionOf: ([name]) => lookUp(name).definition,
 }
 
 /** Every command that the port serves, except QUIT. `npm run fix` lists them in docs/guide/from-redis.md. */
@@ -69,29 +69,31 @@ const families = new Map(
 /** Bytes that are shown of an unknown command, and of its arguments. */
 const SHOWN_BYTES = 128
 
-const nameOf = (name: Buffer | undefined): string => (name ?? '').toString('latin1').toLowerCase()
+/** The commands by the two spellings that libraries use, so that their names need no conversion. */
+const spellings = new Map(
+  Object.entries(commands).flatMap(([name, definition]) =>
+    [name, name.toUpperCase()].map((spelling) => [spelling, { name, definition }] as const),
+  ),
+)
 
-const commandOf = (name: string): Command | undefined =>
-  Object.hasOwn(commands, name) ? commands[name] : undefined
-
-/** Returns the key that a command is about; null if it is about several, or about none. */
-export function onlyKeyOf(command: readonly Buffer[]): string | null {
-  const keys = keysOf(command)
-  return keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null
+function lookUp(word: Buffer | undefined): Pick<Request, 'name' | 'definition'> {
+  const spelling = word?.toString('latin1') ?? ''
+  const known = spellings.get(spelling)
+  if (known !== undefined) return known
+  const name = spelling.toLowerCase()
+  return spellings.get(name) ?? { name, definition: undefined }
 }
 
-/** Compares lengths first, because every command with one key passes here. */
-export const isScript = ([name]: readonly Buffer[]): boolean =>
-  (name?.length === 4 || name?.length === 7) && commandOf(nameOf(name))?.keys === 'counted'
+export function requestOf(words: readonly Buffer[]): Request {
+  const { name, definition } = lookUp(words[0])
+  const given = words.slice(1)
+  let bytes = 0
+  for (const word of words) bytes += word.length
+  return { words, name, definition, given, keys: keysIn(definition, given), bytes }
+}
 
-export const pubsubPartOf = ([name]: readonly Buffer[]): Command['pubsub'] => commandOf(nameOf(name))?.pubsub
-
-const changesSubscriptions = (command: readonly Buffer[]): boolean =>
-  pubsubPartOf(command)?.endsWith('subscribe') === true
-
-/** Returns the names of the keys that a command is about; none for a command about all keys. */
-const keysOf = ([name, ...given]: readonly Buffer[]): readonly Buffer[] =>
-  keysIn(commandOf(nameOf(name)), given)
+const changesSubscriptions = ({ definition }: Request): boolean =>
+  definition?.pubsub?.endsWith('subscribe') === true
 
 function keysIn({ keyAt, keys }: Partial<Command> = {}, given: readonly Buffer[]): readonly Buffer[] {
   if (keys === 'all') return given
@@ -119,70 +121,73 @@ const whileListening = new Set(['ping', 'reset'])
 const unqueued = new Set(['multi', 'exec', 'discard', 'watch', 'reset'])
 
 /** Answers a command, unless its client wants no answer. */
-export async function carryOut(given: readonly Buffer[], context: Context): Promise<Reply> {
+export async function carryOut(request: Request, context: Context): Promise<Reply> {
   const { client } = context
   const isSkipped = client.replies === 'skip'
   if (isSkipped) client.replies = 'on'
-  const moved = context.clusterClient === undefined || isSkipped ? null : redirection(given, context)
-  const reply = moved ?? (await carryOutOrKeep(given, context))
+  const moved = isSkipped ? null : redirection(request, context)
+  const reply = moved ?? (await carryOutOrKeep(request, context))
+  if (Array.isArray(reply) ? reply.some(mayStillHappen) : mayStillHappen(reply)) client.hasOpenWrite = true
   if (reply instanceof Confirmations) return reply
   return isSkipped || client.replies !== 'on' ? NO_REPLY : reply
 }
 
 /** Returns MOVED for a client with outdated slots. The client must see the reply, and must be free to repeat the command at another node. */
-function redirection(
-  given: readonly Buffer[],
+export function redirection(
+  { keys }: Request,
   { client, clusterClient, layout, now }: Context,
 ): Failure | null {
-  const [key] = keysOf(given)
+  if (clusterClient === undefined) return null
+  const [key] = keys
   if (key === undefined || client.replies !== 'on' || client.queue !== null || client.watched.size > 0)
     return null
-  return clusterClient?.redirect(slotOf(key), layout(), now()) ?? null
+  return clusterClient.redirect(slotOf(key), layout(), now())
 }
 
 /** Carries a command out, or keeps it for the transaction that its client has begun. */
-async function carryOutOrKeep(given: readonly Buffer[], context: Context): Promise<Reply> {
+function carryOutOrKeep(request: Request, context: Context): Promise<Reply> | Reply {
   const { queue } = context.client
-  if (context.subscriber.onlyListens && !changesSubscriptions(given) && !whileListening.has(nameOf(given[0])))
+  const { name, words, bytes } = request
+  if (context.subscriber.onlyListens && !changesSubscriptions(request) && !whileListening.has(name))
     return (
-      faultOf(given) ??
+      faultOf(request) ??
       new Failure(
-        `ERR Can't execute '${nameOf(given[0])}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
+        `ERR Can't execute '${name}': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context`,
       )
     )
-  if (queue === null || unqueued.has(nameOf(given[0]))) return runCommand(given, context)
-  queue.bytes += given.reduce((sum, { length }) => sum + length, given.length * ARGUMENT_BYTES)
+  if (queue === null || unqueued.has(name)) return runCommand(request, context)
+  queue.bytes += bytes + words.length * ARGUMENT_BYTES
   const fault =
     queue.bytes > QUEUED_BYTES_MAX
       ? tooLong
-      : (faultOf(given) ?? (changesSubscriptions(given) ? notInTransaction : null))
+      : (faultOf(request) ?? (changesSubscriptions(request) ? notInTransaction : null))
   if (fault !== null) {
     queue.isSpoiled = true
     return fault
   }
-  queue.commands.push(given)
+  queue.commands.push(words)
   return new Status('QUEUED')
 }
 
-function faultOf([name = Buffer.alloc(0), ...given]: readonly Buffer[]): Failure | null {
-  const known = nameOf(name)
-  const command = commandOf(known)
-  if (command === undefined) return new Missing(unknown(name, given))
-  const [min, max] = command.arguments
-  if (given.length < min || given.length > max)
-    return new Failure(`ERR wrong number of arguments for '${known}' command`)
+/** Returns the error for a command that is not there, or whose arguments are outside the limits. */
+export function faultOf(request: Request): Failure | null {
+  const { name, definition, given, keys, bytes } = request
+  if (definition === undefined) return new Missing(unknown(request))
+  if (given.length < definition.arguments[0] || given.length > definition.arguments[1])
+    return new Failure(`ERR wrong number of arguments for '${name}' command`)
   // The node checks the size of a message, which may be larger than a value.
-  if (command.pubsub !== 'publish' && given.some(({ length }) => length > TEXT_BYTES_MAX)) return tooLarge
-  const areKeysRight = keysIn(command, given).every(({ length }) => length > 0 && length <= limits.keyBytes)
-  return areKeysRight ? null : wrongKey
+  if (bytes > TEXT_BYTES_MAX && definition.pubsub !== 'publish' && given.some(isTooLarge)) return tooLarge
+  return keys.every(isKey) ? null : wrongKey
 }
 
-async function runCommand(command: readonly Buffer[], context: Context): Promise<Reply> {
-  const fault = faultOf(command)
+const isTooLarge = ({ length }: Buffer): boolean => length > TEXT_BYTES_MAX
+const isKey = ({ length }: Buffer): boolean => length > 0 && length <= limits.keyBytes
+
+async function runCommand(request: Request, context: Context): Promise<Reply> {
+  const fault = faultOf(request)
   if (fault !== null) return fault
-  const [name, ...given] = command
   try {
-    return (await commandOf(nameOf(name))?.run(given, context)) ?? null
+    return (await request.definition?.run(request.given, context)) ?? null
   } catch (error) {
     if (error instanceof Refused) return error.failure
     // A failed read ends the whole transaction.
@@ -191,13 +196,13 @@ async function runCommand(command: readonly Buffer[], context: Context): Promise
   }
 }
 
-function unknown(name: Buffer, given: readonly Buffer[]): string {
+function unknown({ words: [word = Buffer.alloc(0)], name, given }: Request): string {
   let shown = ''
   for (const one of given) {
     if (shown.length >= SHOWN_BYTES) break
     shown += `'${one.toString('latin1', 0, SHOWN_BYTES - shown.length)}' `
   }
-  const begin = `ERR unknown command '${name.toString('latin1', 0, SHOWN_BYTES)}', with args beginning with: ${shown}`
-  const family = families.get(nameOf(name))
+  const begin = `ERR unknown command '${word.toString('latin1', 0, SHOWN_BYTES)}', with args beginning with: ${shown}`
+  const family = families.get(name)
   return family === undefined ? begin : `${begin.trimEnd()}; this server has no ${family}`
 }

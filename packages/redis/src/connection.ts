@@ -1,17 +1,13 @@
-// One connection: reads commands, and sends the answers in the same order.
+// One connection: reads commands, and sends the answers in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { type Cache, QuorateError } from '@quorate/client'
-import { type CommandShare, type OpenShare, redisCommandCost } from '@quorate/protocol'
-import { carryOut, isScript, onlyKeyOf, pubsubPartOf } from './carry-out.ts'
-import type { Caches } from './caches.ts'
-import { ClusterClient } from './cluster-client.ts'
+import { type CommandShare, limits, type OpenShare, redisCommandCost } from '@quorate/protocol'
+import { requestOf } from './carry-out.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
-import { type ClientState, type Context, newClient } from './context.ts'
-import { failureOf } from './failure-of.ts'
+import { type ClientState, newClient } from './context.ts'
+import { Dispatcher, type DispatcherOwner, type DispatcherParts } from './dispatcher.ts'
 import { FIRST_COMMAND_MS } from './front.ts'
-import type { Layout, Run } from './layout.ts'
-import type { DoorFacts, ListedClient } from './node-facts.ts'
-import { Pipeline } from './pipeline.ts'
+import type { ListedClient } from './node-facts.ts'
+import { Job, Pipeline, type PipelineOwner } from './pipeline.ts'
 import {
   CommandReader,
   limitsOfAll,
@@ -19,23 +15,15 @@ import {
   strangersLimits,
   WebRequestError,
 } from './protocol/command-reader.ts'
-import { bytesOf, encodeReply, Failure, Missing, OK, type Reply } from './protocol/reply.ts'
+import { encodeReply, Failure, OK, type Reply } from './protocol/reply.ts'
 import { WEB_ANSWER } from './protocol/web-request.ts'
+import { ReplyWriter } from './reply-writer.ts'
 import { Subscriber, type SubscriberParts } from './subscriber.ts'
 
-export interface ConnectionParts extends Pick<Context, 'turns' | 'cursors' | 'now'>, SubscriberParts {
-  readonly caches: Caches
-  readonly layoutOf: (cache: Cache) => Layout
-  readonly plainLayoutOf: (cache: Cache) => Layout
-  /** Returns what a client with this token may know of the port and its node. */
-  readonly factsFor: (token: string | null) => DoorFacts
+export interface ConnectionParts extends DispatcherParts, SubscriberParts {
   readonly openShare: OpenShare
-  /** Returns false while clients need a token. */
-  readonly admitsAnybody: () => boolean
-  /** Called with the name of a command, or of a part of one, that is not there. */
-  readonly missing: (command: string) => void
-  /** Called with errors that no command should throw. */
-  readonly failed: (error: unknown) => void
+  /** Calls `run` after so many ms. */
+  readonly after: (ms: number, run: () => void) => void
 }
 
 /** A client as operators see it. */
@@ -52,9 +40,6 @@ export interface ConnectionReport {
   readonly heldMs: number
 }
 
-const NO_TOKEN = new Failure('NOAUTH Authentication required.')
-/** The first arguments of a HELLO, among which AUTH and the token are. */
-const HELLO_ARGUMENTS = 8
 /** How long a client may take to notice that its connection has ended. */
 const LINGER_MS = 5_000
 /** How long one whose connection ends may read nothing of the answers that are still on their way. */
@@ -64,181 +49,256 @@ const STOP_MS = 1_000
 
 /** Added to the size of each argument of a pub/sub command, so that a pipeline begins at most a thousand subscriptions at a time. */
 const ARGUMENT_COST_BYTES = 4_096
+/** Beyond so many bytes of commands that cannot begin, the socket is paused: further commands wait in the client's machine. */
+const UNPARSED_BYTES_MAX = 65_536
+/** Commands with one key are cheap, so only one in so many looks at the clock. */
+const COMMANDS_PER_CHECK = 256
 
-const NOTHING = Buffer.alloc(0)
-/** Bytes that are shown of the name of a command that is not there. */
-const SHOWN_BYTES = 64
-/** Other arguments than the name of a part may be secrets. */
-const HAS_PARTS =
-  /^(?:client|cluster|command|config|function|memory|object|pubsub|script|sentinel|xgroup|xinfo)$/
-
-/** Returns the name in a form that is fit for a log, whatever was sent. */
-function missingName([name = NOTHING, part = NOTHING]: readonly Buffer[]): string {
-  const command = shown(name)
-  return HAS_PARTS.test(command) ? `${command} ${shown(part)}` : command
-}
-
-const shown = (word: Buffer): string =>
-  word
-    .toString('latin1', 0, SHOWN_BYTES)
-    .toLowerCase()
-    .replaceAll(/[^!-~]/g, '?')
-
-export class Connection {
+export class Connection implements PipelineOwner, DispatcherOwner {
+  readonly client: ClientState
+  readonly subscriber: Subscriber
   readonly #socket: Socket
   readonly #parts: ConnectionParts
   readonly #reader = new CommandReader()
-  readonly #client: ClientState
-  readonly #subscriber: Subscriber
-  /** Null until the first command that finds the node started. */
+  readonly #pipeline = new Pipeline(this)
+  readonly #dispatcher: Dispatcher
+  readonly #replies: ReplyWriter
+  /** Null until a command counts and the node has started. */
   #share: CommandShare | null = null
-  #resume = (): void => undefined
+  /** A command that is parsed and cannot begin yet. */
+  #nextJob: Job | null = null
   /** The bytes of the last reply, by which the next ones are judged. */
   #replyBytes = 0
-  #token: string | null = null
-  /** Commands that were read, and those that are answered. */
-  #read = 0
-  #done = 0
-  #context: readonly [cache: Cache, context: Context] | null = null
-  #hasEntered = false
-  #isWorking = false
-  #hasEnded = false
-  #isStopping = false
+  /** No command begins until `#resume` is called, by the share or in the next turn. */
+  #isSuspended = false
+  #isSliceCheckDue = false
+  /** The reader has no whole command left. */
+  #needsInput = true
+  #isSocketPaused = false
+  /** Timers that keep the pipeline paused. */
+  #pauses = 0
+  #hasInputEnded = false
+  /** No further command begins, ever. */
+  #isClosing = false
   #hasQuit = false
-  readonly #pipeline = new Pipeline<Reply>((reply) => this.#send(reply))
 
   constructor(socket: Socket, id: number, parts: ConnectionParts) {
     this.#socket = socket
     this.#parts = parts
     const address = `${socket.remoteAddress}:${socket.remotePort}`
-    this.#client = newClient(id, address, parts.now(), () => void socket.destroy())
-    this.#subscriber = new Subscriber(socket, this.#client, parts)
+    this.client = newClient(id, address, parts.now(), () => void socket.destroy())
+    this.#replies = new ReplyWriter(socket, () => this.proceed())
+    this.subscriber = new Subscriber(socket, this.client, parts, () => this.#replies.flush())
+    this.#dispatcher = new Dispatcher(parts, this)
     socket.setNoDelay(true)
     const silence = setTimeout(() => {
-      if (!this.#hasEntered) socket.destroy()
+      if (!this.#dispatcher.hasEntered) socket.destroy()
     }, FIRST_COMMAND_MS).unref()
     socket
       .on('data', (chunk: Buffer) => {
         this.#reader.push(chunk)
-        void this.#work()
+        this.#needsInput = false
+        this.proceed()
       })
       .on('end', () => {
-        this.#hasEnded = true
-        if (!this.#isWorking) void this.#finish()
+        this.#hasInputEnded = true
+        this.proceed()
       })
       .on('error', () => undefined)
       .on('close', () => {
         clearTimeout(silence)
-        this.#subscriber.unsubscribeAll()
-        this.#subscriber.pushes.end()
+        this.subscriber.unsubscribeAll()
+        this.subscriber.pushes.end()
         this.#share?.close()
-        this.#resume()
-        this.#leave()
+        this.#dispatcher.leave()
       })
   }
 
   get listed(): ListedClient {
-    return { ...this.#client, count: (kind) => this.#subscriber.count(kind) }
+    return { ...this.client, count: (kind) => this.subscriber.count(kind) }
   }
 
   /** Null before it gave one. */
   get token(): string | null {
-    return this.#token
+    return this.#dispatcher.token
   }
 
   get report(): ConnectionReport {
-    const { address, since } = this.#client
-    const heldMs = this.#share?.heldMs ?? 0
-    return { address, since, token: this.#token, underWay: this.#pipeline.underWay, done: this.#done, heldMs }
+    const { address, since } = this.client
+    const { underWay, answered: done } = this.#pipeline
+    return { address, since, token: this.token, underWay, done, heldMs: this.#share?.heldMs ?? 0 }
   }
 
-  async #work(): Promise<void> {
-    if (this.#isWorking) return
-    this.#isWorking = true
-    // Commands that a client sends faster than they are served wait in its own machine.
-    this.#socket.pause()
+  /** Does all that can be done without waiting. Every event of the connection leads here. */
+  proceed(): void {
+    if (this.client.hasOpenWrite) this.#outwaitOpenWrite()
+    do this.#pipeline.advance()
+    while (this.#addJobs())
+    if (this.#isClosing) return
+    if (!this.#needsInput) {
+      if (this.#reader.unreadBytes > UNPARSED_BYTES_MAX) this.#pauseSocket()
+    } else if (this.#hasInputEnded) this.#closeAfterAnswers(() => this.#end())
+    else if (this.#isSocketPaused) {
+      this.#isSocketPaused = false
+      this.#socket.resume()
+    }
+  }
+
+  /** Moves commands from the reader into the pipeline. Returns false if there was none that may begin. */
+  #addJobs(): boolean {
+    let hasAdded = false
+    while (!this.#needsInput && this.#mayTakeCommand()) {
+      const { isStranger } = this.#dispatcher
+      const job = this.#nextJob ?? this.#parse(isStranger)
+      if (job === null) break
+      // A stranger only gets errors, and must not count as a client. Commands of pub/sub only wait for other nodes.
+      const mayBegin = this.#pipeline.admits(job) && (isStranger || job.lane !== null || this.#takeShare(job))
+      this.#nextJob = mayBegin ? null : job
+      if (!mayBegin) break
+      this.#pipeline.add(job)
+      this.#isSliceCheckDue = (job.key === null && job.lane === null) || job.number % COMMANDS_PER_CHECK === 0
+      this.#needsInput = this.#reader.unreadBytes === 0
+      hasAdded = true
+    }
+    return hasAdded
+  }
+
+  #mayTakeCommand(): boolean {
+    if (this.#isClosing || this.#isSuspended || this.#socket.destroyed) return false
+    if (!this.#pipeline.hasRoom || this.#replies.isFull) return false
+    if (!this.#isSliceCheckDue || !this.client.slice.isOver()) return true
+    this.#isSuspended = true
+    setImmediate(this.#resume)
+    return false
+  }
+
+  readonly #resume = (): void => {
+    this.#isSuspended = false
+    this.proceed()
+  }
+
+  #parse(isStranger: boolean): Job | null {
     try {
-      for (let command = this.#next(); command !== null; command = this.#next()) {
-        while (!this.#mayBegin()) await new Promise<void>((resolve) => (this.#resume = resolve))
-        await this.#begin(command)
-        if (this.#socket.writableNeedDrain) await this.#drained()
-        if (this.#hasQuit) return this.#discard()
-        if (this.#socket.destroyed || this.#isStopping) return
-      }
+      const words = this.#reader.next(isStranger ? strangersLimits : limitsOfAll)
+      this.#needsInput = words === null
+      return words === null ? null : this.#jobOf(words)
     } catch (error) {
       if (!(error instanceof RedisProtocolError)) throw error
-      if (error instanceof WebRequestError) {
-        await this.#pipeline.answered
-        this.#socket.write(WEB_ANSWER)
-      } else await this.#pipeline.add(null, async () => new Failure(`ERR ${error.message}`))
-      this.#socket.end()
-      return this.#discard()
-    } finally {
-      this.#isWorking = false
+      this.#closeAfterAnswers(() => {
+        if (error instanceof WebRequestError) this.#replies.add(Buffer.from(WEB_ANSWER))
+        else this.send(new Failure(`ERR ${error.message}`))
+        this.#end()
+        this.#discard()
+      })
+      return null
     }
-    if (this.#hasEnded) return this.#finish()
-    if (!this.#isStopping) this.#socket.resume()
   }
 
-  /** Resolves as soon as the next command may begin. */
-  #begin(command: readonly Buffer[]): Promise<void> {
-    this.#read += 1
-    const number = this.#read
-    const run = (): Promise<Reply> => this.#answer(command)
+  #jobOf(words: readonly Buffer[]): Job {
+    const request = requestOf(words)
     // Between MULTI and EXEC the order is that of the client.
-    if (this.#client.queue !== null) return this.#addShared(null, command, run)
-    const lane = pubsubPartOf(command)
-    if (lane === undefined) {
-      const key = onlyKeyOf(command)
-      if (key === null) return this.#addShared(key, command, run).then(() => this.#client.slice.yieldIfOver())
-      return this.#addShared(key, command, isScript(command) ? this.#scriptRun(command) : run)
+    if (this.client.queue !== null) return new Job(request, null, null)
+    const { keys, definition } = request
+    const name = definition?.pubsub
+    if (name === undefined)
+      return new Job(request, keys.length === 1 ? (keys[0]?.toString('latin1') ?? null) : null, null)
+    const bytes = mayTakeSteps(words) ? Infinity : request.bytes + words.length * ARGUMENT_COST_BYTES
+    return new Job(request, null, { name, bytes })
+  }
+
+  /** Counts the job in the connection's share. Returns false if it has to wait for the share. */
+  #takeShare(job: Job): boolean {
+    if (this.#share === null) {
+      this.#share = this.#parts.openShare(this.client.address, this.#resume)
+      if (this.#share === null) return true
+      this.#share.useToken(this.token)
     }
-    const bytes = mayTakeSteps(command) ? Infinity : bytesOf(command) + command.length * ARGUMENT_COST_BYTES
-    return this.#pipeline.addInLane(lane, bytes, () => {
-      if (lane === 'subscribe') this.#subscriber.pushes.holdUntil(number)
-      return run()
+    if (!this.#share.mayBegin()) {
+      this.#isSuspended = true
+      return false
+    }
+    job.cost = redisCommandCost(job.request.words.length, job.request.bytes + this.#replyBytes)
+    job.period = this.#share.begin(job.cost)
+    return true
+  }
+
+  tokenChanged(token: string | null): void {
+    this.#share?.useToken(token)
+  }
+
+  start(job: Job): void {
+    if (job.request.name === 'quit') {
+      this.#hasQuit = true
+      this.subscriber.unsubscribeAll()
+      return this.finish(job, OK)
+    }
+    if (this.#socket.destroyed) return this.finish(job, null)
+    if (job.lane?.name === 'subscribe') this.subscriber.pushes.holdUntil(job.number)
+    this.#dispatcher.start(job)
+  }
+
+  finish(job: Job, reply: Reply): void {
+    if (job.cost > 0) this.#share?.end(job.cost, job.period)
+    this.#pipeline.finish(job, reply)
+  }
+
+  async earlierAnswered({ number }: Job): Promise<void> {
+    await this.#pipeline.whenAnswered(number - 1)
+    await this.#replies.drained()
+  }
+
+  /** A write that has failed with an unknown outcome may still be applied for a moment. A command that began now could overtake it. */
+  #outwaitOpenWrite(): void {
+    this.client.hasOpenWrite = false
+    this.#pauses += 1
+    this.#pipeline.isPaused = true
+    this.#parts.after(limits.clockSkewMs, () => {
+      this.#pauses -= 1
+      this.#pipeline.isPaused = this.#pauses > 0
+      this.proceed()
     })
   }
 
-  #scriptRun(command: readonly Buffer[]): () => Promise<Reply> {
-    const earlier = this.#pipeline.answered
-    return () =>
-      this.#answer(command, async () => {
-        await earlier
-        if (this.#socket.writableNeedDrain) await this.#drained()
-      })
-  }
-
-  /** A stranger only gets errors, and must not count as a client. */
-  #mayBegin(): boolean {
-    if (this.#socket.destroyed || (!this.#hasEntered && this.#isStranger)) return true
-    if (this.#share === null) {
-      this.#share = this.#parts.openShare(this.#client.address, () => this.#resume())
-      this.#share?.useToken(this.#token)
+  send(reply: Reply): number {
+    const bytes = this.#encoded(reply)
+    this.#replyBytes = bytes.length
+    if (this.#socket.destroyed) return bytes.length
+    const { pushes } = this.subscriber
+    pushes.write()
+    this.#replies.add(bytes)
+    pushes.replied(this.#pipeline.answered)
+    if (this.#hasQuit) {
+      this.#isClosing = true
+      this.#end()
+      this.#discard()
     }
-    return this.#share?.mayBegin() ?? true
+    return bytes.length
   }
 
-  /** Adds a command that counts against the connection's share. */
-  #addShared(key: string | null, command: readonly Buffer[], run: () => Promise<Reply>): Promise<void> {
-    const share = this.#share
-    if (share === null) return this.#pipeline.add(key, run)
-    const cost = redisCommandCost(command.length, bytesOf(command) + this.#replyBytes)
-    const period = share.begin(cost)
-    return this.#pipeline.add(key, () => run().finally(() => share.end(cost, period)))
+  #encoded(reply: Reply): Buffer {
+    try {
+      return encodeReply(reply, this.client.version)
+    } catch (error) {
+      // Without this answer the client would take the next one for it.
+      this.#parts.failed(error)
+      this.#socket.destroy()
+      return Buffer.alloc(1)
+    }
   }
 
-  /** Reads on behind AUTH and HELLO only once they are answered, so that it is known who sends the next command. */
-  #next(): Buffer[] | null {
-    return this.#reader.next(this.#isStranger ? strangersLimits : limitsOfAll)
+  #pauseSocket(): void {
+    this.#isSocketPaused = true
+    this.#socket.pause()
   }
 
-  get #isStranger(): boolean {
-    return this.#token === null && !this.#parts.admitsAnybody()
+  #closeAfterAnswers(close: () => void): void {
+    this.#isClosing = true
+    this.#pauseSocket()
+    void this.#pipeline.whenAnswered().then(close)
   }
 
-  async #finish(): Promise<void> {
-    await this.#pipeline.answered
+  #end(): void {
+    this.#replies.flush()
     this.#socket.end()
   }
 
@@ -258,142 +318,13 @@ export class Connection {
 
   /** Answers what is under way, and begins nothing more. */
   async stop(): Promise<void> {
-    this.#isStopping = true
-    this.#socket.pause()
     const limit = new Promise<void>((resolve) => void setTimeout(resolve, STOP_MS).unref())
     const ended = new Promise<void>((resolve) => void this.#socket.once('close', () => resolve()))
-    void this.#pipeline.answered.then(() => {
-      this.#socket.end()
+    this.#closeAfterAnswers(() => {
+      this.#end()
       this.#discard()
     })
     await Promise.race([ended, limit])
     this.#socket.destroy()
   }
-
-  /** Sends what is answered within one turn together. Returns its bytes. */
-  #send(reply: Reply): number {
-    this.#done += 1
-    const bytes = this.#encoded(reply)
-    this.#replyBytes = bytes.length
-    if (this.#socket.destroyed) return bytes.length
-    if (this.#socket.writableCorked === 0) {
-      this.#socket.cork()
-      setImmediate(() => this.#socket.uncork())
-    }
-    const { pushes } = this.#subscriber
-    pushes.write()
-    this.#socket.write(bytes)
-    pushes.replied(this.#done)
-    if (this.#hasQuit) this.#socket.end()
-    return bytes.length
-  }
-
-  #encoded(reply: Reply): Buffer {
-    try {
-      return encodeReply(reply, this.#client.version)
-    } catch (error) {
-      // Without this answer the client would take the next one for it.
-      this.#parts.failed(error)
-      this.#socket.destroy()
-      return Buffer.alloc(1)
-    }
-  }
-
-  async #answer(command: readonly Buffer[], earlierAnswered?: () => Promise<void>): Promise<Reply> {
-    const [name, ...given] = command.slice(0, HELLO_ARGUMENTS).map((argument) => argument.toString('latin1'))
-    const wanted = name?.toLowerCase()
-    if (wanted === 'quit') {
-      this.#hasQuit = true
-      this.#subscriber.unsubscribeAll()
-      return OK
-    }
-    if (this.#socket.destroyed) return null
-    const before = this.#token
-    const token = this.#subscriber.onlyListens ? undefined : tokenIn(wanted, given)
-    if (token !== undefined) this.#leave(token)
-    // Clients send some commands of their own first, and would wait a second for each if the node were asked whether it knows them now.
-    if (this.#isStranger) return NO_TOKEN
-    try {
-      const cache = await this.#enter()
-      if (token !== undefined) this.#subscriber.changeToken(token)
-      const context = this.#contextOf(cache)
-      const reply = await carryOut(command, earlierAnswered ? { ...context, earlierAnswered } : context)
-      if (reply instanceof Missing) this.#parts.missing(missingName(command))
-      return reply
-    } catch (error) {
-      if (!(error instanceof QuorateError)) {
-        this.#parts.failed(error)
-        return new Failure('ERR this door has a fault, which its node has logged')
-      }
-      const isNobody = this.#token === null
-      // A wrong token does not take the place of a right one.
-      this.#leave(before)
-      if (error.code !== 'NOT_ALLOWED') return failureOf(error)
-      return isNobody
-        ? NO_TOKEN
-        : new Failure('WRONGPASS invalid username-password pair or user is disabled.')
-    }
-  }
-
-  /** Commands share it, as most connections use one cache from their beginning to their end. */
-  #contextOf(cache: Cache): Context {
-    if (this.#context?.[0] !== cache) this.#context = [cache, this.#newContext(cache)]
-    return this.#context[1]
-  }
-
-  #newContext(cache: Cache): Context {
-    const { turns, cursors, now, layoutOf, plainLayoutOf, factsFor } = this.#parts
-    const door = factsFor(this.#token)
-    const layout = (): Layout => layoutOf(cache)
-    if (door.isCluster) this.#subscriber.ownRuns = (): readonly Run[] => layout().own?.runs ?? []
-    return {
-      turns,
-      cursors,
-      now,
-      door,
-      layout,
-      plainLayout: () => plainLayoutOf(cache),
-      client: this.#client,
-      subscriber: this.#subscriber,
-      cache,
-      ...(door.isCluster && { clusterClient: new ClusterClient() }),
-    }
-  }
-
-  async #enter(): Promise<Cache> {
-    const cache = this.#parts.caches.enter(this.#token)
-    // Entered once for the whole connection.
-    if (this.#hasEntered) this.#parts.caches.leave(this.#token)
-    this.#hasEntered = true
-    return cache
-  }
-
-  #leave(next: string | null = this.#token): void {
-    if (this.#hasEntered) this.#parts.caches.leave(this.#token)
-    this.#hasEntered = false
-    this.#token = next
-    this.#share?.useToken(next)
-  }
-
-  #drained(): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        this.#socket.off('drain', end).off('close', end)
-        resolve()
-      }
-      this.#socket.on('drain', end).on('close', end)
-    })
-  }
-}
-
-/** Returns the token that a command brings: the password of AUTH, or of HELLO with AUTH. The name of the user does not matter. */
-function tokenIn(name: string | undefined, given: readonly string[]): string | undefined {
-  if (name === 'auth') return given.length > 2 ? undefined : given.at(-1)
-  if (name !== 'hello') return undefined
-  for (let at = 1; at < given.length; at += 2) {
-    const option = given[at]?.toLowerCase()
-    if (option === 'auth') return given[at + 2]
-    if (option !== 'setname') return undefined
-  }
-  return undefined
 }

@@ -1,4 +1,5 @@
 // The things that a command needs besides its arguments.
+import type { CommandBody } from '@quorate/protocol'
 import type { ClusterClient } from './cluster-client.ts'
 import type { Layout } from './layout.ts'
 import type { DoorFacts, KnownClient } from './node-facts.ts'
@@ -22,6 +23,8 @@ export interface ClientState extends KnownClient {
   queue: Queue | null
   /** Keys that the next transaction depends on. */
   watched: Watched
+  /** A write has just failed, and may still be applied. The connection clears this when it has noticed. */
+  hasOpenWrite: boolean
   readonly slice: TimeSlice
   readonly heldBytes: HeldBytes
 }
@@ -43,6 +46,7 @@ export const newClient = (
   prefix: prefixOf(0),
   queue: null,
   watched: new Map(),
+  hasOpenWrite: false,
   slice: new TimeSlice(),
   heldBytes: { total: 0 },
 })
@@ -110,7 +114,34 @@ export interface Command {
   readonly prepare?: (given: readonly Buffer[]) => void
   /** Its part in pub/sub. Such a command takes effect in the order of its call, and then only waits for other nodes. */
   readonly pubsub?: 'subscribe' | 'unsubscribe' | 'publish'
+  /**
+   * Returns the one operation that does what `run` does, or null if these arguments need more. Outside of transactions and scripts, the
+   * port then sends that operation itself. May throw `Refused`, which counts as null.
+   */
+  readonly direct?: (given: readonly Buffer[], now: () => number) => Direct | null
   readonly run: Run
+}
+
+/** `read` answers with the key's text. */
+export type Direct = 'read' | CommandBody
+
+/** The condition of a direct write. */
+export const ALWAYS = { type: 'always' } as const
+
+/** A command as a client has sent it, looked up once. */
+export interface Request {
+  /** The name and the arguments. */
+  readonly words: readonly Buffer[]
+  /** In lower case. */
+  readonly name: string
+  /** Undefined for a command that is not there. */
+  readonly definition: Command | undefined
+  /** The arguments behind the name. */
+  readonly given: readonly Buffer[]
+  /** The names of its keys; none for a command about all keys. */
+  readonly keys: readonly Buffer[]
+  /** The length of all words. */
+  readonly bytes: number
 }
 
 export type Commands = Readonly<Record<string, Command>>

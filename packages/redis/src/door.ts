@@ -72,6 +72,7 @@ export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoo
     turns: new Turns(),
     cursors: new OpenScans(),
     now: () => Date.now(),
+    after: (ms: number, run: () => void) => void setTimeout(run, ms).unref(),
     pushWriter: new PushWriter(),
     openMessages,
     openShare: options.openShare,

@@ -1,6 +1,6 @@
 // Tells Redis clients of operations that failed.
 import type { QuorateError } from '@quorate/client'
-import { Failure } from './protocol/reply.ts'
+import { Failure, type Reply } from './protocol/reply.ts'
 
 const suffixes = {
   'not-done': 'nothing was done',
@@ -21,6 +21,10 @@ class OperationFailure extends Failure {
 }
 
 export const failureOf = (error: QuorateError): Failure => new OperationFailure(wordsOf(error), error.outcome)
+
+/** Returns true for the failure of a write that may yet be applied. */
+export const mayStillHappen = (reply: Reply): boolean =>
+  reply instanceof OperationFailure && reply.outcome !== 'not-done'
 
 /** Returns the failure of a command that has other parts, which may have taken effect. */
 export const partialFailure = (failure: Failure): Failure =>

@@ -1,6 +1,9 @@
-// The commands that one client has sent and not seen answered. Commands about one key are carried out in their order, and commands about
-// different keys at the same time, as if the client had used a connection for each. A command about more than one key waits for all in
-// front of it. Commands of pub/sub do so too, except that a series of one kind, for example of PUBLISH, runs in a lane without waiting.
+// The commands that one client has sent and not seen answered (docs/internals/redis-port.md, "Order"). Commands about one key are carried
+// out in their order, and commands about different keys at the same time, as if the client had used a connection for each. A command about
+// more than one key waits for all in front of it. Commands of pub/sub do so too, except that a series of one kind, for example of PUBLISH,
+// runs in a lane without waiting.
+import type { Request } from './context.ts'
+import type { Reply } from './protocol/reply.ts'
 
 /** Commands of one client that are carried out at one time: so many at first, and more as long as the answers are short. */
 const UNDER_WAY = 16
@@ -11,78 +14,158 @@ const ANSWERS_BYTES = 16 * 1_048_576
 /** Bytes of the commands in one lane that may be under way. */
 const LANE_BYTES = 4_194_304
 
-export class Pipeline<Reply> {
-  readonly #send: (reply: Reply) => number
-  /** The newest command about each key. */
-  readonly #byKey = new Map<string, Promise<unknown>>()
-  /** Ends when the newest command was answered. Answers have the order of the commands. */
-  #answered: Promise<void> = Promise.resolve()
-  #underWay = 0
+export interface Lane {
+  readonly name: string
+  /** The size of this command in its lane. */
+  readonly bytes: number
+}
+
+/** A command on its way through a pipeline. With neither a key nor a lane it runs alone. */
+export class Job {
+  readonly request: Request
+  /** Its only key, a character for each byte. */
+  readonly key: string | null
+  readonly lane: Lane | null
+  /** Counts the commands of the connection from 1. */
+  number = 0
+  /** Whoever starts a job may start the next jobs of its key with it, and sets this for them. */
+  isStarted = false
+  /** False once the command is known to need more than one operation. */
+  mayBeDirect = true
+  /** Undefined until the job has finished. */
+  reply: Reply | undefined = undefined
+  next: Job | null = null
+  nextOfKey: Job | null = null
+  /** What the job counts in the share of its connection; 0 if it does not count. */
+  cost = 0
+  period = 0
+
+  constructor(request: Request, key: string | null, lane: Lane | null) {
+    this.request = request
+    this.key = key
+    this.lane = lane
+  }
+}
+
+export interface PipelineOwner {
+  /** Carries a job out. `finish` has to follow, now or later. */
+  start(job: Job): void
+  /** Gets the replies in the order of their commands, and returns the bytes of each. */
+  send(reply: Reply): number
+}
+
+/** Calls its owner only from `advance`, so that the commands of one chunk are all known before the first one starts. */
+export class Pipeline {
+  /** While this is true no job starts. */
+  isPaused = false
+  readonly #owner: PipelineOwner
+  /** The newest job of each key, until it has finished. */
+  readonly #byKey = new Map<string, Job>()
+  /** The jobs that wait for no other job and have not started. */
+  #ready: Job[] = []
+  /** The ends of the list of unanswered jobs. */
+  #first: Job | null = null
+  #last: Job | null = null
+  #added = 0
+  #answered = 0
   #underWayMax = UNDER_WAY
+  /** The next command has to wait until all are answered. */
+  #isClosed = false
   /** The lane of the newest commands, with their bytes since it was last empty; null after any other command. */
   #lane: { readonly name: string; bytes: number } | null = null
+  readonly #waiters = new Map<number, (() => void)[]>()
 
-  /** `send` returns the bytes of a reply. */
-  constructor(send: (reply: Reply) => number) {
-    this.#send = send
-  }
-
-  /** Resolves as soon as the next command may be given. `run` must not reject. */
-  async add(key: string | null, run: () => Promise<Reply>): Promise<void> {
-    this.#lane = null
-    if (key === null) {
-      await this.#answered
-      this.#answer(run())
-      return this.#answered
-    }
-    const reply = this.#after(key, run)
-    this.#answer(reply)
-    if (this.#underWay >= this.#underWayMax) await this.#answered
-  }
-
-  /**
-   * Like `add`, for a command that keeps its order within its lane without waiting. It does wait for all earlier commands outside the lane,
-   * because a subscriber may read the keys that the publisher wrote before its message.
-   */
-  async addInLane(name: string, bytes: number, run: () => Promise<Reply>): Promise<void> {
-    if (this.#lane?.name !== name) {
-      await this.#answered
-      this.#lane = { name, bytes: 0 }
-    }
-    this.#lane.bytes += bytes
-    this.#answer(run())
-    if (this.#underWay < this.#underWayMax && this.#lane.bytes < LANE_BYTES) return
-    this.#lane = null
-    await this.#answered
+  constructor(owner: PipelineOwner) {
+    this.#owner = owner
   }
 
   /** Commands that wait for their answer. */
   get underWay(): number {
-    return this.#underWay
+    return this.#added - this.#answered
   }
 
-  /** Resolves when everything given so far is answered. */
-  get answered(): Promise<void> {
+  get answered(): number {
     return this.#answered
   }
 
-  #after(key: string, run: () => Promise<Reply>): Promise<Reply> {
-    const before = this.#byKey.get(key)
-    const reply = before === undefined ? run() : before.then(run)
-    this.#byKey.set(key, reply)
-    void reply.then(() => {
-      if (this.#byKey.get(key) === reply) this.#byKey.delete(key)
-    })
-    return reply
+  /** False while the next command must not even be parsed: the command in front of it may change who the client is. */
+  get hasRoom(): boolean {
+    return !this.#isClosed && this.underWay < this.#underWayMax
   }
 
-  #answer(reply: Promise<Reply>): void {
-    this.#underWay += 1
-    this.#answered = this.#answered.then(async () => {
-      const bytes = this.#send(await reply)
-      const fitting = Math.max(1, Math.floor(ANSWERS_BYTES / bytes))
-      this.#underWayMax = Math.min(this.#underWayMax + 1, fitting, UNDER_WAY_MAX)
-      this.#underWay -= 1
+  /** A command of pub/sub waits for earlier commands outside its lane, because a subscriber may read what the publisher has written. */
+  admits({ key, lane }: Job): boolean {
+    return key !== null || this.#first === null || (lane !== null && lane.name === this.#lane?.name)
+  }
+
+  /** Takes a job for which there is room, and which it admits. */
+  add(job: Job): void {
+    this.#added += 1
+    job.number = this.#added
+    if (this.#last === null) this.#first = job
+    else this.#last.next = job
+    this.#last = job
+    const { key, lane } = job
+    const before = key === null ? undefined : this.#byKey.get(key)
+    if (before === undefined) this.#ready.push(job)
+    else before.nextOfKey = job
+    if (key !== null) this.#byKey.set(key, job)
+    if (lane === null) this.#lane = null
+    this.#isClosed = lane === null ? key === null : this.#fillsLane(lane)
+  }
+
+  #fillsLane({ name, bytes }: Lane): boolean {
+    if (this.#lane?.name !== name) this.#lane = { name, bytes: 0 }
+    this.#lane.bytes += bytes
+    if (this.underWay < this.#underWayMax && this.#lane.bytes < LANE_BYTES) return false
+    this.#lane = null
+    return true
+  }
+
+  /** The jobs of one key have to finish in their order. */
+  finish(job: Job, reply: Reply): void {
+    job.reply = reply
+    const { key, nextOfKey } = job
+    if (nextOfKey === null) {
+      if (key !== null) this.#byKey.delete(key)
+    } else if (!nextOfKey.isStarted) this.#ready.push(nextOfKey)
+    // A job that lives on in old space would keep its whole chain alive.
+    job.nextOfKey = null
+  }
+
+  /** Starts the jobs that may start, and sends the replies that may leave. */
+  advance(): void {
+    while (this.#ready.length > 0 && !this.isPaused) {
+      const jobs = this.#ready
+      this.#ready = []
+      for (const job of jobs) {
+        job.isStarted = true
+        this.#owner.start(job)
+      }
+    }
+    for (let job = this.#first; job?.reply !== undefined; job = this.#first) this.#answer(job, job.reply)
+  }
+
+  #answer(job: Job, reply: Reply): void {
+    this.#first = job.next
+    job.next = null
+    if (this.#first === null) {
+      this.#last = null
+      this.#isClosed = false
+    }
+    this.#answered += 1
+    const fitting = Math.max(1, Math.floor(ANSWERS_BYTES / this.#owner.send(reply)))
+    this.#underWayMax = Math.min(this.#underWayMax + 1, fitting, UNDER_WAY_MAX)
+    if (this.#waiters.size === 0) return
+    for (const resolve of this.#waiters.get(job.number) ?? []) resolve()
+    this.#waiters.delete(job.number)
+  }
+
+  /** Resolves when the commands up to this number are answered; by default all that were added. */
+  async whenAnswered(number: number = this.#added): Promise<void> {
+    if (number <= this.#answered) return
+    await new Promise<void>((resolve) => {
+      this.#waiters.set(number, [...(this.#waiters.get(number) ?? []), resolve])
     })
   }
 }

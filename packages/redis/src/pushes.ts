@@ -125,6 +125,7 @@ export class PushQueue {
   readonly #socket: Socket
   readonly #writer: PushWriter
   readonly #fellBehind: () => void
+  readonly #flushReplies: () => void
   /** The messages that are not written yet. Invariant: `after` never falls. */
   readonly #waiting: Queued[] = []
   /** The batches of messages that the socket still buffers. */
@@ -134,11 +135,12 @@ export class PushQueue {
   #after = 0
   #hasEnded = false
 
-  /** `fellBehind` is called at most once, and has to close the connection. */
-  constructor(socket: Socket, writer: PushWriter, fellBehind: () => void) {
+  /** `fellBehind` is called at most once, and has to close the connection. `flushReplies` has to write the replies that are still buffered. */
+  constructor(socket: Socket, writer: PushWriter, fellBehind: () => void, flushReplies: () => void) {
     this.#socket = socket
     this.#writer = writer
     this.#fellBehind = fellBehind
+    this.#flushReplies = flushReplies
   }
 
   /** Bytes of the messages in `#waiting` and `#written`. */
@@ -182,6 +184,7 @@ export class PushQueue {
     }
     const last = batch.at(-1)
     socket.cork()
+    this.#flushReplies()
     for (const one of batch) socket.write(one.push.bytes, one === last ? flushed : undefined)
     socket.uncork()
   }

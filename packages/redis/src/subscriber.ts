@@ -33,11 +33,12 @@ export class Subscriber implements MessageListener {
     socket: Socket,
     state: { readonly version: Version; readonly address: string },
     parts: SubscriberParts,
+    flushReplies: () => void,
   ) {
     this.#socket = socket
     this.#state = state
     this.#parts = parts
-    this.pushes = new PushQueue(socket, parts.pushWriter, () => this.#fellBehind())
+    this.pushes = new PushQueue(socket, parts.pushWriter, () => this.#fellBehind(), flushReplies)
   }
 
   get client(): MessageClient {

@@ -11,12 +11,17 @@ export class TimeSlice {
 
   /** Resolves at once, unless the connection has used up its time in this turn of the event loop. */
   async yieldIfOver(): Promise<void> {
-    while (this.#endsAt !== null && performance.now() >= this.#endsAt) await nextTurn()
-    if (this.#endsAt !== null) return
+    while (this.isOver()) await nextTurn()
+  }
+
+  /** Returns true if the connection has used up its time in this turn of the event loop. The first call in a turn begins that time. */
+  isOver(): boolean {
+    if (this.#endsAt !== null) return performance.now() >= this.#endsAt
     this.#endsAt = performance.now() + SLICE_MS
     setImmediate(() => {
       this.#endsAt = null
     })
+    return false
   }
 
   /** Visits the arguments of a command, of which there may be a million. */

@@ -1,9 +1,12 @@
 // Translates values between clients of Redis, which know texts of any bytes, and clients of Quorate, which know numbers and strings.
 import { isUtf8 } from 'node:buffer'
-import { limits } from '@quorate/protocol'
+import { limits, type Value } from '@quorate/protocol'
 
 /** Bytes of the longest text: the cluster keeps it in a frame of up to 5 bytes. */
 export const TEXT_BYTES_MAX: number = limits.valueBytes - 5
+
+/** Types of MessagePack. The two types after `STR_8` and `BIN_8` have lengths of 16 and 32 bits. */
+const [FIXSTR, STR_8, BIN_8] = [0xa0, 0xd9, 0xc4]
 
 const INTEGER = /^(?:0|-?[1-9]\d{0,15})$/
 
@@ -18,6 +21,23 @@ export function integerIn(text: Buffer): number | null {
 /** Returns the value that the cluster keeps for a text: `textOf` returns the same bytes of it again. */
 export const valueOf = (text: Buffer): unknown =>
   integerIn(text) ?? (isUtf8(text) ? text.toString() : new Uint8Array(text))
+
+/** Returns the same value as the cluster stores it, in MessagePack, without making a string of the text first. */
+export function storedValueOf(text: Buffer): Value {
+  const integer = integerIn(text)
+  if (integer !== null) return { type: 'integer', integer }
+  const { length } = text
+  const isString = isUtf8(text)
+  const lengthBytes = isString && length < 32 ? 0 : length < 0x100 ? 1 : length < 0x1_00_00 ? 2 : 4
+  const bytes = Buffer.allocUnsafe(1 + lengthBytes + length)
+  if (lengthBytes === 0) bytes[0] = FIXSTR + length
+  else {
+    bytes[0] = (isString ? STR_8 : BIN_8) + (lengthBytes >> 1)
+    bytes.writeUIntBE(length, 1, lengthBytes)
+  }
+  bytes.set(text, 1 + lengthBytes)
+  return { type: 'bytes', bytes }
+}
 
 export function textOf(value: unknown): Buffer {
   if (typeof value === 'string') return Buffer.from(value)

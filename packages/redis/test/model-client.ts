@@ -1,5 +1,5 @@
 // Sends commands to the port's command table without a socket, and shows the replies as plain values.
-import { carryOut } from '../src/carry-out.ts'
+import { carryOut, requestOf } from '../src/carry-out.ts'
 import { type Context, newClient } from '../src/context.ts'
 import { Failure, NO_LIST, type Reply, Status } from '../src/protocol/reply.ts'
 import { Turns } from '../src/turns.ts'
@@ -30,12 +30,7 @@ export function modelClient(store: ModelStore, parts: Partial<Context> = {}) {
   } as unknown as Context
   /** A command with too many words for a call comes as an array. */
   const send = async (...words: readonly (string | readonly string[])[]) =>
-    shown(
-      await carryOut(
-        words.flat().map((word) => Buffer.from(word, 'latin1')),
-        context,
-      ),
-    )
+    shown(await carryOut(requestOf(words.flat().map((word) => Buffer.from(word, 'latin1'))), context))
   const multi = async (...commands: readonly (readonly string[])[]) => {
     for (const command of [['multi'], ...commands]) await send(...command)
     return send('exec')

@@ -29,10 +29,15 @@ function open(writer: PushWriter, pace: 'reads' | 'stuck'): Reader {
     },
   })
   const reader: Reader = {
-    queue: new PushQueue(socket as Socket, writer, () => {
-      reader.closings += 1
-      socket.destroy()
-    }),
+    queue: new PushQueue(
+      socket as Socket,
+      writer,
+      () => {
+        reader.closings += 1
+        socket.destroy()
+      },
+      () => undefined,
+    ),
     chunks,
     closings: 0,
   }

@@ -1,7 +1,7 @@
 // Libraries and tools ask about the server before they use it. Without any of these answers one of them stops.
 import type { MessageClient, ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { carryOut } from '../src/carry-out.ts'
+import { carryOut, requestOf } from '../src/carry-out.ts'
 import { type Context, newClient } from '../src/context.ts'
 import { Layouts } from '../src/layout.ts'
 import { noNumbers } from '../src/node-facts.ts'
@@ -42,13 +42,7 @@ function contextOf(door: Partial<Context['door']> = {}): Context {
 }
 
 async function ask(context: Context, ...words: readonly string[]): Promise<string> {
-  return encodeReply(
-    await carryOut(
-      words.map((word) => Buffer.from(word)),
-      context,
-    ),
-    2,
-  ).toString()
+  return encodeReply(await carryOut(requestOf(words.map((word) => Buffer.from(word))), context), 2).toString()
 }
 
 describe('INFO', () => {
@@ -69,7 +63,7 @@ describe('INFO', () => {
 
 it('COMMAND tells where the keys of each command are', async () => {
   const context = contextOf()
-  const all = await carryOut([Buffer.from('COMMAND')], context)
+  const all = await carryOut(requestOf([Buffer.from('COMMAND')]), context)
   const places = new Map(
     (all as unknown[][]).map(([name, arity, , ...rest]) => [name, [arity, ...rest.slice(0, 3)]]),
   )

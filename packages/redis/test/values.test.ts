@@ -1,8 +1,9 @@
 // Values that texts are kept as, and the keys that a pattern means.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import { redisCodec } from '../src/codec.ts'
 import { matcherOf } from '../src/glob.ts'
-import { textOf, valueOf } from '../src/values.ts'
+import { storedValueOf, textOf, valueOf } from '../src/values.ts'
 
 it('any text comes back with the same bytes', () => {
   const text = fc.oneof(
@@ -11,6 +12,17 @@ it('any text comes back with the same bytes', () => {
     fc.stringMatching(/^[-+0]?[0-9]{0,18}(\.0)?$/).map((one) => Buffer.from(one)),
   )
   fc.assert(fc.property(text, (one) => textOf(valueOf(one)).equals(one)))
+})
+
+it('a direct write stores the bytes that the codec makes of the same text', () => {
+  for (const length of [0, 1, 31, 32, 255, 256, 65_535, 65_536])
+    for (const fill of ['x', 'é', '\uFEFF', 0xff]) {
+      const text = Buffer.alloc(length, fill)
+      const stored = storedValueOf(text)
+      const encoded = Buffer.from(redisCodec.encode(valueOf(text)))
+      expect(stored.type === 'bytes' && encoded.equals(stored.bytes), `${length} of ${fill}`).toBe(true)
+    }
+  expect(storedValueOf(Buffer.from('-5'))).toEqual({ type: 'integer', integer: -5 })
 })
 
 it.each([

@@ -1,7 +1,7 @@
 // Commands about keys and their times to live.
 import { QuorateError } from '@quorate/client'
 import { change } from '../change.ts'
-import { type Command, type Commands, type Context, keyOf } from '../context.ts'
+import { ALWAYS, type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { failureOf, failureOfSome } from '../failure-of.ts'
 import { deleteMany, readMany } from '../many-keys.ts'
 import { type Reply, Status } from '../protocol/reply.ts'
@@ -31,10 +31,13 @@ async function deleted(names: readonly Buffer[], context: Context): Promise<Repl
   return failureOfSome(failed, ends.length) ?? ends.filter((end) => end === true).length
 }
 
+const DELETE = { op: 'del', condition: ALWAYS } as const
+
 const del: Command = {
   keys: 'all',
   arguments: [1, Infinity],
   split: { writes: true, reply: 'count' },
+  direct: () => DELETE,
   run: deleted,
 }
 const exists: Command = {
@@ -70,6 +73,17 @@ const expire =
     })
   }
 
+const expiring = (unit: Unit, command: string): Command => ({
+  keyAt: 0,
+  arguments: [2, Infinity],
+  direct: (given, now) => {
+    if (given.length > 2) return null
+    const ttl = ttlOf(unit, given[1], now(), command)
+    return ttl > 0 ? { op: 'touch', condition: ALWAYS, ttl } : DELETE
+  },
+  run: expire(unit, command),
+})
+
 /** Returns a command that tells when a key expires: -2 without a key, -1 for never. */
 const lifetime =
   (told: (ttl: number, now: number) => number) =>
@@ -89,10 +103,10 @@ export const keyCommands: Commands = {
     arguments: [1, 1],
     run: async (names, context) => new Status((await countOf(names, context)) === 0 ? 'none' : 'string'),
   },
-  expire: { keyAt: 0, arguments: [2, Infinity], run: expire('EX', 'expire') },
-  pexpire: { keyAt: 0, arguments: [2, Infinity], run: expire('PX', 'pexpire') },
-  expireat: { keyAt: 0, arguments: [2, Infinity], run: expire('EXAT', 'expireat') },
-  pexpireat: { keyAt: 0, arguments: [2, Infinity], run: expire('PXAT', 'pexpireat') },
+  expire: expiring('EX', 'expire'),
+  pexpire: expiring('PX', 'pexpire'),
+  expireat: expiring('EXAT', 'expireat'),
+  pexpireat: expiring('PXAT', 'pexpireat'),
   ttl: { keyAt: 0, arguments: [1, 1], run: lifetime((ttl) => ttl / 1_000) },
   pttl: { keyAt: 0, arguments: [1, 1], run: lifetime((ttl) => ttl) },
   expiretime: { keyAt: 0, arguments: [1, 1], run: lifetime((ttl, now) => (now + ttl) / 1_000) },

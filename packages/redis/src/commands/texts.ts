@@ -1,13 +1,13 @@
 // Commands that read and write texts.
 import { change, type Decision, type Held, type Next } from '../change.ts'
-import { type Command, type Commands, type Context, keyOf } from '../context.ts'
+import { ALWAYS, type Command, type Commands, type Context, type Direct, keyOf } from '../context.ts'
 import { valuesTooLarge } from '../look.ts'
 import { readMany } from '../many-keys.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
 import { stay, whileThereIsRoom } from '../room.ts'
-import { textOf, TEXT_BYTES_MAX, valueOf } from '../values.ts'
+import { storedValueOf, textOf, TEXT_BYTES_MAX, valueOf } from '../values.ts'
 import { futureTtlOf, units } from './lifetime.ts'
-import { integerOf, oneOf, optionsOf, Refused, syntaxError } from './read-argument.ts'
+import { integerOf, oneOf, optionsOf, Refused, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 
@@ -76,6 +76,23 @@ async function set(
     if (unit === 'KEEPTTL') return { next: { text }, result }
     return { next: { text, ttl: ttl ?? null, ...(wanted !== null && stay(text)) }, result }
   })
+}
+
+const plainSet = (text: Buffer, ttl: number): Direct => ({
+  op: 'set',
+  value: storedValueOf(text),
+  condition: ALWAYS,
+  ttl,
+})
+
+/** Covers a SET without options, and one with nothing but a time to live. */
+function directSet(given: readonly Buffer[], now: () => number): Direct | null {
+  const text = given[1] ?? NOTHING
+  if (given.length === 2) return plainSet(text, 0)
+  const option = given.length === 4 ? wordOf(given[2]) : null
+  const unit = units.find((one) => one === option)
+  const ttl = unit === undefined ? 0 : futureTtlOf(unit, given[3], now(), 'set')
+  return ttl > 0 ? plainSet(text, ttl) : null
 }
 
 interface Claim {
@@ -172,16 +189,16 @@ const swapped =
   ([key = NOTHING, ...given]: readonly Buffer[], context: Context): Promise<Reply> =>
     change<Reply>(context, key, (held: Held | null) => ({ next: next(given), result: held?.text ?? null }))
 
-const setWith =
-  (unit: 'EX' | 'PX') =>
-  async (
-    [key = NOTHING, ttl = NOTHING, text = NOTHING]: readonly Buffer[],
-    context: Context,
-  ): Promise<Reply> => {
-    const lifetime = futureTtlOf(unit, ttl, context.now(), unit === 'EX' ? 'setex' : 'psetex')
+const setWith = (unit: 'EX' | 'PX', name: string): Command => ({
+  keyAt: 0,
+  arguments: [3, 3],
+  direct: ([, ttl, text = NOTHING], now) => plainSet(text, futureTtlOf(unit, ttl, now(), name)),
+  run: async ([key = NOTHING, ttl, text = NOTHING], context) => {
+    const lifetime = futureTtlOf(unit, ttl, context.now(), name)
     await context.cache.set(keyOf(context, key), valueOf(text), { ttl: lifetime })
     return OK
-  }
+  },
+})
 
 const getrange: Command = {
   keyAt: 0,
@@ -190,15 +207,20 @@ const getrange: Command = {
 }
 
 export const textCommands: Commands = {
-  get: { keyAt: 0, arguments: [1, 1], run: ([key = NOTHING], context) => get(context, key) },
-  set: { keyAt: 0, arguments: [2, Infinity], run: set },
+  get: {
+    keyAt: 0,
+    arguments: [1, 1],
+    direct: () => 'read',
+    run: ([key = NOTHING], context) => get(context, key),
+  },
+  set: { keyAt: 0, arguments: [2, Infinity], direct: directSet, run: set },
   setnx: {
     keyAt: 0,
     arguments: [2, 2],
     run: ([key = NOTHING, text = NOTHING], context) => setMissing(context, key, { text, answers: [1, 0] }),
   },
-  setex: { keyAt: 0, arguments: [3, 3], run: setWith('EX') },
-  psetex: { keyAt: 0, arguments: [3, 3], run: setWith('PX') },
+  setex: setWith('EX', 'setex'),
+  psetex: setWith('PX', 'psetex'),
   getset: { keyAt: 0, arguments: [2, 2], run: swapped(([text = NOTHING]) => ({ text, ttl: null })) },
   getdel: { keyAt: 0, arguments: [1, 1], run: swapped(() => null) },
   // Redis has DELEX since 8.4, and Valkey has DELIFEQ since 9.

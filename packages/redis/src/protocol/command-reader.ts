@@ -27,7 +27,11 @@ export const strangersLimits: CommandLimits = { arguments: 10, bytes: 16_384, wh
 const LINE_BYTES_MAX = 65_536
 const NOTHING = Buffer.alloc(0)
 
-const [CR, LF, ARRAY, BULK] = [0x0d, 0x0a, 0x2a, 0x24]
+const [CR, LF, ARRAY, BULK, ZERO] = [0x0d, 0x0a, 0x2a, 0x24, 0x30]
+/** Digits of the longest length within the limits. */
+const DIGITS_MAX = 7
+/** Up to this length a loop copies faster than a call of `Buffer.copy`. */
+const SHORT_BYTES = 48
 
 /**
  * The other side does not speak the protocol, or asks for too much. The message is the answer. Nothing that comes after it can be
@@ -58,6 +62,13 @@ export class CommandReader {
   /** Length of the next argument; null before it has come. */
   #length: number | null = null
   #commandBytes = 0
+  /** The length of the line that `#number` has read last. */
+  #lineBytes = 0
+
+  /** The bytes that have come and belong to no argument yet. */
+  get unreadBytes(): number {
+    return this.#to - this.#from
+  }
 
   /** Takes bytes that nobody changes afterwards. */
   push(chunk: Buffer): void {
@@ -94,14 +105,13 @@ export class CommandReader {
       const line = this.#line(LF, 'too big inline request')
       return line === null ? null : splitLine(line.at(-1) === CR ? line.subarray(0, -1) : line)
     }
-    const line = this.#line(CR, 'too big mbulk count string')
-    if (line === null) return null
-    const count = numberIn(line) ?? fail('invalid multibulk length')
+    const count = this.#number('too big mbulk count string', 'invalid multibulk length')
+    if (count === null) return null
     if (count > limits.arguments) fail(`${limits.whose} multibulk length`)
     if (count > 0) {
       this.#arguments = []
       this.#left = count
-      this.#commandBytes = line.length
+      this.#commandBytes = this.#lineBytes
     }
     return []
   }
@@ -112,7 +122,7 @@ export class CommandReader {
       this.#length ??= this.#bulkLength(limits)
       const length = this.#length
       if (length === null || this.#to - this.#from < length + 2) return null
-      found.push(Buffer.from(this.#bytes.subarray(this.#from, this.#from + length)))
+      found.push(copyOf(this.#bytes, this.#from, length))
       this.#skip(length + 2)
       this.#length = null
       this.#left -= 1
@@ -125,13 +135,36 @@ export class CommandReader {
     if (this.#from === this.#to) return null
     const first = this.#bytes[this.#from] ?? 0
     if (first !== BULK) fail(`expected '$', got '${shown(first)}'`)
-    const line = this.#line(CR, 'too big bulk count string')
-    if (line === null) return null
-    const length = numberIn(line) ?? -1
-    this.#commandBytes += length + line.length
+    const length = this.#number('too big bulk count string', 'invalid bulk length')
+    if (length === null) return null
+    this.#commandBytes += length + this.#lineBytes
     if (length < 0 || this.#commandBytes > COMMAND_BYTES_MAX) fail('invalid bulk length')
     if (length > limits.bytes) fail(`${limits.whose} bulk length`)
     return length
+  }
+
+  /** Reads a line with a number behind its first byte; null before all of it has come. The usual line is read in place. */
+  #number(tooLong: string, invalid: string): number | null {
+    const bytes = this.#bytes
+    const first = this.#from + 1
+    const end = Math.min(first + DIGITS_MAX, this.#to)
+    let number = 0
+    let at = first
+    for (; at < end; at += 1) {
+      const digit = (bytes[at] ?? 0) - ZERO
+      if (digit < 0 || digit > 9) break
+      number = 10 * number + digit
+    }
+    const isUsual = at === first + 1 || (at > first && bytes[first] !== ZERO)
+    if (isUsual && at + 2 <= this.#to && bytes[at] === CR) {
+      this.#lineBytes = at - this.#from
+      this.#skip(this.#lineBytes + 2)
+      return number
+    }
+    const line = this.#line(CR, tooLong)
+    if (line === null) return null
+    this.#lineBytes = line.length
+    return numberIn(line) ?? fail(invalid)
   }
 
   /**
@@ -170,6 +203,13 @@ export class CommandReader {
     this.#from = 0
     this.#to = left
   }
+}
+
+function copyOf(bytes: Buffer, from: number, length: number): Buffer {
+  const copy = Buffer.allocUnsafe(length)
+  if (length > SHORT_BYTES) bytes.copy(copy, 0, from, from + length)
+  else for (let at = 0; at < length; at += 1) copy[at] = bytes[from + at] ?? 0
+  return copy
 }
 
 /** Returns the number behind the first byte; null for anything that Redis does not take for one. */

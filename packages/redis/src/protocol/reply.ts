@@ -100,8 +100,31 @@ export const bytesOf = (reply: Reply): number =>
 
 export const OK: Status = new Status('OK')
 
-/** Writes the pieces straight into one buffer: a buffer for each would take seconds for a million values. */
+const ENCODED_OK = Buffer.from('+OK\r\n')
+const [CR, LF] = [0x0d, 0x0a]
+
+/** Returns bytes that the caller must not change. */
 export function encodeReply(reply: Reply, version: Version): Buffer {
+  if (reply === OK) return ENCODED_OK
+  if (typeof reply === 'number') return encodeShort(integerLine(reply), 0)
+  if (!Buffer.isBuffer(reply)) return encodePieces(reply, version)
+  const head = `$${reply.length}\r\n`
+  const bytes = encodeShort(head, reply.length + 2)
+  bytes.set(reply, head.length)
+  bytes[bytes.length - 2] = CR
+  bytes[bytes.length - 1] = LF
+  return bytes
+}
+
+/** Returns a short ASCII text with room behind it. A loop is faster here than a call of `Buffer.write`. */
+function encodeShort(text: string, room: number): Buffer {
+  const bytes = Buffer.allocUnsafe(text.length + room)
+  for (let at = 0; at < text.length; at += 1) bytes[at] = text.codePointAt(at) ?? 0
+  return bytes
+}
+
+/** Writes the pieces straight into one buffer: a buffer for each would take seconds for a million values. */
+function encodePieces(reply: Reply, version: Version): Buffer {
   const pieces: (string | Buffer)[] = []
   write(reply, version, pieces)
   const bytes = Buffer.allocUnsafe(pieces.reduce((sum, piece) => sum + Buffer.byteLength(piece), 0))

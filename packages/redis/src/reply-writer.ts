@@ -1,0 +1,72 @@
+// Writes the replies of one turn of the event loop to a socket together: a system call takes longer than a whole command.
+import type { Socket } from 'node:net'
+
+/** A connection with so many bytes of replies begins no further command in this turn. */
+const TURN_BYTES = 65_536
+
+export class ReplyWriter {
+  readonly #socket: Socket
+  readonly #hasRoomAgain: () => void
+  #replies: Buffer[] = []
+  #bytes = 0
+  #isScheduled = false
+
+  /** `hasRoomAgain` is called when `isFull` may have become false. */
+  constructor(socket: Socket, hasRoomAgain: () => void) {
+    this.#socket = socket
+    this.#hasRoomAgain = hasRoomAgain
+    socket.on('drain', hasRoomAgain)
+  }
+
+  get isFull(): boolean {
+    return this.#bytes >= TURN_BYTES || this.#socket.writableNeedDrain
+  }
+
+  add(reply: Buffer): void {
+    if (reply.length === 0) return
+    this.#replies.push(reply)
+    this.#bytes += reply.length
+    if (this.#isScheduled) return
+    this.#isScheduled = true
+    setImmediate(this.#endTurn)
+  }
+
+  /** Writes the replies now. Whoever else writes to the socket, or ends it, has to call this first. */
+  flush(): void {
+    const replies = this.#replies
+    const [first] = replies
+    if (first === undefined) return
+    const socket = this.#socket
+    if (!socket.writable) return void (this.#replies = [])
+    this.#replies = []
+    if (replies.length === 1) socket.write(first)
+    else if (this.#bytes < TURN_BYTES) socket.write(Buffer.concat(replies))
+    else {
+      socket.cork()
+      for (const reply of replies) socket.write(reply)
+      socket.uncork()
+    }
+  }
+
+  /** Resolves when the client has read enough of the replies so far, or is gone. */
+  async drained(): Promise<void> {
+    this.flush()
+    const socket = this.#socket
+    if (!socket.writableNeedDrain) return
+    await new Promise<void>((resolve) => {
+      const end = (): void => {
+        socket.off('drain', end).off('close', end)
+        resolve()
+      }
+      socket.on('drain', end).on('close', end)
+    })
+  }
+
+  readonly #endTurn = (): void => {
+    this.flush()
+    const wasFull = this.#bytes >= TURN_BYTES
+    this.#bytes = 0
+    this.#isScheduled = false
+    if (wasFull) this.#hasRoomAgain()
+  }
+}

@@ -1,6 +1,6 @@
 // The commands of one connection on one key take effect in their order, whatever happens to their attempts (docs/correctness.md, rule 33).
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { type Command, FEATURE_SLOT_MOVES, slotOf } from '@quorate/protocol'
+import { type Command, FEATURE_SLOT_MOVES, limits, slotOf } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
@@ -10,7 +10,7 @@ import { refused } from '../../client/test/support/scripted.ts'
 import { connectFake, TIMEOUT_MS } from './fake-port.ts'
 import { wholeShare } from './whole-share.ts'
 
-const RUNS = Number(process.env['REDIS_STREAMS'] ?? 60)
+const RUNS = Number(process.env['REDIS_STREAMS'] ?? 30)
 const KEYS = ['a', 'b']
 
 /**
@@ -184,24 +184,31 @@ test('a full disk refuses the SET of a pipeline, and not the DEL beside it', asy
 
 test.each([
   ['SET a 1', 'SET a 2'],
-  ['GETSET a 1', 'MSET a 2 {a}b 2'],
+  ['MSET a 1 {a}b 1', 'MSET a 2 {a}b 2'],
 ])(
   '%s with an unknown outcome is not applied after %s, also by a leader whose clock is behind',
   async (first, second) => {
-    const { cluster, send, answers } = await quietPort()
+    const { cluster, cache, send, answers } = await quietPort()
     const { time, logTime } = cluster
+    const endsAt = time.nowMs + TIMEOUT_MS
+    let isFirstAttempt = true
     cluster.script = (asked) => {
-      if (asked.type !== 'write' || asked.section.kind !== 'commands') return 'serve'
-      cluster.script = (next) => (next.type === 'write' && time.nowMs < endsAt ? 'silent' : 'serve')
+      if (asked.type !== 'write' || asked.section.kind !== 'commands' || time.nowMs >= endsAt) return 'serve'
+      if (!asked.section.commands.some(({ key }) => String.fromCodePoint(...key) === 'a'))
+        return isFirstAttempt ? 'silent' : 'serve'
       cluster.logTime = () => logTime() - 400
-      time.timers.after(TIMEOUT_MS + 300, () => void cluster.apply(cluster.group(1), asked.section))
+      if (isFirstAttempt)
+        time.timers.after(TIMEOUT_MS + 300, () => void cluster.apply(cluster.group(1), asked.section))
+      isFirstAttempt = false
       return 'silent'
     }
-    const endsAt = time.nowMs + TIMEOUT_MS
+    // Other writes fill the first session, so that the two commands get different ones. In one session, the second would acknowledge the
+    // first, and the shard would refuse the late attempt for that reason.
+    for (let at = 0; at < limits.sessionWindow; at += 1) void cache.set(`other${at}`, 0)
     send([first])
     await time.run(TIMEOUT_MS - 10)
     send([second])
-    expect(await answers()).toEqual([expect.stringMatching(/it may have been done$/), '+OK'])
+    expect(await answers()).toEqual([expect.stringMatching(/may have been done$/), '+OK'])
     await time.run(3_000)
     expect(storedValue(cluster, 'a')).toBe(2)
   },

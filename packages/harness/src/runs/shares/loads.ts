@@ -27,7 +27,7 @@ const writes: Load = {
 }
 
 export const loads: Readonly<Record<string, Load>> = {
-  // The control: this client asks for no more than the smallest window. It shows what any load costs others on this machine.
+  // The control: this client never fills a node's port. It shows what any load costs others on this machine.
   modest: { ...writes, about: '128 small writes in flight', inFlight: 128 },
   writes,
   reads: { ...writes, about: '20,000 reads in flight', operation: 'get' },

@@ -12,6 +12,7 @@ export interface Served {
   readonly p99Ms: number
   /** Operations a second that succeeded, up to the last answer. */
   readonly rate: number
+  readonly failures: number
 }
 
 export interface SteadyLoad {
@@ -39,5 +40,6 @@ export async function askSteadily(clients: readonly KeyValues[], load: SteadyLoa
     p50Ms: percentile(durations, 0.5),
     p99Ms: percentile(durations, 0.99),
     rate: (1_000 * durations.filter(Number.isFinite).length) / (performance.now() - startMs),
+    failures: durations.filter((ms) => ms === Infinity).length,
   }
 }

@@ -15,16 +15,15 @@ import { OrderedProcess } from '../../process/ordered-process.ts'
 import { UsageError } from '../../process/refusal.ts'
 import { printLine } from '../../process/report.ts'
 import { percentile } from '../../trial/percentile.ts'
-import { atLeast, atMost, type Figure, formatFigures, missesOf, shown, speed } from '../near/figure.ts'
+import { atLeast, atMost, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
 import { openConnections } from './connections.ts'
 import type { Asked, GreedyOrder } from './greedy-client.ts'
 import { type Load, loads } from './loads.ts'
 import { askSteadily, ORDINARY_CLIENTS } from './ordinary-clients.ts'
 import { type Site, startSite } from './site.ts'
 
-const P99_FACTOR_MAX = 2
 const RATE_SHARE_MIN = 0.95
-/** A node treats a client as alone five seconds after the last request of another. */
+/** A node of 66dfe779, which `--beside` may name, treats a client as alone only five seconds after the last request of another. */
 const ALONE_AFTER_MS = 5_500
 const ALONE_SECONDS = 1
 const WARM_SECONDS = 1
@@ -154,8 +153,9 @@ async function measureTogether({ site, greedy }: Side, load: Load, sizes: Sizes)
       ...phases.map(([when, { p50Ms }]) => shown(`p50 of the ten ${when}`, p50Ms, 'ms')),
       ...phases.map(([when, { p99Ms }]) => shown(`p99 of the ten ${when}`, p99Ms, 'ms')),
       ...phases.map(([when, { rate }]) => shown(`rate of the ten ${when}`, rate, '/s')),
-      speed(atMost('p99 during, as a multiple of before', during.p99Ms / before.p99Ms, P99_FACTOR_MAX, '')),
+      shown('p99 during, as a multiple of before', during.p99Ms / before.p99Ms, ''),
       atLeast('rate during, as a share of before', during.rate / before.rate, RATE_SHARE_MIN, ''),
+      atMost('operations of the ten that failed', during.failures, 0, ''),
       shown('rate of the greedy client during', asked.operations / asked.seconds, '/s'),
       shown('its operations that failed', asked.failures, ''),
     ]

@@ -68,6 +68,8 @@ export class Share {
 
   /** Counts a request, and returns the period that `end` needs. */
   begin(cost: number): number {
+    // Without ticks the scheduler would never forget the connection. It ignores the end of a request of so early a period.
+    if (this.#port.isStopped) return -Infinity
     return this.#port.scheduler.begin(this.#client, cost)
   }
 

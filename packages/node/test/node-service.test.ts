@@ -55,18 +55,20 @@ describe('requests', () => {
 
   it('that are small have room also where clients write more than a shard can take', async () => {
     const cluster = new TestCluster()
-    // One client sends both kinds. Beside a second client the large writes would wait for their share, and not fill the shard.
     const client = await leaderWithClient(cluster)
+    const other = await cluster.client((await cluster.served()).name)
+    await cluster.wait(other.open())
+    // The shares keep a shard's queue short, unless a client is alone and commits are so slow that its requests stop counting.
+    await cluster.run(1_000)
+    for (const machine of cluster.machines) machine.disk.syncLatencyMs = [900, 900]
     const long = new Uint8Array(200_000)
-    const writes: Promise<ClientReply>[] = []
-    const small: Promise<ClientReply>[] = []
     // 60 MB, of which a shard queues 16.
-    for (let at = 0; at < 300; at += 1) {
-      writes.push(client.set(`long ${at % 8}`, long))
-      if (at % 10 === 9) small.push(client.set(`small ${at}`, 'x'))
-    }
-    const codes = (await cluster.wait(Promise.all(writes))).map(codeOf)
-    expect(codes).toContain('refused OVERLOADED')
+    for (let at = 0; at < 300; at += 1) void client.set(`long ${at % 8}`, long)
+    const refusals = (): number => cluster.leader()?.node?.measures()?.overloads.write_queue ?? 0
+    await cluster.until('the queue is full', () => refusals() > 0)
+    const small = Array.from({ length: 30 }, (_, at) => other.set(`small ${at}`, 'x'))
+    await cluster.run(5)
+    for (const machine of cluster.machines) machine.disk.syncLatencyMs = [1, 1]
     expect((await cluster.wait(Promise.all(small))).filter(({ type }) => type !== 'answers')).toEqual([])
   })
 

@@ -17,6 +17,7 @@ const ground = [
   'waits',
   'asker',
   'client-records',
+  'overloads',
 ]
 
 /** The rooms from the ground floor up. docs/internals/node.md says what each room is for. */

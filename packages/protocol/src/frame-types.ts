@@ -135,7 +135,7 @@ export const peerFrameTypes = {
   posts: 0x59,
   /** `stream pos, sequence nat`: the receiver's `posts` are carried out up to this frame */
   posted: 0x5a,
-  /** MessagePack `[least]`: what the lightest of the sender's clients has taken of its window in 100 ms; to peers of level 7 */
+  /** MessagePack `[least]`: sent only by nodes of 66dfe779, to peers of level 7; later nodes ignore it */
   demand: 0x5b,
   /** MessagePack `[dirId, peerAddress]`: the sender reaches that member at another address than the map has; to peers of level 8 */
   sighting: 0x5c,

@@ -45,6 +45,12 @@ describe('a key with a time to live', () => {
     expect(messages(set(2_000), there(63_200))).toEqual(['there 60100 ms after its time'])
   })
 
+  it('may be there for a stale read, as far as its age explains it', () => {
+    const stale = (age: number | null): Operation => ({ ...there(63_200), how: 'stale', age })
+    expect(messages(set(2_000), stale(null), stale(200))).toEqual([])
+    expect(messages(set(2_000), stale(50))).toEqual(['there 60050 ms after its time'])
+  })
+
   it('lives by the newest deadline that was set before the read', () => {
     const touch = operation('touch', 4, [1_500, 1_600], { ttl: 5_000, seen: { value: null, version: 4 } })
     expect(messages(set(2_000), touch, gone(3_000, 4))).toHaveLength(1)

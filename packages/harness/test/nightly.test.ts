@@ -48,7 +48,7 @@ describe('the jobs', () => {
     )
     expect(repetitions.length).toBeGreaterThan(0)
     for (const { args, environment } of repetitions) {
-      const folder = path.join(checkout, 'packages', args[1].replace(':unit', ''), 'test')
+      const folder = path.join(checkout, 'packages', args[1].split(':')[0], 'test')
       const files = readdirSync(folder).filter((file) => `test/${file}`.startsWith(args[2]))
       const source = files.map((file) => readFileSync(path.join(folder, file), 'utf8')).join('')
       expect(source).toContain(`process.env['${Object.keys(environment)[0]}']`)

@@ -1,4 +1,4 @@
-// The simulator's example in `npm test`. simulation.system.test.ts has more seeds, and longer ones.
+// The simulator's example in `npm test`. simulation.system.test.ts has more seeds.
 import { expect, it } from 'vitest'
 import { runBuilt } from './run-built.ts'
 

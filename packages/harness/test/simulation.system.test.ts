@@ -11,15 +11,19 @@ import { runBuilt } from './run-built.ts'
 const program = path.resolve(import.meta.dirname, '../dist/main-sim.js')
 const tickets = path.resolve(import.meta.dirname, '../../../docs/examples/harness/tickets.mjs')
 
-/** Two processes share these seeds: each needs seconds until its code is compiled. */
+/** Simulated seconds of load. The nightly tier sets SIM_SECONDS=60, the usual length of a run. */
+const seconds = Number(process.env['SIM_SECONDS'] ?? 10)
+const time = ['--time', `${seconds}`]
+
+/** Two processes share these seeds: each needs seconds until its code is compiled. Those without `seconds` need a whole run to reach their faults. */
 const orders: readonly SeedOrder[] = [
-  { seed: 58, plans: true, workload: tickets },
+  { seed: 58, seconds: Math.max(seconds, 20), plans: true, workload: tickets },
   { seed: 2, slotMoves: true },
-  { seed: 59, plans: true },
+  { seed: 59, seconds, plans: true },
   { seed: 3, slotMoves: true },
   { seed: 1270 },
   { seed: 576 },
-  { seed: 6 },
+  { seed: 6, seconds },
   { seed: 1001, seconds: 10, shards: 1, near: true, workload: 'locks' },
 ]
 const results = new Map<number, SeedResult>()
@@ -40,7 +44,7 @@ function resultOf(seed: number): SeedResult {
 }
 
 it('three seeds of a simulated cluster keep every promise, twice with equal traces', async () => {
-  const { code, output } = await runBuilt('main-sim', '--seeds', '1..3', '--jobs', '2', '--twice')
+  const { code, output } = await runBuilt('main-sim', '--seeds', '1..3', '--jobs', '2', '--twice', ...time)
   expect(output).toContain('verdict: ok')
   expect(output).toContain('3 seeds twice: equal traces')
   expect(code).toBe(0)
@@ -74,7 +78,7 @@ it('slots that are ordered to a shard before it is founded do not keep it from b
     file,
     `0.010 slots node=n2 for=1586 operation=${JSON.stringify({ do: 'change', change })}\n`,
   )
-  const flags = ['--seed', '6186', '--slot-moves', '--schedule', file, '--out', directory]
+  const flags = ['--seed', '6186', '--slot-moves', '--schedule', file, '--out', directory, ...time]
   const { code, output } = await runBuilt('main-sim', ...flags)
   expect(output).toContain('seed 6186: ok')
   expect(code).toBe(0)
@@ -89,8 +93,8 @@ it('a seed prints its schedule and a readable run, and is the same under that sc
     const file = path.join(directory, 'six.schedule')
     await writeFile(file, text)
     const [printed, given] = await Promise.all([
-      runBuilt('main-sim', '--seed', '6', '--print-schedule'),
-      runBuilt('main-sim', '--seed', '6', '--schedule', file),
+      runBuilt('main-sim', '--seed', '6', '--print-schedule', ...time),
+      runBuilt('main-sim', '--seed', '6', '--schedule', file, ...time),
     ])
     expect(printed).toEqual({ code: 0, output: text })
     expect(given.output).toContain('fault ')

@@ -18,7 +18,7 @@ import { SlotMover } from '../src/moving/slot-mover.ts'
 import { MovingWorld } from './support/moving-world.ts'
 import { RecoveredWorld } from './support/recovered-world.ts'
 
-const RUNS = Number(process.env['CENSUS_RUNS'] ?? 1_000)
+const RUNS = Number(process.env['CENSUS_RUNS'] ?? 250)
 const STEPS = 300
 
 const all = Array.from({ length: limits.slots }, (_, slot) => slot)

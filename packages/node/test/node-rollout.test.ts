@@ -82,7 +82,8 @@ const programs: Readonly<Record<string, Program>> = {
 }
 
 describe('a rollout that replaces every node by an empty one loses nothing', () => {
-  const seeds = [1, 2]
+  // The nightly tier sets ROLLOUT_SEEDS=6.
+  const seeds = Array.from({ length: Number(process.env['ROLLOUT_SEEDS'] ?? 1) }, (_, at) => at + 1)
   const runs = Object.entries(programs).flatMap(([how, program]) =>
     seeds.map((seed) => ({ how, seed, program })),
   )

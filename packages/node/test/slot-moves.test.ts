@@ -6,7 +6,7 @@ import { slotOf } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { MovingWorld, type WorldOptions } from './support/moving-world.ts'
 
-const RUNS = Number(process.env['SLOT_MOVES_RUNS'] ?? 8)
+const RUNS = Number(process.env['SLOT_MOVES_RUNS'] ?? 6)
 const FIRST = Number(process.env['SLOT_MOVES_SEED'] ?? 1)
 const FAULTS_MS = 15_000
 /** Within this time a healed cluster ends all moves, whatever state they are in. */

@@ -20,16 +20,18 @@ const SEED_FLAGS = [[], ['--near', '--cache', '--moves', '--plans', '--slot-move
 
 /** CI runs a short case of each of these repetitions. The variables are read by the test files. */
 const repetitions = (seed: number): Job[] => [
-  unitTests('hostile-wire', 'node', 'hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
-  unitTests('fill-leases', 'harness', 'fill-leases', { FILL_CLIENTS: 1_000 }),
-  unitTests('census', 'node', 'census.', { CENSUS_RUNS: 5_000, PROPERTY_SEED: seed }),
-  unitTests('recovered-slots', 'node', 'recovered-slots', { RECOVERY_SEEDS: 20, RECOVERY_SEED: seed }),
-  unitTests('slot-moves', 'node', 'slot-moves', { SLOT_MOVES_RUNS: 100, SLOT_MOVES_SEED: seed }),
-  unitTests('slot-states', 'state-machine', 'slot-', { SLOT_RUNS: 1_000, PROPERTY_SEED: seed }),
+  tests('hostile-wire', 'node:unit', 'hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
+  tests('fill-leases', 'harness:unit', 'fill-leases', { FILL_CLIENTS: 1_000 }),
+  tests('census', 'node:unit', 'census.', { CENSUS_RUNS: 5_000, PROPERTY_SEED: seed }),
+  tests('recovered-slots', 'node:unit', 'recovered-slots', { RECOVERY_SEEDS: 20, RECOVERY_SEED: seed }),
+  tests('slot-moves', 'node:unit', 'slot-moves', { SLOT_MOVES_RUNS: 100, SLOT_MOVES_SEED: seed }),
+  tests('rollouts', 'node:unit', 'node-rollout', { ROLLOUT_SEEDS: 6 }),
+  tests('slot-states', 'state-machine:unit', 'slot-', { SLOT_RUNS: 1_000, PROPERTY_SEED: seed }),
+  tests('simulation', 'harness:system', 'simulation.system', { SIM_SECONDS: 60 }),
 ]
 
-function unitTests(name: string, project: string, file: string, environment: Record<string, number>): Job {
-  return { name, script: 'test', args: ['--project', `${project}:unit`, `test/${file}`], environment }
+function tests(name: string, project: string, file: string, environment: Record<string, number>): Job {
+  return { name, script: 'test', args: ['--project', project, `test/${file}`], environment }
 }
 
 /** Returns the job of simulated seeds with this number, counted from 0. No two of them share a seed. */

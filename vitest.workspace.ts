@@ -6,38 +6,61 @@ import { parseTier, selectTests } from './scripts/test-tiers.ts'
 
 const tier = parseTier(process.env['TEST_TIER'])
 const packages = readdirSync(new URL('packages', import.meta.url))
-const propertySeed = fileURLToPath(new URL('scripts/property-seed.ts', import.meta.url))
+const script = (name: string): string => fileURLToPath(new URL(`scripts/${name}`, import.meta.url))
 
-// Packages whose tests change the environment or the clock of their process. Those of the others share what they import: to load it for
-// each file takes longer than most tests.
-const CHANGE_THEIR_PROCESS = new Set(['cli', 'runtime'])
+// The unit tests of a package share a process and what they import: to load that for each file takes longer than most tests. Those of
+// `runtime` replace functions of `node:fs`, and its modules remember what these have returned.
+const ISOLATED = 'runtime'
+// One of its tests loads a module twice, which only Vitest's own loader can do.
+const NEVER_COMPILED = 'transport'
 
-// `extends: true` matters: a project given as a glob string does not inherit the conditions and then tests run on
-// whatever `dist` holds. `ssr.resolve` matters: `resolve.conditions` has no effect on tests in the node environment.
-const project = (name: string, kind: 'unit' | 'system') => ({
-  extends: true as const,
-  root: `packages/${name}`,
-  test: {
-    name: `${name}:${kind}`,
-    ...selectTests(name, kind, tier),
-    // Real processes and clocks: one file at a time, after everything that only computes.
-    ...(kind === 'system'
-      ? { fileParallelism: false, sequence: { groupOrder: 1 }, testTimeout: 120_000, hookTimeout: 90_000 }
-      : // Properties compute for seconds; on a busy machine that is no failure.
-        {
-          testTimeout: 60_000,
-          hookTimeout: 60_000,
-          setupFiles: [propertySeed],
-          isolate: CHANGE_THEIR_PROCESS.has(name),
-        }),
-  },
-})
+type Kind = 'unit' | 'system'
+
+const optionsOf = (name: string, kind: Kind) =>
+  kind === 'unit'
+    ? // Properties compute for seconds; on a busy machine that is no failure.
+      {
+        testTimeout: 60_000,
+        hookTimeout: 60_000,
+        setupFiles: [script('property-seed.ts'), script('test-cleanup.ts')],
+        isolate: name === ISOLATED,
+      }
+    : // Real processes and clocks: one file at a time, after everything that only computes.
+      { fileParallelism: false, sequence: { groupOrder: 1 }, testTimeout: 120_000, hookTimeout: 90_000 }
+
+// A project given as a glob string would not get the conditions, and would test whatever `dist` holds. `ssr.resolve` matters:
+// `resolve.conditions` has no effect on tests in the node environment.
+const CONDITIONS = ['module', 'node', 'development|production']
+const sources = { ssr: { resolve: { conditions: ['quorate-source', ...CONDITIONS] } } }
+// A tier runs right after a build. Node then loads the compiled modules itself, and Vite transforms only the tests.
+const compiled = {
+  ssr: { resolve: { conditions: CONDITIONS } },
+  resolve: { alias: [{ find: /^(\..*)\/src\/(.+)\.ts$/, replacement: '$1/dist/$2.js' }] },
+}
+
+function project(name: string, kind: Kind) {
+  const isCompiled = tier !== undefined && name !== NEVER_COMPILED
+  return {
+    extends: true as const,
+    root: `packages/${name}`,
+    ...(isCompiled ? compiled : sources),
+    test: {
+      name: `${name}:${kind}`,
+      ...selectTests(name, kind, tier),
+      ...optionsOf(name, kind),
+      ...(isCompiled && { server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } } }),
+    },
+  }
+}
+
+const kinds: readonly Kind[] = ['unit', 'system']
 
 export default defineConfig({
-  ssr: { resolve: { conditions: ['quorate-source', 'module', 'node', 'development|production'] } },
   test: {
     maxWorkers: 2,
     coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
-    projects: packages.flatMap((name) => [project(name, 'unit'), project(name, 'system')]),
+    projects: packages
+      .flatMap((name) => kinds.map((kind) => project(name, kind)))
+      .filter(({ test }) => test.include.length > 0),
   },
 })

@@ -1,7 +1,8 @@
 // Runs the installed tools by name, for the scripts beside this one. No shell is involved, because on Windows a shell would split a path
 // such as `C:\Program Files\nodejs\node.exe` at its space.
-import { spawnSync } from 'node:child_process'
-import { readFileSync } from 'node:fs'
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, openSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
 
@@ -15,6 +16,22 @@ export function runTool(name, ...args) {
 /** Runs a script of this folder. Returns the exit code. */
 export function runScript(name, ...args) {
   return runNode(path.join(root, 'scripts', name), ...args)
+}
+
+/** Starts a script of this folder beside the caller. Returns a function that waits for it, prints its output and gives the exit code. */
+export function startScript(name, ...args) {
+  // A pipe would fill up while the caller waits synchronously for another program.
+  const file = path.join(root, 'node_modules', `.quorate-output-${process.pid}-${name}.txt`)
+  const output = openSync(file, 'w')
+  const options = { cwd: root, stdio: ['ignore', output, output] }
+  const exit = once(spawn(process.execPath, [path.join(root, 'scripts', name), ...args], options), 'exit')
+  closeSync(output)
+  return async () => {
+    const [code] = await exit
+    process.stdout.write(readFileSync(file))
+    rmSync(file)
+    return code ?? 1
+  }
 }
 
 /** Runs a built program of `packages/harness`. Returns the exit code. */

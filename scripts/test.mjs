@@ -3,7 +3,7 @@
 import { readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
-import { root, runHarness, runScript, runTool } from './steps.mjs'
+import { root, runHarness, runTool, startScript } from './steps.mjs'
 import { readReport, reportFileOf, writeReport } from './test-report.mjs'
 
 const VERIFY_STEPS = { quick: ['types', 'lint', 'format', 'wrap'], slow: ['unused', 'catalogue', 'mutants'] }
@@ -17,10 +17,11 @@ rmSync(reportFile, { force: true })
 
 // Every step runs, so that one run shows everything that is wrong.
 const failures = []
-if (isWhole && runScript('verify.mjs', ...VERIFY_STEPS[tier]) !== 0)
-  failures.push('verify failed: see above; `npm run verify` repeats it alone')
+// The linter leaves a core idle for much of its time, so it runs beside the tests.
+const endVerify = isWhole ? startScript('verify.mjs', ...VERIFY_STEPS[tier]) : () => 0
 const reporters = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
 const vitestCode = runTool('vitest', 'run', '--config', 'vitest.workspace.ts', ...reporters, ...args)
+if ((await endVerify()) !== 0) failures.push('verify failed: see above; `npm run verify` repeats it alone')
 const report = readReport(reportFile)
 if (vitestCode !== 0 && report.failed === 0) failures.push('Vitest failed outside of any test: see above')
 delete process.env.TEST_TIER

@@ -151,7 +151,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       const { isStranger } = this.#dispatcher
       const job = this.#nextJob ?? this.#parse(isStranger)
       if (job === null) break
-      // A stranger only gets errors, and must not count as a client. Commands of pub/sub only wait for other nodes.
+      // An unauthenticated connection only gets errors, and must not count as a client. Commands of pub/sub only wait for other nodes.
       const mayBegin = this.#pipeline.admits(job) && (isStranger || job.lane !== null || this.#takeShare(job))
       this.#nextJob = mayBegin ? null : job
       if (!mayBegin) break

@@ -28,7 +28,7 @@ export class Job {
   readonly lane: Lane | null
   /** Counts the commands of the connection from 1. */
   number = 0
-  /** Whoever starts a job may start the next jobs of its key with it, and sets this for them. */
+  /** The pipeline sets this when it starts the job. `startDirect` sets it for the later jobs of the key that leave in the same call. */
   isStarted = false
   /** False once the command is known to need more than one operation. */
   mayBeDirect = true

@@ -13,6 +13,7 @@ import { anyAdmin, type Denial } from '../src/access/access.ts'
 import type { Caller } from '../src/access/caller.ts'
 import { TokenUses } from '../src/access/token-uses.ts'
 import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
+import { PROMPT_REFUSALS_MAX } from '../src/doors/native/shared-requests.ts'
 import type { ServedShard, Service } from '../src/doors/service.ts'
 import type { NodeEvent } from '../src/event.ts'
 import type { ReadRequest } from '../src/requests.ts'
@@ -118,6 +119,19 @@ function openNode() {
     begun: () => reads.map(({ keys }) => keys[0]?.[0]),
   }
 }
+
+it('a frame full of requests for another leader is refused over several turns, each request once', async () => {
+  const { time, greedy, shares } = openNode()
+  const section = { group: LED_ELSEWHERE, keys: [new Uint8Array(1)] }
+  const requests = Array.from(
+    { length: 10_000 },
+    (_, requestId) => ({ type: 'read', requestId, section }) as const,
+  )
+  greedy.wire.frame(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
+  expect(requests.length - shares.measures.waiting).toBeLessThan(PROMPT_REFUSALS_MAX + CAPACITY)
+  await time.run(1)
+  expect(greedy.replies).toMatchObject(requests.map(({ requestId }) => ({ requestId, code: 'NOT_LEADER' })))
+})
 
 it('large requests begin one after the other with their own keys, while small ones and refusals do not wait', async () => {
   const { time, shop, greedy, reads, begun } = openNode()

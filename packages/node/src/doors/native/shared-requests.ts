@@ -18,6 +18,8 @@ import { ownCopyOf } from './read-request.ts'
 const WAITING_BYTES = 1_024
 /** Each key of a read is an object of its own. */
 const WAITING_KEY_BYTES = 128
+/** Misdirected requests of one turn that are refused at once. Further ones take their share, because a refusal can cost more than an answer. */
+export const PROMPT_REFUSALS_MAX = 1_024
 /** The weight of the newest answer in the expected size of the next ones. */
 const ANSWER_WEIGHT = 1 / 4
 
@@ -51,6 +53,8 @@ export class SharedRequests {
   readonly #replied: Ticket[] = []
   /** The bytes that the answer for one key is expected to have. A read of large values is short, and costs much. */
   #answerBytes = 0
+  /** The misdirected requests that were refused at once in this turn. */
+  #promptRefusals = 0
 
   constructor(queue: RequestQueue, service: Pick<Service, 'shard'>, handler: RequestHandler) {
     this.share = queue.share
@@ -61,7 +65,10 @@ export class SharedRequests {
 
   arrive(arrival: Arrival): void {
     const { request, bytes, arrivedAt } = arrival
-    if (this.#isMisdirected(request)) return this.#handler.begin(arrival, null)
+    if (this.#promptRefusals < PROMPT_REFUSALS_MAX && this.#isMisdirected(request)) {
+      this.#promptRefusals += 1
+      return this.#handler.begin(arrival, null)
+    }
     const cost = this.#costOf(arrival)
     if (this.share.mayBegin(cost)) return this.#begin(arrival, cost)
     const keys = request.type === 'read' ? request.section.keys.length : 0
@@ -86,6 +93,7 @@ export class SharedRequests {
   endReplied(): void {
     for (const { cost, period } of this.#replied) this.share.end(cost, period)
     this.#replied.length = 0
+    this.#promptRefusals = 0
   }
 
   /** Refuses the requests that wait. */

@@ -1,4 +1,4 @@
-// A node lets clients that wait for an answer know that it is alive.
+// A node lets clients that wait for an answer know that it is alive, and refuses connections beyond its limit.
 import {
   decodeServerFrame,
   encodeClientFrame,
@@ -21,19 +21,8 @@ import { OverloadCounts } from '../src/overloads.ts'
 /** A client takes a node for dead that says nothing for so long, ms. */
 const SILENCE_MS = 500
 
-it('a client that waits for a slow answer is never left in silence, and a node without requests has no timer for that', async () => {
-  const time = new VirtualTime()
-  let answer = (): void => expect.fail('nothing was asked')
-  const shard: ServedShard = {
-    leaderTime: 1_000,
-    clock: 1_000,
-    write: () => expect.fail('nobody writes'),
-    read: ({ answers }) => void (answer = () => answers([])),
-    locks: { table: null },
-    watch: unwatched,
-    relaxedRead: () => expect.fail('nobody asks for less than a linearizable read'),
-  }
-  const acceptor = new ClientAcceptor({
+function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = new OverloadCounts()) {
+  return new ClientAcceptor({
     nearClients: bareNearClients(),
     watches: noWatches,
     shares: bareShares(),
@@ -58,11 +47,26 @@ it('a client that waits for a slow answer is never left in silence, and a node w
     },
     admin: null,
     hot: { counts: null },
-    overloads: new OverloadCounts(),
+    overloads,
     access: { callerOf: () => anyAdmin },
     audit: { tell: () => undefined, operation: () => undefined },
     tokenUses: new TokenUses(() => time.nowMs),
   })
+}
+
+it('a client that waits for a slow answer is never left in silence, and a node without requests has no timer for that', async () => {
+  const time = new VirtualTime()
+  let answer = (): void => expect.fail('nothing was asked')
+  const shard: ServedShard = {
+    leaderTime: 1_000,
+    clock: 1_000,
+    write: () => expect.fail('nobody writes'),
+    read: ({ answers }) => void (answer = () => answers([])),
+    locks: { table: null },
+    watch: unwatched,
+    relaxedRead: () => expect.fail('nobody asks for less than a linearizable read'),
+  }
+  const acceptor = acceptorOf(time, shard)
   const heard: { readonly atMs: number; readonly replies: number }[] = []
   const client = acceptor.accept({
     remote: 'a client',
@@ -90,4 +94,20 @@ it('a client that waits for a slow answer is never left in silence, and a node w
   await time.run(1_000)
   expect(heard.filter(({ replies }) => replies > 0)).toHaveLength(1)
   expect(time.armed()).toBe(atRest)
+})
+
+it('the connection after the 10,000th is told the reason, and counted', () => {
+  const overloads = new OverloadCounts()
+  const acceptor = acceptorOf(new VirtualTime(), null, overloads)
+  const heard: unknown[] = []
+  const send = (bytes: Uint8Array): void => void heard.push(decodeServerFrame(bytes))
+  const version = { protocolMin: PROTOCOL_VERSION_MIN, protocolMax: PROTOCOL_VERSION_MAX }
+  const hello = encodeClientFrame({ type: 'hello', ...version, clusterId: null, features: 0 })
+  for (let count = 0; count < 10_000; count += 1)
+    acceptor.accept({ remote: 'a client', bufferedBytes: 0, send: () => {}, close: () => {} }).frame(hello)
+  expect(overloads.byReason.connection_limit).toBe(0)
+  acceptor.accept({ remote: 'one more', bufferedBytes: 0, send, close: () => {} })
+  const message = 'this node has 10000 clients (connection_limit)'
+  expect(heard).toEqual([{ type: 'unwelcome', code: 'OVERLOADED', message }])
+  expect(overloads.byReason.connection_limit).toBe(1)
 })

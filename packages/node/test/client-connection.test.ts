@@ -76,6 +76,7 @@ function connected(value?: Uint8Array): {
   /** How many frames were sent and not read yet. */
   readonly heard: () => number
   readonly counts: RequestCounts
+  readonly overloads: OverloadCounts
   readonly pass: (ms: number) => void
   /** Gives the client's token other rights. */
   readonly become: (caller: Caller) => void
@@ -83,6 +84,7 @@ function connected(value?: Uint8Array): {
   readonly askers: readonly (NearAsker | null)[]
 } {
   const counts = new RequestCounts()
+  const overloads = new OverloadCounts()
   let now = NOW
   let caller = anyAdmin
   const askers: (NearAsker | null)[] = []
@@ -170,7 +172,7 @@ function connected(value?: Uint8Array): {
     budget: new RequestBudget({ requests: 100, bytes: 100_000 }),
     admin: null,
     hot: { counts: null },
-    overloads: new OverloadCounts(),
+    overloads,
     access: { callerOf: () => caller },
     audit: { tell: () => undefined, operation: () => undefined },
   })
@@ -179,6 +181,7 @@ function connected(value?: Uint8Array): {
   return {
     connection,
     counts,
+    overloads,
     pass: (ms) => void (now += ms),
     become: (other) => {
       caller = other
@@ -265,7 +268,7 @@ it('E11: a request is answered as it is alone, whatever came before it or in its
 })
 
 it('refuses reads beyond what one client may have waiting, instead of closing its connection: it asks again', () => {
-  const { ask, settle } = connected(new Uint8Array(900_000))
+  const { ask, settle, overloads } = connected(new Uint8Array(900_000))
   /** Returns the reads that were refused. */
   const refusedOf = (ids: number[]): number[] => {
     ask([ids.map((requestId) => requestOf({ kind: 'read', group: OWN, size: 1 }, requestId))])
@@ -277,6 +280,7 @@ it('refuses reads beyond what one client may have waiting, instead of closing it
   }
   const refused = refusedOf(Array.from({ length: 45 }, (_, at) => at + 1))
   expect(refused).toHaveLength(45 - 37)
+  expect(overloads.byReason.slow_client).toBe(refused.length)
   expect(refusedOf(refused)).toEqual([])
 })
 

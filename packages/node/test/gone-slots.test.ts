@@ -1,5 +1,12 @@
-// A shard refuses at once what is about slots that have left it, instead of asking its log or its peers first.
-import { type Command, encodeSection, type ErrorCode, slotOf, validateSection } from '@quorate/protocol'
+// What a shard refuses at once, without asking its log or its peers: requests for slots that have left it, and writes for which it has no room.
+import {
+  type Command,
+  encodeSection,
+  type ErrorCode,
+  limits,
+  slotOf,
+  validateSection,
+} from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import { expect, it } from 'vitest'
 import type { ReplicaHost } from '../src/group/host.ts'
@@ -16,16 +23,21 @@ interface World {
   readonly gone: readonly string[]
   /** False for a new leader that has not applied all that earlier ones committed. */
   readonly isSettled?: boolean
+  readonly admission?: 'open' | 'overloaded'
+  readonly storedAnswerBytes?: number
 }
 
 /** Returns a leader of one shard, and the sections and reads that it takes further. */
-function shardWith({ gone, isSettled = true }: World): { readonly shard: Shard; readonly taken: string[] } {
+function shardWith({ gone, isSettled = true, admission = 'open', storedAnswerBytes = 0 }: World): {
+  readonly shard: Shard
+  readonly taken: string[]
+} {
   const taken: string[] = []
   const slots = new Set(gone.map((key) => slotOf(bytes(key))))
   const state: Partial<ShardState> = {
     appliedTerm: isSettled ? 3 : 2,
     goneSlots: slots.size,
-    storedAnswerBytes: 0,
+    storedAnswerBytes,
     slotOwner: (slot) => ({ state: slots.has(slot) ? 'gone' : 'owned', move: 0, epoch: 1, lastMove: 1 }),
   }
   const replica = {
@@ -40,7 +52,7 @@ function shardWith({ gone, isSettled = true }: World): { readonly shard: Shard; 
   }
   const host = {
     map: { shardBytesMax: 0, bytesMax: 0 },
-    memory: { admission: 'open' },
+    memory: { admission },
     fitness: { quorumIsFull: () => false },
     rounds: { next: 1, wait: () => {} },
     now: () => 0,
@@ -78,6 +90,14 @@ it.each([
   ['the leader may not know that slots have come back', ['a'], { isSettled: false }, false, 'write'],
 ] as const)('a write where %s: %s', (_, keys, world, settles, expected) => {
   expect(write(shardWith({ gone: ['a', 'b'], ...world }), [...keys], settles)).toBe(expected)
+})
+
+it.each([
+  [{ admission: 'overloaded' }, 'checkpoint_lag'],
+  [{ storedAnswerBytes: limits.storedAnswersBytesPerShard + 1 }, 'stored_answers'],
+  [{ storedAnswerBytes: limits.storedAnswersBytesPerShard }, 'write'],
+] as const)('a write with %o: %s', (world, expected) => {
+  expect(write(shardWith({ gone: [], ...world }), ['a'])).toBe(expected)
 })
 
 it.each([

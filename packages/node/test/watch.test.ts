@@ -36,6 +36,7 @@ const reader = (prefix: string): Caller => ({
 class Leader {
   readonly time = new VirtualTime()
   readonly state = createShardState(group, {})
+  readonly overloads = new OverloadCounts()
   readonly watches: Watches
   readonly requests: WatchRequests
   readonly watch: ShardWatch
@@ -87,7 +88,7 @@ class Leader {
       service,
       audit: { tell: () => {} },
       watches: this.watches,
-      overloads: new OverloadCounts(),
+      overloads: this.overloads,
     }
     this.requests = new WatchRequests(this.wire, outbox, parts as unknown as WatchRequestsParts)
     this.append({ kind: 'found', group, epoch: 1, slots: new Uint8Array(limits.slots / 8).fill(255) })
@@ -250,6 +251,7 @@ test('a node refuses a stream beyond its limit', async () => {
   const leader = await Leader.watched()
   leader.watches.counts.streams = limits.watchStreams
   expect(await leader.ask(1, 2)).toEqual(['full'])
+  expect(leader.overloads.byReason.watch_limit).toBe(1)
 })
 
 test('a change waits for the pause of the node, and leaves in a wave that the node times', async () => {

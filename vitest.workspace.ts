@@ -2,9 +2,10 @@
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
-import { parseTier, selectTests } from './scripts/test-tiers.ts'
+import { parsePart, parseTier, selectTests } from './scripts/test-tiers.ts'
 
 const tier = parseTier(process.env['TEST_TIER'])
+const part = parsePart(process.env['TEST_PART'])
 const packages = readdirSync(new URL('packages', import.meta.url))
 const script = (name: string): string => fileURLToPath(new URL(`scripts/${name}`, import.meta.url))
 
@@ -14,14 +15,16 @@ const ISOLATED = 'runtime'
 // One of its tests loads a module twice, which only Vitest's own loader can do.
 const NEVER_COMPILED = 'transport'
 
+// Properties compute for seconds, and in the background they get only the time that other tests leave.
+const UNIT_TIMEOUT_MS = part === 'background' ? 360_000 : 60_000
+
 type Kind = 'unit' | 'system'
 
 const optionsOf = (name: string, kind: Kind) =>
   kind === 'unit'
-    ? // Properties compute for seconds; on a busy machine that is no failure.
-      {
-        testTimeout: 60_000,
-        hookTimeout: 60_000,
+    ? {
+        testTimeout: UNIT_TIMEOUT_MS,
+        hookTimeout: UNIT_TIMEOUT_MS,
         setupFiles: [script('property-seed.ts'), script('test-cleanup.ts')],
         isolate: name === ISOLATED,
       }
@@ -46,7 +49,7 @@ function project(name: string, kind: Kind) {
     ...(isCompiled ? compiled : sources),
     test: {
       name: `${name}:${kind}`,
-      ...selectTests(name, kind, tier),
+      ...selectTests(name, kind, tier, part),
       ...optionsOf(name, kind),
       ...(isCompiled && { server: { deps: { external: [/\/packages\/[^/]+\/dist\//] } } }),
     },

@@ -3,10 +3,14 @@
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { closeSync, openSync, readFileSync, rmSync } from 'node:fs'
+import { getPriority, setPriority } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 
 export const root = path.resolve(import.meta.dirname, '..')
+
+/** On Linux such a thread gets a fifth of the time that an ordinary one gets. With less, tests could starve until their time-out. */
+const BACKGROUND_NICE = 7
 
 /** Runs a tool of this workspace, with its output passed through. Returns the exit code. */
 export function runTool(name, ...args) {
@@ -20,12 +24,22 @@ export function runScript(name, ...args) {
 
 /** Starts a script of this folder beside the caller. Returns a function that waits for it, prints its output and gives the exit code. */
 export function startScript(name, ...args) {
+  return startNode([path.join(root, 'scripts', name), ...args], 0)
+}
+
+/** Does the same for a tool, which gets a lower priority than the caller. */
+export function startToolInBackground(name, ...args) {
+  return startNode([programOf(name), ...args], BACKGROUND_NICE)
+}
+
+function startNode(args, nice) {
   // A pipe would fill up while the caller waits synchronously for another program.
-  const file = path.join(root, 'node_modules', `.quorate-output-${process.pid}-${name}.txt`)
+  const file = path.join(root, 'node_modules', `.quorate-output-${process.pid}-${path.basename(args[0])}.txt`)
   const output = openSync(file, 'w')
-  const options = { cwd: root, stdio: ['ignore', output, output] }
-  const exit = once(spawn(process.execPath, [path.join(root, 'scripts', name), ...args], options), 'exit')
+  const child = spawn(process.execPath, args, { cwd: root, stdio: ['ignore', output, output] })
+  const exit = once(child, 'exit')
   closeSync(output)
+  if (nice > getPriority()) setPriority(child.pid, nice)
   return async () => {
     const [code] = await exit
     process.stdout.write(readFileSync(file))

@@ -4,7 +4,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { root } from './steps.mjs'
 
-/** Returns the file that has a tier's counts when Vitest has ended: `{ passed, failed, skipped, files, lacks }`. */
+/** Returns the file that has the counts of a tier, or of a part of one, when Vitest has ended: `{ passed, failed, skipped, files, lacks }`. */
 export const reportFileOf = (tier = 'selected') =>
   path.join(root, 'node_modules', `.quorate-tests-${tier}.json`)
 
@@ -15,6 +15,14 @@ export const readReport = (file) =>
   existsSync(file)
     ? JSON.parse(readFileSync(file, 'utf8'))
     : { passed: 0, failed: 1, skipped: 0, files: 0, lacks: [] }
+
+export const addReports = (one, other) => ({
+  passed: one.passed + other.passed,
+  failed: one.failed + other.failed,
+  skipped: one.skipped + other.skipped,
+  files: one.files + other.files,
+  lacks: [...one.lacks, ...other.lacks],
+})
 
 // oxlint-disable-next-line import/no-default-export -- Vitest looks for a reporter there
 export default class TestReport {
@@ -34,6 +42,10 @@ export default class TestReport {
       // A file that cannot be loaded, or whose preparation failed, has no test that did.
       if (module.state() === 'failed' && counts.failed === failedBefore) counts.failed += 1
     }
-    writeReport(reportFileOf(process.env.TEST_TIER), { ...counts, files: modules.length, lacks: [...lacks] })
+    writeReport(reportFileOf(process.env.TEST_PART ?? process.env.TEST_TIER), {
+      ...counts,
+      files: modules.length,
+      lacks: [...lacks],
+    })
   }
 }

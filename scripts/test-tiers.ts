@@ -111,24 +111,56 @@ export const quickSystemTests: readonly string[] = [
   'harness/test/redis-promises.system.test.ts',
 ]
 
+/** System tests that run on virtual time, so that no load can change their result. */
+export const virtualSystemTests: readonly string[] = ['harness/test/simulation.system.test.ts']
+
+/** System tests that saturate the nodes, and fail at an election that no fault explains. */
+export const exclusiveSystemTests: readonly string[] = [
+  'bench/test/bench.system.test.ts',
+  'harness/test/harness-load.system.test.ts',
+]
+
+/**
+ * The slow tier has three parts. The tests on virtual time run in the `background`, at a lower priority, while those on real clocks run in the
+ * `foreground`. The `exclusive` ones follow when both have ended.
+ */
+export type Part = 'background' | 'foreground' | 'exclusive'
+
 export interface Selection {
   readonly include: string[]
   readonly exclude: string[]
 }
 
-/** Returns the patterns of a package's unit or system tests in a tier, or in both tiers. They start at the package's folder. */
-export function selectTests(name: string, kind: 'unit' | 'system', tier: Tier | undefined): Selection {
-  const all = [kind === 'unit' ? 'test/**/!(*.system).test.ts' : 'test/**/*.system.test.ts']
-  if (tier === undefined) return { include: all, exclude: [] }
-  const [exceptions, usualTier] = kind === 'unit' ? [slowUnitTests, 'quick'] : [quickSystemTests, 'slow']
-  const own = exceptions
-    .filter((file) => file.startsWith(`${name}/`))
-    .map((file) => file.slice(name.length + 1))
-  return tier === usualTier ? { include: all, exclude: own } : { include: own, exclude: [] }
+/**
+ * Returns the patterns of a package's unit or system tests in both tiers, in one tier, or in one part of the slow tier. They start at the
+ * package's folder.
+ */
+export function selectTests(name: string, kind: 'unit' | 'system', tier?: Tier, part?: Part): Selection {
+  const own = (...lists: (readonly string[])[]): string[] =>
+    lists.flat().flatMap((file) => (file.startsWith(`${name}/`) ? [file.slice(name.length + 1)] : []))
+  const only = (...lists: (readonly string[])[]): Selection => ({ include: own(...lists), exclude: [] })
+  const allBut = (...lists: (readonly string[])[]): Selection => ({
+    include: [kind === 'unit' ? 'test/**/!(*.system).test.ts' : 'test/**/*.system.test.ts'],
+    exclude: own(...lists),
+  })
+  if (tier === undefined) return allBut()
+  if (tier === 'quick') return kind === 'unit' ? allBut(slowUnitTests) : only(quickSystemTests)
+  if (kind === 'unit') return part === undefined || part === 'background' ? only(slowUnitTests) : only()
+  if (part === 'background') return only(virtualSystemTests)
+  if (part === 'exclusive') return only(exclusiveSystemTests)
+  if (part === 'foreground') return allBut(quickSystemTests, virtualSystemTests, exclusiveSystemTests)
+  return allBut(quickSystemTests)
 }
 
 /** Reads the variable `TEST_TIER`, which `scripts/test.mjs` sets. */
 export function parseTier(text: string | undefined): Tier | undefined {
   if (text === undefined || text === 'quick' || text === 'slow') return text
   throw new Error(`TEST_TIER must be quick or slow, not "${text}"`)
+}
+
+/** Reads the variable `TEST_PART`, which `scripts/test.mjs` sets. */
+export function parsePart(text: string | undefined): Part | undefined {
+  if (text === undefined || text === 'background' || text === 'foreground' || text === 'exclusive')
+    return text
+  throw new Error(`TEST_PART must be background, foreground or exclusive, not "${text}"`)
 }

@@ -3,27 +3,34 @@
 import { readdirSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import process from 'node:process'
-import { root, runHarness, runTool, startScript } from './steps.mjs'
-import { readReport, reportFileOf, writeReport } from './test-report.mjs'
+import { root, runHarness, runTool, startScript, startToolInBackground } from './steps.mjs'
+import { addReports, readReport, reportFileOf, writeReport } from './test-report.mjs'
 
 const VERIFY_STEPS = { quick: ['types', 'lint', 'format', 'wrap'], slow: ['unused', 'catalogue', 'mutants'] }
+const REPORTERS = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
 
 const [tier, ...args] = process.argv.slice(2)
 const isWhole = args.length === 0
+const vitestArgs = ['run', '--config', 'vitest.workspace.ts', ...REPORTERS, ...args]
 if (isWhole) process.env.TEST_TIER = tier
 else delete process.env.TEST_TIER
+delete process.env.TEST_PART
 const reportFile = reportFileOf(process.env.TEST_TIER)
 rmSync(reportFile, { force: true })
+// With this variable Node parses all root certificates at its start, which takes three times as long as the rest of the start. The tests start
+// thousands of processes, and only the test of the package reaches a server that it has not made.
+if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
+  process.env.REGISTRY_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS
+  delete process.env.NODE_EXTRA_CA_CERTS
+}
 
 // Every step runs, so that one run shows everything that is wrong.
 const failures = []
 // The linter leaves a core idle for much of its time, so it runs beside the tests.
 const endVerify = isWhole ? startScript('verify.mjs', ...VERIFY_STEPS[tier]) : () => 0
-const reporters = ['--reporter=default', '--reporter=./scripts/test-report.mjs']
-const vitestCode = runTool('vitest', 'run', '--config', 'vitest.workspace.ts', ...reporters, ...args)
+const report =
+  isWhole && tier === 'slow' ? await runParts() : checkedReport(runTool('vitest', ...vitestArgs), reportFile)
 if ((await endVerify()) !== 0) failures.push('verify failed: see above; `npm run verify` repeats it alone')
-const report = readReport(reportFile)
-if (vitestCode !== 0 && report.failed === 0) failures.push('Vitest failed outside of any test: see above')
 delete process.env.TEST_TIER
 if (isWhole && tier === 'slow' && runHarness('main-mutants', '--short', '--jobs', '2') !== 0)
   failures.push('a mutant was not found: see above; `npm run mutants -- --short` repeats it alone')
@@ -38,6 +45,30 @@ for (const [lack, tests] of report.lacks) console.log(`NOT TESTED HERE: ${lack}\
 if (isWhole) printLeftOut()
 console.log(`${report.passed} passed, ${failed} failed, ${report.skipped} skipped`)
 process.exitCode = failed === 0 ? 0 : 1
+
+/** Runs the parts of the slow tier (test-tiers.ts). The background's output follows that of the foreground. */
+async function runParts() {
+  const endBackground = inPart('background', startToolInBackground)
+  const foreground = inPart('foreground', runTool)
+  const codes = { foreground, background: await endBackground(), exclusive: inPart('exclusive', runTool) }
+  return Object.entries(codes)
+    .map(([part, code]) => checkedReport(code, reportFileOf(part)))
+    .reduce(addReports)
+}
+
+function inPart(part, launch) {
+  rmSync(reportFileOf(part), { force: true })
+  process.env.TEST_PART = part
+  const result = launch('vitest', ...vitestArgs)
+  delete process.env.TEST_PART
+  return result
+}
+
+function checkedReport(vitestCode, file) {
+  const counts = readReport(file)
+  if (vitestCode !== 0 && counts.failed === 0) failures.push('Vitest failed outside of any test: see above')
+  return counts
+}
 
 function printLeftOut() {
   const others = `${countTestFiles() - report.files} test files`

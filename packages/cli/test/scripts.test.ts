@@ -1,15 +1,22 @@
 // The scripts of the checkout: the tiers of the tests, and what Windows needs to build the package.
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { quickSystemTests, selectTests, slowUnitTests } from '../../../scripts/test-tiers.ts'
+import {
+  exclusiveSystemTests,
+  quickSystemTests,
+  selectTests,
+  slowUnitTests,
+  virtualSystemTests,
+} from '../../../scripts/test-tiers.ts'
 
 const root = path.resolve(import.meta.dirname, '../../..')
 
 test('the lists of the tiers name existing files of their kind', () => {
-  const files = [...slowUnitTests, ...quickSystemTests]
+  const system = [...quickSystemTests, ...virtualSystemTests, ...exclusiveSystemTests]
+  const files = [...slowUnitTests, ...system]
   expect(files.filter((file) => !existsSync(path.join(root, 'packages', file)))).toEqual([])
-  expect(files.filter((file) => file.includes('.system.'))).toEqual(quickSystemTests)
+  expect(files.filter((file) => file.includes('.system.'))).toEqual(system)
 })
 
 test.each([
@@ -20,6 +27,20 @@ test.each([
   expect(include).toEqual(selectTests(name, kind, undefined).include)
   expect(exclude).toContain(file)
   expect(selectTests(name, kind, other)).toEqual({ include: exclude, exclude: [] })
+})
+
+test.each(['bench', 'harness', 'node'])('each slow test file of %s is in exactly one part', (name) => {
+  const all = readdirSync(path.join(root, 'packages', name, 'test')).map((file) => `test/${file}`)
+  for (const kind of ['unit', 'system']) {
+    const filesOf = (part) => {
+      const { include, exclude } = selectTests(name, kind, 'slow', part)
+      const files = include[0]?.includes('*') ? all.filter((file) => file.includes(`.${kind}.`)) : include
+      return files.filter((file) => !exclude.includes(file))
+    }
+    expect(['background', 'foreground', 'exclusive'].flatMap(filesOf).toSorted()).toEqual(
+      filesOf().toSorted(),
+    )
+  }
 })
 
 test('the scripts that build, check and pack use no `exec`, which the shell of Windows lacks', () => {

@@ -9,6 +9,7 @@ import {
 import { createSeededRandom, type Random } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { connect } from '../src/index.ts'
 import { createFakeCluster, createMap, type FakeCluster } from './support/fake-cluster.ts'
 import { createScripted, ending } from './support/scripted.ts'
@@ -78,8 +79,8 @@ test('E5: whatever nodes say besides, every operation ends with its own answer o
     }
     await time.until(cache.close())
   })
-  await fc.assert(property, { numRuns: 25, endOnFailure: true })
-  expect(answered).toBeGreaterThan(25 * OPERATIONS)
+  await fc.assert(property, { numRuns: runsOf(25), endOnFailure: true })
+  expect(answered).toBeGreaterThan(runsOf(25) * OPERATIONS)
 })
 
 test('E5: a second reply to a request, and answers of another number or kind, are nobody else’s', async () => {

@@ -4,13 +4,14 @@ import { encodeServerFrame, FEATURE_SLOT_MOVES, slotOf } from '@quorate/protocol
 import { createSeededRandom } from '@quorate/runtime'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { type Cache, connect } from '../src/index.ts'
 import { createFakeCluster, type FakeCluster, must, type Said } from './support/fake-cluster.ts'
 import { outcomeOf, tap, type Tap } from './support/heard.ts'
 import { type Fates, fateful, MovingSlots, type Trouble } from './support/moving-slots.ts'
 import { ending, refused } from './support/scripted.ts'
 
-const RUNS = 60
+const RUNS = runsOf(60)
 const TIMEOUT_MS = 900
 const OPERATIONS = 24
 /** At how many moments operations begin. */

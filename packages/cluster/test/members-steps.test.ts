@@ -3,6 +3,7 @@ import { limits, META_GROUP, type MapNode, type ShardMap } from '@quorate/protoc
 import type { Configuration } from '@quorate/raft'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import {
   CATCH_UP_ROUND_MS,
   CatchUp,
@@ -181,7 +182,7 @@ describe('the meta group', () => {
           expect(() => state.freeze()).not.toThrow()
         }
       }),
-      { numRuns: 200 },
+      { numRuns: runsOf(200) },
     )
   })
 
@@ -285,7 +286,7 @@ describe('a change of members', () => {
           expect(model.configuration.learners).toEqual([])
         },
       ),
-      { numRuns: 500 },
+      { numRuns: runsOf(500) },
     )
   })
 

@@ -2,6 +2,7 @@
 import { decodeShardMap, encodeServerFrame, encodeShardMap, limits, type MapNode } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { encodeMetaCommand, type MetaCommand, MetaState, placeReplicas, placeSlots } from '../src/index.ts'
 
 const upTo = (count: number): number[] => Array.from({ length: count }, (_, at) => at + 1)
@@ -20,7 +21,7 @@ describe('placement of 8 to 1,024 shards', () => {
         for (const share of shares.values())
           expect(Math.abs(share - fair)).toBeLessThan(5 * Math.sqrt(fair) + 1)
       }),
-      { numRuns: 12 },
+      { numRuns: runsOf(12) },
     )
   }, 120_000)
 
@@ -34,7 +35,7 @@ describe('placement of 8 to 1,024 shards', () => {
         const fair = limits.slots / (count + 1)
         expect(Math.abs(moved.length - fair)).toBeLessThan(5 * Math.sqrt(fair) + 1)
       }),
-      { numRuns: 8 },
+      { numRuns: runsOf(8) },
     )
   }, 120_000)
 
@@ -52,7 +53,7 @@ describe('placement of 8 to 1,024 shards', () => {
         // If one node has less than its share, the others must have more.
         expect(Math.min(...load)).toBeGreaterThanOrEqual(Math.floor(fair) - nodes)
       }),
-      { numRuns: 40 },
+      { numRuns: runsOf(40) },
     )
   }, 120_000)
 

@@ -1,6 +1,7 @@
 // Plans of who hosts what, carried out move by move: each step is safe, they end, and nothing is left to do.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { placeReplicas } from '../src/index.ts'
 import { anyWorld, factors } from './any-world.ts'
 import { dirId, fewestMoves, hostsOf, mapOf, shardsOf, upTo, World } from './placement-world.ts'
@@ -22,7 +23,7 @@ describe('a plan of who hosts what', () => {
         const isOrdered = reasons.every((why) => why === 'drain' || why === 'ordered')
         expect(isAutomatic || isOrdered).toBe(true)
       }),
-      { numRuns: 500 },
+      { numRuns: runsOf(500) },
     )
   })
 
@@ -37,7 +38,7 @@ describe('a plan of who hosts what', () => {
           expect(moves).toBeLessThanOrEqual(most)
         }
       }),
-      { numRuns: 500 },
+      { numRuns: runsOf(500) },
     )
   })
 
@@ -66,7 +67,7 @@ describe('a plan of who hosts what', () => {
         world.map = { ...world.map, nodes }
         expect(world.next()).toEqual(plan)
       }),
-      { numRuns: 500 },
+      { numRuns: runsOf(500) },
     )
   })
 

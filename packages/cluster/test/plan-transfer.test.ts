@@ -2,6 +2,7 @@
 import type { LeaderRule, NodeTime } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { type LedShard, type LeaderView, type NodeLoad, planTransfer } from '../src/index.ts'
 
 /** The leader of each shard, the nodes that host it, and how busy each node is. */
@@ -125,7 +126,7 @@ describe('the plan of transfers', () => {
         const counts = Array.from({ length: nodes }, (_, node) => count(world, node))
         expect(!everywhere || Math.max(...counts) - Math.min(...counts) <= 1).toBe(true)
       }),
-      { numRuns: 200 },
+      { numRuns: runsOf(200) },
     )
   })
 
@@ -144,7 +145,7 @@ describe('the plan of transfers', () => {
           expect(rounds).toBeLessThan(2_000)
         }
       }),
-      { numRuns: 200 },
+      { numRuns: runsOf(200) },
     )
   })
 

@@ -2,6 +2,7 @@
 import { limits, type MapNode, planText, type ShardChange, type ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import {
   changePlan,
   emptiedShards,
@@ -138,7 +139,7 @@ describe('slots', () => {
           expect(Buffer.compare(Buffer.from(best.buffer), Buffer.from(placeSlots(shards).buffer))).toBe(0)
         },
       ),
-      { numRuns: 20 },
+      { numRuns: runsOf(20) },
     )
   })
 
@@ -364,7 +365,7 @@ describe('slots', () => {
           expect(Buffer.compare(Buffer.from(cluster.map.slots.buffer), Buffer.from(planned.buffer))).toBe(0)
         },
       ),
-      { numRuns: 50 },
+      { numRuns: runsOf(50) },
     )
   })
 

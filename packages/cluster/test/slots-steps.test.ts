@@ -2,6 +2,7 @@
 import { BadFrameError, limits, type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import {
   decodeMetaCommand,
   decodeMetaReport,
@@ -344,7 +345,7 @@ describe('the meta group', () => {
         for (const { id } of state.slots.moves) finish(id)
         expect(state.slots.moves).toEqual([])
       }),
-      { numRuns: 100 },
+      { numRuns: runsOf(100) },
     )
     for (const what of ['openShard', 'retireShard', 'moveSlots', 'undoMove', 'slotsMoved', 'moveEnded'])
       expect(reached).toContain(`${what} done`)

@@ -2,6 +2,7 @@
 import { promisify } from 'node:util'
 import fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { type VirtualCache, openVirtualCache } from '../../keyv/test/support/virtual-cache.ts'
 import { DAY, type Request, Shop, copyOf } from './support/shop.ts'
 
@@ -85,7 +86,7 @@ test('once somebody has logged out no request brings the session back, not for a
   }
   await fc.assert(
     fc.asyncProperty(requests, logout, (visits, out) => virtual.run(check(visits, out))),
-    { numRuns: 200 },
+    { numRuns: runsOf(200) },
   )
 })
 
@@ -145,7 +146,7 @@ test('a session lives for the age of its cookie after its last use, and is not t
   }
   await fc.assert(
     fc.asyncProperty(requests, (visits) => virtual.run(check(visits))),
-    { numRuns: 100 },
+    { numRuns: runsOf(100) },
   )
 })
 

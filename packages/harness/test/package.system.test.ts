@@ -19,6 +19,10 @@ const directory = mkdtempSync(path.join(tmpdir(), 'quorate-package-'))
 const project = path.join(directory, 'project')
 const installed = path.join(project, 'node_modules', 'quorate')
 
+// scripts/test.mjs takes these certificates from all other tests. npm may need them to reach the registry.
+if (process.env['REGISTRY_CA_CERTS'] !== undefined)
+  process.env['NODE_EXTRA_CA_CERTS'] = process.env['REGISTRY_CA_CERTS']
+
 let cluster: DevCluster
 beforeAll(async () => {
   mkdirSync(project)

@@ -1,12 +1,15 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import os from 'node:os'
 import path from 'node:path'
-import { beforeAll, expect, it } from 'vitest'
+import { beforeAll, expect, it, vi } from 'vitest'
 import { formatSchedule } from '../src/schedule/schedule.ts'
 import type { SeedOrder } from '../src/sim-command/run-order.ts'
 import { plainSurroundings, runSeeds } from '../src/sim-command/worker-pool.ts'
 import type { SeedResult } from '../src/simulation/run-seed.ts'
 import { runBuilt } from './run-built.ts'
+
+// The slow tier runs this file in the background, where it gets only the time that other tests leave.
+vi.setConfig({ testTimeout: 900_000, hookTimeout: 900_000 })
 
 const program = path.resolve(import.meta.dirname, '../dist/main-sim.js')
 const tickets = path.resolve(import.meta.dirname, '../../../docs/examples/harness/tickets.mjs')
@@ -33,7 +36,7 @@ beforeAll(async () => {
     if ('error' in report) throw new Error(`seed ${report.seed}: ${report.error}`)
     results.set(report.seed, report.result)
   })
-}, 300_000)
+})
 
 /** Returns what the run of the seed has found, after a look at its promises. */
 function resultOf(seed: number): SeedResult {
@@ -48,7 +51,7 @@ it('three seeds of a simulated cluster keep every promise, twice with equal trac
   expect(output).toContain('verdict: ok')
   expect(output).toContain('3 seeds twice: equal traces')
   expect(code).toBe(0)
-}, 300_000)
+})
 
 it.each([58, 59])(
   'operators change the plan all the time, and the cluster comes to rest as it says (seed %i)',
@@ -83,7 +86,7 @@ it('slots that are ordered to a shard before it is founded do not keep it from b
   expect(output).toContain('seed 6186: ok')
   expect(code).toBe(0)
   await rm(directory, { recursive: true })
-}, 120_000)
+})
 
 it('a seed prints its schedule and a readable run, and is the same under that schedule', async () => {
   const { traceHash, schedule } = resultOf(6)
@@ -107,7 +110,7 @@ it('a seed prints its schedule and a readable run, and is the same under that sc
   } finally {
     await rm(directory, { recursive: true })
   }
-}, 240_000)
+})
 
 // A wiped node must not come back under its old identity (A11).
 it('a wiped node comes back as another one, while groups change and single connections are silent', () => {

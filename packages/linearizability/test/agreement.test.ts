@@ -1,6 +1,7 @@
 // Compares the checker with the definition: of small histories it must say what trying every order says.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { problemOf } from '../src/engines/problem.ts'
 import { subjectOf } from '../src/history/subject.ts'
 import { checkHistory, models } from '../src/index.ts'
@@ -29,7 +30,7 @@ describe.each(names)('%s', (name) => {
           isLinearizableByDefinition(history) ? 'ok' : 'illegal',
         )
       }),
-      { numRuns: 150 },
+      { numRuns: runsOf(150) },
     )
   })
 
@@ -45,7 +46,7 @@ describe.each(names)('%s', (name) => {
         expect(key.evidence.confirmed).toBe(true)
         expect(key.evidence.parts.length).toBeGreaterThan(0)
       }),
-      { numRuns: 150 },
+      { numRuns: runsOf(150) },
     )
   })
 })

@@ -1,6 +1,7 @@
 // A minimised history proves something only if each step that made it keeps legal histories legal.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { subjectOf } from '../src/history/subject.ts'
 import { models } from '../src/index.ts'
 import { randomHistory } from '../src/proof/random-history.ts'
@@ -35,6 +36,6 @@ test.each(names)('what is left of a legal history of a %s is legal', (name) => {
       const left = leaveOut(parts, begun, new Set(begun.filter((_, at) => isIn(chosen, at))))
       expect(bruteForce(parts.problem(left))).toBe('ok')
     }),
-    { numRuns: 4_000 },
+    { numRuns: runsOf(4_000) },
   )
 })

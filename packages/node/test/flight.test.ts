@@ -3,7 +3,7 @@ import { createRaft, type Input, type Raft, raftFromImage } from '@quorate/raft'
 import { DiskError } from '@quorate/runtime'
 import type { StateStore } from '@quorate/storage'
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { FlightDeck, FlightRing } from '../src/flight/flight-ring.ts'
 import { InputTape } from '../src/flight/input-tape.ts'
 import { encodeRecording, type Recording } from '../src/flight/recording.ts'
@@ -11,8 +11,6 @@ import { BadRecordingError, decodeRecording, replayRecording } from '../src/inde
 import { TestCluster } from './support/cluster.ts'
 import { DATA, type Machine } from './support/machine.ts'
 import { written } from './support/test-client.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 function recordingsOf({ disk }: Machine): Recording[] {
   const directory = `${DATA}/flight`

@@ -9,6 +9,7 @@ import {
 import { createSeededRandom, type Random } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { TestCluster } from './support/cluster.ts'
 import { clientHello, HostileCaller, peerHello } from './support/hostile-caller.ts'
 import { HostileChain } from './support/hostile-chain.ts'
@@ -27,7 +28,7 @@ import { codeOf, type TestClient, valueIn, written } from './support/test-client
 vi.setConfig({ testTimeout: 600_000 })
 
 /** Each delivers about a thousand. For a long run: HOSTILE_BATCHES=1000. */
-const BATCHES = Number(process.env['HOSTILE_BATCHES'] ?? 12)
+const BATCHES = Number(process.env['HOSTILE_BATCHES'] ?? runsOf(12))
 /** Attempts at a request that is refused while leadership moves. */
 const ATTEMPTS = 20
 /** Inputs of one batch for each of the two nodes; 1,000 in all. */

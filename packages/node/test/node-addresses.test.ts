@@ -6,9 +6,6 @@ import { TestCluster } from './support/cluster.ts'
 import { clientAddress, type Machine, peerAddress } from './support/machine.ts'
 import { valueIn, written } from './support/test-client.ts'
 
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
-
 /** Forms a cluster with a value in it that has to outlive everything that follows. */
 async function withValue(options: ConstructorParameters<typeof TestCluster>[0] = {}): Promise<TestCluster> {
   const cluster = new TestCluster(options)

@@ -14,9 +14,6 @@ import { isIn } from './support/members.ts'
 import { type Machine, peerAddress } from './support/machine.ts'
 import { valueIn, written } from './support/test-client.ts'
 
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
-
 /** Enough steps for the founding note, the first replica, the identity, the map and the first entries of the meta group. */
 const STEPS = 30
 

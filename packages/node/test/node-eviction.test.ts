@@ -7,12 +7,9 @@ import {
   type OperationAnswer,
 } from '@quorate/protocol'
 import type { Removal } from '@quorate/state-machine'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import { codeOf, type TestClient, valueIn, written } from './support/test-client.ts'
-
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const LIMIT = 20_000
 const CEILING = LIMIT * 1.25

@@ -1,12 +1,9 @@
 // Keys expire in a cluster of real nodes by the log clock, which no single wall clock moves.
 import type { Answer, ClientReply } from '@quorate/protocol'
 import type { Removal } from '@quorate/state-machine'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import { type TestClient, valueIn, written } from './support/test-client.ts'
-
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const HOUR_MS = 3_600_000
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text)

@@ -1,12 +1,9 @@
 // Reads by lease and stale reads in a cluster of real nodes, and all that must void them.
 import type { ClientReply } from '@quorate/protocol'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { codeOf, type TestClient, valueIn, written } from './support/test-client.ts'
-
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const lease = { consistency: 'lease' } as const
 const stale = (maxAge: number | null = null) => ({ consistency: 'stale', maxAge }) as const

@@ -1,13 +1,10 @@
 // After a restart a replica applies again what its last checkpoint lacks. These tests say which node leads meanwhile.
 import { limits } from '@quorate/protocol'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { fixed } from '../src/settings.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { valueIn, written } from './support/test-client.ts'
-
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const WRITES = 200
 /** All writes take less than this, so no checkpoint holds them. */

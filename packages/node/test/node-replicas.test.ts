@@ -2,13 +2,10 @@
 import { decodePeerFrame } from '@quorate/protocol'
 import { rowKind } from '@quorate/state-machine'
 import { DamagedRowError } from '@quorate/storage'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import { type Machine, STATE } from './support/machine.ts'
 import { codeOf, type TestClient, valueIn, written } from './support/test-client.ts'
-
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 /** Returns whether the frame is a snapshot chunk of the shard; the meta group has snapshots of its own. */
 function isChunk(bytes: Uint8Array): boolean {

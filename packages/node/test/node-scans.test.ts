@@ -1,12 +1,9 @@
 // Scans of a shard in a cluster of real nodes: what a page must and must not show.
 import { type Answer, type ClientReply, FEATURE_PINNED_IN_PAGES, type Page } from '@quorate/protocol'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { codeOf, type TestClient, written } from './support/test-client.ts'
-
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 async function started(): Promise<{ cluster: TestCluster; leader: Machine; client: TestClient }> {
   const cluster = new TestCluster()

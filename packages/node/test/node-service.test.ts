@@ -1,13 +1,10 @@
 // What clients of whole nodes may rely on: one reply each, honest outcomes, reads that never look back.
 import { decodePeerFrame, type ClientReply } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import { peerAddress } from './support/machine.ts'
 import { codeOf, type TestClient, valueIn, written } from './support/test-client.ts'
-
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 async function leaderWithClient(cluster: TestCluster): Promise<TestClient> {
   const leader = await cluster.formed()

@@ -57,7 +57,7 @@ it('H4: slots go to another shard and come back, with every entry', async () => 
     await cluster.converged(1)
     await cluster.converged(2)
   }
-}, 60_000)
+})
 
 it('a shard without slots writes nothing, although the map says that it was founded with some', async () => {
   const { cluster } = await filled()
@@ -69,7 +69,7 @@ it('a shard without slots writes nothing, although the map says that it was foun
   await cluster.run(2_000)
   expect(slotsOf(cluster, 1)).toBe(0)
   expect(lastIndex()).toBe(before)
-}, 60_000)
+})
 
 it('a slot of 6 MiB is copied while clients change it, and stands still for a moment only', async () => {
   const { cluster, client } = await filled()
@@ -119,7 +119,7 @@ it('a slot of 6 MiB is copied while clients change it, and stands still for a mo
   }
   const given = cluster.machines.flatMap((machine) => machine.saw('slots_given_back'))
   expect(given).toEqual([])
-}, 60_000)
+})
 
 it('a marked command gets into no log before every node can read it', async () => {
   const { cluster, client, keys } = await filled()
@@ -143,4 +143,4 @@ it('a marked command gets into no log before every node can read it', async () =
   expect(cluster.leader(1)?.shard(1)?.lastIndex).toBe(lastIndex)
   await move(cluster, 2, 1, 1)
   expect(await marked()).toBe('answers')
-}, 60_000)
+})

@@ -1,14 +1,11 @@
 // Which node leads when a disk hangs, a direction of the network is gone, or a process slept. Each node judges itself.
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { judgeDisk } from '../src/fitness/fitness.ts'
 import { judgeProgress } from '../src/fitness/progress-watch.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { codeOf, type TestClient, valueIn, written } from './support/test-client.ts'
 import { Writer } from './support/writer.ts'
-
-// Virtual time costs real time, more of it on a busy machine.
-vi.setConfig({ testTimeout: 60_000 })
 
 const HANGS: readonly [number, number] = [8_000, 8_000]
 const WELL: readonly [number, number] = [0.2, 2]

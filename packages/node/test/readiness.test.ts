@@ -4,8 +4,6 @@ import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { type HostedReplica, type ReadinessFacts, readinessOf } from '../src/report/readiness.ts'
 
-vi.setConfig({ testTimeout: 60_000 })
-
 const failing = (machine: Machine): string[] =>
   (machine.node?.readiness() ?? []).filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`)
 const isReady = (machine: Machine): boolean => machine.node !== null && failing(machine).length === 0

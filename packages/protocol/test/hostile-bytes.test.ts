@@ -139,7 +139,7 @@ describe.each(codecs)('$name', ({ valid, decode, again, cutsToOthers }) => {
     fc.assert(property, { numRuns: 100 })
     expect(runs).toBe(20_000)
     expect(refused).toBeGreaterThan(500)
-  }, 30_000)
+  })
 
   test('a valid encoding cut short at any byte is refused, and so is one with a byte behind it', () => {
     const property = fc.property(valid, (bytes) => {
@@ -155,7 +155,7 @@ describe.each(codecs)('$name', ({ valid, decode, again, cutsToOthers }) => {
       )
     })
     fc.assert(property, { numRuns: 60 })
-  }, 30_000)
+  })
 })
 
 test('no bytes at all are a payload without sections, and nothing else', () => {
@@ -177,4 +177,4 @@ test('validateSection takes exactly what decodeSections takes, over 20,000 damag
     }
   })
   fc.assert(property, { numRuns: 100 })
-}, 30_000)
+})

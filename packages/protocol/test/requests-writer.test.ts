@@ -1,6 +1,7 @@
 // The hot path of a client writes the same bytes from drafts as the codec does from objects.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import {
   type ClientRequest,
   type Command,
@@ -83,7 +84,7 @@ describe('a frame of drafts', () => {
         expect(writer.finish()).toEqual(encodeClientFrame({ type: 'requests', mapEpoch, requests: plain }))
       },
     )
-    fc.assert(property, { numRuns: 500 })
+    fc.assert(property, { numRuns: runsOf(500) })
   })
 
   test('may hold a draft many times, each time under its own name', () => {

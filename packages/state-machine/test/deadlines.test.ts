@@ -2,6 +2,7 @@
 import { type Command, limits, type Result, type Section } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { BadStateError, rowKind } from '../src/index.ts'
 import { deadlineSteps, manyKeys } from './support/deadline-steps.ts'
 import { commandsEntry, foundFor, GROUP, Replica } from './support/replica.ts'
@@ -95,7 +96,7 @@ describe('a shard whose keys expire', () => {
           run.finish(manyKeys)
         },
       ),
-      { numRuns: 60 },
+      { numRuns: runsOf(60) },
     )
   })
 
@@ -112,7 +113,7 @@ describe('a shard whose keys expire', () => {
         }
         expect(one.replica.state.stateHash()).toBe(two.replica.state.stateHash())
       }),
-      { numRuns: 25 },
+      { numRuns: runsOf(25) },
     )
   })
 

@@ -1,6 +1,7 @@
 // Tables of records, compared with a map of entries: keys, values and bytes are the same after any puts, freezes, releases and evictions.
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { type Entry, type Known, makeEntry } from '../src/entries/entry.ts'
 import { byteSource, EntryTable } from '../src/entries/entry-table.ts'
 import { KnownEntries } from '../src/entries/known-entries.ts'
@@ -163,7 +164,7 @@ describe('a table of entries', () => {
           for (const { given, copy } of memory.reads) expect(Buffer.compare(given, copy)).toBe(0)
         },
       ),
-      { numRuns: 400 },
+      { numRuns: runsOf(400) },
     )
   })
 

@@ -1,6 +1,7 @@
 // The cache of clean entries: it may forget, but must never tell anything wrong.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { type Entry, type Known, makeEntry } from '../src/entries/entry.ts'
 import { HotEntries, type HotTables } from '../src/entries/hot-entries.ts'
 import { keyHash } from '../src/entries/key-hash.ts'
@@ -90,7 +91,7 @@ test('rule 27: overlay before hot entries before store is always the newest, wha
         expect(wrong).toEqual([])
       },
     ),
-    { numRuns: 500 },
+    { numRuns: runsOf(500) },
   )
 })
 

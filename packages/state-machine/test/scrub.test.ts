@@ -2,6 +2,7 @@
 import { type Section, slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { type CheckpointRow, createScrub, rowKind } from '../src/index.ts'
 import { commandsEntry, foundFor, GROUP, Replica } from './support/replica.ts'
 import { Run } from './support/run-scenario.ts'
@@ -79,7 +80,7 @@ describe('a scrub', () => {
         expect(storedMachine).not.toBeNull()
         expect(scrubbed(inOrder(storedRows), storedMachine, pageRows)).toBeNull()
       }),
-      { numRuns: 150 },
+      { numRuns: runsOf(150) },
     )
   })
 

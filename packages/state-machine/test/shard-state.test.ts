@@ -2,6 +2,7 @@
 import type { Command } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
+import { runsOf } from '../../../scripts/property-runs.ts'
 import { Run } from './support/run-scenario.ts'
 import { commandsEntry, GROUP, Replica } from './support/replica.ts'
 import { allKeys, allSteps, clientSteps, foundSome, strangeKey } from './support/scenario.ts'
@@ -18,7 +19,7 @@ describe('a shard', () => {
         for (const step of steps) run.step(step)
         run.finish([...allKeys, strangeKey])
       }),
-      { numRuns: 100 },
+      { numRuns: runsOf(100) },
     )
   })
 
@@ -29,7 +30,7 @@ describe('a shard', () => {
         for (const step of steps) run.step(step)
         run.finish([...allKeys, strangeKey])
       }),
-      { numRuns: 150 },
+      { numRuns: runsOf(150) },
     )
   })
 

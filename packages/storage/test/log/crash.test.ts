@@ -1,13 +1,14 @@
 // Crashes at every write and sync boundary, with and without power loss, in the workload and in the recovery after it.
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
+import { runsOf } from '../../../../scripts/property-runs.ts'
 import type { LogRecord } from '../../src/log/record.ts'
 import { foundIn, modelAfter } from './model.ts'
 import { created, entries, logOf, Rig, type RigOptions, settle } from './rig.ts'
 import { Driver, type Operation, operations } from './workload.ts'
 
 /** Each run has one to four boots. */
-const RANDOM_RUNS = 50
+const RANDOM_RUNS = runsOf(50)
 
 const SCRIPT: readonly Operation[] = [
   { kind: 'append', group: 1, count: 2, back: 0, bytes: 10 },
@@ -127,7 +128,7 @@ test('A1, A2, C5, G1, G6: after a crash at every write and sync boundary of a sc
       await checkRecovery(rig, records, acknowledged, cutRecoveries)
     }
   }
-}, 60_000)
+})
 
 test('A4, C5, G7: crashes while segments are deleted and a quiet group is written again lose nothing', async () => {
   const quiet: readonly Operation[] = [
@@ -159,7 +160,7 @@ test('A4, C5, G7: crashes while segments are deleted and a quiet group is writte
       at % 3 === 0 ? [{ at: 1 + (at % 16), powerLoss: true }] : [],
     )
   }
-}, 60_000)
+})
 
 test('A1, A2, C5, G1, G6: random workloads over several boots, crashed anywhere, and again in recovery', async () => {
   const crash = (boundaries: number): fc.Arbitrary<CrashPoint> =>
@@ -184,7 +185,7 @@ test('A1, A2, C5, G1, G6: random workloads over several boots, crashed anywhere,
     }),
     { numRuns: RANDOM_RUNS },
   )
-}, 60_000)
+})
 
 test('A2: what was acknowledged outlives a power loss although a record behind it in the queue had dropped it already', async () => {
   const MEBIBYTE = 1024 * 1024
@@ -210,4 +211,4 @@ test('A2: what was acknowledged outlives a power loss although a record behind i
     expect(acknowledged).toBe(2)
     expect([['1/1', '2/1'], ['1/2']]).toContainEqual(logOf(await rig.open(), 1))
   }
-}, 60_000)
+})

@@ -86,7 +86,7 @@ test('G2: a byte flipped anywhere in what was synced never gives a live replica 
   }
   // Flips are harmless in hard states, of which there are two copies, in the padding, and in the marker, which nothing follows.
   expect(outcomes.condemned).toBeGreaterThan(200)
-}, 60_000)
+})
 
 test('G2: damage in a batch condemns the replicas that its header names, and no other', async () => {
   const { rig } = await twoGroups()
@@ -174,7 +174,7 @@ test('G1: a batch torn at any byte, of which nothing says that it was synced, is
       expect(logOf(await rig.open(), 1)).toEqual(['1/1', '2/1', '3/5'])
     }
   }
-}, 60_000)
+})
 
 test('G1: what lay behind a torn tail never comes back as entries (the residue of a write-ahead log)', async () => {
   const rig = new Rig({ segmentBytes: 16 * 1024 * 1024 })

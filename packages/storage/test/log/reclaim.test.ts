@@ -80,7 +80,7 @@ test('G7: no segment goes before the preamble that replaces it is synced: whiche
   }
   expect(failures).toBeGreaterThan(40)
   expect(rig.world.paths()).not.toContain(`${DIRECTORY}/log/log-00000001.seg`)
-}, 60_000)
+})
 
 test('a group that cannot compact has its few records written again, so that the log stays bounded', async () => {
   const rig = new Rig()

@@ -121,8 +121,8 @@ export const exclusiveSystemTests: readonly string[] = [
 ]
 
 /**
- * The slow tier has three parts. The tests on virtual time run in the `background`, at a lower priority, while those on real clocks run in the
- * `foreground`. The `exclusive` ones follow when both have ended.
+ * The slow tier has three parts. Unit tests and the simulator run in the `background`, at a lower priority, while the system tests on real
+ * clocks run in the `foreground`. The `exclusive` ones follow when both have ended.
  */
 export type Part = 'background' | 'foreground' | 'exclusive'
 

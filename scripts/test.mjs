@@ -28,9 +28,13 @@ if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
 const failures = []
 // The linter leaves a core idle for much of its time, so it runs beside the tests.
 const endVerify = isWhole ? startScript('verify.mjs', ...VERIFY_STEPS[tier]) : () => 0
-const report =
-  isWhole && tier === 'slow' ? await runParts() : checkedReport(runTool('vitest', ...vitestArgs), reportFile)
+const hasParts = isWhole && tier === 'slow'
+const reports = hasParts
+  ? await runSideBySide()
+  : [checkedReport(runTool('vitest', ...vitestArgs), reportFile)]
 if ((await endVerify()) !== 0) failures.push('verify failed: see above; `npm run verify` repeats it alone')
+if (hasParts) reports.push(checkedReport(inPart('exclusive', runTool), reportFileOf('exclusive')))
+const report = reports.reduce(addReports)
 delete process.env.TEST_TIER
 if (isWhole && tier === 'slow' && runHarness('main-mutants', '--short', '--jobs', '2') !== 0)
   failures.push('a mutant was not found: see above; `npm run mutants -- --short` repeats it alone')
@@ -46,14 +50,11 @@ if (isWhole) printLeftOut()
 console.log(`${report.passed} passed, ${failed} failed, ${report.skipped} skipped`)
 process.exitCode = failed === 0 ? 0 : 1
 
-/** Runs the parts of the slow tier (test-tiers.ts). The background's output follows that of the foreground. */
-async function runParts() {
+/** Runs two parts of the slow tier (test-tiers.ts). The background's output follows that of the foreground. */
+async function runSideBySide() {
   const endBackground = inPart('background', startToolInBackground)
-  const foreground = inPart('foreground', runTool)
-  const codes = { foreground, background: await endBackground(), exclusive: inPart('exclusive', runTool) }
-  return Object.entries(codes)
-    .map(([part, code]) => checkedReport(code, reportFileOf(part)))
-    .reduce(addReports)
+  const codes = { foreground: inPart('foreground', runTool), background: await endBackground() }
+  return Object.entries(codes).map(([part, code]) => checkedReport(code, reportFileOf(part)))
 }
 
 function inPart(part, launch) {
@@ -77,7 +78,9 @@ function printLeftOut() {
       ? `LEFT OUT: \`npm run test:slow\` has ${others} (faults on real processes, upgrades, the package, long properties), the search for unused code and a few mutants`
       : `LEFT OUT: \`npm test\` has types, lint and ${others}`,
   )
-  console.log('LEFT OUT: `npm run test:nightly` has fresh seeds, fuzzing, all mutants and the named runs')
+  console.log(
+    'LEFT OUT: `npm run test:nightly` has fresh seeds, long properties at full length, fuzzing, all mutants and the named runs',
+  )
 }
 
 function countTestFiles() {

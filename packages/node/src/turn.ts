@@ -14,6 +14,7 @@ type Phase = (typeof phases)[number]
 export class Turn {
   readonly #timers: Timers
   readonly #work: Map<Phase, Set<() => void>> = new Map(phases.map((phase) => [phase, new Set()]))
+  /** Stays true while the phases run. Otherwise, work for a later phase would schedule an empty turn. */
   #scheduled = false
   #stopped = false
 
@@ -39,11 +40,11 @@ export class Turn {
   }
 
   readonly #run = (): void => {
-    this.#scheduled = false
     if (this.#stopped) return
     try {
       this.#phases()
     } catch (error) {
+      this.#scheduled = false
       this.#failed(asError(error))
     }
   }
@@ -59,9 +60,7 @@ export class Turn {
     }
     let left = false
     for (const set of this.#work.values()) left ||= set.size > 0
-    if (left && !this.#scheduled) {
-      this.#scheduled = true
-      this.#timers.endOfTurn(this.#run)
-    }
+    this.#scheduled = left
+    if (left) this.#timers.endOfTurn(this.#run)
   }
 }

@@ -3,10 +3,11 @@ import {
   type Change as WireChange,
   type CommandBody,
   type KeyCommandBody,
-  type OrderedWriter,
+  type RawClient,
   QuorateError,
   type Result,
   type ShardMap,
+  type Value,
 } from '@quorate/protocol'
 import type { Admin } from './api/admin.ts'
 import { argumentInvalid } from './api/argument-invalid.ts'
@@ -65,13 +66,14 @@ import { checkedBytes, withBuffers } from './values/buffers.ts'
 import { type Reading, withFrozen } from './values/kept-value.ts'
 import { isBytes } from './values/realm.ts'
 import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
-import { existed, lifeOf, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
+import { existed, lifeOf, rawValue, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
 import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
 const none = {} as const
+const linearizableRead: ReadBody = { op: 'get', how: null, isNear: false }
 
-export class QuorateCache implements Cache, OrderedWriter {
+export class QuorateCache implements Cache, RawClient {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -178,6 +180,10 @@ export class QuorateCache implements Cache, OrderedWriter {
 
   incr(key: Key, by = 1, options: IncrOptions = none): Promise<number> {
     return started(() => increment(this.#operations, key, by, options))
+  }
+
+  getRaw(key: Uint8Array): Promise<Value | null> {
+    return started(() => this.#operations.run(key, linearizableRead, none, rawValue))
   }
 
   writeInOrder(key: Uint8Array, commands: readonly CommandBody[]): Promise<readonly Result[]> {

@@ -68,6 +68,12 @@ export function lifeOf(expiresAt: number, t: number): Pick<Entry, 'expiresAt' | 
   return expiresAt === 0 ? { expiresAt: undefined } : { expiresAt, ttl: expiresAt - t }
 }
 
+export function rawValue({ result }: AppliedAnswer): Value | null {
+  if (result.type !== 'entry') return null
+  const { value } = result
+  return value.type === 'bytes' && isPlaceholder(value.bytes) ? null : value
+}
+
 export const written = (answer: AppliedAnswer): Written => ({ applied: true, version: versionOf(answer) })
 export const transacted = ({ result, position }: AppliedAnswer): Transacted =>
   result.type === 'lost'

@@ -225,6 +225,8 @@ class Node implements QuorateNode {
   }
 
   admits(token: string | undefined, right?: Right): boolean {
+    // The Redis port asks this for each command. `callerOf` would give the same result, but parses an address first.
+    if (token === undefined) return !this.#access.requiresToken
     const caller = this.#access.callerOf({ remote: '', token })
     if ('code' in caller) return false
     this.#tokenUses.note(caller.name)

@@ -13,7 +13,7 @@ export type Value =
   | { readonly type: 'bytes'; readonly bytes: Uint8Array }
   | { readonly type: 'integer'; readonly integer: number }
 
-const TAG_BYTES = 0
+export const TAG_BYTES = 0
 export const TAG_INTEGER = 1
 /** Length of a tag and a float64. */
 export const INTEGER_LENGTH = 9

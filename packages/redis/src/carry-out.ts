@@ -76,7 +76,26 @@ const spellings = new Map(
   ),
 )
 
+/** The most common names, such as GET and INCR, fit one small integer. Finding them by it spares each command a string. */
+const SHORT_NAME_BYTES = 4
+const shortSpellings = new Map(
+  [...spellings]
+    .filter(([spelling]) => spelling.length <= SHORT_NAME_BYTES)
+    .map(([spelling, command]) => [packName(Buffer.from(spelling)), command]),
+)
+
+function packName(word: Buffer): number {
+  let packed = 0
+  for (let at = 0; at < word.length; at += 1) packed |= (word[at] ?? 0) << (8 * at)
+  return packed
+}
+
 function lookUp(word: Buffer | undefined): Pick<Request, 'name' | 'definition'> {
+  if (word !== undefined && word.length <= SHORT_NAME_BYTES) {
+    const short = shortSpellings.get(packName(word))
+    // A zero byte at the end does not change the integer, so the length is compared too.
+    if (short?.name.length === word.length) return short
+  }
   const spelling = word?.toString('latin1') ?? ''
   const known = spellings.get(spelling)
   if (known !== undefined) return known
@@ -101,7 +120,8 @@ function keysIn({ keyAt, keys }: Partial<Command> = {}, given: readonly Buffer[]
   if (keys === 'first two') return given.slice(0, 2)
   if (keys === 'counted') return given.slice(2, 2 + Math.max(0, Number(given[1]) || 0))
   if (keys === 'every second') return given.filter((_, at) => at % 2 === 0)
-  return keyAt === undefined ? [] : given.slice(keyAt, keyAt + 1)
+  const key = keyAt === undefined ? undefined : given[keyAt]
+  return key === undefined ? [] : [key]
 }
 
 /** Bytes of all commands between MULTI and EXEC. */

@@ -146,6 +146,8 @@ export class Connection implements PipelineOwner, DispatcherOwner {
 
   /** Moves commands from the reader into the pipeline. Returns false if there was none that may begin. */
   #addJobs(): boolean {
+    // One look at the socket is enough, because the loop starts no job and sends nothing.
+    if (this.#needsInput || this.#socket.destroyed || this.#replies.isFull) return false
     let hasAdded = false
     while (!this.#needsInput && this.#mayTakeCommand()) {
       const { isStranger } = this.#dispatcher
@@ -164,8 +166,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   }
 
   #mayTakeCommand(): boolean {
-    if (this.#isClosing || this.#isSuspended || this.#socket.destroyed) return false
-    if (!this.#pipeline.hasRoom || this.#replies.isFull) return false
+    if (this.#isClosing || this.#isSuspended || !this.#pipeline.hasRoom) return false
     if (!this.#isSliceCheckDue || !this.client.slice.isOver()) return true
     this.#isSuspended = true
     setImmediate(this.#resume)

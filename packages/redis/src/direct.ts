@@ -2,7 +2,7 @@
 // together: reads as one read, and writes as one series, which shares a commit (docs/internals/redis-port.md, "Order").
 import assert from 'node:assert/strict'
 import { QuorateError } from '@quorate/client'
-import type { CommandBody, OrderedWriter, Result } from '@quorate/protocol'
+import type { CommandBody, RawClient, Result } from '@quorate/protocol'
 import { faultOf, redirection } from './carry-out.ts'
 import { overflow } from './commands/counters.ts'
 import { Refused } from './commands/read-argument.ts'
@@ -10,7 +10,7 @@ import { type Context, type Direct, keyOf } from './context.ts'
 import { failureOf, failureOfSome } from './failure-of.ts'
 import type { Job } from './pipeline.ts'
 import { OK, type Reply } from './protocol/reply.ts'
-import { textOf } from './values.ts'
+import { replyOfStored } from './values.ts'
 
 /** A series has to fit one section, and takes its place in a session's window of 1,024 commands at once. */
 const SERIES_COMMANDS_MAX = 128
@@ -27,7 +27,7 @@ export interface DirectOwner {
 }
 
 /** Starts a job with one key, and the jobs behind it that may leave with it. Returns false if the job needs the `run` of its command. */
-export function startDirect(job: Job, context: Context, writer: OrderedWriter, owner: DirectOwner): boolean {
+export function startDirect(job: Job, context: Context, cache: RawClient, owner: DirectOwner): boolean {
   if (context.client.replies !== 'on' || context.subscriber.onlyListens) return false
   const direct = directOf(job, context)
   const [name] = job.request.keys
@@ -35,10 +35,10 @@ export function startDirect(job: Job, context: Context, writer: OrderedWriter, o
   // The jobs behind it have the same slot, so none of them is redirected unless this one is.
   const moved = redirection(job.request, context)
   if (moved !== null) owner.finish(job, moved)
-  else if (direct === 'read') read(job, keyOf(context, name), context, owner)
+  else if (direct === 'read') read(job, keyOf(context, name), context, cache, owner)
   else {
     const { jobs, commands } = seriesOf(job, direct, context)
-    writer.writeInOrder(keyOf(context, name), commands).then(
+    cache.writeInOrder(keyOf(context, name), commands).then(
       (results) => written(jobs, results, context, owner),
       (error: unknown) => failed(jobs, error, context, owner),
     )
@@ -58,17 +58,17 @@ function directOf({ request, mayBeDirect }: Job, { now }: Context): Direct | nul
 }
 
 /** All these reads have arrived before the one read begins, so its answer is linearizable for each. */
-function read(first: Job, key: Buffer, context: Context, owner: DirectOwner): void {
+function read(first: Job, key: Buffer, context: Context, cache: RawClient, owner: DirectOwner): void {
   const jobs = [first]
   for (let job = first.nextOfKey; job !== null && directOf(job, context) === 'read'; job = job.nextOfKey) {
     job.isStarted = true
     jobs.push(job)
   }
-  context.cache.get(key).then(
+  cache.getRaw(key).then(
     (value) => {
       let reply: Reply
       try {
-        reply = value === undefined ? null : textOf(value)
+        reply = value === null ? null : replyOfStored(value)
       } catch (error) {
         return failed(jobs, error, context, owner)
       }

@@ -1,6 +1,6 @@
 // Starts the commands of one connection, with the rights of its token (docs/internals/redis-port.md).
 import { type Cache, QuorateError } from '@quorate/client'
-import type { OrderedWriter } from '@quorate/protocol'
+import type { RawClient } from '@quorate/protocol'
 import type { Caches } from './caches.ts'
 import { carryOut } from './carry-out.ts'
 import { ClusterClient } from './cluster-client.ts'
@@ -36,8 +36,8 @@ export interface DispatcherOwner extends Pick<DirectOwner, 'finish' | 'proceed'>
 }
 
 interface Entered {
-  /** Every client that `connect` returns is an `OrderedWriter`. Its type does not say so, because users must not depend on it. */
-  readonly cache: Cache & OrderedWriter
+  /** Every client that `connect` returns is a `RawClient`. Its type does not say so, because users must not depend on it. */
+  readonly cache: Cache & RawClient
   readonly context: Context
 }
 

@@ -4,6 +4,15 @@ import type { Socket } from 'node:net'
 /** A connection with so many bytes of replies begins no further command in this turn. */
 const TURN_BYTES = 65_536
 
+/** The flush callbacks of all connections with replies in this turn. They share one `setImmediate`, which is cheaper than one each. */
+let pending: (() => void)[] = []
+
+function endTurn(): void {
+  const callbacks = pending
+  pending = []
+  for (const callback of callbacks) callback()
+}
+
 export class ReplyWriter {
   readonly #socket: Socket
   readonly #hasRoomAgain: () => void
@@ -28,7 +37,7 @@ export class ReplyWriter {
     this.#bytes += reply.length
     if (this.#isScheduled) return
     this.#isScheduled = true
-    setImmediate(this.#endTurn)
+    if (pending.push(this.#endTurn) === 1) setImmediate(endTurn)
   }
 
   /** Writes the replies now. Whoever else writes to the socket, or ends it, has to call this first. */

@@ -1,6 +1,8 @@
 // Translates values between clients of Redis, which know texts of any bytes, and clients of Quorate, which know numbers and strings.
 import { isUtf8 } from 'node:buffer'
 import { limits, type Value } from '@quorate/protocol'
+import { redisCodec } from './codec.ts'
+import { encodeBulk, Encoded, type Reply } from './protocol/reply.ts'
 
 /** Bytes of the longest text: the cluster keeps it in a frame of up to 5 bytes. */
 export const TEXT_BYTES_MAX: number = limits.valueBytes - 5
@@ -37,6 +39,30 @@ export function storedValueOf(text: Buffer): Value {
   }
   bytes.set(text, 1 + lengthBytes)
   return { type: 'bytes', bytes }
+}
+
+/** Returns the reply that shows a stored value. A string or bytes are copied straight into it: decoding would take longer than the read. */
+export function replyOfStored(value: Value): Reply {
+  if (value.type === 'integer') return textOf(value.integer)
+  const { bytes } = value
+  const start = headerBytesOf(bytes)
+  if (start > 0) {
+    const reply = encodeBulk(bytes, start)
+    // The decoder replaces invalid UTF-8 in a string, and GET must show the same as all other commands.
+    if (bytes[0] === BIN_8 || bytes[0] === BIN_8 + 1 || isUtf8(reply)) return new Encoded(reply)
+  }
+  const decoded = redisCodec.decode(bytes)
+  return decoded === undefined ? null : textOf(decoded)
+}
+
+/** Returns the length of the header if the bytes are exactly one string or binary of less than 64 KiB, and otherwise 0. */
+function headerBytesOf(bytes: Uint8Array): number {
+  const { length } = bytes
+  const type = bytes[0]
+  if (length <= 32 && type === FIXSTR + length - 1) return 1
+  if (type === STR_8 || type === BIN_8) return bytes[1] === length - 2 ? 2 : 0
+  if (type !== STR_8 + 1 && type !== BIN_8 + 1) return 0
+  return 256 * (bytes[1] ?? 0) + (bytes[2] ?? 0) === length - 3 ? 3 : 0
 }
 
 export function textOf(value: unknown): Buffer {

@@ -116,3 +116,9 @@ it('BITOP combines its sources as if the shorter ones ended with zeros', async (
     }),
   )
 })
+
+it('a short name is found in any letter case, and not with a zero byte beside it', async () => {
+  const { send } = open()
+  for (const name of ['get', 'GET', 'Get']) expect(await send(name, 'a')).toBe(null)
+  for (const name of ['get\0', '\0get', '']) expect(await send(name, 'a')).toMatch(/^-ERR unknown command/)
+})

@@ -112,24 +112,24 @@ it.each([
 it('a large script in a pipeline builds its reply only after the earlier commands are answered', async () => {
   const order: string[] = []
   const write = (key: string): string => `redis.call('set', KEYS[1], '${key}')`
-  let answerGet: ((value: string) => void) | undefined
+  let answerGet: ((value: unknown) => void) | undefined
   const transact = ([{ value }]: [{ value: string }]): Promise<unknown> => {
     order.push(value)
     if (value === 'small')
       setImmediate(() => {
         order.push('get')
-        answerGet?.('v')
+        answerGet?.({ type: 'bytes', bytes: Buffer.from('\xa1v', 'latin1') })
       })
     return Promise.resolve({ applied: true })
   }
-  const get = (): Promise<unknown> => new Promise((resolve) => (answerGet = resolve))
+  const getRaw = (): Promise<unknown> => new Promise((resolve) => (answerGet = resolve))
   const replies = await send(
     [
       ['GET', 'a'],
       ['EVAL', `${write('large')} ${doubled(21)} return s`, '1', 'b'],
       ['EVAL', `${write('small')} ${doubled(10)} return s`, '1', 'c'],
     ],
-    { get, transact } as Partial<Cache>,
+    { getRaw, transact } as Partial<Cache>,
   )
   expect(order).toEqual(['small', 'get', 'large'])
   expect(replies.replaceAll(/x+/g, ({ length }) => `${length} x`)).toBe(

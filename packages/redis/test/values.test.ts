@@ -3,7 +3,8 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { redisCodec } from '../src/codec.ts'
 import { matcherOf } from '../src/glob.ts'
-import { storedValueOf, textOf, valueOf } from '../src/values.ts'
+import { encodeReply } from '../src/protocol/reply.ts'
+import { replyOfStored, storedValueOf, textOf, valueOf } from '../src/values.ts'
 
 it('any text comes back with the same bytes', () => {
   const text = fc.oneof(
@@ -23,6 +24,37 @@ it('a direct write stores the bytes that the codec makes of the same text', () =
       expect(stored.type === 'bytes' && encoded.equals(stored.bytes), `${length} of ${fill}`).toBe(true)
     }
   expect(storedValueOf(Buffer.from('-5'))).toEqual({ type: 'integer', integer: -5 })
+})
+
+it('a direct read shows any stored bytes as the codec does', () => {
+  const text = fc.oneof(
+    fc.uint8Array({ maxLength: 40 }),
+    fc.string({ unit: 'binary' }).map((one) => Buffer.from(one)),
+    fc
+      .tuple(
+        fc.constantFrom(9, 10, 31, 32, 99, 100, 255, 256, 65_535, 65_536),
+        fc.constantFrom('x', '\uFEFF', 0xff),
+      )
+      .map(([length, fill]) => Buffer.alloc(length, fill)),
+  )
+  const headers = (length: number) => [
+    [],
+    [0xa0 + length],
+    ...[0xd9, 0xc4].flatMap((type) => [
+      [type, length],
+      [type + 1, length >> 8, length],
+      [type + 2, 0, length >> 16, length >> 8, length],
+    ]),
+  ]
+  const property = fc.property(text, fc.constantFrom(0, 0, 1, -1), (body, wrongBy) => {
+    for (const header of headers(body.length + wrongBy)) {
+      const bytes = new Uint8Array(Buffer.concat([Buffer.from(header), body]))
+      const shown = textOf(redisCodec.decode(bytes)).toString('latin1')
+      const reply = encodeReply(replyOfStored({ type: 'bytes', bytes }), 2)
+      expect(reply.toString('latin1')).toBe(`$${shown.length}\r\n${shown}\r\n`)
+    }
+  })
+  fc.assert(property, { numRuns: 300 })
 })
 
 it.each([

@@ -17,7 +17,7 @@ const cluster = new Proxy(
       if (name === 'then') return undefined
       return (key: unknown) => {
         if (name !== 'close') asked.push(`${String(name)} ${String(key)}`)
-        return Promise.resolve(undefined)
+        return Promise.resolve(null)
       }
     },
   },
@@ -96,5 +96,5 @@ it('a person at a terminal is understood, also with HTTP in a value', async () =
   expect(await answerTo('ping\r\n', '\r\necho "HTTP/1.1 is old"\n', 'GET a\n', 'QUIT\r\n')).toBe(
     '+PONG\r\n$15\r\nHTTP/1.1 is old\r\n$-1\r\n+OK\r\n',
   )
-  expect(asked).toEqual(['get a'])
+  expect(asked).toEqual(['getRaw a'])
 })

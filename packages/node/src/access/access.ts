@@ -45,6 +45,10 @@ export class Access {
     this.#keeperHash = options.adminToken === null ? null : tokenHash(options.adminToken)
   }
 
+  get requiresToken(): boolean {
+    return this.#options.isRequired
+  }
+
   /** Returns who asks, or why he is not let in. The answer changes with the plan: a token may be revoked at any time. */
   callerOf({ token, ...from }: Asking): Caller | Denial {
     const { isRequired, allowAdmin } = this.#options

@@ -8,7 +8,8 @@ import { hexOf, IDENTITY_BYTES, textOf } from './text.ts'
 const ON_HEAP_BYTES_MAX = 64
 const SMALL_BYTES_MAX = 1_024
 const COPIED_BYTES_MAX = 8_192
-const nothing = new Uint8Array(0)
+const noBuffer = new ArrayBuffer(0)
+const nothing = new Uint8Array(noBuffer)
 
 /** A read position in borrowed bytes; nothing is copied unless the method says so. */
 export class ByteReader {
@@ -18,6 +19,8 @@ export class ByteReader {
   /** The last copy of `copyWithNeighbours`, and its place in the frame. */
   #copied: Uint8Array = nothing
   #copiedAt = 0
+  /** The `buffer` of `#copied`. V8 does not inline that getter. */
+  #copiedBuffer: ArrayBufferLike = noBuffer
 
   constructor(bytes: Uint8Array, offset = 0) {
     // A Buffer's `slice` is a view; a plain Uint8Array's is a copy. The frame may be either.
@@ -131,8 +134,9 @@ export class ByteReader {
     if (at < this.#copiedAt || at + length > this.#copiedAt + this.#copied.length) {
       this.#copied = this.#bytes.slice(at, at + COPIED_BYTES_MAX)
       this.#copiedAt = at
+      this.#copiedBuffer = this.#copied.buffer
     }
-    return new Uint8Array(this.#copied.buffer, at - this.#copiedAt, length)
+    return new Uint8Array(this.#copiedBuffer, at - this.#copiedAt, length)
   }
 
   text(maxBytes: number): string {

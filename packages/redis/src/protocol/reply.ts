@@ -18,6 +18,7 @@ export type Reply =
   | Pushes
   | Confirmations
   | Decimal
+  | Encoded
   | typeof NO_LIST
   | typeof NO_REPLY
 
@@ -69,6 +70,15 @@ export class Confirmations {
   }
 }
 
+/** An already encoded reply, which is the same in RESP2 and RESP3. */
+export class Encoded {
+  readonly bytes: Buffer
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes
+  }
+}
+
 /** Returns a view of the bytes. */
 export const bufferOf = (bytes: Uint8Array): Buffer =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -91,34 +101,46 @@ export class Decimal {
 export const REPLY_BYTES_MAX = 67_108_864
 
 /** Returns about how many bytes a reply takes. */
-export const bytesOf = (reply: Reply): number =>
-  typeof reply === 'string' || Buffer.isBuffer(reply)
-    ? reply.length
-    : Array.isArray(reply)
-      ? (reply as readonly Reply[]).reduce<number>((sum, each) => sum + bytesOf(each), 0)
-      : 1
+export function bytesOf(reply: Reply): number {
+  if (typeof reply === 'string' || Buffer.isBuffer(reply)) return reply.length
+  if (reply instanceof Encoded) return reply.bytes.length
+  return Array.isArray(reply)
+    ? (reply as readonly Reply[]).reduce<number>((sum, each) => sum + bytesOf(each), 0)
+    : 1
+}
 
 export const OK: Status = new Status('OK')
 
 const ENCODED_OK = Buffer.from('+OK\r\n')
-const [CR, LF] = [0x0d, 0x0a]
+const [CR, LF, BULK, ZERO] = [0x0d, 0x0a, 0x24, 0x30]
 
 /** Returns bytes that the caller must not change. */
 export function encodeReply(reply: Reply, version: Version): Buffer {
   if (reply === OK) return ENCODED_OK
-  if (typeof reply === 'number') return encodeShort(integerLine(reply), 0)
-  if (!Buffer.isBuffer(reply)) return encodePieces(reply, version)
-  const head = `$${reply.length}\r\n`
-  const bytes = encodeShort(head, reply.length + 2)
-  bytes.set(reply, head.length)
-  bytes[bytes.length - 2] = CR
-  bytes[bytes.length - 1] = LF
+  if (reply instanceof Encoded) return reply.bytes
+  if (typeof reply === 'number') return encodeShort(integerLine(reply))
+  return Buffer.isBuffer(reply) ? encodeBulk(reply, 0) : encodePieces(reply, version)
+}
+
+/** Encodes the bytes from `start` on as a bulk string. `start` is at most 4: the bytes in front are copied too, and then overwritten. */
+export function encodeBulk(source: Uint8Array, start: number): Buffer {
+  const length = source.length - start
+  let digits = 1
+  for (let limit = 10; length >= limit; limit *= 10) digits += 1
+  const textAt = digits + 3
+  const bytes = Buffer.allocUnsafe(textAt + length + 2)
+  bytes.set(source, textAt - start)
+  bytes[0] = BULK
+  for (let at = digits, rest = length; at > 0; at -= 1, rest = Math.floor(rest / 10))
+    bytes[at] = ZERO + (rest % 10)
+  bytes[textAt - 2] = bytes[textAt + length] = CR
+  bytes[textAt - 1] = bytes[textAt + length + 1] = LF
   return bytes
 }
 
-/** Returns a short ASCII text with room behind it. A loop is faster here than a call of `Buffer.write`. */
-function encodeShort(text: string, room: number): Buffer {
-  const bytes = Buffer.allocUnsafe(text.length + room)
+/** Encodes a short ASCII text. A loop is faster here than a call of `Buffer.write`. */
+function encodeShort(text: string): Buffer {
+  const bytes = Buffer.allocUnsafe(text.length)
   for (let at = 0; at < text.length; at += 1) bytes[at] = text.codePointAt(at) ?? 0
   return bytes
 }
@@ -145,6 +167,7 @@ function write(reply: Reply, version: Version, pieces: (string | Buffer)[]): voi
   else if (reply instanceof Failure) pieces.push(`-${oneLine(reply.text)}\r\n`)
   else if (reply === NO_LIST) pieces.push(version === 3 ? '_\r\n' : '*-1\r\n')
   else if (reply instanceof Confirmations) pieces.push(...reply.parts)
+  else if (reply instanceof Encoded) pieces.push(reply.bytes)
   else if (reply instanceof Decimal) writeDecimal(reply.value, version, pieces)
   else if (reply instanceof Pairs) {
     const { entries } = reply

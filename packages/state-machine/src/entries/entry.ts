@@ -1,5 +1,5 @@
 // A user's entry, in memory and as a row (kind 4), and how its size is counted.
-import type { Result, Value } from '@quorate/protocol'
+import type { Value } from '@quorate/protocol'
 import { decodeValue } from '@quorate/protocol'
 import { BadStateError } from '../rows/bad-state-error.ts'
 import { finishHash, hashBytesInto, hashNumberInto, type Lanes, laneSeeds } from '../hash.ts'
@@ -70,11 +70,6 @@ export function entryValue(entry: Entry): Value {
 /** True if the deadline has come: the entry exists until it is swept, and is absent for everybody (docs/internals/time.md). */
 export function isExpired(entry: Entry, clock: number): boolean {
   return entry.deadline !== 0 && entry.deadline <= clock
-}
-
-/** Returns the result of a read that found the entry. */
-export function entryResult(entry: Entry): Result {
-  return { type: 'entry', version: entry.version, value: entryValue(entry), expiresAt: entry.deadline }
 }
 
 export function decodeEntryRow(key: Uint8Array, bytes: Uint8Array): Entry {

@@ -54,13 +54,6 @@ export class KnownEntries {
     return this.#copyOf(this.locate(key, 0, key.length, hash))
   }
 
-  /** As `find`, for a use of the entry: the eviction hand spares it once. */
-  findUsed(key: Uint8Array, hash: number): Known | undefined {
-    const found = this.locate(key, 0, key.length, hash)
-    if (found.ref !== 0) found.table.records.setVisited(found.ref, true)
-    return this.#copyOf(found)
-  }
-
   /** Returns a copy of the entry if it is newer than the last released checkpoint; otherwise undefined. */
   findDirty(key: Uint8Array, hash: number): Known | undefined {
     return this.#copyOf(this.#locateDirty(key, 0, key.length, hash))

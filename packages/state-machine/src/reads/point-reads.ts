@@ -1,13 +1,15 @@
 // Reads of single keys, from memory or with rows of the store (rule 27; shard-read.ts says how a host goes on with them).
-import type { Answer } from '@quorate/protocol'
-import { limits, slotOf } from '@quorate/protocol'
+import type { Answer, Position } from '@quorate/protocol'
+import { limits, slotOf, valueLength } from '@quorate/protocol'
 import { assert } from '../assert.ts'
-import { decodeEntryRow, type Entry, entryResult, isExpired, type Known } from '../entries/entry.ts'
+import { decodeEntryRow } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { KnownEntries } from '../entries/known-entries.ts'
 import { rowKind } from '../rows/row-kind.ts'
+import { isServed } from '../slots/slot-owner.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import type { Moment } from './moment.ts'
+import { absent, type ReadResult, resultOfEntry, resultOfRecord } from './read-result.ts'
 import type { ReadPlace, ReadStep, ReadTicket } from './shard-read.ts'
 
 /** The most that one read fetches, by the average size of entries. It is several frames, as entries differ in size. */
@@ -38,13 +40,13 @@ export class PointReads {
     let bytes = 0
     for (const key of keys) {
       const hash = this.#known.hash(key)
-      const known = this.#findUsed(key, hash)
-      bytes += known?.value.length ?? 0
+      const result = this.#findUsed(key, hash)
+      if (result?.type === 'entry') bytes += valueLength(result.value)
       // Every value is a copy.
       if (bytes > limits.frameBytes) return { type: 'tooLarge' }
-      const place = { key, hash, slot: slotOf(key), known }
+      const place = { key, hash, slot: slotOf(key), result }
       places.push(place)
-      if (known === undefined && this.#slots.isServed(place.slot)) missing.push(place)
+      if (result === undefined && this.#slots.isServed(place.slot)) missing.push(place)
     }
     if (missing.length === 0) return this.#answerAll(places, t)
     const { count, bytes: held } = this.#slots.totals
@@ -64,10 +66,13 @@ export class PointReads {
     }
   }
 
-  /** Returns the entry for a read; undefined if the store must be read. */
-  #findUsed(key: Uint8Array, hash: number): Known | undefined {
-    const known = this.#known.findUsed(key, hash)
-    return known === undefined && this.#known.hot.holdsAll ? null : known
+  /** Returns undefined if the store must be read. The eviction hand spares an entry once after it was found here. */
+  #findUsed(key: Uint8Array, hash: number): ReadResult | undefined {
+    const { table, ref } = this.#known.locate(key, 0, key.length, hash)
+    this.#known.forgetFound()
+    if (ref === 0) return this.#known.hot.holdsAll ? absent : undefined
+    table.records.setVisited(ref, true)
+    return resultOfRecord(table.records, ref)
   }
 
   complete(ticket: ReadTicket, rows: readonly (Uint8Array | undefined)[]): ReadStep {
@@ -82,20 +87,20 @@ export class PointReads {
         places.map(({ key }) => key),
         t,
       )
-    const fetched = new Map<string, Known>()
+    const fetched = new Map<string, ReadResult>()
     for (const [at, { key, hash }] of ticket.missing.entries()) {
       const row = rows[at]
       // Everything written since the fetch began is in an overlay, as nothing was released.
       if (this.#known.isDirty(key, hash)) continue
       const known = row === undefined ? null : decodeEntryRow(key, row)
-      fetched.set(keyName(key), known)
+      fetched.set(keyName(key), resultOfEntry(known))
       this.#known.hot.remember(key, hash, known)
     }
     return this.#answerAll(
       places.map((place) => {
         const dirty = this.#known.findDirty(place.key, place.hash)
-        const clean = place.known === undefined ? fetched.get(keyName(place.key)) : place.known
-        return { ...place, known: dirty === undefined ? clean : dirty }
+        const clean = place.result ?? fetched.get(keyName(place.key))
+        return { ...place, result: dirty === undefined ? clean : resultOfEntry(dirty) }
       }),
       t,
     )
@@ -105,25 +110,30 @@ export class PointReads {
   #answerAll(places: readonly ReadPlace[], wanted: number): ReadStep {
     // The clock may have passed `wanted` while the read waited for a tick. Entries that expired since may have been swept, so the answer
     // must not claim an earlier time.
-    const t = Math.max(wanted, this.#now.clock)
-    for (const { slot, known = null } of places)
-      if (known !== null && this.#expiresUntil(known, t) && this.#slots.isServed(slot))
+    const { clock, lastVersion: version } = this.#now
+    const t = Math.max(wanted, clock)
+    for (const { slot, result = absent } of places)
+      if (hasExpired(result, t) && !hasExpired(result, clock) && this.#slots.isServed(slot))
         return { type: 'tick', t }
-    return { type: 'answers', answers: places.map((place) => this.#answer(place, t)) }
-  }
-
-  #expiresUntil(entry: Entry, t: number): boolean {
-    return isExpired(entry, t) && !isExpired(entry, this.#now.clock)
-  }
-
-  #answer({ slot, known = null }: ReadPlace, t: number): Answer {
-    const position = { epoch: this.#slots.epoch(slot), version: this.#now.lastVersion, t }
-    if (!this.#slots.isServed(slot)) return { type: 'refused', code: 'MOVED', position }
-    if (known === null || isExpired(known, t)) {
-      this.#counts.misses += 1
-      return { type: 'applied', position, result: { type: 'absent' } }
+    const answers: Answer[] = []
+    let position: Position | null = null
+    for (const { slot, result = absent } of places) {
+      const { state, epoch } = this.#slots.ownerOf(slot)
+      if (position === null || position.epoch !== epoch) position = { epoch, version, t }
+      answers.push(
+        isServed(state) ? this.#answer(result, position) : { type: 'refused', code: 'MOVED', position },
+      )
     }
-    this.#counts.hits += 1
-    return { type: 'applied', position, result: entryResult(known) }
+    return { type: 'answers', answers }
+  }
+
+  #answer(found: ReadResult, position: Position): Answer {
+    const result = hasExpired(found, position.t) ? absent : found
+    if (result.type === 'absent') this.#counts.misses += 1
+    else this.#counts.hits += 1
+    return { type: 'applied', position, result }
   }
 }
+
+const hasExpired = (result: ReadResult, t: number): boolean =>
+  result.type === 'entry' && result.expiresAt !== 0 && result.expiresAt <= t

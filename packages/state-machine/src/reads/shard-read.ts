@@ -12,9 +12,9 @@
  * All keys of one read are evaluated at one moment: that of the call that returned the answers.
  */
 import type { Answer } from '@quorate/protocol'
-import type { Known } from '../entries/entry.ts'
 import type { RowKey } from '../replicated-state.ts'
 import type { SlotOwner } from '../slots/slot-owner.ts'
+import type { ReadResult } from './read-result.ts'
 
 export type ReadStep =
   | { readonly type: 'answers'; readonly answers: readonly Answer[] }
@@ -41,6 +41,6 @@ export interface ReadPlace {
   readonly key: Uint8Array
   readonly hash: number
   readonly slot: number
-  /** The entry that memory held when the ticket was made; undefined if the store must be read. */
-  readonly known: Known | undefined
+  /** What memory held when the ticket was made; undefined if the store must be read. */
+  readonly result: ReadResult | undefined
 }

@@ -1,0 +1,56 @@
+// What a read finds for one key. A typed array costs more to make than all other objects of a read together, so each
+// small value allocates only one typed array.
+import { decodeValue, ownCopy, type Result, TAG_BYTES, type Value } from '@quorate/protocol'
+import { entryValue, type Known } from '../entries/entry.ts'
+import type { RecordArena, RecordChunk } from '../entries/record-arena.ts'
+
+export type ReadResult = Extract<Result, { type: 'entry' | 'absent' }>
+
+export const absent: ReadResult = { type: 'absent' }
+
+/** As in Node's pool of buffers, a value that is kept pins at most this much memory. */
+const SLAB_BYTES = 8_192
+/** Up to this length a loop copies faster than `subarray` and `set`. */
+const LOOPED_BYTES_MAX = 256
+/** V8 keeps arrays up to this length on its heap, where they pin nothing. */
+const ON_HEAP_BYTES_MAX = 64
+
+let slab = new ArrayBuffer(0)
+let slabWords = new Int32Array(slab)
+/** Invariant: the words below this belong to results, and are never written again. */
+let usedWords = 0
+
+export function resultOfEntry(entry: Known): ReadResult {
+  if (entry === null) return absent
+  return { type: 'entry', version: entry.version, value: entryValue(entry), expiresAt: entry.deadline }
+}
+
+/** The value is a copy, because the next write may overwrite the record before the answer is sent. */
+export function resultOfRecord(records: RecordArena, ref: number): ReadResult {
+  if (records.isAbsent(ref)) return absent
+  const value = copyValue(records.chunk(ref), records.valueAt(ref), records.valueLength(ref))
+  return { type: 'entry', version: records.version(ref), value, expiresAt: records.deadline(ref) }
+}
+
+/** `at` and `length` include the tag. `at` is a multiple of 4. */
+function copyValue({ bytes, words }: RecordChunk, at: number, length: number): Value {
+  if (bytes[at] !== TAG_BYTES) return decodeValue(bytes.subarray(at, at + length))
+  if (length > LOOPED_BYTES_MAX) return { type: 'bytes', bytes: ownCopy(bytes.subarray(at + 1, at + length)) }
+  if (length <= ON_HEAP_BYTES_MAX) {
+    const copy = new Uint8Array(length - 1)
+    for (let byte = 1; byte < length; byte += 1) copy[byte - 1] = bytes[at + byte] ?? 0
+    return { type: 'bytes', bytes: copy }
+  }
+  const count = (length + 3) >> 2
+  if (usedWords + count > slabWords.length) {
+    slab = new ArrayBuffer(SLAB_BYTES)
+    slabWords = new Int32Array(slab)
+    usedWords = 0
+  }
+  const target = slabWords
+  const from = at >> 2
+  const to = usedWords
+  usedWords += count
+  for (let word = 0; word < count; word += 1) target[to + word] = words[from + word] ?? 0
+  return { type: 'bytes', bytes: new Uint8Array(slab, 4 * to + 1, length - 1) }
+}

@@ -84,7 +84,8 @@ function openNode() {
       const frame = decodeServerFrame(bytes)
       if (frame.type === 'replies') replies.push(...(frame.replies as ClientReply[]))
     }
-    const wire = acceptor.accept({ remote: `${token}:1`, token, bufferedBytes: 0, send, close: () => {} })
+    const socket = { remote: `${token}:1`, token, bufferedBytes: 0, send, close: () => {} }
+    const wire = acceptor.accept(socket)
     const version = { protocolMin: PROTOCOL_VERSION_MIN, protocolMax: PROTOCOL_VERSION_MAX }
     wire.frame(encodeClientFrame({ type: 'hello', ...version, clusterId: null, features: 0 }))
     /** Each byte of a key is the id of the request. */
@@ -102,7 +103,7 @@ function openNode() {
       // A socket uses its buffer again.
       frame.fill(0)
     }
-    return { read, replies, wire }
+    return { read, replies, wire, socket }
   }
   const shop = join('shop')
   shop.read(100, 1)
@@ -131,6 +132,24 @@ it('a frame full of requests for another leader is refused over several turns, e
   expect(requests.length - shares.measures.waiting).toBeLessThan(PROMPT_REFUSALS_MAX + CAPACITY)
   await time.run(1)
   expect(greedy.replies).toMatchObject(requests.map(({ requestId }) => ({ requestId, code: 'NOT_LEADER' })))
+})
+
+it.each([
+  ['the first half of many reads is sent before the turn ends', 12, 0, 4],
+  ['the second half is not split again', 48, 0, 4],
+  ['a few reads are answered in one frame', 2, 0, 0],
+  ['a client that has not read its replies gets none early', 12, 1, 0],
+])('%s', async (_, keys, bufferedBytes, early) => {
+  const { time, greedy, reads } = openNode()
+  greedy.socket.bufferedBytes = bufferedBytes
+  const ids = [1, 2, 3, 4, 5, 6, 7, 8]
+  for (let round = 0; round < 3; round += 1) {
+    for (const id of ids) greedy.read(id, keys)
+    for (const read of reads.splice(0)) read.answers([])
+    expect(greedy.replies).toHaveLength(early)
+    await time.run(1)
+    expect(greedy.replies.splice(0).map(({ requestId }) => requestId)).toEqual(ids)
+  }
 })
 
 it('large requests begin one after the other with their own keys, while small ones and refusals do not wait', async () => {

@@ -179,12 +179,14 @@ export class Gate {
 
   /** Returns the read that the shard carries out in the place of this one. */
   read(read: ReadRequest, asker: NearAsker | null): ReadRequest {
-    if (asker === null) return { ...read, answers: (answers) => this.#evaluated(read, answers, null) }
+    const { keys, scan, refused } = read
+    if (asker === null)
+      return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, null) }
     const { client } = asker
     const { endings } = client
     // The read was allowed by the rights that the client has now. It may lose them while the read waits for a round or for rows.
     const current = (): NearAsker => (client.endings === endings ? asker : { client, remembers: false })
-    return { ...read, answers: (answers) => this.#evaluated(read, answers, current()) }
+    return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
   }
 
   /** Called at the moment that the answers show: no log entry is applied between the evaluation and this call. */

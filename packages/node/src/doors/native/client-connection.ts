@@ -300,12 +300,12 @@ export class ClientConnection {
     return this.#near
   }
 
-  #read(request: ClientRead, caller: Caller, shard: ServedShard, { denied, ...replies }: End): void {
+  #read(request: ClientRead, caller: Caller, shard: ServedShard, end: End): void {
     const isAllowed =
       request.type === 'read'
         ? mayRead(caller, request.section.keys)
         : mayReadPrefix(caller, request.section.prefix)
-    if (!isAllowed) return denied()
+    if (!isAllowed) return end.denied()
     const { counts } = this.#parts.hot
     if (counts !== null && request.type === 'read' && shard.leaderTime !== null)
       counts.read(request.section.keys)
@@ -316,12 +316,12 @@ export class ClientConnection {
     }
     const refused = (code: Rejection): void => {
       if (code === 'MOVED') this.#hints?.refused(request.section.group, own)
-      replies.refused(code)
+      end.refused(code)
     }
     const near = request.type === 'read' ? request.near : undefined
     const asker = (near === undefined ? this.#near : this.#nearOf(caller))?.asker(near?.remembers === true)
     beginRead(shard, own, asker ?? null, {
-      ...replies,
+      reply: end.reply,
       refused,
       reserve,
       readsPinned: this.#readsPinned,
@@ -357,6 +357,7 @@ export class ClientConnection {
       if (ticket !== null) this.#shared.replied(ticket, type, given)
       if (given.type !== 'refused') this.#parts.counts.took(type, this.#parts.service.now() - arrivedAt)
       this.#reply(kind, given)
+      if (type === 'read' && this.#shared.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
     }
     const refused = (code: Rejection): void =>
       reply({
@@ -383,7 +384,7 @@ export class ClientConnection {
   #write(request: WriteRequest, caller: Caller, shard: ServedShard, { reply, refused, denied }: End): void {
     const { requestId, group } = request
     const section = passingCopy(request.section)
-    const own = { ...request, section }
+    const own: WriteRequest = { type: 'write', requestId, group, section }
     const { leaderTime } = shard
     const { service } = this.#parts
     const admission = admitWrite(section, { group, caller, leaderTime, service })
@@ -433,13 +434,18 @@ export class ClientConnection {
     this.#parts.turn.at('clients', this.#flush)
   }
 
-  /** Sends the answers of the turn, behind the hints and grants that the client needs for them. */
   readonly #flush = (): void => {
+    this.#sendReplies()
+    this.#shared.endReplied()
+  }
+
+  /** Sends the replies that wait, behind the hints and grants that the client needs for them. */
+  #sendReplies(): void {
     const hints = this.#hints?.take() ?? []
     if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })
     for (const grants of this.#sessions.takeGrants()) this.#outbox.send({ type: 'grants', grants })
     this.#outbox.flush()
-    this.#shared.endReplied()
+    this.#shared.repliesSent()
   }
 
   #refuse(code: PlainErrorCode, message: string): void {

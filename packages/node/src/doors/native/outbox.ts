@@ -53,6 +53,11 @@ export class Outbox {
     return this.#isClosed
   }
 
+  /** True if the send buffer is empty. Otherwise a reply that is sent early would only wait there. */
+  get isDrained(): boolean {
+    return this.#connection.bufferedBytes === 0
+  }
+
   /** Drops what waits, and all that comes later. */
   close(): void {
     this.#isClosed = true

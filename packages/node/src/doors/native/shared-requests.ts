@@ -18,8 +18,12 @@ import { ownCopyOf } from './read-request.ts'
 const WAITING_BYTES = 1_024
 /** Each key of a read is an object of its own. */
 const WAITING_KEY_BYTES = 128
-/** Misdirected requests of one turn that are refused at once. Further ones take their share, because a refusal can cost more than an answer. */
+/** Misdirected requests of one turn that are refused at once. Further ones take their share, or one frame of them could block the node. */
 export const PROMPT_REFUSALS_MAX = 1_024
+/** The cost of about 100 small reads. The client's next reads arrive in two batches, and smaller ones are not worth a read round each. */
+const EARLY_REPLY_COST_MIN = 192
+/** Requests differ in size, so the first half of the answers needs only this fraction of the cost of the second. */
+const EARLY_REPLY_RATIO = 0.8
 /** The weight of the newest answer in the expected size of the next ones. */
 const ANSWER_WEIGHT = 1 / 4
 
@@ -55,12 +59,32 @@ export class SharedRequests {
   #answerBytes = 0
   /** The misdirected requests that were refused at once in this turn. */
   #promptRefusals = 0
+  /** The cost of the reads that have begun and have no reply, and of those that were answered in this turn. */
+  #unansweredCost = 0
+  #answeredCost = 0
+  /**
+   * False for the rest of a turn in which replies were sent or a write was answered. Answers to writes have no bound on their size, so
+   * sending them could close the connection in the middle of a shard's work.
+   */
+  #maySendEarly = true
 
   constructor(queue: RequestQueue, service: Pick<Service, 'shard'>, handler: RequestHandler) {
     this.share = queue.share
     this.#queue = queue
     this.#service = service
     this.#handler = handler
+  }
+
+  /**
+   * True if about half of many reads are answered. If their replies leave now, the client works on them while this node answers the rest.
+   * Writes do not count, because each half would need log entries and syncs of its own (decision 50).
+   */
+  get shouldSendEarly(): boolean {
+    return (
+      this.#maySendEarly &&
+      this.#unansweredCost >= EARLY_REPLY_COST_MIN &&
+      this.#answeredCost >= EARLY_REPLY_RATIO * this.#unansweredCost
+    )
   }
 
   arrive(arrival: Arrival): void {
@@ -86,14 +110,24 @@ export class SharedRequests {
   /** Called with the reply to a request that has a ticket. */
   replied(ticket: Ticket, type: ClientRequest['type'], reply: ClientReply): void {
     this.#replied.push(ticket)
-    if (reply.type === 'answers' && type === 'read') this.#expect(reply.answers[0])
+    if (type === 'write') this.#maySendEarly = false
+    if (type !== 'read') return
+    this.#unansweredCost -= ticket.cost
+    this.#answeredCost += ticket.cost
+    if (reply.type === 'answers') this.#expect(reply.answers[0])
   }
 
-  /** Called when the replies of a turn leave. If requests ended at once, a client could fill a turn with any number of lease reads. */
+  repliesSent(): void {
+    this.#maySendEarly = false
+  }
+
+  /** Called at the end of a turn with replies. If requests ended at once, a client could fill a turn with any number of lease reads. */
   endReplied(): void {
     for (const { cost, period } of this.#replied) this.share.end(cost, period)
     this.#replied.length = 0
     this.#promptRefusals = 0
+    this.#answeredCost = 0
+    this.#maySendEarly = true
   }
 
   /** Refuses the requests that wait. */
@@ -102,6 +136,7 @@ export class SharedRequests {
   }
 
   #begin(arrival: Arrival, cost: number): void {
+    if (arrival.request.type === 'read') this.#unansweredCost += cost
     this.#handler.begin(arrival, { cost, period: this.share.begin(cost) })
   }
 

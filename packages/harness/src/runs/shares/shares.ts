@@ -16,10 +16,10 @@ import { UsageError } from '../../process/refusal.ts'
 import { printLine } from '../../process/report.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { atLeast, atMost, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
-import { openConnections } from './connections.ts'
+import { type KeyValues, openConnections } from './connections.ts'
 import type { Asked, GreedyOrder } from './greedy-client.ts'
 import { type Load, loads } from './loads.ts'
-import { askSteadily, ORDINARY_CLIENTS } from './ordinary-clients.ts'
+import { askSteadily, ORDINARY_CLIENTS, type Served } from './ordinary-clients.ts'
 import { type Site, startSite } from './site.ts'
 
 const RATE_SHARE_MIN = 0.95
@@ -34,6 +34,7 @@ interface Sizes {
   readonly seconds: number
   readonly rate: number
   readonly rounds: number
+  readonly repeats: number
   readonly nice: number
 }
 
@@ -54,6 +55,7 @@ export const shareFigures: NamedRun = checkRun({
     seconds: amount('how long the ordinary clients are measured before, during and after', 6),
     rate: count('operations a second of the ten ordinary clients together', 500),
     rounds: count(`rounds of ${ALONE_SECONDS} s of the greedy client alone; the median counts`, 3, 0),
+    repeats: count('measurements of the ordinary clients beside the greedy one; the median counts', 1),
     nice: count('the nice value of the greedy process', 19, 0, 19),
   },
   check: async ({ loads: listed, beside, ...sizes }, directory) => {
@@ -66,7 +68,7 @@ export const shareFigures: NamedRun = checkRun({
       if (other !== undefined) sites.push(await startSite(path.join(directory, 'other'), other))
       // In its first seconds a cluster stalls now and then, which would make the first "before" too high. These figures are dropped.
       for (const load of chosen.slice(0, 1))
-        await measure(sites, load, { ...sizes, rounds: 0, seconds: WARM_SECONDS })
+        await measure(sites, load, { ...sizes, rounds: 0, repeats: 1, seconds: WARM_SECONDS })
       for (const load of chosen) {
         const [own = [], others] = await measure(sites, load, sizes)
         printLine(`${formatFigures(load.about, own)}\n`)
@@ -108,10 +110,7 @@ async function measure(sites: readonly Site[], load: Load, sizes: Sizes): Promis
     // The order changes each round, so that a drift of the machine hits both builds.
     for (let round = 0; round < sizes.rounds; round += 1)
       for (const side of round % 2 === 0 ? sides : sides.toReversed()) await measureAlone(side)
-    const figures: Figure[][] = []
-    for (const side of sides)
-      figures.push([...(await measureTogether(side, load, sizes)), ...aloneFigures(side)])
-    return figures
+    return await measureTogether(sides, load, sizes)
   } finally {
     await Promise.all(sides.map(({ greedy }) => greedy.kill()))
   }
@@ -123,43 +122,76 @@ async function measureAlone({ site, greedy, alone }: Side): Promise<void> {
   alone.push({ rate: operations / seconds, cpuUs: (1_000 * (site.cpuMs() - beforeMs)) / operations })
 }
 
+const median = <Name extends string>(rounds: readonly Record<Name, number>[], name: Name): number =>
+  percentile(
+    rounds.map((round) => round[name]),
+    0.5,
+  )
+
 function aloneFigures({ alone }: Side): Figure[] {
   if (alone.length === 0) return []
-  const median = (name: 'rate' | 'cpuUs'): number =>
-    percentile(
-      alone.map((round) => round[name]),
-      0.5,
-    )
   return [
-    shown('rate of the greedy client alone', median('rate'), '/s'),
-    shown('CPU of the nodes for each of these', median('cpuUs'), 'µs'),
+    shown('rate of the greedy client alone', median(alone, 'rate'), '/s'),
+    shown('CPU of the nodes for each of these', median(alone, 'cpuUs'), 'µs'),
   ]
 }
 
-async function measureTogether({ site, greedy }: Side, load: Load, sizes: Sizes): Promise<Figure[]> {
-  const target = site.targetOf('ordinary', load)
-  const steady = { keys: target.keys, rate: sizes.rate, seconds: sizes.seconds }
-  const clients = await openConnections(target, ORDINARY_CLIENTS)
+/** The ordinary clients of one side, and their measurements so far. */
+interface Ordinary {
+  readonly side: Side
+  readonly run: (seconds: number) => Promise<Served>
+  readonly before: Served
+  readonly during: (Served & { readonly greedyRate: number; readonly greedyFailures: number })[]
+}
+
+async function measureTogether(
+  sides: readonly Side[],
+  load: Load,
+  { rate, seconds, repeats }: Sizes,
+): Promise<Figure[][]> {
+  const opened: KeyValues[] = []
+  const all: Ordinary[] = []
   try {
-    await site.untilIdle()
-    await askSteadily(clients, { ...steady, seconds: ORDINARY_WARM_SECONDS })
-    const before = await askSteadily(clients, steady)
-    const [during, asked] = await Promise.all([
-      askSteadily(clients, steady),
-      greedy.ask({ do: 'ask', seconds: sizes.seconds }),
-    ])
-    const phases = Object.entries({ before, during, after: await askSteadily(clients, steady) })
-    return [
-      ...phases.map(([when, { p50Ms }]) => shown(`p50 of the ten ${when}`, p50Ms, 'ms')),
-      ...phases.map(([when, { p99Ms }]) => shown(`p99 of the ten ${when}`, p99Ms, 'ms')),
-      ...phases.map(([when, { rate }]) => shown(`rate of the ten ${when}`, rate, '/s')),
-      shown('p99 during, as a multiple of before', during.p99Ms / before.p99Ms, ''),
-      atLeast('rate during, as a share of before', during.rate / before.rate, RATE_SHARE_MIN, ''),
-      atMost('operations of the ten that failed', during.failures, 0, ''),
-      shown('rate of the greedy client during', asked.operations / asked.seconds, '/s'),
-      shown('its operations that failed', asked.failures, ''),
-    ]
+    for (const side of sides) {
+      const target = side.site.targetOf('ordinary', load)
+      const clients = await openConnections(target, ORDINARY_CLIENTS)
+      opened.push(...clients)
+      const run = (time: number): Promise<Served> =>
+        askSteadily(clients, { keys: target.keys, rate, seconds: time })
+      await side.site.untilIdle()
+      await run(ORDINARY_WARM_SECONDS)
+      all.push({ side, run, before: await run(seconds), during: [] })
+    }
+    for (let round = 0; round < repeats; round += 1)
+      for (const { side, run, during } of round % 2 === 0 ? all : all.toReversed()) {
+        const [phase, asked] = await Promise.all([run(seconds), side.greedy.ask({ do: 'ask', seconds })])
+        during.push({
+          ...phase,
+          greedyRate: asked.operations / asked.seconds,
+          greedyFailures: asked.failures,
+        })
+      }
+    const figures: Figure[][] = []
+    for (const one of all)
+      figures.push([...togetherFigures(one, await one.run(seconds)), ...aloneFigures(one.side)])
+    return figures
   } finally {
-    await Promise.all(clients.map((client) => client.close()))
+    await Promise.all(opened.map((client) => client.close()))
   }
+}
+
+function togetherFigures({ before, during }: Ordinary, after: Served): Figure[] {
+  const phases = Object.entries<readonly Served[]>({ before: [before], during, after: [after] })
+  const sum = (name: 'failures' | 'greedyFailures'): number =>
+    during.reduce((total, round) => total + round[name], 0)
+  return [
+    ...phases.map(([when, rounds]) => shown(`p50 of the ten ${when}`, median(rounds, 'p50Ms'), 'ms')),
+    ...phases.map(([when, rounds]) => shown(`p99 of the ten ${when}`, median(rounds, 'p99Ms'), 'ms')),
+    ...phases.map(([when, rounds]) => shown(`rate of the ten ${when}`, median(rounds, 'rate'), '/s')),
+    shown('p99 during, as a multiple of before', median(during, 'p99Ms') / before.p99Ms, ''),
+    atLeast('rate during, as a share of before', median(during, 'rate') / before.rate, RATE_SHARE_MIN, ''),
+    atMost('operations of the ten that failed', sum('failures'), 0, ''),
+    shown('rate of the greedy client during', median(during, 'greedyRate'), '/s'),
+    shown('its operations that failed', sum('greedyFailures'), ''),
+  ]
 }

@@ -170,7 +170,11 @@ function compare(told: Record<string, unknown>, { entries, bytes }: BackupTotals
 
 const isNatural = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
 
+/** `JSON.parse` can take fifty times the memory of its text. The longest record that is written lists every second slot, in about 100 KiB. */
+const JSON_BYTES_MAX = 1_048_576
+
 function jsonIn(payload: Buffer): Record<string, unknown> {
+  if (payload.length > JSON_BYTES_MAX) throw damaged('a record of JSON is longer than 1 MiB')
   try {
     const value: unknown = JSON.parse(payload.toString())
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>

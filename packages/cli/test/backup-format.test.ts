@@ -204,14 +204,16 @@ test('sets of slots have one form as runs', () => {
     expect(bitsOfRuns(runs)).toBeNull()
 })
 
-test('the most scattered slots fit a record of JSON, and a record above 1 MiB is refused', () => {
+test('many prefixes and scattered slots are read, but JSON of a million elements is refused', () => {
   const writer = new BackupWriter()
-  const records = [writer.begin(header)]
+  const records = [
+    writer.begin({ ...header, prefixes: Array.from({ length: 2_000 }, () => 'p'.repeat(1_000)) }),
+  ]
   for (const bits of [0x55, 0xaa]) {
     const slots = all.map(() => bits)
     records.push(writer.part({ shard: bits, index: 5, clock: 6, lastVersion: 7, slots }), writer.endPart())
   }
   expect(read(Buffer.concat([...records, writer.end()])).at(-1)?.type).toBe('end')
-  const long = new BackupWriter().begin({ ...header, cluster: 'c'.repeat(1_048_576) })
-  expect(() => read(long)).toThrow('a record of JSON is longer than 1 MiB')
+  const long = new BackupWriter().begin({ ...header, prefixes: Array.from({ length: 1_000_000 }, () => '') })
+  expect(() => read(long)).toThrow('more than a million elements')
 })

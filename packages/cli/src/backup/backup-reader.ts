@@ -170,11 +170,16 @@ function compare(told: Record<string, unknown>, { entries, bytes }: BackupTotals
 
 const isNatural = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0
 
-/** `JSON.parse` can take fifty times the memory of its text. The longest record that is written lists every second slot, in about 100 KiB. */
-const JSON_BYTES_MAX = 1_048_576
+/** Each element costs `JSON.parse` far more memory than its text. Length alone is no fault, because a header lists the user's prefixes. */
+const JSON_ELEMENTS_MAX = 1_000_000
+const [COMMA, OPEN_ARRAY, OPEN_OBJECT] = [0x2c, 0x5b, 0x7b]
 
 function jsonIn(payload: Buffer): Record<string, unknown> {
-  if (payload.length > JSON_BYTES_MAX) throw damaged('a record of JSON is longer than 1 MiB')
+  let elements = 0
+  for (const byte of payload) {
+    if (byte === COMMA || byte === OPEN_ARRAY || byte === OPEN_OBJECT) elements += 1
+    if (elements > JSON_ELEMENTS_MAX) throw damaged('a record of JSON has more than a million elements')
+  }
   try {
     const value: unknown = JSON.parse(payload.toString())
     if (typeof value === 'object' && value !== null) return value as Record<string, unknown>

@@ -45,10 +45,10 @@ const shared = new QuorateKeyv(cache, { prefix })
 const only = new Keyv({ store: shared })
 only.namespace = 'b'
 assert.equal(await only.get('c'), '3 c')
-assert.throws(() => new Keyv({ store: shared, namespace: 'users' }), /make another one/)
+assert.throws(() => new Keyv({ store: shared, namespace: 'users' }), /create a separate store/)
 const nameless = new QuorateKeyv(cache, { prefix })
 assert.equal(new Keyv({ store: nameless }).namespace, undefined)
-assert.throws(() => new Keyv({ store: nameless, namespace: 'a' }), /make another one/)
+assert.throws(() => new Keyv({ store: nameless, namespace: 'a' }), /create a separate store/)
 
 // Keyv 6 finds what Keyv 5 has stored under a namespace, and the other way round.
 const older = new Keyv5({ store: new QuorateKeyv(cache, { prefix }), namespace: 'both' })

@@ -112,12 +112,12 @@ export function parseBenchOptions(args: readonly string[]): BenchOptions {
   const shards = whole('shards', values.shards, 1)
   const against = (['against', 'against-shards'] as const).find((flag) => values[flag] !== undefined)
   if (sizing && (against !== undefined || values.systems !== undefined || values.scale))
-    throw new Error('--sizing goes with none of --against, --against-shards, --systems and --scale')
+    throw new Error('--sizing cannot be used with --against, --against-shards, --systems or --scale')
   if (against !== undefined && (values.systems !== undefined || values.scale))
-    throw new Error(`--${against} compares Quorate with itself, and goes with neither --systems nor --scale`)
+    throw new Error(`--${against} compares Quorate with itself and cannot be used with --systems or --scale`)
   const aloneToo = values['alone-too']
   if (aloneToo && (values.alone || values.scale || sizing))
-    throw new Error('--alone-too goes with none of --alone, --scale and --sizing')
+    throw new Error('--alone-too cannot be used with --alone, --scale or --sizing')
   const isComparison = against !== undefined || aloneToo
   const comparedLines = aloneToo ? ALONE_TOO_LINES : BASELINE_LINES
   const lines = values.lines ?? (isComparison ? comparedLines : `${NATIVE_LINES},redis`)
@@ -175,7 +175,7 @@ function list(text: string): string[] {
 function systemsNamed(text: string | undefined): SystemName[] {
   const names: readonly string[] = text === undefined ? usual : list(text)
   const unknown = names.find((name) => !systemNames.some((known) => known === name))
-  if (unknown !== undefined) throw new Error(`--systems knows ${systemNames.join(', ')}, not ${unknown}`)
+  if (unknown !== undefined) throw new Error(`--systems accepts ${systemNames.join(', ')}; got ${unknown}`)
   return systemNames.filter((known) => names.includes(known))
 }
 
@@ -183,7 +183,7 @@ function workNamed(name: string): Work {
   const work = parseLine(name)
   if (work === null)
     throw new Error(
-      `--lines are like write-256, write-16x64, read-1, lease-1, mix-256 or redis-get-50, not ${name}`,
+      `--lines expects names such as write-256, write-16x64, read-1, lease-1, mix-256 or redis-get-50, got ${name}`,
     )
   return work
 }
@@ -191,7 +191,7 @@ function workNamed(name: string): Work {
 function pointNamed(flag: string, text: string): Point {
   const [, keys, valueBytes, shards] = /^(\d+)x(\d+)x(\d+)$/.exec(text) ?? []
   if (keys === undefined || valueBytes === undefined || shards === undefined)
-    throw new Error(`--${flag} takes keys, bytes of a value and shards, like 1000000x100x8, not ${text}`)
+    throw new Error(`--${flag} expects <keys>x<value bytes>x<shards>, such as 1000000x100x8, got ${text}`)
   return {
     keys: whole(flag, keys, 1),
     valueBytes: whole(flag, valueBytes, 1),
@@ -202,13 +202,13 @@ function pointNamed(flag: string, text: string): Point {
 function whole(flag: string, text: string, min: number): number {
   const number = Number(text)
   if (!Number.isSafeInteger(number) || number < min)
-    throw new Error(`--${flag} is a whole number from ${min}, not ${text}`)
+    throw new Error(`--${flag} must be an integer of at least ${min}, got ${text}`)
   return number
 }
 
 function milliseconds(flag: string, text: string): number {
   const seconds = Number(text)
   if (!(seconds > 0 && seconds <= SECONDS_MAX))
-    throw new Error(`--${flag} is more than 0 and at most ${SECONDS_MAX}, not ${text}`)
+    throw new Error(`--${flag} must be greater than 0 and at most ${SECONDS_MAX}, got ${text}`)
   return Math.round(seconds * 1_000)
 }

@@ -140,6 +140,6 @@ function hasPackages(name: string, packages: Readonly<Record<string, string>>, i
   if (install) needPrograms(needs, true)
   const missing = missingPackages(needs)
   if (missing.length > 0)
-    progress(`\nNO COMPARISON WITH ${name.toUpperCase()}: --system installs ${missing.join(', ')}\n`)
+    progress(`\nNO COMPARISON WITH ${name.toUpperCase()}: pass --system to install ${missing.join(', ')}\n`)
   return missing.length === 0
 }

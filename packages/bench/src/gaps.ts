@@ -32,7 +32,7 @@ export async function measureGaps(
     const led = await shardsLed(cluster)
     const groups = led.reduce((most, one) => (one.length > most.length ? one : most))
     const busiest = cluster.machines[led.indexOf(groups)]
-    if (busiest === undefined || groups.length === 0) throw new Error('nobody leads')
+    if (busiest === undefined || groups.length === 0) throw new Error('no node leads a shard')
     pulse.forgetGaps()
     await busiest.kill()
     await sleep(WATCHED_MS_MIN)
@@ -90,7 +90,8 @@ class Pulse {
   async untilLively(groups: readonly number[]): Promise<void> {
     const deadlineMs = performance.now() + BACK_MS_MAX
     while (groups.some((group) => this.#silentMs(group) > LIVELY_MS)) {
-      if (performance.now() > deadlineMs) throw new Error(`a shard stands still since ${BACK_MS_MAX} ms`)
+      if (performance.now() > deadlineMs)
+        throw new Error(`a shard has been unavailable for ${BACK_MS_MAX} ms`)
       await sleep(POLL_MS)
     }
   }

@@ -21,7 +21,9 @@ export function placeOnDisk(wanted: string | undefined): string {
   const places = wanted === undefined ? [tmpdir(), '/var/tmp', process.cwd()] : [wanted]
   const place = places.find(isOnDisk)
   if (place === undefined)
-    throw new Error(`${places.join(', ')}: a file system in memory; name another with --directory`)
+    throw new Error(
+      `${places.join(', ')}: not on a disk-backed file system; choose another location with --directory`,
+    )
   return place
 }
 

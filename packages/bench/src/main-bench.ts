@@ -37,14 +37,14 @@ async function main(options: BenchOptions): Promise<number> {
     return 0
   }
   printLine(
-    `medians of ${runs} runs of ${measuredMs / 1_000} s after ${warmMs / 1_000} s, each system ${settleMs / 1_000} s under load before, ` +
+    `medians of ${runs} runs of ${measuredMs / 1_000} s, ${warmMs / 1_000} s of warm-up per run and ${settleMs / 1_000} s per system, ` +
       `${keys} keys, ${valueBytes}-byte values, ${shards} shards${baselineShards}, seed ${seed}, ${company(options)}\n`,
   )
   const results = new Results(options.json, { ...settings, valueBytes })
   await (options.scale ? scale : compare)(options, directory, results)
   const foreign = median(results.loads.flatMap(({ foreignCpu }) => foreignCpu ?? []))
   if (!Number.isNaN(foreign))
-    printLine(`\nCPUs in use just before a measurement: ${Math.round(foreign * 100)} % (median)`)
+    printLine(`\nbackground CPU load before each measurement: ${Math.round(foreign * 100)} % (median)`)
   if (options.profile !== undefined) printLine(`\n${summariseProfiles(options.profile, PROFILE_LINES)}`)
   if (options.against === undefined) printLine(`\n${targetTable(results)}`)
   return options.check && targets.some((target) => judge(target, target.first, results) === 'not met') ? 1 : 0

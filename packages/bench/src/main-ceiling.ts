@@ -70,7 +70,7 @@ async function lead(addresses: readonly string[]): Promise<(socket: WebSocket, d
     for (const operation of unpackOperations(data)) {
       if (operation.length === 3) waiting.push({ socket, operation })
       else if (state.has(operation[1])) reads.push({ socket, operation })
-      else throw new Error(`no key ${operation[1]}`)
+      else throw new Error(`key not found: ${operation[1]}`)
     }
     answer(reads)
     flush()

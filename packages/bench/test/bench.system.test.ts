@@ -106,7 +106,7 @@ describe('the benchmark', () => {
     })
     const gaps = lines.find(({ kind }) => kind === 'gap')?.['gapsMs']
     expect(gaps).toEqual(expect.arrayContaining([positive]))
-    expect(output).toMatch(/gap of a shard .* (?:not )?met/)
+    expect(output).toMatch(/shard downtime .* (?:not )?met/)
     expect(output).toMatch(/against etcd .* not measured/)
   }, 180_000)
 

@@ -153,7 +153,7 @@ test('the gap target takes the median first and the p99 then, over all kills and
   const gap = { system: 'quorate', kind: 'gap', shards: 8, keys: 1 } as const
   results.addScalar({ ...gap, run: 1, gapsMs: [400, 500] })
   results.addScalar({ ...gap, run: 2, gapsMs: [1_500] })
-  const target = targets.find(({ what }) => what.startsWith('gap'))
+  const target = targets.find(({ what }) => what.startsWith('shard downtime'))
   if (target === undefined) throw new Error('no target')
   expect(judge(target, target.first, results)).toBe('met')
   expect(judge(target, target.later, results)).toBe('not met')
@@ -215,7 +215,7 @@ test('--against says whether a directory is no checkout, or one that is not buil
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-checkout-'))
   onTestFinished(() => rmSync(directory, { recursive: true }))
   const parse = () => parseBenchOptions(['--against', directory])
-  expect(parse).toThrow(`${directory} is no checkout of Quorate`)
+  expect(parse).toThrow(`${directory} is not a Quorate checkout`)
   mkdirSync(path.join(directory, 'packages/cli/bin'), { recursive: true })
   writeFileSync(path.join(directory, 'packages/cli/bin/quorate.js'), '')
   expect(parse).toThrow(`${directory} is not built`)

@@ -20,8 +20,8 @@ it('finds the law behind the default points, and shows how far a check is from i
     sizingPoints.map((point) => measured(point)),
     sizingChecks.map((point) => measured(point, 2)),
   )
-  expect(table).toMatch(/^network for a write, bytes +200 \+ 3000 V +0 % +3,200 +6,400 +-50 %$/m)
-  expect(table).toMatch(/^memory at rest, MB +7 +0 % +7 +7 +0 %$/m)
+  expect(table).toMatch(/^network per write, bytes +200 \+ 3000 V +0 % +3,200 +6,400 +-50 %$/m)
+  expect(table).toMatch(/^idle memory, MB +7 +0 % +7 +7 +0 %$/m)
 })
 
 it('gives no term a negative factor, and passes over a measurement of zero', () => {
@@ -34,8 +34,8 @@ it('gives no term a negative factor, and passes over a measurement of zero', () 
 })
 
 it.each([
-  ['1000x100', 'like 1000000x100x8'],
-  ['1000x100x0', 'a whole number from 1'],
+  ['1000x100', 'such as 1000000x100x8'],
+  ['1000x100x0', 'an integer of at least 1'],
 ])('refuses the point %s', (point, why) => {
   expect(() => parseBenchOptions(['--sizing', '--sizing-points', point])).toThrow(why)
 })

@@ -55,8 +55,8 @@ export function accessOf({ tlsCa, tokenFile }: AccessFlags, endpoints: readonly 
 export function refuseShownToken(endpoints: readonly string[]): void {
   if (endpoints.some((endpoint) => endpoint.includes('@')))
     throw new UsageError(
-      'the endpoints have a token, which every user of this machine can read there',
-      'put it into QUORATE_TOKEN, or into a file for --token-file',
+      'the endpoints contain a token, which would be visible to every user of this machine',
+      'pass the token in QUORATE_TOKEN or with --token-file',
     )
 }
 

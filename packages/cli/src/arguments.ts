@@ -15,7 +15,7 @@ export function parseAddress(text: string): string {
   if (address !== null && /^(?:\[[0-9a-f:.]+\]|[a-z0-9._-]+):\d+$/.test(address)) return address
   const isSix = /^[\s[]*[0-9a-f]*:[0-9a-f:.]*:/i.test(text)
   throw new InvalidArgumentError(
-    `"${text}" is not host:port${isSix ? '; an IPv6 host has brackets, as in [::1]:7400' : ''}.`,
+    `"${text}" is not host:port${isSix ? '; put an IPv6 host in brackets, as in [::1]:7400' : ''}.`,
   )
 }
 
@@ -23,8 +23,11 @@ export function parseAddress(text: string): string {
 export function parsePlace(text: string): string {
   const address = parseAddress(text)
   if (isWildcard(address))
-    throw new InvalidArgumentError(`"${text}" means another machine to each that is told it.`)
-  if (address.endsWith(':0')) throw new InvalidArgumentError(`"${text}" has no port that others could dial.`)
+    throw new InvalidArgumentError(
+      `"${text}" is a wildcard address. Use an address that other machines can connect to.`,
+    )
+  if (address.endsWith(':0'))
+    throw new InvalidArgumentError(`"${text}" has port 0. Use a port that other machines can connect to.`)
   return address
 }
 
@@ -68,9 +71,9 @@ export function parseBootstrap(text: string): { name: string; address: string }[
     return { name: parseNodeName(part.slice(0, at)), address: parseAddress(part.slice(at + 1)) }
   })
   if (new Set(nodes.map(({ name }) => name)).size < nodes.length)
-    throw new InvalidArgumentError('A name is there twice.')
+    throw new InvalidArgumentError('Node names must be unique.')
   if (new Set(nodes.map(({ address }) => address)).size < nodes.length)
-    throw new InvalidArgumentError('An address is there twice.')
+    throw new InvalidArgumentError('Node addresses must be unique.')
   return nodes
 }
 
@@ -79,11 +82,11 @@ export function parseOwnLabels(text: string): Readonly<Record<string, string>> {
   const labels = wordsOf(text.replaceAll(/\s*=\s*/g, '=')).map((part) => {
     const [, name, value] = /^([\w./-]*\w)=([^=]+)$/.exec(part) ?? []
     if (name === undefined || value === undefined)
-      throw new InvalidArgumentError(`"${part}" is no label: write zone=a.`)
+      throw new InvalidArgumentError(`"${part}" is not a valid label. Use name=value, such as zone=a.`)
     return [name.toLowerCase(), value] as const
   })
   if (new Set(labels.map(([name]) => name)).size < labels.length)
-    throw new InvalidArgumentError('A label is there twice.')
+    throw new InvalidArgumentError('Label names must be unique.')
   return Object.fromEntries(labels)
 }
 
@@ -97,22 +100,24 @@ function readable(text: string): string | null {
 
 function wordsOf(text: string): string[] {
   const words = text.split(/[\s,]+/).filter((word) => word !== '')
-  if (words.length === 0) throw new InvalidArgumentError('Nothing is named.')
+  if (words.length === 0) throw new InvalidArgumentError('The list must not be empty.')
   return words
 }
 
 /** Takes a directory as it is typed. Refuses an empty name and typographic quotes, which a word processor puts in and nobody means. */
 export function parseDirectory(text: string): string {
-  if (text.trim() === '') throw new InvalidArgumentError('It is empty.')
+  if (text.trim() === '') throw new InvalidArgumentError('The path must not be empty.')
   if (/^[\u2018-\u201F]/.test(text))
-    throw new InvalidArgumentError(`${text} begins with a typographic quote. Write plain ones, or none.`)
+    throw new InvalidArgumentError(`${text} begins with a typographic quote. Use plain quotes or none.`)
   return text
 }
 
 /** Parses the name of a node. Few characters are allowed, as the name becomes part of file names and of JSON. */
 export function parseNodeName(text: string): string {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$/.test(text))
-    throw new InvalidArgumentError('A node name has letters, digits, and -_. inside; at most 64.')
+    throw new InvalidArgumentError(
+      'A node name must be 1 to 64 letters, digits or -_. and start with a letter or digit.',
+    )
   return text
 }
 
@@ -127,7 +132,7 @@ export function parsePatience(text: string): number {
   const patienceMs = parseAge(text)
   if (patienceMs > 0 && patienceMs < PATIENCE_MS_MIN)
     throw new InvalidArgumentError(
-      'A node that restarts is silent for some seconds: write at least 10s, or 0.',
+      'Must be at least 10s, so that a restarting node is not replaced, or 0 to disable.',
     )
   return patienceMs
 }
@@ -137,7 +142,8 @@ export function parseDuration(text: string): number {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(withSmallUnit(text))
   const unitMs = match?.[2] === 'm' ? 60_000 : match?.[2] === 's' ? 1000 : 1
   const milliseconds = product(Number(match?.[1]), unitMs)
-  if (match === null || milliseconds < 1) throw new InvalidArgumentError('Write 250ms, 5s or 1m.')
+  if (match === null || milliseconds < 1)
+    throw new InvalidArgumentError('Expected a duration such as 250ms, 5s or 1m.')
   return milliseconds
 }
 
@@ -163,7 +169,9 @@ export function parseTtl(text: string): number {
   const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(withSmallUnit(text))
   const ttl = product(Number(match?.[1]), ttlUnitMs[match?.[2] ?? ''] ?? Number.NaN)
   if (!Number.isSafeInteger(ttl) || ttl < 1 || ttl > limits.ttlMs)
-    throw new InvalidArgumentError('Write 250ms, 60s, 5m, 12h or 7d: whole milliseconds, at most ten years.')
+    throw new InvalidArgumentError(
+      'Expected a duration such as 250ms, 60s, 5m, 12h or 7d (whole milliseconds, at most ten years).',
+    )
   return ttl
 }
 
@@ -181,14 +189,16 @@ const unitNamed = (name: string): number | undefined =>
 export function parseBytes(text: string): number {
   const match = /^(\d+(?:\.\d+)?)([a-z]*)$/i.exec(text)
   const bytes = Number(match?.[1]) * (unitNamed(match?.[2] ?? '') ?? Number.NaN)
-  if (!Number.isSafeInteger(bytes)) throw new InvalidArgumentError('Write 256MiB, 4GiB or a number of bytes.')
+  if (!Number.isSafeInteger(bytes))
+    throw new InvalidArgumentError('Expected a size such as 256MiB or 4GiB, or a number of bytes.')
   return bytes
 }
 
 /** As `parseBytes`, for what there has to be some of. */
 export function parseMemory(text: string): number {
   const bytes = parseBytes(text)
-  if (bytes < MEMORY_BYTES_MIN) throw new InvalidArgumentError('Write at least 1MiB: 256MiB, 4GiB.')
+  if (bytes < MEMORY_BYTES_MIN)
+    throw new InvalidArgumentError('Expected a size of at least 1MiB, such as 256MiB or 4GiB.')
   return bytes
 }
 
@@ -210,7 +220,8 @@ const rateUnits: Readonly<Record<string, number>> = {
 export function parseRate(text: string): number {
   const match = /^(\d+(?:\.\d+)?)\s*([kmg]?i?)b?(?:\/s|ps)?$/i.exec(text.trim())
   const bytes = Math.round(Number(match?.[1]) * (rateUnits[match?.[2]?.toLowerCase() ?? ''] ?? Number.NaN))
-  if (!Number.isSafeInteger(bytes)) throw new InvalidArgumentError('Write 50MB, 800kB, or 0 for no limit.')
+  if (!Number.isSafeInteger(bytes))
+    throw new InvalidArgumentError('Expected a rate such as 50MB or 800kB, or 0 for no limit.')
   return bytes
 }
 
@@ -219,7 +230,7 @@ export function parseCopies(text: string): 1 | 3 | 5 {
   const copies = [1, 3, 5] as const
   const count = copies.find((one) => String(one) === text.trim())
   if (count !== undefined) return count
-  throw new InvalidArgumentError('Write 1, 3 or 5: a fourth copy bears no more losses than three do.')
+  throw new InvalidArgumentError('Expected 1, 3 or 5. An even number of copies adds no fault tolerance.')
 }
 
 /** Formats bytes for `parseBytes`, in the largest unit of which they are a whole number. */
@@ -247,7 +258,7 @@ export function integerBetween(min: number, max: number): (text: string) => numb
   return (text) => {
     const value = Number(text)
     if (!/^-?\d+$/.test(text) || !Number.isSafeInteger(value) || value < min || value > max)
-      throw new InvalidArgumentError(`Write an integer from ${min} to ${max}.`)
+      throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`)
     return value
   }
 }

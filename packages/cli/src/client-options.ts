@@ -25,10 +25,10 @@ export interface ClientOptions extends OutputOptions, AccessFlags {
 export function addClientOptions(command: Command): Command {
   command
     .addOption(
-      new Option('--endpoints <list>', 'nodes to contact, as host:port,...; one that answers is enough')
+      new Option('--endpoints <list>', 'nodes to contact, as host:port,...; one reachable node is enough')
         .env('QUORATE_ENDPOINTS')
         // All three nodes, as any of them may be down.
-        .default(clientAddresses(devDefaults), 'those of quorate dev')
+        .default(clientAddresses(devDefaults), 'the quorate dev nodes')
         .argParser(parseEndpoints),
     )
     .addOption(
@@ -109,7 +109,9 @@ export async function openCache(
     const areNamed = endpoints.join() !== clientAddresses(devDefaults).join()
     throw connectFailure(
       error,
-      areNamed ? null : '"quorate dev" starts a cluster, --endpoints names another one',
+      areNamed
+        ? null
+        : 'start a local cluster with "quorate dev", or use --endpoints to connect to another one',
     )
   } finally {
     progress.end()

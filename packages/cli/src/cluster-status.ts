@@ -23,8 +23,7 @@ export function listNodes(reports: readonly NodeReport[]): ListedNode[] {
 
 function listNode({ name, clientAddress, status, error }: NodeReport): ListedNode {
   if (status !== null && isNodeStatus(status)) return status
-  const reason =
-    error === null ? 'its status is not of a form that is known here' : `${error.code}: ${error.message}`
+  const reason = error === null ? 'unrecognized status format' : `${error.code}: ${error.message}`
   return { id: name, clientAddress, state: 'unreachable', error: reason, pid: null, shards: [] }
 }
 

@@ -22,7 +22,7 @@ export function healthOf(map: ShardMap, nodes: readonly ListedNode[]): Health {
   ]
   const forming = map.slots.some((shard) => shard === 0)
   const all = forming
-    ? [...checks, { name: 'slots', ok: false, detail: 'some belong to no shard yet' }]
+    ? [...checks, { name: 'slots', ok: false, detail: 'some are not assigned to a shard yet' }]
     : checks
   const well = all.every(({ ok }) => ok)
   return { verdict: well ? 'healthy' : served && !forming ? 'degraded' : 'unhealthy', checks: all }
@@ -39,11 +39,11 @@ function nodeCheck(node: ListedNode): HealthCheck {
 /** `hosts`: how many nodes host the group by the map. The summary lacks nodes that do not answer. */
 function shardCheck(shard: ShardSummary, hosts: number): HealthCheck {
   const name = `shard ${shardName(shard.group)}`
-  if (shard.replicas === 0) return { name, ok: false, detail: 'no node that answers hosts it' }
-  if (shard.leader === null) return { name, ok: false, detail: 'no leader serves it' }
+  if (shard.replicas === 0) return { name, ok: false, detail: 'no reachable node hosts it' }
+  if (shard.leader === null) return { name, ok: false, detail: 'no serving leader' }
   const led = `led by ${shard.leader}`
   if (shard.failing.length > 0) return { name, ok: false, detail: `${led}; ${shard.failing.join('; ')}` }
   if (shard.replicas < hosts)
-    return { name, ok: false, detail: `${led}; ${shard.replicas} of ${hosts} replicas answer` }
+    return { name, ok: false, detail: `${led}; ${shard.replicas} of ${hosts} replicas reachable` }
   return { name, ok: true, detail: `${led}, ${counted(shard.replicas, 'replica')}` }
 }

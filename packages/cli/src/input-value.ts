@@ -17,10 +17,10 @@ export async function readInputValue({ input }: Pick<CliContext, 'input'>): Prom
   if (bytes.length === 0)
     throw new UsageError(
       'standard input is empty: nothing was done',
-      `quorate set KEY '' stores an empty text`,
+      `quorate set KEY '' stores an empty string`,
     )
   if (bytes.length > INPUT_BYTES_MAX)
-    throw new UsageError(`standard input has more than ${limits.valueBytes} bytes, the most of a value`)
+    throw new UsageError(`standard input exceeds the maximum value size of ${limits.valueBytes} bytes`)
   return textOf(bytes)?.replace(/\r?\n$/, '') ?? bytes
 }
 

@@ -62,7 +62,7 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
   // The stream reports its error in a later turn.
   await new Promise((resolve) => setImmediate(resolve))
   const end = codeOfOutput(code, outFailure)
-  if (end !== code) process.stderr.write(`error: the answer cannot be written: ${String(outFailure)}\n`)
+  if (end !== code) process.stderr.write(`error: cannot write to standard output: ${String(outFailure)}\n`)
   process.stderr.write('', () => process.exit(end))
 }
 

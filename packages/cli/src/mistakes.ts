@@ -35,7 +35,7 @@ const elsewhere: Readonly<Record<string, readonly string[]>> = {
 /** Adds hints for unknown commands. Call it after all commands are added. */
 export function explainMistakes(program: Command): void {
   for (const command of program.commands)
-    command.showHelpAfterError(`(quorate ${command.name()} --help shows what it takes)`)
+    command.showHelpAfterError(`(run quorate ${command.name()} --help for usage)`)
   for (const group of [program, ...program.commands.filter(({ commands }) => commands.length > 0)]) {
     // Nobody is led to a command that help does not show.
     const shown = group.createHelp().visibleCommands(group)
@@ -56,9 +56,8 @@ export function adviceFor(
   const command = program.commands.find((one) => args.includes(one.name()))
   const takesText = command?.registeredArguments.some((one) => ['key', 'value'].includes(one.name())) === true
   if (!takesText) return null
-  if (code === 'commander.excessArguments')
-    return "text with spaces is one argument between quotes: 'two words'"
-  if (code === 'commander.unknownOption') return 'a key or value that begins with - comes behind --'
+  if (code === 'commander.excessArguments') return "put text that contains spaces between quotes: 'two words'"
+  if (code === 'commander.unknownOption') return 'put -- before a key or value that begins with -'
   return null
 }
 
@@ -70,7 +69,7 @@ function unknownCommand(
 ): UsageError {
   const [name = '', ...rest] = words
   const whole = [...path, name].join(' ')
-  return new UsageError(`there is no command "${whole}"`, hintFor(path, name, rest, commands))
+  return new UsageError(`unknown command "${whole}"`, hintFor(path, name, rest, commands))
 }
 
 function hintFor(
@@ -90,9 +89,9 @@ function hintFor(
   if (path.length > 0) {
     const meant = nearest(lower, commands)
     const typed = group.join(' ')
-    return meant === null ? `${typed} --help lists them` : `did you mean ${typed} ${meant}?`
+    return meant === null ? `${typed} --help lists the commands` : `did you mean ${typed} ${meant}?`
   }
   const known = Object.entries(elsewhere).find(([, names]) => names.includes(lower))?.[0]
   const meant = known ?? nearest(lower, commands)
-  return meant === null ? 'quorate --help lists them' : `did you mean quorate ${meant}?`
+  return meant === null ? 'quorate --help lists the commands' : `did you mean quorate ${meant}?`
 }

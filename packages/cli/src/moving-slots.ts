@@ -43,7 +43,7 @@ export function movingSlotsTable(moving: MovingSlots | null, color: boolean): st
     String(from),
     String(to),
     String(open),
-    { text: back ? 'given back' : open === 0 ? 'tidied up' : '', style: 'yellow' },
+    { text: back ? 'rolling back' : open === 0 ? 'cleaning up' : '', style: 'yellow' },
   ])
   const progress =
     left === null || done === null

@@ -121,11 +121,11 @@ export async function createProgram(
     .version(buildVersion)
     .exitOverride()
     .configureOutput({ writeOut: context.out, writeErr: (text) => context.err(visibleText(text)) })
-    .showHelpAfterError('(--help shows what there is)')
+    .showHelpAfterError('(add --help for usage)')
     .hook('preAction', (_, command) => {
       for (const { envVar = '' } of command.options)
         if (ofService.includes(envVar))
-          context.err(`${envVar} is not read: it holds what Kubernetes says of a service named quorate\n`)
+          context.err(`${envVar} is ignored: it was set by Kubernetes for a service named quorate\n`)
     })
   addLeadingOptions(program)
   for (const [heading, commands] of Object.entries(groups)) {

@@ -57,8 +57,8 @@ test('addresses are read as people write them', () => {
   expect(parseAddress(':7400')).toBe('[::]:7400')
   expect(parseAddresses('a:1, [0:0::1]:2\n B:3,')).toEqual(['a:1', '[::1]:2', 'b:3'])
   expect(parseBootstrap(' n1 = A:1 , n2=b:2 ')).toEqual(parseBootstrap('n1=a:1,n2=b:2'))
-  for (const bad of ['', ' , ']) expect(() => parseAddresses(bad)).toThrow(/Nothing is named/)
-  for (const bad of ['::1:7400', '2001:db8::1']) expect(() => parseAddress(bad)).toThrow(/has brackets/)
+  for (const bad of ['', ' , ']) expect(() => parseAddresses(bad)).toThrow(/list must not be empty/)
+  for (const bad of ['::1:7400', '2001:db8::1']) expect(() => parseAddress(bad)).toThrow(/in brackets/)
   for (const bad of ['a', 'a:x', 'a;b:1', 'http://a:1'])
     expect(() => parseAddress(bad)).toThrow(/not host:port\.$/)
 })
@@ -66,14 +66,14 @@ test('addresses are read as people write them', () => {
 test('what others are told to dial is a place with a port', () => {
   expect(parsePlace('Cache.example:7400')).toBe('cache.example:7400')
   for (const everywhere of ['0.0.0.0:7400', '[::]:7400', ':7400', '[0:0:0:0:0:0:0:0]:7400'])
-    expect(() => parsePlace(everywhere)).toThrow(/another machine/)
-  expect(() => parsePlace('a:0')).toThrow(/no port/)
+    expect(() => parsePlace(everywhere)).toThrow(/wildcard address/)
+  expect(() => parsePlace('a:0')).toThrow(/has port 0/)
 })
 
 test('a node may be silent for 10 s at least, or for ever', () => {
   expect(['0', '10s', '5m'].map(parsePatience)).toEqual([0, 10_000, 300_000])
   for (const text of ['9999ms', '1s', '5'])
-    expect(() => parsePatience(text), text).toThrow(/^(?:A node|Write)/)
+    expect(() => parsePatience(text), text).toThrow(/^(?:Must be at least 10s|Expected)/)
 })
 
 test('durations have a unit', () => {

@@ -176,7 +176,7 @@ test('a backup without some slots, with a slot twice or with an entry of another
     writer.endPart(),
     ...whole(writer, without(all, half)),
   ])
-  expect(() => read(strange)).toThrow(/out of place/)
+  expect(() => read(strange)).toThrow(/out of order/)
 })
 
 test('sets of slots have one form as runs', () => {

@@ -213,7 +213,7 @@ test('a restore leaves what is there, takes back what is gone, and makes no old 
   expect(made.code, made.err).toBe(0)
   expect(statSync(name).mode & 0o777).toBe(0o600)
   const again = await typed('backup', name)
-  expect([again.code, again.err]).toEqual([exitCodes.usage, expect.stringContaining('is there already')])
+  expect([again.code, again.err]).toEqual([exitCodes.usage, expect.stringContaining('already exists')])
 
   await held.release()
   await cache.set('changed', 'after')
@@ -251,7 +251,7 @@ test('a restore that was interrupted goes on when it is typed again, and a file 
   await cache.delMany(keys)
   writeFileSync(file('cut.bak'), readFileSync(file('busy.bak')).subarray(0, -9))
   const cut = await typed('restore', file('cut.bak'))
-  expect([cut.code, cut.err]).toEqual([exitCodes.failed, expect.stringContaining('it was cut off')])
+  expect([cut.code, cut.err]).toEqual([exitCodes.failed, expect.stringContaining('is truncated')])
   expect(await there()).toBe(0)
   const interruption = new AbortController()
   const restoring = typedUntil(interruption.signal, 'restore', file('busy.bak'), '--rate', '200kB')
@@ -264,7 +264,7 @@ test('a restore that was interrupted goes on when it is typed again, and a file 
   expect([interrupted.code, interrupted.err]).toEqual([
     exitCodes.interrupted,
     expect.stringMatching(
-      /\d+ (?:entry was|entries were) written before this failed; the same command goes on/,
+      /\d+ (?:entry was|entries were) written before this failed; run the same command again to resume/,
     ),
   ])
   expect(await there()).toBeLessThan(keys.length)

@@ -98,10 +98,10 @@ describe('where the file lies', () => {
     await destination.write(Buffer.from('one'))
     expect(existsSync(file)).toBe(false)
     writeFileSync(file, 'somebody else')
-    await expect(destination.finish()).rejects.toThrow(/is there already/)
+    await expect(destination.finish()).rejects.toThrow(/already exists/)
     await destination.discard()
     expect([readdirSync(directory), readFileSync(file, 'utf8')]).toEqual([['a.bak'], 'somebody else'])
-    await expect(openDestination(context, file, false)).rejects.toThrow(/is there already/)
+    await expect(openDestination(context, file, false)).rejects.toThrow(/already exists/)
     const forced = await openDestination(context, file, true)
     await forced.write(Buffer.from('two'))
     await forced.finish()
@@ -122,14 +122,14 @@ describe('where the file lies', () => {
     const pipe = path.join(directory, 'pipe')
     execFileSync('mkfifo', [pipe])
     for (const name of [pipe, directory])
-      await expect(openDestination(context, name, true)).rejects.toThrow(/is no file/)
+      await expect(openDestination(context, name, true)).rejects.toThrow(/is not a regular file/)
     expect(readdirSync(directory)).toEqual(['pipe'])
   })
 
   test('a rate at which nodes would end their copies is refused before anything is asked', async () => {
     const terminal = openTerminal()
     const { code, err } = await terminal.type('backup', path.join(directory, 'a.bak'), '--rate', '10kB')
-    expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining('200kB at least')])
+    expect([code, err]).toEqual([exitCodes.usage, expect.stringContaining('at least 200kB')])
     expect([terminal.connections, readdirSync(directory)]).toEqual([[], []])
   })
 
@@ -163,11 +163,11 @@ describe('a restore that changes nothing', () => {
       0,
       expect.objectContaining({ whole: true, entries: 1, wanted: 1 }),
     ])
-    expect((await terminal.type('restore', '--check', file)).out).toMatch(/^whole: 1 entry, /)
+    expect((await terminal.type('restore', '--check', file)).out).toMatch(/^backup is complete: 1 entry, /)
     writeFileSync(file, whole().subarray(0, -1))
     expect(await terminal.type('restore', '--check', file)).toMatchObject({
       code: exitCodes.failed,
-      err: expect.stringContaining('it was cut off'),
+      err: expect.stringContaining('is truncated'),
     })
     expect((await terminal.type('restore', '--check', path.join(directory, 'none'))).err).toMatch(
       /cannot read/,
@@ -182,12 +182,12 @@ describe('a restore that changes nothing', () => {
       return terminal.type('restore', '--check', '-')
     }
     const packed = Buffer.concat([gzipSync(whole().subarray(0, 50)), gzipSync(whole().subarray(50))])
-    expect((await check(packed)).out).toMatch(/^whole: 1 entry, /)
-    expect((await check(packed.subarray(0, -4))).err).toMatch(/it was cut off/)
+    expect((await check(packed)).out).toMatch(/^backup is complete: 1 entry, /)
+    expect((await check(packed.subarray(0, -4))).err).toMatch(/is truncated/)
     expect((await check(Buffer.from(packed).fill(0xff, packed.length - 8))).err).toMatch(
       /damaged: gzip reports/,
     )
-    expect((await check(gzipSync(Buffer.alloc(10_000_000)))).err).toMatch(/no backup/)
+    expect((await check(gzipSync(Buffer.alloc(10_000_000)))).err).toMatch(/not a Quorate backup/)
   })
 
   test.each([
@@ -216,12 +216,12 @@ describe('a restore that changes nothing', () => {
 
   test('standard input is read to its end and checked, and leaves no file behind', async () => {
     const terminal = openTerminal()
-    const before = readdirSync(tmpdir()).filter((name) => name.startsWith('quorate-restore-'))
+    const before = readdirSync(tmpdir()).filter((name) => name.startsWith('quorate-input-'))
     terminal.input = whole()
     expect((await terminal.type('restore', '--check', '-')).code).toBe(0)
     terminal.input = ''
     expect((await terminal.type('restore', '-')).err).toMatch(/the backup is empty/)
-    expect(readdirSync(tmpdir()).filter((name) => name.startsWith('quorate-restore-'))).toEqual(before)
+    expect(readdirSync(tmpdir()).filter((name) => name.startsWith('quorate-input-'))).toEqual(before)
     expect(terminal.cache.entries.size).toBe(0)
   })
 })

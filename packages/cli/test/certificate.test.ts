@@ -27,7 +27,7 @@ test('the certificates of nodes end two weeks apart, also after one was made aga
     expect(await make('node', name)).toMatchObject({
       code: 0,
       err: expect.stringMatching(
-        /^it is valid only for localhost; --hosts .*\nit holds until \d{4}-\d\d-\d\d\n$/,
+        /^the certificate is valid only for localhost; use --hosts .*\nthe certificate expires on \d{4}-\d\d-\d\d\n$/,
       ),
     })
   expect(names.map(daysOf)).toEqual([397, 383, 369, 355])
@@ -52,7 +52,7 @@ test('a renewal keeps the hosts, and --hosts replaces them with a warning', asyn
   )
   expect(names()).toBe(first)
   const { err } = await make('node', 'n1', '--hosts', 'N1.example,FD00:0::A,10.0.0.2')
-  expect(err).toContain('warning: the new certificate is not valid for 10.0.0.1,*.cache.example, as')
+  expect(err).toContain('warning: the new certificate is not valid for 10.0.0.1,*.cache.example, unlike')
   expect(names()).not.toContain('10.0.0.1')
   writeFileSync(file, 'damaged')
   expect(await make('node', 'n1')).toMatchObject({ code: 2, err: expect.stringContaining('--hosts') })

@@ -153,7 +153,7 @@ test('half down: reads and writes fail by their deadline and say what is known, 
     () => cluster.err(),
   )
   expect(health.out).toMatch(/node n2 +NOT OK +CANNOT_CONNECT/)
-  expect(health.out).toMatch(/shard 1 +NOT OK +no leader serves it[^]*\nunhealthy\n$/)
+  expect(health.out).toMatch(/shard 1 +NOT OK +no serving leader[^]*\nunhealthy\n$/)
   const read = await at('get', 'user:1', '--timeout', '1s')
   // A leader that was known is asked until the deadline, and is gone.
   const notDone = [exitCodes.failed, exitCodes.cannotConnect]

@@ -256,16 +256,16 @@ test('who mistypes a command is told what was meant', async () => {
     [['keys'], 'did you mean quorate scan?'],
     [['ttl', 'k'], 'did you mean quorate get KEY -o json?'],
     [['stauts'], 'did you mean quorate status?'],
-    [['frobnicate'], 'quorate --help lists them'],
+    [['frobnicate'], 'quorate --help lists the commands'],
   ] as const
   for (const [args, hint] of meant) {
     const { code, err } = await terminal.type(...args)
-    expect([code, err]).toEqual([2, `error: there is no command "${args[0]}"\nhint: ${hint}\n`])
+    expect([code, err]).toEqual([2, `error: unknown command "${args[0]}"\nhint: ${hint}\n`])
   }
   const hint = async (...args: string[]) => (await terminal.type(...args)).err
   expect(await hint('set', 'k', 'two', 'words')).toMatch(/quorate set --help[^]*hint: .*between quotes/)
-  expect(await hint('set', 'k', '-x')).toContain('hint: a key or value that begins with - comes behind --')
-  expect(await hint('set', 'k', '{name:Ada}', '--json')).toContain('hint: the shell takes quotes away')
+  expect(await hint('set', 'k', '-x')).toContain('hint: put -- before a key or value that begins with -')
+  expect(await hint('set', 'k', '{name:Ada}', '--json')).toContain('hint: the shell strips double quotes')
 })
 
 test('a miss is told of on a terminal alone', async () => {

@@ -289,7 +289,7 @@ describe('a token with a prefix', () => {
     await expect(limited.get('b')).rejects.toThrow('right to read the key "b"')
     await expect(limited.set('\0db3\0b', 1)).rejects.toThrow('right to write the key "\\u0000db3\\u0000b"')
     await expect(limited.incr('b', 1, { ttl: 1_000 })).rejects.toThrow('right to write the key "b"')
-    await expect(limited.lock('b'.repeat(1_024))).rejects.toThrow(/right to write the key "b{128}…"/)
+    await expect(limited.lock('b'.repeat(1_024))).rejects.toThrow(/not allowed to write the key "b{128}…"/)
     const changes = ['{t}a', '{t}b'].map((key) => ({ op: 'del' as const, key }))
     await expect(limited.transact(changes)).rejects.toThrow('all of the keys "{t}a", "{t}b"')
     await expect(limited.scan('b')[Symbol.asyncIterator]().next()).rejects.toThrow('the prefix "b"')

@@ -108,7 +108,7 @@ describe('a file is refused with the place of what is wrong', () => {
     expect(await refused('log:\n  # a comment\n  levle: warn\n')).toBe(
       'error: FILE:3: unknown key log.levle\nhint: did you mean log.level?\n',
     )
-    expect(await refused('zzzzzzzzzzzzzz: 1\n')).toMatch(/hint: there are id, data, listen, /)
+    expect(await refused('zzzzzzzzzzzzzz: 1\n')).toMatch(/hint: valid keys are id, data, listen, /)
     expect(await refused('__proto__:\n  id: n1\n')).toMatch(/unknown key __proto__/)
     expect(await refused('constructor: 1\n')).toMatch(/unknown key constructor/)
   })
@@ -116,26 +116,31 @@ describe('a file is refused with the place of what is wrong', () => {
   test('for values that are none', async () => {
     for (const [text, words] of [
       ['listen: 127.0.0.1\n', /FILE:1: listen: "127\.0\.0\.1" is not host:port/],
-      ['id: n1\nshards: many\n', /FILE:2: shards: Write an integer from 1 to 1024/],
-      ['shards: 1025\n', /FILE:1: shards: Write an integer/],
+      ['id: n1\nshards: many\n', /FILE:2: shards: Expected an integer from 1 to 1024/],
+      ['shards: 1025\n', /FILE:1: shards: Expected an integer/],
       ['insecureNetwork: perhaps\n', /FILE:1: insecureNetwork: "perhaps" is neither true nor false/],
       ['log: warn\n', /FILE:1: unknown key log\nhint: did you mean log.format or log.level\?/],
       ['log:\n  level: loud\n', /FILE:2: log\.level: Allowed choices are debug, info, /],
       ['data: “/srv/data”\n', /FILE:1: data: .* begins with a typographic quote/],
-      ['data: [a, b]\n', /FILE:1: data: It takes one value, and this is a list/],
-      ['join: {n1: "127.0.0.1:1"}\n', /FILE:1: join: It takes one value, and this is a mapping/],
+      ['data: [a, b]\n', /FILE:1: data: Expected a single value, got a list/],
+      ['join: {n1: "127.0.0.1:1"}\n', /FILE:1: join: Expected a single value, got a mapping/],
       ['bootstrap: [n1]\n', /FILE:1: bootstrap: /],
-      ['advertise: 0.0.0.0:7400\n', /FILE:1: advertise: .*another machine/],
-      ['peerAdvertise: n1:0\n', /FILE:1: peerAdvertise: .*no port/],
-      ['bootstrap: {n1: "127.0.0.1:1", n2: "127.0.0.1:1"}\n', /FILE:1: bootstrap: An address is there twice/],
-      ['- id\n', /FILE:1: these are no settings/],
-      ['id:n1\n', /FILE:1: these are no settings\nhint: .*a colon, a space/],
+      ['advertise: 0.0.0.0:7400\n', /FILE:1: advertise: .*wildcard address/],
+      ['peerAdvertise: n1:0\n', /FILE:1: peerAdvertise: .*has port 0/],
+      [
+        'bootstrap: {n1: "127.0.0.1:1", n2: "127.0.0.1:1"}\n',
+        /FILE:1: bootstrap: Node addresses must be unique/,
+      ],
+      ['- id\n', /FILE:1: expected a mapping of settings/],
+      ['id:n1\n', /FILE:1: expected a mapping of settings\nhint: .*a colon, a space/],
     ] as const)
       expect(await refused(text), text).toMatch(words)
   })
 
   test('for what is not YAML, or not one document', async () => {
-    expect(await refused('id:\u00A0n1\ndata: x\n')).toMatch(/FILE:1: not YAML: .*\nhint: it has no-break/)
+    expect(await refused('id:\u00A0n1\ndata: x\n')).toMatch(
+      /FILE:1: not YAML: .*\nhint: the file contains non-breaking/,
+    )
     expect(await refused('id: n1\n  data: [\n')).toMatch(/FILE:\d: not YAML: /)
     expect(await refused('id: n1\nid: n2\n')).toMatch(/FILE:2: not YAML: .*unique/)
     expect(await refused('id: n1\n---\nid: n2\n')).toMatch(/not YAML: .*multiple documents/)
@@ -153,7 +158,7 @@ describe('a file is refused with the place of what is wrong', () => {
       err: expect.stringMatching(/cannot read the settings in .*none\.yaml: ENOENT/) as string,
     })
     expect((await type(directory)).err).toMatch(/EISDIR/)
-    expect(await refused(`# ${'x'.repeat(1_100_000)}\n`)).toMatch(/more than 1048576 bytes/)
+    expect(await refused(`# ${'x'.repeat(1_100_000)}\n`)).toMatch(/larger than 1048576 bytes/)
   })
 })
 
@@ -208,7 +213,7 @@ describe('a file as people have it', () => {
     for (const text of ['log.level: WARN', 'log-level: warn', 'LOG_LEVEL: Warn', 'Log: { Level: warn }'])
       expect((await values(text))[3], text).toBe('warn')
     expect(await refused('maxBytes: 1GiB\nmax-bytes: 2GiB\n')).toBe(
-      'error: FILE:2: maxBytes is there twice, first in line 1\n',
+      'error: FILE:2: maxBytes is set twice, first on line 1\n',
     )
   })
 
@@ -292,14 +297,14 @@ describe('settings that contradict each other are refused', () => {
       /--bootstrap \(file FILE:1\) and --join \(flag --join\) contradict each other/,
     )
     expect(await refused('id: zz\npeerListen: 127.0.0.1:1\nbootstrap: {n1: "127.0.0.1:1"}\n')).toMatch(
-      /calls the node at 127\.0\.0\.1:1 n1, and --id zz/,
+      /lists 127\.0\.0\.1:1 as n1, but --id is zz/,
     )
     expect(await refused('listen: 127.0.0.1:1\nhttp: 127.0.0.1:1\n')).toMatch(/--listen and --http are both/)
     expect(await refused('advertise: a:1\n', '--peer-advertise', 'A:1')).toMatch(
       /--advertise and --peer-advertise are both a:1/,
     )
     expect(await refused('id: zz\npeerAdvertise: n1:1\nbootstrap: {n1: "n1:1"}\n')).toMatch(
-      /calls the node at n1:1 n1, and --id zz/,
+      /lists n1:1 as n1, but --id is zz/,
     )
   })
 
@@ -342,7 +347,7 @@ test('a data directory without a name is refused, as a flag too', async () => {
   ])
     expect(await openTerminal().type(...args)).toMatchObject({
       code: 2,
-      err: expect.stringMatching(/It is empty/) as string,
+      err: expect.stringMatching(/path must not be empty/) as string,
     })
 })
 

@@ -49,14 +49,14 @@ const get = (endpoints: string): string[] => ['get', 'k', '--endpoints', endpoin
 
 test.concurrent.for<[string, string[], RegExp]>([
   ['no authority, and another node is down', get(`${secure},${down}`), /the node uses TLS.*--tls-ca/],
-  ['quorates:// without an authority', get(`quorates://${secure}`), /does not know.*--tls-ca/],
-  ['another authority', [...get(secure), '--tls-ca', file('other/ca.pem')], /another authority.*--tls-ca/],
-  ['a missing file of the authority', [...get(secure), '--tls-ca', file('none')], /--tls-ca.*names a file/],
-  ['an authority for a node without TLS', [...get(plainAddress), ...ca], /leave out --tls-ca/],
-  ['no token', [...get(secure), ...ca], /give a token with --token-file \(or QUORATE_TOKEN\)/],
+  ['quorates:// without an authority', get(`quorates://${secure}`), /CA is not trusted.*--tls-ca/],
+  ['another authority', [...get(secure), '--tls-ca', file('other/ca.pem')], /a different CA.*--tls-ca/],
+  ['a missing file of the authority', [...get(secure), '--tls-ca', file('none')], /--tls-ca.*must point to/],
+  ['an authority for a node without TLS', [...get(plainAddress), ...ca], /omit --tls-ca/],
+  ['no token', [...get(secure), ...ca], /pass a token with --token-file \(or QUORATE_TOKEN\)/],
   ['a wrong token', [...get(secure), ...ca, '--token-file', file('wrong')], /check that --token-file/],
   ['a token without TLS', [...get('cache.invalid'), ...token], /--tls-ca.*QUORATE_INSECURE_NETWORK/],
-  ['the port for peers', get(plainPeer), /port for peers; --endpoints/],
+  ['the port for peers', get(plainPeer), /peer port; --endpoints/],
   ['a token without the authority, at the operator port', ['events', '--node', http, ...token], /--tls-ca/],
   ['no token, for the health of one node', ['health', '--node', secure, ...ca], /--token-file/],
 ])('the hint for %s names the flag', async ([, words, hint], { expect }) => {

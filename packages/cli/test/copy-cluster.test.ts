@@ -138,7 +138,7 @@ test('each key is there once, although slots move, leaders change and connection
   await fc.assert(
     fc.asyncProperty(happenings, async (given) => {
       const made = await backupOf(new World(given)).catch(String)
-      const wasCutOff = typeof made === 'string' && made.includes('ended 5 times before it was whole')
+      const wasCutOff = typeof made === 'string' && made.includes('was interrupted 5 times')
       if (!wasCutOff) whole += 1
       expect(wasCutOff || (typeof made !== 'string' && made.toSorted())).toEqual(wasCutOff || all)
     }),

@@ -26,7 +26,7 @@ test('del --prefix keeps held locks, and says how to break one', async () => {
   expect(await terminal.type('del', '--prefix', 'user:')).toEqual({
     code: 0,
     out: 'deleted 3\n',
-    err: 'kept 1 held lock; to break a lock, name it: quorate del NAME\n',
+    err: "kept 1 held lock; to force a lock's release, delete it by name: quorate del NAME\n",
   })
   expect(keysOf(terminal)).toEqual(['other', 'user:import'])
 })

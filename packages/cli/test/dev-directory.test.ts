@@ -59,10 +59,10 @@ test('what is not typed comes from the directory; what contradicts it is refused
   const stored = { nodes: 5, shards: 2, port: 7800, maxBytes: 0 }
   expect(chooseOptions({}, null)).toEqual(cluster)
   expect(chooseOptions({ nodes: 5 }, stored)).toEqual(stored)
-  expect(() => chooseOptions({ nodes: 3 }, stored)).toThrow('--nodes 3 contradicts')
+  expect(() => chooseOptions({ nodes: 3 }, stored)).toThrow('--nodes 3 conflicts')
   expect(() => chooseOptions({ port: 7400 }, stored)).toThrow(UsageError)
   expect(() => chooseOptions({ maxBytes: 1e9 }, stored)).toThrow(
-    '--max-bytes 1000000000 contradicts the cluster that is there: it has --max-bytes 0',
+    '--max-bytes 1000000000 conflicts with the existing cluster, which was created with --max-bytes 0',
   )
   // A cluster that was made before there was a limit has none.
   writeFileSync(path.join(directory, 'quorate-dev.json'), '{"format":1,"nodes":5,"shards":2,"port":7800}')
@@ -71,9 +71,11 @@ test('what is not typed comes from the directory; what contradicts it is refused
 
 test('a limit that leaves a shard no room for a large write is refused; the default grows with the shards', () => {
   expect(() => chooseOptions({ maxBytes: 95 * MIB, shards: 8 }, null)).toThrow(
-    '8 shards must keep at least 96 MiB, not 99614720 bytes, which have room for 7',
+    '8 shards need a size limit of at least 96 MiB, got 99614720 bytes; raise the limit or reduce the number of shards to 7',
   )
-  expect(() => chooseOptions({ maxBytes: 11 * MIB }, null)).toThrow('1 shard must keep at least 12 MiB')
+  expect(() => chooseOptions({ maxBytes: 11 * MIB }, null)).toThrow(
+    '1 shard needs a size limit of at least 12 MiB',
+  )
   expect(chooseOptions({ maxBytes: 96 * MIB, shards: 8 }, null).maxBytes).toBe(96 * MIB)
   expect(chooseOptions({ shards: 100 }, null).maxBytes).toBe(1_200 * MIB)
 })

@@ -65,26 +65,31 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
     'shards are served',
     { nodes: listNodes([unanswered('n1'), ...reports.slice(1)]) },
     'shards meta, 1 have no leader',
-    'most of their nodes have to run: n1, n2, n3',
+    "make sure that a majority of each shard's nodes are running: n1, n2, n3",
   ],
-  ['slots are assigned', { map: shardMap([]) }, 'some slots belong to no shard yet', '--bootstrap'],
-  ['nodes are heard', viewOf({ state: 'lost' }), 'n3 is lost', 'start it again'],
+  ['slots are assigned', { map: shardMap([]) }, 'some slots are not assigned to a shard yet', '--bootstrap'],
+  ['nodes are heard', viewOf({ state: 'lost' }), 'n3 is lost', 'restart the node'],
   [
     'nodes are heard',
     viewOf({ state: 'lost', replicas: 0 }),
-    'n3 is lost, and hosts nothing any more',
+    'n3 is lost and no longer hosts any replicas',
     'quorate node remove n3',
   ],
-  ['nodes are heard', viewOf({ state: 'silent' }), 'n3 is silent', 'start it'],
+  ['nodes are heard', viewOf({ state: 'silent' }), 'n3 is silent', 'start the node'],
   [
     'nodes answer',
     { nodes: listNodes([...reports.slice(0, 2), unanswered('n3')]) },
-    'n3 does not answer',
+    'n3 is not responding',
     'n3:7400',
   ],
   ['nodes serve', { nodes: withNode(1, { state: 'halted' }) }, 'n2 is halted', 'log'],
   ['nodes serve', { nodes: withNode(1, { state: 'recovering' }) }, 'n2 is recovering', 'wait'],
-  ['disks have space', { nodes: withNode(1, { lowOnSpace: true }) }, 'the disk of n2 is full', 'make space'],
+  [
+    'disks have space',
+    { nodes: withNode(1, { lowOnSpace: true }) },
+    'the disk of n2 is full',
+    'free some disk space',
+  ],
   [
     'memory suffices',
     {
@@ -92,10 +97,10 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
         memory: { limitBytes: 1000, usedBytes: 950, entryBytes: 9, entryBytesMax: 9, changedBytes: 0 },
       }),
     },
-    'n2 takes 95 % of the memory of its container',
+    "n2 is using 95 % of its container's memory limit",
     '--memory',
   ],
-  ['disks are sound', viewOf({ state: 'unfit' }), 'the disk of n3 is unfit', 'quorate node drain n3'],
+  ['disks are sound', viewOf({ state: 'unfit' }), 'the disk of n3 is unhealthy', 'quorate node drain n3'],
   [
     'disks are fast',
     { nodes: withNode(1, { log: { batches: 9, syncs: 9, bytesWritten: 9, meanWriteMs: 200 } }) },
@@ -112,26 +117,26 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
   [
     'certificates are believed',
     withCertificate({ objections: ['its extended key usage lacks clientAuth'] }),
-    'the certificate of n2 between nodes is not believed by others',
-    'copy it over',
+    'the certificate that n2 presents to nodes will be rejected',
+    'overwrite the old files',
   ],
   [
     'certificates hold',
     withCertificate({ daysLeft: 20 }),
-    'the certificate of n2 between nodes ends in 20 days',
-    'copy it over',
+    'the certificate that n2 presents to nodes expires in 20 days',
+    'overwrite the old files',
   ],
   [
     'certificates hold',
     withCertificate({ daysLeft: -3, objections: ['it ended on Dec 1'] }),
-    'the certificate of n2 between nodes has ended',
-    'copy it over',
+    'the certificate that n2 presents to nodes has expired',
+    'overwrite the old files',
   ],
   [
     'certificates hold',
     withCertificate({ authorityDaysLeft: 1 }),
-    'the authority of the certificate of n2 between nodes ends in 1 day',
-    'trust another authority',
+    'the CA of the certificate that n2 presents to nodes expires in 1 day',
+    'trust a new CA',
   ],
   [
     'replicas are sound',
@@ -139,7 +144,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
       nodes: withNode(1, { shards: [shardStatus(1, 'follower', { state: 'condemned', reason: 'damaged' })] }),
     },
     'shard 1: n2 condemned: damaged',
-    'start the node empty, but only while all shards are served',
+    'restart with an empty data directory, but only while all shards are available',
   ],
   [
     'copies are complete',
@@ -156,20 +161,20 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
   [
     'moves go on',
     { view: { paused: true, next: [moveView(1)] } },
-    'moves are paused, and 1 waits',
+    'moves are paused, and 1 is pending',
     'quorate rebalance resume',
   ],
   [
     'nothing waits',
     { view: { waits: 'n4 cannot be emptied' } },
-    'a move waits: n4 cannot be emptied',
+    'a move is blocked: n4 cannot be emptied',
     '--join',
   ],
   ['one version', { older: ['n2'] }, 'n2 runs an older version', 'upgrade'],
   [
     'plan is seen',
     { view: 'this node lets only programs here' },
-    'the plan of the cluster cannot be seen',
+    'cannot read the cluster plan',
     '--endpoints',
   ],
   [
@@ -228,13 +233,13 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
   [
     'copies are spread',
     { nodes: underKernels('k1', 'k2', 'k1'), view: { nodes: onMachines('db1', 'db2', 'db1.example') } },
-    'n1, n3 run on one machine, which neither their addresses nor their labels tell',
+    'n1, n3 run on one machine, but their addresses and labels do not show it',
     'quorate node label n1 host=',
   ],
   [
     'several copies',
     { map: shardMap([['n1'], names, names], names), view: { copies: 1 } },
-    'there is one copy of some shards',
+    'some shards have only one copy',
     'quorate rebalance set --copies 3',
   ],
   ['several copies', { view: { nodes: [nodeView('n1')] } }, 'there are fewer than three nodes', '--join'],
@@ -259,13 +264,13 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
   [
     'near caches are prompt',
     withDelays({}),
-    'the program at 10.0.0.7:51234 (token shop) delayed answers of n2 by up to 600 ms',
+    'the client at 10.0.0.7:51234 (token shop) delayed responses from n2 by up to 600 ms',
     'close()',
   ],
   [
     'near caches are prompt',
     withDelays({ token: null, recalls: 9 }),
-    'the program at 10.0.0.7:51234 (no token) delayed answers of n2 by up to 600 ms',
+    'the client at 10.0.0.7:51234 (no token) delayed responses from n2 by up to 600 ms',
     'blocked event loop',
   ],
   [
@@ -277,8 +282,8 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
         ],
       }),
     },
-    'the program at 10.0.0.7:51234 (token batch) asked the Redis port of n2 for more than its share',
-    'fewer operations in flight',
+    'the client at 10.0.0.7:51234 (token batch) was throttled by the Redis port of n2 for exceeding its fair share',
+    'reduce its concurrency',
   ],
 ]
 
@@ -329,9 +334,9 @@ test('a replacement is promised only where another node could take the place', (
     const nodes = [nodeView('n1'), nodeView('n2'), nodeView('n3', { state: 'silent' }), ...others]
     return examine(factsWith({ view: { nodes } })).find(({ check }) => check === 'nodes are heard')?.means
   }
-  expect(means()).toContain('no other node can take its place')
-  expect(means(nodeView('n4', { drained: true }))).toContain('no other node can take its place')
-  expect(means(nodeView('n4'))).toBe('others take its place after 5 min')
+  expect(means()).toContain('its replicas cannot be replaced')
+  expect(means(nodeView('n4', { drained: true }))).toContain('its replicas cannot be replaced')
+  expect(means(nodeView('n4'))).toBe('its replicas will be rebuilt on other nodes after 5 min')
 })
 
 test('without a plan the checks that need none go on', () => {
@@ -385,7 +390,7 @@ describe('the command', () => {
     terminal.cache.admin.failure = new QuorateError('NOT_ALLOWED', 'not-done', 'only from \u001b[2Jhere')
     const { code, out } = await terminal.type('doctor')
     expect(code).toBe(5)
-    expect(out).toContain('advice: the plan of the cluster cannot be seen\n')
+    expect(out).toContain('advice: cannot read the cluster plan\n')
     expect(out).toContain('wrong: n1 runs an older version\n')
     expect(out).toContain('only from \\u001b[2Jhere\n')
   })

@@ -60,19 +60,19 @@ test.each<[string, string | Uint8Array, ...string[]]>([
     '--encoding',
     'windows-1251',
   ],
-  ['no header names the columns key and value: line 1 is "name,price"', `name,price\n${body}`],
-  ['cannot tell which delimiter', 'a;1,5\nb;2,5\n', '--columns', 'key,value'],
-  ['the column "Expiry" is unknown', 'key,value,Expiry\na,1,5\n'],
+  ['no header with key and value columns found: line 1 is "name,price"', `name,price\n${body}`],
+  ['cannot detect a delimiter', 'a;1,5\nb;2,5\n', '--columns', 'key,value'],
+  ['the column "Expiry" looks like an expiry but is not recognized', 'key,value,Expiry\na,1,5\n'],
   ['two columns are called value', 'key,value,Value\na,1,5\n'],
   ['the row in line 5 has a quote in the middle', `${sheet}a,5" disk\n`],
   ['the row in line 7 has a quote in the middle', `${sheet}\n\r\na,5" disk\n`],
-  ['the row in line 5 does not end', `${sheet}a,"5\nb,6\n`],
+  ['the row in line 5 is unterminated', `${sheet}a,"5\nb,6\n`],
   ['cut off in line 3', 'key,value,type,expiresAt\r\n"a",1,number,\r\n"b",12'],
-  ['the file has NUL bytes', 'key,value\na,\0b\nc,d\n'],
-  ['the file has NUL bytes', 'key,value\na,bc\0\nd,ef\n'],
-  ['line 5 is a second header, with other columns', `${sheet}value,key\n5,a\n`],
+  ['the file contains NUL bytes', 'key,value\na,\0b\nc,d\n'],
+  ['the file contains NUL bytes', 'key,value\na,bc\0\nd,ef\n'],
+  ['line 5 is a second header, and its columns differ', `${sheet}value,key\n5,a\n`],
   ['is a workbook', 'PK\x03\x04'],
-  ['one array of JSON', '[{"key":"a","value":1}]\n'],
+  ['a JSON array', '[{"key":"a","value":1}]\n'],
 ])('an import says "%s", and changes nothing', async (message, file, ...flags) => {
   const target = openStored()
   const { code, err } = await imported(target, file, ...flags)
@@ -140,9 +140,7 @@ test('an import warns once of numbers that lose their form, and of a column with
   const file = 'key,value\napi,1.10\napp,2.0\nzip:a,10115\nzip:b,01067\nzip:c,01069\n'
   expect((await imported(openStored(), file)).err.split('\n')).toEqual([
     expect.stringContaining('line 2: "1.10" is read as the number 1.1; add --type text'),
-    expect.stringContaining(
-      'in line 2 is read as a number, but "01067" in line 5 as a text; add --type text',
-    ),
+    expect.stringContaining('in line 2 is read as a number, but "01067" in line 5 as text; add --type text'),
     '',
   ])
   const target = openStored()
@@ -162,21 +160,21 @@ test.each<[string, ...string[]]>([
 test('many unread columns hide no other warning', async () => {
   const names = Array.from({ length: 30 }, (_, at) => `c${at}`)
   const { err } = await imported(openStored(), `key,value,${names.join()}\na,1.10\n`)
-  expect(err.match(/is not read/g)).toHaveLength(10)
+  expect(err.match(/is ignored/g)).toHaveLength(10)
   expect(err).toContain('--type text')
 })
 
 test('an import warns of a last row that may be cut off, and of no other', async () => {
-  const warning = 'warning: the row in line 3 has no line end'
+  const warning = 'warning: the row in line 3 has no trailing newline'
   expect((await imported(openStored(), 'key,value\na,1\nb,12')).err).toContain(warning)
   for (const whole of ['key,value\na,1\nb,12\n', 'key,value\na,1\n,', 'key,value'])
-    expect((await imported(openStored(), whole)).err).not.toContain('no line end')
+    expect((await imported(openStored(), whole)).err).not.toContain('no trailing newline')
 })
 
 test('a time to live keeps its own unit, and its decimal mark is never guessed', async () => {
   const file = 'key;value;ttlSeconds\na;1;5m\nb;1;86.400\n'
   const target = openStored()
-  expect((await imported(target, file)).err).toContain('line 3, key b: "86.400" has two meanings')
+  expect((await imported(target, file)).err).toContain('line 3, key b: "86.400" is ambiguous')
   await imported(target, file, '--decimal', 'comma')
   expect([...target.kept.values()].map(({ expiresAt = 0 }) => expiresAt - CLOCK)).toEqual([
     300_000, 86_400_000,
@@ -204,13 +202,15 @@ test('a refused row has the number of its line, also behind line breaks within c
   ]
   const { err } = await imported(target, rows.join('\r\n'))
   expect(target.values()).toEqual({ a: 'one\r\ntwo', '{tag}d ': '' })
-  expect(err).toContain('warning: some keys begin or end with a blank')
-  expect(err.match(/^line.{0,30}/gm)).toEqual([
-    'line 6, key b: "5" is in no column',
-    'line 7, key c: the row ends before',
-    'line 8: the row repeats the header',
-    'line 9: "4.1E+15" may be a long ID',
-  ])
+  expect(err).toContain('warning: some keys begin or end with whitespace')
+  expect(err.match(/^line.*/gm)).toEqual(
+    [
+      'line 6, key b: "5" is outside the named columns',
+      'line 7, key c: the row ends before',
+      'line 8: the row repeats the header',
+      'line 9: "4.1E+15" may be a long ID',
+    ].map((start) => expect.stringContaining(start)),
+  )
 })
 
 test.each([
@@ -251,7 +251,7 @@ test.each([
   ['1,5', ',', '1,5', 1.5],
   ['10.100.200', ';', '10.100.200', 10_100_200],
 ])('the cell %s between %s needs a decimal mark', (cell, delimiter, ...values) => {
-  expect(() => valueInCell(cell, undefined, { delimiter })).toThrow('two meanings')
+  expect(() => valueInCell(cell, undefined, { delimiter })).toThrow('is ambiguous')
   expect(
     (['point', 'comma'] as const).map((decimal) => valueInCell(cell, undefined, { delimiter, decimal })),
   ).toEqual(values)

@@ -92,13 +92,13 @@ test('a file with a stray quote and a quoted cell is refused until --no-quotes d
 })
 
 test.each<[string, string, ...string[]]>([
-  ["line 3 has \\n, which is read as it stands; if PostgreSQL's COPY", 'key\tvalue\na\tb\nc\td\\ne\n'],
-  ['line 2 has \\N, which is read as it stands', 'key,value\na,\\N\n'],
-  ['line 2: NULL is read as a text', 'key\tvalue\na\tNULL\n'],
+  ["line 3 has \\n, which is read literally; if PostgreSQL's COPY", 'key\tvalue\na\tb\nc\td\\ne\n'],
+  ['line 2 has \\N, which is read literally', 'key,value\na,\\N\n'],
+  ['line 2: NULL is read as text', 'key\tvalue\na\tNULL\n'],
   ['add --quotes', 'key\tvalue\n"a"\t"b"\n', '--backslash-escapes'],
   ['line 2, key a: the value is NULL', 'key\tvalue\na\t\\N\n', '--backslash-escapes'],
-  ['--backslash-escapes is for CSV', '{"key":"a","value":1}\n', '--backslash-escapes'],
-  ['Write for example UTC', 'key,value\n', '--time-zone', 'Mars'],
+  ['--backslash-escapes applies only to CSV', '{"key":"a","value":1}\n', '--backslash-escapes'],
+  ['Expected a time zone such as UTC', 'key,value\n', '--time-zone', 'Mars'],
 ])('an import says "%s"', async (message, file, ...flags) => {
   expect((await imported(openStored(), file, ...flags)).err).toContain(message)
 })
@@ -128,7 +128,7 @@ test.each([
 })
 
 test.each([
-  [{ expiresAt: '2030-01-31 12:00:00' }, 'add for example --time-zone UTC'],
+  [{ expiresAt: '2030-01-31 12:00:00' }, 'add an option such as --time-zone UTC'],
   [{ expiresAt: '0000-00-00 00:00:00' }, 'is neither'],
   [{ expiresAt: '2030-01-31 12:00:00+25' }, 'is neither'],
   [{ expiresAt: 3_600 }, 'is neither'],

@@ -15,7 +15,10 @@ test.each([
   ['line 3 has more than 16384 cells', `key,value\na,1\nb,1${',""'.repeat(20_000)}\n`],
   ['line 1 has more than 16384 cells', `key,value${','.repeat(20_000)}\na,1\n`],
   ['line 1 is too long for a header', `key,value,${'n'.repeat(70_000)},1\na,1\n`],
-  ['line 2 has over', `{"key":"a","value":1}\n{"key":"b","value":"${'x'.repeat(LINE_CHARACTERS_MAX)}`],
+  [
+    'line 2 exceeds the limit',
+    `{"key":"a","value":1}\n{"key":"b","value":"${'x'.repeat(LINE_CHARACTERS_MAX)}`,
+  ],
 ])('an import says "%s", and changes nothing', async (message, file) => {
   const target = openStored()
   const { code, err } = await imported(target, file)
@@ -45,13 +48,13 @@ test('a line that is nested too deeply or has too many parts is refused briefly,
   expect(refusals.map((text) => Number(/^line (\d+)/.exec(text)?.[1]))).toEqual([1, 2, 3, 4, 5, 6, 7, 8, 9])
   expect(refusals.filter(({ length }) => length > 500)).toEqual([])
   expect(refusals[5]).toContain('nested deeper than 100')
-  expect(refusals[8]).toContain('more parts than fit')
+  expect(refusals[8]).toContain('more elements than fit')
 })
 
 test.each([
   ['line 2, key a: the value is too long', `key,value\na,${'1'.repeat(limits.valueBytes + 2)}\nb,1\n`],
   [
-    'line 1: the line has more than 16384 members',
+    'line 1: the line has more than 16384 fields',
     `{"key":"a","value":1${Array.from({ length: 16_383 }, (_, at) => `,"m${at}":0`).join('')}}\n{"key":"b","value":1}`,
   ],
 ])('an import says "%s", and goes on', async (message, file) => {

@@ -138,7 +138,9 @@ test('an export to CSV disarms formulas, and lists what it cannot hold', async (
     '',
   ])
   expect(code).toBe(1)
-  expect(err).toMatch(/^key f: CSV holds only texts and numbers\n7 written to standard output: .*\n1 refused/)
+  expect(err).toMatch(
+    /^key f: CSV can hold only strings and numbers\n7 written to standard output: .*\n1 refused/,
+  )
 })
 
 test.each(['jsonl', 'csv'])(
@@ -186,22 +188,22 @@ test('the lines of scan import, and each line that is no entry is listed with it
   const { code, out, err } = await imported(target, lines.join('\r\n'))
   expect(target.values()).toEqual({ 'user:1': { name: 'Ada' }, a: null, last: '12345678901234567890' })
   expect(code).toBe(1)
-  expect(out).toMatch(/^ 3 written in .* a second\n 1 left out: a lock\n12 refused\n$/)
+  expect(out).toMatch(/^ 3 written in .* per second\n 1 left out: a lock\n12 refused\n$/)
   expect(err.trimEnd().split('\n')).toEqual(
     [
-      'warning: the member "note" is not read',
-      'line 5: not a whole object of JSON',
+      'warning: the field "note" is ignored',
+      'line 5: expected one complete JSON object',
       'line 6: the line needs a "key"',
       'line 7, key c: the line has no "value"',
       'line 8, key d: the number "12345678901234567890" would lose digits',
       'line 9, key e: ttl "60" needs a unit',
       'line 10, key f: expiresAt "3600" is neither',
-      'line 11, key g: "expires" is unknown',
+      'line 11, key g: "expires" is not a known field',
       'line 12, key h\\u001b: "no way" is not base64',
       'line 13',
-      'line 14, key i: a property named __proto__',
+      'line 14, key i: cannot store a property named __proto__',
       'line 15, key j: expiresAt',
-      'line 16, key k: a value has at most',
+      'line 16, key k: a value must be at most',
     ].map((start) => expect.stringContaining(start)),
   )
 })
@@ -425,7 +427,7 @@ test('an entry that gets evict: false after the header of CSV is listed, not wri
   source.before = (name) => name === 'a' && source.kept.set('b', { stored: 2, evict: false })
   const { code, out, err } = await source.type('export', '-', '--format', 'csv')
   expect([code, out.includes('"b"')]).toEqual([1, false])
-  expect(err).toContain('key b: it has evict: false')
+  expect(err).toContain('key b: the entry has evict: false')
 })
 
 test('evict is read as spreadsheets and databases write truth values', async () => {
@@ -433,5 +435,5 @@ test('evict is read as spreadsheets and databases write truth values', async () 
   const rows = ['FALSE', 'f', '0', 'TRUE', 't', '1', '', 'never'].map((cell, at) => `k${at},1,${cell}\n`)
   const { err } = await imported(target, `key,value,evict\n${rows.join('')}`)
   expect([target.kept.size, pinnedKeys(target)]).toEqual([8, ['k0', 'k1', 'k2']])
-  expect(err).toContain('evict is ignored where it is neither true nor false')
+  expect(err).toContain('evict values other than true or false are ignored')
 })

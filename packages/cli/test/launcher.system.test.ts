@@ -21,7 +21,7 @@ test.runIf(process.platform === 'linux')(
     const lost = shell(`${print} > /dev/full`)
     expect([lost.status, lost.stderr]).toEqual([
       6,
-      expect.stringContaining('cannot be written: Error: ENOSPC'),
+      expect.stringContaining('cannot write to standard output: Error: ENOSPC'),
     ])
     expect(shell(`(${print}; echo "exit $?" >&2) | true`).stderr).toBe('exit 0\n')
   },

@@ -141,8 +141,8 @@ test('from its status a node is ready if it runs, has space, and each shard plac
     shardStatus(2, 'follower', { state: 'condemned', reason: 'lost' }),
   ]
   expect(failing({ shards: sick })).toEqual([
-    'meta group: elected, does not serve yet',
-    'shard 1: hears no leader',
+    'meta group: elected, not serving yet',
+    'shard 1: no contact with a leader',
     'shard 2: condemned: lost',
   ])
   expect(judge({ ...status, state: 'halted' }, map).alive.ok).toBe(false)

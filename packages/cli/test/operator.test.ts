@@ -50,21 +50,21 @@ const atTerminal = (answer: string | null): Terminal => {
 }
 
 describe('node', () => {
-  const consequence = 'n4 hosts 2 replicas, 40 MB; they move to n1, n2. Then n4 can be stopped.\n'
+  const consequence = 'n4 hosts 2 replicas, 40 MB; they will move to n1, n2. Then n4 can be stopped.\n'
 
   test('drain says what follows, and drains after a yes alone', async () => {
     const yes = atTerminal(' Yes')
     expect(await yes.type('node', 'drain', 'N4')).toEqual({
       code: 0,
-      out: 'done; 2 moves to come: quorate rebalance status --watch\n',
-      err: `${consequence}Go on? [y/N] `,
+      out: 'done; 2 moves pending: quorate rebalance status --watch\n',
+      err: `${consequence}Continue? [y/N] `,
     })
     expect(yes.cache.admin.asked).toEqual([{ drain: ['n4'] }])
     for (const answer of ['', 'n', 'yesterday', null]) {
       const no = atTerminal(answer)
       expect(await no.type('node', 'drain', 'n4')).toMatchObject({
         code: 1,
-        err: `${consequence}Go on? [y/N] ${answer === null ? '\n' : ''}nothing was changed\n`,
+        err: `${consequence}Continue? [y/N] ${answer === null ? '\n' : ''}nothing was changed\n`,
       })
       expect(no.cache.admin.asked).toEqual([])
     }
@@ -98,7 +98,7 @@ describe('node', () => {
     expect(code).toBe(1)
     expect(err).toBe(
       'n4 hosts 2 replicas, 40 MB. None can move: n4 cannot be emptied: shard 1 needs another node.\n' +
-        'not all is done: n4 cannot be emptied: shard 1 needs another node\n',
+        'not all moves finished: n4 cannot be emptied: shard 1 needs another node\n',
     )
   })
 
@@ -134,7 +134,7 @@ describe('node', () => {
     expect((await terminal.type('node', 'remove', 'n4', '--dry-run')).code).toBe(10)
     expect(await terminal.type('node', 'remove', 'n4', '--yes')).toMatchObject({
       code: 0,
-      out: 'n4 is removed\n',
+      out: 'n4 was removed\n',
     })
     expect(admin.asked).toEqual([{ remove: 'n4' }])
   })
@@ -191,7 +191,9 @@ describe('rebalance', () => {
     // Only the last of both steps is ordered, as it leads to where the shard shall be.
     expect(admin.asked).toEqual([{ moves: [{ group: 2, nodes: ['n1', 'n4', 'n5'] }] }])
     const { out } = await terminal.type('rebalance', 'set', '--copies', '5', '--dry-run')
-    expect(out).toContain('could move: "quorate rebalance plan", as the nodes run with --replace-after 0')
+    expect(out).toContain(
+      'could be moved, but --replace-after 0 disables automatic moves; see "quorate rebalance plan"',
+    )
   })
 
   test('what is no plan is refused', async () => {
@@ -211,10 +213,10 @@ describe('rebalance', () => {
     admin.follows = ({ maxBytes }) => (maxBytes === undefined ? {} : { maxBytes, forecast })
     const { err } = await terminal.type('rebalance', 'set', '--max-bytes', '2gib', '--yes')
     expect(err).toContain(
-      'about 1.1 GB are evicted; that takes about 26 s, or longer if the evicted entries are smaller than average\n',
+      'about 1.1 GB will be evicted; that takes about 26 s, or longer if the evicted entries are smaller than average\n',
     )
     expect(admin.asked).toEqual([{ maxBytes: 2_147_483_648 }])
-    expect((await terminal.type('rebalance', 'status')).out).toContain('keeps 2.1 GB')
+    expect((await terminal.type('rebalance', 'status')).out).toContain('size limit 2.1 GB')
   })
 
   test('moves and settings are taken as typed', async () => {
@@ -247,7 +249,7 @@ describe('rebalance', () => {
   test('pause asks nobody; what is so already is not done again', async () => {
     const { admin } = terminal.cache
     expect((await terminal.type('rebalance', 'pause')).code).toBe(0)
-    expect(await terminal.type('rebalance', 'pause')).toMatchObject({ code: 0, out: 'it is so already\n' })
+    expect(await terminal.type('rebalance', 'pause')).toMatchObject({ code: 0, out: 'nothing to change\n' })
     expect((await terminal.type('rebalance', 'resume')).code).toBe(2)
     await terminal.type('rebalance', 'resume', '--yes')
     await terminal.type('rebalance', 'cancel', '--yes')
@@ -271,8 +273,8 @@ n10   lost   2         0 B
 SHARD  MOVES    COPIES  WHY    STATE
 2      +n1 -n4  20 MB   drain  under way
 
-3 copies of each shard; 4 moves at once, as fast as the network; lost nodes are replaced after 5 min
-waits: n10 is lost
+3 copies of each shard; 4 moves at once, no rate limit; lost nodes are replaced after 5 min
+blocked: n10 is lost
 `)
     const { out } = await terminal.type('moves', '-o', 'jsonl')
     expect(JSON.parse(out)).toMatchObject({ state: 'under way', group: 2, bytes: 20_000_000, step: null })
@@ -342,7 +344,9 @@ describe('waiting', () => {
     terminal.cache.admin.onLook = () => terminal.interruption.abort()
     const { code, err } = await terminal.type('node', 'drain', 'n3', '--yes', '--wait')
     expect(code).toBe(130)
-    expect(err).toContain('the moves go on: quorate rebalance status --watch shows them again\n')
+    expect(err).toContain(
+      'the moves continue in the background; follow them with: quorate rebalance status --watch\n',
+    )
     expect(terminal.cache.admin.asked).toEqual([{ drain: ['n3'] }])
   })
 
@@ -371,11 +375,11 @@ describe('shard transfer-leader', () => {
     }
     expect(await terminal.type('shard', 'transfer-leader', '1', '--to', 'N4')).toEqual({
       code: 0,
-      out: 'shard 1 is led by n4, before by n2\n',
+      out: 'shard 1 is led by n4, previously by n2\n',
       err: '',
     })
     expect((await terminal.type('shard', 'transfer-leader', '1', '--to', 'n4')).out).toBe(
-      'shard 1 is led by n4 already\n',
+      'shard 1 is already led by n4\n',
     )
     expect((await terminal.type('shard', 'transfer-leader', '1', '--dry-run')).code).toBe(10)
     expect(admin.asked).toEqual([{ transfer: 1, to: 'n4' }])
@@ -442,7 +446,7 @@ test('token list says when each token was last used, or since when the nodes wou
   cache.reports = [node('n1', 7_200_000, 90_000), node('n2', 36_000_000, 30_000)]
   const { out } = await terminal.type('token', 'list')
   expect(out).toMatch(
-    /^TOKEN +RIGHTS +LAST USED +KEYS\nweb +read +30 s ago +all\nold +read +not for 2\.0 h +all\n$/,
+    /^TOKEN +RIGHTS +LAST USED +KEYS\nweb +read +30 s ago +all\nold +read +not in the last 2\.0 h +all\n$/,
   )
   const records = JSON.parse((await terminal.type('token', 'list', '-o', 'json')).out) as object[]
   expect(records[0]).toEqual({

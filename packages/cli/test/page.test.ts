@@ -176,10 +176,10 @@ describe('at quorate dev', () => {
         pictures: () => names.map((name) => ({ name, order: stopped.includes(name) ? 'start' : 'kill' })),
         kills,
         kill: async (name) => (orders.push(`kill ${name}`), null),
-        start: (name) => (orders.push(`start ${name}`), name === 'n1' ? 'n1 runs already' : null),
+        start: (name) => (orders.push(`start ${name}`), name === 'n1' ? 'n1 is already running' : null),
       },
       askNodes: async (path) => {
-        if (stopped.length === names.length) throw new Error('no node answers')
+        if (stopped.length === names.length) throw new Error('no node is reachable')
         return [{ node: 'n1', events: [path] }]
       },
       connect: async () => cache,
@@ -205,7 +205,7 @@ describe('at quorate dev', () => {
     expect((await order('/page/kill?node=n2', own)).status).toBe(200)
     expect((await ask('/page/kill?node=n2', { headers: own })).status).toBe(404)
     const refused = await order('/page/start?node=n1', own)
-    expect([refused.status, await refused.text()]).toEqual([409, 'n1 runs already\n'])
+    expect([refused.status, await refused.text()]).toEqual([409, 'n1 is already running\n'])
     expect((await order('/page/drop', own)).status).toBe(409)
     expect(orders).toEqual(['kill n2', 'start n1'])
   })
@@ -248,7 +248,7 @@ describe('at quorate dev', () => {
     const { nodes, findings } = await look()
     expect(nodes.map(({ state }) => state)).toEqual(['serving', 'stopped', 'stopped'])
     expect(findings[0]).toMatchObject({ what: 'n2, n3 are stopped', do: 'press start below n2 or n3' })
-    expect(findings.map(({ what }) => what)).not.toContain('n3 does not answer')
+    expect(findings.map(({ what }) => what)).not.toContain('n3 is not responding')
   })
 
   test('it drops the findings about a stopped node however they begin, and keeps those about others', async () => {
@@ -275,7 +275,7 @@ describe('at quorate dev', () => {
     cache.failure = new Error('nobody is there')
     const { nodes, findings, demo } = await look()
     expect(nodes.map(({ name, state }) => [name, state])).toEqual(names.map((name) => [name, 'unreachable']))
-    expect(findings).toMatchObject([{ what: 'no node answers', means: 'nobody is there' }])
+    expect(findings).toMatchObject([{ what: 'no node is reachable', means: 'nobody is there' }])
     expect(demo?.processes).toHaveLength(3)
   })
 
@@ -314,7 +314,7 @@ describe('at quorate dev', () => {
     vi.advanceTimersByTime(20_000)
     const late = (await look()).findings
     vi.useRealTimers()
-    const plan = 'the plan of the cluster cannot be seen'
+    const plan = 'cannot read the cluster plan'
     expect([soon, late].map((findings) => findings.some(({ what }) => what === plan))).toEqual([false, true])
   })
 
@@ -322,6 +322,6 @@ describe('at quorate dev', () => {
     cache.reports = [...cache.reports.slice(0, 2), unanswered('n3')]
     const { nodes, findings } = await look()
     expect(nodes[2]).toMatchObject({ name: 'n3', state: 'unreachable', readsPerSecond: null })
-    expect(findings[0]).toMatchObject({ level: 'wrong', what: 'n3 does not answer' })
+    expect(findings[0]).toMatchObject({ level: 'wrong', what: 'n3 is not responding' })
   })
 })

@@ -134,9 +134,9 @@ describe('health', () => {
     expect([code, word]).toEqual([5, 'degraded'])
     expect(wrong).toEqual([
       expect.stringMatching(/^node n3: CANNOT_CONNECT/),
-      'shard meta: led by n1; 2 of 3 replicas answer',
-      'shard 1: led by n1; 2 of 3 replicas answer',
-      'shard 2: led by n2; 2 of 3 replicas answer',
+      'shard meta: led by n1; 2 of 3 replicas reachable',
+      'shard 1: led by n1; 2 of 3 replicas reachable',
+      'shard 2: led by n2; 2 of 3 replicas reachable',
     ])
   })
 
@@ -144,12 +144,12 @@ describe('health', () => {
     fill(terminal, { shards: [shardStatus(0, 'leader'), shardStatus(1, 'follower')] })
     expect(await verdict()).toMatchObject({
       word: 'unhealthy',
-      wrong: expect.arrayContaining(['shard 1: no leader serves it']) as string[],
+      wrong: expect.arrayContaining(['shard 1: no serving leader']) as string[],
     })
     terminal.cache.reports = []
-    expect((await verdict()).wrong).toContain('shard 2: no node that answers hosts it')
+    expect((await verdict()).wrong).toContain('shard 2: no reachable node hosts it')
     terminal.cache.map = shardMap([])
-    expect((await verdict()).wrong).toContain('slots: some belong to no shard yet')
+    expect((await verdict()).wrong).toContain('slots: some are not assigned to a shard yet')
   })
 
   test('a stopped replica and a full disk degrade', async () => {

@@ -19,7 +19,7 @@ test('a dry run shows all of them, and a recovery needs their names', () => {
   expect(choose(groups, { dryRun: true })).toEqual(groups)
   expect(() => choose(groups, {})).toThrow('shard 2 has a copy on n4 as well')
   expect(choose(groups, { shards: ['META,2'] })).toEqual([groups[0], groups[2]])
-  expect(() => choose(groups, { shards: ['7'] })).toThrow('shard 7 has a majority')
+  expect(() => choose(groups, { shards: ['7'] })).toThrow('shard 7 still has a majority')
 })
 
 test('every node that lives is asked for its map, also those of which only others know', async () => {

@@ -51,8 +51,8 @@ test('SIGUSR2 records every replica, and `quorate replay` comes to the same stat
   expect(files).toHaveLength(3)
   for (const file of files) {
     const { code, out } = await quorate('replay', file)
-    expect(out).toMatch(/core .* inputs -> leader of term .*: the same as then/)
-    expect(out).toMatch(/machine .* state [0-9a-f]+: the same as then/)
+    expect(out).toMatch(/core .* inputs -> leader of term .*: matches the recording/)
+    expect(out).toMatch(/machine .* state [0-9a-f]+: matches the recording/)
     expect(code).toBe(0)
   }
   const [first = ''] = files
@@ -62,7 +62,7 @@ test('SIGUSR2 records every replica, and `quorate replay` comes to the same stat
   })
   await truncate(first, 200)
   const part = await quorate('replay', first)
-  expect(part.err).toContain('its checksum does not fit')
+  expect(part.err).toContain('checksum mismatch')
   expect(part.code).toBe(2)
   const other = path.join(folder, 'other')
   await writeFile(other, 'hello')

@@ -131,7 +131,7 @@ describe('/events', () => {
     const refused = await terminal.type('events', '--node', http.address)
     expect([refused.code, refused.err]).toEqual([
       4,
-      expect.stringMatching(/NOT_ALLOWED.*\nhint: --token-file/),
+      expect.stringMatching(/NOT_ALLOWED.*\nhint: pass a token with --token-file/),
     ])
     vi.unstubAllEnvs()
     broken.close()
@@ -179,7 +179,7 @@ describe('operator ports', () => {
         0,
         `n2: its operator port ${http.address} is open only on its own machine`,
         'n3: it runs without --http',
-        'n4: its version does not tell its operator port',
+        'n4: its version does not report its operator port',
         'n5: no answer at n5:7400',
       ])
     },
@@ -193,7 +193,7 @@ describe('operator ports', () => {
     expect([(await terminal.type('events')).code, terminal.connections]).toEqual([0, []])
     expect(await terminal.type('events', '--endpoints', 'other.example')).toMatchObject({
       code: 4,
-      err: expect.stringMatching(/n1: it runs without --http\nhint: --node/),
+      err: expect.stringMatching(/n1: it runs without --http\nhint: use --node/),
     })
   })
 })
@@ -269,7 +269,7 @@ describe('/hot', () => {
       expect((await ask(`/hot?seconds=${seconds}`)).status, seconds).toBe(400)
     const { code, out } = await openTerminal().type('hot', '--seconds', '2', '--node', http.address)
     expect([code, durations]).toEqual([0, [10_000, 2000]])
-    expect(out).toMatch(/^n1: 40 keys read and changed in 2\.001 s\n/)
+    expect(out).toMatch(/^n1: 40 keys read or written in 2\.001 s\n/)
     expect(out).toMatch(/^user:\\u001b\[2J\\u009b +30 +75\.0 %$/m)
     expect(out).toMatch(/^film +1\.0 MB$/m)
   })

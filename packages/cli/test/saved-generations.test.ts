@@ -38,7 +38,7 @@ test('a file cannot fill the memory with generations', () => {
   const [many, key] = [new SavedGenerations(), Buffer.from('keyv/generation/'.padEnd(1_024, 'n'))]
   expect(() => {
     for (let version = 1; version < 40_000; version += 1) many.add({ key, stored: 1, version })
-  }).toThrow('more than 32 MiB of their names')
+  }).toThrow('their names exceed 32 MiB')
 })
 
 test('an entry with a new generation has the bytes that the adapter would have written', () => {

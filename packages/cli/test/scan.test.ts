@@ -49,7 +49,7 @@ test('scan --limit ends early; a long one is printed in parts that are one answe
 })
 
 test('scan of a pattern says that it takes prefixes, unless keys really begin so', async () => {
-  const hint = 'hint: scan takes what keys begin with, no pattern: quorate scan'
+  const hint = 'hint: scan takes a literal prefix, not a pattern: quorate scan'
   expect(await terminal.type('scan', 'user:*')).toEqual({
     code: 0,
     out: 'KEY  VERSION  VALUE\n',

@@ -55,7 +55,7 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
   )
   expect(blank.status).toBe(503)
   expect(blank.body).toMatch(
-    /\[\+\] running: running\n[^]*\[-\] cluster: belongs to none yet\n[^]*not ready: /,
+    /\[\+\] running: running\n[^]*\[-\] cluster: has not joined a cluster yet\n[^]*not ready: /,
   )
   expect(await ask(http, '/healthz')).toEqual({ status: 200, body: 'ok\n' })
   expect((await ask(http, '/metrics'))?.body).toMatch(/^quorate_ready\{node="n1"\} 0$/m)

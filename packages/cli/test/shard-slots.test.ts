@@ -34,9 +34,9 @@ const grown = slotsView({
   spread: [0.998_4, 1.001_5],
 })
 
-const sentences = `opened: shard 3
-5461 slots will move, 33 % of all; no fewer would do
-then each shard has 100 % to 100 % of the slots that its weight gives it
+const sentences = `will be created: shard 3
+5461 slots will move, 33 % of the total; this is the minimum
+each shard will then have 100 % to 100 % of its weighted share of the slots
 `
 
 let terminal: Terminal
@@ -72,7 +72,7 @@ ${sentences}`,
     expect(await terminal.type('shard', 'add', '--yes', '--max-pause', '200ms')).toEqual({
       code: 0,
       err: sentences,
-      out: 'done; 5461 slots to come: quorate rebalance status --watch\n',
+      out: 'done; 5461 slots pending: quorate rebalance status --watch\n',
     })
     expect(terminal.cache.admin.asked).toEqual([
       { shards: { do: 'add', count: 1, weight: 1 }, maxPauseMs: 200 },
@@ -83,7 +83,7 @@ ${sentences}`,
     const few = slotsView({ shards: [share(1, 8_192, 8_187), share(2, 8_192, 8_197)], left: 5, least: 4 })
     terminal.cache.admin.follows = () => ({ slots: few })
     const { err } = await terminal.type('shard', 'move', '--from', '1', '--to', '2', '--count', '5', '--yes')
-    expect(err).toContain('5 slots will move, 0.031 % of all; at least 4 have to\n')
+    expect(err).toContain('5 slots will move, 0.031 % of the total; the minimum is 4\n')
   })
 
   test.each<readonly [string, object]>([
@@ -140,11 +140,11 @@ SHARD  WEIGHT  SLOTS  PLANNED
 2      1       8384   9384
 4      -       0      0        leaving
 shard 1 to 2: 256 slots left
-shard 2 to 1: 3 slots left, given back
-shard 4 to 1: tidied up
+shard 2 to 1: 3 slots left, rolling back
+shard 4 to 1: cleaning up
 `)
-    expect(out).toContain('slots wait: something is in the way\n')
-    expect(out).not.toContain('nothing moves')
+    expect(out).toContain('slot moves are blocked: something is in the way\n')
+    expect(out).not.toContain('no moves in progress')
   })
 
   test('are suggested by "rebalance plan" once all replicas are in place, if one shard has far more than others', async () => {
@@ -174,16 +174,16 @@ shard 4 to 1: tidied up
     const { admin } = terminal.cache
     admin.current = { ...admin.current, slots: half }
     expect((await terminal.type('moves')).out).toContain('shard 1 to 2: 256 slots left\n')
-    expect((await terminal.type('doctor')).out).toContain('slots wait: something is in the way\n')
+    expect((await terminal.type('doctor')).out).toContain('slot moves are blocked: something is in the way\n')
     const plan = await terminal.type('rebalance', 'plan')
     expect(plan).toMatchObject({
       code: 10,
-      out: expect.stringContaining('1000 slots will go to other shards\n'),
+      out: expect.stringContaining('1000 slots will move to other shards\n'),
     })
     admin.current = { ...admin.current, paused: true }
     admin.follows = () => ({ paused: false })
     expect((await terminal.type('rebalance', 'resume', '--yes')).err).toBe(
-      '1000 slots will go to other shards\n',
+      '1000 slots will move to other shards\n',
     )
   })
 
@@ -192,7 +192,7 @@ shard 4 to 1: tidied up
     admin.current = { ...admin.current, slots: half }
     admin.follows = () => ({ slots: slotsView() })
     expect((await terminal.type('rebalance', 'cancel', '--yes')).err).toBe(
-      'the moves that were ordered are dropped\n1000 slots stay at the shards that have them\n',
+      'manually requested moves will be cancelled\n1000 slots will stay in their current shards\n',
     )
   })
 
@@ -217,7 +217,7 @@ shard 4 to 1: tidied up
     admin.current = { ...admin.current, slots: half }
     expect(await terminal.type('rebalance', 'status', '--watch')).toMatchObject({
       code: 1,
-      err: 'not all is done: 1000 slots did not move: something is in the way\n',
+      err: 'not all moves finished: 1000 slots did not move: something is in the way\n',
     })
   })
 })

@@ -140,7 +140,7 @@ describe('a data directory', () => {
       expect(readFileSync(file, 'utf8')).toBe(bytes)
     }
     rmSync(file)
-    await expectRefused(await flags(), /DAMAGED.*node\.json is gone/, exitCodes.needsCare)
+    await expectRefused(await flags(), /DAMAGED.*node\.json is missing/, exitCodes.needsCare)
     writeFileSync(file, whole)
     await expectKept()
   })
@@ -165,8 +165,8 @@ test('contradictory flags are a mistake of usage, and write nothing', async () =
     [['--peer-listen', '127.0.0.1:7400', '--bootstrap', 'n1=a:1'], /both 127\.0\.0\.1:7400/],
     [['--peer-listen', '127.0.0.1'], /not host:port/],
     [['--peer-listen', '127.0.0.1:65536'], /not host:port/],
-    [['--peer-listen', 'x:1', '--bootstrap', 'n1=a:1,n1=b:2'], /name is there twice/],
-    [['--peer-listen', 'x:1', '--bootstrap', 'n1=a:1,n2=a:1'], /address is there twice/],
+    [['--peer-listen', 'x:1', '--bootstrap', 'n1=a:1,n1=b:2'], /names must be unique/],
+    [['--peer-listen', 'x:1', '--bootstrap', 'n1=a:1,n2=a:1'], /addresses must be unique/],
     [['--peer-listen', 'x:1', '--shards', '0'], /integer from 1 to 1024/],
     [['--peer-listen', 'x:1', '--shards', '1025'], /integer from 1 to 1024/],
     [

@@ -34,7 +34,7 @@ describe('slots', () => {
     const full = [load(1), load(2, { bytes: 500_000_000 }), load(3, { bytes: 50_000_000 }), load(4)]
     expect(suggestSlotMove(full)).toEqual({
       change: { shards: { do: 'move', from: 2, to: 3, slots: 1_126 } },
-      why: 'shard 2 has 2.7 times its share of the bytes: 1126 slots of its 4096 can go to shard 3',
+      why: 'shard 2 has 2.7 times its share of the bytes: 1126 slots of its 4096 can move to shard 3',
     })
   })
 

@@ -376,7 +376,7 @@ export class QuorateCache implements Cache, RawClient {
   /** Returns how a `getOrSet` reads. It never reads stale: it would load what is there, or return what was deleted. */
   #fillRead({ consistency }: GetOrSetOptions): ReadBody {
     if (checkedConsistency(consistency, 'lease') === 'stale')
-      throw argumentInvalid('getOrSet reads linearizably or by lease, not stale')
+      throw argumentInvalid('getOrSet does not support stale reads: use "linearizable" or "lease"')
     const isLease = (consistency ?? this.#options.consistency) === 'lease'
     return this.#readBody({ consistency: isLease ? 'lease' : 'linearizable' })
   }
@@ -419,5 +419,5 @@ function readingOf({ codec, bytes, isFrozen }: QuorateCacheOptions): Reading {
 
 function checkedFlag(flag: boolean, name: string): boolean {
   if (typeof flag === 'boolean') return flag
-  throw argumentInvalid(`${name} is true or false, not ${String(flag)}`)
+  throw argumentInvalid(`${name} must be true or false, got ${String(flag)}`)
 }

@@ -209,7 +209,7 @@ test('an older node is passed over, and an older cluster is called so', async ()
   expect(error).toMatchObject({
     code: 'UNKNOWN_COMMAND',
     outcome: 'not-done',
-    message: 'all nodes run an older version, which knows no administration',
+    message: 'all nodes run an older version that does not support admin requests',
   })
   await until(cache.close())
 })
@@ -279,7 +279,7 @@ test('settled does not wait for moves that are paused, and says at its deadline 
   expect(error).toMatchObject({
     code: 'TIMEOUT',
     outcome: 'not-done',
-    message: 'the deadline passed with 0 changes under way and 1 to come; n4 is silent',
+    message: 'the deadline passed with 0 changes in progress and 1 pending; n4 is silent',
   })
   await until(cache.close())
 })

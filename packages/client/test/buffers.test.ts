@@ -42,5 +42,5 @@ test('any other word is refused', async () => {
     code: 'ARGUMENT_INVALID',
     outcome: 'not-done',
   })
-  expect(() => cache.keyspace('space:', { bytes })).toThrow('bytes is uint8array or buffer')
+  expect(() => cache.keyspace('space:', { bytes })).toThrow('bytes must be "uint8array" or "buffer"')
 })

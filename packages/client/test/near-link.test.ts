@@ -127,7 +127,7 @@ test('a recall takes one key or all, and is confirmed once', () => {
   near.link.confirm()
   near.link.confirm()
   expect(near.sent).toEqual([{ type: 'forgotten', upTo: 3 }])
-  expect(() => near.link.notice(recall(5, 'kept'))).toThrow('recall 5 after 3')
+  expect(() => near.link.notice(recall(5, 'kept'))).toThrow('invalidation 5 arrived out of sequence, after 3')
 })
 
 test('the grant of a new leader keeps nothing alive that the leader before has granted', async () => {

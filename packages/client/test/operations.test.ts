@@ -364,7 +364,7 @@ test('the hint of an unknown outcome says to wait out the clock skew after the d
   )
   expect(error).toMatchObject({
     outcome: 'unknown',
-    hint: expect.stringContaining('until 500 ms after the deadline') as unknown,
+    hint: expect.stringContaining('up to 500 ms after the deadline') as unknown,
   })
   await time.until(cache.close())
 })

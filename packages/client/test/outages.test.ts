@@ -45,7 +45,9 @@ test('once all nodes are away for as long as a call would wait, every operation 
   }
   expect(events.every(({ attempts }) => attempts === 0)).toBe(true)
   const error: unknown = await cluster.time.until(cache.get('key').catch((reason: unknown) => reason))
-  expect(error).toMatchObject({ message: expect.stringContaining('nobody has answered for 6 s') as unknown })
+  expect(error).toMatchObject({
+    message: expect.stringContaining('the shard has been unavailable for 6 s') as unknown,
+  })
   await cluster.time.until(cache.close())
   await cluster.time.run(100)
   expect(cluster.time.armed()).toBe(0)

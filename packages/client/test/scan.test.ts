@@ -64,7 +64,7 @@ describe('a scan', () => {
       [0, 16_384],
       [0.5, 1],
     ] as const)
-      expect(() => cache.scan('', { slots })).toThrow('two numbers from 0 to 16383')
+      expect(() => cache.scan('', { slots })).toThrow('two integers from 0 to 16383')
   })
 
   test('brings every entry with the prefix once, of all shards, with value, version and deadline', async () => {
@@ -203,7 +203,9 @@ describe('a scan', () => {
     const { cluster, cache, run } = await open(0)
     for (const prefix of ['x'.repeat(limits.keyBytes + 1), '\ud800', 5 as unknown as string])
       expect(() => cache.scan(prefix)).toThrow(expect.objectContaining({ code: 'KEY_INVALID' }))
-    expect(() => cache.scan(new Uint8Array(limits.keyBytes + 1))).toThrow('a prefix has at most 1024 bytes')
+    expect(() => cache.scan(new Uint8Array(limits.keyBytes + 1))).toThrow(
+      'a prefix must be at most 1024 bytes',
+    )
     for (const limit of [0, -1, 1.5, Number.NaN])
       expect(() => cache.scan('', { limit })).toThrow(expect.objectContaining({ code: 'ARGUMENT_INVALID' }))
     expect(() => cache.scan('', { timeout: -1 })).toThrow('timeout')

@@ -62,12 +62,12 @@ test('what cannot be one transaction is refused before anything is sent', async 
   const set = (key: string, value: unknown = 1): Change => ({ op: 'set', key, value })
   const big = new Uint8Array(1_000_000)
   const cases: readonly (readonly [readonly Change[], string, RegExp])[] = [
-    [[], 'ARGUMENT_INVALID', /has 1 to 1000 changes, not 0/],
-    [[set('a'), set('b')], 'ARGUMENT_INVALID', /not all in one slot/],
-    [[set('{t}a'), { op: 'del', key: '{t}a' }], 'ARGUMENT_INVALID', /changes "\{t\}a" twice/],
+    [[], 'ARGUMENT_INVALID', /must have 1 to 1000 changes, got 0/],
+    [[set('a'), set('b')], 'ARGUMENT_INVALID', /must all be in one slot/],
+    [[set('{t}a'), { op: 'del', key: '{t}a' }], 'ARGUMENT_INVALID', /cannot change the key "\{t\}a" twice/],
     [[{ op: 'touch', key: '{t}a', ttl: 0 }], 'ARGUMENT_INVALID', /ttl/],
     [[{ op: 'check', key: '{t}a', ifVersion: 0 }], 'ARGUMENT_INVALID', /ifVersion/],
-    [[{ op: 'incr', key: '{t}a' } as unknown as Change], 'ARGUMENT_INVALID', /no op "incr"/],
+    [[{ op: 'incr', key: '{t}a' } as unknown as Change], 'ARGUMENT_INVALID', /unknown transaction op "incr"/],
     [[set('{t}a', big), set('{t}b', big), set('{t}c', big), set('{t}d')], 'VALUE_TOO_LARGE', /3000000 bytes/],
   ]
   for (const [changes, code, message] of cases) {

@@ -115,7 +115,7 @@ describe('refused before it is sent', () => {
 
   test('says where in the value', () => {
     expect(() => encodeUserValue({ user: { tags: ['a', undefined] } }, resolveCodec('msgpack'))).toThrow(
-      'undefined at value.user.tags[1] would not come back equal',
+      'cannot store undefined at value.user.tags[1]: it would not be read back unchanged',
     )
   })
 

@@ -42,7 +42,7 @@ export const banArray = ({ nodes, survivors, hasCensus, map }: BanCommand): unkn
 export function banOf([kind, nodes, survivors, hasCensus, map]: readonly unknown[]): BanCommand | null {
   if (kind !== KIND) return null
   if (!Array.isArray(nodes) || !nodes.every((node) => typeof node === 'string') || !Array.isArray(survivors))
-    throw new BadFrameError('a ban with other fields')
+    throw new BadFrameError('malformed banNodes command')
   const command: BanCommand = { type: 'banNodes', nodes, survivors: survivors.map(survivorOf) }
   return {
     ...command,
@@ -54,6 +54,6 @@ export function banOf([kind, nodes, survivors, hasCensus, map]: readonly unknown
 function survivorOf(value: unknown): Survivor {
   const [group, incarnation] = Array.isArray(value) ? (value as unknown[]) : []
   if (!Number.isSafeInteger(group) || !Number.isSafeInteger(incarnation))
-    throw new BadFrameError('a survivor that is none')
+    throw new BadFrameError('malformed survivor in a banNodes command')
   return { group: group as number, incarnation: incarnation as number }
 }

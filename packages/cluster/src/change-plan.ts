@@ -123,13 +123,13 @@ const takers: Readonly<Record<keyof PlanChange, Taker>> = {
   bytesPerSecond: (bytes) => {
     if (typeof bytes === 'number' && bytes > 0 && bytes < BYTES_PER_SECOND_MIN)
       bad(
-        `bytesPerSecond must be 0 or at least ${BYTES_PER_SECOND_MIN}: with less, no copy would ever arrive`,
+        `bytesPerSecond must be 0 (no limit) or at least ${BYTES_PER_SECOND_MIN}; snapshots would time out at a lower rate`,
       )
     return { bytesPerSecond: integer(bytes, 0, Number.MAX_SAFE_INTEGER, 'bytesPerSecond') }
   },
   leaders: (given) => {
     const leaders = leaderRules.find((rule) => rule === given)
-    return leaders === undefined ? bad(`leaders must be ${leaderRules.join(', ')}`) : { leaders }
+    return leaders === undefined ? bad(`leaders must be one of ${leaderRules.join(', ')}`) : { leaders }
   },
   maxBytes: (given, { level }) => ({
     maxBytes: integer(given, 0, Number.MAX_SAFE_INTEGER, 'maxBytes'),
@@ -156,12 +156,13 @@ function drainedAfter(map: ShardMap, plan: ClusterPlan, { drain = [], undrain = 
   const coming = list(drain, 'drain').map((name) => nodeNamed(map, name).dirId)
   const going = list(undrain, 'undrain').map((name) => nodeNamed(map, name).dirId)
   const both = coming.find((dirId) => going.includes(dirId))
-  if (both !== undefined) bad('a node is to be drained and undrained')
+  if (both !== undefined) bad('cannot drain and undrain the same node in one change')
   const drained = [...new Set([...plan.drained, ...coming])].filter(
     (dirId) => !going.includes(dirId) && map.nodes.some((node) => node.dirId === dirId),
   )
   const isLeft = map.nodes.some(({ dirId }) => !drained.includes(dirId) && !map.leaving.includes(dirId))
-  if (coming.length > 0 && !isLeft) throw new Refused('UNSAFE', 'no node would be left to host anything')
+  if (coming.length > 0 && !isLeft)
+    throw new Refused('UNSAFE', 'cannot drain every node: at least one must remain to host the shards')
   return drained
 }
 
@@ -191,8 +192,8 @@ function ordered(given: unknown, map: ShardMap): ClusterPlan['moves'][number] {
   if (known === undefined) throw new Refused('UNKNOWN_SHARD', `there is no shard ${said(group)}`)
   const nodes = list(names, 'nodes of a move').map((name) => nodeNamed(map, name).dirId)
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)
-    bad(`shard ${known.group} needs nodes, each named once`)
-  if (nodes.length > REPLICAS_MAX) bad(`shard ${known.group} can be on ${REPLICAS_MAX} nodes at most`)
+    bad(`a move of shard ${known.group} must list at least one node, without duplicates`)
+  if (nodes.length > REPLICAS_MAX) bad(`shard ${known.group} can be placed on at most ${REPLICAS_MAX} nodes`)
   return { group: known.group, nodes }
 }
 
@@ -204,7 +205,7 @@ function nodeNamed(map: ShardMap, name: unknown): MapNode {
 
 function label(text: unknown): string {
   if (typeof text !== 'string' || text === '' || Buffer.byteLength(text) > LABEL_BYTES_MAX)
-    bad(`a label and its value are texts of 1 to ${LABEL_BYTES_MAX} bytes`)
+    bad(`label names and values must be strings of 1 to ${LABEL_BYTES_MAX} bytes`)
   // Such a key would set the prototype instead.
-  return text === '__proto__' ? bad('no label is named __proto__') : text
+  return text === '__proto__' ? bad('__proto__ is not allowed as a label name or value') : text
 }

@@ -58,7 +58,7 @@ export function clusterView(
     ...(plan.tokens.length === 0
       ? {}
       : { tokens: plan.tokens.map(({ name, rights, prefixes }) => ({ name, rights, prefixes })) }),
-    waits: paused ? 'paused: nothing moves until it is resumed' : facts.placement.waits,
+    waits: paused ? 'paused: nothing moves until rebalancing is resumed' : facts.placement.waits,
   }
 }
 

@@ -95,9 +95,9 @@ export function decodeMetaCommand(bytes: Uint8Array): MetaCommand {
   try {
     decoded = packr.unpack(bytes)
   } catch (error) {
-    throw new BadFrameError('a meta command that is no msgpack', { cause: error })
+    throw new BadFrameError('meta command is not valid MessagePack', { cause: error })
   }
-  if (!Array.isArray(decoded)) throw new BadFrameError('a meta command that is no array')
+  if (!Array.isArray(decoded)) throw new BadFrameError('meta command is not an array')
   const [kind, first, second, third, fourth = 0] = decoded as unknown[]
   if (kind === 1 && Array.isArray(first) && isCount(second) && isCount(third) && isNatural(fourth))
     return { type: 'form', nodes: first.map(nodeOf), shards: second, replicas: third, bytesMax: fourth }
@@ -112,7 +112,7 @@ export function decodeMetaCommand(bytes: Uint8Array): MetaCommand {
 /** Decodes the command of a peer, which may only report. Throws a `BadFrameError` for anything else. */
 export function decodeMetaReport(bytes: Uint8Array): MetaReport {
   const command = decodeMetaCommand(bytes)
-  if (!isReport(command)) throw new BadFrameError(`a report that is a command to ${command.type}`)
+  if (!isReport(command)) throw new BadFrameError(`expected a meta report, got the command ${command.type}`)
   return command
 }
 
@@ -142,7 +142,7 @@ function membershipOf([kind, group, second, term, voters]: unknown[]): MetaComma
 }
 
 function unknown(): never {
-  throw new BadFrameError('an unknown meta command')
+  throw new BadFrameError('unknown meta command')
 }
 
 const isNatural = (value: unknown): value is number => Number.isSafeInteger(value) && (value as number) >= 0
@@ -161,7 +161,7 @@ export const nodeArray = (node: MapNode): unknown[] => [
 ]
 
 export function nodeOf(value: unknown): MapNode {
-  if (!Array.isArray(value)) throw new BadFrameError('a node that is no array')
+  if (!Array.isArray(value)) throw new BadFrameError('node in a meta command is not an array')
   const [dirId, name, peerAddress, clientAddress] = value as unknown[]
   if (
     typeof dirId !== 'string' ||
@@ -169,6 +169,6 @@ export function nodeOf(value: unknown): MapNode {
     typeof peerAddress !== 'string' ||
     typeof clientAddress !== 'string'
   )
-    throw new BadFrameError('a node with a field that is no text')
+    throw new BadFrameError('node in a meta command has a non-string field')
   return { dirId, name, peerAddress, clientAddress }
 }

@@ -101,7 +101,7 @@ export class MetaState implements ReplicatedState {
     const view = new DataView(machine.buffer, machine.byteOffset, machine.byteLength)
     const [mapRow, second, third] = rows
     if (machine.length !== MACHINE_BYTES || mapRow === undefined || rows.length !== rowsIn(view.getUint8(0)))
-      throw new BadFrameError('the meta head has another format')
+      throw new BadFrameError('unsupported format of the meta group checkpoint')
     const [planRow, slotsRow] =
       view.getUint8(0) === SLOTS_ALONE_FORMAT ? [undefined, second] : [second, third]
     return new MetaState(
@@ -173,7 +173,7 @@ export class MetaState implements ReplicatedState {
 
   apply(entry: AppliedEntry): readonly (readonly Answer[])[] {
     if (entry.index !== this.#appliedIndex + 1)
-      throw new Error(`meta entry ${entry.index} after ${this.#appliedIndex}`)
+      throw new Error(`meta log entry ${entry.index} does not follow applied index ${this.#appliedIndex}`)
     this.#appliedIndex = entry.index
     this.#appliedTerm = entry.term
     this.#clock = Math.max(this.#clock, entry.stamp)

@@ -57,7 +57,7 @@ function repair(draft: PlacementDraft, shard: Shard, sound: readonly Site[], cop
   // A node that stays keeps its replica. So it has to go before it comes again.
   if (renewed.length > 0 && draft.move(shard, others, 'condemned'))
     draft.move(shard, [...others, ...renewed], 'condemned')
-  else draft.wait(`shard ${shard.id} needs another node in place of ${damaged[0]?.name}`)
+  else draft.wait(`shard ${shard.id} needs another node to replace ${damaged[0]?.name}`)
 }
 
 /** Adds copies to shards that have too few, those with the fewest first. */

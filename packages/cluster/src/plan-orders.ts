@@ -25,7 +25,7 @@ export function takeOrders(draft: PlacementDraft, { moves }: ClusterPlan): Order
     if (obstacle === null) {
       shard.isFixed = true
       orders.push({ shard, sites })
-    } else draft.wait(`shard ${shard.id} cannot be moved as ordered: ${obstacle}`)
+    } else draft.wait(`shard ${shard.id} cannot be moved as requested: ${obstacle}`)
   }
   return orders
 }
@@ -35,7 +35,7 @@ function obstacleOf(draft: PlacementDraft, shard: Shard, sites: readonly Site[])
     (site) => !site.mayHost || site.isLost || (!site.mayJoin && !shard.members.includes(site)),
   )
   if (unfit !== undefined)
-    return unfit.isDrained ? `${unfit.name} is to be emptied` : `${unfit.name} cannot take it now`
+    return unfit.isDrained ? `${unfit.name} is being drained` : `${unfit.name} cannot accept a replica now`
   return draft.hasQuorum(shard) && draft.hasQuorum(shard, sites) ? null : 'it has no quorum'
 }
 
@@ -56,8 +56,8 @@ export function emptyNodes(draft: PlacementDraft): void {
     const heardFirst = going.toSorted((one, other) => Number(other.isHeard) - Number(one.isHeard))
     const rest = besideComing(heardFirst, coming).slice(0, going.length - coming.length)
     if (coming.length > 0 && !draft.move(shard, [...staying, ...coming, ...rest], 'drain'))
-      draft.wait(`${going[0]?.name} cannot be emptied: shard ${shard.id} has no quorum`)
+      draft.wait(`${going[0]?.name} cannot be drained: shard ${shard.id} has no quorum`)
     const [left] = rest
-    if (left !== undefined) draft.wait(`${left.name} cannot be emptied: shard ${shard.id} needs another node`)
+    if (left !== undefined) draft.wait(`${left.name} cannot be drained: shard ${shard.id} needs another node`)
   }
 }

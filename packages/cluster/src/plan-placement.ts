@@ -28,7 +28,7 @@ export function planPlacement(
   spread(draft, plan)
   if (silent === undefined || version === draft.version) return { moves: draft.moves, waits: draft.waits }
   // It may be back soon, or lost: then all of this would be another plan.
-  return { moves, waits: draft.waits ?? `replicas are spread when ${silent.name} is heard again` }
+  return { moves, waits: draft.waits ?? `replicas will be rebalanced when ${silent.name} is reachable again` }
 }
 
 /** Plans what shards need, and what operators want, until nothing of it is left to do. */
@@ -64,6 +64,6 @@ function outageOf({ sites }: PlacementDraft): string | null {
   // Where a node was wiped and is back, no network is cut.
   const lost = hosts.filter(({ isLost, isWiped }) => isLost && !isWiped).length
   return lost * 3 > hosts.length
-    ? `${lost} of ${hosts.length} nodes are lost: too many for the fault to be theirs`
+    ? `${lost} of ${hosts.length} nodes are lost, which suggests a network failure, so none is replaced`
     : null
 }

@@ -45,7 +45,7 @@ export function decodePlanRecord(bytes: Uint8Array): PlanRecord {
   const epoch = buffer.length > EPOCH_BYTES ? buffer.readDoubleLE() : 0
   const text = buffer.toString('utf8', EPOCH_BYTES)
   if (!Number.isSafeInteger(epoch) || epoch <= 0 || !isPlanText(text))
-    throw new BadFrameError('a row that is no plan')
+    throw new BadFrameError('malformed cluster plan row')
   return planRecord(epoch, text)
 }
 

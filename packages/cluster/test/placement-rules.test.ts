@@ -34,7 +34,7 @@ describe('damaged replicas', () => {
     const world = worldOf(3, [1, 2, 3])
     damage(world, 2)
     world.full.add(dirId(2))
-    expect(world.settle()).toEqual({ moves: [], waits: 'shard 1 needs another node in place of n2' })
+    expect(world.settle()).toEqual({ moves: [], waits: 'shard 1 needs another node to replace n2' })
   })
 })
 
@@ -51,7 +51,7 @@ describe('lost replicas', () => {
     ).toEqual([2, 3, 1])
     const small = worldOf(3, [1, 2, 3])
     small.lost.add(dirId(1))
-    expect(small.settle().waits).toBe('shard 1 needs another node in place of n1')
+    expect(small.settle().waits).toBe('shard 1 needs another node to replace n1')
   })
 
   it('are no reason to move anything while more than a third of the hosts are lost, unless these were wiped', () => {
@@ -59,7 +59,7 @@ describe('lost replicas', () => {
     for (const at of [3, 4]) world.lost.add(dirId(at))
     expect(world.next()).toEqual({
       moves: [],
-      waits: '2 of 4 nodes are lost: too many for the fault to be theirs',
+      waits: '2 of 4 nodes are lost, which suggests a network failure, so none is replaced',
     })
     // The fifth node is the fourth one again, with an empty disk.
     const nodes = world.map.nodes.map((node) =>
@@ -127,9 +127,11 @@ describe('orders', () => {
     }
     order([2, 3, 4])
     world.full.add(dirId(4))
-    expect(world.next(false).waits).toBe('shard 1 cannot be moved as ordered: n4 cannot take it now')
+    expect(world.next(false).waits).toBe(
+      'shard 1 cannot be moved as requested: n4 cannot accept a replica now',
+    )
     world.plan = { ...world.plan, drained: [dirId(4)] }
-    expect(world.next(false).waits).toBe('shard 1 cannot be moved as ordered: n4 is to be emptied')
+    expect(world.next(false).waits).toBe('shard 1 cannot be moved as requested: n4 is being drained')
     for (const nodes of [[], [1, 1], [1, 9]]) {
       order(nodes)
       expect(world.next(false).moves).toEqual([])
@@ -144,14 +146,14 @@ describe('orders', () => {
 it('a drained node keeps what nobody else can take, and people are told what is missing', () => {
   const world = worldOf(4, [1, 2, 3], [2, 3, 4])
   world.plan = { ...world.plan, drained: [3, 4].map(dirId) }
-  expect(world.settle(false).waits).toMatch(/^n[34] cannot be emptied: shard [12] needs another node$/)
+  expect(world.settle(false).waits).toMatch(/^n[34] cannot be drained: shard [12] needs another node$/)
   expect(hostsNow(world)).toHaveLength(3)
 })
 
 it('nothing is spread while a host is silent, and people are told so', () => {
   const world = worldOf(4, [1, 2, 3], [1, 2, 3])
   world.silent.add(dirId(2))
-  expect(world.next()).toEqual({ moves: [], waits: 'replicas are spread when n2 is heard again' })
+  expect(world.next()).toEqual({ moves: [], waits: 'replicas will be rebalanced when n2 is reachable again' })
 })
 
 it('nothing is spread from shards of a node that was wiped a moment ago, though its old directory was heard lately', () => {
@@ -160,7 +162,7 @@ it('nothing is spread from shards of a node that was wiped a moment ago, though 
   world.remembered.add(dirId(3))
   expect(world.next()).toEqual({
     moves: [],
-    waits: `replicas are spread when was-${dirId(3)} is heard again`,
+    waits: `replicas will be rebalanced when was-${dirId(3)} is reachable again`,
   })
 })
 

@@ -160,7 +160,7 @@ export class Sessions {
       const entry = await this.#entries.getEntry(id)
       if (entry === undefined || (await write(entry))) return
     }
-    throw new QuorateError('CONFLICT', 'not-done', 'others wrote the session again and again')
+    throw new QuorateError('CONFLICT', 'not-done', 'cannot save the session: too many concurrent writes')
   }
 
   /** Saves data that was not read by this process: a new session, or one that has ended, perhaps just now. */

@@ -18,7 +18,8 @@ const previewOf = ({ bytes, flags = [] }: FuzzInput): string =>
 
 async function work(job: FuzzJob, directory: string): Promise<void> {
   const { targets } = (await import(job.module)) as { targets: readonly FuzzTarget[] }
-  const target = targets.find(({ name }) => name === job.target) ?? assert.fail(`no target ${job.target}`)
+  const target =
+    targets.find(({ name }) => name === job.target) ?? assert.fail(`unknown target ${job.target}`)
   const [generate, meter] = await Promise.all([target.open(directory), Meter.start(job.caps)])
   const residentMax = process.memoryUsage.rss() + KEPT_BYTES_MAX
   for (let number = job.first; number <= job.last; number += 1) {

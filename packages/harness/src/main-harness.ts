@@ -14,14 +14,16 @@ import { runs } from './runs/runs.ts'
 import { stores } from './store/stores.ts'
 
 const program = new Command('quorate-harness')
-  .description('hurts a store while clients use it, and judges what they saw')
+  .description('inject faults into a store under load, and check the history of its clients')
   .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : EXIT_USAGE))
   // A named run has flags that `run` has, too: those behind the name are its own.
   .enablePositionalOptions()
 
 const run = addCommand(program, anyTrial).hook('preSubcommand', (parent, named) => {
   if (parent.options.some((option) => parent.getOptionValueSource(option.attributeName()) === 'cli'))
-    throw new UsageError(`flags stand behind the name: quorate-harness run ${named.name()} --help`)
+    throw new UsageError(
+      `flags must follow the name of the run; see quorate-harness run ${named.name()} --help`,
+    )
 })
 for (const named of runs) {
   const command = addCommand(run, named)
@@ -29,11 +31,11 @@ for (const named of runs) {
   if ('install' in named.flags)
     command.addOption(new Option('--system').implies({ install: true }).hideHelp())
 }
-run.showHelpAfterError('`quorate-harness run --help` has the flags and the names of runs')
+run.showHelpAfterError('see `quorate-harness run --help` for flags and named runs')
 
 program
   .command('list')
-  .description('named runs, workloads, nemeses and systems')
+  .description('list named runs, workloads, nemeses and systems')
   .action(() => {
     for (const [title, parts] of Object.entries({ runs, workloads, nemeses, systems: stores })) {
       printLine(`${title}:`)
@@ -43,7 +45,7 @@ program
 
 program
   .command('report <dir>')
-  .description('makes the page of a run anew')
+  .description('regenerate the HTML report of a run')
   .action((directory: string) => printLine(report(directory)))
 
 addCommand(program, matrix)

@@ -14,15 +14,15 @@ import { printLine, progress } from './process/report.ts'
 import { parseSeeds } from './sim-command/arguments.ts'
 
 const usage = `usage: npm run mutants -- [flags]
-  --layers ${layers.join(',')}   layers that look, in this order (default: all)
+  --layers ${layers.join(',')}   test layers to run, in this order (default: all)
   --only TEXT      only mutants with this in their name or file; may be repeated
   --first          stop at the first layer that finds a mutant (default)
-  --all            let every layer look
+  --all            run every layer
   --seeds A..B     seeds of the simulator (default 1..12)
-  --jobs J         mutants at a time, each in a copy of its own (default 1)
+  --jobs J         mutants to test in parallel, each in its own workspace copy (default 1)
   --write          record the results in packages/harness/mutants/found-by.json; those of other mutants are kept
-  --check          run nothing; fail unless every patch fits and every mutant is recorded as found
-  --named          only test files that a mutant names, and no simulator: a quick look while writing one
+  --check          run nothing; fail unless every patch applies and every mutant is recorded as found
+  --named          only test files that a mutant names, and no simulator: a quick check while writing a mutant
   --short          only the few that npm run test:slow runs`
 
 const packages = path.join(workspace, 'packages')
@@ -47,12 +47,13 @@ function parseFlags() {
       named: flag,
     },
   })
-  if (values.first && values.all) throw new Error('--first or --all')
+  if (values.first && values.all) throw new Error('--first cannot be used with --all')
   const chosen = values.layers.split(',')
   if (!chosen.every((name) => layers.some((layer) => layer === name)))
-    throw new Error(`--layers ${values.layers}: there are ${layers.join(', ')}`)
+    throw new Error(`--layers ${values.layers}: valid layers are ${layers.join(', ')}`)
   const jobs = Number(values.jobs)
-  if (!Number.isSafeInteger(jobs) || jobs < 1) throw new Error(`--jobs ${values.jobs}: write 1 or more`)
+  if (!Number.isSafeInteger(jobs) || jobs < 1)
+    throw new Error(`--jobs ${values.jobs}: must be a positive integer`)
   const seeds = parseSeeds(values.seeds)
   // The short run is about tests; CI runs the simulator in tests of its own.
   return { ...values, layers: chosen, jobs, seeds: values.short || values.named ? [] : seeds }
@@ -103,7 +104,7 @@ async function huntAll(chosen: readonly Mutant[], flags: Flags): Promise<string[
         for (const { layer, by } of found) printLine(`${layer.padEnd(10)} ${mutant.name}  <-  ${by}`)
         if (found.length === 0) complaints.push(`SURVIVES: ${mutant.name} (${mutant.breaks})`)
       } catch (error) {
-        complaints.push(`NO MUTANT: ${mutant.name}: ${messageOf(error)}`)
+        complaints.push(`INVALID MUTANT: ${mutant.name}: ${messageOf(error)}`)
       }
       copy.restore(mutant)
     }
@@ -117,10 +118,10 @@ async function huntAll(chosen: readonly Mutant[], flags: Flags): Promise<string[
   const dearer = killed.filter(([name, found]) => cheapest(found) > cheapest(lastTable.get(name)))
   for (const [name, found] of dearer)
     printLine(
-      `DEARER: ${name}: ${layers[cheapest(found)]}, in the table ${layers[cheapest(lastTable.get(name))]}`,
+      `FOUND LATER: ${name}: by ${layers[cheapest(found)]}, previously by ${layers[cheapest(lastTable.get(name))]}`,
     )
   printLine(
-    `${chosen.length} mutants, ${killed.length} found, ${dearer.length} by a dearer layer than in the table`,
+    `${chosen.length} mutants, ${killed.length} found, ${dearer.length} by a slower layer than recorded`,
   )
   return [...complaints, ...unsound]
 }
@@ -134,7 +135,7 @@ async function run(flags: Flags): Promise<string[]> {
     ({ name, file, short }) =>
       (short || !flags.short) && flags.only.some((text) => `${name} ${file}`.includes(text)),
   )
-  return chosen.length === 0 ? ['no mutant is chosen'] : huntAll(chosen, flags)
+  return chosen.length === 0 ? ['no mutant matches the filters'] : huntAll(chosen, flags)
 }
 
 async function main(): Promise<number> {

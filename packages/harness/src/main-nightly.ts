@@ -17,9 +17,9 @@ const FRESH_SEED_MIN = 100_000
 const FRESH_SEED_MAX = 1_000_000_000
 
 const flags = {
-  minutes: amount('how long to run; the job that runs then is stopped', 240),
+  minutes: amount('time limit; a job that is still running is stopped', 240),
   seed: count('the first seed (default: a fresh one)', randomInt(FRESH_SEED_MIN, FRESH_SEED_MAX), 0),
-  only: optional(text('names of jobs, with commas: seeds, properties, mutants, a named run, ...')),
+  only: optional(text('comma-separated job names: seeds, properties, mutants, a named run, ...')),
   out: text('the directory for the output of each job, and for the files of failing seeds', 'nightly'),
 }
 
@@ -37,7 +37,7 @@ await runMain(async () => {
   const names = ['seeds', ...planned.map(({ name }) => name)]
   const unknown = only?.find((name) => !names.includes(name))
   if (unknown !== undefined)
-    throw new UsageError(`there is no job "${unknown}"; the jobs are ${names.toSorted().join(', ')}`)
+    throw new UsageError(`unknown job "${unknown}"; the jobs are ${names.toSorted().join(', ')}`)
   mkdirSync(out, { recursive: true })
   printLine(`--seed ${seed} --minutes ${minutes}`)
 

@@ -90,7 +90,7 @@ async function runOne({ mode, out }: SimArguments, order: SeedOrder): Promise<bo
   if (mode === 'print-schedule') {
     process.stdout.write(formatSchedule(result.schedule))
     if (!isOk(result)) progress(describeResult(result).join('\n'))
-  } else if (isOk(result)) print(`seed ${order.seed} does not fail: there is nothing to make short`)
+  } else if (isOk(result)) print(`seed ${order.seed} does not fail: nothing to shrink`)
   else {
     print(...describeResult(result))
     await shrink(result, order, out)

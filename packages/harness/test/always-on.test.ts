@@ -44,7 +44,7 @@ describe('on the wire', () => {
     for (const one of [vote(1, 3, { preVote: true }), vote(1, 3, { granted: false })]) rules.observe(one)
     expect(messages(rules)).toEqual([])
     rules.observe(vote(1, 3))
-    expect(messages(rules)).toEqual(['one vote in a term: group/term/voter 1/3/1 has 2 and 3'])
+    expect(messages(rules)).toEqual(['one vote per term violated: group/term/voter 1/3/1 has both 2 and 3'])
   })
 
   it('one replica leads in a term', () => {
@@ -201,7 +201,7 @@ describe('an acknowledged write', () => {
 
   it('is told when too few disks hold it, and one disk twice is one', () => {
     const one = judge(write, ['n1', 'c1.23'], ['n1', 'c1.23'], ['n2', 'c1.22 c11.23'])
-    expect(one.violations).toEqual(['acknowledged with c1.23 on the disks of n1, 2 needed'])
+    expect(one.violations).toEqual(['c1.23 was acknowledged while durable on n1, but the quorum is 2'])
   })
 
   it('of a loyal client is looked for, too; a value that names no writer is not', () => {
@@ -244,7 +244,7 @@ describe('a slot that moves', () => {
       if (isFirst) owners.observe(1, 5, owned(3, 9))
       owners.observe(2, 5, owned(9))
       if (!isFirst) owners.observe(1, 5, owned(3, 9))
-      expect(messagesOf(owners)).toEqual(['move 9 brought slot 5 to shard 2, and gave it back to shard 1'])
+      expect(messagesOf(owners)).toEqual(['move 9 both moved slot 5 to shard 2 and returned it to shard 1'])
     }
   })
 

@@ -40,8 +40,8 @@ it.each([
 })
 
 it('a copy that has a write and lacks an earlier one of the same shard is found', () => {
-  expect(judge('v13', 'first b')).toEqual(['shard 1 has version 13, and lacks 12'])
-  expect(judge('first a', 'v12')).toEqual(['shard 1 has version 12, and lacks 11'])
+  expect(judge('v13', 'first b')).toEqual(['shard 1 has version 13 but is missing version 12'])
+  expect(judge('first a', 'v12')).toEqual(['shard 1 has version 12 but is missing version 11'])
 })
 
 it('two shards may show different moments', () => {
@@ -49,6 +49,6 @@ it('two shards may show different moments', () => {
 })
 
 it('a key that is missing, or has the value of another, is found', () => {
-  expect(judge(undefined, 'first b')).toEqual(['a is undefined'])
-  expect(judge('first b', 'first b')).toEqual(['a is first b'])
+  expect(judge(undefined, 'first b')).toEqual(['a has the unexpected value undefined'])
+  expect(judge('first b', 'first b')).toEqual(['a has the unexpected value first b'])
 })

@@ -41,5 +41,5 @@ test('the eviction of a key that no client used is found', () => {
   const evictions = new Evictions(() => 0)
   evictions.reported(1, [removal('evicted', 'a', 5, 7), removal('evicted', 'b', 6, 8)])
   evictions.checkKeys([{ key: 'a' }])
-  expect(evictions.violations).toMatchObject([{ message: 'b was evicted, and no client used it' }])
+  expect(evictions.violations).toMatchObject([{ message: 'b was evicted, but no client used that key' }])
 })

@@ -68,7 +68,7 @@ describe('of a key that is filled', () => {
 
   it('a value that is gone without a reason is lost', () => {
     const kept = [hold(2, 1), keep(30, 2, 1, 50)]
-    expect(messages(...kept, miss(79, 2))).toEqual(['#2 is gone at 79, before its deadline 80'])
+    expect(messages(...kept, miss(79, 2))).toEqual(['version 2 is gone at 79, before its deadline 80'])
     expect(messages(...kept, unknown(del(60, 3)), miss(79, 3))).toEqual([])
     expect(messages(...kept, unknown({ ...del(60, 3), expectedVersion: 1 }), miss(79, 3))).toHaveLength(1)
   })
@@ -77,29 +77,29 @@ describe('of a key that is filled', () => {
     const lost = unknown(del(0, 1))
     expect(messages(lost, put(1, 1), miss(2, 2))).toEqual([])
     expect(messages(lost, put(1, 1), miss(2, 2), put(3, 3), miss(4, 4))).toEqual([
-      '#3 is gone at 4, before its deadline null',
+      'version 3 is gone at 4, before its deadline null',
     ])
     expect(messages(lost, lost, put(1, 1), miss(2, 2), put(3, 3), miss(4, 4))).toEqual([])
   })
 
   it('a write whose condition holds does not lose, and nothing is deleted that is not there', () => {
     const late = at(2, 1, { f: 'cas', argument: 9, expectedVersion: 1, seen: { value: 1, version: 1 } })
-    expect(messages(put(1, 1), late)).toEqual(['a conditional set lost although its condition held'])
+    expect(messages(put(1, 1), late)).toEqual(['a conditional set failed although its condition held'])
     expect(messages(put(1, 1), { ...late, expectedVersion: 4 })).toEqual([])
     const refused = at(2, 1, { ...late, expectedVersion: 0, seen: { value: null, version: null } })
     expect(messages(refused)).toHaveLength(1)
-    expect(messages(del(1, 1))).toEqual(['deletes what is not there'])
+    expect(messages(del(1, 1))).toEqual(['deleted an entry that did not exist'])
     expect(messages(unknown(put(0, 1)), del(1, 2))).toEqual([])
   })
 
   it('a version belongs to one write, and a value to one version', () => {
-    expect(messages(put(1, 1), put(2, 1))).toEqual(['two writes have one version'])
+    expect(messages(put(1, 1), put(2, 1))).toEqual(['two writes have the same version'])
     const twice = [unknown({ ...put(0, 1), argument: 7 }), show(1, 1, 1), put(3, 3), show(4, 5, 5)]
-    expect(messages(...twice)).toEqual(['7 has two versions'])
+    expect(messages(...twice)).toEqual(['value 7 has two versions'])
   })
 
   it('two leases at one time are one too many, and one after the other is right', () => {
-    expect(messages(hold(2, 1), hold(100, 2, 1))).toEqual(['two hold the lease at one time'])
+    expect(messages(hold(2, 1), hold(100, 2, 1))).toEqual(['two callers hold the lease at the same time'])
     expect(messages(hold(2, 1), hold(101, 2, 1, 101))).toEqual([])
     // The former leader's time was ahead of the next one's.
     expect(messages(hold(2, 1), hold(100, 2, 1, 101))).toEqual([])
@@ -108,18 +108,20 @@ describe('of a key that is filled', () => {
 
   it('nobody loads what is there', () => {
     expect(messages(hold(2, 1), keep(30, 2, 1), hold(40, 3, 2))).toEqual([
-      'a value is loaded though there is one',
+      'a load started although the key has a value',
     ])
   })
 
   it('what a late loader brings is not kept', () => {
-    expect(messages(hold(2, 1), hold(101, 2, 1, 101), keep(110, 3, 1))).toEqual(['finds #1, where #2 is'])
-    expect(messages(hold(2, 1), del(10, 2), keep(20, 3, 1))).toEqual(['finds #1, where nothing is'])
+    expect(messages(hold(2, 1), hold(101, 2, 1, 101), keep(110, 3, 1))).toEqual([
+      'found version 1, expected version 2',
+    ])
+    expect(messages(hold(2, 1), del(10, 2), keep(20, 3, 1))).toEqual(['found version 1, expected no entry'])
   })
 
   it('a value that nobody is known to have kept is explained only by whoever may have', () => {
     const seen = [hold(2, 1), show(40, 2, 2)]
-    expect(messages(...seen)).toEqual(['finds #2, where #1 is'])
+    expect(messages(...seen)).toEqual(['found version 2, expected version 1'])
     expect(messages(...seen, unknown(keep(30, 2, 1)))).toEqual([])
     expect(messages(...seen, unknown({ ...keep(30, 2, 1), argument: 8 }))).toHaveLength(1)
   })

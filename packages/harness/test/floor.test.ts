@@ -21,7 +21,7 @@ describe('a run that did too little', () => {
   it.each(Object.keys(enough) as (keyof RunSize)[])('fails for its %s', (name) => {
     const little = { ...enough, [name]: enough[name] - 1 }
     expect(checkFloor(little).map(({ message }) => message)).toEqual([
-      `the run is empty: ${name} ${little[name]}, at least ${enough[name]}`,
+      `the run did too little: ${name} is ${little[name]}, expected at least ${enough[name]}`,
     ])
   })
 })

@@ -41,7 +41,7 @@ it.each([
   ['slow', { cpuMs: 200 }, 'took more than 200 ms of CPU time'],
   ['blocking', { blockedMs: 200 }, 'blocked the event loop for'],
   ['greedy', { memoryBytes: 64 * MIB }, 'took more than 64 MiB of memory'],
-  ['crashing', {}, 'ended the process'],
+  ['crashing', {}, 'crashed the process'],
   ['throwing', {}, 'TypeError'],
   ['silent', { elapsedMs: 1_000 }, 'got no answer within 1000 ms'],
 ])(

@@ -37,18 +37,20 @@ const messages = (...history: Operation[]): string[] => checkLifetimes(history).
 describe('a key with a time to live', () => {
   it('may be gone when it is over, or half a second before', () => {
     expect(messages(set(2_000), gone(2_500))).toEqual([])
-    expect(messages(set(2_000), gone(2_400))).toEqual(['gone 89 ms too early'])
+    expect(messages(set(2_000), gone(2_400))).toEqual(['the key expired 89 ms too early'])
   })
 
   it('may be there a little longer, but no hour', () => {
     expect(messages(set(2_000), there(63_000))).toEqual([])
-    expect(messages(set(2_000), there(63_200))).toEqual(['there 60100 ms after its time'])
+    expect(messages(set(2_000), there(63_200))).toEqual([
+      'the key still existed 60100 ms after its TTL ran out',
+    ])
   })
 
   it('may be there for a stale read, as far as its age explains it', () => {
     const stale = (age: number | null): Operation => ({ ...there(63_200), how: 'stale', age })
     expect(messages(set(2_000), stale(null), stale(200))).toEqual([])
-    expect(messages(set(2_000), stale(50))).toEqual(['there 60050 ms after its time'])
+    expect(messages(set(2_000), stale(50))).toEqual(['the key still existed 60050 ms after its TTL ran out'])
   })
 
   it('lives by the newest deadline that was set before the read', () => {

@@ -12,7 +12,7 @@ test('clocks that are four times too slow do no harm', async () => {
 
 test('a control: the checker finds two holders if the clocks are slower', async () => {
   expect((await holdWithSlowClock(1 / 5)).map(({ message }) => message)).toEqual([
-    expect.stringContaining('had got no abort event'),
+    expect.stringContaining('had received no abort event'),
     expect.stringContaining('was not aborted'),
   ])
 })

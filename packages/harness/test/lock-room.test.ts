@@ -29,7 +29,9 @@ test('locks have a reserve; beyond it `lock` fails, a hand-over works, and `lead
       else refusals.add(`${result.reason.code}: ${result.reason.message}`)
   }
   expect(taken.length).toBeGreaterThan(13 * 35)
-  expect([...refusals]).toEqual([expect.stringMatching(/^OVERLOADED: .* fill the reserve for locks/)])
+  expect([...refusals]).toEqual([
+    expect.stringMatching(/^OVERLOADED: .* used up the space reserved for locks/),
+  ])
 
   const wait = await queue(near, other)
   void lock.release()

@@ -3,9 +3,9 @@ import { expect, it } from 'vitest'
 import { checkLocks, type LockFact } from '../src/check/locks.ts'
 
 const began = (hold: string, token: number): LockFact => ({ type: 'began', hold, token })
-const trusts = (hold: string): LockFact => ({ type: 'looked', hold, isAborted: false })
-const knows = (hold: string): LockFact => ({ type: 'looked', hold, isAborted: true })
-const unheard = (hold: string): LockFact => ({ type: 'unheard', hold })
+const trusts = (hold: string): LockFact => ({ type: 'checked', hold, isAborted: false })
+const knows = (hold: string): LockFact => ({ type: 'checked', hold, isAborted: true })
+const unheard = (hold: string): LockFact => ({ type: 'abort-missed', hold })
 const left = (hold: string): LockFact => ({ type: 'left', hold })
 const saw = (version: number, since: number): LockFact => ({ type: 'saw', version, since })
 const stored = (token: number, version: number): LockFact => ({ type: 'stored', token, version })
@@ -44,8 +44,8 @@ it.each<[string, LockFact[], string]>([
     'job: the signal of a (token 1, since 0.00 ms) was not aborted at 2.00 ms, after b (token 3, since 1.00 ms) began',
   ],
   ['a token goes back', [began('a', 3), left('a'), began('b', 1), trusts('b')], 'after a (token 3'],
-  ['a token comes twice', [began('a', 1), left('a'), began('b', 1)], 'has the token of a'],
-  ['a signal recovers', [began('a', 1), knows('a'), trusts('a')], 'was aborted, and then was not'],
+  ['a token comes twice', [began('a', 1), left('a'), began('b', 1)], 'has the same token as a'],
+  ['a signal recovers', [began('a', 1), knows('a'), trusts('a')], 'went from aborted back to not aborted'],
   [
     'only a look aborts the signal',
     [began('a', 1), began('b', 3), unheard('a'), knows('a')],
@@ -57,14 +57,18 @@ it.each<[string, LockFact[], string]>([
   [
     'an earlier holder is accepted outside behind a later holder',
     [began('a', 3), began('b', 1), accepted('b'), accepted('a')],
-    'accepted behind a write of b',
+    'accepted after a write of b',
   ],
   [
     'a check passes after the next holder began',
     [began('a', 1), began('b', 3), stored(1, 4)],
-    'behind token 3',
+    'the current token was 3',
   ],
-  ['a check passes behind a write with a newer token', [stored(3, 4), stored(1, 5)], 'behind token 3'],
+  [
+    'a check passes behind a write with a newer token',
+    [stored(3, 4), stored(1, 5)],
+    'the current token was 3',
+  ],
   ['a write has a version below its token', [began('a', 5), stored(5, 2)], 'got version 2'],
 ])('a history is wrong if %s', (_, facts, message) => {
   expect(judged(facts)).toEqual([expect.stringContaining(message)])

@@ -33,6 +33,6 @@ it('the log clock may be seconds ahead of the right time, and behind it by any t
 
 it('H7: a log clock that a wrong clock has pulled ahead is found, once', () => {
   expect(messages(answer(1_000_020 + 90_000), answer(1_000_020 + 3_600_000), answer(1_000_020))).toEqual([
-    'the log clock is 3600000 ms ahead of the right time',
+    'the log clock is 3600000 ms ahead of the true time',
   ])
 })

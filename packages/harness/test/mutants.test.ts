@@ -83,7 +83,7 @@ describe('a patch', () => {
 
   it.each([
     [{ original: 'no such text' }, 'its text is not in'],
-    [{ original: 'export function' }, 'twice'],
+    [{ original: 'export function' }, 'more than once'],
     [{ tests: ['raft/test/no-such.test.ts'] }, 'does not exist'],
     [{ file: 'raft/src/no-such.ts' }, 'does not exist'],
   ])('does not fit with %j', (change, complaint) => {

@@ -7,8 +7,8 @@ it('a figure misses its target if it is beyond it, or could not be measured', ()
   const met = [shown('p50', 9, 'µs'), atLeast('reads', 5, 5, '/s'), atMost('wait', 700, 700, 'ms')]
   const missed = [atLeast('reads', 999_999, 1e6, '/s'), atMost('ratio', NaN, 1.1, 'times')]
   expect(missesOf([...met, ...missed])).toEqual([
-    'reads: 999,999 /s, asked at least 1,000,000 /s',
-    'ratio: NaN times, asked at most 1.1 times',
+    'reads: 999,999 /s, expected at least 1,000,000 /s',
+    'ratio: NaN times, expected at most 1.1 times',
   ])
 })
 
@@ -29,5 +29,5 @@ it('an old value is legal during a write; after the write, the shortest history 
 it('a figure of speed that misses its target is marked in the table, and fails no run', () => {
   const figures = [speed(atLeast('reads', 1, 2, '/s'))]
   expect(missesOf(figures)).toEqual([])
-  expect(formatFigures('title', figures)).toContain('missed (only measured)')
+  expect(formatFigures('title', figures)).toContain('missed (not enforced)')
 })

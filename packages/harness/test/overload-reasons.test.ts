@@ -71,6 +71,8 @@ test('a client that has waited too long for its share is told so', async () => {
   }
   await near.wait(ended)
   const messages = (await failuresOf(writes)).map(({ message }) => message)
-  expect(messages).toContainEqual(expect.stringContaining('more than its share of a busy node (fair_share)'))
+  expect(messages).toContainEqual(
+    expect.stringContaining('this client has exceeded its fair share (fair_share)'),
+  )
   expect(counted('fair_share')).toBeGreaterThan(0)
 })

@@ -91,7 +91,7 @@ test('each fault is a band, and a row with its proof or why it has none', () => 
   expect(page.match(/>crash \(n1\)<\/text>/g)).toHaveLength(2)
   for (const text of [
     '2.0 s 2.0 s crash: n1 is killed process 7 is gone 512 ms',
-    'none: without any effect another fault went on',
+    'none: had no effect overlapped another fault',
     'n1 did not start',
     'crash 3 1 512 ms 512 ms',
   ])
@@ -131,8 +131,8 @@ test('the command that repeats a run survives a shell', () => {
 
 test('each verdict says what it means, also without faults and operations', () => {
   const meanings = {
-    ok: /Nothing was made to go wrong/,
-    illegal: /Clients saw what a correct store never shows/,
+    ok: /No faults were injected/,
+    illegal: /Clients saw results that a correct store cannot return/,
     unknown: /could not decide/,
     failed: /proves nothing/,
   }
@@ -171,9 +171,9 @@ test('a finding shows its operations, and marks the one without a place', () => 
     other,
     read,
   ])
-  expect(textOf(page)).toMatch(/4 register-2 get → old 2\.000 2\.010 has no place/)
+  expect(textOf(page)).toMatch(/4 register-2 get → old 2\.000 2\.010 cannot be linearized/)
   expect(page).toMatch(/class="bar evidence suspect"><title>line 4, process register-2: get → old/)
-  expect(textOf(page)).toContain('had been replaced at least 990 ms before it asked')
+  expect(textOf(page)).toContain('had been replaced at least 990 ms before the read started')
   expect(page).not.toContain('elsewhere')
 })
 
@@ -215,7 +215,7 @@ test('the page needs nothing else, and text of users stays text', () => {
 test('the page of a matrix counts what is not ok, and links to each run that ended', () => {
   const row = { workload: hostile, nemesis: 'crash', directory: 'a "b', result: nothing }
   const page = formatMatrix([row, { ...row, directory: 'c', result: null }], 4)
-  expect(textOf(page)).toMatch(/1 of 2 runs failed.* ok 0 0 0 .* did not end/)
+  expect(textOf(page)).toMatch(/1 of 2 runs failed.* ok 0 0 0 .* did not finish/)
   expect(page.match(/href="[^"]*"/g)).toEqual(['href="a%20%22b/index.html"'])
   expect(page).not.toMatch(/<script/)
   expect(textOf(formatMatrix([row], 4))).toContain('1 of 4 runs ok')
@@ -274,7 +274,7 @@ test('the page of a seed marks the operation without a place, and has only the m
   const violation = { checker: 'linearizability', message: 'wrong', operations: [read], suspects: [read] }
   const messages = [message(4_000, 1, 'of another shard'), message(4_000, 2, 'vote? t3')]
   const text = textOf(formatSeedPage({ ...seed, violations: [violation], history: [read], messages }, ''))
-  expect(text).toContain('register-1 get → nothing 5.000 5.010 has no place')
+  expect(text).toContain('register-1 get → nothing 5.000 5.010 cannot be linearized')
   expect(text).toMatch(/4.0000 s → n2: g2 vote\? t3 5.0000 s register-1: calls get key-1/)
   expect(text).not.toContain('of another shard')
 })

@@ -29,8 +29,8 @@ const move = { group: 1, nodes: ['n2'], why: 'balance' } as unknown as MoveView
 
 it.each<[string, readonly string[], ClusterView, NodeStatus[], readonly string[]]>([
   ['all copies are there', [], view([]), statuses(['n1', 'n2', 'n3']), []],
-  ['a change is open', ['is under way'], view([], { underWay: [move] }), statuses(['n1', 'n2', 'n3']), []],
-  ['a move is planned', ['still to be done'], view([], { next: [move] }), statuses(['n1', 'n2', 'n3']), []],
+  ['a change is open', ['is in progress'], view([], { underWay: [move] }), statuses(['n1', 'n2', 'n3']), []],
+  ['a move is planned', ['is pending'], view([], { next: [move] }), statuses(['n1', 'n2', 'n3']), []],
   ['one copy is missing', ['has 2 copies'], view([]), statuses(['n1', 'n2']), []],
   ['one copy is damaged', ['has 2 copies'], view([]), statuses(['n1', 'n2', 'n3'], ['n3']), []],
   ['one is too many', ['4 copies instead of 3'], view([]), statuses(NODES), []],

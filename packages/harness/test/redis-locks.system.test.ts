@@ -55,7 +55,7 @@ it('more locks than there is room for are refused with the name of the limit', a
   const refused = ends.flatMap((end) => (end.status === 'rejected' ? String(end.reason) : []))
   expect(ends.length - refused.length).toBeGreaterThan(500)
   expect(new Set(refused)).toEqual(
-    new Set([expect.stringMatching(/OOM .* tenth of --max-bytes .* nothing was done/)]),
+    new Set([expect.stringMatching(/OOM .* \(10% of --max-bytes\); nothing was done/)]),
   )
   expect(await redis.set('page', PAGE)).toBe('OK')
 })

@@ -105,7 +105,7 @@ it('answers that are too long together are refused, and end nothing else', async
   await redis.set('big', 'x'.repeat(1_000_000))
   const all = redis.multi()
   for (let at = 0; at < 80; at += 1) all.get('big')
-  await expect(all.exec()).rejects.toThrow('more than 67108864 bytes')
+  await expect(all.exec()).rejects.toThrow('exceed 67108864 bytes')
   expect(await redis.strlen('big')).toBe(1_000_000)
 })
 
@@ -116,7 +116,7 @@ it('a message may be larger than a value', async () => {
   expect(await redis.publish('documents', 'x'.repeat(3_145_728))).toBe(1)
   expect((await heard)[1]).toHaveLength(3_145_728)
   await expect(redis.publish('documents', 'x'.repeat(3_145_729))).rejects.toThrow(
-    'a message has at most 3145728 bytes',
+    'a message must not exceed 3145728 bytes',
   )
   subscriber.disconnect()
 })
@@ -133,12 +133,12 @@ it('a port that closes answers what it has begun', async () => {
 })
 
 it('an error says that nothing was done only where that is so', async () => {
-  await expect(redis.mset('one', 'new', 'other', TOO_LARGE)).rejects.toThrow('at most 1048571 bytes')
+  await expect(redis.mset('one', 'new', 'other', TOO_LARGE)).rejects.toThrow('must not exceed 1048571 bytes')
   expect(await redis.exists('one')).toBe(0)
   await expect(redis.multi().incr('count').set('other', TOO_LARGE).exec()).rejects.toThrow('EXECABORT')
   expect(await redis.exists('count')).toBe(0)
   await redis.set('kept', 1)
-  await expect(redis.del('kept', 'x'.repeat(1_025))).rejects.toThrow('a key has 1 to 1024 bytes')
+  await expect(redis.del('kept', 'x'.repeat(1_025))).rejects.toThrow('a key must be 1 to 1024 bytes')
   expect(await redis.exists('kept')).toBe(1)
 })
 

@@ -128,12 +128,12 @@ describe('the flags of the simulator', () => {
   })
 
   it.each([
-    ['--seed 7 --shrink 7', 'give one of'],
-    ['', 'give one of'],
-    ['--seeds 1..3 --schedule a', '--schedule goes with'],
-    ['--seeds 1..3 --print-schedule', '--print-schedule goes with'],
+    ['--seed 7 --shrink 7', 'specify exactly one of'],
+    ['', 'specify exactly one of'],
+    ['--seeds 1..3 --schedule a', '--schedule requires'],
+    ['--seeds 1..3 --print-schedule', '--print-schedule requires'],
     ['--shrink 0', 'positive integer'],
-    ['--seeds 3..1', 'write 1..300'],
+    ['--seeds 3..1', 'such as 1..300'],
   ])('refuse what makes no sense: %s', (flags, reason) => {
     expect(() => parseSimArguments(flags.split(' ').filter((flag) => flag !== ''))).toThrow(reason)
   })

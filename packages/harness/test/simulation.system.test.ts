@@ -106,7 +106,7 @@ it('a seed prints its schedule and a readable run, and is the same under that sc
     await writeFile(file, '1.0 flood node=n1')
     const refused = await runBuilt('main-sim', '--seed', '6', '--schedule', file)
     expect(refused.code).toBe(2)
-    expect(refused.output).toContain('line 1 of the schedule: no fault is called flood')
+    expect(refused.output).toContain('line 1 of the schedule: unknown fault flood')
   } finally {
     await rm(directory, { recursive: true })
   }

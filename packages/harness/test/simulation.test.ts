@@ -166,7 +166,10 @@ describe('a simulated network', () => {
     expect(received).toEqual(['hello'])
     await world.pass(100)
     expect(received).toEqual(['hello', 'late'])
-    expect([await slow.met(), await back.met()]).toEqual(['frames and connections met it 1 times', null])
+    expect([await slow.met(), await back.met()]).toEqual([
+      'frames or connections were affected 1 times',
+      null,
+    ])
   })
 
   it('loses and repeats frames between nodes in a storm, but never the one that opens a connection', async () => {

@@ -58,7 +58,7 @@ describe.each(['k', 'brief-0'])('stale reads of %s', (key) => {
 
   it('may not miss what ended before', () => {
     const found = messages(...of(...writes, get('a', 1, 1, 1_200, stale(90))))
-    expect(found).toEqual(['a stale read of age 90 ms shows less than had ended before'])
+    expect(found).toEqual(['a stale read of age 90 ms missed an operation older than that'])
   })
 
   it('may not miss the state that another read had shown before', () => {

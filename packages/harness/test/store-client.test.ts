@@ -38,7 +38,7 @@ test('a read that fails has changed nothing', async () => {
 
 test('an operation that the client does not have is no outcome', async () => {
   const client = workloadClient(failing(new Error('timed out')))
-  await expect(client.execute(plan('cas', 'a'))).rejects.toThrow('the client has no cas')
+  await expect(client.execute(plan('cas', 'a'))).rejects.toThrow('the client does not implement cas')
 })
 
 test('answers become what a workload judges', async () => {

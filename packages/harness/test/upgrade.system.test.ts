@@ -16,7 +16,7 @@ test.each([
     const flags = ['--from', from, '--steps', steps, '--clients', '8', '--out', out]
     const { code, output } = await runBuilt('main-harness', 'run', 'upgrade', ...flags)
     expect(output).toContain('verdict: ok')
-    expect(output).toContain('nodes of today at the end: n1, n2, n3\n')
+    expect(output).toContain('upgraded nodes at the end: n1, n2, n3\n')
     expect(output).toMatch(/^\d\d slots move: \d/m)
     expect(code).toBe(0)
     removeWorkDirectory(out)

@@ -152,10 +152,10 @@ describe('the checker finds', () => {
     ['a write that failed', 'a failed write', [write('set', A, 'x', 1, failed)], [stream([x])]],
     ['but that is {1}a#3 (set to z)', 'a wrong value', three, [stream([x, y, set(A, 'x', 3)])]],
     ['has the version 3', 'a wrong version', three, [stream([x, y, z, set(A, 'z', 4)])]],
-    ['with a time to live', 'an invented time to live', three, [stream([briefX, y, z])]],
-    ['no write of unknown outcome', 'an invented deletion', three, [stream([x, y, z, gone(A, 4)])]],
+    ['with an unexpected time to live', 'an invented time to live', three, [stream([briefX, y, z])]],
+    ['no remaining write of unknown outcome', 'an invented deletion', three, [stream([x, y, z, gone(A, 4)])]],
     [
-      'no write of unknown outcome',
+      'no remaining write of unknown outcome',
       'two effects of one `incr`',
       [write('incr', A, 1, 1, unknown)],
       [stream([set(A, 1, 1), set(A, 2, 2)])],
@@ -187,43 +187,43 @@ describe('the checker finds', () => {
       three,
       [stream([y, z, current(40), gap(50), x, y, z, current(60)], late)],
     ],
-    ['a part of the transaction', 'a change within a transaction', transaction, [stream([ta, c, tb])]],
-    ['a part of the transaction', 'a gap within a transaction', transaction, [stream([ta, gap(50)])]],
-    ['not told {1}a#1', 'a lost first change', three, [stream([y, z])]],
-    ['not told {1}b#2', 'a hole in a watch that has ended', three, [stream([x, z], { isOpen: false })]],
-    ['not told {1}b#2', 'a hole at a cursor', three, [stream([x, resumed, z])]],
-    ['not told {1}a#3', 'a lost last change', three, [stream([x, y])]],
-    ['not told {1}b#2', 'a gap that comes after the hole', three, [stream([x, z, gap(50)])]],
-    ['not told {1}b#2', 'a gap that comes before the lost write', three, [stream([x, gap(19), z])]],
+    ['only part of transaction', 'a change within a transaction', transaction, [stream([ta, c, tb])]],
+    ['only part of transaction', 'a gap within a transaction', transaction, [stream([ta, gap(50)])]],
+    ['missed {1}a#1', 'a lost first change', three, [stream([y, z])]],
+    ['missed {1}b#2', 'a hole in a watch that has ended', three, [stream([x, z], { isOpen: false })]],
+    ['missed {1}b#2', 'a hole at a cursor', three, [stream([x, resumed, z])]],
+    ['missed {1}a#3', 'a lost last change', three, [stream([x, y])]],
+    ['missed {1}b#2', 'a gap that comes after the hole', three, [stream([x, z, gap(50)])]],
+    ['missed {1}b#2', 'a gap that comes before the lost write', three, [stream([x, gap(19), z])]],
     [
-      'not told {1}a#1',
+      'missed {1}a#1',
       'watchers that disagree on an unknown write',
       [write('set', A, 'x', 1, unknown)],
       [stream([x]), stream([])],
     ],
     [
-      'not told {1}a#1',
+      'missed {1}a#1',
       'an unknown write that only a read shows',
       [write('set', A, 'x', 1, unknown)],
       [stream([])],
       [read(A, 'x', 1, 99)],
     ],
     [
-      'ends with x',
+      'last saw x',
       'an unknown `del` that only a read shows',
       [write('set', A, 'x', 1), write('del', A, null, 2, unknown)],
       [stream([x])],
       [read(A, null, null, 99)],
     ],
     [
-      'ends with x',
+      'last saw x',
       'an expiry that is never told',
       [write('set', A, 'x', 1, brief)],
       [stream([briefX])],
       [read(A, null, null, 999)],
     ],
     ['did not ask for', 'an unwanted renewal', renewed, [stream([briefX, renewal])]],
-    ['not told {1}a#2', 'a lost renewal', renewed, [stream([briefX], { hasRenewals: true })]],
+    ['missed {1}a#2', 'a lost renewal', renewed, [stream([briefX], { hasRenewals: true })]],
     [
       'did not have',
       'a renewal of another value',
@@ -239,12 +239,12 @@ describe('the checker finds', () => {
       [stream([current(50), set(C, 'd', 6)], late)],
     ],
     [
-      'still waits for `current`',
+      'still waiting for `current`',
       'no new scan after a gap',
       three,
       [stream([y, z, current(40), gap(50)], late)],
     ],
-    ['no scan was under way', '`current` twice', three, [stream([y, z, current(40), current(41)], late)]],
+    ['no scan was in progress', '`current` twice', three, [stream([y, z, current(40), current(41)], late)]],
     ['a read is older', 'an old value after an event', [...three, read(A, 'x', 1, 36)], [stream([x, y, z])]],
     ['a read is older', 'a miss after an event', [...three, read(A, null, null, 16)], [stream([x, y, z])]],
     [
@@ -277,7 +277,9 @@ describe('gaps', () => {
 
   it('are fewer than one for each watcher and change of leader, and none without a fault', () => {
     expect(tooManyGaps(99, 50, { faults, leaders })).toBeNull()
-    expect(tooManyGaps(100, 50, { faults, leaders })).toContain('100 gaps for 50 watchers and 2 changes')
+    expect(tooManyGaps(100, 50, { faults, leaders })).toContain(
+      '100 gaps for 50 watchers and 2 leader changes',
+    )
     expect(tooManyGaps(0, 50, { faults: [], leaders: [] })).toBeNull()
     expect(tooManyGaps(1, 50, { faults: [], leaders })).toContain('without a fault')
   })

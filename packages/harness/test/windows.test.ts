@@ -61,18 +61,27 @@ const sound: Record<string, () => Operation[]> = {
 }
 
 const wrong: Record<string, readonly [message: string, () => Operation[]]> = {
-  'a count without an end': ['never ends', () => [incr(1, 5, 1_000), get(1, 5, 1_010)]],
-  'a count that takes another end': ['ends at', () => [incr(1, 5, 1_000), get(1, 5, 1_010, 1_105)]],
-  'a count that is there behind its end': ['until', () => [incr(1, 5, 1_000), get(1, 5, 1_100, 1_100)]],
-  'a count that goes on behind its window': ['more than', () => [incr(1, 5, 1_000), incr(2, 7, 1_100)]],
-  'a count that was lost': ['begins anew', () => [incr(1, 5, 1_000), incr(1, 7, 1_050)]],
-  'a count that is gone early': ['begins anew', () => [incr(1, 5, 1_000), get(null, 5, 1_050)]],
-  'one that counted twice': ['more than', () => [incr(1, 5, 1_000), incr(3, 7, 1_050)]],
+  'a count without an end': ['no expiry time', () => [incr(1, 5, 1_000), get(1, 5, 1_010)]],
+  'a count that takes another end': ['expires at', () => [incr(1, 5, 1_000), get(1, 5, 1_010, 1_105)]],
+  'a count that is there behind its end': [
+    'out-of-range expiry time',
+    () => [incr(1, 5, 1_000), get(1, 5, 1_100, 1_100)],
+  ],
+  'a count that goes on behind its window': [
+    'above the number of increments',
+    () => [incr(1, 5, 1_000), incr(2, 7, 1_100)],
+  ],
+  'a count that was lost': ['was reset', () => [incr(1, 5, 1_000), incr(1, 7, 1_050)]],
+  'a count that is gone early': ['was reset', () => [incr(1, 5, 1_000), get(null, 5, 1_050)]],
+  'one that counted twice': ['above the number of increments', () => [incr(1, 5, 1_000), incr(3, 7, 1_050)]],
   'one of unknown outcome that counted twice': [
-    'more than',
+    'above the number of increments',
     () => [incr(1, 5, 1_000), unknown(), incr(3, 9, 1_050), incr(5, 12, 1_060)],
   ],
-  'two that took one number': ['counts 2', () => [incr(1, 5, 1_000), incr(2, 7, 1_050), incr(2, 8, 1_060)]],
+  'two that took one number': [
+    'the count is 2',
+    () => [incr(1, 5, 1_000), incr(2, 7, 1_050), incr(2, 8, 1_060)],
+  ],
 }
 
 describe('counts within windows', () => {

@@ -33,7 +33,7 @@ export class Namespaces {
     const mixed = others.find((other) => this.areOurs || !areApart(other, name))
     if (mixed !== undefined)
       throw new TypeError(
-        `this store serves ${nameOf(mixed)}: make another one for ${nameOf(name)}, they can share a client`,
+        `this store already serves ${nameOf(mixed)}: create a separate store for ${nameOf(name)} (stores can share a client)`,
       )
     this.#names = [...others, name]
   }
@@ -47,7 +47,7 @@ export class Namespaces {
     const name = this.#names.find((one) => isPrefixed(key, one))
     if (name === undefined)
       throw new TypeError(
-        `${key} is of none of the namespaces ${this.#names.join(', ')}: make a store for each`,
+        `key ${key} is not in any of the namespaces ${this.#names.join(', ')}: create one store per namespace`,
       )
     return name
   }
@@ -56,7 +56,7 @@ export class Namespaces {
   only(): string {
     if (this.#names.length < 2) return this.newest
     throw new TypeError(
-      `this store serves the namespaces ${this.#names.join(', ')}: make one for each to clear them`,
+      `cannot clear a store that is shared by the namespaces ${this.#names.join(', ')}: create one store per namespace`,
     )
   }
 }
@@ -64,7 +64,8 @@ export class Namespaces {
 export const isPrefixed = (key: string, namespace: string): boolean =>
   namespace !== '' && key.startsWith(namespace + SEPARATOR)
 
-const nameOf = (namespace: string): string => (namespace === '' ? 'no namespace' : `namespace ${namespace}`)
+const nameOf = (namespace: string): string =>
+  namespace === '' ? 'keys without a namespace' : `namespace ${namespace}`
 
 /** Whether no key of one namespace can be taken for a key of the other. */
 function areApart(one: string, other: string): boolean {

@@ -43,7 +43,7 @@ export class Place {
       const deleted = await this.#space.del(this.#key, { ifVersion: entry.version })
       if (deleted.applied) return true
     }
-    throw new QuorateError('CONFLICT', 'not-done', 'others wrote the key again and again')
+    throw new QuorateError('CONFLICT', 'not-done', 'cannot delete the key: too many concurrent writes')
   }
 }
 

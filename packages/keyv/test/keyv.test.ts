@@ -330,16 +330,16 @@ describe('one adapter', () => {
       await expect(open({ store, namespace: `${namespace}-3` } as object).clear()).rejects.toThrow(TypeError)
     })
     expect(warn).not.toHaveBeenCalled()
-    await expect(run(() => store.get('of none of them'))).rejects.toThrow('make a store for each')
-    await expect(run(() => store.delete('of none of them'))).rejects.toThrow('make a store for each')
+    await expect(run(() => store.get('of none of them'))).rejects.toThrow('create one store per namespace')
+    await expect(run(() => store.delete('of none of them'))).rejects.toThrow('create one store per namespace')
     for (const other of [`${namespace}-3:inner`, ''])
-      expect(() => new Keyv({ store, namespace: other })).toThrow('make another one')
+      expect(() => new Keyv({ store, namespace: other })).toThrow('create a separate store')
   })
 
   test('of no namespace does not serve one that has one', () => {
     const store = new QuorateKeyv(virtual.cache)
     expect(new Keyv({ store, namespace: '' }).namespace).toBeUndefined()
-    expect(() => new Keyv({ store, namespace })).toThrow('make another one')
+    expect(() => new Keyv({ store, namespace })).toThrow('create a separate store')
   })
 })
 

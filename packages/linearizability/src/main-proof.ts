@@ -49,7 +49,7 @@ for (const name of ['register', 'cas-register']) {
   say(
     `${name}, 2,000 operations, a wrong read`,
     decided === results.length && slowest < WRONG_READ_SECONDS_MAX && pointed === results.length,
-    `${decided}/${results.length} decided, ${pointed} blamed alone, ${confirmed} confirmed, slowest ${slowest.toFixed(2)} s`,
+    `${decided}/${results.length} decided, ${pointed} pinpointed, ${confirmed} confirmed, slowest ${slowest.toFixed(2)} s`,
   )
 }
 for (const positions of [false, true]) {

@@ -44,7 +44,7 @@ test('a history in which nothing was answered proves nothing', () => {
   for (const story of [[], [open('set', 'a', 0)]]) {
     const { code, out, error } = run(historyFile(story), '--model', 'register')
     expect([code, out]).toEqual([2, ''])
-    expect(error).toMatch(/history\.jsonl: nothing in it was answered/)
+    expect(error).toMatch(/history\.jsonl: the history has no ok operations/)
   }
 })
 

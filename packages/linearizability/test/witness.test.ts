@@ -63,9 +63,9 @@ test('the verifier refuses an order that leaves out, repeats, invents, overtakes
   expect(verify(0, 1, 2, 3)).toBeNull()
   expect(verify(0, 1)).toMatch(/2 is missing/)
   expect(verify(0, 1, 2, 2)).toMatch(/twice/)
-  expect(verify(0, 1, 2, 4)).toMatch(/none of this key/)
-  expect(verify(1, 0, 2)).toMatch(/began after/)
-  expect(verify(0, 1, 3, 2)).toMatch(/began after/)
+  expect(verify(0, 1, 2, 4)).toMatch(/belongs to another key/)
+  expect(verify(1, 0, 2)).toMatch(/called after it returned/)
+  expect(verify(0, 1, 3, 2)).toMatch(/called after it returned/)
   const touching = historyOf('register', [set(1, 0, 9), set(2, 0, 9), get(2, 0, 9)])
   expect(verifyOrder(touching, Int32Array.from([0, 1, 2]), Int32Array.from([1, 0, 2]))).toMatch(
     /refuses row 2/,

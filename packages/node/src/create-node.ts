@@ -143,7 +143,7 @@ class Node implements QuorateNode {
   }
 
   async start(): Promise<void> {
-    if (this.#phase !== 'new') throw new Error('a node is started once')
+    if (this.#phase !== 'new') throw new Error('a node can only be started once')
     this.#phase = 'running'
     this.#starting = this.#open()
     try {
@@ -199,7 +199,7 @@ class Node implements QuorateNode {
     if (this.#phase !== 'running') return this.#closing
     this.#clients?.maps.flush()
     this.#phase = 'stopped'
-    await this.#closeAll(new Error('the node stops'))
+    await this.#closeAll(new Error('the node is stopping'))
   }
 
   status(): NodeStatus {
@@ -252,7 +252,7 @@ class Node implements QuorateNode {
   }
 
   async hotKeys(durationMs: number): Promise<HotReport> {
-    if (this.#hot === null || this.#phase !== 'running') throw new Error('the node does not run')
+    if (this.#hot === null || this.#phase !== 'running') throw new Error('the node is not running')
     return this.#hot.look(durationMs)
   }
 
@@ -295,7 +295,7 @@ class Node implements QuorateNode {
 
   async operate(operation: Operation): Promise<OperationAnswer> {
     const parts = this.#running()
-    if (this.#phase !== 'running') throw new Error('the node has ended')
+    if (this.#phase !== 'running') throw new Error('the node has stopped')
     // The object is the host's, and may hold what JSON cannot, or change later. As a text it means the same here as at any other node.
     return parts.router.operateJson(JSON.stringify(operation))
   }
@@ -384,7 +384,7 @@ class Node implements QuorateNode {
 
   /** Throws if the node halted or stopped while the start awaited something. */
   #assertRunning(): void {
-    if (this.#phase !== 'running') throw this.#haltReason ?? new Error('the node has ended')
+    if (this.#phase !== 'running') throw this.#haltReason ?? new Error('the node has stopped')
   }
 
   async #listen(parts: NodeParts): Promise<void> {

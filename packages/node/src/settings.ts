@@ -76,17 +76,19 @@ export const fixed = {
 export function completeSettings(partial: Partial<NodeSettings> | undefined): NodeSettings {
   const settings = { ...defaultSettings, ...partial }
   if (settings.checkpointMsMin > settings.checkpointMsMax)
-    throw new RangeError('checkpointMsMin > checkpointMsMax')
-  if (fixed.diskHandOverMs >= fixed.diskStepDownMs) throw new RangeError('disk watchdog out of order')
+    throw new RangeError('checkpointMsMin must not exceed checkpointMsMax')
+  if (fixed.diskHandOverMs >= fixed.diskStepDownMs)
+    throw new RangeError('diskHandOverMs must be less than diskStepDownMs')
   if (fixed.progressTransferMs !== 3 * limits.electionTimeoutMsMax)
-    throw new RangeError('progress watchdog: not three election timeouts')
-  if (settings.segmentBytes < 64 * 1024) throw new RangeError('segmentBytes < 64 KiB')
-  if (settings.stateHashEvery < 1) throw new RangeError('stateHashEvery < 1')
+    throw new RangeError('progressTransferMs must equal three election timeouts')
+  if (settings.segmentBytes < 64 * 1024) throw new RangeError('segmentBytes must be at least 64 KiB')
+  if (settings.stateHashEvery < 1) throw new RangeError('stateHashEvery must be at least 1')
   // A timer with a longer delay than it can hold would fire at once.
-  if (settings.scrubMs < 1 || settings.scrubMs > TIMER_MS_MAX) throw new RangeError('scrubMs out of range')
+  if (settings.scrubMs < 1 || settings.scrubMs > TIMER_MS_MAX)
+    throw new RangeError(`scrubMs must be between 1 and ${TIMER_MS_MAX}`)
   if (settings.balanceLeadersMs < 0 || settings.balanceLeadersMs > TIMER_MS_MAX)
-    throw new RangeError('balanceLeadersMs out of range')
+    throw new RangeError(`balanceLeadersMs must be between 0 and ${TIMER_MS_MAX}`)
   if (settings.replaceAfterMs < 0 || !Number.isFinite(settings.replaceAfterMs))
-    throw new RangeError('replaceAfterMs out of range')
+    throw new RangeError('replaceAfterMs must be a finite, non-negative number')
   return settings
 }

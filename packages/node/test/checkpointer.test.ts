@@ -142,7 +142,7 @@ describe('a checkpoint that somebody waits for', () => {
   it('is refused once the node ends', async () => {
     const { checkpointer } = fake()
     await checkpointer.stop()
-    await expect(checkpointer.now(1)).rejects.toThrow('the node stops')
+    await expect(checkpointer.now(1)).rejects.toThrow('the node is shutting down')
   })
 })
 

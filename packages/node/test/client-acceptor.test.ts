@@ -107,7 +107,7 @@ it('the connection after the 10,000th is told the reason, and counted', () => {
     acceptor.accept({ remote: 'a client', bufferedBytes: 0, send: () => {}, close: () => {} }).frame(hello)
   expect(overloads.byReason.connection_limit).toBe(0)
   acceptor.accept({ remote: 'one more', bufferedBytes: 0, send, close: () => {} })
-  const message = 'this node has 10000 clients (connection_limit)'
+  const message = 'this node has reached its limit of 10000 clients (connection_limit)'
   expect(heard).toEqual([{ type: 'unwelcome', code: 'OVERLOADED', message }])
   expect(overloads.byReason.connection_limit).toBe(1)
 })

@@ -33,5 +33,7 @@ test('a web page is refused and logged; a log that fails ends nothing', async ()
 test('origins that are none, or that nobody would look at, are refused before anything is opened', () => {
   expect(() => createNode({ ...place, allowOrigins: ['localhost:3000'] })).toThrow(RangeError)
   const { runtime } = completeOptions(place)
-  expect(() => createNode({ ...place, allowOrigins: [], runtime })).toThrow(/was given a runtime/)
+  expect(() => createNode({ ...place, allowOrigins: [], runtime })).toThrow(
+    /cannot be combined with a custom runtime/,
+  )
 })

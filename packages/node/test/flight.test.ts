@@ -124,7 +124,7 @@ describe('a recording that there is no room for', () => {
     await cluster.until('no file is half written', () => disk.paths().every((path) => !path.endsWith('.new')))
     const before = disk.paths()
     disk.capacityBytes = disk.usedBytes + 1_000
-    await expect(cluster.wait(node.record(1))).rejects.toThrow('too little space')
+    await expect(cluster.wait(node.record(1))).rejects.toThrow('not enough free disk space')
     expect(disk.paths()).toEqual(before)
     disk.capacityBytes = Number.MAX_SAFE_INTEGER
     for (const failing of ['write', 'sync'] as const) {

@@ -329,7 +329,7 @@ it('E5 F4: hostile inputs on every port and kind of connection halt nobody and d
     events.filter((event) => event.code === code && JSON.stringify(event).includes(reason)).length
   expect(count('peer_bad_frame')).toBeGreaterThan(100 * BATCHES)
   expect(count('peer_fault')).toBeGreaterThan(10 * BATCHES)
-  expect(count('peer_refused_here', 'a frame of type')).toBeGreaterThan(20 * BATCHES)
-  expect(count('peer_refused_here', 'a count of bytes far from')).toBeGreaterThan(5 * BATCHES)
+  expect(count('peer_refused_here', 'unexpected frame of type')).toBeGreaterThan(20 * BATCHES)
+  expect(count('peer_refused_here', 'far more bytes sent')).toBeGreaterThan(5 * BATCHES)
   expect(count('replica_condemned')).toBe(0)
 })

@@ -58,5 +58,5 @@ it('a node that does not lead has nothing to tell, and one that stops does not w
   const counted = node.hotKeys(60_000)
   await cluster.wait(node.stop())
   expect((await cluster.wait(counted)).seconds).toBeLessThan(10)
-  await expect(node.hotKeys(100)).rejects.toThrow('does not run')
+  await expect(node.hotKeys(100)).rejects.toThrow('is not running')
 })

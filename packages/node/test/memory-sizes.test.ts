@@ -89,9 +89,9 @@ it('slots that come leave room for the changes of clients, also in a small conta
 describe('a container that is too small', () => {
   it('is refused for the entries that were asked for, and named', () => {
     expect(() => ownMemorySizes(container(GIB), GIB)).toThrow(
-      '1024 MiB of memory for entries need 1823 MiB in all, and the container has 1024 MiB',
+      'keeping 1024 MiB of entries in memory needs 1823 MiB in total, but the container has 1024 MiB',
     )
-    expect(() => ownMemorySizes(container(null), 16 * GIB)).toThrow('and this machine has 16384 MiB')
+    expect(() => ownMemorySizes(container(null), 16 * GIB)).toThrow('but this machine has 16384 MiB')
     expect(ownMemorySizes(container(2 * GIB), GIB).entryBytesMax).toBe(GIB)
     expect(ownMemorySizes(undefined, GIB).entryBytesMax).toBe(GIB)
     for (const wrong of [0, -1, 1.5, Number.NaN])

@@ -112,7 +112,7 @@ describe('one of the three connections to a follower', () => {
       expect(written(await cluster.wait(client.set('a', '1'), 5_000))).toBe(true)
       await cluster.until('it is noticed', () => leader.saw('peer_lost').length >= 2, 3_000)
       const lost = leader.saw('peer_lost').map((event) => event['reason'])
-      expect(lost).toContain(`${channel}: silent`)
+      expect(lost).toContain(`${channel}: timed out`)
       // Without heartbeats leadership may end meanwhile, so the write goes to the leader of that moment.
       const writer = new Writer(cluster, 1)
       writer.start()

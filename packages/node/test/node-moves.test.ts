@@ -160,7 +160,7 @@ describe('a drained node', () => {
   it('that is the last but two waits for another one, and says so', async () => {
     const cluster = await started({ shards: 2 })
     const view = await change(cluster, 'n1', { drain: ['n3'] })
-    expect(view.waits).toMatch(/n3 cannot be emptied/)
+    expect(view.waits).toMatch(/n3 cannot be drained/)
     await cluster.run(5_000)
     expect(namesOf(hosts(cluster, 1))).toEqual(['n1', 'n2', 'n3'])
     cluster.join('n4')

@@ -40,7 +40,7 @@ async function replaying(seed: number, away: (others: readonly Machine[]) => voi
     return known > 0 && known === leader.shard(1)?.commitIndex
   })
   expect(backlog(returning)).toBeGreaterThan(WRITES / 2)
-  const notReady = { name: 'shard 1', ok: false, detail: 'applies what its log holds' }
+  const notReady = { name: 'shard 1', ok: false, detail: 'still applying its log' }
   expect(returning.node?.readiness()).toContainEqual(notReady)
   return { cluster, leader, returning, other }
 }

@@ -41,7 +41,7 @@ describe('a link to a peer', () => {
         const begun = world.time.nowMs
         expect(await world.time.run(NOTICED_MS, () => world.lost.length > 0)).toBe(true)
         expect(world.time.nowMs - begun).toBeGreaterThan(limits.electionTimeoutMsMin)
-        expect(world.lost[0]?.reason).toBe(`${channel}: silent`)
+        expect(world.lost[0]?.reason).toBe(`${channel}: timed out`)
         await world.ready(link)
         link.send(heartbeat(1))
         await world.time.run(2_000)
@@ -85,7 +85,7 @@ describe('a link to a peer', () => {
       link.send(heartbeat(at))
       await world.time.run(limits.heartbeatMs)
     }
-    expect(world.lost).toMatchObject([{ reason: 'control: silent' }])
+    expect(world.lost).toMatchObject([{ reason: 'control: timed out' }])
     expect(world.time.nowMs - begun).toBeLessThanOrEqual(NOTICED_MS)
   })
 

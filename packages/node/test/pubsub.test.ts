@@ -130,7 +130,9 @@ test('a message of 3 MiB fits a frame beside smaller messages, and a larger one 
   expect(posts.flatMap((post) => (post.type === 'message' ? post.message.payload.length : []))).toEqual([
     130_000, 3_145_728,
   ])
-  await expect(client.publish(messageOf(3_145_729))).rejects.toThrow('a message has at most 3145728 bytes')
+  await expect(client.publish(messageOf(3_145_729))).rejects.toThrow(
+    'a message must not exceed 3145728 bytes',
+  )
 })
 
 test('a node that takes only 1 MiB never gets a larger message', async () => {
@@ -150,7 +152,9 @@ test('a subscription beyond a bound is refused whole, and its room comes back', 
   const { client, turn } = world(5)
   expect(() => client.subscribe('channel', [Buffer.from('a'), Buffer.alloc(2_049)])).toThrow('2048 bytes')
   expect(() => client.subscribe('pattern', names(10_001))).toThrow('10000 subscriptions to patterns')
-  expect(() => client.subscribe('channel', Array(50_001).fill(Buffer.from('a')))).toThrow('50000 channels')
+  expect(() => client.subscribe('channel', Array(50_001).fill(Buffer.from('a')))).toThrow(
+    'channels: the limit is 50000',
+  )
   expect([client.count('channel'), client.count('pattern')]).toEqual([0, 0])
   client.subscribe('pattern', names(10_000))
   client.unsubscribeAll()

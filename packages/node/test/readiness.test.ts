@@ -17,13 +17,15 @@ describe('readiness', () => {
     const [first] = cluster.machines
     if (first === undefined) throw new Error('no machines')
     await cluster.until('the first one runs', () => first.started)
-    expect(failing(first)).toContain('cluster: belongs to none yet')
+    expect(failing(first)).toContain('cluster: has not joined a cluster yet')
     await cluster.until('all are ready', () => cluster.machines.every(isReady))
     expect(first.node?.readiness().map(({ name }) => name)).toEqual(
       expect.arrayContaining(['running', 'storage', 'cluster', 'map', 'meta group', 'shard 1']),
     )
     cluster.isolate(first.name)
-    await cluster.until('alone it hears no leader', () => failing(first).includes('shard 1: hears no leader'))
+    await cluster.until('alone it hears no leader', () =>
+      failing(first).includes('shard 1: no contact with a leader'),
+    )
     cluster.heal()
     await cluster.until('it is ready again', () => isReady(first))
   })
@@ -47,7 +49,7 @@ describe('readiness', () => {
     await cluster.until('it is ready', () => isReady(joined))
     cluster.isolate(joined.name)
     await cluster.until('it is not', () => !isReady(joined))
-    expect(failing(joined)).toEqual(['peers: hears no other node'])
+    expect(failing(joined)).toEqual(['peers: cannot reach any other node'])
     cluster.heal()
     await cluster.until('it is ready again', () => isReady(joined))
   })
@@ -90,8 +92,8 @@ describe('readiness', () => {
   it('tells every way in which a node is not ready by its own line', () => {
     expect(wrong({})).toEqual([])
     expect(wrong({ lowOnSpace: true })).toEqual(['storage: low on space: writes are refused'])
-    expect(wrong({ hasCaughtUp: () => false })).toEqual(['shard 1: applies what its log holds'])
-    expect(wrong({ mayLead: false })).toEqual(['storage: a write or sync does not end'])
+    expect(wrong({ hasCaughtUp: () => false })).toEqual(['shard 1: still applying its log'])
+    expect(wrong({ mayLead: false })).toEqual(['storage: a disk write or sync is stalled'])
     expect(wrong({ map: null, clusterId: null })).toHaveLength(3)
     expect(wrong({ replicaOf: () => undefined })).toEqual(['shard 1: not up yet'])
     expect(wrong({ replicaOf: () => undefined, condemned: [{ group: 1, reason: 'rotten' }] })).toEqual([
@@ -102,7 +104,7 @@ describe('readiness', () => {
     ])
     const elected = { role: 'leader', leader: 3, servesReads: false } as const
     expect(wrong({ replicaOf: () => ({ ...replica, raft: elected }) })).toEqual([
-      'shard 1: elected, does not serve yet',
+      'shard 1: elected, not serving yet',
     ])
   })
 })
@@ -137,7 +139,7 @@ describe('while a node is away for good', () => {
     await cluster.until('it is in the map', () => copies(added) !== undefined)
     await cluster.run(1_000)
     expect(copies(added)).toBe(
-      `the meta group, shard 1 have too few copies while ${dead?.name} is away: a copy is on its way, or will be`,
+      `the meta group, shard 1 have too few copies while ${dead?.name} is unreachable: a new copy is pending or in progress`,
     )
     await cluster.until('it is ready', () => isReady(added), 30_000)
     expect(added.shard(1)?.voters).toContain('n4')
@@ -150,7 +152,7 @@ describe('while a node is away for good', () => {
     const added = cluster.join('n4')
     await cluster.until('it is ready', () => isReady(added), 3_000)
     expect(copies(added)).toMatch(
-      /too few copies while n\d is away: none comes by itself, as --replace-after is 0$/,
+      /too few copies while n\d is unreachable: copies are not replaced automatically because --replace-after is 0$/,
     )
   })
 })

@@ -134,7 +134,7 @@ describe('slots that move between shards', () => {
     expect(slotsAt(world, 1)).toEqual(own)
     expect(Math.max(...world.pauses.values())).toBeLessThan(1_100)
     expect(world.events).toContainEqual(
-      expect.objectContaining({ code: 'slots_given_back', reason: 'stood still for too long' }),
+      expect.objectContaining({ code: 'slots_given_back', reason: 'slots were frozen for too long' }),
     )
   })
 

@@ -142,7 +142,7 @@ describe('the leader of the meta group', () => {
       for (const slot of slots)
         cluster.report({ type: 'slotsMoved', move: id, accepted: [], returned: [slot] })
       cluster.report({ type: 'moveEnded', move: id })
-      expect(cluster.waits).toContain(`tried again in ${seconds} s`)
+      expect(cluster.waits).toContain(`retrying in ${seconds} s`)
       expect(cluster.pass(seconds * 1_000 - 100)).toEqual([])
       cluster.leader.tick()
       cluster.leader.tick()
@@ -185,7 +185,7 @@ describe('the leader of the meta group', () => {
     ]
     cluster.say({ slots: { ...emptyPlan.slots, orders } })
     expect(cluster.pass(2_000)).toMatchObject([{ type: 'moveSlots', from: 1, to: 2 }])
-    expect(cluster.waits).toBe('slots leave shard 2 once those from shard 1 have come to it')
+    expect(cluster.waits).toBe('slots cannot leave shard 2 until it has received those from shard 1')
   })
 
   it('brings every slot to where it shall be, whoever leads and wherever the one before stopped', () => {

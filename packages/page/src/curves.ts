@@ -49,7 +49,7 @@ function extremesOf(
   )
   return [
     { name: 'highest', values: sorted.map((values) => values.at(-1) ?? null) },
-    { name: 'middle', values: sorted.map((values) => values[Math.floor(values.length / 2)] ?? null) },
+    { name: 'median', values: sorted.map((values) => values[Math.floor(values.length / 2)] ?? null) },
     { name: 'lowest', values: sorted.map((values) => values[0] ?? null) },
   ]
 }

@@ -44,20 +44,20 @@ export function chooseEvents(
 
 const sentences: Readonly<Record<string, (facts: LoggedEvent) => string>> = {
   listening: () => 'has started',
-  http_listening: () => 'has opened its port for operators',
+  http_listening: () => 'has opened its HTTP port',
   redis_listening: ({ address }) => `serves Redis clients at ${String(address)}`,
   cluster_formed: () => 'has formed the cluster',
-  cluster_joined: () => 'belongs to the cluster now',
+  cluster_joined: () => 'has joined the cluster',
   peer_lost: ({ name }) => `has lost a connection to ${String(name)}`,
-  peer_silent: ({ name }) => `hears nothing from ${String(name)}`,
-  peers_not_found: ({ nodes }) => `does not reach ${String(nodes)}`,
+  peer_silent: ({ name }) => `gets no response from ${String(name)}`,
+  peers_not_found: ({ nodes }) => `cannot reach ${String(nodes)}`,
   killed_from_page: () => 'was killed from this page',
-  stopping: () => 'stops',
+  stopping: () => 'is stopping',
   leads: ({ group }) => `leads ${shard(group)} now`,
-  leads_no_more: ({ group }) => `leads ${shard(group)} no more`,
-  stepped_down: ({ group }) => `gave up the lead of ${shard(group)}`,
+  leads_no_more: ({ group }) => `no longer leads ${shard(group)}`,
+  stepped_down: ({ group }) => `stepped down as leader of ${shard(group)}`,
   replica_created: ({ group }) => `has a copy of ${shard(group)} now`,
-  replica_removed: ({ group }) => `has no copy of ${shard(group)} any more`,
+  replica_removed: ({ group }) => `no longer has a copy of ${shard(group)}`,
 }
 
 /** Tells an event as a person would; one that is rare by its code and its facts, as the log does. */

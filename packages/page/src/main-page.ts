@@ -98,7 +98,7 @@ function Overview({ picture }: { readonly picture: Picture }): Markup {
   const nodes = html`<${Nodes} picture=${picture} onOrder=${give} />`
   // In `quorate dev` the table has buttons. Findings above the table would move them away under the pointer.
   return html`
-    ${servedBy !== undefined && html`<p class="note">The cluster as ${servedBy} sees it. Events and hot keys are those of ${servedBy} alone.</p>`}
+    ${servedBy !== undefined && html`<p class="note">The cluster as ${servedBy} sees it. Events and hot keys cover ${servedBy} only.</p>`}
     <${Verdict} picture=${picture} />
     ${demo === undefined ? [findings, nodes] : [nodes, findings]}
   `

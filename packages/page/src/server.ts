@@ -19,7 +19,7 @@ export async function askPicture(): Promise<Answer> {
     if (response.status === 401) return { kind: 'token', isWrong: sessionStorage.getItem(TOKEN) !== null }
     return { kind: 'fault', reason: await response.text() }
   } catch {
-    return { kind: 'fault', reason: `${location.host} does not answer` }
+    return { kind: 'fault', reason: `${location.host} is not responding` }
   }
 }
 
@@ -50,7 +50,7 @@ export async function order(path: string): Promise<string | null> {
     const response = await send('POST', `/page/${path}`)
     return response.ok ? null : await response.text()
   } catch {
-    return `${location.host} does not answer`
+    return `${location.host} is not responding`
   }
 }
 

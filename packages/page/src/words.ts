@@ -68,6 +68,8 @@ export function verdictOf({ findings, checks, shards, servedShards }: Picture): 
 export function faultOf(reason: string, last: Moment | undefined): string {
   if (last === undefined) return reason
   const { servedBy } = last.picture
-  const old = `${reason.trim()}. Below is how it was at ${new Date(last.at * 1000).toLocaleTimeString()}.`
-  return servedBy === undefined ? old : `${old} This page comes from ${servedBy}: try that of another node.`
+  const old = `${reason.trim()}. The data below is from ${new Date(last.at * 1000).toLocaleTimeString()}.`
+  return servedBy === undefined
+    ? old
+    : `${old} This page comes from ${servedBy}: try the page of another node.`
 }

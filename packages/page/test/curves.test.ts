@@ -27,7 +27,7 @@ test('many nodes have three lines', () => {
   const lines = linesOf([{ at: 1, picture: picture([...nodes, node('x', { readsPerSecond: null })]) }], reads)
   expect(lines).toEqual([
     { name: 'highest', values: [298] },
-    { name: 'middle', values: [149] },
+    { name: 'median', values: [149] },
     { name: 'lowest', values: [0] },
   ])
 })

@@ -65,8 +65,8 @@ test('the verdict says whether programs can notice what is wrong', () => {
 })
 
 test('a page whose server is gone says that it shows the past', () => {
-  expect(faultOf('host:7600 does not answer', undefined)).toBe('host:7600 does not answer')
-  expect(faultOf('host:7600 does not answer', { at: 0, picture: picture([], { servedBy: 'n2' }) })).toMatch(
-    /^host:7600 does not answer\. Below is how it was at .+\. This page comes from n2/,
+  expect(faultOf('host:7600 is not responding', undefined)).toBe('host:7600 is not responding')
+  expect(faultOf('host:7600 is not responding', { at: 0, picture: picture([], { servedBy: 'n2' }) })).toMatch(
+    /^host:7600 is not responding\. The data below is from .+\. This page comes from n2/,
   )
 })

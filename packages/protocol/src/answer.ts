@@ -103,14 +103,14 @@ export function readAnswer(reader: ByteReader, previous: Position): Answer {
   const position: Position = { epoch, version, t }
   if (type < REFUSED) return { type: 'applied', position, result: readResult(reader, type) }
   const code = refusalCodes[type - REFUSED]
-  if (code === undefined) reader.fail('an unknown refusal')
+  if (code === undefined) reader.fail('unknown refusal code')
   return { type: 'refused', code, position }
 }
 
 function typeOf(answer: Answer): number {
   if (answer.type === 'refused') {
     const place = refusalCodes.indexOf(answer.code)
-    assert.notEqual(place, -1, `${answer.code} is no refusal of apply`)
+    assert.notEqual(place, -1, `${answer.code} is not a refusal code of the state machine`)
     return REFUSED + place
   }
   switch (answer.result.type) {
@@ -155,7 +155,10 @@ function writeResult(writer: ByteWriter, result: Result): void {
       writer.natural(result.version, 'version')
       return
     case 'lost':
-      assert.ok(!(result.valueOmitted && result.value !== null), 'an omitted value is not there')
+      assert.ok(
+        !(result.valueOmitted && result.value !== null),
+        'value must be null when valueOmitted is set',
+      )
       writer.natural(result.version, 'version')
       writer.u8(
         (result.value === null ? 0 : LOST_VALUE) | (result.valueOmitted ? LOST_VALUE_OMITTED : 0),
@@ -183,7 +186,7 @@ function writeResult(writer: ByteWriter, result: Result): void {
       writeSlots(writer, result.holds, 0)
       assert.ok(
         result.seals.length === 0 || result.seals.length === result.holds.length,
-        'one seal for each slot',
+        'expected one seal per slot',
       )
       writer.u16(result.seals.length, 'seals')
       for (const seal of result.seals) writeSeal(writer, seal)
@@ -235,21 +238,21 @@ function readResult(reader: ByteReader, type: number): Result {
     case SLOTS:
       return readHeldSlots(reader)
     default:
-      return reader.fail('an unknown result')
+      return reader.fail('unknown result type')
   }
 }
 
 function readHeldSlots(reader: ByteReader): Result {
   const holds = readSlots(reader, 0)
   const count = reader.u16()
-  if (count !== 0 && count !== holds.length) reader.fail('not one seal for each slot')
+  if (count !== 0 && count !== holds.length) reader.fail('seal count does not match slot count')
   return { type: 'slots', holds, seals: holds.slice(0, count).map(() => readSeal(reader)) }
 }
 
 function readLost(reader: ByteReader): Result {
   const version = reader.natural()
   const flags = reader.u8()
-  if (flags > LOST_VALUE_OMITTED) reader.fail('unknown flags of a lost condition')
+  if (flags > LOST_VALUE_OMITTED) reader.fail('unknown flags in a failed-condition result')
   const value = flags === LOST_VALUE ? readLengthAndValue(reader) : null
   return { type: 'lost', version, value, valueOmitted: flags === LOST_VALUE_OMITTED }
 }

@@ -28,7 +28,7 @@ export function encodeConfiguration(configuration: Configuration): Uint8Array {
  */
 export function decodeConfiguration(bytes: Uint8Array): Configuration {
   const reader = new ByteReader(bytes)
-  if (reader.u8() !== CONFIGURATION_VERSION) reader.fail('an unknown configuration version')
+  if (reader.u8() !== CONFIGURATION_VERSION) reader.fail('unknown configuration version')
   const voters = readList(reader)
   const outgoing = readList(reader)
   const learners = readList(reader)
@@ -51,14 +51,14 @@ function readList(reader: ByteReader): ReplicaId[] {
 function faultOf({ voters, outgoing, learners, learnersNext }: Configuration): string | null {
   for (const list of [voters, outgoing, learners, learnersNext]) {
     if (list.length > limits.configurationReplicas) return 'too many replicas in a list'
-    if (!isAscending(list)) return 'a list of replicas that is not strictly ascending'
+    if (!isAscending(list)) return 'replica list is not strictly ascending'
   }
-  if (voters.length === 0 && outgoing.length > 0) return 'a joint configuration without voters'
-  if (overlap(learners, voters) || overlap(learners, outgoing)) return 'a learner that is a voter'
+  if (voters.length === 0 && outgoing.length > 0) return 'joint configuration has no voters'
+  if (overlap(learners, voters) || overlap(learners, outgoing)) return 'a replica is both learner and voter'
   if (overlap(learnersNext, voters) || overlap(learnersNext, learners))
-    return 'a next learner that is one already'
+    return 'a replica in learnersNext is already a voter or learner'
   if (learnersNext.some((replica) => !outgoing.includes(replica)))
-    return 'a next learner that is not outgoing'
+    return 'a replica in learnersNext is not an outgoing voter'
   return null
 }
 

@@ -5,7 +5,7 @@ import { limits } from './limits.ts'
 
 /** Returns a frame that may be sent. Callers that fill frames cut them before: a longer one is a programming mistake. */
 export function checkedFrame(frame: Uint8Array): Uint8Array {
-  if (frame.length > limits.frameBytes) assert.fail(`a frame of ${frame.length} bytes`)
+  if (frame.length > limits.frameBytes) assert.fail(`frame too large: ${frame.length} bytes`)
   return frame
 }
 
@@ -14,7 +14,7 @@ export function decodableFrame(frame: Uint8Array, decode: (bytes: Uint8Array) =>
   try {
     decode(checkedFrame(frame))
   } catch (error) {
-    if (error instanceof BadFrameError) assert.fail(`a frame that no decoder takes: ${error.message}`)
+    if (error instanceof BadFrameError) assert.fail(`encoded frame cannot be decoded: ${error.message}`)
     throw error
   }
   return frame
@@ -22,8 +22,8 @@ export function decodableFrame(frame: Uint8Array, decode: (bytes: Uint8Array) =>
 
 /** Returns the first byte of a received frame. */
 export function frameTypeOf(bytes: Uint8Array): number {
-  if (bytes.length > limits.frameBytes) throw new BadFrameError(`a frame of ${bytes.length} bytes`)
+  if (bytes.length > limits.frameBytes) throw new BadFrameError(`frame too large: ${bytes.length} bytes`)
   const [type] = bytes
-  if (type === undefined) throw new BadFrameError('an empty frame')
+  if (type === undefined) throw new BadFrameError('empty frame')
   return type
 }

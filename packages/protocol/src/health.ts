@@ -103,6 +103,6 @@ export function replicaCheck(group: GroupId, replica: ReplicaStanding | undefine
   const { state, reason, role, leader, servesReads } = replica
   if (state !== 'live') return healthCheck(name, false, reason === null ? state : `${state}: ${reason}`)
   if (role === 'leader')
-    return healthCheck(name, servesReads, servesReads ? 'leads' : 'elected, does not serve yet')
-  return healthCheck(name, leader !== null, leader === null ? 'hears no leader' : role)
+    return healthCheck(name, servesReads, servesReads ? 'leads' : 'elected, not serving yet')
+  return healthCheck(name, leader !== null, leader === null ? 'no contact with a leader' : role)
 }

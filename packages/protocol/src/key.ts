@@ -18,7 +18,7 @@ export function encodeKey(text: string): Uint8Array {
 export function borrowKey(text: string): Uint8Array {
   if (typeof text !== 'string') throw invalidKey('a key must be a string')
   // Each character takes at least one byte: a huge text is refused before it is copied.
-  if (text.length > limits.keyBytes) throw invalidKey(`a key has at most ${limits.keyBytes} bytes`)
+  if (text.length > limits.keyBytes) throw invalidKey(`a key must be at most ${limits.keyBytes} bytes`)
   const key = asciiBytes(text) ?? utf8(text)
   if (key.length !== text.length && !isWellFormed(text)) throw invalidKey('a key must be well-formed Unicode')
   assertKey(key)
@@ -30,9 +30,9 @@ export function borrowKey(text: string): Uint8Array {
  * @throws QuorateError `KEY_INVALID`, `not-done`.
  */
 export function assertKey(key: Uint8Array): void {
-  if (key.length === 0) throw invalidKey('a key has at least one byte')
+  if (key.length === 0) throw invalidKey('a key must not be empty')
   if (key.length > limits.keyBytes)
-    throw invalidKey(`a key has at most ${limits.keyBytes} bytes, not ${key.length}`)
+    throw invalidKey(`a key must be at most ${limits.keyBytes} bytes, got ${key.length}`)
 }
 
 /** With escapes, so many bytes still fit in the message of a frame. */

@@ -10,11 +10,11 @@ export const overloadReasons = {
     advice: 'wait for answers before you start more operations',
   },
   fair_share: {
-    cause: 'this client asks for more than its share of a busy node',
+    cause: 'the node is busy, and this client has exceeded its fair share',
     advice: 'keep at most a few thousand operations in flight, or use a longer timeout',
   },
   slow_client: {
-    cause: 'too many answers wait for this client to receive them',
+    cause: 'this client is not reading its answers fast enough',
     advice: "read fewer large values at once, and check the program's network and event loop",
   },
   read_too_large: {
@@ -22,7 +22,7 @@ export const overloadReasons = {
     advice: 'read fewer keys at once',
   },
   node_requests: {
-    cause: 'too many requests of all clients wait at the node',
+    cause: 'the node has too many pending requests from all clients combined',
     advice: 'find the busiest clients with `quorate clients`, and look for slow nodes with `quorate doctor`',
   },
   write_queue: {
@@ -30,7 +30,7 @@ export const overloadReasons = {
     advice: 'write fewer bytes at once, and look for slow disks or links with `quorate doctor`',
   },
   checkpoint_lag: {
-    cause: 'changed entries fill the memory of the node until a checkpoint has written them to disk',
+    cause: 'the node has reached its memory limit for changes that await a checkpoint',
     advice: 'write more slowly, or give the node a faster disk or more memory',
   },
   stored_answers: {
@@ -38,20 +38,20 @@ export const overloadReasons = {
     advice: 'keep fewer writes in flight that return large values, and close unused clients',
   },
   near_invalidation: {
-    cause: 'too many reads wait for near caches to confirm an invalidation',
+    cause: 'too many reads are waiting for near caches to confirm an invalidation',
     advice: 'look for a stalled program with a near cache',
   },
   eviction: {
-    cause: 'the shard is at its size limit, and eviction has not freed enough room',
+    cause: 'the shard is at its size limit, and eviction has not freed enough space',
     advice: 'write smaller values or fewer at once, or raise maxBytes',
   },
   protected_entries: {
-    cause: 'entries with `evict: false` would exceed their tenth of the size limit',
+    cause: 'entries with `evict: false` would exceed a tenth of the size limit',
     advice: 'delete some entries with `evict: false`, or raise maxBytes',
   },
   not_ready: {
     cause: 'the shard is changing its leader, moving slots, or preparing the first use of a feature',
-    advice: 'try again; if it lasts, see `quorate status`',
+    advice: 'try again; if the error persists, run `quorate status`',
   },
   connection_limit: {
     cause: 'the node has reached its limit of client connections',
@@ -64,15 +64,15 @@ export const overloadReasons = {
   watch_limit: {
     cause: 'the node has reached its limit of watch streams',
     advice:
-      'a watch of a prefix takes one stream for each shard: end some watches, or watch one prefix in place of many keys',
+      'a prefix watch uses one stream per shard: close some watches, or watch one prefix instead of many keys',
   },
   pubsub_limit: {
-    cause: 'there are too many subscriptions, or too many messages wait',
+    cause: 'there are too many subscriptions or pending messages',
     advice: 'subscribe to fewer channels, or publish more slowly',
   },
   admin_limit: {
-    cause: 'too many backups or changes of the cluster are under way',
-    advice: 'wait until the others have ended',
+    cause: 'too many backups or cluster changes are in progress',
+    advice: 'wait for the running ones to finish',
   },
 } as const
 
@@ -110,7 +110,7 @@ export function writeCode(writer: ByteWriter, { code, reason }: CodeWithReason):
 export function readCode(reader: ByteReader): CodeWithReason {
   const text = reader.text(CODE_BYTES)
   if (!text.startsWith('OVERLOADED:'))
-    return { code: errorCodes.find((code) => code === text) ?? reader.fail('an unknown error code') }
+    return { code: errorCodes.find((code) => code === text) ?? reader.fail('unknown error code') }
   const reason = text.slice('OVERLOADED:'.length)
   return isOverloadReason(reason) ? { code: 'OVERLOADED', reason } : { code: 'OVERLOADED' }
 }

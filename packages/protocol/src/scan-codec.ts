@@ -53,10 +53,12 @@ export function readScanSection(reader: ByteReader): ScanSection {
 }
 
 function faultOf({ slots, after, prefix, limit }: ScanSection): string | null {
-  if (slots.length !== SLOTS_BYTES || slots.every((byte) => byte === 0)) return 'a scan of no slots'
-  if (prefix.length > limits.keyBytes || after.length > limits.keyBytes) return 'a prefix above its limit'
-  if (after.length > 0 && !startsWith(after, prefix)) return 'a place outside of the prefix'
-  return limit >= 1 && limit <= limits.scanEntries ? null : 'a number of entries out of range'
+  if (slots.length !== SLOTS_BYTES || slots.every((byte) => byte === 0))
+    return 'slot bitmap of a scan is empty or has the wrong length'
+  if (prefix.length > limits.keyBytes || after.length > limits.keyBytes)
+    return 'scan prefix or cursor too long'
+  if (after.length > 0 && !startsWith(after, prefix)) return 'scan cursor does not start with the prefix'
+  return limit >= 1 && limit <= limits.scanEntries ? null : 'number of entries out of range'
 }
 
 export function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
@@ -85,11 +87,11 @@ export function writePage(writer: ByteWriter, { entries, next }: Page): void {
 export function readPage(reader: ByteReader): Page {
   const entries: ScannedEntry[] = []
   const count = reader.u16()
-  if (count > limits.scanEntries) reader.fail('a number of entries out of range')
+  if (count > limits.scanEntries) reader.fail('number of entries out of range')
   for (let left = count; left > 0; left -= 1) {
     const markedLength = reader.u16()
     const key = readKey(reader, markedLength & ~PINNED)
-    if (key.length === 0) reader.fail('an empty key')
+    if (key.length === 0) reader.fail('empty key')
     const version = reader.positive()
     const expiresAt = reader.natural()
     const entry = { key, version, value: readValue(reader, reader.u32(), 'copy'), expiresAt }
@@ -97,7 +99,7 @@ export function readPage(reader: ByteReader): Page {
   }
   if (!reader.flag()) return { entries, next: null }
   const slot = reader.u16()
-  if (slot >= limits.slots) reader.fail('a slot out of range')
+  if (slot >= limits.slots) reader.fail('slot out of range')
   return { entries, next: { slot, after: readKey(reader, reader.u16()) } }
 }
 
@@ -107,6 +109,6 @@ function writeKey(writer: ByteWriter, key: Uint8Array): void {
 }
 
 function readKey(reader: ByteReader, length: number): Uint8Array {
-  if (length > limits.keyBytes) reader.fail('a key length out of range')
+  if (length > limits.keyBytes) reader.fail('key length out of range')
   return reader.copy(length)
 }

@@ -17,7 +17,7 @@ export function faultOfMaxBytes(
   shardBytesMin: number = limits.shardBytesMin,
 ): string | null {
   if (maxBytes === 0 || maxBytes >= shards * shardBytesMin) return null
-  const least = `${shards} ${shards === 1 ? 'shard' : 'shards'} must keep at least ${(shards * shardBytesMin) / MIB} MiB`
+  const least = `${shards} ${shards === 1 ? 'shard needs' : 'shards need'} a size limit of at least ${(shards * shardBytesMin) / MIB} MiB`
   const room = Math.floor(maxBytes / shardBytesMin)
-  return `${least}, not ${maxBytes} bytes${room === 0 ? '' : `, which have room for ${room}`}`
+  return `${least}, got ${maxBytes} bytes${room === 0 ? '' : `; raise the limit or reduce the number of shards to ${room}`}`
 }

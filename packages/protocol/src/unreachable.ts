@@ -3,5 +3,5 @@ import assert from 'node:assert/strict'
 
 /** Ends an exhaustive `switch`: a value from outside the types is a programming mistake. */
 export function unreachable(value: never): never {
-  assert.fail(`a value outside its union: ${JSON.stringify(value)}`)
+  assert.fail(`unreachable: unexpected value ${JSON.stringify(value)}`)
 }

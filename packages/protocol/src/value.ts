@@ -28,7 +28,7 @@ export function valueLength(value: Value): number {
 /** Returns the tagged form of a value alone, for rows and stored answers. */
 export function encodeValue(value: Value): Uint8Array {
   if (value.type === 'bytes') {
-    if (value.bytes.length > limits.valueBytes) assert.fail(`a value of ${value.bytes.length} bytes`)
+    if (value.bytes.length > limits.valueBytes) assert.fail(`value too large: ${value.bytes.length} bytes`)
     const bytes = ownBytes(value.bytes.length + 1)
     bytes[0] = TAG_BYTES
     bytes.set(value.bytes, 1)
@@ -57,7 +57,7 @@ export function writeValue(writer: ByteWriter, value: Value): void {
     writer.integer(value.integer, 'integer value')
     return
   }
-  if (value.bytes.length > limits.valueBytes) assert.fail(`a value of ${value.bytes.length} bytes`)
+  if (value.bytes.length > limits.valueBytes) assert.fail(`value too large: ${value.bytes.length} bytes`)
   writer.u8(TAG_BYTES, 'tag')
   writer.raw(value.bytes)
 }
@@ -78,9 +78,9 @@ export function skipValue(reader: ByteReader, length: number): void {
 }
 
 function readTag(reader: ByteReader, length: number): number {
-  if (length === 0 || length > VALUE_LENGTH_MAX) reader.fail('a value length out of range')
+  if (length === 0 || length > VALUE_LENGTH_MAX) reader.fail('value length out of range')
   const tag = reader.u8()
-  if (tag > TAG_INTEGER) reader.fail('an unknown value tag')
-  if (tag === TAG_INTEGER && length !== INTEGER_LENGTH) reader.fail('an integer value of a wrong length')
+  if (tag > TAG_INTEGER) reader.fail('unknown value tag')
+  if (tag === TAG_INTEGER && length !== INTEGER_LENGTH) reader.fail('integer value has the wrong length')
   return tag
 }

@@ -43,5 +43,5 @@ it('a chunk that is filled to its last byte has the record and the key of each c
 
 it('a chunk refuses a record for which it has no room', () => {
   const gone = { type: 'gone', version: 1, index: 1, key: Uint8Array.of(1), why: 'deleted' } as const
-  expect(() => new ChangeChunk(changeBytes(gone) - 1).add(gone)).toThrow('no room')
+  expect(() => new ChangeChunk(changeBytes(gone) - 1).add(gone)).toThrow('does not fit in the chunk')
 })

@@ -78,5 +78,7 @@ test('no progress says that more is done than was received', () => {
   expect(decodePeerFrame(bytes)).toEqual({ type: 'progress', received: 7, done: 7 })
   new DataView(bytes.buffer, bytes.byteOffset).setFloat64(9, 8, true)
   expect(() => decodePeerFrame(bytes)).toThrow(BadFrameError)
-  expect(() => encodePeerFrame({ type: 'progress', received: 1, done: 2 })).toThrow(/more is done/)
+  expect(() => encodePeerFrame({ type: 'progress', received: 1, done: 2 })).toThrow(
+    /more bytes done than received/,
+  )
 })

@@ -36,7 +36,7 @@ test('maps whose slots are the same share them, and others do not', () => {
   expect(other.slots).toEqual(slots)
   expect(decoded(4).slots).toEqual(map.slots)
   // The slots are known, and their group is not there any more.
-  expect(() => encodeShardMap({ ...map, epoch: 5, slots })).toThrow('a slot of an unknown group')
+  expect(() => encodeShardMap({ ...map, epoch: 5, slots })).toThrow('a slot is assigned to an unknown group')
 })
 
 test('a configuration comes back as it was', () => {
@@ -136,7 +136,7 @@ test('a packed slot of a group that is not in the map is refused', () => {
   const bytes = encodeShardMap({ ...emptyShardMap('ab'.repeat(16)), groups }, 'packed').slice()
   // The last four slots stand before `bytesMax`. Two bits have room for a third group.
   bytes[bytes.length - 9] = 0b11
-  expect(() => decodeShardMap(bytes)).toThrow('a slot of an unknown group')
+  expect(() => decodeShardMap(bytes)).toThrow('a slot is assigned to an unknown group')
 })
 
 test('the empty map has epoch 0 and no owner for any slot', () => {
@@ -188,7 +188,7 @@ describe('a shard map', () => {
     ['a cluster id that is none', { clusterId: 'AB'.repeat(16) }],
     ['a fractional epoch', { epoch: 0.5 }],
   ])('with %s is not encoded', (_, change) => {
-    expect(() => encodeShardMap({ ...map, ...change })).toThrow(/a shard map with/)
+    expect(() => encodeShardMap({ ...map, ...change })).toThrow(/invalid shard map: /)
   })
 
   test('is refused where its runs of slots do not end at the last slot', () => {
@@ -203,7 +203,7 @@ describe('a shard map', () => {
   test('is refused where a slot names a group that it does not list', () => {
     const bytes = good.slice()
     new DataView(bytes.buffer, bytes.byteOffset).setUint32(bytes.length - 4, 2, true)
-    expect(() => decodeShardMap(bytes)).toThrow(/a slot of an unknown group/)
+    expect(() => decodeShardMap(bytes)).toThrow(/a slot is assigned to an unknown group/)
   })
 })
 

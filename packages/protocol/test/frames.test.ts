@@ -224,15 +224,17 @@ test('a frame above 4 MiB is a programming mistake of the encoder', () => {
     limits.frameBytes,
   )
   expect(() => encodeClientFrame({ type: 'requests', mapEpoch: 1, requests: [request, request] })).toThrow(
-    /a frame of/,
+    /frame too large/,
   )
 })
 
 test('a rare frame with a field beyond its limits is a programming mistake of the encoder', () => {
   expect(() => encodeServerFrame({ type: 'unwelcome', code: 'CLOSED', message: 'x'.repeat(5000) })).toThrow(
-    /no decoder takes/,
+    /cannot be decoded/,
   )
-  expect(() => encodeClientFrame({ type: 'status', requestId: 0.5 })).toThrow(/not a safe integer/)
+  expect(() => encodeClientFrame({ type: 'status', requestId: 0.5 })).toThrow(
+    /expected a non-negative safe integer/,
+  )
 })
 
 test('the checksum of a row depends on kind, slot, key, value and where the key ends', () => {

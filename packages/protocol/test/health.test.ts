@@ -49,9 +49,9 @@ test('shards that a forming cluster does not have yet count as unserved', () => 
 
 test.each<[Partial<ReplicaStanding>, boolean, string]>([
   [{}, true, 'follower'],
-  [{ leader: null }, false, 'hears no leader'],
+  [{ leader: null }, false, 'no contact with a leader'],
   [{ role: 'leader', servesReads: true }, true, 'leads'],
-  [{ role: 'leader' }, false, 'elected, does not serve yet'],
+  [{ role: 'leader' }, false, 'elected, not serving yet'],
   [{ state: 'stopped' }, false, 'stopped'],
   [{ state: 'condemned', reason: 'damaged row' }, false, 'condemned: damaged row'],
 ])('the check of a replica with %o is %s: %s', (change, ok, detail) => {

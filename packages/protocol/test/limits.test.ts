@@ -50,13 +50,13 @@ test('1,000 commands are a section and 1,001 are not', () => {
     view.setUint32(SECTION_LENGTH_AT, oneMore.length, true)
     view.setUint16(SECTION_COUNT_AT, 1001, true)
   })
-  expect(() => validateSection(section, { origin: 'client' })).toThrow(/a section count out of range/)
-  expect(() => decodeSections(section)).toThrow(/a section count out of range/)
+  expect(() => validateSection(section, { origin: 'client' })).toThrow(/section count out of range/)
+  expect(() => decodeSections(section)).toThrow(/section count out of range/)
 })
 
 test('a del has no value', () => {
   const section = patched(deletes(1), (view) => view.setUint32(FIRST_COMMAND_AT + 4, 1, true))
-  expect(() => validateSection(section, { origin: 'client' })).toThrow(/a value where the op has none/)
+  expect(() => validateSection(section, { origin: 'client' })).toThrow(/this op does not take a value/)
 })
 
 /** Makes a `requests` frame with one request of `type` and the given body. */
@@ -73,7 +73,7 @@ test('a section of 3 MiB may come in a frame and one byte more may not', () => {
     return request(1, body)
   }
   expect(decodeClientFrame(write(limits.sectionBytes)).type).toBe('requests')
-  expect(() => decodeClientFrame(write(limits.sectionBytes + 1))).toThrow(/a section above its limit/)
+  expect(() => decodeClientFrame(write(limits.sectionBytes + 1))).toThrow(/section too large/)
 })
 
 test('a read has 1 to 1,000 keys of 1 to 1,024 bytes', () => {
@@ -86,10 +86,10 @@ test('a read has 1 to 1,000 keys of 1 to 1,024 bytes', () => {
   }
   expect(decodeClientFrame(read(1, 1)).type).toBe('requests')
   expect(decodeClientFrame(read(1000, 1024)).type).toBe('requests')
-  expect(() => decodeClientFrame(read(0, 1))).toThrow(/a number of keys/)
-  expect(() => decodeClientFrame(read(1001, 1))).toThrow(/a number of keys/)
-  expect(() => decodeClientFrame(read(1, 0))).toThrow(/a key length/)
-  expect(() => decodeClientFrame(read(1, 1025))).toThrow(/a key length/)
+  expect(() => decodeClientFrame(read(0, 1))).toThrow(/number of keys/)
+  expect(() => decodeClientFrame(read(1001, 1))).toThrow(/number of keys/)
+  expect(() => decodeClientFrame(read(1, 0))).toThrow(/key length/)
+  expect(() => decodeClientFrame(read(1, 1025))).toThrow(/key length/)
 })
 
 test('a hello names a range of versions that is not empty', () => {
@@ -124,5 +124,5 @@ test('no entry of an append has an index beyond 2^53 - 1', () => {
   expect(decodePeerFrame(frame).type).toBe('messages')
   // `type u8 | count u32`, then `type u8 | group u32 | from f64 | to f64 | term f64 | previousIndex f64`.
   const beyond = patched(frame, (view) => view.setFloat64(34, Number.MAX_SAFE_INTEGER, true))
-  expect(() => decodePeerFrame(beyond)).toThrow(/an entry index/)
+  expect(() => decodePeerFrame(beyond)).toThrow(/entry index is not/)
 })

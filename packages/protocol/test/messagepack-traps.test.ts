@@ -97,5 +97,7 @@ test('a name `__proto__` comes back as it was', () => {
 })
 
 test('a frame above 4 MiB is refused before it is looked at', () => {
-  expect(() => decodeClientFrame(new Uint8Array(4_194_305).fill(2, 0, 1))).toThrow(/a frame of 4194305 bytes/)
+  expect(() => decodeClientFrame(new Uint8Array(4_194_305).fill(2, 0, 1))).toThrow(
+    /frame too large: 4194305 bytes/,
+  )
 })

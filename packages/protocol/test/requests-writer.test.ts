@@ -135,19 +135,19 @@ describe('a frame of drafts', () => {
   test('is refused with nothing in a section, too much, or bytes that nobody wrote', () => {
     const writer = (): RequestsWriter => new RequestsWriter(1, 1, 0)
     const header = { requestId: 1, group: 1, session: { group: 1, version: 2 }, ackedUpTo: 0, draftBytes: 0 }
-    expect(() => writer().keys(1, 1, [], null)).toThrow('a section of 0')
-    expect(() => writer().commands(header, [], () => 0)).toThrow('a section of 0')
+    expect(() => writer().keys(1, 1, [], null)).toThrow('count of a section out of range: 0')
+    expect(() => writer().commands(header, [], () => 0)).toThrow('count of a section out of range: 0')
     const draft = commandDraft(new DraftChunk(4096), set(1))
     const many = Array.from({ length: limits.sectionCommands + 1 }, () => draft)
-    expect(() => writer().keys(1, 1, many, null)).toThrow('a section of 1001')
+    expect(() => writer().keys(1, 1, many, null)).toThrow('count of a section out of range: 1001')
     expect(() => writer().commands({ ...header, draftBytes: limits.sectionBytes }, [draft], () => 0)).toThrow(
-      'a section of',
+      'section too large',
     )
     // The header and the written bytes must agree.
     const wrong = { ...header, draftBytes: draft.length - 1 }
-    expect(() => writer().commands(wrong, [draft], () => 0)).toThrow('as long as its header says')
+    expect(() => writer().commands(wrong, [draft], () => 0)).toThrow('length does not match its header')
     draft.chunk.clear()
-    expect(() => writer().keys(1, 1, [draft], null)).toThrow('nobody wrote')
+    expect(() => writer().keys(1, 1, [draft], null)).toThrow('outside the written bytes')
   })
 })
 

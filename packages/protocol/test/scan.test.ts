@@ -53,7 +53,7 @@ test('a scan of no slots, of too many entries, or that goes on outside of its pr
   // The limit is the last field; the prefix stands before it, and before that the last key seen.
   expect(bad((bytes) => bytes.fill(0, -2))).toThrow(BadFrameError)
   expect(bad((bytes) => bytes.fill(0xff, -2))).toThrow(BadFrameError)
-  expect(bad((bytes) => bytes.fill(0x78, -3, -2))).toThrow('a place outside of the prefix')
+  expect(bad((bytes) => bytes.fill(0x78, -3, -2))).toThrow('scan cursor does not start with the prefix')
 })
 
 test('a scan that no decoder would take is not encoded', () => {

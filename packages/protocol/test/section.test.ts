@@ -174,7 +174,7 @@ describe('validateSection', () => {
     )
     expect(validateSection(bytes, { origin: 'client' }).deletesOnly).toBe(false)
     new DataView(bytes.buffer, bytes.byteOffset).setUint8(41, 0)
-    expect(() => validateSection(bytes, { origin: 'client' })).toThrow(/a touch without a ttl/)
+    expect(() => validateSection(bytes, { origin: 'client' })).toThrow(/touch requires a ttl/)
   })
 
   const base = encodeSection(commands(set({ condition: { type: 'ifVersion', version: 2 }, ttl: 3 })))
@@ -296,13 +296,13 @@ test('a value of 1 MiB passes and one byte more does not', () => {
   const bytes = encodeSection(largest)
   expect(validateSection(bytes, { origin: 'client' }).bytes).toBe(bytes.length)
   const tooLarge = commands(set({ value: { type: 'bytes', bytes: new Uint8Array(limits.valueBytes + 1) } }))
-  expect(() => encodeSection(tooLarge)).toThrow(/a value of 1048577 bytes/)
+  expect(() => encodeSection(tooLarge)).toThrow(/value too large: 1048577 bytes/)
   const grown = new Uint8Array(bytes.length + 1)
   grown.set(bytes)
   const view = new DataView(grown.buffer)
   view.setUint32(6, grown.length, true)
   view.setUint32(44, limits.valueBytes + 2, true)
-  expect(() => validateSection(grown, { origin: 'client' })).toThrow(/a value length out of range/)
+  expect(() => validateSection(grown, { origin: 'client' })).toThrow(/value length out of range/)
 })
 
 test.each([

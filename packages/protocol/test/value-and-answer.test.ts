@@ -68,6 +68,8 @@ test.each([Number.NaN, -0, 0.5, 2 ** 53, -(2 ** 53), Number.POSITIVE_INFINITY])(
   (number) => {
     const bytes = Uint8Array.of(1, ...new Uint8Array(new Float64Array([number]).buffer))
     expect(() => decodeValue(bytes)).toThrow(BadFrameError)
-    expect(() => encodeValue({ type: 'integer', integer: number })).toThrow(/does not fit/)
+    expect(() => encodeValue({ type: 'integer', integer: number })).toThrow(
+      /out of range for its wire encoding/,
+    )
   },
 )

@@ -58,12 +58,13 @@ export const APPEND_ENTRIES_MAX = 1_024
 export function completeLimits(given: Partial<RaftLimits> | undefined): RaftLimits {
   const limits = { ...defaultLimits, ...given }
   for (const [name, value] of Object.entries(limits)) {
-    if (!(value > 0 && Number.isFinite(value))) violated('HOST', `limit ${name} is ${value}`)
+    if (!(value > 0 && Number.isFinite(value)))
+      violated('HOST', `limit ${name} must be a positive number, got ${value}`)
   }
   if (limits.electionTimeoutMsMax < limits.electionTimeoutMsMin) {
     violated(
       'HOST',
-      `election timeout ${limits.electionTimeoutMsMin}..${limits.electionTimeoutMsMax} is no range`,
+      `electionTimeoutMsMin (${limits.electionTimeoutMsMin}) exceeds electionTimeoutMsMax (${limits.electionTimeoutMsMax})`,
     )
   }
   return limits

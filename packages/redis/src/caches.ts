@@ -24,7 +24,7 @@ export class Caches {
 
   /** Resolves with the client. `leave` has to follow, also after a failure. */
   enter(token: string | null): Promise<Cache> {
-    if (this.#isClosed) return Promise.reject(new QuorateError('CLOSED', 'not-done', 'the node stops'))
+    if (this.#isClosed) return Promise.reject(new QuorateError('CLOSED', 'not-done', 'the node is stopping'))
     const shared = this.#shared.get(token) ?? { cache: this.#connect(token), users: 0, idle: null }
     if (shared.idle !== null) clearTimeout(shared.idle)
     shared.idle = null

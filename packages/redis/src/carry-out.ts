@@ -128,9 +128,9 @@ function keysIn({ keyAt, keys }: Partial<Command> = {}, given: readonly Buffer[]
 const QUEUED_BYTES_MAX = 16 * COMMAND_BYTES_MAX
 /** Bytes that an argument takes in memory besides its text. */
 const ARGUMENT_BYTES = 100
-const tooLarge = new Failure(`ERR a value has at most ${TEXT_BYTES_MAX} bytes`)
-const wrongKey = new Failure(`ERR a key has 1 to ${limits.keyBytes} bytes`)
-const tooLong = new Failure(`ERR a transaction has at most ${QUEUED_BYTES_MAX} bytes`)
+const tooLarge = new Failure(`ERR a value must not exceed ${TEXT_BYTES_MAX} bytes`)
+const wrongKey = new Failure(`ERR a key must be 1 to ${limits.keyBytes} bytes long`)
+const tooLong = new Failure(`ERR a transaction must not exceed ${QUEUED_BYTES_MAX} bytes`)
 
 const notInTransaction = new Failure('ERR Command not allowed inside a transaction')
 
@@ -224,5 +224,5 @@ function unknown({ words: [word = Buffer.alloc(0)], name, given }: Request): str
   }
   const begin = `ERR unknown command '${word.toString('latin1', 0, SHOWN_BYTES)}', with args beginning with: ${shown}`
   const family = families.get(name)
-  return family === undefined ? begin : `${begin.trimEnd()}; this server has no ${family}`
+  return family === undefined ? begin : `${begin.trimEnd()}; this server does not support ${family}`
 }

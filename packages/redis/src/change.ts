@@ -61,7 +61,7 @@ async function changeNow<Result>(
     if (applied) return result
     await pause(Math.random() * pauseMs)
   }
-  return new Failure('TRYAGAIN others have changed the key again and again')
+  return new Failure('TRYAGAIN too many conflicting writes to the key')
 }
 
 function changeOf(key: Buffer, next: Next | null, entry: Entry | undefined): Change {

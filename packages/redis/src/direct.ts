@@ -134,7 +134,7 @@ function replyOf(result: Result | undefined): Reply {
   if (result?.type === 'counted') return result.integer
   if (result?.type === 'deleted') return Number(result.existed)
   if (result?.type === 'touched') return Number(result.version > 0)
-  assert.equal(result?.type, 'overflow', 'the client has checked that each result fits its command')
+  assert.equal(result?.type, 'overflow', 'unexpected result type for a direct write')
   return overflow
 }
 

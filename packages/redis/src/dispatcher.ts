@@ -139,7 +139,7 @@ export class Dispatcher implements DirectOwner {
   fault(error: unknown): Reply {
     if (error instanceof QuorateError) return failureOf(error)
     this.#parts.failed(error)
-    return new Failure('ERR this door has a fault, which its node has logged')
+    return new Failure('ERR internal error; see the node log for details')
   }
 
   /** Gives the cache back. The next command enters with this token. */

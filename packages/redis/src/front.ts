@@ -27,7 +27,7 @@ const HANDSHAKE_MS = 5_000
 export const FIRST_COMMAND_MS = 60_000
 /** The other side may vanish without a word: the kernel checks that it is still there. */
 const KEEP_ALIVE_MS = 30_000
-const NO_TLS = '-ERR this port speaks TLS only\r\n'
+const NO_TLS = '-ERR this port requires TLS\r\n'
 
 export function createFront(tls: FrontTls | null, accept: (socket: Socket) => void): Front {
   /** Connections that have not ended their handshake. */

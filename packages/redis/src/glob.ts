@@ -8,7 +8,7 @@ const PATTERN_BYTES_MAX = 16_384
 /** Returns a test for keys, as bytes. */
 export function matcherOf(pattern: Buffer): (key: Buffer) => boolean {
   if (pattern.length > PATTERN_BYTES_MAX)
-    throw new Refused(`ERR a pattern has at most ${PATTERN_BYTES_MAX} bytes`)
+    throw new Refused(`ERR a pattern must not exceed ${PATTERN_BYTES_MAX} bytes`)
   const glob = new Glob(pattern)
   return (key) => glob.matches(key)
 }

@@ -45,9 +45,7 @@ export interface LookOptions {
 /** Reads under way at a time. A client refuses more than 100,000, and other connections share it. */
 const LOOKS_MAX = 10_000
 
-export const valuesTooLarge: Failure = new Failure(
-  `ERR the values have more than ${REPLY_BYTES_MAX} bytes together`,
-)
+export const valuesTooLarge: Failure = new Failure(`ERR the values exceed ${REPLY_BYTES_MAX} bytes in total`)
 
 /**
  * Looks at distinct keys of one slot, and tries to show one moment; `haveOneMoment` tells whether that has succeeded. A shard answers one

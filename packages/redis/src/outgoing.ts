@@ -26,7 +26,7 @@ export class Outgoing {
   /** @throws Refused */
   add(message: PreparedMessage, bytes: number): void {
     if (this.#allBytes + bytes + MESSAGE_BYTES > BYTES_MAX)
-      throw new Refused(`ERR a transaction publishes at most ${BYTES_MAX} bytes`)
+      throw new Refused(`ERR a transaction can publish at most ${BYTES_MAX} bytes`)
     this.#bytes += bytes + MESSAGE_BYTES
     this.#messages.push({ message, place: this.place })
   }

@@ -186,7 +186,7 @@ export class PendingTransaction implements Store {
     const place = await this.#look(key)
     const { value = 0, life = this.#lifeOf() } = place.held ?? {}
     if (typeof value !== 'number' || !Number.isSafeInteger(value))
-      throw new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is no integer')
+      throw new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is not an integer')
     const sum = value + by
     if (!Number.isSafeInteger(sum)) throw new QuorateError('OVERFLOW', 'not-done', 'the sum is too large')
     this.#change(place, { value: sum, isKept: false, life })
@@ -194,7 +194,7 @@ export class PendingTransaction implements Store {
   }
 
   scan(): never {
-    throw new Refused('ERR this command is about all keys, and no part of a transaction here')
+    throw new Refused('ERR database-wide commands are not supported in this transaction')
   }
 
   /** Nobody else changes the transaction: what a command has just read is still so. */

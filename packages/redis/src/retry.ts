@@ -7,7 +7,7 @@ const TIMEOUT_MS = 5_000
 /** The result of an attempt that has changed nothing, and has to be repeated. */
 export const CONFLICT: unique symbol = Symbol('conflict')
 
-export const tryAgain: Failure = new Failure('TRYAGAIN others have changed the keys again and again')
+export const tryAgain: Failure = new Failure('TRYAGAIN too many conflicting writes to the keys')
 
 /**
  * Resolves with the first result that is no conflict. The time counts from the first conflict, because the first attempt may read many keys

@@ -35,7 +35,7 @@ export async function whileThereIsRoom<Result>(
     const isRefused = error instanceof QuorateError && error.outcome === 'not-done'
     if (!full.signal.aborted || !isRefused) throw error
     throw new Refused(
-      'OOM locks and other entries that are never evicted fill the tenth of --max-bytes that they may take; nothing was done',
+      'OOM locks and other non-evictable entries have reached their limit (10% of --max-bytes); nothing was done',
     )
   } finally {
     clearInterval(timer)

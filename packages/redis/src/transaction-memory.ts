@@ -26,7 +26,7 @@ export class TransactionMemory {
     if (more <= 0) return
     if (this.#held.total + more > HELD_BYTES_MAX)
       throw new Refused(
-        `ERR the transactions of one connection hold at most ${HELD_BYTES_MAX} bytes of values`,
+        `ERR the open transactions of a connection can hold at most ${HELD_BYTES_MAX} bytes of values`,
       )
     this.#held.total += more
     this.#sizes.set(name, bytes)

@@ -30,17 +30,17 @@ it('the replies of a MULTI are bounded also for commands without keys', async ()
   const names = (await multi(...many(68, () => ['client', 'getname']), ['select', '1'])) as string[]
   expect(names.slice(-3).map((reply) => reply.slice(0, 60))).toEqual([
     'x'.repeat(60),
-    '-ERR the answers have more than 67108864 bytes together',
+    '-ERR the replies exceed 67108864 bytes in total',
     'OK',
   ])
   const lists = (await multi(
     ...many(100, () => ['command', 'info', ...many(1_000, () => 'get')]),
   )) as unknown[]
-  expect(lists.at(-1)).toBe('-ERR the answers have more than 1048576 values together')
+  expect(lists.at(-1)).toBe('-ERR the replies exceed 1048576 values in total')
 })
 
 it.each([
-  ['BITOP', ['bitop', 'or', '{a}2', ...many(300, () => '{a}1')], 'more than 268435456 bytes'],
+  ['BITOP', ['bitop', 'or', '{a}2', ...many(300, () => '{a}1')], 'exceed 268435456 bytes'],
   [
     'BITFIELD',
     ['bitfield', '{a}1', ...many(50_001, () => ['get', 'u1', '0']).flat()],

@@ -82,7 +82,7 @@ it('a client that has asked something may be silent for hours', async () => {
 
 it('a client without TLS is told that it is needed', async () => {
   const { answer } = await talk('PING\r\n', { tls: { ...tls, isOptional: false } })
-  expect(answer).toBe('-ERR this port speaks TLS only\r\n')
+  expect(answer).toBe('-ERR this port requires TLS\r\n')
 })
 
 it('the port tells who is connected, and how much he has asked', async () => {

@@ -164,10 +164,10 @@ it.each([
   ['a space that is none in C', `return\u00a01`, 'line 1'],
   ['steps behind a return', `return 0 ${DEL}`, 'redis in line 1'],
   ['too many brackets', `return ${'('.repeat(5_000)}1${')'.repeat(5_000)}`, '( in line 1'],
-  ['a long script', `return 1 ${' '.repeat(20_000)}`, 'more than 16384 bytes'],
+  ['a long script', `return 1 ${' '.repeat(20_000)}`, 'longer than 16384 bytes'],
   ['a long way', 'for i = 1, 1000000000 do end', 'more than 10000 steps'],
-  ['a text with a point', `${DEL} return redis.call("set", KEYS[1], 1.5)`, 'whole number'],
-  ['an order of texts', 'return "a" < "b"', 'only numbers have an order'],
+  ['a text with a point', `${DEL} return redis.call("set", KEYS[1], 1.5)`, 'expected a string or an integer'],
+  ['an order of texts', 'return "a" < "b"', 'only numbers can be compared with <, <=, > or >='],
 ])('%s is refused', async (_, script, reason) => {
   await expect(run(script)).rejects.toThrow(reason)
 })

@@ -34,9 +34,9 @@ const MEGABYTE = '1'.repeat(1_000_000)
 
 it.each([
   ['a table that holds itself twice', 'local t={1} for i=1,30 do t={t,t} end return t', [], '100000 values'],
-  ['a deep reply', 'local t={1} for i=1,128 do t={t} end return t', [], '128 tables within each other'],
+  ['a deep reply', 'local t={1} for i=1,128 do t={t} end return t', [], '128 levels of nested tables'],
   ['a long reply', `${doubled(25)} return {s, s, s}`, [], 'reply has more than 67108864 bytes'],
-  ['a string that doubles', `${doubled(40)} return 1`, [], 'string has more than 67108864 bytes'],
+  ['a string that doubles', `${doubled(40)} return 1`, [], 'string is longer than 67108864 bytes'],
   ['empty loops', 'for i=1,2000 do for a,b in ipairs(ARGV) do end end', many(10_000, 'x'), '10000 steps'],
   ['long expressions', `for i=1,4000 do local n = 0${'+#ARGV'.repeat(2_000)} end`, [], '500000 operations'],
   ['wide tables', `local t for i=1,4000 do t = {t${',1'.repeat(5_000)}} end`, [], '500000 operations'],

@@ -112,7 +112,7 @@ it('StackExchange.Redis takes a server for a cluster only at the port for those'
 
 it('a client that wants client-side caching learns that there is none, and what to do', async () => {
   expect(await ask(contextOf(), 'CLIENT', 'TRACKING', 'ON')).toMatch(
-    /^-ERR .*no client-side caching.*clientSideCache.*near cache/,
+    /^-ERR .*does not support client-side caching.*clientSideCache.*near cache/,
   )
 })
 

@@ -58,7 +58,10 @@ const SET = 'SET from-page 1\r\nFLUSHALL\r\n'
 describe('nothing is carried out of', () => {
   it.each(['POST', 'PUT', 'DELETE', 'SET', 'DEL', 'flushall'])('fetch with the method %s', async (method) => {
     const reply = await fetch(`http://127.0.0.1:${port}/key`, { method, body: SET })
-    expect([reply.status, await reply.text()]).toEqual([400, 'This port speaks the protocol of Redis.\n'])
+    expect([reply.status, await reply.text()]).toEqual([
+      400,
+      'This port uses the Redis protocol, not HTTP.\n',
+    ])
     expect(asked).toEqual([])
   })
 

@@ -8,7 +8,7 @@ const UNIT = 2 ** -53
  * Equal seeds give equal sequences on every machine; not for secrets. `seed` is a safe integer, all of whose bits count.
  */
 export function createSeededRandom(seed: number): Random {
-  if (!Number.isSafeInteger(seed)) throw new RangeError(`a seed is a safe integer, got ${seed}`)
+  if (!Number.isSafeInteger(seed)) throw new RangeError(`seed must be a safe integer, got ${seed}`)
   const fill = splitmix32(seed | 0, Math.floor(seed / 2 ** 32) | 0)
   let [a, b, c, d] = [fill(), fill(), fill(), fill()]
   // The generator never leaves the state of zeros.

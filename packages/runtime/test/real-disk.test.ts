@@ -87,7 +87,10 @@ test('a file system without hard links is one that cannot lock, and no foreign o
       throw Object.assign(new Error(`${code}: link`), { code, errno: -1 })
     })
     expect(() => createRealDisk().lock(path.join(directory, 'lock'))).toThrow(
-      expect.objectContaining({ code: 'ENOLCK', message: expect.stringContaining('no hard links') }),
+      expect.objectContaining({
+        code: 'ENOLCK',
+        message: expect.stringContaining('does not support hard links'),
+      }),
     )
     expect(fs.readdirSync(directory)).toEqual([])
   }

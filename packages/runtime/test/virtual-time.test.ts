@@ -135,7 +135,7 @@ describe('a run', () => {
     const time = new VirtualTime()
     const again = (): void => time.timers.endOfTurn(again)
     again()
-    await expect(time.run(10)).rejects.toThrow('time stands still')
+    await expect(time.run(10)).rejects.toThrow('virtual time is stuck')
   }, 30_000)
 })
 

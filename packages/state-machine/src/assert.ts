@@ -17,5 +17,5 @@ export function broken(message: string): never {
 
 /** Ends a switch over a closed union: the compiler reports a missing member. */
 export function unreachable(value: never): never {
-  throw new BrokenInvariantError(`not a member of its union: ${JSON.stringify(value)}`)
+  throw new BrokenInvariantError(`unreachable: unexpected value ${JSON.stringify(value)}`)
 }

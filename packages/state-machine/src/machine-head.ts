@@ -47,10 +47,10 @@ export function encodeMachineHead(head: MachineHead): Uint8Array {
 }
 
 export function decodeMachineHead(bytes: Uint8Array): MachineHead {
-  const row = rowReader(bytes, 'machine head')
+  const row = rowReader(bytes, 'checkpoint header')
   const format = row.u8()
   const bits = MACHINE_FORMATS.indexOf(format)
-  if (bits < 0) throw new BadStateError(`machine head: format ${format}`)
+  if (bits < 0) throw new BadStateError(`checkpoint header: unknown format ${format}`)
   const head = {
     group: row.u32(),
     clock: row.number(),

@@ -64,7 +64,7 @@ class ShardScrub implements Scrub {
   }
 
   rows(page: Iterable<CheckpointRow>): string | null {
-    assert(!this.#finished, `group ${this.#group}: rows behind the end of a scrub`)
+    assert(!this.#finished, `group ${this.#group}: scrub received rows after finish()`)
     return this.#check(() => {
       for (const row of page) this.#row(row)
     })
@@ -77,7 +77,7 @@ class ShardScrub implements Scrub {
       for (const declared of this.#declared.values()) compare(noContent(declared.slot), declared)
       const { ofEntries, ofIndex } = this.#deadlines
       if (hashText(ofEntries) !== hashText(ofIndex))
-        throw new BadStateError('the index of deadlines is not that of the entries')
+        throw new BadStateError('the deadline index does not match the entries')
       if (this.#machine !== null) this.#compareHead(this.#machine)
     })
   }
@@ -109,7 +109,7 @@ class ShardScrub implements Scrub {
       case rowKind.deadline:
         return this.#deadlineRow(row)
       default:
-        throw new BadStateError(`a row of kind ${row.kind}`)
+        throw new BadStateError(`unexpected row kind ${row.kind}`)
     }
   }
 
@@ -121,7 +121,9 @@ class ShardScrub implements Scrub {
   #slotRow({ slot, key, value }: CheckpointRow): void {
     const content = decodeContentRow(slot, key, value)
     if (this.#ownership.ownerOf(slot).state === 'none')
-      throw new BadStateError(`slot ${slot}: ${contentOf(content)} in a slot that was never here`)
+      throw new BadStateError(
+        `slot ${slot}: found ${contentOf(content)}, but this shard does not hold the slot`,
+      )
     this.#declared.set(slot, content)
     this.#totals.entries += content.count
     this.#totals.entryBytes += content.bytes
@@ -129,7 +131,7 @@ class ShardScrub implements Scrub {
   }
 
   #sessionRow({ slot, key, value }: CheckpointRow): void {
-    if (slot !== 0) throw new BadStateError(`session row in slot ${slot}`)
+    if (slot !== 0) throw new BadStateError(`session row is in slot ${slot}, expected slot 0`)
     const session = decodeSessionRow(key, value)
     this.#totals.sessions += 1
     this.#totals.answerBytes += session.answers.bytes
@@ -137,7 +139,8 @@ class ShardScrub implements Scrub {
   }
 
   #entryRow({ slot, key, value }: CheckpointRow): void {
-    if (slotOf(key) !== slot) throw new BadStateError(`an entry of slot ${slotOf(key)} in slot ${slot}`)
+    if (slotOf(key) !== slot)
+      throw new BadStateError(`an entry of slot ${slotOf(key)} is stored in slot ${slot}`)
     if (this.#counted?.slot !== slot) this.#endSlot()
     this.#counted ??= noContent(slot)
     const entry = decodeEntryRow(key, value)
@@ -151,7 +154,7 @@ class ShardScrub implements Scrub {
   }
 
   #deadlineRow({ slot, key, value }: CheckpointRow): void {
-    if (slot !== 0) throw new BadStateError(`deadline row in slot ${slot}`)
+    if (slot !== 0) throw new BadStateError(`deadline row is in slot ${slot}, expected slot 0`)
     decodeDeadlineRow(key, value)
     addHash(this.#deadlines.ofIndex, hashOf([], [key]))
   }
@@ -163,7 +166,7 @@ class ShardScrub implements Scrub {
     if (counted === null) return
     const declared = this.#declared.get(counted.slot)
     if (declared === undefined)
-      throw new BadStateError(`slot ${counted.slot}: ${contentOf(counted)}, and no slot row`)
+      throw new BadStateError(`slot ${counted.slot}: found ${contentOf(counted)}, but no slot row`)
     compare(counted, declared)
     this.#declared.delete(counted.slot)
   }
@@ -180,14 +183,14 @@ class ShardScrub implements Scrub {
       ...this.#totals,
     })
     if (rebuilt.some((byte, at) => byte !== machine[at]))
-      throw new BadStateError('slot and session rows do not add up to the head of their checkpoint')
+      throw new BadStateError('slot and session rows do not add up to the totals in the checkpoint header')
   }
 }
 
 function compare(counted: SlotContent, declared: SlotContent): void {
   const [found, expected] = [contentOf(counted), contentOf(declared)]
   if (found !== expected)
-    throw new BadStateError(`slot ${declared.slot}: ${found}, and its row says ${expected}`)
+    throw new BadStateError(`slot ${declared.slot}: found ${found}, but its row says ${expected}`)
 }
 
 function contentOf(slot: SlotContent): string {

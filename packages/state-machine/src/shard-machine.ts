@@ -244,10 +244,12 @@ export class ShardMachine implements ShardState {
     isReported = false,
   ): readonly (readonly Answer[])[] {
     const { index, term, stamp } = entry
-    if (this.#broken) broken(`group ${this.group}: applying behind an apply that failed`)
-    if (index !== this.#appliedIndex + 1) broken(`entry ${index} after ${this.#appliedIndex}`)
-    if (term < this.#appliedTerm) broken(`entry ${index} of term ${term} after term ${this.#appliedTerm}`)
-    if (!Number.isSafeInteger(stamp) || stamp < 0) broken(`entry ${index}: stamp ${stamp}`)
+    if (this.#broken) broken(`group ${this.group}: cannot apply after an earlier apply failed`)
+    if (index !== this.#appliedIndex + 1)
+      broken(`entry ${index} does not follow applied index ${this.#appliedIndex}`)
+    if (term < this.#appliedTerm)
+      broken(`entry ${index} has term ${term}, below applied term ${this.#appliedTerm}`)
+    if (!Number.isSafeInteger(stamp) || stamp < 0) broken(`entry ${index}: invalid stamp ${stamp}`)
     const prepared = this.#takePrepared(entry, rows.length)
     fillMissing(prepared, rows, this.#known)
     this.#broken = true
@@ -304,7 +306,7 @@ export class ShardMachine implements ShardState {
     this.#scan = null
     const wanted = prepared.missing.length
     if (prepared.scan !== null) broken(`entry ${entry.index}: applied without its scan`)
-    if (rowCount !== wanted) broken(`entry ${entry.index}: ${rowCount} rows for ${wanted}`)
+    if (rowCount !== wanted) broken(`entry ${entry.index}: expected ${wanted} rows, got ${rowCount}`)
     // The rows of an older prefetch may have the right number, but other keys.
     if (!matches && wanted > 0) broken(`entry ${entry.index}: applied without its prefetch`)
     return prepared
@@ -351,7 +353,7 @@ export class ShardMachine implements ShardState {
   }
 
   freeze(): Frozen {
-    assert(!this.#broken, `group ${this.group}: freezing behind an apply that failed`)
+    assert(!this.#broken, `group ${this.group}: cannot freeze after an earlier apply failed`)
     assert(this.#freezes === this.#releases, `group ${this.group}: frozen twice`)
     const machine = encodeMachineHead(this.#head())
     const { overlay } = this.#known
@@ -374,7 +376,10 @@ export class ShardMachine implements ShardState {
   }
 
   #assertFrozen(number: number): void {
-    assert(this.#freezes === number && this.#releases < number, `freeze ${number} read after its release`)
+    assert(
+      this.#freezes === number && this.#releases < number,
+      `rows of freeze ${number} were read after its release`,
+    )
   }
 
   *#allFrozenRows(): Generator<RowChange> {
@@ -430,7 +435,7 @@ export class ShardMachine implements ShardState {
       if (row.kind === rowKind.ownership) this.#slots.restoreOwnership(slot, key, value)
       else if (row.kind === rowKind.slot) this.#slots.restoreContent(slot, key, value)
       else if (row.kind === rowKind.session) sessionRows.push(row)
-      else throw new BadStateError(`a row of kind ${row.kind}`)
+      else throw new BadStateError(`unexpected row kind ${row.kind}`)
     }
     this.#slots.restored()
     this.#sessions.restore(sessionRows)
@@ -446,7 +451,7 @@ export class ShardMachine implements ShardState {
     const rebuilt = encodeMachineHead(this.#head())
     if (rebuilt.some((byte, at) => byte !== checkpoint.machine[at])) {
       throw new BadStateError(
-        `group ${this.group}: the rows do not add up to the head of index ${checkpoint.appliedIndex}`,
+        `group ${this.group}: the rows do not add up to the totals in the checkpoint header at index ${checkpoint.appliedIndex}`,
       )
     }
   }

@@ -87,7 +87,7 @@ describe('apply', () => {
     keySeed.trouble = true
     expect(() => state.prefetch(entry)).toThrow(RangeError)
     keySeed.trouble = false
-    expect(() => state.apply(entry, [])).toThrow(/0 rows for 1/)
+    expect(() => state.apply(entry, [])).toThrow(/expected 1 rows, got 0/)
     expect(state.prefetch(entry)).toHaveLength(1)
     expect(state.apply(entry, [row])).toMatchObject([[{ result: { type: 'counted', integer: 2 } }]])
   })
@@ -163,12 +163,12 @@ describe('apply', () => {
   test('refuses a host that leaves out, repeats or mixes up entries', () => {
     const entry = { index: 1, term: 2, ...commandsEntry(1_000, foundFor([key, otherKey], 1), open) }
     const state = createShardState(GROUP)
-    expect(() => state.apply({ ...entry, index: 2 }, [])).toThrow(/entry 2 after 0/)
+    expect(() => state.apply({ ...entry, index: 2 }, [])).toThrow(/entry 2 does not follow applied index 0/)
     expect(() => state.apply({ ...entry, stamp: 0.5 }, [])).toThrow(/stamp/)
-    expect(() => state.apply(entry, [undefined])).toThrow(/1 rows for 0/)
+    expect(() => state.apply(entry, [undefined])).toThrow(/expected 0 rows, got 1/)
     state.apply(entry, [])
-    expect(() => state.apply(entry, [])).toThrow(/entry 1 after 1/)
-    expect(() => state.apply({ ...entry, index: 2, term: 1 }, [])).toThrow(/term 1 after term 2/)
+    expect(() => state.apply(entry, [])).toThrow(/entry 1 does not follow applied index 1/)
+    expect(() => state.apply({ ...entry, index: 2, term: 1 }, [])).toThrow(/term 1, below applied term 2/)
   })
 
   test('refuses rows that were asked for by another prefetch or by none', () => {

@@ -174,7 +174,7 @@ describe('a scrub', () => {
     expect(said).not.toBeNull()
     expect(scrub.rows(rows)).toBe(said)
     expect(scrub.finish()).toBe(said)
-    expect(() => scrub.rows(rows)).toThrow(/behind the end/)
+    expect(() => scrub.rows(rows)).toThrow(/rows after finish/)
   })
 
   test('answers any bytes with words, never with an exception', () => {

@@ -70,7 +70,7 @@ const OF_NAMES: ReadonlySet<string> = new Set(['ENOENT', 'ENOTDIR', 'EISDIR', 'E
 
 /** Root may have been there: commands of earlier releases left files of root in the directory of a service. */
 const OTHER_USER =
-  'This user may not use the file. If root has made it, give the whole data directory to the user of the service (chown -R)'
+  'This user cannot access the file. If root created it, make the service user the owner of the whole data directory (chown -R)'
 
 const ADVICE: ReadonlyMap<string, string> = new Map([
   ['EDQUOT', 'The disk quota is used up'],
@@ -78,14 +78,14 @@ const ADVICE: ReadonlyMap<string, string> = new Map([
   ['EPERM', OTHER_USER],
   [
     'ENOLCK',
-    'Without locks a second process could not be kept out: turn them on for this mount, or use ext4 or XFS',
+    'File locks are required to keep other processes out: enable them for this mount, or use ext4 or XFS',
   ],
-  ['EMFILE', 'This process may open no more files: raise its limit (ulimit -n, LimitNOFILE=)'],
-  ['ENFILE', 'The system may open no more files: raise its limit (fs.file-max)'],
+  ['EMFILE', 'This process has too many open files: raise its limit (ulimit -n, LimitNOFILE=)'],
+  ['ENFILE', 'The system has too many open files: raise its limit (fs.file-max)'],
   ['ENOMEM', 'The system is out of memory'],
-  ['EIO', 'The disk or the way to it does not work: see what the system has logged'],
-  ['ESTALE', 'The file server has forgotten the directory: mount it again'],
-  ['ELOOP', 'Symbolic links on the way to it lead in a circle'],
+  ['EIO', 'The disk or its connection has failed: check the system log'],
+  ['ESTALE', 'The file server no longer recognizes the directory: remount it'],
+  ['ELOOP', 'The path contains a loop of symbolic links'],
 ])
 
 /** True if the disk is full. A used-up quota counts as well. */
@@ -119,7 +119,7 @@ export function refusalOf(error: unknown, message: string = messageOf(error)): u
   const refusal = REFUSALS.get(code)
   if (refusal !== undefined) return new StorageRefusedError(refusal, text, { cause: error })
   if (OF_NAMES.has(code) || !/^(?:E[A-Z0-9]+|LEVEL_IO_ERROR)$/.test(code)) return error
-  const keep = 'Keep the data directory: this does not say that it is damaged'
+  const keep = 'Keep the data directory: this error does not mean that it is damaged'
   const failure = new DiskError(code, `${text}. ${keep}`, { cause: error })
   advised.add(failure)
   return failure

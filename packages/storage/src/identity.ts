@@ -29,11 +29,11 @@ export function readNodeFile(disk: Disk, file: string): NodeFile | null {
   if (typeof format === 'number' && format > FORMAT) {
     throw new StorageRefusedError(
       'NEWER_FORMAT',
-      `${file} has format ${format}, this program knows ${FORMAT}`,
+      `${file} has format ${format}, but this release supports formats up to ${FORMAT}`,
     )
   }
   const node = parsed === null ? null : checked(parsed)
-  if (node === null) throw new StorageRefusedError('DAMAGED', `${file} cannot be read`)
+  if (node === null) throw new StorageRefusedError('DAMAGED', `${file} is damaged and cannot be read`)
   return node
 }
 

@@ -32,7 +32,9 @@ const DIR_ID_BYTES = 16
 export async function openStorage(options: StorageOptions): Promise<Storage> {
   const segmentBytes = options.segmentBytes ?? SEGMENT_BYTES
   if (!Number.isSafeInteger(segmentBytes) || segmentBytes < SEGMENT_BYTES_MIN) {
-    throw new RangeError(`segmentBytes is an integer of at least ${SEGMENT_BYTES_MIN}, got ${segmentBytes}`)
+    throw new RangeError(
+      `segmentBytes must be an integer of at least ${SEGMENT_BYTES_MIN}, got ${segmentBytes}`,
+    )
   }
   try {
     return await tryToOpen(options, segmentBytes)
@@ -135,7 +137,7 @@ function refuseTinyDisk({ disk, directory }: StorageOptions, segmentBytes: numbe
   const [has, needs] = [totalBytes, DISK_BYTES_MIN].map((bytes) => `${Math.floor(bytes / 2 ** 20)} MiB`)
   throw new StorageRefusedError(
     'NO_SPACE',
-    `the file system of ${directory} has ${has}, and a node needs at least ${needs}`,
+    `the file system of ${directory} holds only ${has}, but a node needs at least ${needs}`,
   )
 }
 
@@ -182,7 +184,7 @@ function identityOf({ disk, directory, name, random }: StorageOptions, logDirect
   }
   const hasLog = disk.exists(logDirectory) && listSegments(disk, logDirectory).length > 0
   if (hasLog || disk.exists(path.join(directory, 'state'))) {
-    throw new StorageRefusedError('DAMAGED', `${directory} has data, but its node.json is gone`)
+    throw new StorageRefusedError('DAMAGED', `${directory} contains data, but its node.json is missing`)
   }
   const dirId = Buffer.from(random.bytes(DIR_ID_BYTES)).toString('hex')
   return {

@@ -45,7 +45,7 @@ export function readSmallFile(disk: Disk, file: string): Uint8Array | null {
  */
 export function smallFilePath(directory: string, name: string): string {
   if (!/^[a-z0-9][a-z0-9.-]*$/.test(name) || name.endsWith(TEMPORARY) || RESERVED.includes(name)) {
-    throw new RangeError(`not a file name: ${name}`)
+    throw new RangeError(`invalid or reserved file name: ${name}`)
   }
   return path.join(directory, name)
 }

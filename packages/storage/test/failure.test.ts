@@ -58,7 +58,7 @@ test('Node itself has no name for some errors: the number tells', () => {
 
 test('what is no failure of the system is handed on as it is', () => {
   const dead = new DiskError('CRASHED', 'the process is dead')
-  const last = new StorageRefusedError('NO_SPACE', 'the log has come to its last segment')
+  const last = new StorageRefusedError('NO_SPACE', 'the log has reached its last segment number')
   for (const error of [
     dead,
     last,

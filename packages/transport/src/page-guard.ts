@@ -15,7 +15,9 @@ const SHOWN_MAX = 255
 export function parseOrigin(text: string): string {
   const url = /^[a-z][\w+.-]*:\/\/[^/\\?#@*]+\/?$/i.test(text) && URL.canParse(text) ? new URL(text) : null
   if (url === null || ['file:', 'ftp:', 'ws:', 'wss:'].includes(url.protocol))
-    throw new RangeError(`${JSON.stringify(text)} is not the origin of a web page: write https://host:port`)
+    throw new RangeError(
+      `${JSON.stringify(text)} is not the origin of a web page: expected https://host:port`,
+    )
   // Pages of extensions and applications have schemes of their own, for which the parser returns no origin.
   return url.origin === 'null' ? `${url.protocol}//${url.host.toLowerCase()}` : url.origin
 }
@@ -42,7 +44,7 @@ export class PageGuard {
     if (origin === null || this.#allowed.has(origin)) return null
     const shown = shownName(origin)
     this.#refused(shown)
-    return `web pages may not connect, and this request comes from one, of the origin ${shown}; --allow-origin (allowOrigins of createNode) lets it in\n`
+    return `web pages may not connect from the origin ${shown}; to allow it, use --allow-origin (allowOrigins of createNode)\n`
   }
 }
 

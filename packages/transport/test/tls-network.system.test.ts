@@ -200,7 +200,7 @@ describe('files', () => {
     write(next)
     now += RELOAD_MS
     expect(await tried(trusting(stranger), address)).toBe('open')
-    expect(told).toEqual([expect.stringContaining('is not that of a certificate'), 'taken'])
+    expect(told).toEqual([expect.stringContaining('does not match any certificate'), 'taken'])
   })
 
   it('are taken as Windows saves them', async () => {
@@ -217,12 +217,12 @@ describe('files', () => {
     writeFileSync(file('other'), 'n1')
     const wrong: [TlsOptions, string][] = [
       [{ cert: file('missing'), key: files.key }, 'cannot read the certificate: ENOENT'],
-      [{ cert: files.cert }, 'a certificate needs its key'],
-      [{ cert: file('other'), key: files.key }, 'other is no certificate in PEM form'],
-      [{ cert: files.key, key: files.key }, 'key.pem holds no certificate'],
-      [{ cert: files.cert, key: files.cert }, 'cert.pem holds no private key'],
-      [{ ...files, ca: files.key }, 'key.pem holds no certificate of an authority'],
-      [{ cert: client.cert, key: files.key }, 'is not that of a certificate'],
+      [{ cert: files.cert }, 'a certificate and its private key must be given together'],
+      [{ cert: file('other'), key: files.key }, 'other is not a certificate in PEM format'],
+      [{ cert: files.key, key: files.key }, 'key.pem contains no readable certificate'],
+      [{ cert: files.cert, key: files.cert }, 'cert.pem contains no readable private key'],
+      [{ ...files, ca: files.key }, 'key.pem contains no CA certificate'],
+      [{ cert: client.cert, key: files.key }, 'does not match any certificate'],
       [{ cert: node.cert + ca.slice(0, -30), key: files.key }, 'the files cannot be used'],
     ]
     for (const [given, message] of wrong) expect(() => new Credentials(given)).toThrow(message)
@@ -249,14 +249,14 @@ describe('a certificate of an authority that is not Quorate’s', () => {
       [
         'without clientAuth',
         { ...(await certified({ uses: ['serverAuth'] })), ca },
-        'lacks clientAuth: nodes call each other',
+        'lacks clientAuth: nodes use it as both a server and a client',
       ],
       ['without serverAuth', { ...(await certified({ uses: ['clientAuth'] })), ca }, 'lacks serverAuth'],
       ['without the name of a node', { ...client, ca }, 'URI:quorate:node:n1'],
-      ['ended', { ...(await certified({ days: -0.01 })), ca }, 'it ended on '],
-      ['of another authority', { ...(await certified({}, stranger)), ca }, 'none of the authorities'],
+      ['ended', { ...(await certified({ days: -0.01 })), ca }, 'it expired on '],
+      ['of another authority', { ...(await certified({}, stranger)), ca }, 'not signed by a trusted CA'],
       ['with the one between it and its authority', { ...whole, ca: above.cert }, null],
-      ['without that', { ...signed, ca: above.cert }, 'missing in its file'],
+      ['without that', { ...signed, ca: above.cert }, 'missing intermediate certificate'],
       [
         'behind those that have signed it',
         { ...whole, cert: `${middle.cert}${signed.cert}`, ca: above.cert },
@@ -265,7 +265,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
       [
         'that signs others without being an authority',
         { ...(await certified({}, node)), ca: node.cert },
-        'is no authority',
+        'is not a CA',
       ],
     ]
     for (const [what, files, objection] of cases) {
@@ -282,7 +282,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     const files = { cert: node.cert, key: node.key }
     expect(judged(files, 'clients')).toEqual([])
     expect(judged(await certified({ hosts: [] }), 'clients')).toEqual([
-      expect.stringContaining('common name does not count'),
+      expect.stringContaining('common name is not used'),
     ])
     // Who signs for clients alone may be known to them alone.
     expect(new Credentials(files, { shownTo: 'clients' }).objections).toEqual([])
@@ -301,10 +301,10 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     const credentials = new Credentials({ ...long, ca: short.cert }, { shownTo: 'nodes' })
     expect([credentials.daysLeft, credentials.authorityDaysLeft]).toEqual([29, 2])
     expect(judged({ ...long, ca: short.cert }, 'nodes', Date.now() + 4 * day)).toEqual([
-      expect.stringMatching(/"CN=short".* ended on /),
+      expect.stringMatching(/"CN=short".* expired on /),
     ])
     expect(judged({ ...long, ca: short.cert }, 'nodes', Date.now() - day)).toContainEqual(
-      expect.stringContaining('compare the clocks'),
+      expect.stringContaining('check the clocks'),
     )
   })
 
@@ -313,7 +313,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     const failed = ({ reason }: { readonly reason: string }): void => void reasons.push(reason)
     const address = await listening(between('nodes', { ...node, ca }, { failed }))
     const unfit = between('nodes', { ...(await certified({ uses: ['serverAuth'] })), ca })
-    expect(await tried(unfit, address)).toContain('it may not believe the certificate of this node')
+    expect(await tried(unfit, address)).toContain('the peer may have rejected the certificate of this node')
     expect(reasons).toEqual([expect.stringContaining('lacks clientAuth')])
     await tried(between('nodes', { ca }), address)
     expect(reasons[1]).toBe('peer did not return a certificate')

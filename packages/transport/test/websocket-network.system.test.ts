@@ -30,7 +30,7 @@ test('a text frame closes the connection and is not delivered', async () => {
   const socket = new WebSocket(`ws://${listener.address}`)
   const code = new Promise<number>((resolve) => socket.on('close', resolve))
   socket.on('open', () => socket.send('hello'))
-  expect(await reason).toBe('a text frame arrived')
+  expect(await reason).toBe('received an unexpected text frame')
   expect(await code).toBe(1003)
   expect(frames).toEqual([])
   await listener.close()

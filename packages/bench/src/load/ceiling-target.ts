@@ -46,7 +46,7 @@ function runBatches(socket: WebSocket, work: TargetWork, outstanding: number): P
       if (batch.length > 0) socket.send(pack(batch))
       else if (begunMs.size === 0) end()
     }
-    socket.on('close', () => reject(new Error('the ceiling closed a connection')))
+    socket.on('close', () => reject(new Error('the ceiling server closed a connection')))
     socket.on('message', (data: Uint8Array) => {
       const ids = unpackIds(data)
       const nowMs = performance.now()

@@ -92,9 +92,9 @@ export class LoadProcess implements LoadSteps {
     const { value, error } = await Promise.race<Answer>([
       once(this.#child, 'message', { signal }).then(
         ([answer]) => answer as Answer,
-        () => ({ error: 'it is silent' }),
+        () => ({ error: 'timed out' }),
       ),
-      this.#exited.then(([code, killedBy]) => ({ error: `it has ended with ${code ?? killedBy}` })),
+      this.#exited.then(([code, killedBy]) => ({ error: `it exited with ${code ?? killedBy}` })),
     ])
     if (error !== undefined) throw new Error(`the load process failed to ${method}: ${error}`)
     return value as Awaited<ReturnType<Loader[Method]>>

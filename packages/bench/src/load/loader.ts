@@ -38,7 +38,7 @@ export interface Measured {
 }
 
 export class Loader {
-  #connect: () => Promise<Target> = () => Promise.reject(new Error('`connect` comes first'))
+  #connect: () => Promise<Target> = () => Promise.reject(new Error('call `connect` first'))
   /** The clients by their names. Each connects at its first use, and stays connected. */
   readonly #targets = new Map<string, Promise<Target>>()
   #lightClient: LightClient | null = null

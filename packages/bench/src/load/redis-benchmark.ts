@@ -92,7 +92,7 @@ function readTable(text: string, requests: number): LoadResult {
   const cell = (name: string): string | undefined => figures[names.indexOf(name)]
   const figure = (name: string): number => {
     const value = Number(cell(name) ?? Number.NaN)
-    if (Number.isNaN(value)) throw new Error(`redis-benchmark prints no ${name}:\n${text}`)
+    if (Number.isNaN(value)) throw new Error(`the output of redis-benchmark has no ${name}:\n${text}`)
     return value
   }
   return {

@@ -59,9 +59,9 @@ export function cachedBuildOf(commit: string): Build {
 function buildIn(given: string): Build {
   const directory = path.resolve(given)
   const lacks = (file: string): boolean => !existsSync(path.join(directory, file))
-  if (lacks(LAUNCHER)) throw new Error(`${directory} is no checkout of Quorate: it has no ${LAUNCHER}`)
+  if (lacks(LAUNCHER)) throw new Error(`${directory} is not a Quorate checkout: ${LAUNCHER} is missing`)
   const missing = BUILT.find(lacks)
   if (missing !== undefined)
-    throw new Error(`${directory} is not built: it has no ${missing}. Run \`npm run setup\` there.`)
+    throw new Error(`${directory} is not built: ${missing} is missing. Run \`npm run setup\` there.`)
   return { directory, launcher: path.join(directory, LAUNCHER), client: path.join(directory, CLIENT) }
 }

@@ -54,7 +54,7 @@ export async function askProbe<Question extends keyof ProbeAnswers>(
     const response = await fetch(url, { signal: AbortSignal.timeout(PROBE_MS_MAX) })
     return (await response.json()) as ProbeAnswers[Question]
   } catch (cause) {
-    throw new Error(`the probe of ${machine.name} is silent:\n${machine.lastLog()}`, { cause })
+    throw new Error(`the probe of ${machine.name} did not respond:\n${machine.lastLog()}`, { cause })
   }
 }
 

@@ -19,7 +19,7 @@ export interface Ledger {
 
 export async function readLedger(cluster: QuorateCluster): Promise<Ledger> {
   const statuses = await cluster.statuses()
-  if (statuses.length !== cluster.machines.length) throw new Error('a server does not answer')
+  if (statuses.length !== cluster.machines.length) throw new Error('a node did not report its status')
   return {
     nodes: statuses.length,
     syncs: sum(statuses.map(({ log }) => log.syncs)),

@@ -116,7 +116,7 @@ export const targets: readonly Target[] = [
   redisPort('GET with -P 16', 'redis-get', 16, 0.2),
   redisPort('INCR of one key', 'redis-incr', 1, 0.3),
   {
-    what: 'gap of a shard after kill -9 of its leader: first the median, then the p99',
+    what: 'shard downtime after kill -9 of its leader (first: median, then: p99)',
     unit: 's',
     better: 'lower',
     first: { bound: 1, figure: gap(median) },
@@ -130,8 +130,8 @@ export const targets: readonly Target[] = [
     0.6,
     sizes({ keys: 1_000_000 }, { shards: 8, keys: 10_000 }),
   ),
-  lower('restart with 1,000,000 keys until it serves', 's', 5, 3, scalar('restart', 'restedSeconds')),
-  lower('the same, killed while it is written to', 's', 5, 3, scalar('restart', 'writtenSeconds')),
+  lower('restart time with 1,000,000 keys', 's', 5, 3, scalar('restart', 'restedSeconds')),
+  lower('restart time after a kill during writes', 's', 5, 3, scalar('restart', 'writtenSeconds')),
 ]
 
 export type Verdict = 'met' | 'not met' | 'not measured'

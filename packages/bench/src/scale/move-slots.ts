@@ -35,9 +35,9 @@ export async function measureMoves(
     const figures = { ...moved, logMegabytes, megabytes, copySeconds }
     results.addScalar({ system: 'quorate', kind: 'moves', run: 1, shards, keys, ...figures })
     printLine(
-      `half of ${formatNumber(keys)} keys to ${shards} new shards: ${formatNumber(megabytes / moved.seconds)} MB/s ` +
+      `moving half of ${formatNumber(keys)} keys to ${shards} new shards: ${formatNumber(megabytes / moved.seconds)} MB/s ` +
         `(a synced copy to ${COPIES} files: ${formatNumber(megabytes / copySeconds)} MB/s); ` +
-        `${formatNumber(logMegabytes / megabytes)} bytes of log for each, all nodes together; ` +
+        `${formatNumber(logMegabytes / megabytes)} log bytes per moved byte across all nodes; ` +
         `at most ${formatNumber(moved.residentMegabytes)} MB of memory in a node, ${formatNumber(moved.residentBefore)} before`,
     )
   } finally {
@@ -65,7 +65,8 @@ async function moveHalf(
       residentMegabytes = Math.max(residentMegabytes, await resident())
       const seconds = (performance.now() - begunMs) / 1_000
       if (slots !== undefined && isSettled(slots)) return { seconds, residentBefore, residentMegabytes }
-      if (seconds * 1_000 > MOVED_MS_MAX) throw new Error(`slots still move: ${JSON.stringify(slots)}`)
+      if (seconds * 1_000 > MOVED_MS_MAX)
+        throw new Error(`timed out waiting for slots to move: ${JSON.stringify(slots)}`)
       await sleep(LOOK_MS)
     }
   } finally {

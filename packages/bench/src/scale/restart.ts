@@ -35,8 +35,8 @@ export async function measureRestart(
     }
     const seconds = (name: string): string => results.numbers('restart', name).map(formatNumber).join(', ')
     printLine(
-      `${formatNumber(keys)} keys, all servers killed and started: every shard answers after ${seconds('restedSeconds')} s; ` +
-        `killed right after a load of writes, after ${seconds('writtenSeconds')} s`,
+      `${formatNumber(keys)} keys, all servers killed and restarted: every shard answers after ${seconds('restedSeconds')} s; ` +
+        `if killed right after a write load, after ${seconds('writtenSeconds')} s`,
     )
   } finally {
     await system.stop()

@@ -23,10 +23,10 @@ export const terms: Readonly<
   '': { means: '', of: () => 1 },
   S: { means: 'shards', of: ({ shards }) => shards },
   K: { means: 'millions of keys', of: ({ keys }) => keys / 1e6 },
-  V: { means: 'KB of a value', of: ({ valueBytes }) => valueBytes / 1e3 },
-  D: { means: 'MB of data: keys, values, and 64 bytes for each', of: (point) => dataBytes(point) / 1e6 },
+  V: { means: 'value size in KB', of: ({ valueBytes }) => valueBytes / 1e3 },
+  D: { means: 'MB of data: keys, values and 64 bytes per entry', of: (point) => dataBytes(point) / 1e6 },
   C: {
-    means: 'MB of the data in memory: D, and at most 67 S',
+    means: 'MB of data in memory: min(D, 67 S)',
     of: (point) => Math.min(dataBytes(point), point.shards * CACHED_BYTES_PER_SHARD) / 1e6,
   },
 }
@@ -42,16 +42,16 @@ export type Figure =
 /** Memory and disk are of the node that has the most. The network is that of the whole cluster and its client, without TCP's headers. */
 export const figures: Readonly<Record<Figure, { readonly title: string; readonly terms: readonly Term[] }>> =
   {
-    memoryMB: { title: 'memory at rest, MB', terms: ['', 'S', 'K', 'C'] },
-    memoryPeakMB: { title: 'memory at the peak, MB', terms: ['', 'S', 'K', 'C'] },
-    diskMB: { title: 'disk at rest, MB', terms: ['', 'D'] },
-    diskPeakMB: { title: 'disk at the peak, MB', terms: ['', 'D'] },
-    writeBytes: { title: 'network for a write, bytes', terms: ['', 'S', 'V'] },
-    readBytes: { title: 'network for a read, bytes', terms: ['', 'S', 'V'] },
+    memoryMB: { title: 'idle memory, MB', terms: ['', 'S', 'K', 'C'] },
+    memoryPeakMB: { title: 'peak memory, MB', terms: ['', 'S', 'K', 'C'] },
+    diskMB: { title: 'idle disk usage, MB', terms: ['', 'D'] },
+    diskPeakMB: { title: 'peak disk usage, MB', terms: ['', 'D'] },
+    writeBytes: { title: 'network per write, bytes', terms: ['', 'S', 'V'] },
+    readBytes: { title: 'network per read, bytes', terms: ['', 'S', 'V'] },
     idleBytesPerSecond: { title: 'network while idle, bytes/s', terms: ['', 'S'] },
-    leaderWriteUs: { title: "leader's CPU for a write, us", terms: ['', 'S', 'K', 'V'] },
-    followerWriteUs: { title: "follower's CPU for a write, us", terms: ['', 'S', 'K', 'V'] },
-    leaderReadUs: { title: "leader's CPU for a read, us", terms: ['', 'S', 'K', 'V'] },
+    leaderWriteUs: { title: "leader's CPU per write, us", terms: ['', 'S', 'K', 'V'] },
+    followerWriteUs: { title: "follower's CPU per write, us", terms: ['', 'S', 'K', 'V'] },
+    leaderReadUs: { title: "leader's CPU per read, us", terms: ['', 'S', 'K', 'V'] },
     idleCpuPercent: { title: 'CPU while idle, % of a core', terms: ['', 'S'] },
     restartSeconds: { title: 'restart of all nodes, s', terms: ['', 'S', 'K', 'D'] },
   }

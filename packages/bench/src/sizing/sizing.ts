@@ -60,7 +60,7 @@ async function measureAll(clusters: readonly SizedCluster[], options: BenchOptio
     loaded.push({ one, load: await one.load(options) })
   }
   // The default is enough for the last checkpoint, and for the collection of garbage five seconds after it.
-  progress('resting')
+  progress('waiting for the clusters to go idle')
   await sleep(settleMs)
   const rested = await Promise.all(
     loaded.map(async ({ one, load }) => {

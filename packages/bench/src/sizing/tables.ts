@@ -14,7 +14,7 @@ export function measuredTable(sized: readonly Sized[]): string {
   ]
   const rows = names.map((name) => row(figures[name].title, name))
   return formatTable(row('keys', 'keys'), [
-    row('bytes of a value', 'valueBytes'),
+    row('bytes per value', 'valueBytes'),
     row('shards', 'shards'),
     ...rows,
   ])

@@ -44,7 +44,7 @@ export class BackupReader {
   end(): void {
     if (this.#checksum === null && this.#waitingBytes === 0) throw new BackupFileError('the backup is empty')
     if (!this.#content.isWhole || this.#waitingBytes > 0)
-      throw new BackupFileError('the backup ends too early: it was cut off', OTHER)
+      throw new BackupFileError('the backup is truncated', OTHER)
   }
 
   #joined(): Buffer {
@@ -60,10 +60,10 @@ export class BackupReader {
 
   /** Takes one thing off the bytes that wait. Returns null if it says nothing, or is not complete. */
   #next(bytes: Buffer): BackupItem | null {
-    if (this.#content.isWhole) throw damaged('it has bytes behind its end')
+    if (this.#content.isWhole) throw damaged('unexpected data after the end record')
     if (this.#checksum === null) {
       if (!bytes.subarray(0, FIRST_LINE.length).equals(FIRST_LINE))
-        throw new BackupFileError('this is no backup of Quorate')
+        throw new BackupFileError('not a Quorate backup file')
       this.#checksum = crc32(FIRST_LINE)
       this.#drop(bytes, FIRST_LINE.length)
       return null
@@ -75,7 +75,7 @@ export class BackupReader {
     this.#wanted = payloadEnd + CHECKSUM_BYTES
     if (bytes.length < this.#wanted) return null
     const checksum = crc32(bytes.subarray(0, payloadEnd), this.#checksum)
-    if (checksum !== bytes.readUInt32LE(payloadEnd)) throw damaged('a checksum does not fit')
+    if (checksum !== bytes.readUInt32LE(payloadEnd)) throw damaged('checksum mismatch')
     this.#checksum = checksum
     const payload = bytes.subarray(RECORD_HEAD_BYTES, payloadEnd)
     this.#drop(bytes, this.#wanted)
@@ -83,7 +83,7 @@ export class BackupReader {
   }
 }
 
-const OTHER = 'take another one, or copy the file again'
+const OTHER = 'use another backup, or copy the file again'
 
 /** What the records have said so far. Its errors are mistakes of the program that wrote the file: the checksums fit. */
 class BackupContent {
@@ -103,10 +103,10 @@ class BackupContent {
     if (type === recordTypes.part && this.#part === null) return this.#begin(jsonIn(payload))
     if (type === recordTypes.end && this.#part === null) return this.#end(jsonIn(payload))
     if (type > recordTypes.end) throw tooNew()
-    if (this.#part === null) throw damaged('a record is out of place')
+    if (this.#part === null) throw damaged('a record is out of order')
     if (type === recordTypes.entries) return this.#entries(decodeEntries(payload), this.#part)
     if (type === recordTypes.partEnd) return this.#endPart(jsonIn(payload), this.#part)
-    if (type !== recordTypes.abandoned) throw damaged('a record is out of place')
+    if (type !== recordTypes.abandoned) throw damaged('a record is out of order')
     this.#part = null
     return { type: 'abandoned' }
   }
@@ -115,7 +115,7 @@ class BackupContent {
     const { format, cluster, createdAt, quorate } = header
     if (typeof format === 'number' && format > FORMAT) throw tooNew()
     if (format !== FORMAT || [cluster, createdAt, quorate].some((text) => typeof text !== 'string'))
-      throw damaged('its header says too little')
+      throw damaged('its header is incomplete')
     this.#hasBegun = true
     return { type: 'header', header: header as unknown as BackupHeader }
   }
@@ -123,8 +123,8 @@ class BackupContent {
   #begin({ shard, index, clock, lastVersion, slots: runs }: Record<string, unknown>): BackupItem {
     const slots = bitsOfRuns(runs)
     if (slots === null || ![shard, index, clock, lastVersion].every(isNatural))
-      throw damaged('a part says too little of its shard')
-    if (haveCommon(slots, this.#slots)) throw damaged('a slot is there twice')
+      throw damaged('a shard header is invalid')
+    if (haveCommon(slots, this.#slots)) throw damaged('a slot appears twice')
     this.#part = { shard, index, clock, lastVersion, slots } as BackupPart
     this.#ofPart = nothing
     this.#last = null
@@ -137,7 +137,7 @@ class BackupContent {
       const last = this.#last
       const follows =
         last === null || slot > last.slot || (slot === last.slot && Buffer.compare(key, last.key) > 0)
-      if (!hasSlot(slots, slot) || !follows) throw damaged('an entry is out of place')
+      if (!hasSlot(slots, slot) || !follows) throw damaged('an entry is out of order or in the wrong shard')
       this.#last = { slot, key }
     }
     this.#ofPart = sum(this.#ofPart, entries)
@@ -178,7 +178,7 @@ function jsonIn(payload: Buffer): Record<string, unknown> {
   let elements = 0
   for (const byte of payload) {
     if (byte === COMMA || byte === OPEN_ARRAY || byte === OPEN_OBJECT) elements += 1
-    if (elements > JSON_ELEMENTS_MAX) throw damaged('a record of JSON has more than a million elements')
+    if (elements > JSON_ELEMENTS_MAX) throw damaged('a JSON record has more than a million elements')
   }
   try {
     const value: unknown = JSON.parse(payload.toString())
@@ -186,7 +186,7 @@ function jsonIn(payload: Buffer): Record<string, unknown> {
   } catch {
     // Reported below, as is JSON that is no object.
   }
-  throw damaged('a record is no JSON')
+  throw damaged('a record is not a JSON object')
 }
 
 const damaged = (what: string): BackupFileError =>
@@ -194,6 +194,6 @@ const damaged = (what: string): BackupFileError =>
 
 const tooNew = (): BackupFileError =>
   new BackupFileError(
-    'the backup is of a newer version',
+    'the backup was created by a newer version',
     'restore it with the version of quorate that made it, or a later one',
   )

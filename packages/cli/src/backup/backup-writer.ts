@@ -61,7 +61,8 @@ export class BackupWriter {
 
   /** Makes any record; later versions may have others. */
   record(type: number, payload: Buffer): Buffer {
-    if (payload.length > PAYLOAD_BYTES_MAX) assert.fail(`a record of ${payload.length} bytes`)
+    if (payload.length > PAYLOAD_BYTES_MAX)
+      assert.fail(`a backup record of ${payload.length} bytes is too large`)
     const head = Buffer.allocUnsafe(RECORD_HEAD_BYTES)
     head[0] = type
     head.writeUInt32LE(payload.length, 1)

@@ -30,7 +30,7 @@ export function decompressed(
   const [, name, command] = other
   throw new BackupFileError(
     `the file is compressed with ${name}, and restore reads only gzip`,
-    `unpack it on the way: ${command} FILE | quorate restore -`,
+    `decompress it first: ${command} FILE | quorate restore -`,
   )
 }
 
@@ -47,10 +47,8 @@ async function* gunzipped(chunks: AsyncIterable<Buffer>, chunkSize: number): Asy
     const { code = '', message } = error as NodeJS.ErrnoException
     if (!code.startsWith('Z_')) throw error
     throw new BackupFileError(
-      code === 'Z_BUF_ERROR'
-        ? 'the backup ends too early: it was cut off'
-        : `the backup is damaged: gzip reports "${message}"`,
-      'take another one, or copy the file again',
+      code === 'Z_BUF_ERROR' ? 'the backup is truncated' : `the backup is damaged: gzip reports "${message}"`,
+      'use another backup, or copy the file again',
     )
   }
 }

@@ -87,7 +87,7 @@ class Copier {
     const times = (this.#abandoned.get(group) ?? 0) + 1
     this.#abandoned.set(group, times)
     if (times >= ABANDONED_MAX)
-      throw this.leaders.failure(`the copy of shard ${group} ended ${times} times before it was whole`)
+      throw this.leaders.failure(`the copy of shard ${group} was interrupted ${times} times`)
   }
 }
 

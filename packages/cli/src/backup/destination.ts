@@ -24,8 +24,8 @@ export async function openDestination(
   if (file !== '-') return openFileDestination(file, isForced)
   if (context.screen.outIsTerminal)
     throw new UsageError(
-      'a backup is no text for a terminal',
-      'name a file, or send it on: quorate backup - | ...',
+      'refusing to write a binary backup to a terminal',
+      'specify a file, or pipe the output: quorate backup - | ...',
     )
   return outputDestination(context, 'backup')
 }
@@ -39,7 +39,7 @@ export function outputDestination(
     write: async (bytes) => {
       context.outBytes(bytes)
       if (!(await context.wantsMore()))
-        throw new HintedError(`standard output was closed before the ${what} was whole`)
+        throw new HintedError(`standard output was closed before the ${what} was complete`)
     },
     finish: async () => undefined,
     discard: async () => undefined,
@@ -51,7 +51,7 @@ export async function openFileDestination(file: string, isForced: boolean): Prom
   const found = statSync(file, { throwIfNoEntry: false })
   // A rename would put a file in the place of /dev/null.
   if (found?.isFile() === false)
-    throw new UsageError(`${file} is no file`, 'name a file, or - for standard output')
+    throw new UsageError(`${file} is not a regular file`, 'specify a file, or - for standard output')
   if (!isForced && found !== undefined) throw exists(file)
   // Each file has a name of its own for as long as it is not whole: two at a time would otherwise write into one file.
   const part = `${file}.${randomBytes(4).toString('hex')}.part`
@@ -103,10 +103,12 @@ async function failing<Result>(file: string, work: Promise<Result>): Promise<Res
     if (error instanceof HintedError) throw error
     const code = systemErrorCode(error)
     const hint =
-      code === 'ENOSPC' || code === 'EDQUOT' ? 'the disk is full; name a file on another one' : undefined
+      code === 'ENOSPC' || code === 'EDQUOT'
+        ? 'the disk is full; free some space or write to another disk'
+        : undefined
     throw new HintedError(`cannot write ${file}: ${messageOf(error)}`, hint)
   }
 }
 
 const exists = (file: string): UsageError =>
-  new UsageError(`${file} is there already, and stays as it is`, 'name another file, or add --force')
+  new UsageError(`${file} already exists`, 'choose another file name, or add --force to overwrite it')

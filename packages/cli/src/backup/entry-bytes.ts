@@ -56,5 +56,4 @@ const isValue = (value: Buffer): boolean =>
     ? value.length <= limits.valueBytes + 1
     : value[0] === INTEGER && value.length === INTEGER_BYTES && Number.isSafeInteger(value.readDoubleLE(1))
 
-const bad = (): BackupFileError =>
-  new BackupFileError('the backup holds an entry that no cluster could have had')
+const bad = (): BackupFileError => new BackupFileError('the backup contains an invalid entry')

@@ -141,7 +141,10 @@ class NodeLine {
     if (agreeProtocol(protocol, protocol) === null)
       return this.close('PROTOCOL_VERSION', `version ${protocol}`)
     if ((features & FEATURE_COPIES) === 0)
-      return this.close('MIXED_VERSIONS', `${node} must be upgraded first: an older version knows no backups`)
+      return this.close(
+        'MIXED_VERSIONS',
+        `${node} must be upgraded first: its version does not support backups`,
+      )
     this.#isWelcome = true
     this.#mapped(map)
     for (const [id, { question }] of this.#asked) this.#send(id, question)

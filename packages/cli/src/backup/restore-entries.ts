@@ -98,7 +98,7 @@ export async function checkBackup(source: Source, select: Selection): Promise<Ch
       clock = Math.max(clock, part.clock)
     } else if (item.type === 'end') ({ totals } = item)
   }
-  if (header === null) throw new Error('a whole backup has a header')
+  if (header === null) throw new Error('a complete backup must have a header')
   return { header, totals, wanted, parts, ahead, clock, generations }
 }
 
@@ -139,7 +139,7 @@ export async function raiseVersions(
     if (raised.size > before) continue
     if (cluster.now() - raisedAt >= patienceMs)
       throw leaders.failure(
-        `nothing was restored, as the versions of shard ${first.group} could not be raised`,
+        `nothing was restored because the key versions of shard ${first.group} could not be raised`,
       )
     await cluster.sleep(PAUSE_MS)
   }
@@ -263,7 +263,8 @@ function noteRefused(counts: RestoreCounts, error: QuorateError): void {
   counts.refused[error.code] = (counts.refused[error.code] ?? 0) + 1
   const failed = Object.values(counts.refused).reduce((sum, count) => sum + count, 0)
   if (failed < FAILED_MAX) return
-  const message = `${failed} entries were refused, the last one: ${error.message}`
-  const hint = 'what was written stays; the same command goes on once the cluster takes writes'
+  const message = `${failed} entries were refused; last error: ${error.message}`
+  const hint =
+    'the entries restored so far are kept; run the same command again when the cluster accepts writes'
   throw new QuorateError(error.code, error.outcome, message, { hint })
 }

@@ -54,8 +54,8 @@ export class SavedGenerations {
     this.#keyBytes += entry.key.length
     if (this.#count > GENERATIONS_MAX || this.#keyBytes > KEY_BYTES_MAX)
       throw new HintedError(
-        `the file has more than ${GENERATIONS_MAX} namespaces of Keyv, or more than 32 MiB of their names: nothing was written`,
-        'take a part of them at a time, with --prefix',
+        `the file has more than ${GENERATIONS_MAX} Keyv namespaces, or their names exceed 32 MiB: nothing was written`,
+        'use --prefix to select fewer namespaces at a time',
       )
   }
 

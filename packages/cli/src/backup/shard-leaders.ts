@@ -46,9 +46,9 @@ export class ShardLeaders {
 
   /** Returns the failure that ends the work: `what` could not be done, for the last reason that a node gave. */
   failure(what: string): QuorateError {
-    const { code = 'NO_LEADER', message = 'nobody leads the shard' } = this.#last ?? {}
+    const { code = 'NO_LEADER', message = 'the shard has no leader' } = this.#last ?? {}
     return new QuorateError(code, 'not-done', `${what}: ${message}`, {
-      hint: 'quorate doctor says what is wrong with the cluster',
+      hint: 'run "quorate doctor" to diagnose the cluster',
     })
   }
 

@@ -35,7 +35,10 @@ export async function openRereadable(
   command: string,
 ): Promise<FileHandle> {
   if (file === '-' && context.screen.inIsTerminal)
-    throw new UsageError('standard input is a terminal', `name a file, or: ... | quorate ${command} -`)
+    throw new UsageError(
+      'standard input is a terminal',
+      `specify a file, or pipe the input: ... | quorate ${command} -`,
+    )
   try {
     return await (file === '-' ? keep(context.inputChunks()) : openNamed(file))
   } catch (error) {

@@ -21,7 +21,10 @@ const OWN_HOSTS = ['localhost', '127.0.0.1', '::1']
 /** Returns the files that were written. @throws UsageError if there is an authority: with another one its certificates would be worth nothing. */
 export async function makeAuthority(directory: string, days: number): Promise<readonly string[]> {
   if ([certificateFile, keyFile].some((fileOf) => existsSync(fileOf(directory, AUTHORITY))))
-    throw new UsageError(`${directory} has an authority already`, 'name another directory with --dir')
+    throw new UsageError(
+      `${directory} already contains a certificate authority`,
+      'choose another directory with --dir',
+    )
   return write(directory, AUTHORITY, await createAuthority({ name: 'quorate', days }))
 }
 
@@ -36,28 +39,28 @@ export async function makeNodeCertificate(
   note: (line: string) => void = () => {},
 ): Promise<readonly string[]> {
   if (name === AUTHORITY)
-    throw new UsageError(`no node is called ${AUTHORITY}: so are the files of the authority`)
+    throw new UsageError(`the name ${AUTHORITY} is reserved for the certificate authority`)
   const before = hostsIn(certificateFile(directory, name))
   const hosts = given ?? before
   if (hosts === null)
     throw new UsageError(
       `cannot read the hosts in ${certificateFile(directory, name)}`,
-      'name them with --hosts',
+      'specify the hosts with --hosts',
     )
   const wrong = hosts.find(
     (host) => isIP(host) === 0 && !/^(?:\*\.)?[a-z0-9_-]+(?:\.[a-z0-9_-]+)*\.?$/i.test(host),
   )
   if (wrong !== undefined)
     throw new UsageError(
-      `${wrong} is no name or address of a host`,
-      'write it without a port: --hosts 10.0.0.1,n1.example',
+      `${wrong} is not a valid host name or IP address`,
+      'list hosts without ports: --hosts 10.0.0.1,n1.example',
     )
   const authority = readAuthority(directory)
   const daysOfAuthority = daysLeftOf(authority.cert)
   if (daysOfAuthority < 1)
     throw new UsageError(
-      `${certificateFile(directory, AUTHORITY)} has ended`,
-      'make another authority with --dir, and let all nodes and clients trust both until every certificate is of the new one',
+      `${certificateFile(directory, AUTHORITY)} has expired`,
+      'create a new CA in another directory (--dir), and have all nodes and clients trust both CAs until every certificate is reissued',
     )
   const pair = await createCertificate(authority, {
     name,
@@ -72,10 +75,10 @@ export async function makeNodeCertificate(
     note(
       hosts.length > 0
         ? `kept the hosts ${hosts.join(',')}\n`
-        : 'it is valid only for localhost; --hosts names other hosts\n',
+        : 'the certificate is valid only for localhost; use --hosts to add other hosts\n',
     )
   if (dropped.length > 0)
-    note(`warning: the new certificate is not valid for ${dropped.join(',')}, as the old one was\n`)
+    note(`warning: the new certificate is not valid for ${dropped.join(',')}, unlike the old one\n`)
   return files
 }
 
@@ -103,7 +106,7 @@ function readAuthority(directory: string): KeyPair {
   const [cert, key] = [certificateFile(directory, AUTHORITY), keyFile(directory, AUTHORITY)]
   for (const file of [cert, key])
     if (!existsSync(file))
-      throw new UsageError(`there is no ${file}`, 'make an authority first: quorate certificate authority')
+      throw new UsageError(`${file} does not exist`, 'create a CA first: quorate certificate authority')
   return { cert: readFileSync(cert, 'utf8'), key: readFileSync(key, 'utf8') }
 }
 

@@ -30,7 +30,8 @@ const RATE_MIN = 200_000
 
 function parseBackupRate(text: string): number {
   const rate = parseRate(text)
-  if (rate > 0 && rate < RATE_MIN) throw new InvalidArgumentError('Write 200kB at least, or 0 for no limit.')
+  if (rate > 0 && rate < RATE_MIN)
+    throw new InvalidArgumentError('Expected at least 200kB, or 0 for no limit.')
   return rate
 }
 
@@ -46,9 +47,9 @@ export const addBackup: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate backup /backup/quorate.bak', 'everything, in a file that only you can read'],
-        ['quorate backup - | gzip | ssh store "cat > quorate.bak.gz"', 'without a file here'],
-        ['quorate backup users.bak --prefix user: --except user:tmp:', 'only some keys'],
+        ['quorate backup /backup/quorate.bak', 'back up all keys to a file that only you can read'],
+        ['quorate backup - | gzip | ssh store "cat > quorate.bak.gz"', 'stream a backup to another machine'],
+        ['quorate backup users.bak --prefix user: --except user:tmp:', 'back up selected keys'],
         ['quorate restore --check /backup/quorate.bak', 'check that the file is complete'],
       ),
     )

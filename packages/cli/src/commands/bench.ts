@@ -34,7 +34,9 @@ export const addBench: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('bench'))
     .description('put load on a cluster and print throughput and latencies; exits 1 if an operation fails')
     .addOption(number('--seconds <count>', 'how long to run', 10, secondsMax))
-    .addOption(number('--operations <count>', 'stop after this many', operationsMax, operationsMax))
+    .addOption(
+      number('--operations <count>', 'stop after this many operations', operationsMax, operationsMax),
+    )
     .addOption(number('--connections <count>', 'number of clients', 4, 256))
     .addOption(number('--concurrency <count>', 'operations in flight per client', 16, 1024))
     .addOption(
@@ -53,9 +55,15 @@ export const addBench: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate bench', 'ten seconds, nine reads to a write'],
-        ['quorate bench --mix 0:100 --connections 1 --concurrency 1', 'how long one write takes'],
-        ['quorate bench --seconds 60 --value-bytes 4096 -o json', 'for a program'],
+        ['quorate bench', 'run for ten seconds with 90% reads'],
+        [
+          'quorate bench --mix 0:100 --connections 1 --concurrency 1',
+          'measure the latency of a single write',
+        ],
+        [
+          'quorate bench --seconds 60 --value-bytes 4096 -o json',
+          'run for a minute with 4 KiB values and print JSON',
+        ],
       ),
     )
     .action(async (options: BenchOptions) => {
@@ -101,7 +109,7 @@ function parseMix(text: string): number {
   const match = /^(\d{1,6}):(\d{1,6})$/.exec(text)
   const [reads, writes] = [Number(match?.[1]), Number(match?.[2])]
   if (match === null || reads + writes === 0)
-    throw new InvalidArgumentError('Write reads:writes, for instance 90:10.')
+    throw new InvalidArgumentError('Expected reads:writes, such as 90:10.')
   return reads / (reads + writes)
 }
 

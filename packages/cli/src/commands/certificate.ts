@@ -19,17 +19,17 @@ interface CertificateOptions {
 export const addCertificate: AddCommand = (program, context, finish) => {
   const certificate = program
     .command('certificate')
-    .description('make certificates for TLS between nodes and clients')
+    .description('create TLS certificates for a cluster')
     .addHelpText(
       'after',
       examples(
         [
           'quorate certificate authority',
-          'once for a cluster: certs/ca.pem and its key, which stays with you',
+          'once per cluster: create certs/ca.pem and its key, which you must keep private',
         ],
         [
           'quorate certificate node n1 --hosts 10.0.0.1,n1.example',
-          'for each node: certs/n1.pem and certs/n1-key.pem',
+          'once per node: create certs/n1.pem and certs/n1-key.pem',
         ],
       ),
     )
@@ -48,7 +48,7 @@ export const addCertificate: AddCommand = (program, context, finish) => {
     .description('create or renew the certificate of a node; a running node reloads it')
     .option(
       '--hosts <list>',
-      'names and addresses of the node; localhost is always included (default: those of its present certificate)',
+      'names and addresses of the node; localhost is always included (default: the hosts in its current certificate)',
     )
     .action(async (name: string, { dir, days, hosts }: CertificateOptions) => {
       finish(
@@ -64,9 +64,15 @@ export const addCertificate: AddCommand = (program, context, finish) => {
 /** `days` describes the default of `--days`. */
 const addOptions = (command: Command, days: string): Command =>
   command
-    .addOption(new Option('--dir <dir>', 'directory of the files').default('certs').argParser(parseDirectory))
     .addOption(
-      new Option('--days <count>', `validity (default: ${days})`).argParser(integerBetween(1, 36_500)),
+      new Option('--dir <dir>', 'directory for certificates and keys')
+        .default('certs')
+        .argParser(parseDirectory),
+    )
+    .addOption(
+      new Option('--days <count>', `days until the certificate expires (default: ${days})`).argParser(
+        integerBetween(1, 36_500),
+      ),
     )
 
 /** Prints the files that were written, and until when the certificate holds: somebody has to renew it by then. */
@@ -79,6 +85,6 @@ const report = (
     for (const file of files) context.out(`${file}\n`)
     const [certificate = ''] = files
     const until = new Date(new X509Certificate(readFileSync(certificate)).validTo)
-    context.err(`it holds until ${until.toISOString().slice(0, 10)}\n`)
+    context.err(`the certificate expires on ${until.toISOString().slice(0, 10)}\n`)
     return exitCodes.done
   })

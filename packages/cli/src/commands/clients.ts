@@ -27,8 +27,8 @@ export const addClients: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate clients', 'the clients of quorate dev, those with most requests first'],
-        ['quorate clients --node 10.0.0.1:7600 -o json', 'an object for each client of one node'],
+        ['quorate clients', 'list the clients of the dev cluster, busiest first'],
+        ['quorate clients --node 10.0.0.1:7600 -o json', 'list the clients of one node as JSON'],
       ),
     )
     .action(async (options: ReportOptions) => {
@@ -66,5 +66,5 @@ export const addClients: AddCommand = (program, context, finish) => {
 const leftOut = (reports: readonly ConnectedClients[]): string =>
   reports
     .filter(({ connections, clients }) => connections > clients.length)
-    .map(({ node, connections, clients }) => `${node}: ${connections - clients.length} more are not shown\n`)
+    .map(({ node, connections, clients }) => `${node}: ${connections - clients.length} more not shown\n`)
     .join('')

@@ -21,7 +21,10 @@ export async function addCompletion(program: Command, args: readonly string[]): 
 
 const description = 'print a completion script for bash, zsh, fish or powershell'
 const help = examples(
-  ['source <(quorate completion bash)', 'for this shell; in ~/.bashrc for all'],
-  ['quorate completion zsh > "${fpath[1]}/_quorate"', 'for zsh'],
-  ['quorate completion fish > ~/.config/fish/completions/quorate.fish', 'for fish'],
+  [
+    'source <(quorate completion bash)',
+    'enable completion in this shell; add the line to ~/.bashrc to make it permanent',
+  ],
+  ['quorate completion zsh > "${fpath[1]}/_quorate"', 'install completion for zsh'],
+  ['quorate completion fish > ~/.config/fish/completions/quorate.fish', 'install completion for fish'],
 )

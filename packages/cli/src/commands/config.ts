@@ -30,8 +30,11 @@ export const addConfig: AddCommand = (program, context, finish) => {
       .addHelpText(
         'after',
         examples(
-          [`quorate config print ${name} --config quorate.yaml`, 'what the file and the environment say'],
-          [`quorate config print ${name} -o json`, 'the same for a program'],
+          [
+            `quorate config print ${name} --config quorate.yaml`,
+            'show the settings from the file and the environment',
+          ],
+          [`quorate config print ${name} -o json`, 'print the settings as JSON'],
         ),
       )
       .action(async (options: OutputOptions, command: Command) => {

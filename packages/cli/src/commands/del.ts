@@ -24,8 +24,11 @@ export const addDel: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate del user:1', 'gone, or exit code 3'],
-        ['quorate del --prefix user:', 'all of them; quorate scan user: lists them first'],
+        ['quorate del user:1', 'delete one key; exits 3 if it does not exist'],
+        [
+          'quorate del --prefix user:',
+          'delete all keys with the prefix; preview them with "quorate scan user:"',
+        ],
       ),
     )
     .action(async (keys: readonly string[], options: DelFlags) => {
@@ -33,7 +36,10 @@ export const addDel: AddCommand = (program, context, finish) => {
         await reportFailure(context, options, async () => {
           const { prefix } = options
           if ((prefix === undefined) === (keys.length === 0))
-            throw new UsageError('give the keys to delete, or --prefix', 'quorate del --help has examples')
+            throw new UsageError(
+              'specify either the keys to delete or --prefix',
+              'see "quorate del --help" for examples',
+            )
           const refused = prefix === undefined ? null : await refusalOfAll(context, options, prefix)
           return refused ?? deleteAll(context, options, keys)
         }),
@@ -50,9 +56,9 @@ async function refusalOfAll(
   const { inIsTerminal, errIsTerminal } = context.screen
   const isAsked = inIsTerminal && errIsTerminal
   const what =
-    prefix === '' ? 'every key of the cluster' : `every key that begins with ${visibleLine(prefix)}`
+    prefix === '' ? 'every key in the cluster' : `every key that begins with ${visibleLine(prefix)}`
   if (options.yes || (!isAsked && prefix !== '')) return null
-  if (!isAsked) throw new UsageError(`this deletes ${what}: nothing was done`, 'add --yes if you mean it')
+  if (!isAsked) throw new UsageError(`this would delete ${what}: nothing was done`, 'add --yes to confirm')
   context.err(`this deletes ${what}\n`)
   return refusalOf(context, options)
 }
@@ -86,7 +92,9 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
       progress.end()
     }
     if (kept.locks > 0)
-      context.err(`kept ${counted(kept.locks, 'held lock')}; to break a lock, name it: quorate del NAME\n`)
+      context.err(
+        `kept ${counted(kept.locks, 'held lock')}; to force a lock's release, delete it by name: quorate del NAME\n`,
+      )
     const record = {
       deleted: count > 0,
       /** With several keys or `--prefix`: how many keys existed. */

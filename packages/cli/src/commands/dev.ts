@@ -33,17 +33,17 @@ interface DevFlags extends Partial<DevOptions>, RunOptions {
 
 export const addDev: AddCommand = (program, context, finish) => {
   addSettings(program.command('dev'), devSettings)
-    .description('run a cluster on this machine until Ctrl-C; prints "ready quorate://..." when it serves')
+    .description('run a cluster on this machine until Ctrl-C; prints "ready quorate://..." once it is up')
     .option('--fresh', 'delete the existing data and form a new cluster')
     .addHelpText(
       'after',
       examples(
-        ['quorate dev', 'three nodes, eight shards, data in .quorate; the same cluster again the next time'],
-        ['quorate dev --tls', 'with TLS and tokens; prints what to set for other commands'],
-        ['quorate dev --nodes 1 --port 9000 --data /tmp/try --fresh', 'one node, from nothing'],
+        ['quorate dev', 'start three nodes with eight shards; data is kept in .quorate between runs'],
+        ['quorate dev --tls', 'enable TLS and tokens, and print the environment variables that clients need'],
+        ['quorate dev --nodes 1 --port 9000 --data /tmp/try --fresh', 'start an empty single-node cluster'],
         [
           "curl 'http://127.0.0.1:7600/readyz?verbose'",
-          'each node has a port for operators, 200 above that for clients',
+          "check a node's readiness on its operator port (client port + 200)",
         ],
       ),
     )
@@ -73,7 +73,9 @@ export const addDev: AddCommand = (program, context, finish) => {
           writeCluster(directory, chosen)
           if (fresh || stored === null) context.err(`${describeCluster(chosen)}\n`)
           if (!isFree && redisPorts.length > 0)
-            context.err(`Redis clients are not served: port ${redisPorts[0]} or one behind it is in use\n`)
+            context.err(
+              `Redis ports are disabled: port ${redisPorts[0]} or one of the following ports is in use\n`,
+            )
           return runCluster(context, {
             plan,
             secured: flags.tls === true ? await secured(directory, plan) : null,
@@ -109,12 +111,12 @@ async function refuseBusyPorts(
   const running = runningNodes(there)
   if (running.length > 0)
     throw new Error(
-      `${inUse}: of this cluster ${running.map(({ name }) => name).join(', ')} still runs; end its "quorate dev", or kill ${running.map(({ pid }) => pid).join(' ')}`,
+      `${inUse}: this cluster is still running on ${running.map(({ name }) => name).join(', ')}; stop its "quorate dev", or kill ${running.map(({ pid }) => pid).join(' ')}`,
     )
   const elsewhere = there.length === 0 ? 'another --port' : 'another --port with another --data'
   const free = await freeFirstPort(chosen)
   throw new HintedError(
     `${inUse}; is another "quorate dev" running? Stop it or choose ${elsewhere}`,
-    `--port ${chosen.port} takes ${describePorts(chosen)}${free === null ? '' : `; --port ${free} is free`}`,
+    `--port ${chosen.port} needs ${describePorts(chosen)}${free === null ? '' : `; --port ${free} is free`}`,
   )
 }

@@ -15,8 +15,8 @@ export const addDoctor: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate doctor', 'a paragraph for each finding, the worst first'],
-        ['quorate doctor -o json', 'the same for a program'],
+        ['quorate doctor', 'list the problems found, most serious first'],
+        ['quorate doctor -o json', 'print the findings as JSON'],
       ),
     )
     .action(async (options: ClientOptions) => {

@@ -28,8 +28,11 @@ export const addEvents: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate events --since 15m', 'what the nodes of quorate dev have logged in a quarter of an hour'],
-        ['quorate events --node 10.0.0.1:7600,10.0.0.2:7600 --level warn', 'trouble at two nodes'],
+        ['quorate events --since 15m', "show the dev cluster's events from the last 15 minutes"],
+        [
+          'quorate events --node 10.0.0.1:7600,10.0.0.2:7600 --level warn',
+          'show warnings and errors from two nodes',
+        ],
       ),
     )
     .action(async (options: EventsOptions) => {

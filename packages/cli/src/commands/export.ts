@@ -25,15 +25,20 @@ const RATE = 10_000
 
 export const addExport: AddCommand = (program, context, finish) => {
   addFileOptions(program.command('export <file>'), RATE)
-    .description('write entries as JSON lines or CSV; - is standard output; no snapshot, unlike backup')
+    .description(
+      'write entries as JSON lines or CSV; - is standard output; unlike backup, does not read from a snapshot',
+    )
     .option('--force', 'replace an existing file once the new one is complete')
     .addHelpText(
       'after',
       examples(
-        ['quorate export keys.jsonl', 'every entry, with its deadline'],
-        ['quorate export prices.csv --prefix price:', 'texts and numbers, for a spreadsheet'],
-        [`quorate export prices.csv --delimiter ';' --decimal comma`, 'for a spreadsheet that writes 1,5'],
-        ['quorate export - | quorate import - --endpoints new:7400', 'into another cluster'],
+        ['quorate export keys.jsonl', 'export all entries with their expiry times'],
+        ['quorate export prices.csv --prefix price:', 'export strings and numbers for a spreadsheet'],
+        [
+          `quorate export prices.csv --delimiter ';' --decimal comma`,
+          'export with decimal commas, as in 1,5',
+        ],
+        ['quorate export - | quorate import - --endpoints new:7400', 'copy all entries to another cluster'],
       ),
     )
     .action(async (file: string, options: ExportFlags) => {
@@ -79,7 +84,7 @@ async function exportTo(
     [entries, `written to ${where}: ${readableBytes(bytes)} in ${readableTime(ms)}, ${rate()}`],
     [locks, `left out: ${locks === 1 ? 'a lock' : 'locks'}`],
     [leftOut, 'left out by --except'],
-    [refused, 'refused; JSON lines hold every entry'],
+    [refused, 'refused; use --format jsonl to export every entry'],
   ])
   warn(context, options, counts, pinned.unmarkedBytes)
   // If standard output is the export, people and programs read the answer elsewhere.
@@ -111,7 +116,7 @@ function warn(
   unmarkedBytes: number,
 ): void {
   if (entries === 0 && prefix.some((text) => text.includes('*')))
-    err('hint: --prefix takes what keys begin with, no pattern\n')
+    err('hint: --prefix takes a literal prefix, not a pattern\n')
   if (entries > 0 && unmarkedBytes > 0)
     err(
       `warning: the cluster has ${readableBytes(unmarkedBytes)} of locks and other entries with evict: false on older nodes, which do not report this option to an export. Upgrade these nodes, or use quorate backup\n`,

@@ -18,9 +18,15 @@ interface GetFlags extends ClientOptions {
 
 export const addGet: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('get <key>'))
-    .description('print a string as it is, any other value as JSON; a miss prints nothing and exits 3')
+    .description(
+      'print the value of a key (strings as is, other values as JSON); exits 3 if the key is missing',
+    )
     .addOption(
-      choiceOption('--consistency <level>', 'guarantee of the read; stale reads from any replica', levels),
+      choiceOption(
+        '--consistency <level>',
+        'read consistency; stale allows reading from any replica',
+        levels,
+      ),
     )
     .addOption(
       new Option('--max-age <duration>', 'allow a stale answer up to this age')
@@ -30,9 +36,9 @@ export const addGet: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate get user:1', 'the value, bare if it is a string'],
-        ['quorate get user:1 -o json', 'with its version and its deadline'],
-        ['quorate get user:1 --max-age 1s', 'from any replica, at most a second old'],
+        ['quorate get user:1', 'print the value; strings are not quoted'],
+        ['quorate get user:1 -o json', 'include the version and expiry time'],
+        ['quorate get user:1 --max-age 1s', 'read from any replica that is at most one second behind'],
       ),
     )
     .action(async (key: string, options: GetFlags) => {

@@ -17,14 +17,14 @@ import { type Cell, formatTable } from '../table.ts'
 
 export const addHealth: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('health'))
-    .description('check every node and shard; exits 5 unless all is well')
+    .description('check every node and shard; exits 5 if any check fails')
     .addHelpText(
       'after',
       examples(
-        ['quorate health', 'a line for each check, the verdict last'],
-        ['until quorate health >/dev/null 2>&1; do sleep 1; done', 'wait until all is well'],
-        ['quorate health --node', 'the node of this container, for a probe: does it live, is it ready?'],
-        ['quorate health --node 10.0.0.1:7600 --alive', 'for a liveness probe'],
+        ['quorate health', 'print each check and the overall result'],
+        ['until quorate health >/dev/null 2>&1; do sleep 1; done', 'wait until the cluster is healthy'],
+        ['quorate health --node', 'readiness probe: check that the local node is alive and ready'],
+        ['quorate health --node 10.0.0.1:7600 --alive', 'liveness probe: check only that the node is alive'],
       ),
     )
     .addOption(

@@ -20,18 +20,18 @@ interface HotOptions extends ReportOptions {
 export const addHot: AddCommand = (program, context, finish) => {
   addReportOptions(program.command('hot'))
     .description(
-      'find the busiest and the largest keys and prefixes; nodes count only while the command waits',
+      'find the busiest and the largest keys and prefixes; nodes sample only while the command runs',
     )
     .addOption(
-      new Option('--seconds <count>', 'how long to count')
+      new Option('--seconds <count>', 'how long to sample')
         .default(10)
         .argParser(integerBetween(1, secondsMax)),
     )
     .addHelpText(
       'after',
       examples(
-        ['quorate hot', 'what ten seconds show of quorate dev'],
-        ['quorate hot --endpoints 10.0.0.1:7400', 'all nodes of that cluster'],
+        ['quorate hot', 'sample the dev cluster for ten seconds'],
+        ['quorate hot --endpoints 10.0.0.1:7400', 'sample all nodes of another cluster'],
       ),
     )
     .action(async (options: HotOptions) => {
@@ -52,7 +52,7 @@ export const addHot: AddCommand = (program, context, finish) => {
 
 async function countAll(context: CliContext, options: HotOptions): Promise<HotReport[]> {
   const { seconds, timeout } = options
-  const progress = showProgress(context, () => `counting for ${seconds} s`)
+  const progress = showProgress(context, () => `sampling for ${seconds} s`)
   try {
     return (await askReports(
       context,
@@ -84,7 +84,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
   )
   const seconds = Math.max(...reports.map((report) => report.seconds))
   return [
-    `${reports.map(({ node }) => node).join(', ')}: ${counted(operations, 'key')} read and changed in ${seconds} s\n`,
+    `${reports.map(({ node }) => node).join(', ')}: ${counted(operations, 'key')} read or written in ${seconds} s\n`,
     table(['BUSIEST KEYS', 'OPERATIONS', 'SHARE'], keys, (count) => [String(count), share(count)], color),
     table(
       ['BUSIEST PREFIXES', 'OPERATIONS', 'SHARE'],
@@ -92,7 +92,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
       (count) => [String(count), share(count)],
       color,
     ),
-    `${sum('entriesSeen')} of ${counted(sum('entries'), 'entry')} ${sum('entries') === 1 ? 'was' : 'were'} looked at for the largest ones\n`,
+    `${sum('entriesSeen')} of ${counted(sum('entries'), 'entry')} ${sum('entries') === 1 ? 'was' : 'were'} scanned to find the largest keys\n`,
     table(['LARGEST KEYS', 'BYTES'], largest, (bytes) => [readableBytes(bytes)], color),
     table(['LARGEST PREFIXES', 'ABOUT'], largePrefixes, (bytes) => [readableBytes(bytes)], color),
   ]

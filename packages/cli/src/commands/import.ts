@@ -60,17 +60,17 @@ export const addImport: AddCommand = (program, context, finish) => {
     .description('write JSON lines or CSV into a cluster; - is standard input; exits 1 if a line is refused')
     .option(
       '--columns <names>',
-      'CSV: the columns in their order, as in key,-,value; - skips one',
+      'CSV: column names in order, such as key,-,value; - skips a column',
       parseNames,
     )
-    .option('--skip-lines <count>', 'CSV: lines above the entries', integerBetween(0, 100))
-    .addOption(choiceOption('--type <type>', 'CSV: the type of values whose row names none', cellTypes))
-    .option('--quotes', 'CSV: quotes enclose cells, whatever the file looks like')
-    .option('--no-quotes', 'CSV: a quote is an ordinary character')
+    .option('--skip-lines <count>', 'CSV: number of leading lines to skip', integerBetween(0, 100))
+    .addOption(choiceOption('--type <type>', 'CSV: value type for rows that do not specify one', cellTypes))
+    .option('--quotes', 'CSV: always treat quotes as enclosing cells (default: auto-detect)')
+    .option('--no-quotes', 'CSV: treat quotes as ordinary characters')
     .option('--backslash-escapes', "CSV: read \\n, \\t and \\N as PostgreSQL's COPY and MySQL write them")
     .option(
       '--time-zone <zone>',
-      'zone of times that name none, for example UTC or Europe/Berlin',
+      'time zone for timestamps that have no offset, for example UTC or Europe/Berlin',
       parseTimeZone,
     )
     .option(
@@ -79,19 +79,24 @@ export const addImport: AddCommand = (program, context, finish) => {
       parseEncoding,
     )
     .addOption(
-      choiceOption('--codec <name>', 'codec of values whose line names none', codecNames).default('msgpack'),
+      choiceOption('--codec <name>', 'codec for lines that do not specify one', codecNames).default(
+        'msgpack',
+      ),
     )
     .option('--replace', 'overwrite existing keys, which are otherwise kept')
     .option('--ttl <duration>', 'give every entry this time to live, even if it has expired', parseTtl)
     .option('--no-evict', 'never evict the entries')
-    .option('--check', 'only read the file and list the lines that are refused; needs no cluster')
+    .option('--check', 'only read the file and list invalid lines; needs no cluster')
     .addHelpText(
       'after',
       examples(
-        ['quorate import keys.jsonl', 'a file of export or of scan -o jsonl; existing keys stay'],
-        ['quorate import prices.csv --replace --ttl 1d', 'a sheet with the columns key and value'],
+        ['quorate import keys.jsonl', 'import the output of export or scan -o jsonl, keeping existing keys'],
+        ['quorate import prices.csv --replace --ttl 1d', 'import a CSV file with key and value columns'],
         ['quorate import prices.csv --check', 'list the lines that would be refused'],
-        ['quorate import items.csv --columns key,-,value --skip-lines 1', 'a sheet with other column names'],
+        [
+          'quorate import items.csv --columns key,-,value --skip-lines 1',
+          'import a CSV file with other column names',
+        ],
       ),
     )
     .action(async (file: string, options: ImportFlags) => {
@@ -106,7 +111,7 @@ function parseEncoding(text: string): string {
     return encodingNamed(text)
   } catch {
     throw new InvalidArgumentError(
-      'Write for example windows-1252, windows-1251, shift_jis, macintosh or utf-16le.',
+      'Expected an encoding such as windows-1252, windows-1251, shift_jis, macintosh or utf-16le.',
     )
   }
 }
@@ -115,7 +120,7 @@ function parseTimeZone(text: string): TimeZone {
   try {
     return timeZoneNamed(text)
   } catch {
-    throw new InvalidArgumentError('Write for example UTC, Europe/Berlin or +05:30.')
+    throw new InvalidArgumentError('Expected a time zone such as UTC, Europe/Berlin or +05:30.')
   }
 }
 
@@ -210,7 +215,7 @@ async function answer(
   const notTried = counts.lines - doneOf(counts)
   if (evicted > 0)
     context.err(
-      `warning: the cluster is full, and evicted ${counted(evicted, 'entry')} meanwhile, perhaps imported ones; quorate rebalance set --max-bytes raises its limit\n`,
+      `warning: the cluster is full and evicted ${counted(evicted, 'entry')} during the import, possibly including imported ones; raise the limit with "quorate rebalance set --max-bytes"\n`,
     )
   const table = countLines([
     [
@@ -219,14 +224,14 @@ async function answer(
         ? 'to write; nothing was changed'
         : `written in ${readableTime(ms)}, ${perSecond(counts.written, ms)}`,
     ],
-    [counts.present, 'kept, as the key exists; --replace overwrites'],
-    [counts.expired, 'expired; --ttl gives a new time to live'],
+    [counts.present, 'skipped because the key exists; use --replace to overwrite'],
+    [counts.expired, 'expired; use --ttl to set a new time to live'],
     [counts.cleared, 'left out: cleared by Keyv, or saved without the generation of their namespace'],
     [counts.superseded, 'superseded by a later line with the same key'],
     [counts.locks, `left out: ${counts.locks === 1 ? 'a lock' : 'locks'}`],
     [counts.leftOut, 'left out by --prefix and --except'],
     [counts.refused, 'refused'],
-    [counts.unknown, 'perhaps written; run the same command again'],
+    [counts.unknown, 'possibly written; run the same command again'],
     [notTried, 'not tried; run the same command again'],
   ])
   await printOne(context, options, {

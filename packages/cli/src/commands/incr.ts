@@ -13,14 +13,19 @@ interface IncrFlags extends ClientOptions {
 
 export const addIncr: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('incr <key>'))
-    .argument('[by]', 'a safe integer', integerBetween(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER), 1)
+    .argument(
+      '[by]',
+      'amount to add (a safe integer)',
+      integerBetween(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER),
+      1,
+    )
     .description('add to an integer and print the sum; a missing key counts as 0')
     .addHelpText(
       'after',
       examples(
-        ['quorate incr hits', 'one more'],
-        ['quorate incr stock:7 -5', 'five less'],
-        ['quorate incr visits:ada --ttl 60s', 'visits within a minute of the first one'],
+        ['quorate incr hits', 'add 1'],
+        ['quorate incr stock:7 -5', 'subtract 5'],
+        ['quorate incr visits:ada --ttl 60s', 'count visits within a minute of the first one'],
       ),
     )
     .option('--ttl <duration>', 'time to live if this creates the counter, for example 60s', parseTtl)

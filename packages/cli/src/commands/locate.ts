@@ -24,7 +24,7 @@ export const addLocate: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate locate user:1', 'one key'],
+        ['quorate locate user:1', 'show where a key is stored'],
         ["quorate locate '{cart}:1' '{cart}:2'", 'keys with the same text in braces share a slot'],
       ),
     )

@@ -15,29 +15,35 @@ export const addLock: AddCommand = (program, context, finish) => {
       .usage('[options] <name> -- <command...>')
       .option(
         '--ttl <duration>',
-        'how long the lock outlives a holder that has died, 1s to 1d (default: 15s)',
+        'how long the lock stays held after its holder dies, 1s to 1d (default: 15s)',
         parseLockTtl,
       )
       .option(
         '--wait <duration>',
-        'give up after this time; 0: at once (default: no limit, or 0 with --once)',
+        'give up after this time; 0: do not wait (default: no limit, or 0 with --once)',
         parseWait,
       )
       .option(
         '--once <period>',
-        'exit 0 at once if any host has started the command in this period',
+        'skip the command and exit 0 if any host has already started it in this period',
         parseTtl,
       )
-      .option('--close', 'release the lock when the command exits, even if processes of it still run'),
+      .option(
+        '--close',
+        'release the lock when the command exits, even if its child processes are still running',
+      ),
   )
-    .description('run a command while holding a lock; QUORATE_LOCK_TOKEN has the fencing token')
+    .description('run a command while holding a lock; the fencing token is passed in QUORATE_LOCK_TOKEN')
     .addHelpText(
       'after',
       examples(
-        ['quorate lock migrate -- ./migrate.sh', 'wait for the lock, and exit as the script does'],
+        [
+          'quorate lock migrate -- ./migrate.sh',
+          'wait for the lock, run the script and return its exit code',
+        ],
         [
           'quorate lock report --once 1h -- ./report.sh',
-          'in the hourly crontab of several hosts: one of them runs it',
+          'run an hourly cron job on only one of several hosts',
         ],
       ),
     )
@@ -48,7 +54,7 @@ export const addLock: AddCommand = (program, context, finish) => {
 
 function parseLockTtl(text: string): number {
   const ttl = parseTtl(text)
-  if (!isLockTtl(ttl)) throw new InvalidArgumentError('Write 1s to 1d.')
+  if (!isLockTtl(ttl)) throw new InvalidArgumentError('Expected a duration from 1s to 1d.')
   return ttl
 }
 

@@ -14,8 +14,8 @@ export const addMoves: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate moves', 'a line for each shard: +n5 comes, -n4 goes'],
-        ['quorate moves -o jsonl', 'an object for each'],
+        ['quorate moves', 'list moves by shard; +n5 adds a replica on n5, -n4 removes the one on n4'],
+        ['quorate moves -o jsonl', 'print one JSON object per move'],
       ),
     )
     .action(async (options: ClientOptions) => {
@@ -29,7 +29,7 @@ export const addMoves: AddCommand = (program, context, finish) => {
             table: () => {
               const color = paintsOut(context, options)
               const tables = [moveTable(look, color), slotTable(look.view, color)]
-              return tables.filter((table) => table !== '').join('\n') || 'nothing moves\n'
+              return tables.filter((table) => table !== '').join('\n') || 'no moves in progress\n'
             },
           })
           return exitCodes.done

@@ -14,18 +14,21 @@ import { printOne } from '../output.ts'
 export const addNode: AddCommand = (program, context, finish) => {
   const node = program
     .command('node')
-    .description('empty, label or remove a node')
+    .description('drain, label or remove a node')
     .addHelpText(
       'after',
-      examples(['quorate node drain n4', 'empty it, for instance to work on its machine']),
+      examples(['quorate node drain n4', 'move all replicas off n4, for example before maintenance']),
     )
   addChangeOptions(node.command('drain <nodes...>'))
     .description('move all replicas off these nodes and keep the nodes empty')
     .addHelpText(
       'after',
       examples(
-        ['quorate node drain n4 --dry-run', 'what would move, and where to'],
-        ['quorate node drain n4 --yes --wait && ssh n4 systemctl stop quorate', 'in a script'],
+        ['quorate node drain n4 --dry-run', 'preview the moves'],
+        [
+          'quorate node drain n4 --yes --wait && ssh n4 systemctl stop quorate',
+          'drain a node from a script, then stop it',
+        ],
       ),
     )
     .action(async (names: readonly string[], options: ChangeOptions) => {
@@ -52,8 +55,8 @@ export const addNode: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate node label n1 zone=a host=rack7', 'two copies of a shard avoid sharing a zone or a host'],
-        ['quorate node label n1 zone=', 'take the label away'],
+        ['quorate node label n1 zone=a host=rack7', 'spread replicas across zones and hosts'],
+        ['quorate node label n1 zone=', 'remove the zone label'],
       ),
     )
     .action(async (typed: string, words: readonly string[], options: ChangeOptions) => {
@@ -66,11 +69,11 @@ export const addNode: AddCommand = (program, context, finish) => {
     })
   addYes(addClientOptions(node.command('remove <node>')))
     .description('remove an empty node permanently')
-    .option('--lost', 'also remove a silent node, and give up its copies')
+    .option('--lost', 'remove an unreachable node even if it still hosts replicas, abandoning them')
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
     .addHelpText(
       'after',
-      examples(['quorate node remove n4', 'after "node drain n4 --wait", or when n4 is lost']),
+      examples(['quorate node remove n4', 'remove n4 once it has been drained or replaced']),
     )
     .action(async (typed: string, options: RemoveOptions) => {
       finish(await remove(context, options, typed))
@@ -84,7 +87,7 @@ const namesOf = ({ view }: Look, typed: readonly string[]): string[] => [
 /** Says what a drained node hosts, who takes it, and when the node can be stopped. */
 function explainDrain(before: Look, after: Look, name: string): string[] {
   const { replicas } = nodeNamed(before.view, name)
-  if (replicas === 0) return [`${name} hosts no replicas, and gets none. It can be stopped.`]
+  if (replicas === 0) return [`${name} hosts no replicas and will not be assigned any. It can be stopped.`]
   const moves = [...after.view.underWay, ...after.view.next].filter(({ going }) => going.includes(name))
   const takers = [...new Set(moves.flatMap(({ coming }) => coming))].toSorted(byName)
   const hosted = `${name} hosts ${counted(replicas, 'replica')}, ${readableBytes(before.sizes.onNode(name))}`
@@ -93,9 +96,9 @@ function explainDrain(before: Look, after: Look, name: string): string[] {
   const where = takers.length === 0 ? '' : ` to ${takers.join(', ')}`
   if (moves.length < replicas)
     return [
-      `${hosted}; ${moves.length} of them move${where}. The others stay${waits === null ? '' : `: ${waits}`}.`,
+      `${hosted}; ${moves.length} of them will move${where}. The others stay${waits === null ? '' : `: ${waits}`}.`,
     ]
-  return [`${hosted}; they move${where}. Then ${name} can be stopped.`]
+  return [`${hosted}; they will move${where}. Then ${name} can be stopped.`]
 }
 
 interface RemoveOptions extends ClientOptions, ConfirmOptions {
@@ -114,8 +117,8 @@ function remove(context: CliContext, options: RemoveOptions, typed: string): Pro
         `${name} still hosts ${counted(replicas, 'replica')}`,
         `quorate node drain ${name} --wait`,
       )
-    const hosted = replicas > 0 ? `is given up with ${counted(replicas, 'replica')}` : 'hosts no shard'
-    const consequence = `${name} ${hosted} and leaves the cluster for good. To come back it needs an empty directory.`
+    const hosted = replicas > 0 ? `will be abandoned with ${counted(replicas, 'replica')}` : 'hosts no shards'
+    const consequence = `${name} ${hosted} and will be removed permanently. It can rejoin only with an empty data directory.`
     if (options.dryRun) {
       /** @json node remove --dry-run */
       await printOne(context, options, { record: { ...node }, table: `${consequence}\n`, name })
@@ -127,7 +130,7 @@ function remove(context: CliContext, options: RemoveOptions, typed: string): Pro
     if (refused !== null) return refused
     const after = await cache.admin.removeNode(name, { ...call, lost })
     /** @json rebalance, node, shard */
-    await printOne(context, options, { record: { ...after }, table: `${name} is removed\n`, name })
+    await printOne(context, options, { record: { ...after }, table: `${name} was removed\n`, name })
     return exitCodes.done
   })
 }

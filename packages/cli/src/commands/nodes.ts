@@ -13,8 +13,8 @@ export const addNodes: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate nodes', 'a line for each'],
-        ['quorate nodes -o name', 'their names, for a loop of the shell'],
+        ['quorate nodes', 'list all nodes'],
+        ['quorate nodes -o name', 'print only the names, for use in scripts'],
       ),
     )
     .action(async (options: ClientOptions) => {

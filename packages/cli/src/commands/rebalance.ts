@@ -37,8 +37,8 @@ interface MoveOptions {
 export const addRebalance: AddCommand = (program, context, finish) => {
   const group = program
     .command('rebalance')
-    .description('plan and control the moves of replicas')
-    .addHelpText('after', examples(['quorate rebalance status --watch', 'what moves now, and what will']))
+    .description('plan and control replica moves')
+    .addHelpText('after', examples(['quorate rebalance status --watch', 'follow running and planned moves']))
   addPlan(group, context, finish)
   addApply(group, context, finish)
   addClientOptions(group.command('status'))
@@ -51,17 +51,17 @@ export const addRebalance: AddCommand = (program, context, finish) => {
   const simple: readonly (readonly [string, string, (before: Look) => Wish])[] = [
     [
       'pause',
-      'start no more moves; running moves finish',
+      'stop starting new moves; running moves will finish',
       () => ({
         change: { paused: true },
-        explain: () => ['no more moves begin until "quorate rebalance resume"'],
+        explain: () => ['no new moves will start until you run "quorate rebalance resume"'],
         isHarmless: true,
       }),
     ],
     ['resume', 'let moves start again', () => ({ change: { paused: false } })],
     [
       'cancel',
-      'drop the ordered moves, and undo the running ones if still possible',
+      'cancel manually requested moves, rolling back running ones if possible',
       (before) => ({ change: { moves: [] }, explain: () => explainCancel(before) }),
     ],
   ]
@@ -75,14 +75,14 @@ export const addRebalance: AddCommand = (program, context, finish) => {
 
 function explainCancel({ view: { underWay, slots } }: Look): string[] {
   const ordered = underWay.filter(({ why }) => ['ordered', 'unknown'].includes(why)).length
-  const undone = `, and ${counted(ordered, 'move')} under way undone if that is still possible`
+  const undone = `, and ${counted(ordered, 'move')} in progress will be rolled back if possible`
   const slotsLeft = slots?.left ?? 0
   return [
-    `the moves that were ordered are dropped${ordered === 0 ? '' : undone}`,
+    `manually requested moves will be cancelled${ordered === 0 ? '' : undone}`,
     ...(slotsLeft === 0
       ? []
       : [
-          `${counted(slotsLeft, 'slot')} ${slotsLeft === 1 ? 'stays at the shard that has it' : 'stay at the shards that have them'}`,
+          `${counted(slotsLeft, 'slot')} ${slotsLeft === 1 ? 'will stay in its current shard' : 'will stay in their current shards'}`,
         ]),
   ]
 }
@@ -101,9 +101,9 @@ const addPlan: AddCommand = (group, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate rebalance plan', 'a line for each move'],
-        ['quorate rebalance plan -o json > plan.json', 'a plan to look through and to apply'],
-        ['quorate rebalance plan --move 3=n1,n2,n4', 'what it would take to move shard 3'],
+        ['quorate rebalance plan', 'list the proposed moves'],
+        ['quorate rebalance plan -o json > plan.json', 'save a plan to review and apply later'],
+        ['quorate rebalance plan --move 3=n1,n2,n4', 'preview moving shard 3 to n1, n2 and n4'],
       ),
     )
     .action(async (options: ClientOptions & MoveOptions) => {
@@ -162,22 +162,25 @@ const orderOf = ({ group, nodes }: MoveView): OrderedMove => ({ group, nodes })
 
 const addApply: AddCommand = (group, context, finish) => {
   addMoveOption(addChangeOptions(group.command('apply [plan]')))
-    .description('order the moves of a saved plan, or of the current one')
+    .description('apply a saved plan, or the current plan if none is given')
     .addHelpText(
       'after',
       examples(
         [
           'quorate rebalance apply plan.json',
-          'the plan that "rebalance plan -o json" has printed; - reads it',
+          'apply a plan saved by "rebalance plan -o json"; - is standard input',
         ],
-        ['quorate rebalance apply --move 3=n1,n2,n4 --wait', 'without a file'],
+        [
+          'quorate rebalance apply --move 3=n1,n2,n4 --wait',
+          'move one shard and wait for the move to finish',
+        ],
       ),
     )
     .action(async (file: string | undefined, options: ChangeOptions & MoveOptions) => {
       finish(
         await changeCluster(context, options, (before, cache, call) => {
           if (file !== undefined && options.move.length > 0)
-            throw new UsageError('give a plan or --move, not both')
+            throw new UsageError('specify a plan file or --move, not both')
           if (file === undefined) return wishFor(context, before, options, cache, call)
           const plan = readPlan(file)
           return { ...plan, explain: plan.change.shards === undefined ? explainMoves : explainOfSlots }
@@ -203,19 +206,19 @@ const addSet: AddCommand = (group, context, finish) => {
     .addOption(
       new Option(
         '--bytes-per-second <rate>',
-        'how fast a node sends copies, for example 50MB; 0: no limit',
+        'rate limit per node for copying replicas, for example 50MB; 0: no limit',
       ).argParser(parseRate),
     )
     .addOption(
       new Option(
         '--max-bytes <size>',
-        'size above which the cluster evicts, for example 4GiB; 0: no limit',
+        'size above which the cluster evicts entries, for example 4GiB; 0: no limit',
       ).argParser(parseBytes),
     )
     .addOption(
       new Option(
         '--leaders <where>',
-        'auto: on one node until it is busy, which costs least; even: spread; together: always on one node',
+        'leader placement; auto: on one node (most efficient) until it is busy; even: spread evenly; together: always on one node',
       ).choices([...leaderRules]),
     )
     .action(async (options: ChangeOptions & Settings) => {
@@ -230,7 +233,10 @@ const addSet: AddCommand = (group, context, finish) => {
       finish(
         await changeCluster(context, options, () => {
           if (Object.keys(change).length === 0)
-            throw new UsageError('no setting is named', 'quorate rebalance set --help lists them')
+            throw new UsageError(
+              'no setting specified',
+              'see "quorate rebalance set --help" for the available settings',
+            )
           return { change }
         }),
       )
@@ -263,7 +269,7 @@ interface PlanFile {
   readonly basis: string
 }
 
-const planFileHint = 'quorate rebalance plan -o json > plan.json makes one'
+const planFileHint = 'create a plan with: quorate rebalance plan -o json > plan.json'
 
 /**
  * Reads the plan that `rebalance plan -o json` has printed, from a file or with `-` from standard input. The cluster checks the change
@@ -273,7 +279,7 @@ const planFileHint = 'quorate rebalance plan -o json > plan.json makes one'
 function readPlan(name: string): PlanFile {
   const { change, basis } = fieldsOf(name)
   if (typeof change === 'object' && change !== null && typeof basis === 'string') return { change, basis }
-  throw new UsageError(`${name} is no plan`, planFileHint)
+  throw new UsageError(`${name} is not a rebalance plan`, planFileHint)
 }
 
 function fieldsOf(name: string): Readonly<Record<string, unknown>> {
@@ -281,7 +287,7 @@ function fieldsOf(name: string): Readonly<Record<string, unknown>> {
   try {
     text = decodeText(readFileSync(name === '-' ? 0 : name))
   } catch (error) {
-    throw new UsageError(`the plan cannot be read: ${messageOf(error)}`, planFileHint)
+    throw new UsageError(`cannot read the plan: ${messageOf(error)}`, planFileHint)
   }
   try {
     const value: unknown = JSON.parse(text)

@@ -28,7 +28,9 @@ interface RecoverOptions extends ConfirmOptions, AccessFlags {
 
 export const addRecover: AddCommand = (program, context, finish) => {
   addYes(addAccessOptions(program.command('recover')))
-    .description('let a stopped node continue alone after most copies are lost; run it on that machine')
+    .description(
+      "recover shards from one stopped node after quorum is permanently lost; run on that node's machine",
+    )
     .option('--unsafe', 'accept the loss of acknowledged writes')
     .addOption(placeOption('--id <name>', 'name of the stopped node', 'QUORATE_ID', parseNodeName))
     .addOption(
@@ -36,14 +38,14 @@ export const addRecover: AddCommand = (program, context, finish) => {
     )
     .requiredOption('--lost <nodes...>', 'nodes that will never return')
     .option('--shards <shards...>', 'only these shards; required if another node has a copy too')
-    .option('--old-meta', 'continue although silent nodes may know a newer shard map')
+    .option('--old-meta', 'continue even if unreachable nodes may have a newer shard map')
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
     .addOption(choiceOption('-o, --output <format>', 'output format', ['table', 'json']).default('table'))
     .addHelpText(
       'after',
       examples([
         'quorate recover --unsafe --id n1 --data /var/lib/quorate --lost n2 n3 --dry-run',
-        'what has lost its majority, and what this node has of it',
+        "list the shards that lost quorum and this node's last log entry for each",
       ]),
     )
     .action(async (options: RecoverOptions) => {
@@ -63,8 +65,8 @@ function placeOption(
 async function recover(context: CliContext, options: RecoverOptions): Promise<ExitCode> {
   if (options.unsafe !== true)
     throw new UsageError(
-      'writes that were acknowledged can be lost by this',
-      'say --unsafe if the other copies are lost for good',
+      'recovery can lose acknowledged writes',
+      'add --unsafe if the other replicas are permanently lost',
     )
   // Loaded here, so that other commands start without a server.
   const { RecoveryRefusedError, UnsafeRecovery } = await import('@quorate/node')
@@ -94,7 +96,10 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
         name,
       })
     if (chosen.length === 0) {
-      await say(`Everything on ${name} has a majority without ${lost.join(', ')}.\n`, false)
+      await say(
+        `Nothing to recover: every shard on ${name} has a majority without ${lost.join(', ')}.\n`,
+        false,
+      )
       return exitCodes.done
     }
     if (options.dryRun) {
@@ -105,13 +110,16 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
     if (doubt !== null)
       throw new UsageError(
         doubt,
-        'start these nodes first, and give the token and the authority of the cluster; --old-meta goes on all the same',
+        "start these nodes and pass the cluster's token and CA certificate, or add --old-meta to continue anyway",
       )
     context.err(`${tableOf(chosen)}\n${warning(lost)}`)
     const refusal = await refusalOf(context, options)
     if (refusal !== null) return refusal
     await recovery.carryOut(chosen.map(({ group }) => group))
-    await say(`${name} goes on alone with ${counted(chosen.length, 'group')}. Start it.\n`, true)
+    await say(
+      `Recovered ${counted(chosen.length, 'group')} with ${name} as the only replica. You can start the node now.\n`,
+      true,
+    )
     return exitCodes.done
   } catch (error) {
     if (error instanceof RecoveryRefusedError) throw new UsageError(error.message)
@@ -123,7 +131,7 @@ async function recover(context: CliContext, options: RecoverOptions): Promise<Ex
 function doubtOf(chosen: readonly LostGroup[], silent: readonly SilentNode[]): string | null {
   if (silent.length === 0 || chosen.every(({ group }) => group !== META_GROUP)) return null
   const reasons = silent.map(({ name, reason }) => `\n  ${name}: ${reason}`)
-  return `meta has to know all copies of shards, and these nodes do not tell theirs:${reasons.join('')}`
+  return `recovering the meta group requires the latest shard map, but these nodes did not return theirs:${reasons.join('')}`
 }
 
 /**
@@ -137,7 +145,10 @@ export function choose(
   const names = typed?.flatMap((word) => word.split(',')).filter((word) => word !== '')
   const unknown = names?.find((one) => groups.every(({ group }) => shardName(group) !== one.toLowerCase()))
   if (unknown !== undefined)
-    throw new UsageError(`shard ${unknown} has a majority, or no copy here`, 'see --dry-run without --shards')
+    throw new UsageError(
+      `shard ${unknown} still has a majority, or has no replica on this node`,
+      'run with --dry-run and without --shards to list the recoverable shards',
+    )
   const chosen = groups.filter(
     ({ group }) => names === undefined || names.some((one) => one.toLowerCase() === shardName(group)),
   )
@@ -145,7 +156,7 @@ export function choose(
   if (names === undefined && dryRun !== true && shared !== undefined)
     throw new UsageError(
       `shard ${shardName(shared.group)} has a copy on ${shared.others.join(', ')} as well:\n${tableOf(groups)}`,
-      'stop that node, compare with --dry-run there, and name the shards with --shards where LAST is highest',
+      'stop that node and run --dry-run there too, then recover each shard with --shards on the node where LAST is highest',
     )
   return chosen
 }
@@ -161,6 +172,5 @@ function tableOf(groups: readonly LostGroup[]): string {
 }
 
 const warning = (lost: readonly string[]): string =>
-  `Writes that were acknowledged and are only on ${lost.join(', ')} are lost. What was under way may happen
-twice or not at all. The cluster never takes ${lost.join(', ')} back: do not start them any more, or they may
-serve old values to whoever asks them.\n`
+  `Acknowledged writes stored only on ${lost.join(', ')} will be lost. In-flight operations may be applied twice or not at all.
+${lost.join(', ')} can never rejoin the cluster. Do not restart them: they could serve stale values.\n`

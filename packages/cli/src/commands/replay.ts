@@ -18,8 +18,11 @@ export const addReplay: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate replay flight/000003-000001-group-5.flight', 'does it come to the same state again?'],
-        ['quorate replay FILE -o json', 'with the whole state of the consensus core'],
+        [
+          'quorate replay flight/000003-000001-group-5.flight',
+          'check that the replay reaches the recorded state',
+        ],
+        ['quorate replay FILE -o json', 'include the full Raft state'],
       ),
     )
     .addOption(choiceOption('-o, --output <format>', 'output format', ['table', 'json']).default('table'))
@@ -73,11 +76,11 @@ function told(recording: Recording, { core, machine, same }: Replay): string {
       : `machine  ${counted(machine.entries, 'entry')} -> ${machine.broken ?? `index ${machine.appliedIndex}, state ${machine.stateHash ?? ''}`}: ${verdict(machine.same)}`,
   ]
   if (machine !== null && !machine.asLive)
-    lines.push('         the machine that was serving had another state: it was wrong in memory, not on disk')
+    lines.push('         the live state machine had a different state: it diverged in memory, not on disk')
   return `${[...lines, same ? 'same' : 'DIFFERENT'].join('\n')}\n`
 }
 
-const verdict = (equal: boolean): string => (equal ? 'the same as then' : 'NOT the same as then')
+const verdict = (equal: boolean): string => (equal ? 'matches the recording' : 'DIFFERS from the recording')
 
 function coreEnd({ end, broken }: Replay['core']): string {
   if (end === null) return broken ?? ''

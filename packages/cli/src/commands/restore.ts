@@ -51,9 +51,15 @@ export const addRestore: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate restore /backup/quorate.bak', 'everything but sessions and locks; what is there stays'],
-        ["quorate restore /backup/quorate.bak --prefix ''", 'with sessions and locks'],
-        ['quorate restore /backup/quorate.bak --prefix user: --replace', 'as these keys were then'],
+        [
+          'quorate restore /backup/quorate.bak',
+          'restore everything except sessions and locks, keeping existing keys',
+        ],
+        ["quorate restore /backup/quorate.bak --prefix ''", 'include sessions and locks'],
+        [
+          'quorate restore /backup/quorate.bak --prefix user: --replace',
+          'overwrite these keys with their backed-up values',
+        ],
         ['quorate restore --check /backup/quorate.bak', 'check that the file is complete'],
       ),
     )
@@ -107,7 +113,7 @@ async function check(
       /** Entries that a restore with the same flags would take. */
       wanted: wanted.entries,
     },
-    table: `whole: ${counted(totals.entries, 'entry')}, ${madeOf(header)}; a restore like this takes ${wanted.entries}\n`,
+    table: `backup is complete: ${counted(totals.entries, 'entry')}, ${madeOf(header)}; ${wanted.entries} selected for restore\n`,
     name: file,
   })
   return exitCodes.done
@@ -122,7 +128,7 @@ async function restore(
 ): Promise<ExitCode> {
   const select = restoredSelectionOf(options)
   const begunAt = performance.now()
-  const checking = tellProgress(context, () => 'reading the whole backup before anything changes')
+  const checking = tellProgress(context, () => 'verifying the backup before restoring')
   const checked = await checkBackup(source, select).finally(() => checking.end())
   const bytesMax = await keptBytes(
     { admin: cache.admin, shardMap: () => cache.shardMap() },
@@ -144,7 +150,7 @@ async function restore(
     progress.end()
     if (counts.written > 0)
       context.err(
-        `${counted(counts.written, 'entry')} ${counts.written === 1 ? 'was' : 'were'} written before this failed; the same command goes on:\n`,
+        `${counted(counts.written, 'entry')} ${counts.written === 1 ? 'was' : 'were'} written before this failed; run the same command again to resume:\n`,
       )
     throw error
   } finally {
@@ -161,19 +167,19 @@ async function restore(
 }
 
 const madeOf = ({ createdAt, cluster }: BackupHeader): string =>
-  `made at ${visibleLine(createdAt)} of cluster ${visibleLine(cluster)}`
+  `created at ${visibleLine(createdAt)} from cluster ${visibleLine(cluster)}`
 
 /** Entries beyond the limit push others out, and nobody would know why. */
 function warnOfSize(context: CliContext, { wanted }: CheckedBackup, bytesMax: number): void {
   if (bytesMax === 0 || wanted.bytes <= bytesMax) return
   const [has, keeps] = [readableBytes(wanted.bytes), readableBytes(bytesMax)]
   context.err(
-    `warning: the backup has ${has} to restore, and the cluster keeps ${keeps} at most: the rest is evicted\n`,
+    `warning: the backup has ${has} to restore, but the cluster's size limit is ${keeps}: the excess will be evicted\n`,
   )
 }
 
 const progressOf = ({ entries, written }: RestoreCounts, { totals }: CheckedBackup): string =>
-  `looked at ${entries} of ${counted(totals.entries, 'entry')}, written ${written}`
+  `processed ${entries} of ${counted(totals.entries, 'entry')}, ${written} written`
 
 export function summaryOf(counts: RestoreCounts, seconds: number): string {
   const { written, present, expired, cleared, leftOut, refused } = counts
@@ -183,19 +189,19 @@ export function summaryOf(counts: RestoreCounts, seconds: number): string {
     [
       present,
       present === 1
-        ? 'there already, and left as it is; --replace overwrites it'
-        : 'there already, and left as they are; --replace overwrites them',
+        ? 'skipped because the key exists; use --replace to overwrite it'
+        : 'skipped because the keys exist; use --replace to overwrite them',
     ],
     [expired, 'expired since the backup'],
     [cleared, 'left out: cleared by Keyv, or saved without the generation of their namespace'],
     [
       sessions + locks,
       sessions + locks === 1
-        ? `session or lock, left out; --prefix '' takes it, too`
-        : `sessions and locks, left out; --prefix '' takes them, too`,
+        ? `session or lock, left out; use --prefix '' to include it`
+        : `sessions and locks, left out; use --prefix '' to include them`,
     ],
     [keys, 'left out by --prefix and --except'],
-    [loads, loads === 1 ? 'mark of a key that was being loaded' : 'marks of keys that were being loaded'],
+    [loads, loads === 1 ? 'getOrSet placeholder, left out' : 'getOrSet placeholders, left out'],
     ...Object.entries(refused).map(([code, count]): [number, string] => [count, `refused: ${code}`]),
   ]
   return countLines(lines)

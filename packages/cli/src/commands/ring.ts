@@ -15,9 +15,9 @@ export const addRing: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate ring', 'a line for each shard'],
-        ['quorate ring --slots', 'ranges of slots in their order'],
-        ['quorate locate user:1', 'where one key is'],
+        ['quorate ring', 'show the slot count of each shard'],
+        ['quorate ring --slots', 'list all slot ranges in order'],
+        ['quorate locate user:1', 'show where a key is stored'],
       ),
     )
     .action(async (options: RingFlags) => {

@@ -26,9 +26,9 @@ export const addScan: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate scan user:', 'keys, versions and values'],
-        ['quorate scan user: -o jsonl', 'a line of JSON for each, as they come'],
-        ['quorate scan -o name --limit 10', 'ten keys, any ones'],
+        ['quorate scan user:', 'list keys, versions and values'],
+        ['quorate scan user: -o jsonl', 'stream one JSON object per entry'],
+        ['quorate scan -o name --limit 10', 'list ten arbitrary keys'],
       ),
     )
     .action(async (prefix: string | undefined, options: ScanFlags) => {
@@ -48,7 +48,7 @@ export const addScan: AddCommand = (program, context, finish) => {
 function hintForPattern(pattern: string): string {
   const start = pattern.slice(0, pattern.indexOf('*'))
   const command = shellCommand(['quorate', 'scan', ...(start === '' ? [] : [start])])
-  return `hint: scan takes what keys begin with, no pattern: ${visibleLine(command)}\n`
+  return `hint: scan takes a literal prefix, not a pattern: ${visibleLine(command)}\n`
 }
 
 /** Prints entries while more arrive, as their number is not known before. Resolves with how many were printed. */

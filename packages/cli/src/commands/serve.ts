@@ -14,13 +14,16 @@ export const addServe: AddCommand = (program, context, finish) => {
       examples(
         [
           'quorate serve --id n1 --data /var/lib/quorate --listen 127.0.0.1:7400 --peer-listen 127.0.0.1:7500 --bootstrap n1=127.0.0.1:7500',
-          'a cluster of one node',
+          'start a single-node cluster',
         ],
         [
           'quorate serve --config /etc/quorate.yaml --log-level warn',
-          'settings from a file, one of them from here',
+          'read settings from a file and override the log level',
         ],
-        ['quorate config print serve --config /etc/quorate.yaml', 'the effective settings and their sources'],
+        [
+          'quorate config print serve --config /etc/quorate.yaml',
+          'show the effective settings and their sources',
+        ],
       ),
     )
     .action(async (_: object, command: Command) => {

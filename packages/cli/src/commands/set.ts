@@ -29,16 +29,19 @@ export const addSet: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate set user:1 Ada --ttl 60s', 'a string that is gone after a minute'],
-        [`quorate set user:1 '{"name":"Ada"}' --json`, 'an object'],
-        ['quorate set lock:job me --if-absent --ttl 30s', 'only if nobody has it; exits 3 otherwise'],
-        ['quorate set config - < config.json', 'what standard input has'],
+        ['quorate set user:1 Ada --ttl 60s', 'store a string that expires after a minute'],
+        [`quorate set user:1 '{"name":"Ada"}' --json`, 'store an object'],
+        [
+          'quorate set lock:job me --if-absent --ttl 30s',
+          'set the key only if it does not exist; exits 3 otherwise',
+        ],
+        ['quorate set config - < config.json', 'read the value from standard input'],
       ),
     )
     .option('--json', 'parse the value as JSON')
     .option(
       '--ttl <duration>',
-      'time to live, for example 60s; without it the key loses its old one',
+      'time to live, for example 60s; if omitted, any existing expiry is removed',
       parseTtl,
     )
     .option('--no-evict', 'never evict the entry')
@@ -101,8 +104,8 @@ function parseJson(text: string): unknown {
     throw new UsageError(
       `VALUE is not JSON: ${messageOf(error)}`,
       /[{[]/.test(text) && !text.includes('"')
-        ? `the shell takes quotes away unless others stand around them: '{"name":"Ada"}'`
-        : `a string needs quotes of its own: '"text"'; without --json VALUE is taken as it is`,
+        ? `the shell strips double quotes, so wrap the JSON in single quotes: '{"name":"Ada"}'`
+        : `a JSON string needs double quotes: '"text"'; without --json VALUE is stored as is`,
     )
   }
 }

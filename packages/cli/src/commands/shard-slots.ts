@@ -27,36 +27,36 @@ export const addShardSlots: AddCommand = (shard, context, finish) => {
   const command = (usage: string): Command =>
     addChangeOptions(shard.command(usage)).option(
       '--max-pause <time>',
-      'longest that clients may wait for a moving slot (default: 1s)',
+      'maximum time that clients may wait for a moving slot (default: 1s)',
       parseDuration,
     )
   command('add')
     .description('add shards and give each its share of the slots')
     .option('--count <count>', 'number of shards', integerBetween(1, SHARDS_MAX), 1)
     .option('--weight <weight>', 'share of slots, relative to other shards', parseWeight, 1)
-    .addHelpText('after', examples(['quorate shard add --dry-run', 'how many slots would move']))
+    .addHelpText('after', examples(['quorate shard add --dry-run', 'preview how many slots would move']))
     .action((options: SlotOptions & { readonly count: number; readonly weight: number }) =>
       change(options, { do: 'add', count: options.count, weight: options.weight }),
     )
   command('remove')
-    .argument('<shard>', 'its number', parseNumber)
+    .argument('<shard>', 'shard number', parseNumber)
     .description('spread the slots of a shard over the others, and retire it')
     .action((group: number, options: SlotOptions) => change(options, { do: 'remove', shard: group }))
   command('split')
-    .argument('<shard>', 'its number', parseNumber)
+    .argument('<shard>', 'shard number', parseNumber)
     .description('give half of the slots of a shard to a new one')
     .action((group: number, options: SlotOptions) => change(options, { do: 'split', shard: group }))
   command('merge')
-    .argument('<shard>', 'its number', parseNumber)
-    .argument('<into>', 'the number of the shard that gets all of its slots', parseNumber)
+    .argument('<shard>', 'shard number', parseNumber)
+    .argument('<into>', 'number of the shard that receives the slots', parseNumber)
     .description('give all slots of a shard to another one, and retire it')
     .action((group: number, into: number, options: SlotOptions) =>
       change(options, { do: 'merge', shard: group, into }),
     )
   command('weight')
-    .argument('<shard>', 'its number', parseNumber)
+    .argument('<shard>', 'shard number', parseNumber)
     .argument('<weight>', 'share of slots, relative to other shards: 1 is normal, 0.5 is half', parseWeight)
-    .description('change the share of slots of a shard; for example, 0.5 relieves a hot or full shard')
+    .description("change a shard's share of the slots; for example, 0.5 relieves a hot or full shard")
     .action((group: number, weight: number, options: SlotOptions) =>
       change(options, { do: 'weight', shard: group, weight }),
     )
@@ -69,8 +69,11 @@ export const addShardSlots: AddCommand = (shard, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate shard move --from 3 --to 5 --count 100', 'any hundred of them'],
-        ['quorate shard move --to 5 --slots 1234', '"quorate locate KEY" tells the slot of a key'],
+        ['quorate shard move --from 3 --to 5 --count 100', 'move 100 slots from shard 3 to shard 5'],
+        [
+          'quorate shard move --to 5 --slots 1234',
+          'move one slot; "quorate locate KEY" shows the slot of a key',
+        ],
       ),
     )
     .action((options: SlotOptions & MoveOptions) => change(options, moveOf(options)))
@@ -89,18 +92,21 @@ function moveOf({ to, from, count, slots }: MoveOptions): ShardChange {
   if (slots !== undefined && from === undefined && count === undefined) return { do: 'move', to, slots }
   if (slots === undefined && from !== undefined && count !== undefined)
     return { do: 'move', from, to, slots: count }
-  throw new UsageError('which slots?', 'write --from SHARD --count COUNT, or --slots 5,100-120')
+  throw new UsageError(
+    'specify which slots to move',
+    'use either --from SHARD --count COUNT, or --slots 5,100-120',
+  )
 }
 
 function parseNumber(text: string): number {
   if (/^[1-9]\d{0,8}$/.test(text)) return Number(text)
-  throw new InvalidArgumentError('Write the number of a shard.')
+  throw new InvalidArgumentError('Expected a shard number.')
 }
 
 function parseWeight(text: string): number {
   const weight = /^\d+(?:\.\d+)?$/.test(text) ? Number(text) : 0
   if (weight > 0) return weight
-  throw new InvalidArgumentError('Write a number above 0, as 0.5.')
+  throw new InvalidArgumentError('Expected a positive number, such as 0.5.')
 }
 
 function parseSlots(text: string): number[] {
@@ -108,7 +114,7 @@ function parseSlots(text: string): number[] {
   for (const part of text.split(',')) {
     const [, first = '', last = first] = /^\s*(\d{1,5})(?:-(\d{1,5}))?\s*$/.exec(part) ?? []
     if (first === '' || Number(last) < Number(first) || Number(last) >= limits.slots)
-      throw new InvalidArgumentError(`Write slots from 0 to ${limits.slots - 1}, as 5,100-120.`)
+      throw new InvalidArgumentError(`Expected slots from 0 to ${limits.slots - 1}, such as 5,100-120.`)
     for (let slot = Number(first); slot <= Number(last); slot += 1) slots.add(slot)
   }
   return [...slots].toSorted((one, other) => one - other)

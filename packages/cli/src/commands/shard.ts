@@ -22,19 +22,22 @@ const lookMs = 100
 export const addShard: AddCommand = (program, context, finish) => {
   const shard = program
     .command('shard')
-    .description('change which shards there are, how many slots each has, and who leads it')
-    .addHelpText('after', examples(['quorate shard transfer-leader 3', 'another node leads shard 3']))
+    .description('add, remove or resize shards, or transfer their leadership')
+    .addHelpText(
+      'after',
+      examples(['quorate shard transfer-leader 3', 'make another node the leader of shard 3']),
+    )
   addShardSlots(shard, context, finish)
-  addClientOptions(shard.command('transfer-leader').argument('<shard>', 'its number, or meta', parseShard))
-    .description('give a shard another leader; its clients wait for a moment')
+  addClientOptions(shard.command('transfer-leader').argument('<shard>', 'shard number, or meta', parseShard))
+    .description('transfer the leadership of a shard; its requests pause briefly')
     .option('--to <node>', 'the new leader (default: the replica with the longest log)')
     .option('--dry-run', 'only show what would change; exits 10 if anything would')
-    .option('-y, --yes', 'accepted for scripts; this command never asks')
+    .option('-y, --yes', 'accepted for scripts; this command never prompts')
     .addHelpText(
       'after',
       examples(
-        ['quorate shard transfer-leader 3', 'away from its leader'],
-        ['quorate shard transfer-leader 3 --to n2', 'to a certain node'],
+        ['quorate shard transfer-leader 3', 'transfer leadership to any other replica'],
+        ['quorate shard transfer-leader 3 --to n2', 'transfer leadership to n2'],
       ),
     )
     .action(async (group: number, options: TransferOptions) => {
@@ -59,7 +62,7 @@ async function transfer(
   const say = (leader: string | null, text: string): Promise<void> =>
     printOne(context, options, { record: { shard, before, leader }, table: `${text}\n`, name: leader })
   if (before !== null && before === to) {
-    await say(before, `${label} is led by ${before} already`)
+    await say(before, `${label} is already led by ${before}`)
     return exitCodes.done
   }
   if (options.dryRun) {
@@ -73,7 +76,7 @@ async function transfer(
       `${label} is led by ${leader ?? before ?? 'nobody'}${to === undefined ? '' : `, not by ${to}`}`,
       'the node may not have caught up in time: try again',
     )
-  await say(leader, `${label} is led by ${leader}${before === null ? '' : `, before by ${before}`}`)
+  await say(leader, `${label} is led by ${leader}${before === null ? '' : `, previously by ${before}`}`)
   return exitCodes.done
 }
 

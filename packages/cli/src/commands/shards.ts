@@ -10,12 +10,12 @@ import { nodesOf } from '../ring.ts'
 
 export const addShards: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('shards'))
-    .description('list the shards with leader and lag; meta, or 0, keeps the shard map')
+    .description('list the shards with leader and lag; the meta group (0) stores the shard map')
     .addHelpText(
       'after',
       examples(
-        ['quorate shards', 'a line for each'],
-        ['quorate shards -o jsonl', 'an object for each, with the nodes that host it'],
+        ['quorate shards', 'list all shards'],
+        ['quorate shards -o jsonl', 'print one JSON object per shard, including the nodes that host it'],
       ),
     )
     .action(async (options: ClientOptions) => {

@@ -15,8 +15,8 @@ export const addStatus: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate status', 'tables of nodes and shards'],
-        ['quorate status -o json', 'everything that each node says of itself'],
+        ['quorate status', 'show tables of nodes and shards'],
+        ['quorate status -o json', 'print the full status of each node as JSON'],
       ),
     )
     .action(async (options: ClientOptions) => {

@@ -26,12 +26,12 @@ export const addToken: AddCommand = (program, context, finish) => {
       'after',
       examples([
         'quorate token create web --rights read,write',
-        'what a client needs where nodes run with --tokens',
+        'create a client token for a cluster that runs with --tokens',
       ]),
     )
   // Scripts say --yes to each command that changes the cluster. This one takes nothing away, and never asks.
   addYes(addClientOptions(token.command('create <name>')))
-    .description('create a token and print its secret, which is stored nowhere')
+    .description('create a token and print its secret, which cannot be shown again')
     .addOption(
       new Option(
         '--rights <list>',
@@ -44,10 +44,13 @@ export const addToken: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate token create web --rights read,write --prefix sessions:', 'for the keys of one program'],
+        [
+          'quorate token create web --rights read,write --prefix sessions:',
+          'create a token that is limited to one key prefix',
+        ],
         [
           'quorate token create me --rights admin --token-file /var/lib/quorate/admin-token',
-          'the first one, on the machine of a node',
+          "create the first token; run this on a node's machine",
         ],
       ),
     )
@@ -95,9 +98,8 @@ function revoke(
     refuseLooker(view)
     const { tokens = [] } = view
     const unknown = names.find((name) => !tokens.some((token) => token.name === name))
-    if (unknown !== undefined) throw new UsageError(`there is no token ${unknown}`, `quorate token list`)
-    if (options.output === 'table')
-      context.err(`whoever has ${names.join(', ')} will not be let in any more\n`)
+    if (unknown !== undefined) throw new UsageError(`unknown token ${unknown}`, `quorate token list`)
+    if (options.output === 'table') context.err(`clients using ${names.join(', ')} will lose access\n`)
     const refused = await refusalOf(context, options)
     if (refused !== null) return refused
     const after = await admin.apply({ tokens: { revoke: names } }, call)
@@ -133,7 +135,7 @@ function show(
 
 function lastUse({ usedMsAgo, knownMs }: TokenUse): string {
   if (usedMsAgo !== null) return `${readableTime(usedMsAgo)} ago`
-  return knownMs === null ? 'unknown' : `not for ${readableTime(knownMs)}`
+  return knownMs === null ? 'unknown' : `not in the last ${readableTime(knownMs)}`
 }
 
 function parseRights(text: string): Right[] {
@@ -143,7 +145,7 @@ function parseRights(text: string): Right[] {
     .filter((word) => word !== '')
   return words.map((word) => {
     const right = rights.find((one) => one === word)
-    if (right === undefined) throw new InvalidArgumentError(`The rights are ${rights.join(', ')}.`)
+    if (right === undefined) throw new InvalidArgumentError(`Valid rights are ${rights.join(', ')}.`)
     return right
   })
 }

@@ -38,8 +38,8 @@ export const addTop: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate top', 'a picture that is drawn anew each second'],
-        ['quorate top --once --interval 10s -o json', 'what ten seconds brought, for a program'],
+        ['quorate top', 'show a live view that refreshes every second'],
+        ['quorate top --once --interval 10s -o json', 'sample for ten seconds and print JSON'],
       ),
     )
     .action(async (options: TopOptions) => {

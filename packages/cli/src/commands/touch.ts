@@ -8,10 +8,12 @@ import { printOne, tellMiss } from '../output.ts'
 
 export const addTouch: AddCommand = (program, context, finish) => {
   addClientOptions(
-    program.command('touch <key>').argument('<ttl>', 'from now on: 60s, 5m, 12h, 7d', parseTtl),
+    program
+      .command('touch <key>')
+      .argument('<ttl>', 'new time to live, such as 60s, 5m, 12h or 7d', parseTtl),
   )
     .description('give a key a new time to live; exits 3 if the key is missing')
-    .addHelpText('after', examples(['quorate touch session:9 30m', 'half an hour from now on']))
+    .addHelpText('after', examples(['quorate touch session:9 30m', 'expire the key in 30 minutes']))
     .action(async (key: string, ttl: number, options: ClientOptions) => {
       finish(await change(context, options, key, (cache, call) => cache.touch(key, ttl, call)))
     })
@@ -20,7 +22,7 @@ export const addTouch: AddCommand = (program, context, finish) => {
 export const addPersist: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('persist <key>'))
     .description('remove the time to live of a key; exits 3 if the key is missing')
-    .addHelpText('after', examples(['quorate persist session:9', 'until it is deleted']))
+    .addHelpText('after', examples(['quorate persist session:9', 'stop the key from expiring']))
     .action(async (key: string, options: ClientOptions) => {
       finish(await change(context, options, key, (cache, call) => cache.persist(key, call)))
     })

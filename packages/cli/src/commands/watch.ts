@@ -21,11 +21,13 @@ type Told = WatchEvent<unknown, Uint8Array>
 
 export const addWatch: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('watch [prefix]'))
-    .description('print each change of the keys with a prefix, until Ctrl-C; --timeout applies to the start')
-    .option('--key', 'watch only the key of this name')
+    .description(
+      'print changes to keys with a prefix until Ctrl-C; --timeout applies only to starting the watch',
+    )
+    .option('--key', 'treat the argument as an exact key, not a prefix')
     .option('--current', 'print all entries first, and again after a gap')
-    .option('--cursor <text>', 'go on after the change that had this cursor in the JSON output')
-    .option('--renewals', 'also print changes that only prolong a time to live')
+    .option('--cursor <text>', 'resume after this cursor, taken from earlier JSON output')
+    .option('--renewals', 'also print changes that only extend a time to live')
     .option(
       '--limit <n>',
       'stop after this many entries and changes',
@@ -34,8 +36,8 @@ export const addWatch: AddCommand = (program, context, finish) => {
     .addHelpText(
       'after',
       examples(
-        ['quorate watch user:', 'a line for each change'],
-        ['quorate watch user: --current -o jsonl', 'all entries, then their changes, with cursors'],
+        ['quorate watch user:', 'print one line per change'],
+        ['quorate watch user: --current -o jsonl', 'print all entries, then their changes, with cursors'],
         ['quorate watch --key settings --limit 1', 'wait for the next change of one key'],
       ),
     )
@@ -52,8 +54,8 @@ export const addWatch: AddCommand = (program, context, finish) => {
           })
           await readyWithin(watch, timeout)
           if (!options.key && prefix?.includes('*'))
-            context.err('hint: watch takes what keys begin with, no pattern\n')
-          if (context.screen.errIsTerminal) context.err('watching; Ctrl-C ends it\n')
+            context.err('hint: watch takes a literal prefix, not a pattern\n')
+          if (context.screen.errIsTerminal) context.err('watching; press Ctrl-C to stop\n')
           await printEvents(context, options, watch)
           return exitCodes.done
         }),
@@ -66,7 +68,8 @@ function readyWithin({ ready }: Pick<Watch, 'ready'>, timeoutMs: number): Promis
   return new Promise((resolve, reject) => {
     const hint = '"quorate health" shows whether every shard has a leader'
     const timer = setTimeout(
-      () => reject(new QuorateError('TIMEOUT', 'not-done', 'the watch did not begin in time', { hint })),
+      () =>
+        reject(new QuorateError('TIMEOUT', 'not-done', 'timed out waiting for the watch to start', { hint })),
       timeoutMs,
     )
     void ready.then(resolve, reject).finally(() => clearTimeout(timer))

@@ -32,7 +32,7 @@ export function readConfigFile(file: string, settings: readonly Setting[]): Conf
     if (setting === undefined) {
       complain(`unknown key ${entry.name}`)
       hint ??= hintFor(entry.name, settings)
-    } else if (before !== undefined) complain(`${setting.path} is there twice, first in line ${before}`)
+    } else if (before !== undefined) complain(`${setting.path} is set twice, first on line ${before}`)
     else {
       places.set(setting.path, entry.line)
       try {
@@ -59,17 +59,17 @@ function hintFor(name: string, settings: readonly Setting[]): string {
   const known = settings.filter(({ hidden }) => !hidden).map(({ path }) => path)
   const below = known.filter((path) => path.startsWith(`${name}.`))
   const meant = below.length > 0 ? below.join(' or ') : nearest(name, known)
-  return meant === null ? `there are ${known.join(', ')}` : `did you mean ${meant}?`
+  return meant === null ? `valid keys are ${known.join(', ')}` : `did you mean ${meant}?`
 }
 
 /** @throws InvalidArgumentError for a value that the flag would refuse too. */
 function valueOf(setting: Setting, { form, text, number }: Entry): unknown {
   const { inFile } = setting
   if (form !== 'text' && form !== inFile && !(form === 'list' && inFile === 'mapping'))
-    throw new InvalidArgumentError(`It takes one value, and this is a ${form}.`)
+    throw new InvalidArgumentError(`Expected a single value, got a ${form}.`)
   // U+FFFD stands for bytes that could not be decoded.
   if (text.includes('\uFFFD'))
-    throw new InvalidArgumentError('It has letters of an old code page. Save the file as UTF-8.')
+    throw new InvalidArgumentError('The value is not valid UTF-8. Save the file as UTF-8.')
   const parse = parserOf(setting)
   try {
     return parse(text)
@@ -93,13 +93,13 @@ function readEntries(file: string, settings: readonly Setting[]): readonly Entry
     throw new UsageError(`${file}:1: not YAML: ${messageOf(error)}`)
   }
   if (entries !== null) return entries
-  throw new UsageError(`${file}:1: these are no settings`, form)
+  throw new UsageError(`${file}:1: expected a mapping of settings`, form)
 }
 
 function parseFile(file: string, lineCounter: LineCounter): Document {
   let text: string
   try {
-    if (statSync(file).size > fileBytesMax) throw new Error(`it has more than ${fileBytesMax} bytes`)
+    if (statSync(file).size > fileBytesMax) throw new Error(`the file is larger than ${fileBytesMax} bytes`)
     text = decodeText(readFileSync(file))
   } catch (error) {
     throw new UsageError(`cannot read the settings in ${file}: ${messageOf(error)}`)
@@ -110,7 +110,9 @@ function parseFile(file: string, lineCounter: LineCounter): Document {
   if (wrong !== undefined)
     throw new UsageError(
       `${file}:${lineCounter.linePos(wrong.pos[0]).line}: not YAML: ${wrong.message}`,
-      strangeBlank.test(text) ? 'it has no-break or other blanks, as web pages do; type plain ones' : form,
+      strangeBlank.test(text)
+        ? 'the file contains non-breaking or other Unicode spaces; replace them with plain spaces'
+        : form,
     )
   return document
 }

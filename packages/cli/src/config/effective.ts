@@ -69,7 +69,7 @@ export function refuseMissing({ all }: Effective): void {
   const { setting } = first
   throw new UsageError(
     `${missing.map((one) => flagOf(one.setting)).join(', ')} ${missing.length === 1 ? 'is' : 'are'} missing`,
-    `give the flag ${setting.flags}, the variable ${setting.variable}, or ${setting.path} in the file of --config`,
+    `set the flag ${setting.flags}, the variable ${setting.variable}, or ${setting.path} in the --config file`,
   )
 }
 
@@ -82,7 +82,7 @@ export function refuseIncomplete({ all }: Effective, paths: readonly string[]): 
   if (one === undefined || lacking === undefined) return
   throw new UsageError(
     `${flagOf(one.setting)} (${one.source}) needs ${flagOf(lacking.setting)} as well`,
-    `give the flag, the variable ${lacking.setting.variable}, or ${lacking.setting.path} in the file of --config`,
+    `set the flag, the variable ${lacking.setting.variable}, or ${lacking.setting.path} in the --config file`,
   )
 }
 
@@ -94,6 +94,6 @@ export function refuseBoth({ all }: Effective, one: string, other: string): void
   if (left === undefined || right === undefined) return
   throw new UsageError(
     `${flagOf(left.setting)} (${left.source}) and ${flagOf(right.setting)} (${right.source}) contradict each other`,
-    'leave one of them out',
+    'remove one of them',
   )
 }

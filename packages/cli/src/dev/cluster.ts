@@ -85,9 +85,9 @@ export async function runCluster(context: CliContext, parts: ClusterParts): Prom
   const others = runningNodes(plan)
   if (others.length > 0)
     context.err(
-      `${others.map(({ name }) => name).join(', ')} still runs, as it was started by hand: kill ${others.map(({ pid }) => pid).join(' ')}\n`,
+      `started manually and still running: ${others.map(({ name }) => name).join(', ')}; to stop: kill ${others.map(({ pid }) => pid).join(' ')}\n`,
     )
-  else if (code === null) context.err('all nodes have ended\n')
+  else if (code === null) context.err('all nodes have exited\n')
   return code ?? exitCodes.failed
 }
 
@@ -121,7 +121,7 @@ async function openPage(
     context.err(`page http://${page.address}/\n`)
     return page
   } catch (error) {
-    context.err(`there is no page: ${messageOf(error)}\n`)
+    context.err(`cannot serve the status page: ${messageOf(error)}\n`)
     return null
   }
 }
@@ -129,7 +129,7 @@ async function openPage(
 function obituary(process: NodeProcess): string {
   const { node, pid, ended } = process
   return [
-    `${node.id} (pid ${pid ?? '-'}) has ended: ${ended}`,
+    `${node.id} (pid ${pid ?? '-'}) has exited: ${ended}`,
     `  its log ${node.logFile} ends with: ${visibleLine(lastLogLine(node))}`,
     '  to start it again (it then runs on its own until you stop it):',
     `  ${node.command}`,

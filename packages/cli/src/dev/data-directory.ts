@@ -18,8 +18,8 @@ export function readCluster(directory: string): DevOptions | null {
   const stranger = entries.find((entry) => !ownEntry.test(entry))
   if (stranger !== undefined || !entries.includes(markerName))
     throw new UsageError(
-      `${directory} is not a directory of "quorate dev"${stranger === undefined ? '' : ` (it has "${stranger}")`}`,
-      'name another directory with --data; this one is left as it is',
+      `${directory} is not a "quorate dev" data directory${stranger === undefined ? '' : ` (it contains "${stranger}")`}`,
+      'choose another directory with --data; nothing was changed',
     )
   return parseMarker(readFileSync(path.join(directory, markerName), 'utf8'), directory)
 }
@@ -31,8 +31,8 @@ export function chooseOptions(typed: Partial<DevOptions>, stored: DevOptions | n
   for (const name of ['nodes', 'shards', 'port', 'maxBytes'] as const)
     if (chosen[name] !== stored[name])
       throw new UsageError(
-        `${flagOf(name, chosen)} contradicts the cluster that is there: it has ${flagOf(name, stored)}`,
-        '--fresh deletes it and forms a new one; --data DIR names another place',
+        `${flagOf(name, chosen)} conflicts with the existing cluster, which was created with ${flagOf(name, stored)}`,
+        'use --fresh to delete the cluster and create a new one, or --data DIR for another directory',
       )
   return chosen
 }
@@ -66,7 +66,7 @@ export function writeCluster(directory: string, { nodes, shards, port, maxBytes 
 
 function parseMarker(text: string, directory: string): DevOptions {
   const refuse = (why: string) =>
-    new UsageError(`${path.join(directory, markerName)} ${why}`, 'name another directory with --data')
+    new UsageError(`${path.join(directory, markerName)} ${why}`, 'choose another directory with --data')
   let parsed: unknown
   try {
     parsed = JSON.parse(text)
@@ -75,10 +75,11 @@ function parseMarker(text: string, directory: string): DevOptions {
   }
   if (typeof parsed !== 'object' || parsed === null) throw refuse('is not an object')
   const { format, nodes, shards, port, maxBytes = 0 } = parsed as Record<string, unknown>
-  if (format !== 1) throw refuse('is of a newer format')
+  if (format !== 1) throw refuse('has a newer format than this version supports')
   if (!isPositive(nodes) || !isPositive(shards) || !isPositive(port))
     throw refuse('lacks nodes, shards or port')
-  if (maxBytes !== 0 && !isPositive(maxBytes)) throw refuse('has maxBytes that are no bytes')
+  if (maxBytes !== 0 && !isPositive(maxBytes))
+    throw refuse('is invalid: maxBytes must be a non-negative integer')
   return { nodes, shards, port, maxBytes }
 }
 

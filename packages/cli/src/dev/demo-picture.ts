@@ -9,7 +9,7 @@ export function withProcesses(picture: ClusterPicture, processes: readonly Proce
     level: 'wrong',
     what: `${stopped.join(', ')} ${stopped.length === 1 ? 'is' : 'are'} stopped`,
     means:
-      'a shard is served while most of its copies run, for example two of three; with fewer it refuses requests rather than answer wrongly, and loses nothing',
+      'a shard needs a majority of its replicas, such as two of three; without a majority it refuses requests, but loses no data',
     do: `press start below ${stopped.join(' or ')}`,
   }
   const isAboutStopped = ({ node }: FindingPicture): boolean =>

@@ -54,7 +54,8 @@ export class DevNodes {
   /** Kills a node as `kill -9` does. Returns why it cannot; null if it is done. */
   async kill(id: string): Promise<string | null> {
     const process = this.#processes.get(id)
-    if (process === undefined || process.ended !== null) return `no process of this "quorate dev" runs ${id}`
+    if (process === undefined || process.ended !== null)
+      return `${id} is not running under this "quorate dev"`
     this.#killed.add(id)
     this.kills.push({ level: 'warn', time: new Date().toISOString(), node: id, code: 'killed_from_page' })
     if (this.kills.length > KILLS_MAX) this.kills.shift()
@@ -68,8 +69,8 @@ export class DevNodes {
     const node = this.#plan.find((one) => one.id === id)
     if (node === undefined) return `there is no node ${id}`
     const [other] = runningNodes([node])
-    if (this.#isAlive(id) || other !== undefined) return `${other?.name ?? id} runs already`
-    if (this.#isStopping) return 'the cluster stops'
+    if (this.#isAlive(id) || other !== undefined) return `${other?.name ?? id} is already running`
+    if (this.#isStopping) return 'the cluster is shutting down'
     this.#killed.delete(id)
     this.#run(node)
     return null

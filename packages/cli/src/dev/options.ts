@@ -24,7 +24,7 @@ export const devSettings: readonly Setting[] = [
   {
     path: 'maxBytes',
     flags: '--max-bytes <size>',
-    description: `size above which the cluster evicts; 0: no limit (default: ${formatBytes(devDefaults.maxBytes)})`,
+    description: `size above which the cluster evicts entries; 0: no limit (default: ${formatBytes(devDefaults.maxBytes)})`,
     variable: 'QUORATE_MAX_BYTES',
     parse: parseBytes,
     standardOfNew: formatBytes(devDefaults.maxBytes),

@@ -58,20 +58,24 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
   const { method, headers } = request
   const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
   const isOrder = method === 'POST'
-  if (!isOrder && method !== 'GET' && method !== 'HEAD') return line(405, 'only GET, HEAD and POST')
+  if (!isOrder && method !== 'GET' && method !== 'HEAD')
+    return line(405, 'only GET, HEAD and POST are allowed')
   if (!isOrder && path === '/' && known.token === null) known.watch.lookAhead()
   const file = isOrder ? null : await pageFile(path, known.secret)
   if (file !== null) return file
-  if (known.token !== null && !isSame(bearerOf(headers), known.token)) return line(401, 'this needs a token')
+  if (known.token !== null && !isSame(bearerOf(headers), known.token)) return line(401, 'a token is required')
   if (!isOrder) {
     if (path === '/page/picture') return picture(known)
     if (path === '/page/events') return events(query, known)
     if (path === '/page/hot') return json(await known.askNodes(`/hot?${query}`))
     const keys = await keyAnswer(path, new URLSearchParams(query), known.watch)
-    return keys ?? line(404, 'there is only a page at /')
+    return keys ?? line(404, 'not found; the status page is at /')
   }
   if (!isSame(headers['x-quorate-orders'], known.secret))
-    return line(403, 'only the page gives orders; load it again if "quorate dev" was started anew')
+    return line(
+      403,
+      'actions are accepted only from the status page; reload it if "quorate dev" was restarted',
+    )
   const refusal = await carryOut(path, new URLSearchParams(query), known)
   return refusal === null ? line(200, 'done') : line(409, refusal)
 }
@@ -105,7 +109,7 @@ async function carryOut(
       else load.switchOff()
       return null
     default:
-      return 'there is no such order'
+      return 'unknown action'
   }
 }
 

@@ -72,8 +72,8 @@ export function planNodes(
 ): PlannedNode[] {
   if (port + httpPortOffset + nodes - 1 > portMax)
     throw new UsageError(
-      `--port ${port} leaves no room for ${counted(nodes, 'node')}`,
-      `ports for operators are ${httpPortOffset} above client ports, and ports end at ${portMax}`,
+      `--port ${port} is too high for ${counted(nodes, 'node')}`,
+      `operator ports are ${httpPortOffset} above client ports, and the highest port is ${portMax}`,
     )
   const names = clientAddresses({ nodes, port }).map((clientAddress, index) => ({
     id: `n${index + 1}`,

@@ -22,7 +22,7 @@ export async function waitUntilServed(
   access: Access,
 ): Promise<boolean> {
   const call = { timeout: attemptTimeoutMs, signal, ...access }
-  let missing: string | null = 'the nodes start'
+  let missing: string | null = 'waiting for the nodes'
   const progress = showProgress(context, () => `starting: ${missing}`)
   let speakAt = performance.now() + patienceMs
   try {
@@ -55,11 +55,11 @@ async function whatIsMissing(
     const absent = nodes.filter(({ state }) => state !== 'serving')
     if (absent.length > 0) return absent.map(({ id, state }) => `${id} is ${state}`).join(', ')
     // The founder opens the shards when all nodes are in.
-    if (map.groups.every(({ group }) => group === META_GROUP)) return 'the shards are opened'
+    if (map.groups.every(({ group }) => group === META_GROUP)) return 'the shards are being created'
     const unserved = unservedGroups(nodes, map)
     return unserved.length === 0 ? null : `no leader for shard ${unserved.join(', ')}`
   } catch (error) {
-    if (error instanceof QuorateError && error.code === 'CANNOT_CONNECT') return 'no node answers yet'
+    if (error instanceof QuorateError && error.code === 'CANNOT_CONNECT') return 'no node is reachable yet'
     return messageOf(error)
   }
 }

@@ -6,7 +6,7 @@ import type { Check, Finding } from './finding.ts'
 const NAMED_MAX = 5
 
 const programAt = (address: string, token: string | null): string =>
-  `the program at ${address} (${token === null ? 'no token' : `token ${token}`})`
+  `the client at ${address} (${token === null ? 'no token' : `token ${token}`})`
 
 /** Names the programs whose near caches have delayed answers to others, the most frequent first. */
 export const delayingPrograms: Check = ({ nodes }) =>
@@ -23,8 +23,8 @@ export const delayingPrograms: Check = ({ nodes }) =>
       return {
         level: 'advice',
         node,
-        what: `${program} delayed answers of ${node} by up to ${longestMs} ms`,
-        means: `writes wait for its near cache, which was late for ${counted(recalls, 'recall')}, last ${readableTime(lastMsAgo)} ago`,
+        what: `${program} delayed responses from ${node} by up to ${longestMs} ms`,
+        means: `writes wait for its near cache, which was slow to acknowledge ${counted(recalls, 'invalidation')}, most recently ${readableTime(lastMsAgo)} ago`,
         do:
           recalls === 1
             ? 'if the program was killed or has exited, make it call close() first; otherwise check its event loop and network'
@@ -47,8 +47,8 @@ export const greedyPrograms: Check = ({ nodes }) =>
       return {
         level: 'advice',
         node,
-        what: `${programAt(address, token)} asked ${port} for more than its share`,
-        means: `its requests waited for ${readableTime(heldMs)} so that others were served, last ${readableTime(lastMsAgo)} ago`,
-        do: 'nothing if it is a bulk job; otherwise look for a loop, or let it keep fewer operations in flight',
+        what: `${programAt(address, token)} was throttled by ${port} for exceeding its fair share`,
+        means: `its requests waited for ${readableTime(heldMs)} while other clients were served, most recently ${readableTime(lastMsAgo)} ago`,
+        do: 'no action is needed for a bulk job; otherwise check the client for a runaway loop, or reduce its concurrency',
       }
     })

@@ -18,9 +18,9 @@ export const endingCertificates: Check = ({ nodes }) =>
             {
               level: 'wrong' as const,
               node: node.id,
-              what: `the certificate of ${node.id} between ${between} ${ends(daysLeft)}`,
-              means: 'from then on nobody can connect to the node by it',
-              do: 'make another one and copy it over the old files; the node takes it up while it runs',
+              what: `the certificate that ${node.id} presents to ${between} ${ends(daysLeft)}`,
+              means: 'new TLS connections to the node fail once the certificate has expired',
+              do: 'issue a new certificate and overwrite the old files; the node reloads them without a restart',
             },
           ]),
       ...(authorityDaysLeft > AUTHORITY_WARN_DAYS
@@ -29,9 +29,9 @@ export const endingCertificates: Check = ({ nodes }) =>
             {
               level: 'wrong' as const,
               node: node.id,
-              what: `the authority of the certificate of ${node.id} between ${between} ${ends(authorityDaysLeft)}`,
-              means: 'from then on nobody believes any certificate that it has signed',
-              do: 'let all nodes and clients trust another authority too, then make new certificates: docs/operations/security.md',
+              what: `the CA of the certificate that ${node.id} presents to ${between} ${ends(authorityDaysLeft)}`,
+              means: 'every certificate signed by an expired CA is rejected',
+              do: 'have all nodes and clients trust a new CA as well, then reissue the certificates; see docs/operations/security.md',
             },
           ]),
     ]),
@@ -46,9 +46,9 @@ export const doubtedCertificates: Check = ({ nodes }) =>
       .map(({ between, objection }) => ({
         level: 'wrong' as const,
         node: node.id,
-        what: `the certificate of ${node.id} between ${between} is not believed by others`,
+        what: `the certificate that ${node.id} presents to ${between} will be rejected`,
         means: objection,
-        do: 'make another one and copy it over the old files; the node takes it up while it runs',
+        do: 'issue a new certificate and overwrite the old files; the node reloads them without a restart',
       })),
   )
 
@@ -62,8 +62,9 @@ export const wrongClocks: Check = ({ nodes }) =>
         level: 'wrong',
         node: node.id,
         what: `the clock of ${node.id} is ${readableTime(Math.abs(clockAheadMs))} ${clockAheadMs > 0 ? 'ahead' : 'behind'}`,
-        means: 'the others outvote it; if one of them is gone, too, keys may expire early or late',
-        do: 'let chrony or the like set it: chronyc tracking, timedatectl',
+        means:
+          "the other nodes' clocks compensate for now; if one of those nodes fails, keys may expire early or late",
+        do: 'synchronize the clock with NTP; check it with "chronyc tracking" or "timedatectl"',
       },
     ]
   })
@@ -78,8 +79,8 @@ export const slowDisks: Check = ({ nodes }) =>
         level: 'wrong',
         node: node.id,
         what: `the disk of ${node.id} takes ${Math.round(meanWriteMs)} ms for a write`,
-        means: 'what the node leads is as slow, and its leaders may go elsewhere',
-        do: 'look at the disk, at what else uses it, and at its limits of operations in a cloud: iostat -x 5',
+        means: 'writes to the shards that this node leads are slow, and leadership may move to other nodes',
+        do: "check the disk's health, other processes using it, and any cloud IOPS limit: iostat -x 5",
       },
     ]
   })
@@ -93,9 +94,10 @@ export const scarceMemory: Check = ({ nodes }) =>
       {
         level: 'wrong',
         node: node.id,
-        what: `${node.id} takes ${Math.round((usedBytes / limitBytes) * 100)} % of the memory of its container`,
-        means: 'the system ends the node when it needs more, and each time its shards wait for other leaders',
-        do: 'give the container more, or the entries less (--memory): docs/operations/settings.md, "Memory"',
+        what: `${node.id} is using ${Math.round((usedBytes / limitBytes) * 100)} % of its container's memory limit`,
+        means:
+          'the node will be killed if it runs out of memory, and its shards will pause to elect new leaders',
+        do: 'raise the container\'s memory limit or lower --memory; see docs/operations/settings.md, "Memory"',
       },
     ]
   })
@@ -104,4 +106,4 @@ const certificatesOf = (node: Parameters<Check>[0]['nodes'][number]) =>
   node.state === 'unreachable' ? [] : (node.certificates ?? [])
 
 const ends = (days: number): string =>
-  days < 0 ? 'has ended' : `ends ${days === 0 ? 'today' : `in ${days} ${days === 1 ? 'day' : 'days'}`}`
+  days < 0 ? 'has expired' : `expires ${days === 0 ? 'today' : `in ${days} ${days === 1 ? 'day' : 'days'}`}`

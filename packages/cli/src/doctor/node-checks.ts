@@ -13,9 +13,9 @@ export const silentNodes: Check = withPlan((view, { map }) =>
         {
           level: 'advice',
           node: name,
-          what: `${name} is lost, and hosts nothing any more`,
-          means: 'other nodes have taken its place',
-          do: `start it again; if it is gone for good: quorate node remove ${name}`,
+          what: `${name} is lost and no longer hosts any replicas`,
+          means: 'its replicas have been rebuilt on other nodes',
+          do: `restart the node; if it is gone for good: quorate node remove ${name}`,
         },
       ]
     const what = `${name} is ${state}`
@@ -25,8 +25,8 @@ export const silentNodes: Check = withPlan((view, { map }) =>
           level: 'wrong',
           node: name,
           what,
-          means: 'no other node can take its place, as each has a copy of its shards already',
-          do: 'start it again, and look at its log; if it is gone for good, start a new node with --join',
+          means: 'its replicas cannot be replaced, because every eligible node already hosts the same shards',
+          do: 'restart the node and check its log; if it is gone for good, start a new node with --join',
         },
       ]
     const after = readableTime(view.replaceAfterMs)
@@ -36,13 +36,15 @@ export const silentNodes: Check = withPlan((view, { map }) =>
           level: 'wrong',
           node: name,
           what,
-          means: `it has been silent for more than ${after}, so other nodes take its place`,
-          do: 'start it again; if it is gone for good, remove it once it hosts nothing',
+          means: `it has been unreachable for more than ${after}, so its replicas are being rebuilt on other nodes`,
+          do: 'restart the node; if it is gone for good, remove it once it hosts no replicas',
         },
       ]
     const means =
-      view.replaceAfterMs === 0 ? 'nobody takes its place' : `others take its place after ${after}`
-    return [{ level: 'wrong', node: name, what, means, do: 'start it, and look at its log' }]
+      view.replaceAfterMs === 0
+        ? 'its replicas will not be replaced automatically'
+        : `its replicas will be rebuilt on other nodes after ${after}`
+    return [{ level: 'wrong', node: name, what, means, do: 'start the node and check its log' }]
   }),
 )
 
@@ -65,9 +67,9 @@ export const unreachableNodes: Check = ({ nodes, view }) =>
       {
         level: 'wrong',
         node: node.id,
-        what: `${node.id} does not answer`,
-        means: `${seen === undefined ? 'it may be down' : 'other nodes hear it, and clients here do not reach it'}: ${node.error}`,
-        do: `look whether it runs, and whether ${node.clientAddress} can be reached from here`,
+        what: `${node.id} is not responding`,
+        means: `${seen === undefined ? 'it may be down' : 'its peers can reach it, but this machine cannot'}: ${node.error}`,
+        do: `check that the node is running and that ${node.clientAddress} can be reached from here`,
       },
     ]
   })
@@ -79,15 +81,21 @@ export const idleNodes: Check = ({ nodes }) =>
     const what = `${node.id} is ${node.state}`
     if (node.state === 'halted')
       return [
-        { level: 'wrong', node: node.id, what, means: 'it serves nothing any more', do: 'its log says why' },
+        {
+          level: 'wrong',
+          node: node.id,
+          what,
+          means: 'the node has stopped serving requests',
+          do: "check the node's log for the cause",
+        },
       ]
     return [
       {
         level: 'wrong',
         node: node.id,
         what,
-        means: 'it serves nothing yet',
-        do: 'wait a moment, and ask again',
+        means: 'the node is not serving requests yet',
+        do: 'wait a moment, then check again',
       },
     ]
   })
@@ -101,8 +109,8 @@ export const fullDisks: Check = ({ nodes }) =>
             level: 'wrong',
             node: node.id,
             what: `the disk of ${node.id} is full`,
-            means: 'shards that it leads refuse writes, and it takes no more copies',
-            do: 'make space there; writes are accepted again by themselves',
+            means: 'shards that it leads refuse writes, and it accepts no new replicas',
+            do: 'free some disk space; writes resume automatically',
           },
         ],
   )
@@ -113,9 +121,9 @@ export const unfitDisks: Check = withPlan(({ nodes }) =>
     .map(({ name }) => ({
       level: 'wrong',
       node: name,
-      what: `the disk of ${name} is unfit`,
-      means: 'it hangs, or holds what cannot be believed; the node leads nothing',
-      do: `look at the disk and at the node’s log; to empty the node: quorate node drain ${name}`,
+      what: `the disk of ${name} is unhealthy`,
+      means: 'the disk is stalled or holds corrupt data, so the node cannot lead shards',
+      do: `check the disk and the node’s log; to move its replicas away: quorate node drain ${name}`,
     })),
 )
 
@@ -127,8 +135,8 @@ export const mixedVersions: Check = ({ nodes, older }) =>
         {
           level: 'wrong',
           what: `${older.join(', ')} ${older.length === 1 ? 'runs' : 'run'} an older version`,
-          means: 'until all nodes are upgraded, the plan of the cluster cannot be changed',
-          do: 'upgrade the others too, one after the other',
+          means: 'until all nodes are upgraded, the cluster plan cannot be changed',
+          do: 'upgrade the remaining nodes, one at a time',
         },
       ]
 
@@ -140,7 +148,7 @@ export const emptiedNodes: Check = withPlan(({ nodes }) =>
       level: 'advice',
       node: name,
       what: `${name} is drained and empty`,
-      means: 'it can be stopped, and gets no replicas',
+      means: 'the node can be stopped, and will not be assigned replicas',
       do: `quorate node remove ${name}, or to use it again: quorate node undrain ${name}`,
     })),
 )

@@ -9,8 +9,8 @@ export const hiddenPlan: Check = ({ view, nodes, older, shards }) => {
       {
         level: 'advice',
         what: 'all nodes run an older version',
-        means: 'it knows no plan, so the checks of it were left out',
-        do: 'upgrade them, one after the other',
+        means: 'that version has no cluster plan, so the plan checks were skipped',
+        do: 'upgrade the nodes one at a time',
       },
     ]
   // Only the leader of the meta group has the plan. During an outage, advice about rights would send the operator the wrong way.
@@ -18,11 +18,11 @@ export const hiddenPlan: Check = ({ view, nodes, older, shards }) => {
   return [
     {
       level: 'advice',
-      what: 'the plan of the cluster cannot be seen',
-      means: `the checks of it were left out: ${view}`,
+      what: 'cannot read the cluster plan',
+      means: `the plan checks were skipped: ${view}`,
       do: isLed
-        ? 'with tokens, use one that has the right admin; otherwise run this on the machine of a node, with its address in --endpoints'
-        : 'start the missing nodes, and leave the others running: the plan returns once shard meta has a leader',
+        ? "use an admin token; if tokens are disabled, run this on a node's machine with its address in --endpoints"
+        : 'start the missing nodes, and leave the others running: the plan can be read once the meta group has a leader',
     },
   ]
 }
@@ -32,7 +32,7 @@ export const pausedMoves: Check = withPlan(({ paused, next }) =>
     ? [
         {
           level: 'wrong',
-          what: `moves are paused${next.length > 0 ? `, and ${next.length} ${next.length === 1 ? 'waits' : 'wait'}` : ''}`,
+          what: `moves are paused${next.length > 0 ? `, and ${next.length} ${next.length === 1 ? 'is' : 'are'} pending` : ''}`,
           means: 'lost copies are not replaced, and drained nodes are not emptied',
           do: 'quorate rebalance resume',
         },
@@ -44,15 +44,15 @@ export const waitingPlan: Check = withPlan(({ paused, waits, slots }) => {
   if (paused) return []
   const replicas = {
     level: 'wrong',
-    what: `a move waits: ${waits}`,
-    means: 'the cluster cannot become what it should be',
-    do: 'mostly another node is needed: start one with --join; quorate rebalance status shows the rest',
+    what: `a move is blocked: ${waits}`,
+    means: 'replicas cannot be placed as planned',
+    do: 'usually another node is needed: start one with --join; see "quorate rebalance status" for details',
   } as const
   const ofSlots = {
     level: 'advice',
-    what: `slots wait: ${slots?.waits}`,
-    means: 'shards do not have the slots yet that they are to get',
-    do: 'quorate rebalance status --watch shows whether they move by themselves',
+    what: `slot moves are blocked: ${slots?.waits}`,
+    means: 'some shards have not received their planned slots yet',
+    do: 'check whether the moves resume: quorate rebalance status --watch',
   } as const
   return [...(waits === null ? [] : [replicas]), ...(slots?.waits == null ? [] : [ofSlots])]
 })
@@ -65,8 +65,8 @@ export const singleCopies: Check = withPlan(({ copies, nodes }, { map }) => {
   return [
     {
       level: 'advice',
-      what: isSmall ? `there are fewer than three nodes` : 'there is one copy of some shards',
-      means: 'if a node is gone, some keys are not served, and lost with its disk',
+      what: isSmall ? `there are fewer than three nodes` : 'some shards have only one copy',
+      means: 'if a node fails, some keys become unavailable; if its disk is lost, so are those keys',
       do: isSmall ? 'start more nodes with --join' : 'quorate rebalance set --copies 3',
     },
   ]
@@ -79,7 +79,8 @@ export const keptNodes: Check = withPlan(({ replaceAfterMs }) =>
         {
           level: 'advice',
           what: 'lost nodes are not replaced',
-          means: 'after a loss there is a copy too few until somebody acts, and new nodes get no share',
+          means:
+            'shards stay under-replicated after a node is lost until an operator acts, and new nodes get no replicas',
           do: 'start all nodes with --replace-after 5m',
         },
       ],

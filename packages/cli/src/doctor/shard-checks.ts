@@ -20,9 +20,9 @@ export const unservedShards: Check = ({ nodes, map }) => {
       what: `${shardsNamed(unserved)} ${unserved.length === 1 ? 'has' : 'have'} no leader`,
       means:
         unserved[0] === META_GROUP && unserved.length === 1
-          ? 'keys are served, and nothing about the cluster can be changed'
+          ? 'keys are still served, but the cluster configuration cannot be changed'
           : 'their keys can neither be read nor written',
-      do: `most of their nodes have to run: ${hosts.join(', ')}`,
+      do: `make sure that a majority of each shard's nodes are running: ${hosts.join(', ')}`,
     },
   ]
 }
@@ -33,9 +33,9 @@ export const formingSlots: Check = ({ map }) =>
     : [
         {
           level: 'wrong',
-          what: 'some slots belong to no shard yet',
+          what: 'some slots are not assigned to a shard yet',
           means: 'the cluster is still forming, and does not serve all keys',
-          do: 'start all nodes that --bootstrap names',
+          do: 'start all nodes listed in --bootstrap',
         },
       ]
 
@@ -46,8 +46,8 @@ export const failingReplicas: Check = ({ shards }) =>
     .map(({ group, failing }) => ({
       level: 'wrong',
       what: `${shardsNamed([group])}: ${failing.join('; ')}`,
-      means: 'this copy serves nothing; the others go on',
-      do: 'restart the node if the replica is stopped; if it is condemned or stops again, start the node empty, but only while all shards are served',
+      means: 'this replica is out of service; the other replicas are not affected',
+      do: 'if the replica is stopped, restart the node; if it is condemned (quarantined) or stops again, restart with an empty data directory, but only while all shards are available',
     }))
 
 export const missingCopies: Check = withPlan(({ copies, nodes, underWay, next, replaceAfterMs }, facts) => {
@@ -63,10 +63,10 @@ export const missingCopies: Check = withPlan(({ copies, nodes, underWay, next, r
     {
       level: 'wrong',
       what: `${shardsNamed(short.map(({ group }) => group))} ${short.length === 1 ? 'has' : 'have'} fewer than ${copies} copies`,
-      means: 'they bear fewer losses than they should',
+      means: 'under-replicated shards tolerate fewer node failures',
       do:
         isUnderWay || replaceAfterMs > 0
-          ? 'more copies are made by themselves: quorate moves'
+          ? 'replicas are being added automatically; to follow them: quorate moves'
           : 'quorate rebalance apply',
     },
   ]
@@ -92,7 +92,7 @@ export const unevenLeaders: Check = (facts) => {
           level: 'advice',
           node: busiest,
           what: `${busiest} leads ${led.length} of ${counted(total, 'shard')}`,
-          means: 'it does more than its share; this evens out by itself after some minutes',
+          means: 'the node carries more load than the others; leaders rebalance automatically within minutes',
           do: `quorate shard transfer-leader ${shard} --to ${idle}`,
         },
       ]

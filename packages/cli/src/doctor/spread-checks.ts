@@ -32,8 +32,8 @@ function majorities(place: Place, nodes: readonly NodeView[], { map }: Facts): F
       level: 'advice',
       what: `${isAll ? 'all' : 'most'} copies of ${named(shared, map)} are ${where} one ${kind}`,
       means: isAll
-        ? `when that ${kind} is gone, so are they`
-        : `when that ${kind} is gone, the copies that are left are too few to serve`,
+        ? `if that ${kind} fails, all copies fail with it`
+        : `if that ${kind} fails, the remaining copies cannot form a majority`,
       // With two places, one always has most of three copies.
       do: remedy(place, nodes, isAll ? 2 : 3),
     },
@@ -51,7 +51,7 @@ function pairsOnHost(nodes: readonly NodeView[], { map }: Facts): Finding[] {
     {
       level: 'advice',
       what: `two copies of ${named(shared, map)} are on one host`,
-      means: 'they bear the loss of that host, but not of a second one',
+      means: 'the affected shards survive the loss of that host, but not of a second one',
       do: remedy(hosts, nodes, Math.max(...shared.map(({ copies }) => copies))),
     },
   ]
@@ -70,8 +70,9 @@ function hiddenMachines(nodes: readonly NodeView[], facts: Facts): Finding[] {
     return [
       {
         level: 'advice',
-        what: `${names.join(', ')} run on one machine, which neither their addresses nor their labels tell`,
-        means: 'the cluster may put several copies of a shard there, and they would be gone together',
+        what: `${names.join(', ')} run on one machine, but their addresses and labels do not show it`,
+        means:
+          'the cluster may put several copies of a shard on that machine, where they would fail together',
         do: `give each of them the same label, as in: quorate node label ${names[0]} host=NAME`,
       },
     ]
@@ -104,9 +105,9 @@ function remedy(place: Place, nodes: readonly NodeView[], needed: number): strin
     new Set(some.flatMap((node) => place.of(node) ?? [])).size
   const lost = nodes.filter(({ state }) => state === 'lost')
   if (count(nodes.filter((node) => !lost.includes(node))) >= needed)
-    return 'quorate rebalance plan shows whether they will be spread'
+    return 'check whether the copies will be spread out: quorate rebalance plan'
   const add = `add nodes ${place.where} another ${place.kind}`
   return count(nodes) >= needed
     ? `start ${lost.map(({ name }) => name).join(', ')} again, or ${add}; the copies are then spread again`
-    : `${add}; quorate node label says where a node stands`
+    : `${add}; set a node's location with "quorate node label"`
 }

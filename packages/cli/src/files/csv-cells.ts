@@ -49,7 +49,7 @@ export function valueInCell(cell: string, type: CellType | undefined, style: Cel
   if (type === 'text') return textIn(cell)
   if (type === 'number') {
     const number = numberInCell(cell.trim(), style)
-    if (number === null) throw new UnfitError(`${quoted(cell)} is no number, or has too many digits`)
+    if (number === null) throw new UnfitError(`${quoted(cell)} is not a number, or has too many digits`)
     return number
   }
   const number = CODE.test(cell) ? null : numberInCell(cell, style)
@@ -84,7 +84,7 @@ function numberInCell(cell: string, { decimal, delimiter }: CellStyle): number |
 }
 
 const twoMeanings = (cell: string): UnfitError =>
-  new UnfitError(`${quoted(cell)} has two meanings: add --decimal point, --decimal comma or --type text`)
+  new UnfitError(`${quoted(cell)} is ambiguous: add --decimal point, --decimal comma or --type text`)
 
 /** The longest double has about 1,100 characters. Millions of groups of digits would overflow the stack of a regular expression. */
 const NUMBER_CHARACTERS_MAX = 2_000

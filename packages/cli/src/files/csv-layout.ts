@@ -35,7 +35,7 @@ export const rowOptions: Options = {
 export const tooManyCells = (line: number): HintedError =>
   new HintedError(
     `the row in line ${line} has more than ${CELLS_MAX} cells`,
-    'put quotes around a value that contains the delimiter, and check that the file has line ends',
+    'put quotes around a value that contains the delimiter, and check that the file has line breaks',
   )
 
 const DELIMITERS = [',', ';', '\t', '|']
@@ -51,7 +51,7 @@ export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) 
   const [, told] = /^"?sep=(.)"?[,;\t]*[\r\n]*$/i.exec(all[0] ?? '') ?? []
   const skipped = Math.max(flags.skipLines ?? 0, told === undefined ? 0 : 1)
   if (skipped >= all.length && flags.skipLines !== undefined)
-    throw new UsageError(`--skip-lines ${skipped} leaves nothing of the beginning of the file`)
+    throw new UsageError(`--skip-lines ${skipped} skips too many lines to detect the file's layout`)
   const named = flags.delimiter ?? told
   const delimiters = named === undefined ? DELIMITERS : [named]
   const behind = (lines: number) => ({ lines, characters: all.slice(0, lines).join('').length })
@@ -62,7 +62,7 @@ export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) 
   for (const [at, line] of lines.slice(0, first + (flags.columns === undefined ? LINES_MAX : 1)).entries()) {
     const delimiter = delimiters.find((one) => isHeader(rowsIn(line, one, { trim: true })[0] ?? []))
     if (delimiter === undefined) continue
-    if (at > first) note(`the header is line ${skipped + at + 1}; the lines above it are not read`)
+    if (at > first) note(`the header is line ${skipped + at + 1}; the lines above it are ignored`)
     const [names = []] = rowsIn(line, delimiter, { trim: true })
     if (names.length > CELLS_MAX) throw tooManyCells(skipped + at + 1)
     const columns = columnsOf(flags.columns ?? names, note)
@@ -129,12 +129,12 @@ function noHeader(text: string, line: number, { columns }: LayoutFlags): UsageEr
   const shown = `line ${line} is ${quoted(text.trimEnd())}`
   if (columns !== undefined)
     return new UsageError(
-      `cannot tell which delimiter makes ${columns.length} columns: ${shown}`,
+      `cannot detect a delimiter that gives ${columns.length} columns: ${shown}`,
       `name every column in --columns, and add for example --delimiter ';'`,
     )
   return new UsageError(
-    `no header names the columns key and value: ${shown}`,
-    `name the columns in their order with --columns key,value; if this line is a header, add --skip-lines ${line}`,
+    `no header with key and value columns found: ${shown}`,
+    `list the columns in order with --columns key,value; if this line is a header, add --skip-lines ${line}`,
   )
 }
 
@@ -145,10 +145,10 @@ function columnsOf(names: readonly string[], note: (text: string) => void): Layo
     if (name === '') return 'unnamed'
     if (suggestsLife(name))
       throw new UsageError(
-        `the column ${quoted(name)} is unknown, and without it no entry would expire`,
-        `call it ${LIFE_FIELDS}, in the file or with --columns; there, - skips a column`,
+        `the column ${quoted(name)} looks like an expiry but is not recognized, so the entries would never expire`,
+        `rename it to ${LIFE_FIELDS} in the file or with --columns, or skip it with - in --columns`,
       )
-    if (name !== '-') note(`the column ${quoted(name)} is not read`)
+    if (name !== '-') note(`the column ${quoted(name)} is ignored`)
     return 'other'
   })
   const twice = columns.find((one, at) => one !== 'other' && one !== 'unnamed' && columns.indexOf(one) < at)

@@ -44,7 +44,7 @@ export async function* readCsv(texts: AsyncIterable<string>, reading: CsvReading
     if (openHeader !== null && text !== '')
       throw new HintedError(
         `line ${openHeader} is too long for a header`,
-        'check that the file has line ends',
+        'check that the file has line breaks',
       )
     if (rows !== null) yield await rows.take(text)
     else {
@@ -161,7 +161,7 @@ class Rows {
     const { line, isShort } = this.#latest
     if (isShort) throw cutOff(line)
     this.#reading.note(
-      `the row in line ${line} has no line end: if the file was cut off, its last cell is not whole`,
+      `the row in line ${line} has no trailing newline: if the file was cut off, its last cell may be incomplete`,
     )
   }
 
@@ -170,7 +170,7 @@ class Rows {
     const isSame = cells.every((cell, at) => [undefined, this.#layout.columns[at]].includes(fieldOf(cell)))
     if (isSame) throw new UnfitError('the row repeats the header')
     throw new HintedError(
-      `line ${this.#line} is a second header, with other columns than the first`,
+      `line ${this.#line} is a second header, and its columns differ from the first`,
       'import the two parts of the file separately',
     )
   }
@@ -189,13 +189,13 @@ class Rows {
       const key = keyInCell(this.#contentOf('key', given.key ?? '', cells))
       if (this.#reading.quotes === false && key.startsWith('"') && key.endsWith('"'))
         this.#warnings.quotedKey(this.#line)
-      if (key !== key.trim()) note('some keys begin or end with a blank, which stays a part of the key')
+      if (key !== key.trim()) note('some keys begin or end with whitespace, which is kept as part of the key')
       return key
     }
     return readLine(this.#line, readKey, () => {
       if (given.unnamed !== undefined)
         throw new UnfitError(
-          `${quoted(given.unnamed)} is in no column: a cell with ${quoted(delimiter)} needs quotes`,
+          `${quoted(given.unnamed)} is outside the named columns: a cell that contains ${quoted(delimiter)} needs quotes`,
         )
       // Under `key,value,note`, the row `a,1,5,` is the value `1,5` without a note as well as the value 1 with the note 5.
       if (cells.length > columns.length && this.#namedColumns > 2)
@@ -223,7 +223,7 @@ class Rows {
     const { backslashEscapes, quotes } = this.#reading
     // An escape has up to four characters for a byte, and an apostrophe may stand before a text. Later steps are slow on longer cells.
     if (cell.length > (backslashEscapes ? 4 : 1) * limits.valueBytes + 1)
-      throw new UnfitError(`the ${field} is too long: a value has at most ${limits.valueBytes} bytes`)
+      throw new UnfitError(`the ${field} is too long: the limit for a value is ${limits.valueBytes} bytes`)
     const isPlainTsv = quotes === false && this.#layout.delimiter === '\t'
     if (isPlainTsv && cell === 'NULL') this.#warnings.nullAsText(this.#line)
     if (backslashEscapes && cell === '\\N') throw new UnfitError(`the ${field} is NULL`)
@@ -251,15 +251,16 @@ function typeIn(cell: string = ''): CellType | undefined {
   if (isMissing(cell)) return undefined
   const name = cell.trim().toLowerCase()
   const type = cellTypes.find((one) => one === name)
-  if (type === undefined && name !== '') throw new UnfitError(`type is text or number, not ${quoted(cell)}`)
+  if (type === undefined && name !== '')
+    throw new UnfitError(`type must be text or number, got ${quoted(cell)}`)
   return type
 }
 
 /** Such a row may have lost its deadline, or digits of its value. */
 const cutOff = (line: number): HintedError =>
   new HintedError(
-    `the file seems cut off in line ${line}: the row lacks cells and a line end`,
-    'export or copy the file again; if the row is whole, add a line end',
+    `the file seems cut off in line ${line}: the row has missing cells and no trailing newline`,
+    'export or copy the file again; if the row is complete, add a newline',
   )
 
 /** Behind a stray quote nobody can tell where rows begin, so the fault ends the whole import. */
@@ -267,12 +268,12 @@ function brokenRow({ code, index }: CsvError, line: number): HintedError {
   if (typeof index === 'number' && index >= CELLS_MAX) return tooManyCells(line)
   if (code === 'CSV_MAX_RECORD_SIZE')
     return new HintedError(
-      `the row in line ${line} does not end within ${LINE_CHARACTERS_MAX} bytes, which no entry needs`,
+      `the row in line ${line} exceeds the limit of ${LINE_CHARACTERS_MAX} bytes`,
       'check that each quote in this row is closed',
     )
   if (code === 'CSV_QUOTE_NOT_CLOSED')
     return new HintedError(
-      `the row in line ${line} does not end: the file is cut off, or a quote is not closed`,
+      `the row in line ${line} is unterminated: the file is cut off, or a quote is not closed`,
       'export or copy the file again, or correct this row; if quotes are ordinary characters in this file, add --no-quotes',
     )
   return new HintedError(

@@ -35,7 +35,7 @@ export class CellWarnings {
     if (number !== null && digits !== null && !this.#given.has('mixed'))
       this.#once(
         'mixed',
-        `${quoted(number.cell)} in line ${number.line} is read as a number, but ${quoted(digits.cell)} in line ${digits.line} as a text; add --type text if all values are texts`,
+        `${quoted(number.cell)} in line ${number.line} is read as a number, but ${quoted(digits.cell)} in line ${digits.line} as text; add --type text if all values are text`,
       )
   }
 
@@ -45,19 +45,19 @@ export class CellWarnings {
     if (escape !== undefined)
       this.#once(
         'escape',
-        `line ${line} has ${escape}, which is read as it stands; if PostgreSQL's COPY or MySQL wrote the file, add --backslash-escapes`,
+        `line ${line} has ${escape}, which is read literally; if PostgreSQL's COPY or MySQL wrote the file, add --backslash-escapes`,
       )
   }
 
   /** `mysql --batch` writes a missing value and the text NULL alike. */
   nullAsText(line: number): void {
-    this.#once('null', `line ${line}: NULL is read as a text; leave rows without a value out of the file`)
+    this.#once('null', `line ${line}: NULL is read as text; leave rows without a value out of the file`)
   }
 
   quotedKey(line: number): void {
     this.#once(
       'quotes',
-      `line ${line}: the quotes stay a part of the key; add --quotes if they enclose cells`,
+      `line ${line}: the quotes are kept as part of the key; add --quotes if they enclose cells`,
     )
   }
 

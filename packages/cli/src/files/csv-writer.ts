@@ -16,7 +16,7 @@ export function csvFormat({ delimiter, decimal = 'point' }: CellStyle, hasEvictC
     write: (value) => {
       if (typeof value === 'string') return { cell: cellOfText(value), type: 'text' }
       if (typeof value === 'number') return { cell: cellOfNumber(value, decimal), type: 'number' }
-      throw new UnfitError('neither a text nor a number')
+      throw new UnfitError('the value is neither a string nor a number')
     },
     read: ({ cell, type }) => valueInCell(cell, type, { delimiter }),
   }
@@ -25,11 +25,13 @@ export function csvFormat({ delimiter, decimal = 'point' }: CellStyle, hasEvictC
       BYTE_ORDER_MARK +
       row('key', 'value', 'type', 'expiresAt', 'codec', ...(hasEvictColumn ? ['evict'] : [])),
     lineOf: ({ key, stored, expiresAt, evict }) => {
-      if (!isUtf8(key)) throw new UnfitError('CSV cannot hold a key that is no text')
+      if (!isUtf8(key)) throw new UnfitError('CSV cannot hold a binary key')
       const value = exactly(stored, notation)
-      if (value === null) throw new UnfitError('CSV holds only texts and numbers')
+      if (value === null) throw new UnfitError('CSV can hold only strings and numbers')
       if (evict === false && !hasEvictColumn)
-        throw new UnfitError('it has evict: false, and the file was begun without that column: export again')
+        throw new UnfitError(
+          'the entry has evict: false, but the export started without an evict column: run the export again',
+        )
       const { cell, type } = value.written
       return row(
         inQuotes(cellOfText(Buffer.from(key).toString())),

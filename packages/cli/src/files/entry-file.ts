@@ -38,17 +38,14 @@ export async function openEntryFile(
   await refuseUtf8AsCodePage(chunks, encoding, reading.note)
   const start = new TextDecoder(encoding).decode(head).trimStart()
   if (reading.format !== 'csv' && /^\[\s*[{\]]/.test(start))
-    throw new UsageError(
-      'the file is one array of JSON, not JSON lines',
-      `jq -c '.[]' FILE | quorate import -`,
-    )
+    throw new UsageError('the file is a JSON array, not JSON lines', `jq -c '.[]' FILE | quorate import -`)
   // A key in CSV may begin with a hash tag, such as {user7}.
   const format = reading.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')
   const texts = (): AsyncGenerator<string> => textsOf(chunks, encoding)
   if (format === 'jsonl') {
     if (reading.backslashEscapes)
       throw new UsageError(
-        '--backslash-escapes is for CSV, and the file has JSON lines',
+        '--backslash-escapes applies only to CSV, but the file contains JSON lines',
         'psql -At and mysql --raw write JSON without further escapes',
       )
     return { bytes: stats.size, lines: () => readJsonLines(texts(), reading) }
@@ -69,7 +66,7 @@ async function* chunksOf(
     // The second reading relies on what the first one found.
     const now = await handle.stat()
     if (bytesRead === 0 || now.size !== size || now.mtimeMs !== mtimeMs)
-      throw new HintedError('the file changed while it was read', 'import it again once it is complete')
+      throw new HintedError('the file changed while it was being read', 'import it again once it is complete')
     at += bytesRead
     yield buffer.subarray(0, bytesRead)
   }

@@ -26,7 +26,7 @@ export type Line = { readonly line: number } & (
   | ({ readonly type: 'entry' } & FileEntry)
   | { readonly type: 'lock'; readonly key: Uint8Array }
   /** `key` is null if not even the key could be read. */
-  | { readonly type: 'unfit'; readonly key: Uint8Array | null; readonly reason: string }
+  | { readonly type: 'invalid'; readonly key: Uint8Array | null; readonly reason: string }
 )
 
 /** Makes the text of a file. */
@@ -60,7 +60,7 @@ export function readLine(
     return rest === 'lock' ? { type: 'lock', line, key } : { type: 'entry', line, key, ...rest }
   } catch (error) {
     if (!(error instanceof UnfitError || error instanceof QuorateError)) throw error
-    return { type: 'unfit', line, key, reason: shortened(error.message, REASON_MAX) }
+    return { type: 'invalid', line, key, reason: shortened(error.message, REASON_MAX) }
   }
 }
 

@@ -37,7 +37,7 @@ function ttlIn(field: Field, text: string, unit: string): number {
       unit === ''
         ? 'needs a unit, as in 60s, 5m, 12h or 7d (ttlSeconds and ttlMs take bare numbers)'
         : 'needs a positive number, or -1 for no expiry'
-    throw new UnfitError(`${field} ${quoted(text)} ${form}, and is ${limits.ttlMs / 86_400_000} days at most`)
+    throw new UnfitError(`${field} ${quoted(text)} ${form}; the maximum is ${limits.ttlMs / 86_400_000} days`)
   }
 }
 
@@ -71,10 +71,10 @@ function deadlineIn(text: string, timeZone: TimeZone | undefined): number {
     )
   if (offset !== undefined) return local - offset
   if (timeZone === undefined)
-    throw new UnfitError(`expiresAt ${quoted(text)} names no time zone: add for example --time-zone UTC`)
+    throw new UnfitError(`expiresAt ${quoted(text)} has no time zone: add an option such as --time-zone UTC`)
   const [deadline, other] = utcTimesOf(local, timeZone)
   if (deadline !== undefined && other === undefined) return deadline
   throw new UnfitError(
-    `expiresAt ${quoted(text)} ${deadline === undefined ? 'does not exist' : 'occurs twice'} in this time zone, because its clocks change: write the time with its offset`,
+    `expiresAt ${quoted(text)} ${deadline === undefined ? 'does not exist' : 'occurs twice'} in this time zone because of a clock change: include the UTC offset`,
   )
 }

@@ -107,7 +107,7 @@ async function* entriesOf({ cache, call, selection, pace }: ExportSource): Async
     }
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
-    const hint = 'use a token with the right read; if it is limited to some keys, choose those with --prefix'
+    const hint = 'use a token with the read right; if it is limited to some keys, select them with --prefix'
     throw new QuorateError(error.code, error.outcome, error.message, { hint })
   }
 }

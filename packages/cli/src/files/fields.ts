@@ -47,7 +47,8 @@ export function textOf(given: unknown): string {
 export function codecOf({ codec }: Given, otherwise: CodecName): CodecName {
   if (isMissing(codec)) return otherwise
   const name = codecNames.find((one) => one === textOf(codec).toLowerCase())
-  if (name === undefined) throw new UnfitError(`codec is msgpack, json or raw, not ${quoted(textOf(codec))}`)
+  if (name === undefined)
+    throw new UnfitError(`codec must be msgpack, json or raw, got ${quoted(textOf(codec))}`)
   return name
 }
 
@@ -59,6 +60,6 @@ const FALSE = /^(?:false|f|no|0)$/i
 export function evictOf({ evict }: Given, warn: (message: string) => void): Pick<FileEntry, 'evict'> {
   if (isMissing(evict) || TRUE.test(textOf(evict))) return {}
   if (FALSE.test(textOf(evict))) return { evict: false }
-  warn('evict is ignored where it is neither true nor false, so the cluster may evict those entries')
+  warn('evict values other than true or false are ignored, so the cluster may evict those entries')
   return {}
 }

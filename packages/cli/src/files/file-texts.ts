@@ -13,8 +13,8 @@ const others: readonly (readonly [start: string, what: string, hint: string])[] 
   ['\x1f\x8b', 'is compressed', 'gunzip -c FILE | quorate import -'],
   ['PK\x03\x04', 'is a workbook or a ZIP archive', 'save the sheet as CSV'],
   ['\xd0\xcf\x11\xe0', 'is a workbook', 'save the sheet as CSV'],
-  ['quorate backup\n', 'is a backup', 'quorate restore reads it'],
-  ['REDIS00', 'is a dump of Redis', 'quorate import reads JSON lines and CSV'],
+  ['quorate backup\n', 'is a backup', 'use "quorate restore" instead'],
+  ['REDIS00', 'is a Redis RDB dump', 'quorate import reads JSON lines and CSV'],
   ['\xff\xfe\0\0', 'is UTF-32', 'save it as UTF-8'],
   ['\0\0\xfe\xff', 'is UTF-32', 'save it as UTF-8'],
 ]
@@ -40,8 +40,8 @@ export function encodingOf(head: Uint8Array, named: string | undefined): string 
   if (little > Math.max(4 * big, half)) return 'utf-16le'
   if (big > Math.max(4 * little, half)) return 'utf-16be'
   throw new UsageError(
-    'the file has NUL bytes, and may be no text',
-    'if it is text, name its --encoding, for example utf-8',
+    'the file contains NUL bytes and may be binary',
+    'if it is text, specify its --encoding, for example utf-8',
   )
 }
 
@@ -67,12 +67,12 @@ function notDecoded(line: number, encoding: string): HintedError {
   const iconv = iconvNameOf(encoding)
   if (iconv !== undefined)
     return new HintedError(
-      `line ${line} is not valid ${encoding}, or has a character of it that Node cannot decode`,
+      `line ${line} is not valid ${encoding}, or has a character that Node cannot decode`,
       `save the file as UTF-8, or convert it: iconv -f ${iconv} -t UTF-8 FILE | quorate import -`,
     )
   return new HintedError(
     `line ${line} is not valid ${encoding}`,
-    "name the file's encoding; Excel in Western Europe and America saves CSV with --encoding windows-1252",
+    "specify the file's encoding; Excel in Western Europe and America saves CSV with --encoding windows-1252",
   )
 }
 
@@ -114,19 +114,19 @@ export async function refuseUtf8AsCodePage(
     // These use pairs of bytes, and a few such pairs are often valid UTF-8 by chance.
     if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
       note(
-        `the file is read as ${encoding}, but is also valid UTF-8: check its letters, or leave --encoding out`,
+        `the file is read as ${encoding}, but is also valid UTF-8: check its non-ASCII characters, or omit --encoding`,
       )
     return
   }
   if (notUtf8 === undefined && (surelyUtf8 ?? maybeUtf8) !== undefined)
-    throw new UsageError(`the file is UTF-8, not ${encoding}`, 'leave --encoding out')
+    throw new UsageError(`the file is UTF-8, not ${encoding}`, 'omit --encoding')
   if (surelyUtf8 !== undefined)
     throw new UsageError(
       `the file seems to mix encodings: line ${surelyUtf8} is valid UTF-8, and line ${notUtf8} is not`,
       `import its parts separately; if all of it is ${encoding}, save it as UTF-8`,
     )
   if (maybeUtf8 !== undefined)
-    note(`line ${maybeUtf8} is read as ${encoding}, but is also valid UTF-8: check its letters`)
+    note(`line ${maybeUtf8} is read as ${encoding}, but is also valid UTF-8: check its non-ASCII characters`)
 }
 
 /** The number of the first line of each kind. Lines of ASCII alone are of no kind. */

@@ -23,11 +23,13 @@ export interface FileFlags extends ClientOptions, SelectionFlags {
 export const addFileOptions = (command: Command, rate: number): Command =>
   addSelection(addClientOptions(command))
     .addOption(
-      new Option('--rate <entries>', 'entries per second, where each kB of a large one counts; 0: no limit')
+      new Option('--rate <entries>', 'entries per second; a large entry counts once per kB; 0: no limit')
         .argParser(parseEntryRate)
         .default(rate * ENTRY_BYTES_MIN, String(rate)),
     )
-    .addOption(choiceOption('--format <name>', 'format of the file, if its name does not tell', formatNames))
+    .addOption(
+      choiceOption('--format <name>', 'file format, if the extension does not indicate it', formatNames),
+    )
     .option('--delimiter <character>', 'CSV: the character between cells, or tab', parseDelimiter)
     .addOption(choiceOption('--decimal <mark>', 'CSV: the decimal mark of numbers', decimalMarks))
 
@@ -50,11 +52,13 @@ function parseEntryRate(text: string): number {
   const [, entries] = /^(\d{1,9})(?:\/s)?$/.exec(text) ?? []
   if (entries !== undefined) return Number(entries) * ENTRY_BYTES_MIN
   if (/^[\d.]+\s*[km]i?b(?:\/s)?$/i.test(text)) return parseRate(text)
-  throw new InvalidArgumentError('Write a number of entries, such as 5000, or 5MB, or 0 for no limit.')
+  throw new InvalidArgumentError(
+    'Expected a number of entries such as 5000, a size such as 5MB, or 0 for no limit.',
+  )
 }
 
 function parseDelimiter(text: string): string {
   if (/^(?:tab|\\t|\t)$/i.test(text)) return '\t'
   if (/^[,;|]$/.test(text)) return text
-  throw new InvalidArgumentError(`Write , or ';' or '|' or tab.`)
+  throw new InvalidArgumentError(`Expected ',', ';', '|' or tab.`)
 }

@@ -77,7 +77,7 @@ export async function* wantedEntries(parts: ImportParts, last: LastLines): Async
     for (const line of lines) {
       const { key } = line
       if (key !== null && select({ key }) !== null) counts.leftOut += 1
-      else if (line.type === 'unfit') {
+      else if (line.type === 'invalid') {
         counts.refused += 1
         refusals.add(line.line, key, line.reason)
       } else if (!last.isLast(line.key, line.line)) counts.superseded += 1
@@ -214,8 +214,8 @@ export class EntryWriter {
     if (this.#failed < FAILED_MAX) return
     const hint =
       code === 'NOT_ALLOWED'
-        ? 'use a token with the right write; if it is limited to some keys, choose those with --prefix'
-        : 'quorate doctor says what is wrong with the cluster; then run the same command again'
+        ? 'use a token with the write right; if it is limited to some keys, select them with --prefix'
+        : 'run "quorate doctor" to diagnose the cluster, then run the same command again'
     this.#failure ??= new QuorateError(
       code,
       outcome,

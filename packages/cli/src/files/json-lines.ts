@@ -73,15 +73,13 @@ export async function* readJsonLines(
   for await (const text of texts) {
     yield splitter.take(text).flatMap(read)
     if (splitter.rest.length > LINE_CHARACTERS_MAX)
-      throw new HintedError(
-        `line ${count + 1} has over ${LINE_CHARACTERS_MAX} characters, which no entry needs`,
-      )
+      throw new HintedError(`line ${count + 1} exceeds the limit of ${LINE_CHARACTERS_MAX} characters`)
   }
   const rest = splitter.rest.trim()
   if (rest.startsWith('{') && isCutOff(rest))
     throw new HintedError(
       `the file is cut off in line ${count + 1}`,
-      'export or copy it again; to import the lines before, delete this line',
+      'export or copy it again; to import only the preceding lines, delete this line',
     )
   yield read(rest)
 }
@@ -132,16 +130,16 @@ function lineIn(json: string, line: number, reading: JsonReading, rounded: (toke
 
 function objectIn(json: string): object {
   if (hasMoreElementsThan(json, ELEMENTS_MAX))
-    throw new UnfitError(`the line has more parts than fit in a value of ${limits.valueBytes} bytes`)
+    throw new UnfitError(`the line has more elements than fit in a value of ${limits.valueBytes} bytes`)
   let parsed: unknown
   try {
     parsed = JSON.parse(json)
   } catch (error) {
-    throw new UnfitError(`not a whole object of JSON on one line: ${messageOf(error)}`)
+    throw new UnfitError(`expected one complete JSON object per line: ${messageOf(error)}`)
   }
   if (!isRecord(parsed)) throw new UnfitError('not an object with "key" and "value"')
   if (Object.keys(parsed).length > MEMBERS_MAX)
-    throw new UnfitError(`the line has more than ${MEMBERS_MAX} members`)
+    throw new UnfitError(`the line has more than ${MEMBERS_MAX} fields`)
   return parsed
 }
 
@@ -153,8 +151,9 @@ function takeMembers(members: object, given: Given, { note }: JsonReading): stri
   let fault: string | null = null
   for (const [name, member] of Object.entries(members)) {
     const field = fieldOf(name)
-    if (field === undefined && suggestsLife(name)) fault = `${quoted(name)} is unknown: write ${LIFE_FIELDS}`
-    else if (field === undefined || field === 'type') note(`the member ${quoted(name)} is not read`)
+    if (field === undefined && suggestsLife(name))
+      fault = `${quoted(name)} is not a known field: use ${LIFE_FIELDS}`
+    else if (field === undefined || field === 'type') note(`the field ${quoted(name)} is ignored`)
     else if (field in given) fault = `the line has "${field}" twice`
     else given[field] = member
   }

@@ -29,7 +29,7 @@ export class LastLines {
     if (!this.#last.has(name)) this.#bytesLeft -= key.length + MAP_ENTRY_BYTES
     if (this.#bytesLeft < 0)
       throw new HintedError(
-        `over ${this.#last.size} keys are in the file more than once, which is too many to remember`,
+        `over ${this.#last.size} keys appear in the file more than once, which is too many to deduplicate`,
         'import it in parts: choose them with --prefix, or split the file and add --replace',
       )
     this.#last.set(name, line)

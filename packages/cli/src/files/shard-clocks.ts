@@ -45,7 +45,7 @@ export class ShardClocks {
     }
     await this.#cache.set(key, 0, { ...this.#call, ifVersion: Number.MAX_SAFE_INTEGER, observer })
     const [offset] = offsets
-    if (offset === undefined) throw new Error('an answer without a position')
+    if (offset === undefined) throw new Error('the response has no log position')
     return offset
   }
 }

@@ -11,7 +11,7 @@ export function storedOf(value: unknown, codec: CodecName): Stored {
   if (Number.isSafeInteger(value) && !Object.is(value, -0)) return value as number
   const bytes = codecs[codec].encode(value)
   if (bytes.length > limits.valueBytes)
-    throw new UnfitError(`a value has at most ${limits.valueBytes} bytes, this one ${bytes.length}`)
+    throw new UnfitError(`a value must be at most ${limits.valueBytes} bytes, got ${bytes.length}`)
   return bytes
 }
 

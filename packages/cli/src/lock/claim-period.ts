@@ -43,7 +43,10 @@ export async function claimPeriod(
   const readAt = performance.now()
   if (last !== undefined) {
     if (!isStart(last.value))
-      throw new HintedError(`the key ${key} has a value of its own`, 'give the lock another name')
+      throw new HintedError(
+        `the key ${key} is needed for --once, but already holds an unrelated value`,
+        'give the lock another name',
+      )
     const { startedAt, keptMs } = last.value
     if (Math.min(wallMs - startedAt, keptMs - (last.ttl ?? 0)) < DUE_PART * periodMs) return null
   }

@@ -128,7 +128,8 @@ class Keeper {
     const claim = await claimPeriod(cache, unabortable, { name, periodMs: flags.once, wallMs: Date.now() })
     if (claim === null) {
       // Cron mails whatever a job prints.
-      if (context.screen.errIsTerminal) context.err('not run: the command has been started in this period\n')
+      if (context.screen.errIsTerminal)
+        context.err('not run: the command was already started in this period\n')
       return exitCodes.done
     }
     try {
@@ -140,7 +141,7 @@ class Keeper {
 
   #warnOfClaim(): Promise<void> {
     const { wrapper, request } = this.#deps
-    const text = `warning: the command was not run, but its period may be used up; delete the key ${request.name}:once to allow another run\n`
+    const text = `warning: the command was not run, but --once may have recorded it as started; delete the key ${request.name}:once to allow another run\n`
     return wrapper.send({ type: 'print', text })
   }
 

@@ -167,7 +167,9 @@ class Wrapper {
       keeper.on('error', reject)
       // Unlike `exit`, this event comes after the last message.
       keeper.once('disconnect', () => {
-        void ended.then((how) => reject(new Error(`the process that holds it has ended (${String(how)})`)))
+        void ended.then((how) =>
+          reject(new Error(`the helper process that holds it exited (${String(how)})`)),
+        )
       })
       keeper.on('message', (message: ToWrapper) => {
         if (message.type === 'print') this.#context.err(message.text)

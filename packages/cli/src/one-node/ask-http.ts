@@ -56,7 +56,7 @@ export function request(
         .setEncoding('utf8')
         .on('data', (text: string) => {
           body += text
-          if (body.length > lettersMax) response.destroy(new Error('its answer has no end'))
+          if (body.length > lettersMax) response.destroy(new Error('the response is too large'))
         })
         .on('error', reject)
         .on('end', () => resolve({ status: response.statusCode ?? 0, body }))

@@ -26,20 +26,20 @@ export interface ReportOptions extends OutputOptions, AccessFlags {
 /** A thousand events with long facts. */
 const lettersMax = 16_777_216
 const timeoutMsDefault = 5000
-const nodeHint = '--node names the ports that nodes open with --http'
+const nodeHint = 'use --node to specify the operator ports, which nodes open with --http'
 
 export function addReportOptions(command: Command): Command {
   command
     .addOption(
       new Option(
         '--node <list>',
-        'operator ports (--http) to ask, as host:port,... (default: those of all nodes)',
+        'operator ports (--http) to query, as host:port,... (default: all nodes)',
       ).argParser(parseAddresses),
     )
     .addOption(
       new Option(
         '--endpoints <list>',
-        'client ports at which to find the nodes (default: the node at QUORATE_HTTP, else QUORATE_ENDPOINTS, else quorate dev)',
+        'client ports used to discover the nodes (default: the node at QUORATE_HTTP, else QUORATE_ENDPOINTS, else quorate dev)',
       ).argParser(parseEndpoints),
     )
     .addOption(
@@ -121,19 +121,19 @@ async function ask(address: string, path: string, signal: AbortSignal, access: A
   const { tls: given } = access
   // A port that speaks TLS answers this as a mistake. The token waits until that is known.
   const probe = await request(address, '/healthz', signal, null)
-  if (probe.status === upgradeRequired) throw new Error(`${address} is a port for clients, not for operators`)
+  if (probe.status === upgradeRequired) throw new Error(`${address} is a client port, not an operator port`)
   const isSecure = probe.status === badRequest
   const tls = isSecure ? new Credentials(given === undefined || given === false ? {} : given).context : null
   const isSafe = isSecure || given === false || isLoopback(address)
   const secret = access.token?.trim()
   const token = isSafe && secret !== undefined && canBeBearer(secret) ? { token: secret } : {}
   const { status, body } = await request(address, path, signal, tls, { ...token, lettersMax })
-  if (status === upgradeRequired) throw new Error(`${address} is a port for clients, not for operators`)
+  if (status === upgradeRequired) throw new Error(`${address} is a client port, not an operator port`)
   if (status === 401 || status === 403) {
     const hint =
       secret === undefined || isSafe
-        ? '--token-file, or QUORATE_TOKEN, gives a token'
-        : 'a token travels to other machines only over TLS, or with QUORATE_INSECURE_NETWORK=true'
+        ? 'pass a token with --token-file or QUORATE_TOKEN'
+        : 'a token is sent to other machines only over TLS, or with QUORATE_INSECURE_NETWORK=true'
     throw new QuorateError('NOT_ALLOWED', 'not-done', `${address}: ${body.trim()}`, { hint })
   }
   if (status !== 200) throw new Error(body.trim())

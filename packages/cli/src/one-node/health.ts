@@ -56,7 +56,7 @@ async function ask(address: string, signal: AbortSignal, { tls, token }: Access)
   })
   return askClientPort(address, signal, network).catch((error: unknown) => {
     if (!(error instanceof BadFrameError)) throw error
-    throw new Error(`${error.message}; is it the port for peers?`, { cause: error })
+    throw new Error(`${error.message}; is this the peer port?`, { cause: error })
   })
 }
 

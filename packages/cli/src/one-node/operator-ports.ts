@@ -33,7 +33,7 @@ function portOf(node: ListedNode): { readonly address: string } | { readonly why
   if (httpAddress === undefined) {
     // The nodes of `quorate dev` have known ports in every version.
     const address = httpAddresses(devDefaults)[clientAddresses(devDefaults).indexOf(clientAddress)]
-    return address === undefined ? { why: 'its version does not tell its operator port' } : { address }
+    return address === undefined ? { why: 'its version does not report its operator port' } : { address }
   }
   const host = clientAddress.slice(0, clientAddress.lastIndexOf(':'))
   if (isWildcard(httpAddress)) return { address: host + httpAddress.slice(httpAddress.lastIndexOf(':')) }

@@ -50,7 +50,7 @@ export function changeCluster(
     const after = { ...before, view: await cache.admin.plan(change, call) }
     if (basis !== undefined && basis !== after.view.basis)
       throw new QuorateError('STALE', 'not-done', 'the cluster has changed since that plan was made', {
-        hint: 'quorate rebalance plan -o json makes a new one',
+        hint: 'create a new plan with: quorate rebalance plan -o json',
       })
     const isNew = change.moves !== undefined || differs(before.view, after.view)
     const explained = wish.explain?.(after) ?? [
@@ -107,11 +107,11 @@ export function explainMoves({ view, sizes }: Look): string[] {
   const slotsLeft = slots?.left ?? 0
   const parts = [
     summaryOf(next, sizes) ?? [],
-    slotsLeft === 0 ? [] : `${counted(slotsLeft, 'slot')} will go to other shards`,
+    slotsLeft === 0 ? [] : `${counted(slotsLeft, 'slot')} will move to other shards`,
   ].flat()
   const summary = parts.join('; ') || 'nothing will move'
   if (paused) return [parts.length === 0 ? summary : `${summary}, after "quorate rebalance resume"`]
-  return waits === null ? [summary] : [summary, `something has to wait: ${waits}`]
+  return waits === null ? [summary] : [summary, `some moves are blocked: ${waits}`]
 }
 
 /**
@@ -122,9 +122,9 @@ function explainLimit({ forecast }: ClusterView): string[] {
   if (forecast === undefined) return []
   const { bytes, ms } = forecast
   return bytes === 0
-    ? ['nothing is evicted for it']
+    ? ['nothing will be evicted']
     : [
-        `about ${readableBytes(bytes)} are evicted; that takes about ${readableTime(ms)}, or longer if the evicted entries are smaller than average`,
+        `about ${readableBytes(bytes)} will be evicted; that takes about ${readableTime(ms)}, or longer if the evicted entries are smaller than average`,
       ]
 }
 
@@ -133,7 +133,7 @@ function explainStay(view: ClusterView): string[] {
   const moves = view.next.length > 0 ? [] : suggestedMoves(view)
   if (moves.length === 0) return []
   return [
-    `${counted(moves.length, 'shard')} could move: "quorate rebalance plan", as the nodes run with --replace-after 0`,
+    `${counted(moves.length, 'shard')} could be moved, but --replace-after 0 disables automatic moves; see "quorate rebalance plan"`,
   ]
 }
 
@@ -168,8 +168,8 @@ function endOf({ underWay, next, slots }: ClusterView, isNew: boolean, code: Exi
     ...(moves === 0 ? [] : [counted(moves, 'move')]),
     ...(slots === undefined || slots.left === 0 ? [] : [counted(slots.left, 'slot')]),
   ]
-  const done = isNew ? 'done' : 'it is so already'
+  const done = isNew ? 'done' : 'nothing to change'
   return left.length === 0
     ? `${done}\n`
-    : `${done}; ${left.join(' and ')} to come: quorate rebalance status --watch\n`
+    : `${done}; ${left.join(' and ')} pending: quorate rebalance status --watch\n`
 }

@@ -31,10 +31,10 @@ export async function refusalOf(
   if (yes) return null
   if (!screen.inIsTerminal || !screen.errIsTerminal)
     throw new UsageError(
-      'this changes the cluster, and there is no terminal to ask at: nothing was done',
+      'this change needs confirmation, but there is no terminal: nothing was done',
       'add --yes; --dry-run shows what would happen',
     )
-  const answer = await ask('Go on? [y/N] ')
+  const answer = await ask('Continue? [y/N] ')
   if (/^\s*y(?:es)?\s*$/i.test(answer ?? '')) return null
   // Nobody has ended the line of the question.
   err(`${answer === null ? '\n' : ''}nothing was changed\n`)

@@ -40,7 +40,7 @@ export async function followMoves(
     else if (output === 'table' && !hasBar && progress.moves + (progress.slots ?? 0) > 0)
       tell(line, visibleLine(line))
   }
-  const bar = hasBar ? showProgress(context, () => (now === null ? 'looking' : barOf(now))) : null
+  const bar = hasBar ? showProgress(context, () => (now === null ? 'checking moves' : barOf(now))) : null
   try {
     return await admin.settled({ signal, onProgress })
   } catch (error) {
@@ -48,7 +48,7 @@ export async function followMoves(
   } finally {
     bar?.end()
   }
-  context.err('the moves go on: quorate rebalance status --watch shows them again\n')
+  context.err('the moves continue in the background; follow them with: quorate rebalance status --watch\n')
   return null
 }
 
@@ -56,7 +56,8 @@ export async function followMoves(
 export function leftUndone({ nodes, next, paused, waits, slots }: ClusterView): string | null {
   if (paused && next.length > 0) return `moves are paused with ${next.length} left: quorate rebalance resume`
   const slotsLeft = slots?.left ?? 0
-  if (slotsLeft > 0) return `${counted(slotsLeft, 'slot')} did not move: ${slots?.waits ?? 'look again'}`
+  if (slotsLeft > 0)
+    return `${counted(slotsLeft, 'slot')} did not move: ${slots?.waits ?? 'see "quorate rebalance status"'}`
   if (waits !== null && !paused) return waits
   const full = nodes.find(({ drained, replicas }) => drained && replicas > 0)
   return full === undefined ? null : `${full.name} still hosts ${counted(full.replicas, 'replica')}`
@@ -73,6 +74,6 @@ export async function waitForMoves(
   if (view === null) return { view, code: exitCodes.interrupted }
   const left = leftUndone(view)
   if (left === null) return { view, code: exitCodes.done }
-  context.err(`not all is done: ${visibleLine(left)}\n`)
+  context.err(`not all moves finished: ${visibleLine(left)}\n`)
   return { view, code: exitCodes.failed }
 }

@@ -37,7 +37,7 @@ export async function knownMaps(
       return { maps, silent }
     }
     const found = await Promise.all(nodes.map((node) => mapAt(context, node, access)))
-    for (const [at, { dirId }] of nodes.entries()) answers.set(dirId, found[at] ?? 'it was not asked')
+    for (const [at, { dirId }] of nodes.entries()) answers.set(dirId, found[at] ?? 'the node was not queried')
     for (const one of found) if (typeof one !== 'string' && one.epoch > known.epoch) known = one
   }
 }

@@ -82,7 +82,7 @@ export function moveTable(look: Look, color: boolean): string {
       readableBytes(move.bytes),
       move.why,
       cancelled === true
-        ? { text: 'is undone', style: 'yellow' }
+        ? { text: 'rolling back', style: 'yellow' }
         : { text: isBegun ? (step ?? state) : 'next', style: isBegun ? 'green' : null },
     ]
   })
@@ -95,8 +95,8 @@ export function summaryOf(moves: readonly MoveView[], sizes: Sizes): string | nu
   const bytes = bytesToCopy(moves, sizes)
   const coming = [...new Set(moves.flatMap((move) => move.coming))].toSorted(byName)
   const shards = counted(new Set(moves.map(({ group }) => group)).size, 'shard')
-  const copied = coming.length === 0 ? '' : `; ${readableBytes(bytes)} are copied, to ${coming.join(', ')}`
-  return `${shards} will have other nodes${copied}`
+  const copied = coming.length === 0 ? '' : `; ${readableBytes(bytes)} will be copied to ${coming.join(', ')}`
+  return `${shards} will change nodes${copied}`
 }
 
 export const labelText = (labels: Labels): string =>

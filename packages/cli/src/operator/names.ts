@@ -16,14 +16,14 @@ export function nodeNamed({ nodes }: Pick<ClusterView, 'nodes'>, typed: string):
   const meant = nearest(typed, names)
   throw new UsageError(
     `there is no node "${typed}"`,
-    meant === null ? `there are ${names.join(', ')}` : `did you mean ${meant}?`,
+    meant === null ? `the nodes are ${names.join(', ')}` : `did you mean ${meant}?`,
   )
 }
 
 /** Parses the number of a shard. `meta` is the group that keeps the shard map. */
 export function parseShard(text: string): number {
   if (text.toLowerCase() === 'meta') return META_GROUP
-  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('Write the number of a shard, or meta.')
+  if (!/^\d{1,9}$/.test(text)) throw new InvalidArgumentError('Expected a shard number, or meta.')
   return Number(text)
 }
 
@@ -31,7 +31,7 @@ export function parseShard(text: string): number {
 export function checkShard({ groups }: ShardMap, shard: number): void {
   const known = groups.map(({ group }) => group)
   if (known.includes(shard)) return
-  throw new UsageError(`there is no shard ${shard}`, `there are ${runsOf(known.slice(1))}, and meta`)
+  throw new UsageError(`there is no shard ${shard}`, `the shards are ${runsOf(known.slice(1))}, and meta`)
 }
 
 /** Formats ascending numbers: `1 to 7, 9`. The ids of retired shards are missing. */
@@ -48,7 +48,7 @@ function runsOf(numbers: readonly number[]): string {
 /** Parses `3=n1,n2,n4`: who shall host a shard. */
 export function parseMove(text: string): { readonly group: number; readonly nodes: readonly string[] } {
   const [, shard = '', nodes = ''] = /^\s*([^=]*?)\s*=\s*(.+?)\s*$/.exec(text) ?? []
-  if (nodes === '') throw new InvalidArgumentError('Write SHARD=NODE,NODE,..., as 3=n1,n2,n4.')
+  if (nodes === '') throw new InvalidArgumentError('Expected SHARD=NODE,NODE,..., such as 3=n1,n2,n4.')
   return { group: parseShard(shard), nodes: nodes.split(/[\s,]+/).filter((name) => name !== '') }
 }
 
@@ -66,9 +66,14 @@ export function parseLabels(words: readonly string[]): Readonly<Record<string, s
     .filter((part) => part !== '')
   const labels = parts.map((part): readonly [string, string | null] => {
     const [, name = '', sign, value = ''] = /^([\w./-]*?\w)(?:(=)(.*)|-)$/.exec(part) ?? []
-    if (name === '') throw new UsageError(`"${part}" is no label`, 'write zone=a, or zone= to take it away')
+    if (name === '')
+      throw new UsageError(
+        `"${part}" is not a valid label`,
+        'use zone=a to set a label, or zone= to remove it',
+      )
     return [name.toLowerCase(), sign === undefined || value === '' ? null : value]
   })
-  if (labels.length === 0) throw new UsageError('no label is named', 'write zone=a, or zone= to take it away')
+  if (labels.length === 0)
+    throw new UsageError('no label specified', 'use zone=a to set a label, or zone= to remove it')
   return Object.fromEntries(labels)
 }

@@ -108,12 +108,12 @@ export function barOf(progress: MoveProgress): string {
 /** Says how far the moves are, in a form that changes only when something has happened. */
 export function sentenceOf(progress: MoveProgress): string {
   const { moves, movesDone, bytes, bytesDone, waits, slots = 0, slotsDone = 0 } = progress
-  if (moves + slots === 0) return waits === null ? 'nothing moves' : `waits: ${waits}`
+  if (moves + slots === 0) return waits === null ? 'no moves in progress' : `blocked: ${waits}`
   const size = bytes > 0 ? `, ${readableBytes(bytesDone)} of ${readableBytes(bytes)}` : ''
   const parts = [
     ...(moves === 0 ? [] : [`${movesDone} of ${counted(moves, 'move')} done${size}`]),
     ...(slots === 0 ? [] : [`${slotsDone} of ${counted(slots, 'slot')} moved`]),
-    ...(waits === null ? [] : [`waits: ${waits}`]),
+    ...(waits === null ? [] : [`blocked: ${waits}`]),
   ]
   return parts.join('; ')
 }

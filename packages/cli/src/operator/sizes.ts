@@ -47,7 +47,7 @@ export const counted = (count: number, one: string): string =>
 
 /** Returns `4800 a second`. */
 export const perSecond = (count: number, ms: number): string =>
-  `${Math.round((count * 1000) / Math.max(1, ms))} a second`
+  `${Math.round((count * 1000) / Math.max(1, ms))} per second`
 
 /** Formats counts below each other, each with what it counts. Only the first one is shown if it is 0. */
 export function countLines(lines: readonly (readonly [count: number, what: string])[]): string {

@@ -20,15 +20,17 @@ export function explainSlots({ slots }: Pick<ClusterView, 'slots'>): string[] {
       .map(({ shard }) => shard)
       .join(', ')
   const [opened, retired] = [numbers('planned'), numbers('leaving')]
-  const beside = least === left ? 'no fewer would do' : `at least ${least} have to`
+  const beside = least === left ? 'this is the minimum' : `the minimum is ${least}`
   return [
-    ...(opened === '' ? [] : [`opened: shard ${opened}`]),
+    ...(opened === '' ? [] : [`will be created: shard ${opened}`]),
     left === 0
       ? 'no slots will move'
-      : `${counted(left, 'slot')} will move, ${percent(left / limits.slots)} of all; ${beside}`,
-    `then each shard has ${percent(spread[0])} to ${percent(spread[1])} of the slots that its weight gives it`,
-    ...(retired === '' ? [] : [`retired two minutes after its last slot has gone: shard ${retired}`]),
-    ...(waits === null ? [] : [`something has to wait: ${waits}`]),
+      : `${counted(left, 'slot')} will move, ${percent(left / limits.slots)} of the total; ${beside}`,
+    `each shard will then have ${percent(spread[0])} to ${percent(spread[1])} of its weighted share of the slots`,
+    ...(retired === ''
+      ? []
+      : [`will be retired two minutes after its last slot has moved: shard ${retired}`]),
+    ...(waits === null ? [] : [`some moves are blocked: ${waits}`]),
   ]
 }
 
@@ -46,8 +48,8 @@ export function slotTable({ slots }: Pick<ClusterView, 'slots'>, color: boolean)
     ])
   const moves = slots.underWay.map(({ from, to, left, back }) =>
     left === 0
-      ? `shard ${from} to ${to}: tidied up\n`
-      : `shard ${from} to ${to}: ${counted(left, 'slot')} left${back ? ', given back' : ''}\n`,
+      ? `shard ${from} to ${to}: cleaning up\n`
+      : `shard ${from} to ${to}: ${counted(left, 'slot')} left${back ? ', rolling back' : ''}\n`,
   )
   const table =
     rows.length === 0 ? '' : formatTable([['SHARD', 'WEIGHT', 'SLOTS', 'PLANNED', ''], ...rows], color)

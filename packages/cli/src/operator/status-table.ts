@@ -26,28 +26,28 @@ export function statusTable(look: Look, color: boolean): string {
     moves === '' ? '' : `\n${moves}`,
     `\n${settingsOf(view)}\n`,
     view.paused
-      ? `${paint('paused: nothing begins until "quorate rebalance resume"', 'yellow', color)}\n`
+      ? `${paint('paused: no moves will start until you run "quorate rebalance resume"', 'yellow', color)}\n`
       : '',
     view.waits === null || view.paused
       ? ''
-      : `${paint(`waits: ${visibleLine(view.waits)}`, 'yellow', color)}\n`,
+      : `${paint(`blocked: ${visibleLine(view.waits)}`, 'yellow', color)}\n`,
     view.slots?.waits == null || view.paused
       ? ''
-      : `${paint(`slots wait: ${visibleLine(view.slots.waits)}`, 'yellow', color)}\n`,
-    moves === '' ? 'nothing moves\n' : '',
+      : `${paint(`slot moves are blocked: ${visibleLine(view.slots.waits)}`, 'yellow', color)}\n`,
+    moves === '' ? 'no moves in progress\n' : '',
   ].join('')
 }
 
 const leadersAre: Readonly<Record<LeaderRule, string>> = {
-  auto: 'leaders are together while there is time',
-  even: 'leaders are spread',
-  together: 'leaders are together',
+  auto: 'leaders stay on one node until it is busy',
+  even: 'leaders are spread evenly',
+  together: 'leaders always stay on one node',
 }
 
 function settingsOf(view: ClusterView): string {
   const { copies, movesAtOnce, bytesPerSecond, maxBytes, leaders, replaceAfterMs } = view
-  const keeps = maxBytes === undefined || maxBytes === 0 ? '' : `; keeps ${readableBytes(maxBytes)}`
-  const rate = bytesPerSecond === 0 ? 'as fast as the network' : `${readableBytes(bytesPerSecond)} a second`
+  const keeps = maxBytes === undefined || maxBytes === 0 ? '' : `; size limit ${readableBytes(maxBytes)}`
+  const rate = bytesPerSecond === 0 ? 'no rate limit' : `${readableBytes(bytesPerSecond)} per second`
   const replaced =
     replaceAfterMs === 0
       ? 'lost nodes are not replaced'

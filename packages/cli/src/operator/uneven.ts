@@ -49,7 +49,7 @@ function suggestBy(measure: Measure, shards: readonly ShardLoad[]): SlotSuggesti
   const { shard: to } = taker
   return {
     change: { shards: { do: 'move', from, to, slots } },
-    why: `shard ${from} has ${ratio(giver).toFixed(1)} times its share of the ${NAMES[measure]}: ${counted(slots, 'slot')} of its ${giver.slots} can go to shard ${to}`,
+    why: `shard ${from} has ${ratio(giver).toFixed(1)} times its share of the ${NAMES[measure]}: ${counted(slots, 'slot')} of its ${giver.slots} can move to shard ${to}`,
   }
 }
 

@@ -25,7 +25,7 @@ async function search(query: URLSearchParams, watch: Watch): Promise<Reply> {
   const prefix = query.get('prefix') ?? ''
   const slot = Number(query.get('slot') ?? 0)
   if (!Number.isInteger(slot) || slot < 0 || slot >= limits.slots) return line(400, 'there is no such slot')
-  if (searched.has(watch)) return line(503, 'another search is under way; try again in a second')
+  if (searched.has(watch)) return line(503, 'another search is in progress; try again in a second')
   searched.add(watch)
   const found = watch.ask((cache, call) => searchKeys(cache, call, { prefix, slot }))
   return told(found.finally(() => searched.delete(watch)))

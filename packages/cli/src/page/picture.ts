@@ -94,9 +94,9 @@ function nodePicture(
 export function pictureOfSilence(names: readonly string[], reason: string): ClusterPicture {
   const finding: FindingPicture = {
     level: 'wrong',
-    what: 'no node answers',
+    what: 'no node is reachable',
     means: reason,
-    do: 'start the nodes; what they have acknowledged is on their disks',
+    do: 'start the nodes; all acknowledged writes are on their disks',
   }
   const nodes = names.map(unreachableNode)
   return { askAgainMs: ASK_AGAIN_MS, findings: [finding], checks: 0, shards: 0, servedShards: 0, nodes }

@@ -43,8 +43,8 @@ function readSecret(file: string): string {
     return readFileSync(file, 'utf8').trim()
   } catch (error) {
     throw new UsageError(
-      `the token of this node cannot be read: ${messageOf(error)}`,
-      'give the whole data directory to the user who runs the node: chown -R',
+      `cannot read this node's admin token: ${messageOf(error)}`,
+      'make the user who runs the node the owner of the data directory (chown -R)',
     )
   }
 }

@@ -16,8 +16,8 @@ export function checkServeSettings(effective: Effective): void {
   const own = bootstrap?.find(({ address }) => address === (peerAdvertise ?? peerListen))
   if (id !== undefined && own !== undefined && own.name !== id)
     throw new UsageError(
-      `--bootstrap calls the node at ${own.address} ${own.name}, and --id ${id}`,
-      'a node has one name, in its own flags and in those of all others',
+      `--bootstrap lists ${own.address} as ${own.name}, but --id is ${id}`,
+      "use the same name in --id and in every node's --bootstrap",
     )
   const addresses = {
     '--listen': listen,
@@ -45,8 +45,8 @@ function refuseOpenAddresses(
   for (const [flag, address] of Object.entries(addresses))
     if (address !== undefined && !isLoopback(address))
       throw new UsageError(
-        `${flag} ${address} is not a loopback address, and whoever reaches it may read and write everything`,
-        'close the node with TLS and tokens (docs/operations/security.md), or on a network that you trust add --insecure-network (QUORATE_INSECURE_NETWORK=true, or insecureNetwork: true in the file); else listen on 127.0.0.1',
+        `${flag} ${address} is not a loopback address, so anyone who can reach it could read and write all data`,
+        'secure the node with TLS and tokens (docs/operations/security.md), or on a network that you trust add --insecure-network (QUORATE_INSECURE_NETWORK=true, or insecureNetwork: true in the file); otherwise listen on 127.0.0.1',
       )
 }
 
@@ -57,7 +57,7 @@ function refuseSameAddresses(addresses: Readonly<Record<string, string | undefin
     if (address === undefined || address.endsWith(':0')) continue
     const other = seen.get(address)
     if (other !== undefined)
-      throw new UsageError(`${other} and ${flag} are both ${address}`, 'give each of them a port of its own')
+      throw new UsageError(`${other} and ${flag} are both ${address}`, 'use a different port for each')
     seen.set(address, flag)
   }
 }

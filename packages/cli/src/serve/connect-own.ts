@@ -15,7 +15,7 @@ export async function connectOwn(
   codec: Codec,
 ): Promise<Cache> {
   if (token !== null && !canBeBearer(token))
-    throw new QuorateError('NOT_ALLOWED', 'not-done', 'no token has such characters')
+    throw new QuorateError('NOT_ALLOWED', 'not-done', 'the token contains invalid characters')
   const credentials = tlsCert === undefined ? null : new Credentials(ca === undefined ? {} : { ca })
   const network = createWebSocketNetwork({
     tls: credentials === null ? null : { credentials, between: 'clients', optional },

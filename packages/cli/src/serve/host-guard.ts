@@ -25,7 +25,9 @@ function parseHostName(text: string): string {
   if (text === EVERY_NAME) return text
   const name = hostOf(text.replace(/^\*\./, '.'))
   if (name === null || !/^(?:\.?[\w-]+(?:\.[\w-]+)*|\[[\da-f:]+\])$/.test(name))
-    throw new InvalidArgumentError(`"${text}" is neither a host's name, nor .domain for all below it, nor *.`)
+    throw new InvalidArgumentError(
+      `"${text}" is not valid. Use a host name, .domain for all its subdomains, or *.`,
+    )
   return name
 }
 
@@ -49,7 +51,7 @@ export class HostGuard {
     if (!host || this.#knows(hostOf(host))) return null
     const shown = shownName(host)
     this.#refused(shown)
-    return `this port was asked for as ${shown}, which is no name of this node that it knows; --allow-host adds names\n`
+    return `the host name ${shown} is not allowed; add it with --allow-host\n`
   }
 
   #knows(name: string | null): boolean {

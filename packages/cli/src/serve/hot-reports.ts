@@ -16,13 +16,16 @@ export class HotReports {
   /** @json hot, GET /hot */
   async answer({ query, token }: Question, { name, node }: ReportParts): Promise<Report> {
     if (!node.admits(token, 'read'))
-      return { status: 403, body: 'this needs a token with the right read for all keys\n' }
+      return { status: 403, body: 'a token with the read right for all keys is required\n' }
     const text = query.get('seconds') ?? String(secondsDefault)
     const seconds = /^\d{1,2}$/.test(text) ? Number(text) : 0
     if (seconds < 1 || seconds > secondsMax)
-      return { status: 400, body: `seconds is an integer from 1 to ${secondsMax}\n` }
+      return { status: 400, body: `seconds must be an integer from 1 to ${secondsMax}\n` }
     if (this.#waiting >= waitingMax)
-      return { status: 503, body: `${waitingMax} others wait for this already\n` }
+      return {
+        status: 503,
+        body: `${waitingMax} hot-key requests are already in progress; try again later\n`,
+      }
     this.#waiting += 1
     try {
       return json(

@@ -25,14 +25,14 @@ interface Histogram extends Description {
 const histograms: readonly Histogram[] = [
   {
     name: 'quorate_log_write_seconds',
-    help: 'Duration of a log write with its sync',
+    help: 'Duration of a log write including its sync',
     labels: [],
     boundsMs: durationBoundsMs,
     read: ({ log }) => [{ labels: {}, durations: log.durations }],
   },
   {
     name: 'quorate_client_request_seconds',
-    help: 'Time from the arrival of a request to its reply, without refused requests',
+    help: 'Time from the arrival of a request to its reply, excluding refused requests',
     labels: ['kind'],
     // Each bucket is a series of its own for each kind and node. The last two are the default timeout and the longest.
     boundsMs: [0.5, 1, 2.5, 5, 10, 50, 250, 1000, 5000, 60_000],
@@ -41,7 +41,7 @@ const histograms: readonly Histogram[] = [
   },
   {
     name: 'quorate_near_wait_seconds',
-    help: 'Time that an answer waited for near caches to forget a key; only answers that waited',
+    help: 'Time that responses waited for near cache invalidations; counts only responses that waited',
     labels: [],
     boundsMs: [0.5, 1, 2.5, 10, 100, 500, 1000],
     read: ({ near }) => [{ labels: {}, durations: near.waits }],
@@ -52,7 +52,7 @@ const ready: Description = { name: 'quorate_ready', help: '1 while every check o
 
 const buildInfo: Description = {
   name: 'quorate_build_info',
-  help: 'Always 1; the label version names the release and its commit',
+  help: 'Always 1; the version label gives the release and its commit',
   labels: ['version', 'nodejs'],
 }
 

@@ -73,7 +73,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_authority_days',
     type: 'gauge',
-    help: 'Days until the authority of a certificate expires',
+    help: 'Days until the CA certificate expires',
     labels: ['between'],
     read: ({ certificates }) =>
       certificates.flatMap(({ between, authorityDaysLeft }) =>
@@ -103,7 +103,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   of(
     'gauge',
     'quorate_overlay_bytes',
-    'Changes in memory that wait for a checkpoint',
+    'Bytes of in-memory changes waiting for a checkpoint',
     (measures) => measures.overlayBytes,
   ),
   {
@@ -123,7 +123,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   of(
     'gauge',
     'quorate_entry_memory_bytes',
-    'Entries cached in memory that are also on disk',
+    'Bytes of entries cached in memory that are also on disk',
     ({ memory }) => memory.entryBytes,
   ),
   of(
@@ -136,7 +136,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_client_requests_total',
     type: 'counter',
-    help: 'Requests; the outcome is answered, unknown, or the error code of a refusal',
+    help: 'Client requests; the outcome is answered, unknown, or the error code of a refusal',
     labels: ['kind', 'outcome'],
     read: ({ clients }) =>
       clients.requests.map(({ kind, outcome, count }) => ({ labels: { kind, outcome }, value: count })),
@@ -144,7 +144,7 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_overloaded_total',
     type: 'counter',
-    help: 'Refusals as OVERLOADED, including those that clients retry with success',
+    help: 'Requests refused with OVERLOADED, including those that succeeded on retry',
     labels: ['reason'],
     read: ({ overloads }) =>
       Object.entries(overloads).map(([reason, value]) => ({ labels: { reason }, value })),
@@ -160,22 +160,22 @@ const nodeDefinitions: readonly MetricDefinition[] = [
   of(
     'gauge',
     'quorate_share_waiting_requests',
-    'Requests that wait for the share of their client',
+    'Requests currently waiting in the fair queue',
     ({ shares }) => shares.waiting,
   ),
   perHeldToken(
     'quorate_share_waits_total',
-    'Requests that have waited for their share',
+    'Requests that were delayed by fair queuing',
     ({ waited }) => waited,
   ),
   perHeldToken(
     'quorate_share_held_seconds_total',
-    'Time for which connections were held back; tokens after the first 32 count as (other)',
+    'Time for which connections were throttled; tokens after the first 32 count as (other)',
     ({ heldMs }) => seconds(heldMs),
   ),
   perHeldToken(
     'quorate_share_refusals_total',
-    'Requests that were refused instead of waiting any longer',
+    'Throttled requests that were refused instead of being queued any longer',
     ({ refused }) => refused,
   ),
   {
@@ -197,7 +197,12 @@ const lockDefinitions: readonly MetricDefinition[] = [
     'Locks that are held in the shards that this node leads',
     ({ locks }) => locks.held,
   ),
-  of('gauge', 'quorate_lock_waiters', 'Calls that wait for these locks', ({ locks }) => locks.waiters),
+  of(
+    'gauge',
+    'quorate_lock_waiters',
+    'Calls waiting for a lock in the shards that this node leads',
+    ({ locks }) => locks.waiters,
+  ),
   of(
     'counter',
     'quorate_lock_grants_total',
@@ -207,19 +212,19 @@ const lockDefinitions: readonly MetricDefinition[] = [
   of(
     'counter',
     'quorate_lock_renewals_total',
-    'Renewals that holders asked for',
+    'Lock renewals requested by holders',
     ({ locks }) => locks.renewals,
   ),
   of(
     'counter',
     'quorate_lock_expiries_total',
-    'Locks taken from holders that had stopped renewing',
+    'Locks that expired because their holders stopped renewing',
     ({ locks }) => locks.expiries,
   ),
   of(
     'counter',
     'quorate_lock_missed_turns_total',
-    'Grants that the waiter did not take within a second',
+    'Lock grants that the waiter did not accept within a second',
     ({ locks }) => locks.missedTurns,
   ),
 ]
@@ -228,19 +233,19 @@ const nearDefinitions: readonly MetricDefinition[] = [
   of(
     'counter',
     'quorate_near_reads_total',
-    'Lease reads that clients answered from their near caches, as they report them',
+    'Lease reads that clients answered from their near caches, as reported by the clients',
     ({ near }) => near.reads,
   ),
   of(
     'counter',
     'quorate_near_grants_total',
-    'Keys that clients were allowed to remember',
+    'Keys that clients were allowed to store in their near caches',
     ({ near }) => near.grants,
   ),
   of(
     'counter',
     'quorate_near_recalls_total',
-    'Messages that told a client to forget keys',
+    'Invalidation messages sent to near caches',
     ({ near }) => near.recalls,
   ),
   of(
@@ -252,7 +257,7 @@ const nearDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_near_awaited_seconds_total',
     type: 'counter',
-    help: 'Time for which the near caches of a token held up answers; tokens after the first 32 count as (other)',
+    help: 'Time that responses waited for near caches, by client token; tokens after the first 32 count as (other)',
     labels: ['token'],
     read: ({ near }) =>
       near.awaited.map(({ token, sumMs }) => ({ labels: { token }, value: seconds(sumMs) })),
@@ -260,7 +265,7 @@ const nearDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_near_delays_total',
     type: 'counter',
-    help: 'Recalls that held up an answer for 100 ms or more',
+    help: 'Invalidations that delayed a response by 100 ms or more',
     labels: ['token'],
     read: ({ near }) => near.awaited.map(({ token, delays }) => ({ labels: { token }, value: delays })),
   },
@@ -270,7 +275,7 @@ const shardDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_shard_copies_missing',
     type: 'gauge',
-    help: 'Copies that are missing or on silent nodes; reported for every shard, hosted here or not',
+    help: 'Replicas that are missing or on unreachable nodes; reported for every shard, hosted here or not',
     labels: ['shard'],
     read: ({ copiesMissing }) =>
       copiesMissing.map(({ group, count }) => ({ labels: { shard: shardLabel(group) }, value: count })),
@@ -283,8 +288,11 @@ const shardDefinitions: readonly MetricDefinition[] = [
     read: ({ shards }) =>
       shards.map(({ group, role }) => ({ labels: { shard: shardLabel(group), role }, value: 1 })),
   },
-  perShard('gauge', 'quorate_shard_live', '0 for a replica that is stopped or condemned', ({ state }) =>
-    flag(state === 'live'),
+  perShard(
+    'gauge',
+    'quorate_shard_live',
+    '0 for a replica that is stopped or quarantined (condemned)',
+    ({ state }) => flag(state === 'live'),
   ),
   perShard('gauge', 'quorate_shard_leader_known', '1 while the replica knows a leader', ({ leaderKnown }) =>
     flag(leaderKnown),
@@ -296,17 +304,17 @@ const shardDefinitions: readonly MetricDefinition[] = [
     (shard) => flag(shard.servesReads && shard.role === 'leader'),
   ),
   perShard('gauge', 'quorate_shard_term', 'Term of the replica; each election raises it', ({ term }) => term),
-  perShard('gauge', 'quorate_shard_last_index', 'Newest entry of the log', ({ lastIndex }) => lastIndex),
+  perShard('gauge', 'quorate_shard_last_index', 'Index of the last log entry', ({ lastIndex }) => lastIndex),
   perShard(
     'gauge',
     'quorate_shard_commit_index',
-    'Newest entry known to be committed',
+    'Index of the last entry known to be committed',
     (shard) => shard.commitIndex,
   ),
   perShard(
     'gauge',
     'quorate_shard_applied_index',
-    'Newest entry applied',
+    'Index of the last entry applied',
     ({ appliedIndex }) => appliedIndex,
   ),
   perShard('gauge', 'quorate_shard_lag', 'Entries known to be committed and not applied', (shard) =>
@@ -315,7 +323,7 @@ const shardDefinitions: readonly MetricDefinition[] = [
   perShard(
     'gauge',
     'quorate_shard_checkpoint_index',
-    'Newest entry in a durable checkpoint',
+    'Index of the last entry in a durable checkpoint',
     (shard) => shard.checkpointIndex,
   ),
   perShard('gauge', 'quorate_shard_slots', 'Slots that the shard owns', ({ slots }) => slots),
@@ -326,30 +334,25 @@ const shardDefinitions: readonly MetricDefinition[] = [
     'Size of the entries: key, value and 64 bytes each',
     (shard) => shard.bytes,
   ),
-  perShard('counter', 'quorate_shard_hits_total', 'Keys that reads on this node found', ({ hits }) => hits),
-  perShard(
-    'counter',
-    'quorate_shard_misses_total',
-    'Keys that reads on this node missed',
-    ({ misses }) => misses,
-  ),
+  perShard('counter', 'quorate_shard_hits_total', 'Cache hits on this node', ({ hits }) => hits),
+  perShard('counter', 'quorate_shard_misses_total', 'Cache misses on this node', ({ misses }) => misses),
   perShard(
     'counter',
     'quorate_shard_evictions_total',
-    'Entries removed to make room',
+    'Entries evicted to stay within the size limit',
     (shard) => shard.evictions,
   ),
   perShard(
     'counter',
     'quorate_shard_expiries_total',
-    'Entries removed after their deadline',
+    'Entries removed because they expired',
     (shard) => shard.expiries,
   ),
   perShard('gauge', 'quorate_shard_sessions', 'Client sessions', ({ sessions }) => sessions),
   perShard(
     'gauge',
     'quorate_shard_queued_bytes',
-    'Commands that wait to be proposed',
+    'Bytes of commands waiting to be proposed',
     (shard) => shard.queuedBytes,
   ),
   perShard(
@@ -370,16 +373,26 @@ const ofPubsub = (
 const pubsubDefinitions: readonly MetricDefinition[] = [
   ofPubsub('gauge', 'subscriptions', 'Subscriptions of Redis clients on this node', 'subscriptions'),
   ofPubsub('counter', 'published_total', 'Messages that clients of this node published', 'published'),
-  ofPubsub('counter', 'notifications_total', 'Keyspace notifications made as a leader', 'notifications'),
-  ofPubsub('counter', 'delivered_total', 'Messages for subscribers on this node', 'delivered'),
-  ofPubsub('counter', 'dropped_total', 'Messages given up at a broken link or for lack of room', 'dropped'),
+  ofPubsub(
+    'counter',
+    'notifications_total',
+    'Keyspace notifications generated for the shards that this node leads',
+    'notifications',
+  ),
+  ofPubsub('counter', 'delivered_total', 'Messages delivered to subscribers on this node', 'delivered'),
+  ofPubsub(
+    'counter',
+    'dropped_total',
+    'Messages dropped because of a broken peer connection or a full buffer',
+    'dropped',
+  ),
   ofPubsub(
     'counter',
     'slow_subscribers_total',
     'Subscribers disconnected for not reading',
     'slowSubscribers',
   ),
-  ofPubsub('gauge', 'waiting_bytes', 'Messages that wait for their turn or for a peer', 'waitingBytes'),
+  ofPubsub('gauge', 'waiting_bytes', 'Bytes of messages queued for delivery or for a peer', 'waitingBytes'),
 ]
 
 export const metricDefinitions: readonly MetricDefinition[] = [
@@ -390,20 +403,20 @@ export const metricDefinitions: readonly MetricDefinition[] = [
   of(
     'gauge',
     'quorate_watch_streams',
-    'Open streams of watches; a watch has one at each shard that it covers',
+    'Open watch streams; a watch has one per shard that it covers',
     ({ watches }) => watches.streams,
   ),
   of('counter', 'quorate_watch_changes_total', 'Changes sent to watchers', ({ watches }) => watches.changes),
   of(
     'counter',
     'quorate_watch_gaps_total',
-    'Streams of watches that could not go on without a gap',
+    'Watch streams that could not continue without a gap',
     ({ watches }) => watches.gaps,
   ),
   of(
     'gauge',
     'quorate_watch_window_bytes',
-    'Memory of the recent changes that replicas keep for watches',
+    'Memory used by the recent changes that replicas keep for watches',
     ({ watches }) => watches.windowBytes,
   ),
   ...shardDefinitions,

@@ -40,14 +40,15 @@ export class NodePage {
     const file = await pageFile(path)
     if (file !== null || !questions.has(path)) return file
     const token = bearerOf(headers)
-    if (!this.#node.admits(token)) return line(401, 'this needs a token')
+    if (!this.#node.admits(token)) return line(401, 'a token is required')
     const watch = this.#watchOf(token ?? null)
-    if (watch === null) return line(503, 'too many tokens look at this page; wait a moment')
+    if (watch === null)
+      return line(503, 'this page is open with too many different tokens; try again shortly')
     const showsKeys = !this.#node.admits(undefined) || isFromHere(request)
     if (path === '/page/picture')
       return watch.look().then(
         (picture) => json({ ...picture, showsKeys, servedBy: this.#name }),
-        (error: unknown) => line(503, `the cluster cannot be seen from here: ${messageOf(error)}`),
+        (error: unknown) => line(503, `this node cannot reach the cluster: ${messageOf(error)}`),
       )
     return showsKeys ? keyAnswer(path, new URLSearchParams(query), watch) : null
   }

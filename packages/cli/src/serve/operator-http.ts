@@ -67,7 +67,7 @@ interface Known extends ReportParts {
 async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
   const { node, metrics, page, halted } = known
   if (request.method !== 'GET' && request.method !== 'HEAD')
-    return { status: 405, body: 'only GET and HEAD\n' }
+    return { status: 405, body: 'only GET and HEAD are allowed\n' }
   const [path = '/', text = ''] = (request.url ?? '/').split('?', 2)
   const query = new URLSearchParams(text)
   const token = bearerOf(request.headers)
@@ -104,7 +104,10 @@ const otherwise = (path: string): Reply =>
         status: 200,
         body: ['/healthz', '/readyz', '/readyz?verbose', '/metrics', ...reportPaths, ''].join('\n'),
       }
-    : { status: 404, body: `there are /healthz, /readyz?verbose, /metrics, ${reportPaths.join(', ')}\n` }
+    : {
+        status: 404,
+        body: `not found; available paths: /healthz, /readyz?verbose, /metrics, ${reportPaths.join(', ')}\n`,
+      }
 
 /** Answers with one line per check if asked for, and the verdict last. */
 export function readiness(checks: readonly ReadinessCheck[], verbose: boolean): Reply {

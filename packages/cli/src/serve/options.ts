@@ -91,9 +91,7 @@ export const logSettings: readonly Setting[] = [
 
 function parseEvents(text: string): string {
   if (parseKeyspaceEvents(text) === null)
-    throw new InvalidArgumentError(
-      "Give the letters of Redis's notify-keyspace-events, for example KEA or Ex.",
-    )
+    throw new InvalidArgumentError('Expected Redis notify-keyspace-events flags, for example KEA or Ex.')
   return text
 }
 
@@ -149,7 +147,7 @@ const placeSettings: readonly Setting[] = [
   {
     path: 'http',
     flags: '--http <host:port>',
-    description: 'operator port, for health checks, metrics, reports and the page (default: off)',
+    description: 'operator port, for health checks, metrics, reports and the status page (default: off)',
     variable: 'QUORATE_HTTP',
     parse: parseAddress,
   },
@@ -187,7 +185,7 @@ const placeSettings: readonly Setting[] = [
   {
     path: 'redisNotify',
     flags: '--redis-notify <events>',
-    description: 'keyspace notifications for Redis clients, as KEA or Ex (default: off)',
+    description: 'keyspace notifications for Redis clients, such as KEA or Ex (default: off)',
     variable: 'QUORATE_REDIS_NOTIFY',
     parse: parseEvents,
   },
@@ -218,7 +216,7 @@ export const webSettings: readonly Setting[] = [
   {
     path: 'allowHost',
     flags: '--allow-host <names>',
-    description: 'more host names for the operator port, as name,.domain,...; * allows any',
+    description: 'additional host names accepted on the operator port, as name,.domain,...; * allows any',
     variable: 'QUORATE_ALLOW_HOST',
     parse: parseHostNames,
     inFile: 'list',
@@ -229,7 +227,7 @@ const clusterSettings: readonly Setting[] = [
   {
     path: 'bootstrap',
     flags: '--bootstrap <nodes>',
-    description: 'all first nodes of the cluster with their peer addresses, as n1=host:port,...',
+    description: 'all initial nodes of the cluster with their peer addresses, as n1=host:port,...',
     variable: 'QUORATE_BOOTSTRAP',
     parse: parseBootstrap,
     inFile: 'mapping',
@@ -253,7 +251,7 @@ const clusterSettings: readonly Setting[] = [
   {
     path: 'shards',
     flags: '--shards <count>',
-    description: 'shards of a new cluster (default: 8, or fewer if --max-bytes is small)',
+    description: 'number of shards in a new cluster (default: 8, or fewer if --max-bytes is small)',
     variable: 'QUORATE_SHARDS',
     parse: integerBetween(1, shardsMax),
   },
@@ -261,7 +259,7 @@ const clusterSettings: readonly Setting[] = [
     path: 'maxBytes',
     flags: '--max-bytes <size>',
     description:
-      'size above which a new cluster evicts, for example 4GiB; "quorate rebalance set" changes it later (default: no limit)',
+      'size above which a new cluster evicts entries, for example 4GiB; "quorate rebalance set" changes it later (default: no limit)',
     variable: 'QUORATE_MAX_BYTES',
     parse: parseBytes,
   },
@@ -277,7 +275,7 @@ const clusterSettings: readonly Setting[] = [
     path: 'replaceAfter',
     flags: '--replace-after <duration>',
     description:
-      'how long a node may be silent before others replace it; at least 10s, the same on all nodes; 0: no automatic moves at all',
+      'how long a node may be unreachable before its replicas are replaced; at least 10s, the same on all nodes; 0: no automatic moves at all',
     variable: 'QUORATE_REPLACE_AFTER',
     parse: parsePatience,
     standard: 300_000,
@@ -287,7 +285,7 @@ const clusterSettings: readonly Setting[] = [
     path: 'stopTimeout',
     flags: '--stop-timeout <duration>',
     description:
-      'how long a stopping node may wait until other nodes have replaced its copies; give its supervisor 10s more; 0: do not wait',
+      "how long a stopping node may wait until other nodes have replaced its copies; set the service manager's timeout 10s higher; 0: do not wait",
     variable: 'QUORATE_STOP_TIMEOUT',
     parse: parseAge,
     standard: 120_000,
@@ -317,6 +315,6 @@ export function addServeOptions(command: Command): Command {
   return addSettings(command, serveSettings)
     .addOption(new Option('--stop-on-stdin-end').hideHelp())
     .addOption(
-      new Option('--allow-test-admin', 'clients may change members: for fault tests only').hideHelp(),
+      new Option('--allow-test-admin', 'let clients change Raft membership; for fault tests only').hideHelp(),
     )
 }

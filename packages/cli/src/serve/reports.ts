@@ -59,10 +59,10 @@ const mayTellMore = ({ isFromHere }: Question, { node }: ReportParts): boolean =
 
 const notHere: Report = {
   status: 403,
-  body: 'without tokens this is told to programs on the machine of the node alone\n',
+  body: 'without --tokens, this report is available only from localhost\n',
 }
 
-export const needsToken: Report = { status: 401, body: 'this needs a token: Authorization: Bearer TOKEN\n' }
+export const needsToken: Report = { status: 401, body: 'a token is required: Authorization: Bearer TOKEN\n' }
 
 export const json = (body: string): Report => ({
   status: 200,
@@ -76,8 +76,11 @@ function eventsReport(question: Question, parts: ReportParts): Report {
   const after = momentOf(query.get('since') ?? '')
   const level = logLevels.find((one) => one === (query.get('level') ?? 'debug'))
   if (after === null)
-    return { status: 400, body: 'since is a time, as 2026-12-22T12:00:00Z, or `next` of an earlier answer\n' }
-  if (level === undefined) return { status: 400, body: `level is one of ${logLevels.join(', ')}\n` }
+    return {
+      status: 400,
+      body: 'since must be a time such as 2026-12-22T12:00:00Z, or the `next` value of an earlier response\n',
+    }
+  if (level === undefined) return { status: 400, body: `level must be one of ${logLevels.join(', ')}\n` }
   return json(
     events.answer({ after, level, withCallers: mayTellMore(question, parts) && node.admits(token, 'admin') }),
   )
@@ -85,7 +88,7 @@ function eventsReport(question: Question, parts: ReportParts): Report {
 
 /** @json GET /clients */
 function clientsReport({ token }: Question, { name, node, redisClients }: ReportParts): Report {
-  if (!node.admits(token, 'admin')) return { status: 403, body: 'this needs a token with the right admin\n' }
+  if (!node.admits(token, 'admin')) return { status: 403, body: 'a token with the admin right is required\n' }
   const now = Date.now()
   const clients = [
     ...node.clients().map((client) => ({ protocol: 'quorate', ...client })),

@@ -102,7 +102,7 @@ async function live(
     ),
     asked
       .then(() => process.delay(stopDeadlineMs))
-      .then(() => ({ error: new Error('it was asked to stop and was not even started in time') })),
+      .then(() => ({ error: new Error('shutdown was requested, and startup did not finish in time') })),
   ])
   if (failure !== null) return cannotStart(process, failure.error)
   process.started?.()

@@ -27,14 +27,14 @@ const file = (path: string, flag: string, description: string): Setting => ({
 export const tlsSettings: readonly Setting[] = [
   file('cert', 'cert', 'PEM certificate of this node; turns on TLS on all ports'),
   file('key', 'key', 'private key for --tls-cert'),
-  file('ca', 'ca', 'authority that signed the certificates of all nodes'),
+  file('ca', 'ca', 'certificate of the CA that signed the certificates of all nodes'),
   file(
     'peerCert',
     'peer-cert',
-    'separate certificate for the peer port, if --tls-cert comes from a public authority',
+    'separate certificate for the peer port, if --tls-cert comes from a public CA',
   ),
   file('peerKey', 'peer-key', 'private key for --tls-peer-cert'),
-  file('peerCa', 'peer-ca', 'authority that signed the peer certificates'),
+  file('peerCa', 'peer-ca', 'certificate of the CA that signed the peer certificates'),
   {
     path: 'tls.optional',
     flags: '--tls-optional',

@@ -36,12 +36,16 @@ export function readAnswer(json: string): { readonly view: ClusterView | null } 
   const { ok, view, code, message } = fieldsOf(json)
   if (ok === true && (view === null || isView(view))) return { view }
   if (ok !== false || typeof code !== 'string' || typeof message !== 'string')
-    return { code: 'BAD_FRAME', outcome: 'unknown', message: 'the node sent no answer to an operation' }
+    return {
+      code: 'BAD_FRAME',
+      outcome: 'unknown',
+      message: 'the node sent a malformed answer to an admin request',
+    }
   if (code === 'BAD_REQUEST' && isNewer(message))
     return {
       code: 'MIXED_VERSIONS',
       outcome: 'not-done',
-      message: 'the node that decides is of an older version',
+      message: 'the leader of the meta group runs an older version',
     }
   if (!Object.hasOwn(codes, code)) return { code: 'UNSAFE', outcome: 'not-done', message }
   const outcome = code === 'UNKNOWN' ? 'unknown' : 'not-done'
@@ -68,7 +72,9 @@ function isView(view: unknown): view is ClusterView {
 
 export function errorOf({ code, outcome, message, cause }: Refusal): QuorateError {
   const hint =
-    outcome === 'unknown' ? 'it may or may not happen: look at the cluster to see' : hints.get(code)
+    outcome === 'unknown'
+      ? 'the change may still take effect: check the state of the cluster before you retry'
+      : hints.get(code)
   return new QuorateError(code, outcome, message, { hint, ...(cause === undefined ? {} : { cause }) })
 }
 
@@ -78,6 +84,9 @@ const hints: ReadonlyMap<ErrorCode, string> = new Map([
   ['UNKNOWN_COMMAND', 'upgrade the nodes'],
   ['WRONG_CLUSTER', REPLACED_HINT],
   ['MIXED_VERSIONS', 'nothing was changed: upgrade the other nodes first'],
-  ['NO_LEADER', 'nothing was changed: most of the nodes that host the meta group have to run'],
-  ['CANNOT_CONNECT', 'check that the nodes run and that their client addresses can be reached from here'],
+  ['NO_LEADER', 'nothing was changed: a majority of the nodes that host the meta group must be running'],
+  [
+    'CANNOT_CONNECT',
+    'check that the nodes are running and that their client addresses can be reached from here',
+  ],
 ])

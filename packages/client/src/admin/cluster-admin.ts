@@ -37,7 +37,9 @@ export class ClusterAdmin implements Admin {
     const { basis } = options
     // A basis that is something else would be lost in JSON, and the change made unconditionally.
     if (basis !== undefined && typeof basis !== 'string')
-      throw argumentInvalid(`basis is that of a view, not ${String(basis)}`)
+      throw argumentInvalid(
+        `basis must be the basis string returned by view() or plan(), got ${String(basis)}`,
+      )
     const condition = basis === undefined ? {} : { basis }
     return this.#seen({ do: 'change', change: checkedChange(change), ...condition }, options)
   }
@@ -85,7 +87,7 @@ export class ClusterAdmin implements Admin {
 
   async transferLeader(shard: number, node?: string, options: AdminOptions = {}): Promise<void> {
     if (!Number.isSafeInteger(shard) || shard < 0)
-      throw argumentInvalid(`a shard is a whole number, not ${String(shard)}`)
+      throw argumentInvalid(`shard must be a non-negative integer, got ${String(shard)}`)
     const to = node === undefined ? {} : { to: checkedNode(node) }
     await this.#operator.operate({ do: 'transfer', group: shard, ...to }, options)
   }
@@ -103,7 +105,7 @@ export class ClusterAdmin implements Admin {
 
   async settled({ signal, timeout, onProgress }: SettledOptions = {}): Promise<ClusterView> {
     if (timeout !== undefined && !(typeof timeout === 'number' && timeout > 0))
-      throw argumentInvalid(`timeout is more than 0 ms, not ${String(timeout)}`)
+      throw argumentInvalid(`timeout must be greater than 0 ms, got ${String(timeout)}`)
     return this.#context.spans.run({ timeoutMs: timeout ?? Number.POSITIVE_INFINITY, signal }, (span) =>
       this.#untilSettled(span, onProgress),
     )
@@ -136,7 +138,7 @@ export class ClusterAdmin implements Admin {
         throw error
       throw new QuorateError('TIMEOUT', 'not-done', `the deadline passed with ${leftOf(view)}`, {
         cause: error,
-        hint: 'the moves go on: look at the cluster, or wait again',
+        hint: 'the moves continue: check their progress, or wait again',
       })
     }
   }
@@ -149,16 +151,16 @@ function isSettled({ underWay, next, paused, slots }: ClusterView): boolean {
 }
 
 function leftOf({ underWay, next, waits }: ClusterView): string {
-  const left = `${underWay.length} changes under way and ${next.length} to come`
+  const left = `${underWay.length} changes in progress and ${next.length} pending`
   return waits === null ? left : `${left}; ${waits}`
 }
 
 function checkedNode(node: unknown): string {
   if (typeof node === 'string' && node !== '') return node
-  throw argumentInvalid(`a node goes by its name, not ${String(node)}`)
+  throw argumentInvalid(`node must be a node name, got ${String(node)}`)
 }
 
 function checkedChange(change: PlanChange): PlanChange {
   if (typeof change === 'object' && change !== null && !Array.isArray(change)) return change
-  throw argumentInvalid(`a change is an object, not ${String(change)}`)
+  throw argumentInvalid(`change must be an object, got ${String(change)}`)
 }

@@ -99,7 +99,7 @@ export class Operator {
     const most = failures.reduce(heavier, timedOut)
     if (most.code === 'NOT_ALLOWED') throw errorOf(most)
     if (failures.length === 0 || failures.some(({ code }) => code !== 'UNKNOWN_COMMAND')) return most
-    const message = 'all nodes run an older version, which knows no administration'
+    const message = 'all nodes run an older version that does not support admin requests'
     throw errorOf({ code: 'UNKNOWN_COMMAND', outcome: 'not-done', message })
   }
 
@@ -152,7 +152,7 @@ export class Operator {
 function textOf(operation: Operation): string {
   const json = JSON.stringify(operation)
   if (Buffer.byteLength(json) <= limits.operationBytes) return json
-  throw argumentInvalid(`a change has at most ${limits.operationBytes} bytes as JSON`)
+  throw argumentInvalid(`the change is too large: the limit is ${limits.operationBytes} bytes as JSON`)
 }
 
 /** Lets a pause end at the deadline, so that the failure of the last round is told. */

@@ -12,7 +12,7 @@ export function conditionOf(options: Pick<SetOptions, 'ifVersion' | 'ifAbsent' |
   if (ifVersion === undefined && 'ifVersion' in options) throw noVersion(ifVersion)
   const count = Number(ifVersion !== undefined) + Number(ifAbsent === true) + Number(ifPresent === true)
   if (count === 0) return always
-  if (count > 1) throw argumentInvalid('ifVersion, ifAbsent and ifPresent exclude each other')
+  if (count > 1) throw argumentInvalid('ifVersion, ifAbsent and ifPresent are mutually exclusive')
   if (ifVersion !== undefined) return { type: 'ifVersion', version: checkedVersion(ifVersion) }
   return { type: ifAbsent === true ? 'ifAbsent' : 'ifPresent' }
 }
@@ -24,6 +24,6 @@ function checkedVersion(version: number): number {
 
 function noVersion(version: unknown): QuorateError {
   return argumentInvalid(
-    `ifVersion is a version that was read (a positive integer), not ${String(version)}; absent is ifAbsent`,
+    `ifVersion must be a positive integer, got ${String(version)}; to require a missing key, use ifAbsent`,
   )
 }

@@ -67,18 +67,16 @@ export function fillTimes(options: GetOrSetOptions, timeoutMs: number): FillTime
   const { ttl, staleWhileRevalidate: stale, lease, whenAway = 'load' } = options
   if (ttl !== undefined) checkedTtl(ttl)
   if (lease !== undefined && !(Number.isSafeInteger(lease) && lease > 0 && lease <= FILL_LEASE_MS_MAX))
-    throw argumentInvalid(
-      `lease is a whole number of milliseconds from 1 to ${FILL_LEASE_MS_MAX}, not ${String(lease)}`,
-    )
+    throw argumentInvalid(`lease must be an integer from 1 to ${FILL_LEASE_MS_MAX} ms, got ${String(lease)}`)
   const leaseMs = lease ?? Math.ceil(Math.min(timeoutMs * FILL_LEASE_PART, FILL_LEASE_MS))
   if (whenAway !== 'load' && whenAway !== 'fail')
-    throw argumentInvalid(`whenAway is load or fail, not ${String(whenAway)}`)
+    throw argumentInvalid(`whenAway must be "load" or "fail", got ${String(whenAway)}`)
   const mayDoWithout = whenAway === 'load'
   const patienceMs = mayDoWithout ? timeoutMs / FILL_PATIENCE_PARTS : timeoutMs
   const times = { timeoutMs, leaseMs, isRenewed: lease === undefined, mayDoWithout, patienceMs }
   if (stale === undefined || stale === 0) return { ...times, ttl, staleMs: 0 }
-  if (ttl === undefined) throw argumentInvalid('staleWhileRevalidate follows a ttl, and there is none')
+  if (ttl === undefined) throw argumentInvalid('staleWhileRevalidate requires a ttl')
   if (!Number.isSafeInteger(stale) || stale < 0)
-    throw argumentInvalid(`staleWhileRevalidate is a whole number of milliseconds, not ${String(stale)}`)
+    throw argumentInvalid(`staleWhileRevalidate must be a non-negative integer (ms), got ${String(stale)}`)
   return { ...times, ttl: checkedTtl(ttl + stale), staleMs: stale }
 }

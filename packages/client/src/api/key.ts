@@ -32,7 +32,7 @@ export function prefixBytes(prefix: Key): Uint8Array {
   if (isBytes(prefix) ? prefix.byteLength === 0 : prefix === '') return new Uint8Array(0)
   if (!isBytes(prefix)) return encodeKey(prefix)
   if (prefix.byteLength <= limits.keyBytes) return new Uint8Array(prefix)
-  throw new QuorateError('KEY_INVALID', 'not-done', `a prefix has at most ${limits.keyBytes} bytes`)
+  throw new QuorateError('KEY_INVALID', 'not-done', `a prefix must be at most ${limits.keyBytes} bytes`)
 }
 
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
@@ -42,9 +42,9 @@ export function keyText(key: Uint8Array): string {
   try {
     return strict.decode(key)
   } catch (cause) {
-    const message = `the key 0x${Buffer.from(key).toString('hex')} is no text`
+    const message = `the key 0x${Buffer.from(key).toString('hex')} is not valid UTF-8`
     throw new QuorateError('KEY_INVALID', 'not-done', message, {
-      hint: 'scan with a prefix of bytes: then keys come as bytes',
+      hint: 'pass the prefix as a Uint8Array to receive keys as bytes',
       cause,
     })
   }

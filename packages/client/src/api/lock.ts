@@ -77,17 +77,17 @@ export function lockSettings(options: LockOptions, usualHolder: string): LockSet
   const { ttl = LOCK_TTL_MS, timeout = Infinity, holder = usualHolder, signal } = options
   if (!isLockTtl(ttl))
     throw argumentInvalid(
-      `the ttl of a lock is a whole number from ${limits.lockTtlMsMin} to ${limits.lockTtlMsMax} ms, not ${String(ttl)}`,
+      `the ttl of a lock must be an integer from ${limits.lockTtlMsMin} to ${limits.lockTtlMsMax} ms, got ${String(ttl)}`,
     )
   if (
     timeout !== Infinity &&
     !(typeof timeout === 'number' && timeout >= 0 && timeout <= LOCK_TIMEOUT_MS_MAX)
   )
     throw argumentInvalid(
-      `the timeout of a lock is 0 to ${LOCK_TIMEOUT_MS_MAX} ms, or Infinity, not ${String(timeout)}`,
+      `the timeout of a lock must be 0 to ${LOCK_TIMEOUT_MS_MAX} ms, or Infinity, got ${String(timeout)}`,
     )
   if (typeof holder !== 'string' || Buffer.byteLength(holder) > limits.lockHolderBytes)
-    throw argumentInvalid(`holder is a text of up to ${limits.lockHolderBytes} bytes`)
+    throw argumentInvalid(`holder must be a string of at most ${limits.lockHolderBytes} bytes`)
   // The round trip replaces half a surrogate pair, which no frame can carry.
   return { ttl, timeout, holder: Buffer.from(holder).toString(), signal }
 }

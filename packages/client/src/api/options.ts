@@ -215,7 +215,7 @@ export function checkedTimeout(timeout: number | undefined, otherwise: number): 
   if (timeout === undefined) return otherwise
   if (typeof timeout === 'number' && timeout > 0 && timeout <= limits.operationTimeoutMsMax) return timeout
   throw argumentInvalid(
-    `timeout is more than 0 and at most ${limits.operationTimeoutMsMax} ms, not ${String(timeout)}`,
+    `timeout must be greater than 0 and at most ${limits.operationTimeoutMsMax} ms, got ${String(timeout)}`,
   )
 }
 
@@ -230,12 +230,12 @@ export function checkedSlots(slots: ScanOptions['slots']): ScanOptions['slots'] 
     last < limits.slots
   )
     return slots
-  throw argumentInvalid(`slots are two numbers from 0 to ${limits.slots - 1}, the smaller one first`)
+  throw argumentInvalid(`slots must be two integers from 0 to ${limits.slots - 1}, the smaller one first`)
 }
 
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function checkedLimit(limit: ScanOptions['limit']): number {
   if (limit === undefined) return Number.POSITIVE_INFINITY
   if (Number.isSafeInteger(limit) && limit >= 1) return limit
-  throw argumentInvalid(`limit is a whole number from 1, not ${String(limit)}`)
+  throw argumentInvalid(`limit must be a positive integer, got ${String(limit)}`)
 }

@@ -12,7 +12,7 @@ export function checkedConsistency(
 ): Consistency {
   if (consistency === undefined) return otherwise
   if (consistency === 'linearizable' || consistency === 'lease' || consistency === 'stale') return consistency
-  throw argumentInvalid(`consistency is linearizable, lease or stale, not ${String(consistency)}`)
+  throw argumentInvalid(`consistency must be "linearizable", "lease" or "stale", got ${String(consistency)}`)
 }
 
 /**
@@ -26,12 +26,12 @@ export function relaxedReadOf(
   const consistency = checkedConsistency(given, usual)
   if (consistency === 'stale')
     return { consistency, maxAge: maxAge === undefined ? null : checkedAge(maxAge) }
-  if (maxAge !== undefined) throw argumentInvalid('maxAge is an option of stale reads')
+  if (maxAge !== undefined) throw argumentInvalid('maxAge requires consistency "stale"')
   return consistency === 'lease' ? lease : null
 }
 
 function checkedAge(maxAge: number): number {
   // `+ 0` turns -0 into 0: the wire carries no -0.
   if (typeof maxAge === 'number' && maxAge >= 0 && maxAge <= Number.MAX_SAFE_INTEGER) return maxAge + 0
-  throw argumentInvalid(`maxAge is milliseconds from 0 to ${Number.MAX_SAFE_INTEGER}, not ${String(maxAge)}`)
+  throw argumentInvalid(`maxAge must be 0 to ${Number.MAX_SAFE_INTEGER} ms, got ${String(maxAge)}`)
 }

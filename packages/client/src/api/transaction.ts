@@ -38,7 +38,7 @@ export interface Transacted {
 /** All keys and values of a transaction have so many at most. With what is around them they fit one section. */
 const BYTES_MAX = 3_000_000
 
-const HINT = 'keys are together if they have the same text in braces: {user7}name, {user7}mail'
+const HINT = 'give the keys the same hash tag in braces: {user7}name, {user7}mail'
 
 /**
  * Returns the changes in the order in which they travel.
@@ -48,10 +48,12 @@ export function wireChanges(changes: Iterable<Change>, codec: Codec): WireChange
   // A codec may use the same memory for each value.
   const wanted = [...changes].map((change) => copied(wireChange(change, codec)))
   if (wanted.length === 0 || wanted.length > limits.sectionCommands)
-    throw argumentInvalid(`a transaction has 1 to ${limits.sectionCommands} changes, not ${wanted.length}`)
+    throw argumentInvalid(
+      `a transaction must have 1 to ${limits.sectionCommands} changes, got ${wanted.length}`,
+    )
   const bytes = wanted.reduce((sum, change) => sum + bytesOf(change), 0)
   if (bytes > BYTES_MAX) {
-    const message = `a transaction has at most ${BYTES_MAX} bytes of keys and values, not ${bytes}`
+    const message = `a transaction may have at most ${BYTES_MAX} bytes of keys and values, got ${bytes}`
     throw new QuorateError('VALUE_TOO_LARGE', 'not-done', message)
   }
   wanted.sort((one, other) => Buffer.compare(one.key, other.key))
@@ -59,9 +61,11 @@ export function wireChanges(changes: Iterable<Change>, codec: Codec): WireChange
   for (const [at, { key }] of wanted.entries()) {
     const before = wanted[at - 1]
     if (before !== undefined && Buffer.compare(before.key, key) === 0)
-      throw argumentInvalid(`a transaction changes ${JSON.stringify(Buffer.from(key).toString())} twice`)
+      throw argumentInvalid(
+        `a transaction cannot change the key ${JSON.stringify(Buffer.from(key).toString())} twice`,
+      )
     if (first !== undefined && slotOf(key) !== slotOf(first.key))
-      throw argumentInvalid('the keys of a transaction are not all in one slot', HINT)
+      throw argumentInvalid('the keys of a transaction must all be in one slot', HINT)
   }
   return wanted
 }
@@ -96,6 +100,6 @@ function wireChange(change: Change, codec: Codec): WireChange {
     case 'check':
       return { op: change.op, ...common }
     default:
-      throw argumentInvalid(`a transaction knows no op ${JSON.stringify((change as { op: unknown }).op)}`)
+      throw argumentInvalid(`unknown transaction op ${JSON.stringify((change as { op: unknown }).op)}`)
   }
 }

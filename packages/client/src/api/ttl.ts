@@ -10,7 +10,5 @@ export function ttlOf(options: { readonly ttl?: number | undefined }): number {
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function checkedTtl(ttl: number): number {
   if (Number.isSafeInteger(ttl) && ttl > 0 && ttl <= limits.ttlMs) return ttl
-  throw argumentInvalid(
-    `ttl is a whole number of milliseconds from 1 to ${limits.ttlMs} (ten years), not ${String(ttl)}`,
-  )
+  throw argumentInvalid(`ttl must be an integer from 1 to ${limits.ttlMs} ms (ten years), got ${String(ttl)}`)
 }

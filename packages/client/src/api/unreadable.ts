@@ -8,7 +8,7 @@ export type OnUnreadable = UnreadableOption['onUnreadable']
 /** @throws QuorateError `ARGUMENT_INVALID`, `not-done`. */
 export function checkedOnUnreadable({ onUnreadable }: UnreadableOption): OnUnreadable {
   if (onUnreadable === undefined || typeof onUnreadable === 'function') return onUnreadable
-  throw argumentInvalid(`onUnreadable is a function, not ${typeof onUnreadable}`)
+  throw argumentInvalid(`onUnreadable must be a function, got ${typeof onUnreadable}`)
 }
 
 /** Passes the error of an entry to the user's function. Throws the error if there is no function. */

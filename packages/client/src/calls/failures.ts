@@ -15,7 +15,7 @@ export const timedOut: Failure = { code: 'TIMEOUT', message: 'the deadline passe
 export const clientClosed: Failure = { code: 'CLOSED', message: 'the client was closed' }
 
 export const REPLACED_HINT: string =
-  'this client never uses another cluster: if the cluster was rebuilt, restart the program or connect again; otherwise check the addresses'
+  'a client never switches to another cluster: if the cluster was rebuilt, restart the program or connect again; otherwise check the addresses'
 
 const unserved = [
   'CANNOT_CONNECT',
@@ -71,7 +71,7 @@ export const isWriteRefused = (error: unknown): boolean =>
 export function explain(failure: Failure, last: Failure | null, outcome: Outcome): Failure {
   if (failure !== timedOut || last === null) return failure
   if (outcome === 'unknown')
-    return { ...failure, message: `${failure.message}; last: ${last.message}`, cause: last.cause }
+    return { ...failure, message: `${failure.message}; last error: ${last.message}`, cause: last.cause }
   const message = last.elsewhere === undefined ? last.message : `${last.message}; ${last.elsewhere}`
   return { ...last, message, code: codeForUser(last.code) }
 }
@@ -98,23 +98,23 @@ export function errorOf(failure: Failure, outcome: Outcome): QuorateError {
 
 function hintFor(failure: Failure, outcome: Outcome): string {
   if (outcome === 'unknown')
-    return `it may have happened, or may still happen until ${limits.clockSkewMs} ms after the deadline: wait until then, and read the key to see`
+    return `the write may have happened, or may still happen up to ${limits.clockSkewMs} ms after the deadline: wait that long, then read the key to check`
   if (failure.reason !== undefined) return overloadReasons[failure.reason].advice
   return hints.get(failure.code) ?? 'nothing happened: it is safe to try again'
 }
 
 const hints: ReadonlyMap<ErrorCode, string> = new Map([
+  ['NOT_ALLOWED', 'nothing happened: use a valid token that allows this operation on these keys'],
   [
-    'NOT_ALLOWED',
-    'nothing happened: this needs a token that was not revoked, with the right, and for these keys',
+    'CANNOT_CONNECT',
+    'check that the nodes are running and that their client addresses can be reached from here',
   ],
-  ['CANNOT_CONNECT', 'check that the nodes run and that their client addresses can be reached from here'],
   ['NO_LEADER', 'the key’s shard has no leader, or none that can be reached from here: see `quorate status`'],
-  ['TOO_OLD', 'allow for an older value, or read it linearizably'],
+  ['TOO_OLD', 'raise maxAge, or use a linearizable read'],
   [
     'OVERLOADED',
-    'try again later, with less at once; entries with `evict: false` have a tenth of the limit, and room only once some are deleted',
+    'try again later with fewer concurrent requests; if entries with `evict: false` have filled their tenth of the size limit, delete some',
   ],
   ['WRONG_CLUSTER', REPLACED_HINT],
-  ['DISK_FULL', 'free space on the nodes; reads and deletes go on'],
+  ['DISK_FULL', 'free up disk space on the nodes; reads and deletes still work'],
 ])

@@ -95,10 +95,15 @@ async function prolong(
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error
     const { code, message, hint } = error
-    throw new QuorateError(code, 'unknown', `the value was written, its ttl may not be: ${message}`, {
-      cause: error,
-      hint,
-    })
+    throw new QuorateError(
+      code,
+      'unknown',
+      `the value was written, but its ttl may not have been set: ${message}`,
+      {
+        cause: error,
+        hint,
+      },
+    )
   }
 }
 
@@ -122,13 +127,13 @@ async function changed<V>(
 
 function checkedAttempts(attempts: number = UPDATE_ATTEMPTS_DEFAULT): number {
   if (Number.isSafeInteger(attempts) && attempts > 0 && attempts <= UPDATE_ATTEMPTS_MAX) return attempts
-  const message = `attempts is a whole number from 1 to ${UPDATE_ATTEMPTS_MAX}, not ${String(attempts)}`
+  const message = `attempts must be an integer from 1 to ${UPDATE_ATTEMPTS_MAX}, got ${String(attempts)}`
   throw argumentInvalid(message)
 }
 
 function conflict(attempts: number): QuorateError {
-  const message = `another write came first, ${attempts} times in a row`
+  const message = `the update conflicted with another write ${attempts} times in a row`
   return new QuorateError('CONFLICT', 'not-done', message, {
-    hint: 'nothing happened: try again, allow more attempts, or let fewer writers meet at one key',
+    hint: 'nothing happened: try again, allow more attempts, or reduce contention on the key',
   })
 }

@@ -74,7 +74,7 @@ function isServing(topology: Topology): boolean {
 function cannotConnect(failure: Failure | null, topology: Topology): QuorateError {
   if (topology.map !== null) {
     return new QuorateError('CANNOT_CONNECT', 'not-done', 'the cluster has not been formed yet', {
-      hint: 'a cluster serves clients once all nodes named by --bootstrap have met',
+      hint: 'a cluster serves clients once all nodes named by --bootstrap have connected to each other',
     })
   }
   return new QuorateError(
@@ -84,8 +84,8 @@ function cannotConnect(failure: Failure | null, topology: Topology): QuorateErro
     {
       hint:
         failure?.code === 'NOT_ALLOWED'
-          ? '"quorate token create" makes a token. Without TLS it leaves this machine only if you say tls: false'
-          : 'check that the nodes run and that these are their client addresses',
+          ? 'create a token with "quorate token create"; to send it to another machine without TLS, set tls: false'
+          : 'check that the nodes are running and that these are their client addresses',
     },
   )
 }

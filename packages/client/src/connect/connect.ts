@@ -95,7 +95,8 @@ function runtimeFor(
   wanted: Omit<ConnectTarget, 'addresses'>,
   addresses: readonly string[],
 ): ClientRuntime {
-  if (tls === false && wanted.isSecure) throw argumentInvalid('the endpoints want TLS, and tls is false')
+  if (tls === false && wanted.isSecure)
+    throw argumentInvalid('quorates:// endpoints require TLS, but tls is false')
   const access = {
     tls: tls === undefined || tls === false ? (wanted.isSecure ? {} : null) : tls,
     token: token ?? wanted.token,
@@ -103,10 +104,10 @@ function runtimeFor(
   }
   if (runtime === undefined) return createDefaultRuntime(access, addresses)
   if (access.tls === null && access.token === null) return runtime
-  throw argumentInvalid('tls and token are for the default network, and this client was given a runtime')
+  throw argumentInvalid('tls and token cannot be combined with a custom runtime')
 }
 
 function checkedNearBytes({ nearCacheBytes: bytes = 0 }: ConnectOptions): number {
   if (Number.isSafeInteger(bytes) && bytes >= 0) return bytes
-  throw argumentInvalid(`nearCacheBytes is no number of bytes: ${String(bytes)}`)
+  throw argumentInvalid(`nearCacheBytes must be a non-negative integer, got ${String(bytes)}`)
 }

@@ -27,13 +27,13 @@ export function createDefaultRuntime(
   const token = given?.trim() ?? null
   // The message must not show the token.
   if (token !== null && !canBeBearer(token))
-    throw argumentInvalid('the token is empty, or has characters that no token has')
+    throw argumentInvalid('the token is empty or contains invalid characters')
   const isSafe = (address: string): boolean => tls !== null || isTrusted || isLoopback(address)
   const open = addresses.find((address) => !isSafe(address))
   if (token !== null && open !== undefined)
     throw argumentInvalid(
-      `without TLS everybody on the way to ${open} could read the token`,
-      'connect to quorates://..., or say tls: false if you trust the network',
+      `refusing to connect to ${open} without TLS: anyone on the network could read the token`,
+      'connect to quorates://..., or set tls: false if you trust the network',
     )
   const secure = tls === null ? null : ({ credentials: credentialsOf(tls), between: 'clients' } as const)
   return createRealRuntime({

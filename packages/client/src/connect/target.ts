@@ -22,12 +22,10 @@ export function parseTarget(target: string | readonly string[]): ConnectTarget {
       throw invalid(`${JSON.stringify(address)} is not an endpoint of the form host:port`)
   }
   const tokens = new Set(parts.flatMap(({ token }) => token ?? []))
-  if (tokens.size > 1) throw invalid('the endpoints have different tokens, and a client has one')
+  if (tokens.size > 1) throw invalid('the endpoints have different tokens: a client can use only one')
   const isSecure = parts.some((part) => part.isSecure)
   if (isSecure && parts.some((part) => part.isPlain))
-    throw invalid(
-      'some endpoints are quorates:// and others quorate://, and a client uses TLS for all or none',
-    )
+    throw invalid('cannot mix quorates:// and quorate:// endpoints: use TLS for all or none')
   const [token = null] = tokens
   return { addresses: [...new Set(addresses)], isSecure, token }
 }
@@ -43,7 +41,7 @@ function split(part: string): Part {
   const scheme = SCHEME.exec(part.trim())
   const rest = part.trim().slice(scheme?.[0].length ?? 0)
   const other = /^[a-z][a-z0-9+.-]*:\/\//i.exec(rest)?.[0]
-  if (other !== undefined) throw invalid(`${other} is not how an endpoint begins`)
+  if (other !== undefined) throw invalid(`unsupported URL scheme ${other}`)
   const at = rest.lastIndexOf('@')
   const secure = scheme?.groups?.['secure']
   return {

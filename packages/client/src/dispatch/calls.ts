@@ -35,8 +35,8 @@ import { type LogTime, tighterTime } from '../time/not-after.ts'
 import { Outages, type OutagesOwner } from './outages.ts'
 
 const unfound: Failure = { code: 'CANNOT_CONNECT', message: 'no node has answered yet' }
-const unassigned: Failure = { code: 'NO_LEADER', message: 'the shard map assigns the key to nobody' }
-const unwanted: Failure = { code: 'WRONG_SHARD', message: 'nobody waits for the session any more' }
+const unassigned: Failure = { code: 'NO_LEADER', message: 'the key is not assigned to any shard' }
+const unwanted: Failure = { code: 'WRONG_SHARD', message: 'the session is no longer needed' }
 
 /**
  * A call that is not done waits for one of three things (`Call.phase`), and each leads back to `#attempt`: a session, the end of a backoff,
@@ -288,7 +288,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   }
 
   leftOpen(call: Call, request: Request, code: ErrorCode, leader: string | null): void {
-    const message = `${request.destination.address}: ${code} after the request had left`
+    const message = `${request.destination.address}: ${code} after the request was sent`
     this.#react(call, request, { code, message }, leader, reactionTo(code))
   }
 

@@ -14,7 +14,8 @@ export function increment(
   by: number,
   options: IncrOptions,
 ): Promise<number> {
-  if (!Number.isSafeInteger(by)) throw argumentInvalid(`incr adds a safe integer, not ${String(by)}`)
+  if (!Number.isSafeInteger(by))
+    throw argumentInvalid(`the increment must be a safe integer, got ${String(by)}`)
   // `+ 0` turns -0 into 0: integers on the wire have no -0.
   const count = { op: 'incr', by: by + 0 } as const
   const ttl = ttlOf(options)
@@ -26,11 +27,11 @@ export function increment(
 }
 
 function notANumber(): QuorateError {
-  return new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is no integer', {
-    hint: 'only keys that were set to a safe integer, or never set, can be counted',
+  return new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is not an integer', {
+    hint: 'incr works only on keys that hold a safe integer or do not exist',
   })
 }
 
 function overflow(by: number): QuorateError {
-  return new QuorateError('OVERFLOW', 'not-done', `adding ${by} would leave the safe integers`)
+  return new QuorateError('OVERFLOW', 'not-done', `adding ${by} would overflow the safe integer range`)
 }

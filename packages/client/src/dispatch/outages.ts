@@ -82,7 +82,7 @@ export class Outages {
     // Nothing was tried that could have taken too long.
     return {
       code: code === 'TIMEOUT' ? 'CANNOT_CONNECT' : codeForUser(code),
-      message: `not sent, as nobody has answered for ${seconds} s: ${message}`,
+      message: `not sent, because the shard has been unavailable for ${seconds} s: ${message}`,
     }
   }
 
@@ -142,4 +142,4 @@ class ProbeCall extends Call {
 
 /** Stands in for the key of a call that has none: any answer of the shard will do. */
 const ANY_KEY = Uint8Array.of(0)
-const silence: Failure = { code: 'CANNOT_CONNECT', message: 'no node answers' }
+const silence: Failure = { code: 'CANNOT_CONNECT', message: 'no node is responding' }

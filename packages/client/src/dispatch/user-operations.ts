@@ -347,7 +347,7 @@ export class UserOperations implements CallOwner {
   #refusal(bytes: number, isLast: boolean): Failure | null {
     if (this.#closed && (!isLast || this.#calls.isClosed)) return clientClosed
     if (this.#count >= OUTSTANDING_OPERATIONS_MAX || this.#bytes + bytes > OUTSTANDING_BYTES_MAX) {
-      const cause = `${this.#count} operations of ${this.#bytes} bytes are under way in this client`
+      const cause = `${this.#count} operations (${this.#bytes} bytes) are in flight in this client`
       return {
         code: 'OVERLOADED',
         reason: 'client_requests',

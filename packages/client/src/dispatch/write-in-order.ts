@@ -18,7 +18,7 @@ export function writeInOrder(
   const before: CommandsBefore = { commands: commands.slice(0, -1), answers: [] }
   return operations.run(key, { ...last, before }, noOptions, (answer) =>
     [...before.answers, answer].map((one) =>
-      one.type === 'applied' ? one.result : assert.fail('only a part of a series was executed'),
+      one.type === 'applied' ? one.result : assert.fail('a command sequence was only partly executed'),
     ),
   )
 }

@@ -37,7 +37,7 @@ export function checkNotOwn(client: object, key: Uint8Array): void {
   for (let loading = storage.getStore(); loading !== undefined; loading = loading.outer)
     if (!loading.isOver && loading.client === client && loading.name === name)
       throw argumentInvalid(
-        `the loader of ${JSON.stringify(Buffer.from(key).toString())} asks getOrSet for the same key, and would wait for itself`,
-        'ask the source in the loader, or give what it needs a key of its own',
+        `the loader of ${JSON.stringify(Buffer.from(key).toString())} calls getOrSet for the same key, and would wait for itself`,
+        'query the data source directly in the loader, or use a different key',
       )
 }

@@ -7,7 +7,7 @@ import { UNKEPT } from '../values/placeholder.ts'
 
 /** Returns the error that an `error` event tells: the caller has the value, and hears of nothing. */
 export function notKept(key: Uint8Array, cause: QuorateError): QuorateError {
-  const message = `what was loaded for ${JSON.stringify(Buffer.from(key).toString())} is not kept: ${cause.message}`
+  const message = `the value loaded for ${JSON.stringify(Buffer.from(key).toString())} was not cached: ${cause.message}`
   return new QuorateError(cause.code, 'not-done', message, { cause, hint: cause.hint })
 }
 

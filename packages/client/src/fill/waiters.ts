@@ -230,4 +230,4 @@ function begin(waited: WaitedKey): void {
 }
 
 const unwanted = (): QuorateError =>
-  new QuorateError('ABORTED', 'not-done', 'nobody waits for the value any more')
+  new QuorateError('ABORTED', 'not-done', 'no caller is waiting for the value any more')

@@ -150,7 +150,7 @@ export class NodeLink implements Destination {
     this.locks = new LockChannel(runtime, this)
     this.watches = new WatchLink(runtime.timers, {
       send: (frame) => this.#connection.send(frame),
-      silent: () => this.#giveUp('TIMEOUT', 'the node is silent'),
+      silent: () => this.#giveUp('TIMEOUT', 'the node stopped responding'),
     })
     this.#welcomeTimer = runtime.timers.after(WELCOME_TIMEOUT_MS, () => this.#late())
     this.#connection = runtime.network.dial(address, {
@@ -232,7 +232,7 @@ export class NodeLink implements Destination {
   suspect(sentAt: number): void {
     if (this.#state !== 'ready' || this.#heardAt >= sentAt || this.#waitingSince === null) return
     const silentMs = this.#runtime.clock.monotonicMs() - this.#waitingSince
-    if (silentMs >= SILENCE_MS_MIN) this.#giveUp('TIMEOUT', 'the node is silent')
+    if (silentMs >= SILENCE_MS_MIN) this.#giveUp('TIMEOUT', 'the node stopped responding')
   }
 
   close(code: ErrorCode, reason: string): void {
@@ -287,7 +287,10 @@ export class NodeLink implements Destination {
     switch (frame.type) {
       case 'welcome':
         if (agreeProtocol(frame.protocol, frame.protocol) === null)
-          return this.close('PROTOCOL_VERSION', `the node chose version ${frame.protocol}`)
+          return this.close(
+            'PROTOCOL_VERSION',
+            `the node chose unsupported protocol version ${frame.protocol}`,
+          )
         this.#relaxedReads = (frame.features & FEATURE_RELAXED_READS) !== 0
         this.#scans = (frame.features & FEATURE_SCANS) !== 0
         this.knowsMoves = (frame.features & FEATURE_SLOT_MOVES) !== 0
@@ -397,7 +400,7 @@ export class NodeLink implements Destination {
     return wanted.filter((request) => {
       if (request.calls[0]?.op !== 'scan') return true
       for (const call of this.end(request))
-        this.#calls.unsent(call, request, 'UNKNOWN_COMMAND', 'the node knows no scans')
+        this.#calls.unsent(call, request, 'UNKNOWN_COMMAND', 'the node is too old for scans')
       return false
     })
   }

@@ -57,7 +57,7 @@ export class Questions {
     const { question, answered } = asked
     if (question.type === 'operate' && (features & FEATURE_CLUSTER_PLAN) === 0) {
       this.#asked.delete(requestId)
-      const message = 'the node’s version knows no administration'
+      const message = 'the node is too old for admin requests'
       return answered({ failure: new QuorateError('UNKNOWN_COMMAND', 'not-done', message) })
     }
     asked.hasLeft = true

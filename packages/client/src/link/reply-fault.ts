@@ -9,17 +9,17 @@ export function faultOf(
   { calls, commands, group, near }: Request,
   stale: boolean,
 ): string | null {
-  if (given.length !== commands) return `${given.length} answers to ${commands} commands`
-  if (stale !== (age !== undefined)) return 'an age belongs to the answers to stale reads'
-  if (grant !== undefined && near !== 'remembers') return 'a grant that nobody asked for'
+  if (given.length !== commands) return `received ${given.length} answers to ${commands} commands`
+  if (stale !== (age !== undefined)) return 'a reply must include an age if and only if the read was stale'
+  if (grant !== undefined && near !== 'remembers') return 'received a near-cache grant that was not requested'
   let index = -1
   for (const call of calls) {
     index += call.commands
     const answer = given[index]
     if (call.before !== null && !isBegun(call.before, given, index, group))
-      return `${call.op} came without its beginning`
+      return `the answer to ${call.op} is inconsistent with the answers to the commands before it`
     if (answer?.type === 'applied' && !answers(call, answer.result, group))
-      return `${answer.result.type} is no answer to ${call.op}`
+      return `unexpected result ${answer.result.type} for ${call.op}`
   }
   return null
 }

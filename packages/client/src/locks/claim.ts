@@ -15,8 +15,8 @@ const ID_BYTES = 16
 /** After so many confirmations that came too late the claim gives up. It would otherwise keep a lock that it can never use. */
 const LATE_GRANTS_MAX = 5
 
-const heldByAnother: Failure = { code: 'LOCK_HELD', message: 'the lock is held by another' }
-export const waitAborted: Failure = { code: 'ABORTED', message: 'the signal ended the wait for the lock' }
+const heldByAnother: Failure = { code: 'LOCK_HELD', message: 'the lock is held by another caller' }
+export const waitAborted: Failure = { code: 'ABORTED', message: 'the wait for the lock was aborted' }
 
 export interface ClaimParts extends TenureParts {
   /** The client's `timeout`: bounds a release, and an attempt that does not wait. */

@@ -151,7 +151,10 @@ export class Inquiry {
 
   #unwanted(): void {
     this.#fail(
-      this.#parts.links.lastFailure ?? { code: 'NOT_ALLOWED', message: 'no node lets this client in' },
+      this.#parts.links.lastFailure ?? {
+        code: 'NOT_ALLOWED',
+        message: 'every node denied access to this client',
+      },
     )
   }
 

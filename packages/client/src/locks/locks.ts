@@ -74,7 +74,7 @@ export class Locks implements ClaimParts {
     third?: LockedWork<unknown>,
   ): Promise<unknown> {
     if (typeof second === 'function' && third !== undefined)
-      throw argumentInvalid('the options of lock come before the function')
+      throw argumentInvalid('the options of lock() must come before the callback')
     const [options = {}, work] = typeof second === 'function' ? [{}, second] : [second, third]
     const settings = lockSettings(options, this.#holder)
     if (work !== undefined) checkWork(work)
@@ -148,7 +148,7 @@ const closed = (): QuorateError => new QuorateError(clientClosed.code, 'not-done
 
 function checkWork(work: unknown): void {
   if (typeof work !== 'function')
-    throw argumentInvalid(`the work under a lock is a function, not ${typeof work}`)
+    throw argumentInvalid(`the lock callback must be a function, got ${typeof work}`)
 }
 
 /** Calls the work, unless its signal is aborted already. Passes an abort by the caller on to the work. */

@@ -128,7 +128,7 @@ export class Tenure implements Inquirer {
 
   #check(): void {
     if (this.#isOver || this.#leftMs > 0) return
-    const why = this.#inquiry.lastFailure?.message ?? 'this program or the cluster stood still'
+    const why = this.#inquiry.lastFailure?.message ?? 'this process or the cluster stalled'
     this.lose(`no renewal was confirmed for ${Math.round(this.#trustMs)} ms (${why})`)
   }
 

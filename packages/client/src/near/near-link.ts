@@ -89,7 +89,11 @@ export class NearLink {
       return
     }
     if (notice.number !== this.#lastRecall + 1)
-      throw new QuorateError('BAD_FRAME', 'unknown', `recall ${notice.number} after ${this.#lastRecall}`)
+      throw new QuorateError(
+        'BAD_FRAME',
+        'unknown',
+        `invalidation ${notice.number} arrived out of sequence, after ${this.#lastRecall}`,
+      )
     this.#lastRecall = notice.number
     if (holding === undefined) return
     if (notice.key === null) this.#end(holding)

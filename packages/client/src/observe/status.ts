@@ -50,7 +50,7 @@ function askNode(
     }
     const fail = (code: 'TIMEOUT' | 'ABORTED', message: string): void =>
       finish({ failure: new QuorateError(code, 'not-done', message) })
-    const abort = (): void => fail('ABORTED', 'the question was aborted')
+    const abort = (): void => fail('ABORTED', 'the status request was aborted')
     if (signal?.aborted === true) return abort()
     if (signal !== undefined) ended.push(onAbort(signal, abort))
     const timer = context.runtime.timers.after(timeoutMs, () =>
@@ -71,6 +71,6 @@ function reportOf(name: string, clientAddress: string, answer: NodeAnswer): Node
   } catch {
     // The answer is no JSON: it is reported below, as is JSON that is no object.
   }
-  const error = new QuorateError('BAD_FRAME', 'not-done', `${clientAddress} sent no status document`)
+  const error = new QuorateError('BAD_FRAME', 'not-done', `${clientAddress} sent an invalid status document`)
   return { name, clientAddress, status: null, error, features }
 }

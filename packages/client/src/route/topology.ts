@@ -52,7 +52,7 @@ export class Topology {
       throw new QuorateError(
         'WRONG_CLUSTER',
         'not-done',
-        `cluster ${map.clusterId} instead of ${this.#map.clusterId}`,
+        `the node belongs to cluster ${map.clusterId}, expected ${this.#map.clusterId}`,
       )
     }
     if (this.#map !== null && map.epoch <= this.#map.epoch) return false

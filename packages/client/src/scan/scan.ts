@@ -57,5 +57,5 @@ export async function* scanEntries<Shown>({
 /** Returns the page that a scan was answered with. The link lets no other result through. */
 export function pageIn(result: Result): Page {
   if (result.type === 'page') return result
-  throw new Error(`${result.type} in place of a page`)
+  throw new Error(`expected a scan page, got ${result.type}`)
 }

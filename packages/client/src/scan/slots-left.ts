@@ -48,7 +48,7 @@ export class SlotsLeft {
       throw new QuorateError(
         'BAD_FRAME',
         'not-done',
-        `a page of a scan leads to slot ${next.slot}, where it was`,
+        `the node returned a scan cursor that does not advance (slot ${next.slot})`,
       )
     const end = next?.slot ?? limits.slots
     for (let slot = 0; slot < end; slot += 1)

@@ -13,7 +13,7 @@ export function checkedBytes(bytes: BytesAs | undefined, otherwise: BytesAs): By
   throw new QuorateError(
     'ARGUMENT_INVALID',
     'not-done',
-    `bytes is uint8array or buffer, not ${String(bytes)}`,
+    `bytes must be "uint8array" or "buffer", got ${String(bytes)}`,
   )
 }
 

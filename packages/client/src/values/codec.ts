@@ -12,7 +12,12 @@ export interface Codec {
 /** Returns the error for a value that is refused before anything is sent. `path` says where in the value, as `.user.tags[3]`. */
 export function valueInvalid(what: string, path = ''): QuorateError {
   const where = path === '' ? '' : ` at value${path}`
-  return new QuorateError('VALUE_INVALID', 'not-done', `${what}${where} would not come back equal`, {
-    hint: 'store plain data: null, booleans, numbers, strings, arrays, plain objects, and Uint8Array unless the codec is json',
-  })
+  return new QuorateError(
+    'VALUE_INVALID',
+    'not-done',
+    `cannot store ${what}${where}: it would not be read back unchanged`,
+    {
+      hint: 'store plain data: null, booleans, numbers, strings, arrays, plain objects, and Uint8Array unless the codec is json',
+    },
+  )
 }

@@ -43,7 +43,11 @@ class PlainDataCheck {
   check(value: unknown): void {
     this.#parts += 1
     if (this.#parts > limits.valueBytes) {
-      throw new QuorateError('VALUE_TOO_LARGE', 'not-done', `a value has at most ${limits.valueBytes} bytes`)
+      throw new QuorateError(
+        'VALUE_TOO_LARGE',
+        'not-done',
+        `a value must be at most ${limits.valueBytes} bytes`,
+      )
     }
     switch (typeof value) {
       case 'boolean':

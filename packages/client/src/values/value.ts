@@ -23,7 +23,7 @@ const jsonCodec: Codec = {
 /** Bytes as they are. */
 const rawCodec: Codec = {
   encode: (value) => {
-    if (!isBytes(value)) throw valueInvalid('with the raw codec anything but bytes and safe integers')
+    if (!isBytes(value)) throw valueInvalid('a value other than bytes or a safe integer with the raw codec')
     return value
   },
   decode: (bytes) => bytes,
@@ -58,7 +58,7 @@ function codecOf(codec: CodecName | Codec | undefined): Codec {
       throw new QuorateError(
         'ARGUMENT_INVALID',
         'not-done',
-        'codec is msgpack, json, raw or an object with encode and decode',
+        'codec must be "msgpack", "json", "raw" or an object with encode and decode',
       )
   }
 }
@@ -76,12 +76,16 @@ export function encodeUserValue(value: unknown, codec: Codec): Value {
     throw new QuorateError(
       'VALUE_TOO_LARGE',
       'not-done',
-      `a value has at most ${limits.valueBytes} bytes, this one ${encoded.byteLength}`,
-      { hint: 'split it, or store a reference to where it lies' },
+      `a value must be at most ${limits.valueBytes} bytes, got ${encoded.byteLength}`,
+      { hint: 'split the value, or store it elsewhere and cache a reference' },
     )
   }
   if (isPlaceholder(encoded))
-    throw new QuorateError('VALUE_INVALID', 'not-done', 'these bytes mark a key that is being loaded')
+    throw new QuorateError(
+      'VALUE_INVALID',
+      'not-done',
+      'this byte sequence is reserved for getOrSet placeholders',
+    )
   // These may be the caller's own bytes. The draft copies them before the operation returns to the caller.
   return { type: 'bytes', bytes: encoded }
 }
@@ -93,10 +97,10 @@ function encodedBy(codec: Codec, value: unknown): Uint8Array {
     if (isBytes(encoded)) return encoded
   } catch (error) {
     if (error instanceof QuorateError) throw error
-    const message = `the codec cannot encode it: ${messageOf(error)}`
+    const message = `the codec cannot encode the value: ${messageOf(error)}`
     throw new QuorateError('VALUE_INVALID', 'not-done', message, { cause: error })
   }
-  throw new QuorateError('VALUE_INVALID', 'not-done', 'the codec made no bytes of it')
+  throw new QuorateError('VALUE_INVALID', 'not-done', 'the codec did not return a Uint8Array')
 }
 
 /** Decodes a value. @throws QuorateError `VALUE_INVALID`, `not-done`, if the bytes were not written with this codec. */

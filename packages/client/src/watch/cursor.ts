@@ -60,8 +60,8 @@ function numberIn(text: string): number {
   return number
 }
 
-const HINT = 'pass a cursor as a watch of the same key or prefix gave it, or watch without one'
-const damaged = (): Error => argumentInvalid('the cursor is damaged, or is no cursor', HINT)
+const HINT = 'pass an unmodified cursor from a watch of the same key or prefix, or watch without one'
+const damaged = (): Error => argumentInvalid('not a valid watch cursor', HINT)
 
 /** The cursors of a watch, one after the other. They share their memory, so that a change costs the same with any number of shards. */
 export class CursorTrail {

@@ -238,16 +238,16 @@ function bytesOf(record: WatchRecord): number {
 }
 
 const full = (address: string): QuorateError =>
-  overloadError('watch_limit', `${address} has its limit of ${limits.watchStreams} watch streams`)
+  overloadError('watch_limit', `${address} has reached its limit of ${limits.watchStreams} watch streams`)
 
 function refused(code: QuorateError['code'], address: string, { key, isPrefix }: WatchFilter): QuorateError {
   const reasons: Partial<Record<typeof code, string>> = {
-    NOT_ALLOWED: `the token is not valid, or lacks the right read for the ${isPrefix ? 'prefix' : 'key'} ${quotedKey(key)}`,
+    NOT_ALLOWED: `the token is not valid, or lacks the read right for the ${isPrefix ? 'prefix' : 'key'} ${quotedKey(key)}`,
     MIXED_VERSIONS: 'a node of the cluster is too old for watches',
   }
   return new QuorateError(
     code,
     'not-done',
-    `${address}: ${reasons[code] ?? `the watch was refused as ${code}`}`,
+    `${address}: ${reasons[code] ?? `the watch was refused with ${code}`}`,
   )
 }

@@ -34,7 +34,7 @@ export class Watches {
     const { name, isPrefix } = checkedTarget(target)
     const { current = false, renewals = false, signal } = options
     if (typeof current !== 'boolean' || typeof renewals !== 'boolean')
-      throw argumentInvalid('current and renewals are true or false')
+      throw argumentInvalid('current and renewals must be true or false')
     const filter = { key: isPrefix ? prefixBytes(name) : keyBytes(name), isPrefix, renewals }
     const cursor = options.cursor === undefined ? null : parseCursor(options.cursor, filter)
     const keyOf = isBytes(name) ? (key: Uint8Array): Key => key : keyText

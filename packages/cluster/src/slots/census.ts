@@ -93,7 +93,8 @@ export function decodeCensus(bytes: Buffer): Census | null {
   if (bytes.length === 0) return null
   const count = bytes.length < HEAD_BYTES ? 0 : bytes.readUInt32LE(8)
   const end = HEAD_BYTES + count * SHARD_BYTES
-  if (count === 0 || bytes.length < end) throw new BadFrameError('a census without shards')
+  if (count === 0 || bytes.length < end)
+    throw new BadFrameError('slot reconciliation record is truncated or lists no shards')
   const shards = Array.from({ length: count }, (_, at) => ({
     group: bytes.readUInt32LE(HEAD_BYTES + at * SHARD_BYTES),
     doubt: bytes.readDoubleLE(HEAD_BYTES + at * SHARD_BYTES + 4),

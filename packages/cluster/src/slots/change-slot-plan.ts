@@ -34,12 +34,12 @@ export function changeSlotPlan(
   const { map } = fields
   const change = record(given, 'shards') as unknown as ShardChange
   const taker = Object.hasOwn(takers, said(change.do)) ? takers[change.do] : null
-  if (taker === null) return bad(`there is no change of shards ${said(change.do)}`)
+  if (taker === null) return bad(`unknown shard operation ${said(change.do)}`)
   const draft = draftOf(map, lastGroupOf(fields), plan)
   const before = draft.slots.weights.size
   taker(change as never, draft)
   const { size } = draft.slots.weights
-  if (size + draft.leaving.size > SHARDS_MAX) bad(`there can be ${SHARDS_MAX} shards at most`)
+  if (size + draft.leaving.size > SHARDS_MAX) bad(`a cluster can have at most ${SHARDS_MAX} shards`)
   const fault = size > before ? faultOfMaxBytes(maxBytes, size) : null
   // A cluster whose shards have less already was made so on purpose.
   if (fault !== null && faultOfMaxBytes(maxBytes, before) === null) throw new Refused('UNSAFE', fault)
@@ -87,7 +87,7 @@ const takers: {
     // Asked again, as nobody knew whether it had happened.
     if (draft.leaving.has(shard)) return
     known(shard, draft)
-    if (draft.slots.weights.size === 1) throw new Refused('UNSAFE', 'it is the last shard')
+    if (draft.slots.weights.size === 1) throw new Refused('UNSAFE', 'cannot remove the last shard')
     draft.slots.remove(shard)
     draft.leaving.add(shard)
   },
@@ -111,8 +111,12 @@ const takers: {
     }
     // A shard that is being removed gives its slots away by itself.
     const giver = known(from, draft)
-    if (giver === to) bad('the slots are there already')
-    draft.slots.move(giver, to, integer(slots, 1, draft.slots.countOf(giver), `slots of shard ${giver}`))
+    if (giver === to) bad('the source and target shard must differ')
+    draft.slots.move(
+      giver,
+      to,
+      integer(slots, 1, draft.slots.countOf(giver), `the number of slots to move from shard ${giver}`),
+    )
   },
 }
 

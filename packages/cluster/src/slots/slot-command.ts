@@ -89,7 +89,7 @@ export function slotCommandOf([kind, first, second, third, fourth]: readonly unk
       const accepted = slotsOf(second)
       const returned = slotsOf(third)
       const both = new Set(accepted)
-      if (returned.some((slot) => both.has(slot))) fail('a slot that is accepted and returned')
+      if (returned.some((slot) => both.has(slot))) fail('a slot is both accepted and returned')
       return { type: 'slotsMoved', move: natural(first), accepted, returned }
     }
     case kinds.moveEnded:
@@ -106,21 +106,19 @@ export function slotCommandOf([kind, first, second, third, fourth]: readonly unk
 }
 
 const slotsOf = (value: unknown): number[] =>
-  value instanceof Uint8Array ? decodeSlots(value) : fail('slots that are no bytes')
+  value instanceof Uint8Array ? decodeSlots(value) : fail('slots must be binary')
 
 function nodesOf(value: unknown): string[] {
   const isList = Array.isArray(value) && value.length <= limits.configurationReplicas
-  return isList && value.every((one) => typeof one === 'string') ? value : fail('nodes that are no texts')
+  return isList && value.every((one) => typeof one === 'string') ? value : fail('invalid node list')
 }
 
 const natural = (value: unknown): number =>
-  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0
-    ? value
-    : fail('a number out of range')
+  typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? value : fail('number out of range')
 
 const u32 = (value: unknown): number =>
-  natural(value) <= 0xffff_ffff ? (value as number) : fail('a number out of range')
+  natural(value) <= 0xffff_ffff ? (value as number) : fail('number out of range')
 
 function fail(what: string): never {
-  throw new BadFrameError(`a command about slots with ${what}`)
+  throw new BadFrameError(`malformed slot command: ${what}`)
 }

@@ -44,7 +44,7 @@ export function encodeSlotRecord({ epoch, lastGroup, moves, recoveries, census }
 export function decodeSlotRecord(bytes: Uint8Array): SlotRecord {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const epoch = buffer.length > HEAD_BYTES ? buffer.readDoubleLE() : 0
-  if (!Number.isSafeInteger(epoch) || epoch <= 0) throw new BadFrameError('a row that has no moves of slots')
+  if (!Number.isSafeInteger(epoch) || epoch <= 0) throw new BadFrameError('malformed slot move row')
   const end = HEAD_BYTES + buffer.readUInt32LE(16)
   const census = decodeCensus(buffer.subarray(HEAD_BYTES, end))
   const moves = decodeSlotMoves(buffer.subarray(end))

@@ -96,7 +96,7 @@ export class RespClient {
       const answer = this.#take(isRough)
       if (answer !== null) return answer
     }
-    throw new Error(`the server ended the connection at ${what}`)
+    throw new Error(`the server closed the connection (pending: ${what})`)
   }
 
   #take(isRough: boolean): string | null {

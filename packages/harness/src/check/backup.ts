@@ -33,7 +33,10 @@ export class BackupCheck {
   get violations(): Violation[] {
     const torn = [...this.#shards]
       .filter(([, { newest, lacked }]) => newest >= lacked)
-      .map(([shard, { newest, lacked }]) => `shard ${shard} has version ${newest}, and lacks ${lacked}`)
+      .map(
+        ([shard, { newest, lacked }]) =>
+          `shard ${shard} has version ${newest} but is missing version ${lacked}`,
+      )
     return [...this.#wrong, ...torn].map((message) => ({ checker: 'backup', message, operations: [] }))
   }
 
@@ -41,7 +44,7 @@ export class BackupCheck {
     const writes = this.#writes.get(key) ?? []
     const place = writes.findIndex(({ argument }) => argument === value)
     if (place < 0 && value !== first) {
-      this.#wrong.push(`${key} is ${String(value)}`)
+      this.#wrong.push(`${key} has the unexpected value ${String(value)}`)
       return
     }
     const [had, next] = [writes[place], writes[place + 1]]

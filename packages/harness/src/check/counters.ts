@@ -35,7 +35,7 @@ export function checkCounters(totals: readonly CounterTotal[]): Violation[] {
     )
     .map(({ key, final, acknowledged, unknown }) => ({
       checker: 'counters',
-      message: `${key} is ${String(final)}: acknowledged ${acknowledged}, unknown ${unknown}`,
+      message: `${key} is ${String(final)}, expected ${acknowledged} from acknowledged increments plus up to ${unknown} of unknown outcome`,
       operations: [],
     }))
 }

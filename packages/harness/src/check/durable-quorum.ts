@@ -35,7 +35,7 @@ export class DurableQuorum {
     this.#judged += 1
     const holders = [...(this.#holders.get(argument) ?? [])].toSorted()
     if (holders.length >= needed) return
-    const message = `acknowledged with ${argument} on the disks of ${holders.join(' ') || 'nobody'}, ${needed} needed`
+    const message = `${argument} was acknowledged while durable on ${holders.join(' ') || 'no node'}, but the quorum is ${needed}`
     this.violations.push({ checker: 'durable', message, operations: [operation] })
   }
 

@@ -46,12 +46,12 @@ export function checkElements(adds: readonly Operation[], reads: readonly WholeR
       return [
         ...violation(
           read,
-          'misses what was there before',
+          'missed existing elements',
           missing.map(({ key }) => key),
           added,
         ),
-        ...violation(read, 'shows what nobody had added', strange, added),
-        ...violation(read, 'shows something twice', repeated, added),
+        ...violation(read, 'returned elements that had not been added', strange, added),
+        ...violation(read, 'returned duplicates', repeated, added),
       ]
     })
 }
@@ -65,6 +65,6 @@ function violation(
   if (keys.length === 0) return []
   const few = keys.slice(0, SHOWN_MAX)
   const times = `[${callMs.toFixed(2)}, ${returnMs.toFixed(2)}]`
-  const message = `a read of ${process} ${times} ${what}: ${keys.length} elements, ${few.join(', ')}`
+  const message = `a read by ${process} ${times} ${what}: ${keys.length} elements, ${few.join(', ')}`
   return [{ checker: 'elements', message, operations: few.flatMap((key) => added.get(key) ?? []) }]
 }

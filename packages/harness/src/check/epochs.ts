@@ -17,7 +17,7 @@ export function checkEpochs(operations: readonly Operation[]): Violation[] {
       return [
         {
           checker: 'epochs',
-          message: 'versions went back when the slot moved',
+          message: 'the version decreased when the slot moved',
           operations: [operation, next],
         },
       ]

@@ -39,7 +39,9 @@ export class Evictions {
       const said = `${cause} ${key}#${removedVersion}`
       const before = this.#seen.get(name)
       if (before !== undefined && before !== said)
-        this.#violate(`replicas of group ${group} removed ${before} and ${said} at version ${version}`)
+        this.#violate(
+          `replicas of group ${group} disagree on the removal at version ${version}: ${before} versus ${said}`,
+        )
       if (before !== undefined) continue
       this.#seen.set(name, said)
       if (cause !== 'evicted') continue
@@ -59,14 +61,16 @@ export class Evictions {
   observe({ id, shards }: NodeStatus): void {
     for (const { group, bytes, bytesMax } of shards)
       if (bytesMax > 0 && bytes > bytesMax * CEILING)
-        this.#violate(`${id} has ${bytes} bytes in group ${group}, of ${bytesMax} and a quarter`)
+        this.#violate(
+          `${id} has ${bytes} bytes in group ${group}, more than 25% over the limit of ${bytesMax}`,
+        )
   }
 
   /** Checks that only keys of the clients were evicted: no workload would judge the eviction of another one. */
   checkKeys(history: readonly Pick<Operation, 'key'>[]): void {
     const used = new Set(history.map(({ key }) => key))
     for (const { key } of this.#operations)
-      if (!used.has(key)) this.#violate(`${key} was evicted, and no client used it`)
+      if (!used.has(key)) this.#violate(`${key} was evicted, but no client used that key`)
   }
 
   #violate(message: string): void {

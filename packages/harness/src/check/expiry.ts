@@ -72,24 +72,24 @@ function follow(operation: Positioned, state: State | null, mayBeUnknown: boolea
   const { t } = position
   const isThere = state !== null && (state.deadline === null || state.deadline > t)
   if (f === 'set') {
-    if (state !== null && state.version >= position.version) return 'a write is not above the one before it'
+    if (state !== null && state.version >= position.version) return 'a write did not increase the version'
     return { version: position.version, value: argument, deadline: ttl === undefined ? null : t + ttl }
   }
   if (f === 'evict') {
     const isVersion = state !== null && state.version === operation.expectedVersion
-    return isVersion || mayBeUnknown ? null : 'an eviction of a version that was not there'
+    return isVersion || mayBeUnknown ? null : 'an eviction removed a version that was not current'
   }
   if (seen === null || seen.version === null) {
     if (!isThere) return state
-    return mayBeUnknown ? null : `gone at ${t}, before its deadline ${String(state.deadline)}`
+    return mayBeUnknown ? null : `the entry was gone at ${t}, before its deadline ${String(state.deadline)}`
   }
   if (f === 'get') return followGet(operation, seen.version, state, mayBeUnknown)
-  if (!isThere && !mayBeUnknown) return 'found what had expired, or never was'
+  if (!isThere && !mayBeUnknown) return 'found an entry that had expired or never existed'
   const deadline = f === 'persist' ? null : t + (ttl ?? 0)
   // A touch or persist that changes nothing takes no version, so the entry must have had this deadline already.
   if (state?.version === seen.version && state.deadline !== deadline)
-    return 'changed a deadline without a version'
-  if (state !== null && state.version > seen.version) return 'changed an entry that another had replaced'
+    return 'the deadline changed without a new version'
+  if (state !== null && state.version > seen.version) return 'changed an entry that had already been replaced'
   return { version: seen.version, value: mayBeUnknown ? undefined : state?.value, deadline }
 }
 
@@ -100,13 +100,14 @@ function followGet(
   mayBeUnknown: boolean,
 ): State | string {
   const deadline = expiresAt ?? null
-  if (deadline !== null && deadline <= position.t) return `shown at ${position.t}, expired at ${deadline}`
+  if (deadline !== null && deadline <= position.t)
+    return `a read at ${position.t} returned an entry that expired at ${deadline}`
   const shown = { version, value: seen?.value, deadline }
   if (state === null || version > state.version)
-    return mayBeUnknown ? shown : 'shows an entry that nobody wrote'
-  if (version < state.version) return 'shows an entry that had been replaced'
+    return mayBeUnknown ? shown : 'a read returned an entry that was never written'
+  if (version < state.version) return 'a read returned an entry that had been replaced'
   if (state.deadline !== deadline)
-    return `shows the deadline ${String(deadline)}, not ${String(state.deadline)}`
-  if (state.value !== undefined && state.value !== seen?.value) return 'shows another value'
+    return `a read returned the deadline ${String(deadline)}, expected ${String(state.deadline)}`
+  if (state.value !== undefined && state.value !== seen?.value) return 'a read returned the wrong value'
   return shown
 }

@@ -68,13 +68,13 @@ function checkVersions(ordered: readonly Answer[]): Violation | null {
     const { version } = position
     if (applied) {
       const other = writes.get(version)
-      if (other !== undefined) return violation('two writes have one version', other, operation)
+      if (other !== undefined) return violation('two writes have the same version', other, operation)
       writes.set(version, operation)
     }
     const [value, shown] = applied ? [argument, version] : [seen?.value, seen?.version]
     if (typeof value !== 'number' || typeof shown !== 'number') continue
     const [known, other] = values.get(value) ?? [shown, operation]
-    if (known !== shown) return violation(`${value} has two versions`, other, operation)
+    if (known !== shown) return violation(`value ${value} has two versions`, other, operation)
     values.set(value, [shown, operation])
   }
   return null
@@ -89,19 +89,20 @@ function follow(
 ): State | null | string {
   const { f, applied, argument, ttl, leaseUntil, position, seen, expectedVersion } = operation
   if (f === 'cas' && !applied && seen !== null && (seen.version ?? 0) === expectedVersion)
-    return 'a conditional set lost although its condition held'
+    return 'a conditional set failed although its condition held'
   const met = metBy(operation)
   if (f === 'del' && applied && met === null && !mayBeThere(state, position.t, may))
-    return 'deletes what is not there'
+    return 'deleted an entry that did not exist'
   const before = met === null ? state : reconcile(met, f === 'evict' ? 0 : position.t, state, may, losses)
   if (!applied || typeof before === 'string') return before
   if (f === 'del' || f === 'evict') return null
   if (argument === LEASE && before !== null && isThere(before, position.t)) {
-    if (typeof before.value === 'number') return 'a value is loaded though there is one'
+    if (typeof before.value === 'number') return 'a load started although the key has a value'
     // The old lease must have ended at the time of the read that preceded this write. The write's own time may be earlier, as the
     // clock of a new leader may be behind.
     const readAt = (leaseUntil ?? 0) - (ttl ?? 0)
-    if (before.leaseUntil !== undefined && before.leaseUntil > readAt) return 'two hold the lease at one time'
+    if (before.leaseUntil !== undefined && before.leaseUntil > readAt)
+      return 'two callers hold the lease at the same time'
   }
   const deadline = ttl === undefined ? null : position.t + ttl
   return { version: position.version, value: argument, deadline, leaseUntil }
@@ -128,21 +129,21 @@ function reconcile(
     // The state stays: an entry that has expired may still be evicted.
     if (there === null) return state
     if (there.deadline === undefined || explainsLoss(there, may, losses)) return null
-    return `#${there.version} is gone at ${t}, before its deadline ${String(there.deadline)}`
+    return `version ${there.version} is gone at ${t}, before its deadline ${String(there.deadline)}`
   }
   if (there?.version === met.version) {
     if (met.value !== undefined && there.value !== undefined && met.value !== there.value)
-      return 'shows another value'
+      return 'a read returned the wrong value'
     if (met.deadline === undefined || there.deadline === undefined || met.deadline === there.deadline)
       return { ...there, deadline: met.deadline ?? there.deadline }
-    return `shows the deadline ${String(met.deadline)}, not ${String(there.deadline)}`
+    return `a read returned the deadline ${String(met.deadline)}, expected ${String(there.deadline)}`
   }
   const isWritten = may.some(
     ({ f, argument }) => f !== 'del' && (met.value === undefined || argument === met.value),
   )
   if (isWritten && met.version > (state?.version ?? 0))
     return { version: met.version, value: met.value, deadline: met.deadline }
-  return `finds #${met.version}, where ${there === null ? 'nothing' : `#${there.version}`} is`
+  return `found version ${met.version}, expected ${there === null ? 'no entry' : `version ${there.version}`}`
 }
 
 const isThere = ({ deadline }: State, t: number): boolean =>

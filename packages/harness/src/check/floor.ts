@@ -38,7 +38,7 @@ export function checkFloor(size: RunSize, floor: RunSize = runFloor): Violation[
     .filter((name) => size[name] < floor[name])
     .map((name) => ({
       checker: 'floor',
-      message: `the run is empty: ${name} ${size[name]}, at least ${floor[name]}`,
+      message: `the run did too little: ${name} is ${size[name]}, expected at least ${floor[name]}`,
       operations: [],
     }))
 }
@@ -52,10 +52,15 @@ export function checkNearFloor(
 ): Violation[] {
   const lacks = [
     (fromMemory === 0 || 3 * fromMemory < lease) &&
-      `${fromMemory} of ${lease} lease reads came from memory, at least a third`,
-    gateWaits < GATE_WAITS_MIN && `${gateWaits} answers waited at a gate, at least ${GATE_WAITS_MIN}`,
+      `${fromMemory} of ${lease} lease reads came from memory, expected at least a third`,
+    gateWaits < GATE_WAITS_MIN &&
+      `${gateWaits} answers waited for an invalidation, expected at least ${GATE_WAITS_MIN}`,
   ]
   return lacks
     .filter((lack) => lack !== false)
-    .map((lack) => ({ checker: 'floor', message: `near caches did not matter: ${lack}`, operations: [] }))
+    .map((lack) => ({
+      checker: 'floor',
+      message: `near caches were not exercised enough: ${lack}`,
+      operations: [],
+    }))
 }

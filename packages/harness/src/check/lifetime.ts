@@ -54,10 +54,11 @@ function judge(read: Positioned, { callMs, returnMs, ttl }: Positioned, lateMsMa
   if (ttl === undefined) return []
   const isThere = read.seen?.version != null
   const earlyMs = callMs + ttl - EARLY_MS_MAX - (read.returnMs ?? Infinity)
-  if (!isThere && earlyMs > 0) return [violation(`gone ${Math.ceil(earlyMs)} ms too early`, read)]
+  if (!isThere && earlyMs > 0) return [violation(`the key expired ${Math.ceil(earlyMs)} ms too early`, read)]
   // A stale read shows an earlier moment, for example from before a pause of its node. Only its age says how much earlier.
   const ageMs = read.how === 'stale' ? (read.age ?? Infinity) : 0
   const lateMs = read.callMs - ageMs - ((returnMs ?? Infinity) + ttl)
-  if (isThere && lateMs > lateMsMax) return [violation(`there ${Math.ceil(lateMs)} ms after its time`, read)]
+  if (isThere && lateMs > lateMsMax)
+    return [violation(`the key still existed ${Math.ceil(lateMs)} ms after its TTL ran out`, read)]
   return []
 }

@@ -50,7 +50,7 @@ export function tellHistories(
 
 export function historyOf(name: ModelName, told: readonly ToldOperation[]): History {
   const model = modelNamed(name)
-  if (model === undefined) throw new Error(`there is no model ${name}`)
+  if (model === undefined) throw new Error(`unknown model ${name}`)
   const history = new History(model)
   for (const [at, { record }] of told.entries()) history.append(record, at + 1)
   return history
@@ -76,10 +76,10 @@ function describe(
     return [{ ...violation('is not linearizable', rows), suspects: told(suspects) }]
   }
   if (verdict.verdict === 'unknown')
-    return [{ ...violation(`could not be judged: ${verdict.reason}`, []), isUndecided: true }]
+    return [{ ...violation(`could not be checked: ${verdict.reason}`, []), isUndecided: true }]
   const { refutedWitness: refuted } = verdict
   // expiry.ts checks the positions of keys that expire: a touch or persist that changes nothing has the position of another operation.
   return refuted === null || model === 'ttl-key'
     ? []
-    : [violation(`has positions that are no order: ${refuted.reason}`, [refuted.row])]
+    : [violation(`has positions that do not form a valid order: ${refuted.reason}`, [refuted.row])]
 }

@@ -10,9 +10,9 @@ export type LockEvent = { readonly lock: string; readonly atMs: number } & LockF
 export type LockFact =
   | { readonly type: 'began'; readonly hold: string; readonly token: number }
   /** Somebody read `signal.aborted` of the hold: its program, or the harness right after another hold began. */
-  | { readonly type: 'looked'; readonly hold: string; readonly isAborted: boolean }
+  | { readonly type: 'checked'; readonly hold: string; readonly isAborted: boolean }
   /** The signal has not fired its event, although its program has run without a pause. Only noted right after another hold began. */
-  | { readonly type: 'unheard'; readonly hold: string }
+  | { readonly type: 'abort-missed'; readonly hold: string }
   /** The program has begun to give the lock back. */
   | { readonly type: 'left'; readonly hold: string }
   /** A read or a failed check showed this version of the lock's entry, 0 for none. It was called when the history had `since` events. */
@@ -70,11 +70,12 @@ class LockJudge {
         const { hold: name, token, atMs: beganMs } = event
         return this.#began({ name, token, place, beganMs, isAborted: false, over: null })
       }
-      case 'looked':
+      case 'checked':
         return this.#looked(this.#holdOf(event), event.isAborted, event.atMs)
-      case 'unheard': {
+      case 'abort-missed': {
         const hold = this.#holdOf(event)
-        if (hold.over !== null) this.#wrong.add(`${describe(hold)} had got no abort event when ${hold.over}`)
+        if (hold.over !== null)
+          this.#wrong.add(`${describe(hold)} had received no abort event when ${hold.over}`)
         return
       }
       case 'left':
@@ -101,14 +102,16 @@ class LockJudge {
     for (const { token, version } of stored) {
       for (; (tokens[next] ?? Infinity) < version; next += 1) current = tokens[next] ?? 0
       if (token !== current)
-        this.#wrong.add(`a write that checked token ${token} got version ${version}, behind token ${current}`)
+        this.#wrong.add(
+          `a write that checked token ${token} got version ${version}, when the current token was ${current}`,
+        )
     }
     return [...this.#wrong]
   }
 
   #began(hold: Hold): void {
     const twin = this.#byToken.get(hold.token)
-    if (twin !== undefined) this.#wrong.add(`${describe(hold)} has the token of ${describe(twin)}`)
+    if (twin !== undefined) this.#wrong.add(`${describe(hold)} has the same token as ${describe(twin)}`)
     this.#byToken.set(hold.token, hold)
     for (const other of this.#open.values()) if (other.token < hold.token) other.over ??= beginning(hold)
     // A grant may reach its program late. That is harmless if the signal is aborted from the start.
@@ -119,7 +122,8 @@ class LockJudge {
 
   #looked(hold: Hold, isAborted: boolean, atMs: number): void {
     if (isAborted) hold.isAborted = true
-    else if (hold.isAborted) this.#wrong.add(`the signal of ${describe(hold)} was aborted, and then was not`)
+    else if (hold.isAborted)
+      this.#wrong.add(`the signal of ${describe(hold)} went from aborted back to not aborted`)
     else if (hold.over !== null)
       this.#wrong.add(`the signal of ${describe(hold)} was not aborted at ${time(atMs)}, after ${hold.over}`)
   }
@@ -128,13 +132,13 @@ class LockJudge {
     const writer = this.#writer
     if (!isAccepted) return void (hold.over ??= `its token was refused at ${time(atMs)}`)
     if (writer !== null && writer.place > hold.place)
-      this.#wrong.add(`a write of ${describe(hold)} was accepted behind a write of ${describe(writer)}`)
+      this.#wrong.add(`a write of ${describe(hold)} was accepted after a write of ${describe(writer)}`)
     this.#writer = hold
   }
 
   #holdOf({ hold }: { readonly hold: string }): Hold {
     const open = this.#open.get(hold)
-    if (open === undefined) throw new Error(`the history has an event of ${hold}, which holds nothing`)
+    if (open === undefined) throw new Error(`the history has an event for ${hold}, which holds no lock`)
     return open
   }
 }

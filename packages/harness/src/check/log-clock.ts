@@ -25,6 +25,6 @@ export function checkLogClock(
     if (aheadMs > (worst?.aheadMs ?? AHEAD_MS_MAX)) worst = { operation, aheadMs }
   }
   if (worst === null) return []
-  const message = `the log clock is ${Math.ceil(worst.aheadMs)} ms ahead of the right time`
+  const message = `the log clock is ${Math.ceil(worst.aheadMs)} ms ahead of the true time`
   return [{ checker: 'log-clock', message, operations: [worst.operation] }]
 }

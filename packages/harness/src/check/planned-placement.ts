@@ -19,16 +19,13 @@ export function flawsOfPlacement(
   const open = statuses.filter(isOpen).map(({ id }) => id)
   const isDrained = (name: string): boolean =>
     statuses.some(({ id, dirId }) => id === name && drained.has(dirId))
-  const flaws = [
-    ...view.underWay.map(describe('is under way')),
-    ...view.next.map(describe('is still to be done')),
-  ]
+  const flaws = [...view.underWay.map(describe('is in progress')), ...view.next.map(describe('is pending'))]
   for (const [group, hosts] of hostsOf(statuses)) {
     const wanted = group === META_GROUP ? metaMembers(view, open) : view.copies
     const possible = oddAtMost(Math.min(wanted, open.length))
     if (hosts.length < possible)
       flaws.push(
-        `group ${group} has ${hosts.length} copies, on ${hosts.join(', ')}, and could have ${possible}`,
+        `group ${group} has ${hosts.length} copies, on ${hosts.join(', ')}, but could have ${possible}`,
       )
     // The meta group has five members also where some of the nodes that it counts are damaged.
     const most = group === META_GROUP ? META_MEMBERS_MAX : wanted
@@ -36,7 +33,7 @@ export function flawsOfPlacement(
     const free = open.find((name) => !hosts.includes(name))
     const left = hosts.find(isDrained)
     if (left !== undefined && free !== undefined)
-      flaws.push(`group ${group} is still on ${left}, which is drained, and could be on ${free}`)
+      flaws.push(`group ${group} is still on ${left}, which is drained, but could move to ${free}`)
   }
   return flaws
 }
@@ -64,6 +61,6 @@ function hostsOf(statuses: readonly NodeStatus[]): Map<number, string[]> {
 const describe =
   (what: string) =>
   ({ group, nodes, why }: MoveView): string =>
-    `group ${group} to ${nodes.join(', ')} (${why}) ${what}`
+    `the move of group ${group} to ${nodes.join(', ')} (${why}) ${what}`
 
 const oddAtMost = (size: number): number => (size % 2 === 0 ? size - 1 : size)

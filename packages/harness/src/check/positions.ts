@@ -14,13 +14,13 @@ export function checkPositions(operations: readonly Operation[]): Violation[] {
   for (const operation of answered) {
     const { f, applied, seen, expectedVersion, position } = operation
     if (f === 'cas' && !applied && seen !== null && (seen.version ?? 0) === expectedVersion)
-      return [violation('a conditional set lost although its condition held', operation)]
+      return [violation('a conditional set failed although its condition held', operation)]
     if (!isWrite(operation)) continue
     if (seen !== null && seen.version !== null && seen.version !== position.version)
-      return [violation('a write tells another version than it took', operation)]
+      return [violation('a write returned a version that differs from its position', operation)]
     const name = `${position.epoch}.${position.version}`
     const other = writes.get(name)
-    if (other !== undefined) return [violation('two writes have one version', other, operation)]
+    if (other !== undefined) return [violation('two writes have the same version', other, operation)]
     writes.set(name, operation)
   }
   return checkShown(answered, [...writes.values()])
@@ -42,7 +42,7 @@ function checkShown(answered: readonly Operation[], writes: readonly Positioned[
       return [violation('an answer shows the version of another value', write, operation)]
     const own = typeof seen.value === 'string' ? unique.get(seen.value) : undefined
     if (own !== undefined && own.position.version !== seen.version)
-      return [violation('an answer shows a value under another version than it has', own, operation)]
+      return [violation('an answer shows a value with the wrong version', own, operation)]
   }
   return []
 }

@@ -31,6 +31,8 @@ export function checkPresence(
     if (operation.f === 'evict' && seen.version === operation.expectedVersion) return []
     // A write of unknown outcome may have deleted the key, or written it after the deletion.
     if (hasUnknown.has(key) && (seen.version === null || seen.version > version)) return []
-    return [violation(`${key} is ${String(seen.value)}#${seen.version ?? '-'} at the end`, operation)]
+    return [
+      violation(`lost write: ${key} is ${String(seen.value)}#${seen.version ?? '-'} at the end`, operation),
+    ]
   })
 }

@@ -56,7 +56,7 @@ export function registerRecords(operations: readonly Operation[]): ToldOperation
       case 'incr':
       case 'touch':
       case 'persist':
-        throw new Error(`${f} of ${operation.key}, which is a register`)
+        throw new Error(`${f} is not supported on the register ${operation.key}`)
     }
   })
 }

@@ -31,7 +31,11 @@ export class ReplicaProgress {
   observe(status: NodeStatus, sound: boolean): void {
     for (const shard of status.shards) {
       if (shard.state === 'stopped' && sound)
-        this.#violate(status, shard, `an invariant stopped it: ${shard.reason ?? 'no reason given'}`)
+        this.#violate(
+          status,
+          shard,
+          `stopped by an invariant violation: ${shard.reason ?? 'no reason given'}`,
+        )
       if (shard.state !== 'live') continue
       const directory = `${status.dirId}/${shard.group}/${shard.incarnation}`
       this.#notBack(`${directory}/life ${this.#lives.get(status.id) ?? 0}`, status, shard, ofLife)
@@ -67,7 +71,7 @@ export class ReplicaProgress {
       this.#violate(
         status,
         shard,
-        `out of order: checkpoint ${checkpointIndex}, applied ${appliedIndex}, commit ${commitIndex}, durable ${durableIndex}, last ${lastIndex}`,
+        `indexes out of order: checkpoint ${checkpointIndex}, applied ${appliedIndex}, commit ${commitIndex}, durable ${durableIndex}, last ${lastIndex}`,
       )
   }
 
@@ -79,7 +83,7 @@ export class ReplicaProgress {
       this.#violate(
         status,
         shard,
-        `leads in term ${term} up to ${lastIndex}, but ${known.index} was committed`,
+        `is leader in term ${term} with last index ${lastIndex}, but index ${known.index} was committed`,
       )
     if (commitIndex > known.index)
       this.#committed.set(group, { index: commitIndex, term: Math.max(term, known.term) })

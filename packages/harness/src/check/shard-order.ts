@@ -33,7 +33,7 @@ function checkShard(operations: readonly Positioned[]): Violation[] {
       return [
         {
           checker: 'shard-order',
-          message: `an answer of shard ${operation.shard} is from before another one that had ended`,
+          message: `shard ${operation.shard} answered with a lower version than it gave to an earlier operation`,
           operations: [newest, operation],
         },
       ]

@@ -31,7 +31,7 @@ export class SlotOwners {
     for (const move of new Set([epoch, lastMove])) {
       const [from, to] = [this.#returned.get(`${slot}.${move}`), this.#shards.get(`${slot}.${move}`)]
       if (from !== undefined && to !== undefined)
-        this.#wrong(`move ${move} brought slot ${slot} to shard ${to}, and gave it back to shard ${from}`)
+        this.#wrong(`move ${move} both moved slot ${slot} to shard ${to} and returned it to shard ${from}`)
     }
   }
 

@@ -22,13 +22,13 @@ export function checkStaleness(operations: readonly Positioned[]): Violation[] {
   for (const read of stale) {
     const { age = null, maxAge } = read
     if (maxAge !== undefined && (age === null || age > maxAge))
-      violations.push(violation(`a stale read of at most ${maxAge} ms has the age ${String(age)}`, read))
+      violations.push(violation(`a stale read with maxAge ${maxAge} ms returned age ${String(age)}`, read))
     if (age === null) continue
     const horizonMs = read.callMs - age / SLOWEST_CLOCK
     const missed = ended.find((other) => (other.returnMs ?? Infinity) < horizonMs && isBelow(read, other))
     if (missed !== undefined)
       violations.push(
-        violation(`a stale read of age ${age} ms shows less than had ended before`, read, missed),
+        violation(`a stale read of age ${age} ms missed an operation older than that`, read, missed),
       )
   }
   return violations

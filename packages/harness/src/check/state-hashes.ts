@@ -32,7 +32,7 @@ export class StateHashes {
     if (known.node !== node) this.#compared += 1
     if (known.hash !== hash)
       this.#violate(
-        `group ${group} at index ${appliedIndex}: ${known.node} has ${known.hash}, ${node} has ${hash}`,
+        `state hashes differ in group ${group} at index ${appliedIndex}: ${known.node} has ${known.hash}, ${node} has ${hash}`,
       )
   }
 

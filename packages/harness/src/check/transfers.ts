@@ -59,7 +59,7 @@ export function checkBank(operations: readonly Operation[], transfers: readonly 
       least.set(one.key, Math.max(least.get(one.key) ?? 0, one.version))
     const missed = least.get(read.key) ?? 0
     if (versionIn(read) >= missed) continue
-    const message = `${read.key} lacks its version ${missed}, after version ${newest.version} of its bank was seen`
+    const message = `a read of ${read.key} missed version ${missed} after version ${newest.version} of its bank was seen`
     return [violation(message, ...(newest.read === undefined ? [] : [newest.read]), read)]
   }
   return []

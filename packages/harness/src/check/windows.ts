@@ -33,7 +33,9 @@ function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
     explained += next.unseen
     const may = unknown.filter(({ callMs }) => callMs <= (operation.returnMs ?? Infinity)).length
     if (explained > may)
-      return [violation('counts more than was counted', ...(last === null ? [] : [last]), operation)]
+      return [
+        violation('has a count above the number of increments', ...(last === null ? [] : [last]), operation),
+      ]
     window = next.window
     last = operation
   }
@@ -52,19 +54,22 @@ function follow(
   const count = Number(seen?.value ?? 0)
   const own = f === 'incr' ? 1 : 0
   if (count === own) {
-    if (isKnown) return `begins anew at ${t}, before the end of its window at ${there.end}`
+    if (isKnown) return `was reset at ${t}, before the end of its window at ${there.end}`
     return { window: own === 0 ? null : { count, end: t + ttl }, unseen: 0 }
   }
   if (f === 'get') {
-    if (expiresAt === undefined) return 'a count that never ends'
-    if (expiresAt <= t || expiresAt > t + ttl) return `is there at ${t} until ${expiresAt}`
-    if (isKnown && there.end !== expiresAt) return `ends at ${expiresAt}, not at ${there.end}`
+    if (expiresAt === undefined) return 'has no expiry time'
+    if (expiresAt <= t || expiresAt > t + ttl)
+      return `was read at ${t} with the out-of-range expiry time ${expiresAt}`
+    if (isKnown && there.end !== expiresAt) return `expires at ${expiresAt}, expected ${there.end}`
   }
   const end = expiresAt ?? there?.end ?? null
   const unseen = count - own - (there?.count ?? 0)
   if (unseen >= 0) return { window: { count, end }, unseen }
   // A window whose end is not known may be over, and increments without an answer may have begun another one.
-  return isKnown ? `counts ${count} behind ${there.count}` : { window: { count, end }, unseen: count - own }
+  return isKnown
+    ? `lost an increment: the count is ${count} after ${there.count}`
+    : { window: { count, end }, unseen: count - own }
 }
 
 function violation(message: string, ...operations: Operation[]): Violation {

@@ -17,7 +17,7 @@ export class WireRules {
   observe({ group, from, to, message, payloads }: GroupMessage): void {
     const { type, term } = message
     if (type === 'voteReply' && message.granted && !message.preVote)
-      this.#one(this.#votes, `${group}/${term}/${from}`, to, 'one vote in a term', 'group/term/voter')
+      this.#one(this.#votes, `${group}/${term}/${from}`, to, 'one vote per term', 'group/term/voter')
     // Only a leader sends these two.
     if (type !== 'appendRequest' && type !== 'timeoutNow') return
     this.#one(this.#leaders, `${group}/${term}`, from, 'election safety', 'group/term')
@@ -37,7 +37,7 @@ export class WireRules {
     else if (before !== value)
       this.violations.push({
         checker: 'wire',
-        message: `${rule}: ${names} ${place} has ${before} and ${value}`,
+        message: `${rule} violated: ${names} ${place} has both ${before} and ${value}`,
         operations: [],
       })
   }

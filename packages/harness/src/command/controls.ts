@@ -31,14 +31,14 @@ const expectations: readonly Control[] = [
 const RUNS_MAX = 5
 
 const flags = {
-  out: text('gets a directory with a page for each run', path.join(tmpdir(), 'quorate-harness-controls')),
-  time: count('how long clients work in each run, seconds', 30, 5, 86_400),
+  out: text('output directory, with a report for each run', path.join(tmpdir(), 'quorate-harness-controls')),
+  time: count('duration of each run in seconds', 30, 5, 86_400),
   install: installFlag,
 }
 
 export const controls: NamedRun = {
   name: 'controls',
-  about: 'whether the harness can see: etcd has to come out right, and stores that are wrong, wrong',
+  about: 'test the harness itself: etcd must pass, and stores with known bugs must fail',
   flags,
   run: runControls,
 }
@@ -55,7 +55,9 @@ async function runControls(request: Values<typeof flags>): Promise<number> {
   }
   printLine(formatTable(['system', 'workload', 'faults', 'expected', 'found', 'runs', 'page'], rows))
   printLine(
-    isGood ? 'verdict: ok, the harness can see' : 'verdict: failed, not every store came out as expected',
+    isGood
+      ? 'verdict: ok, every store got the expected verdict'
+      : 'verdict: failed, a store got an unexpected verdict',
   )
   return isGood ? 0 : 1
 }
@@ -70,7 +72,7 @@ async function runControl(
     const name = [...Object.values(parts), seed].join('+').replaceAll(',', '-')
     const directory = path.join(out, name)
     const result = await childRun(directory, { ...parts, time, seed })
-    const found = result?.verdict ?? 'did not end'
+    const found = result?.verdict ?? 'did not finish'
     if (found === expected || seed === most)
       return { found, runs: seed, page: path.join(directory, 'index.html') }
   }

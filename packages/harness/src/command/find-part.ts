@@ -30,14 +30,16 @@ async function findPart<Kind extends Part>(
   const part = known.find((one) => one.name === name.toLowerCase())
   if (part !== undefined) return part
   const names = known.map((one) => one.name).join(', ')
-  throw new UsageError(`no ${what} ${name}: known are ${names}, and any module that exports one (./mine.mjs)`)
+  throw new UsageError(
+    `unknown ${what} ${name}: use one of ${names}, or a module that exports one (./mine.mjs)`,
+  )
 }
 
 async function importPart<Kind extends Part>(what: string, file: string): Promise<Kind> {
-  if (!existsSync(file)) throw new UsageError(`no ${what} ${file}: there is no such file`)
+  if (!existsSync(file)) throw new UsageError(`cannot load ${what} ${file}: no such file`)
   const module = (await import(pathToFileURL(path.resolve(file)).href)) as Readonly<Record<string, unknown>>
   const part = module[what] ?? module['default']
   if (typeof part === 'object' && part !== null && 'name' in part && typeof part.name === 'string')
     return part as Kind
-  throw new UsageError(`${file} has no ${what}: it has to export an object named ${what}, with a name in it`)
+  throw new UsageError(`${file} must export an object named ${what} with a "name" property`)
 }

@@ -24,7 +24,7 @@ export function count(
   const parse = (given: string): number => {
     const value = Number(given)
     if (given.trim() !== '' && Number.isInteger(value) && value >= least && value <= most) return value
-    throw new InvalidArgumentError(`a whole number from ${least} to ${most}`)
+    throw new InvalidArgumentError(`Expected an integer from ${least} to ${most}.`)
   }
   return { about, placeholder: 'number', parse, fallback }
 }
@@ -37,7 +37,7 @@ export function amount(about: string, fallback: number): Flag<number> {
 function parseAmount(given: string): number {
   const value = Number(given)
   if (given.trim() !== '' && value >= 0) return value
-  throw new InvalidArgumentError('a number that is not negative')
+  throw new InvalidArgumentError('Expected a non-negative number.')
 }
 
 export function text(about: string, fallback: string = ''): Flag<string> {
@@ -60,8 +60,8 @@ export const installFlag: Flag<boolean> = toggle(
 
 /** The flags of every trial. The default seed is short enough to be typed again. */
 export const trialFlags: { readonly seed: Flag<number>; readonly out: Flag<string | undefined> } = {
-  seed: count('the seed of all chance; time itself is not repeated', Date.now() % 1_000_000, 0),
-  out: optional(text('the directory for the results (default: a new one)')),
+  seed: count('random seed; it does not reproduce the timing', Date.now() % 1_000_000, 0),
+  out: optional(text('output directory (default: a new temporary one)')),
 }
 
 export function addFlags(command: Command, flags: FlagTable): void {

@@ -17,21 +17,22 @@ import type { NamedRun } from './named-run.ts'
 import { needPrograms } from '../process/debian-package.ts'
 
 const flags = {
-  out: text('where results are', path.join(tmpdir(), 'quorate-harness-matrix')),
-  time: count('how long clients work in each run, seconds', 30, 5, 86_400),
-  only: optional(text('runs whose workload or nemesis has this name')),
+  out: text('output directory', path.join(tmpdir(), 'quorate-harness-matrix')),
+  time: count('duration of each run in seconds', 30, 5, 86_400),
+  only: optional(text('select only the runs whose workload or nemesis has this name')),
   install: installFlag,
 }
 
 export const matrix: NamedRun = {
   name: 'matrix',
-  about: 'each workload under two nemeses, and each nemesis with two workloads; goes on where it stopped',
+  about:
+    'run each workload under two nemeses and each nemesis with two workloads; skips runs that passed before',
   flags,
   run: async ({ out, time, only, install }: Values<typeof flags>) => {
     const cells = planCells(names(workloads), names(nemeses)).filter(
       ({ workload, nemesis }) => only === undefined || workload === only || nemesis === only,
     )
-    if (cells.length === 0) throw new UsageError(`no workload and no nemesis is named ${only}`)
+    if (cells.length === 0) throw new UsageError(`no workload or nemesis is named ${only}`)
     needPrograms(nemeses, install)
     return (await runMatrix(cells, out, time)) ? 0 : 1
   },
@@ -63,10 +64,10 @@ async function runMatrix(cells: readonly Cell[], out: string, time: number): Pro
 
 function describeRow({ workload, nemesis }: Cell, result: TrialResult | null, isOld: boolean): string {
   const name = `${workload} + ${nemesis}`.padEnd(34)
-  if (result === null) return `${name} did not end`
+  if (result === null) return `${name} did not finish`
   const { verdict, counts, faults, findings } = result
   const longest = Math.max(0, ...recoveriesOf(faults))
   const facts = `${counts.ok} ok, ${counts.fail} failed, ${counts.info} unknown; ${faults.length} faults, recovery up to ${longest.toFixed(0)} ms`
   const why = findings[0] === undefined ? '' : `: ${findings[0].message}`
-  return `${name} ${verdict}${why}; ${facts}${isOld ? ' (from before)' : ''}`
+  return `${name} ${verdict}${why}; ${facts}${isOld ? ' (earlier result)' : ''}`
 }

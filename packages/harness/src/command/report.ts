@@ -10,7 +10,8 @@ const PAGE = 'index.html'
 /** Writes the page and returns its path. */
 export function report(directory: string): string {
   const result = readResult(directory)
-  if (result === null) throw new UsageError(`${directory} has no verdict.json: no run has ended there`)
+  if (result === null)
+    throw new UsageError(`${directory} has no verdict.json: it does not contain a finished run`)
   const file = path.join(directory, PAGE)
   writeFileSync(file, formatPage(result, readHistory(directory)))
   return file

@@ -27,7 +27,7 @@ export async function runOnce(request: RunRequest): Promise<Verdict> {
   for (const { name, needs = [] } of [...workloads, ...nemeses])
     for (const need of needs)
       if (!store.features.includes(need))
-        throw new UsageError(`${store.name} has no ${need}, which ${name} needs`)
+        throw new UsageError(`${store.name} lacks the feature "${need}", which ${name} needs`)
   if (request.hasNearCaches === true && !store.features.includes('quorate'))
     throw new UsageError(`${store.name} has no near cache, which --near needs`)
   const out = request.out ?? mkdtempSync(path.join(tmpdir(), 'quorate-harness-'))
@@ -63,6 +63,6 @@ function refuseObstacles(nemeses: readonly Nemesis[], lab: RealLab): void {
     const { nodesMin = 1 } = nemesis
     const obstacle =
       lab.machines.length < nodesMin ? `it needs ${nodesMin} machines` : obstacleOf(nemesis, lab)
-    if (obstacle !== null) throw new NotHereError(`${nemesis.name} is not possible here: ${obstacle}`)
+    if (obstacle !== null) throw new NotHereError(`${nemesis.name} cannot run here: ${obstacle}`)
   }
 }

@@ -29,16 +29,16 @@ const NODES = 3
 /** Presets have more clients than `run`, which makes a recovery longer. */
 const PRESET_RECOVERY_SECONDS = 30
 
-const nearFlag = toggle('half of the clients read through a near cache, and have faults of their own')
+const nearFlag = toggle('give half of the clients a near cache, and inject faults into them')
 
 const flags = {
-  workload: text('what clients do: names of `list`, or modules (./mine.mjs)', 'register'),
-  nemesis: text('what goes wrong in one run, also none or all', 'crash'),
-  system: text('the store', 'quorate'),
-  nodes: optional(count('machines (default: 3, or what the nemeses need)', NODES, 1, 9)),
-  clients: count('clients of each workload', 8, 1, 1_000),
-  time: count('how long clients work, seconds', 60, 5, 86_400),
-  recovery: count('the longest time from healing until all keys are served, seconds', 15, 1, 600),
+  workload: text('workloads to run: names from `list`, or modules (./mine.mjs)', 'register'),
+  nemesis: text('faults to inject: names from `list`, none or all', 'crash'),
+  system: text('the store to test', 'quorate'),
+  nodes: optional(count('number of machines (default: 3, or as many as the nemeses need)', NODES, 1, 9)),
+  clients: count('clients per workload', 8, 1, 1_000),
+  time: count('duration in seconds', 60, 5, 86_400),
+  recovery: count('seconds allowed from healing a fault until all keys are available', 15, 1, 600),
   near: nearFlag,
   ...trialFlags,
   install: installFlag,
@@ -63,7 +63,7 @@ type Settings = Pick<
 /** `quorate-harness run` without a name. */
 export const anyTrial: NamedRun = {
   name: 'run',
-  about: 'one run; 0: ok, 1: a wrong result or a run that proves nothing, 3: not decided',
+  about: 'run one test; exit code 0: ok, 1: violation or invalid run, 3: undecided',
   flags,
   run: async (values: Values<typeof flags>) => {
     const [store, ...others] = await findParts('system', values.system, stores)
@@ -82,9 +82,9 @@ export interface Preset<Given extends FlagTable> extends Omit<NamedRun<Given>, '
 export function presetRun<Given extends FlagTable>(preset: Preset<Given>): NamedRun {
   const { nodes = NODES, shards = 4, clients = 16 } = preset.size ?? {}
   const shared = {
-    nodes: count('machines', nodes, 1, 9),
-    shards: count('shards of the cluster', shards),
-    clients: count('clients of each workload', clients),
+    nodes: count('number of machines', nodes, 1, 9),
+    shards: count('number of shards', shards),
+    clients: count('clients per workload', clients),
     near: nearFlag,
     ...trialFlags,
     install: installFlag,
@@ -124,7 +124,9 @@ async function runWithNemeses(trial: Trial, settings: Settings, repeat: string):
   })
   if (expected === undefined) return EXIT_CODES[verdict]
   const isExpected = verdict === expected
-  printLine(`verdict of the control: ${isExpected ? `ok, it is ${expected}` : 'blind'}`)
+  printLine(
+    `verdict of the control: ${isExpected ? `ok, it is ${expected}` : `failed, expected ${expected}`}`,
+  )
   return isExpected ? 0 : 1
 }
 

@@ -59,7 +59,7 @@ async function check(
   return 'refused'
 }
 
-const unused = (): never => assert.fail('a check of a file needs no cluster and no standard input')
+const unused = (): never => assert.fail('--check must not use a cluster or standard input')
 
 const unusedContext: Omit<CliContext, 'out' | 'err'> = {
   outBytes: unused,

@@ -43,12 +43,13 @@ export const framesTarget: FuzzTarget = {
     // The first transaction raises the level of the cluster.
     await cache.transact([{ op: 'del', key: 'a' }])
     return async (chooser) => {
-      const session = (await exchange(clientAddress, [hello])) ?? assert.fail('the node no longer serves')
+      const session =
+        (await exchange(clientAddress, [hello])) ?? assert.fail('the node stopped serving requests')
       const frames = framesOf(chooser, session)
       const feed = async (): Promise<Outcome> => {
         const areWellFormed = frames.every(isWellFormed)
         const isAccepted = (await exchange(clientAddress, frames)) !== null
-        assert.ok(areWellFormed || !isAccepted, 'the node went on after a bad frame')
+        assert.ok(areWellFormed || !isAccepted, 'the node kept the connection open after a malformed frame')
         return isAccepted ? 'accepted' : 'refused'
       }
       return { bytes: Buffer.concat(frames), feed }

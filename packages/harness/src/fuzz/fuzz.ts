@@ -74,7 +74,7 @@ async function runChild(job: FuzzJob, directory: string, result: FuzzResult): Pr
   }
   const [errors] = await ended
   if (child.exitCode !== 0)
-    reason ??= `ended the process (${child.signalCode ?? child.exitCode}): ${causeIn(errors)}`
+    reason ??= `crashed the process (${child.signalCode ?? child.exitCode}): ${causeIn(errors)}`
   if (input === null) throw new Error(`the target ${job.target} did not start: ${reason}`)
   if (reason !== null) result.findings.push({ input, reason, preview })
 }

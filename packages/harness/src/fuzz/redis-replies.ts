@@ -29,7 +29,7 @@ export class ReplyChecker {
       const end = chunk.indexOf('\n', at) + 1
       this.#line += chunk.toString('latin1', at, end === 0 ? chunk.length : end)
       if (end === 0) return
-      assert.ok(this.#line.endsWith('\r\n'), 'a line of a reply ends without CR')
+      assert.ok(this.#line.endsWith('\r\n'), 'a reply line does not end with CRLF')
       this.#take(this.#line.slice(0, -2))
       this.#line = ''
       at = end
@@ -38,7 +38,7 @@ export class ReplyChecker {
 
   end(): void {
     if (this.#skipped === Infinity) return
-    assert.ok(this.#line === '' && this.#skipped === 0 && this.#missing === 0, 'the last reply is cut off')
+    assert.ok(this.#line === '' && this.#skipped === 0 && this.#missing === 0, 'the last reply is truncated')
   }
 
   #take(line: string): void {

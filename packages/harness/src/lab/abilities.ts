@@ -26,7 +26,7 @@ interface Conditions {
 }
 
 export const abilities: Readonly<Record<Ability, Conditions>> = {
-  simulation: { real: () => 'it reaches into nodes, disks or frames as only the simulator can' },
+  simulation: { real: () => 'it needs access to nodes, disks or frames that only the simulator has' },
   kernel: { virtual: 'it needs real processes and their TCP connections', real: () => null },
   links: { real: (network) => network.obstacle({ cut: 'drop' }), packages: () => networkPackages() },
   'slow-links': {
@@ -35,8 +35,8 @@ export const abilities: Readonly<Record<Ability, Conditions>> = {
   },
   'lossy-links': { real: (network) => network.obstacle({ loss: 1 }), packages: () => networkPackages() },
   'client-links': {
-    virtual: 'a simulated client is cut off only together with the node beside it',
-    real: ({ hasClients }) => (hasClients ? null : 'links of clients can be hurt only by root on Linux'),
+    virtual: 'a simulated client can only be partitioned together with its local node',
+    real: ({ hasClients }) => (hasClients ? null : 'faults on client links need root on Linux'),
     packages: () => networkPackages(),
   },
   /** A file system for each machine, which can lose power and fill up. Without the need, real machines get folders, which are faster. */

@@ -119,7 +119,7 @@ export class ClientHost {
     if (!this.admits('skew') || skew.rate === 0) return null
     this.#clockFault = 'skew'
     this.#setClocks(skew, false)
-    return { met: () => 'the clocks were wrong', end: () => this.#setClocks(RIGHT, false) }
+    return { met: () => 'the clocks were skewed', end: () => this.#setClocks(RIGHT, false) }
   }
 
   /** Holds frames back. The connections stay open, and deliver everything afterwards, as TCP does. */
@@ -216,7 +216,7 @@ function shut(...valves: Valve[]): { readonly met: () => string | null; readonly
   const before = delayed()
   for (const valve of valves) valve.shut()
   return {
-    met: () => (delayed() > before ? `${delayed() - before} events waited` : null),
+    met: () => (delayed() > before ? `${delayed() - before} events were delayed` : null),
     end: () => {
       for (const valve of valves) valve.open()
     },

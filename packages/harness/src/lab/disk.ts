@@ -20,7 +20,9 @@ export function openDisk(path: string, needsImage: boolean): Disk {
 
 /** Returns why a fault that needs images is not possible; null if it is. */
 export function imageObstacle(disks: readonly Disk[]): string | null {
-  return disks.every(({ kind }) => kind === 'image') ? null : (loopMountObstacle() ?? 'the disks are folders')
+  return disks.every(({ kind }) => kind === 'image')
+    ? null
+    : (loopMountObstacle() ?? 'the disks are plain directories, not disk images')
 }
 
 class ImageDisk extends LoopImage implements Disk {

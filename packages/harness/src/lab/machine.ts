@@ -68,7 +68,7 @@ export class Machine extends Restartable {
 
   /** Returns the finding that the node has ended though no fault made it. */
   endedByItself(): Error {
-    return new Error(`${this.name} had ended by itself:\n${this.lastLog()}`)
+    return new Error(`${this.name} exited unexpectedly:\n${this.lastLog()}`)
   }
 
   protected launches(): readonly Launch[] {
@@ -84,6 +84,6 @@ export class Machine extends Restartable {
 
 export function machineNamed(machines: readonly Machine[], name: string): Machine {
   const found = machines.find((machine) => machine.name === name)
-  if (found === undefined) throw new Error(`no machine ${name}`)
+  if (found === undefined) throw new Error(`unknown machine ${name}`)
   return found
 }

@@ -52,7 +52,7 @@ export class Detour {
       stdio: ['ignore', 'inherit', 'inherit'],
     })
     while (!(await star.onRouter(['ip', '-oneline', 'link', 'show', 'up'])).includes(`${DETOUR}:`)) {
-      if (relay.exitCode !== null) throw new Error(`socat has ended with ${relay.exitCode}`)
+      if (relay.exitCode !== null) throw new Error(`socat exited with code ${relay.exitCode}`)
       await sleep(POLL_MS)
     }
     await star.onRouter(

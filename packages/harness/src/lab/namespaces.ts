@@ -45,7 +45,7 @@ export class Namespaces {
 
   address(name: string): string {
     const address = this.#addresses.get(name)
-    if (address === undefined) throw new Error(`no place ${name} in this network`)
+    if (address === undefined) throw new Error(`no host named ${name} in this network`)
     return address
   }
 
@@ -99,5 +99,5 @@ export async function execute(command: readonly string[], input: string = ''): P
     once(child, 'close') as Promise<[number | null]>,
   ])
   if (code === 0) return output
-  throw new Error(`${command.join(' ')} ended with ${code}: ${errors.trim()}`)
+  throw new Error(`${command.join(' ')} exited with code ${code}: ${errors.trim()}`)
 }

@@ -60,7 +60,7 @@ export interface Network {
 export const noNetwork: Network = {
   kind: 'none',
   hasClients: false,
-  obstacle: () => 'faults of the network need Linux',
-  impair: () => Promise.reject(new Error('this network cannot be hurt')),
+  obstacle: () => 'network faults need Linux',
+  impair: () => Promise.reject(new Error('this network does not support fault injection')),
   dispose: () => Promise.resolve(),
 }

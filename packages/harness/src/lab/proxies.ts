@@ -47,9 +47,7 @@ export class ProxiesNetwork implements Network {
   }
 
   obstacle({ loss }: Impairment): string | null {
-    return loss === undefined
-      ? null
-      : 'without root on Linux proxies carry the streams, which have no packets to lose'
+    return loss === undefined ? null : 'packet loss needs root on Linux: TCP proxies cannot drop packets'
   }
 
   async impair(links: readonly Link[], impairment: Impairment): Promise<Impaired> {

@@ -14,7 +14,7 @@ const ANSWER_MS_MAX = 2_000
 /** Lets `skewClock` reach the nodes of these machines. To be called before they start. */
 export function prepareClocks(machines: readonly Machine[]): void {
   const { status, stderr } = spawnSync('mount', ['-t', 'tmpfs', 'none', '/dev/shm'], { encoding: 'utf8' })
-  if (status !== 0) throw new Error(`no memory for libfaketime: ${stderr}`)
+  if (status !== 0) throw new Error(`cannot mount /dev/shm for libfaketime: ${stderr}`)
   const library = findLibrary(fakeTime, false)
   if (library === null) throw new Error('libfaketime is not installed')
   for (const machine of machines) {
@@ -34,7 +34,7 @@ export function skewClock(machine: Machine, port: string, skew: ClockSkew): Impa
     met: async () => {
       const aheadS = await secondsAhead(machine.address(port).listen)
       if (aheadS === null || Math.abs(aheadS) < WRONG_S_MIN) return null
-      return `the node told a time ${Math.abs(aheadS)} s ${aheadS > 0 ? 'ahead' : 'behind'}`
+      return `the node reported a time ${Math.abs(aheadS)} s ${aheadS > 0 ? 'ahead' : 'behind'}`
     },
     end: () => setClock(machine, RIGHT),
   }
@@ -54,6 +54,6 @@ async function secondsAhead(address: string): Promise<number | null> {
   if (response === null) return null
   await response.body?.cancel()
   const shown = response.headers.get('date')
-  if (shown === null) throw new Error(`${address} does not tell the time`)
+  if (shown === null) throw new Error(`${address} sent no Date header`)
   return Math.round((Date.parse(shown) - Date.now()) / 1_000)
 }

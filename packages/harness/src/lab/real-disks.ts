@@ -50,8 +50,8 @@ export class RealDisks implements Disks {
     return {
       met: async () => {
         if (tracer.met === 0) return null
-        if (await ends(machine, HALT_MS_MAX)) return `${tracer.met} failed, and the node has ended`
-        throw new Error(`${node} goes on after ${tracer.met} syncs that failed`)
+        if (await ends(machine, HALT_MS_MAX)) return `${tracer.met} syncs failed and the node exited`
+        throw new Error(`${node} kept running after ${tracer.met} failed syncs`)
       },
       end: async () => {
         await tracer.detach()
@@ -64,10 +64,10 @@ export class RealDisks implements Disks {
   async fill(node: string, freeBytes: number): Promise<Impaired> {
     const machine = machineNamed(this.#machines, node)
     const file = path.join(machine.disk.directory, 'filling')
-    const taken = `${count(await takeAllSpace(file))} bytes were taken until a write failed`
+    const taken = `${count(await takeAllSpace(file))} bytes were allocated before a write failed`
     fs.truncateSync(file, Math.max(0, fs.statSync(file).size - freeBytes))
     return {
-      met: () => `${taken}, and ${node} ${machine.running ? 'went on' : 'ended'}`,
+      met: () => `${taken}, and ${node} ${machine.running ? 'kept running' : 'exited'}`,
       end: async () => {
         fs.rmSync(file, { force: true })
         if (await ends(machine, ENDING_MS_MAX)) machine.start()
@@ -86,7 +86,7 @@ export class RealDisks implements Disks {
     const bytes = filesOf(directory).reduce((sum, file) => sum + fs.statSync(file).size, 0)
     for (const name of fs.readdirSync(directory))
       fs.rmSync(path.join(directory, name), { recursive: true, force: true })
-    return bytes === 0 ? null : `${count(bytes)} bytes are gone`
+    return bytes === 0 ? null : `${count(bytes)} bytes were deleted`
   }
 
   flipBits(node: string, { random }: BitRot): Impaired {
@@ -105,7 +105,7 @@ export class RealDisks implements Disks {
       met: () => {
         const said = fs.readFileSync(machine.logFile).subarray(logged).toString()
         const line = said.split('\n').find((one) => DAMAGE.test(one))
-        return line === undefined ? null : `the node says: ${line}`
+        return line === undefined ? null : `the node logged: ${line}`
       },
       end: async () => {
         // A damaged copy is given up as a whole, as an operator does it.
@@ -131,7 +131,7 @@ export async function losePower({ name, disk }: Machine): Promise<Impaired['met'
   const canary = path.join(disk.directory, 'canary')
   fs.writeFileSync(canary, Buffer.alloc(CANARY_BYTES, 1))
   await disk.losePower?.()
-  return () => (fs.existsSync(canary) ? null : `${name} lost ${count(CANARY_BYTES)} bytes without a sync`)
+  return () => (fs.existsSync(canary) ? null : `${name} lost ${count(CANARY_BYTES)} unsynced bytes`)
 }
 
 const count = (bytes: number): string => bytes.toLocaleString('en')
@@ -171,7 +171,7 @@ function olderFiles(directory: string): { file: string; bytes: Buffer; places: n
     // Zeros were reserved, and hold nothing yet.
     .map(({ file, bytes }) => ({ file, bytes, places: [...bytes.keys()].filter((at) => bytes[at] !== 0) }))
     .filter(({ places }) => places.length > 0)
-  if (written.length === 0) throw new Error(`no data is in ${directory}`)
+  if (written.length === 0) throw new Error(`no data files in ${directory}`)
   const older = written.filter(
     ({ file }, at) => path.dirname(file) === path.dirname(written[at + 1]?.file ?? ''),
   )

@@ -37,7 +37,7 @@ export class SyncTracer {
     let said = ''
     await new Promise<void>((resolve, reject) => {
       child.once('error', reject)
-      child.once('exit', () => reject(new Error(`strace has ended: ${said}`)))
+      child.once('exit', () => reject(new Error(`strace exited: ${said}`)))
       child.stderr.setEncoding('utf8').on('data', (text: string) => {
         said += text
         if (said.includes(' attached')) resolve()

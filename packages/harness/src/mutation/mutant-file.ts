@@ -33,24 +33,24 @@ export function readMutants(folder: string): Mutant[] {
 export function parseMutants(source: string, text: string): Mutant[] {
   const blocks = text.split(/\n>>>$/m)
   if (linesOf(blocks.pop() ?? '').length > 0)
-    throw new Error(`${source}: the last mutant is not ended by >>>`)
+    throw new Error(`${source}: the last mutant does not end with >>>`)
   return blocks.map((block, index) => parseMutant(`${source}, mutant ${index + 1}`, block))
 }
 
 function parseMutant(where: string, block: string): Mutant {
   const parts = /^(.*?)\n<<<\n(.*?)\n===(?:\n(.*))?$/s.exec(block)
-  if (parts === null) throw new Error(`${where}: no change between <<<, === and >>>`)
+  if (parts === null) throw new Error(`${where}: expected a patch delimited by <<<, === and >>>`)
   const [, head = '', original = '', replacement = ''] = parts
   const fields = new Map<string, string>()
   for (const line of linesOf(head)) {
     const [key = '', ...value] = line.split(': ')
     if (!['mutant', 'breaks', 'file', 'tests', 'short'].includes(key) || fields.has(key))
-      throw new Error(`${where}: an unknown or repeated field: ${line}`)
+      throw new Error(`${where}: unknown or repeated field: ${line}`)
     fields.set(key, value.join(': ').trim())
   }
   const [name, breaks, file] = ['mutant', 'breaks', 'file'].map((key) => fields.get(key))
   if (!name || !breaks || !file) throw new Error(`${where}: needs the fields mutant, breaks and file`)
-  if (original === replacement) throw new Error(`${where}: a change that changes nothing`)
+  if (original === replacement) throw new Error(`${where}: the replacement is the same as the original`)
   const tests = fields.get('tests')?.split(/\s+/) ?? []
   return { name, breaks, file, original, replacement, tests, short: fields.has('short') }
 }
@@ -66,8 +66,10 @@ export function misfit(packages: string, { name, file, original, tests }: Mutant
   if (missing.length > 0) return `"${name}" names ${missing.join(' ')}, which does not exist`
   const text = readFileSync(path.join(packages, file), 'utf8')
   const at = text.indexOf(original)
-  if (at < 0) return `"${name}" no longer fits: its text is not in ${file}`
-  return text.includes(original, at + 1) ? `"${name}" does not fit: its text is in ${file} twice` : null
+  if (at < 0) return `"${name}" no longer applies: its text is not in ${file}`
+  return text.includes(original, at + 1)
+    ? `"${name}" is ambiguous: its text occurs more than once in ${file}`
+    : null
 }
 
 /** Returns the package that owns a path relative to `packages/`. */

@@ -49,7 +49,7 @@ export function staleRows(table: Table, mutants: readonly Mutant[]): string[] {
   const names = mutants.map(({ name }) => name)
   return [...new Set([...names, ...table.keys()])].flatMap((name) => {
     if (!table.has(name)) return [`"${name}" is not in the table of mutants`]
-    if (!names.includes(name)) return [`the table of mutants has "${name}", which is no mutant`]
+    if (!names.includes(name)) return [`the table of mutants lists the unknown mutant "${name}"`]
     return table.get(name)?.length === 0 ? [`"${name}" survives`] : []
   })
 }

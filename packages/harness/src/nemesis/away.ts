@@ -13,7 +13,7 @@ const FILLING = { keys: 16, value: 'x'.repeat(4_096) }
 
 export const away: Nemesis = {
   name: 'away',
-  about: 'a node is away until the others have deleted the log that it needs',
+  about: 'a node is down until the others have compacted the log entries that it needs',
   abilities: ['kernel'],
   sparesMajority: true,
   needs: ['quorate'],
@@ -30,11 +30,11 @@ export const away: Nemesis = {
     if (before === null) return null
     await machine.kill()
     return {
-      what: `${machine.name} is away`,
+      what: `${machine.name} is down`,
       machines: [machine.name],
       proof: async () => {
         const missed = groupsMissed(before, await statusesOf(machines))
-        if (missed > 0) return `the log that it needs is deleted in ${missed} groups`
+        if (missed > 0) return `the log entries that it needs were compacted in ${missed} groups`
         await fillLogs(operator)
         return null
       },

@@ -14,7 +14,7 @@ export const clientCrash: Fault = virtualFault({
     const crashed = clients.crash(client)
     if (crashed === null) return null
     return {
-      proof: () => (crashed.hadWork ? 'an operation was under way' : null),
+      proof: () => (crashed.hadWork ? 'an operation was in flight' : null),
       heal: () => clients.startOne(),
     }
   },

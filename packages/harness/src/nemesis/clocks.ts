@@ -34,7 +34,7 @@ export const clock: Fault = fault({
 export const leaderClock: Fault = fault({
   name: 'leader-clock',
   nemesis: 'clock',
-  about: 'the wall clock of the busiest leader is an hour ahead, rarely behind, for a short time',
+  about: 'the wall clock of the busiest leader briefly jumps an hour ahead (sometimes behind)',
   abilities: ['clocks'],
   family: 'clock',
   proofMsMax: SHOWN_MS_MAX,
@@ -50,6 +50,6 @@ export const leaderClock: Fault = fault({
 
 function skew({ lab }: FaultContext, node: string, speed: number, wallOffsetMs: number): Effect | null {
   const jump = `is ${Math.abs(wallOffsetMs) / 1_000} s ${wallOffsetMs < 0 ? 'behind' : 'ahead'}`
-  const what = `the clock of ${node} ${speed === 1 ? jump : `runs at ${speed} times its speed`}`
+  const what = `the clock of ${node} ${speed === 1 ? jump : `runs at ${speed} times normal speed`}`
   return effectOf(what, [node], lab.skewClock(node, { rate: speed, wallOffsetMs }))
 }

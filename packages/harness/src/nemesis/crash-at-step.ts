@@ -10,7 +10,7 @@ const givenUp: ReadonlySet<MoveStep> = new Set(['dropped', 'thawed'])
 
 export const crashAtStep: Fault = virtualFault({
   name: 'crash-at-step',
-  about: 'the leader that has this role for a move of slots dies as soon as one is at this step',
+  about: 'the leader with the given `role` in a slot move crashes when the move reaches `step`',
   family: 'crash',
   isOnRequest: true,
   arguments: { step: oneOf(moveSteps), role: oneOf(moveRoles), power: flag, for: milliseconds },
@@ -38,7 +38,7 @@ export const crashAtStep: Fault = virtualFault({
     }
     look()
     return {
-      proof: () => (victim === undefined ? null : `${victim} has died`),
+      proof: () => (victim === undefined ? null : `${victim} crashed`),
       heal: () => {
         isOver = true
         if (victim !== undefined) cluster.restartNode(victim)

@@ -12,7 +12,7 @@ const RECOVERING_MS_MAX = { virtual: 400, real: 1_500 }
 /** The page cache survives a kill, so that it does not test durability. */
 export const crash: Fault = killing({
   name: 'crash',
-  about: 'kill -9 of a node, which starts again',
+  about: 'kill -9 of a node, which then restarts',
   sparesMajority: true,
   victims: ({ claim }) => claim(1)?.map(({ name }) => name) ?? null,
   power: false,
@@ -29,7 +29,7 @@ export const crashAll: Fault = killing({
 
 export const powerLoss: Fault = killing({
   name: 'power-loss',
-  about: 'a minority of the machines loses power, and what was not synced',
+  about: 'a minority of the machines loses power and all unsynced data',
   victims: claimMinority,
   power: true,
 })
@@ -79,7 +79,7 @@ function killing({ victims, power, ...described }: Killing): Fault {
 export const crashThenPowerLoss: Fault = fault({
   name: 'crash-then-power-loss',
   nemesis: 'power-loss',
-  about: 'nodes are killed, start again at `back`, and lose power at `dark`',
+  about: 'nodes are killed, restart at `back`, and lose power at `dark`',
   abilities: ['own-disks'],
   family: 'crash',
   arguments: { ...ofNodes, back: milliseconds, dark: milliseconds },
@@ -103,7 +103,7 @@ export const crashThenPowerLoss: Fault = fault({
 
 export const crashAtBoundary: Fault = virtualFault({
   name: 'crash-at-boundary',
-  about: 'a node dies in the middle of its turn, just before its nth next write, sync or rename takes effect',
+  about: 'a node crashes just before its nth write, sync or rename takes effect',
   family: 'crash',
   arguments: { ...ofNode, nth: whole, power: flag },
   draw: (context) => {
@@ -122,12 +122,12 @@ export const crashAtBoundary: Fault = virtualFault({
       left -= 1
       if (left > 0) return
       machine.hooks.delete(hook)
-      world.note(node, `dies at ${operation} ${path}`)
+      world.note(node, `crashes at ${operation} ${path}`)
       machine.crash(power)
     }
     machine.hooks.add(hook)
     return {
-      proof: () => (process.alive ? null : `${node} has died`),
+      proof: () => (process.alive ? null : `${node} crashed`),
       heal: () => {
         machine.hooks.delete(hook)
         lab.start(node)

@@ -25,7 +25,7 @@ const LIVES_MAX = 2
 /** The damage must be found, by a refused start or a condemned replica, and is never served. */
 export const bitRot: Fault = fault({
   name: 'bit-rot',
-  about: 'bits flip in the files of a node, which has to find them',
+  about: 'bits flip in the files of a node, which must detect the corruption',
   family: 'crash',
   destroysData: true,
   proofMsMax: FOUND_MS_MAX,
@@ -93,7 +93,7 @@ const drawPower = ({ lab, random }: FaultContext): boolean =>
  */
 export const oldCopy: Fault = virtualFault({
   name: 'old-copy',
-  about: 'the directory of a node is copied, and some lives later the node starts from the copy',
+  about: 'the directory of a node is copied, and a few restarts later the node starts from the copy',
   family: 'crash',
   // `chance` is the seed for how long each life lasts.
   arguments: { ...ofNode, lives: whole, chance: whole },

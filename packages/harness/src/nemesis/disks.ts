@@ -15,7 +15,7 @@ const FREE_BYTES_MAX = 262_144
 export const diskSlow: Fault = fault({
   name: 'disk-slow',
   nemesis: 'slow-sync',
-  about: 'each sync of a node takes long',
+  about: 'every disk sync on a node is slow',
   abilities: ['syncs'],
   arguments: { ...ofNode, 'up-to': milliseconds },
   draw: (context) => {
@@ -32,7 +32,7 @@ export const diskSlow: Fault = fault({
 export const diskError: Fault = fault({
   name: 'disk-error',
   nemesis: 'failing-sync',
-  about: 'the disk of a node fails with EIO, after which the node must not go on',
+  about: 'the disk of a node fails with EIO, after which the node must halt',
   abilities: ['syncs'],
   arguments: { ...ofNode, operation: oneOf(OPERATIONS), store: flag, nth: whole },
   draw: (context) => {
@@ -52,7 +52,7 @@ export const diskError: Fault = fault({
 export const diskFull: Fault = fault({
   name: 'disk-full',
   nemesis: 'full-disk',
-  about: 'the disk of a node has no room any more, or nearly none',
+  about: 'the disk of a node is full or nearly full',
   abilities: ['own-disks'],
   arguments: { ...ofNode, free: whole },
   draw: (context) => {
@@ -70,7 +70,7 @@ export const diskFull: Fault = fault({
 export const disksFull: Fault = fault({
   name: 'disks-full',
   nemesis: 'full-disk',
-  about: 'a minority of the disks or all have no room, and their nodes may start again on them',
+  about: 'the disks of a minority or of all nodes are full, and those nodes may restart',
   abilities: ['own-disks'],
   isEverySecond: true,
   // If all peers of an old copy start again, none remembers the node's newest life, and `old-copy` would fail a run for no reason.
@@ -85,7 +85,7 @@ export const disksFull: Fault = fault({
   },
   strike: async ({ lab }, { nodes, restart }) => {
     const filled = await Promise.all(nodes.map((node) => lab.disks.fill(node, 0)))
-    const what = `no space on ${nodes.join(', ')}${restart ? ', where the node starts again' : ''}`
+    const what = `no space on ${nodes.join(', ')}${restart ? ', followed by a restart' : ''}`
     const effect = effectOf(what, nodes, ...filled)
     if (effect === null || !restart) return effect
     await restartAll(lab, nodes)

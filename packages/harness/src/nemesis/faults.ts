@@ -75,6 +75,6 @@ export const swarmFaults: readonly string[] = faults
 
 export function faultNamed(name: string): Fault {
   const found = faults.find((fault) => fault.name === name)
-  if (found === undefined) throw new Error(`no fault is called ${name}`)
+  if (found === undefined) throw new Error(`unknown fault ${name}`)
   return found
 }

@@ -21,7 +21,7 @@ const ofLink = { from: processName, to: processName, for: milliseconds }
 /** As between continents: leases, elections and timeouts have to bear it. */
 export const delay: Fault = fault({
   name: 'delay',
-  about: 'packets take 10 to 150 ms longer, and not all the same',
+  about: 'packets are delayed by 10 to 150 ms, with jitter',
   abilities: ['slow-links'],
   isOnRequest: true,
   arguments: { ...ofNodes, extra: milliseconds },
@@ -38,7 +38,7 @@ export const delay: Fault = fault({
 /** More than a few percent stall a stream for seconds, as TCP waits twice as long after each loss. */
 export const loss: Fault = fault({
   name: 'loss',
-  about: '1 to 5 % of all packets vanish',
+  about: '1 to 5 % of all packets are lost',
   abilities: ['lossy-links'],
   isOnRequest: true,
   arguments: { ...ofNodes, share: rate },
@@ -53,7 +53,7 @@ export const loss: Fault = fault({
 /** Connections end in the midst of requests, whose outcome nobody knows then. */
 export const resets: Fault = fault({
   name: 'resets',
-  about: 'connections are reset under way',
+  about: 'connections are reset mid-request',
   abilities: ['links', 'kernel'],
   arguments: { ...ofNodes, share: rate },
   draw: async (context) => ({
@@ -66,7 +66,7 @@ export const resets: Fault = fault({
 
 export const bandwidth: Fault = fault({
   name: 'bandwidth',
-  about: 'links are so narrow that heartbeats wait behind data',
+  about: 'bandwidth is so low that heartbeats queue behind data',
   abilities: ['slow-links', 'kernel'],
   arguments: { ...ofNodes, bytes: whole },
   draw: async (context) => ({
@@ -74,7 +74,7 @@ export const bandwidth: Fault = fault({
     bytes: context.random.wholeBetween(20_000, 200_000),
   }),
   strike: (context, { nodes, bytes }) =>
-    impair(context, nodes, `links pass ${bytes} bytes/s`, { bytesPerSecond: bytes }),
+    impair(context, nodes, `links are limited to ${bytes} bytes/s`, { bytesPerSecond: bytes }),
 })
 
 /** Draws the machines whose links are hurt: one, or all. */
@@ -135,7 +135,7 @@ export const cut: Fault = virtualFault({
 
 export const storm: Fault = virtualFault({
   name: 'storm',
-  about: 'all frames between nodes are late, and some are lost, repeated or overtaken',
+  about: 'all frames between nodes are delayed, and some are lost, duplicated or reordered',
   // `delay` and `overtaking` are means, ms.
   arguments: { for: milliseconds, delay: rate, loss: rate, duplication: rate, overtaking: rate },
   draw: ({ random }) => ({
@@ -155,7 +155,7 @@ export const storm: Fault = virtualFault({
     }
     return {
       proof: () =>
-        weather.mishaps > mishaps ? `${weather.mishaps - mishaps} frames were lost or repeated` : null,
+        weather.mishaps > mishaps ? `${weather.mishaps - mishaps} frames were lost or duplicated` : null,
       heal: () => {
         weather.climate = climate
       },

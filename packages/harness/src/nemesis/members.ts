@@ -13,7 +13,7 @@ const MEMBERS_MAX = 5
 export const drain: Fault = fault({
   name: 'drain',
   nemesis: 'members',
-  about: 'a node is emptied, and filled again: replicas and leaders move',
+  about: 'a node is drained and then undrained: replicas and leaders move',
   needs: ['quorate'],
   // With three copies of everything, one more node is needed that a copy can move to.
   nodesMin: MEMBERS + 1,
@@ -32,13 +32,13 @@ export const drain: Fault = fault({
     if (replicas === 0 || nodes.some(({ drained }) => drained)) return null
     if (!(await order(context, { drain: [node] }))) return null
     return {
-      what: `${node} is emptied`,
+      what: `${node} is drained`,
       machines: [node],
       proof: async () => {
         const left = (await operator.view())?.nodes.find(({ name }) => name === node)?.replicas ?? replicas
         return left < replicas ? `${replicas - left} of ${replicas} replicas moved` : null
       },
-      heal: () => insist(context, { undrain: [node] }, `${node} is let in again`),
+      heal: () => insist(context, { undrain: [node] }, `undrain ${node}`),
     }
   },
 })
@@ -98,7 +98,7 @@ function drawMembers(context: VirtualContext, leader: string): string[] | null {
 
 export const transfer: Fault = virtualFault({
   name: 'transfer',
-  about: 'a node hands one group that it leads, or all, to other voters',
+  about: 'a node transfers leadership of one or all of its groups to other voters',
   arguments: { ...ofNode, groups: listOf(whole) },
   draw: ({ cluster, random }) => {
     const led = ledGroups(cluster)

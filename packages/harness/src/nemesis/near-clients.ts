@@ -41,15 +41,15 @@ const ofClient = { client: processName, for: milliseconds }
 
 const clientPause: ClientFault = clientFault({
   name: 'client-pause',
-  about: 'a program stands still, and reads from its near cache as soon as it continues',
+  about: 'a client is paused, and reads from its near cache as soon as it resumes',
   arguments: ofClient,
   draw: (context) => drawVictim(context),
-  strike: (context, { client }) => hurt(context, client, 'stands still', (host) => host.pause()),
+  strike: (context, { client }) => hurt(context, client, 'is paused', (host) => host.pause()),
 })
 
 const clientSleep: ClientFault = clientFault({
   name: 'client-sleep',
-  about: 'a program and its monotonic clock stand still, while its wall clock runs',
+  about: 'a client is suspended: its monotonic clock stops while its wall clock runs',
   arguments: ofClient,
   draw: (context) => drawVictim(context, (host) => host.admits('sleep')),
   strike: (context, { client }) => hurt(context, client, 'sleeps', (host) => host.sleep()),
@@ -57,7 +57,7 @@ const clientSleep: ClientFault = clientFault({
 
 const clientClock: ClientFault = clientFault({
   name: 'client-clock',
-  about: 'both clocks of a program run too fast or too slowly, and its wall clock jumps',
+  about: 'both clocks of a client run too fast or too slowly, and its wall clock jumps',
   arguments: { ...ofClient, rate, wall: offset },
   draw: (context) => {
     const { random } = context
@@ -72,14 +72,14 @@ const clientClock: ClientFault = clientFault({
     }
   },
   strike: (context, { client, rate: speed, wall }) =>
-    hurt(context, client, `has clocks at ${speed} times their speed, and ${wall} ms off`, (host) =>
+    hurt(context, client, `has clocks at ${speed} times normal speed, offset by ${wall} ms`, (host) =>
       host.skewClocks({ rate: speed, wallOffsetMs: wall }),
     ),
 })
 
 const clientCut: ClientFault = clientFault({
   name: 'client-cut',
-  about: 'no frame reaches a program, or none leaves it, or both',
+  about: 'traffic to a client, from it, or both is blocked',
   arguments: { ...ofClient, direction: oneOf(DIRECTIONS) },
   draw: (context) => {
     const victim = drawVictim(context)
@@ -91,7 +91,7 @@ const clientCut: ClientFault = clientFault({
 
 const clientDisconnect: ClientFault = clientFault({
   name: 'client-disconnect',
-  about: 'the connections of a program break, and it notices that later than the nodes',
+  about: 'the connections of a client break, and it notices that later than the nodes',
   arguments: ofClient,
   draw: (context) => {
     const victim = drawVictim(context)

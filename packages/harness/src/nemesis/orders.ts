@@ -27,5 +27,5 @@ export async function order({ lab, operator }: Ordering, change: PlanChange): Pr
 export async function insist({ lab, operator }: Ordering, change: PlanChange, what: string): Promise<void> {
   const give = async (): Promise<true | null> => ((await operator.change(change)) === 'done' ? true : null)
   if ((await waitFor(give, CARRIED_OUT_MS_MAX, lab)) === null)
-    throw new Error(`nobody took the order that ${what}`)
+    throw new Error(`no node accepted the request to ${what}`)
 }

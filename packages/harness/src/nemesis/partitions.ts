@@ -32,10 +32,10 @@ const between = (some: readonly string[], all: readonly string[]): Link[] =>
 
 export const partitionOne: Fault = partition({
   name: 'partition-one',
-  about: 'one machine is alone',
+  about: 'one machine is isolated',
   arguments: { node },
   draw: ([first = '']) => ({ node: first }),
-  cut: (given, all) => ({ what: `${given.node} is alone`, links: between([given.node], all) }),
+  cut: (given, all) => ({ what: `${given.node} is isolated`, links: between([given.node], all) }),
 })
 
 export const partitionHalves: Fault = partition({
@@ -54,11 +54,11 @@ export const partitionHalves: Fault = partition({
 
 export const partitionBridge: Fault = partition({
   name: 'partition-bridge',
-  about: '`nodes` and the other machines meet in `node` alone',
+  about: '`nodes` and the other machines are connected only through `node`',
   arguments: { node, nodes },
   draw: ([first = '', ...others]) => ({ node: first, nodes: others.slice(0, Math.floor(others.length / 2)) }),
   cut: (given, all) => ({
-    what: `${given.nodes.join(', ')} and the others meet in ${given.node} alone`,
+    what: `${given.nodes.join(', ')} and the others are connected only through ${given.node}`,
     links: between(without(given.nodes, [given.node]), without(all, [given.node])),
   }),
 })
@@ -66,11 +66,11 @@ export const partitionBridge: Fault = partition({
 /** Its elections must not disturb the others for ever. */
 export const partitionOneWay: Fault = partition({
   name: 'partition-one-way',
-  about: 'nothing that a machine sends arrives',
+  about: 'all traffic from one machine is blocked',
   arguments: { node },
   draw: ([first = '']) => ({ node: first }),
   cut: (given, all) => ({
-    what: `${given.node} hears, but is not heard`,
+    what: `${given.node} can receive but not send`,
     links: across([given.node], without(all, [given.node])),
   }),
 })
@@ -78,19 +78,19 @@ export const partitionOneWay: Fault = partition({
 /** A leader that hears nobody must not go on leading. */
 export const partitionDeaf: Fault = partition({
   name: 'partition-deaf',
-  about: 'nothing that is sent to a machine arrives',
+  about: 'all traffic to one machine is blocked',
   isOnRequest: true,
   arguments: { node },
   draw: ([first = '']) => ({ node: first }),
   cut: (given, all) => ({
-    what: `${given.node} is heard, but hears nobody`,
+    what: `${given.node} can send but not receive`,
     links: across(without(all, [given.node]), [given.node]),
   }),
 })
 
 export const partitionRing: Fault = partition({
   name: 'partition-ring',
-  about: 'each machine reaches a majority, and no two the same one',
+  about: 'each machine reaches a different majority',
   nodesMin: 4,
   isOnRequest: true,
   arguments: { nodes },
@@ -101,19 +101,19 @@ export const partitionRing: Fault = partition({
       const steps = Math.abs(ring.indexOf(from) - ring.indexOf(to))
       return Math.min(steps, ring.length - steps) > reach
     })
-    return { what: `each reaches only its neighbours in the ring ${ring.join(', ')}`, links }
+    return { what: `each machine reaches only its neighbours in the ring ${ring.join(', ')}`, links }
   },
 })
 
 /** The other machines reach it, so nobody takes over from it. */
 export const partitionClients: Fault = partition({
   name: 'partition-clients',
-  about: 'clients do not reach one machine',
+  about: 'clients cannot reach one machine',
   abilities: ['client-links'],
   arguments: { node },
   draw: ([first = '']) => ({ node: first }),
   cut: (given) => ({
-    what: `clients do not reach ${given.node}`,
+    what: `clients cannot reach ${given.node}`,
     links: bothWays(across([CLIENTS], [given.node])),
   }),
 })
@@ -170,7 +170,7 @@ function partition<Given extends Arguments>(shape: PartitionShape<Given>): Fault
       const cut = (): Promise<Impaired> =>
         lab.network.impair(links, { cut: given.reject ? 'reject' : 'drop' })
       if (given.flap.length === 0) return effectOf(what, machines, await cut())
-      return effectOf(`${what}, again and again`, machines, flapping(lab, cut, given.flap))
+      return effectOf(`${what} (flapping)`, machines, flapping(lab, cut, given.flap))
     },
   })
 }
@@ -188,7 +188,7 @@ function flapping(lab: Lab, cut: () => Promise<Impaired>, periodsMs: readonly nu
       // A cut without effect stays the last one, so that the fault has no proof.
       if (met === null) return null
       if (!isOver) await wait(2 * cuts - 1)
-      if (isOver) return `${cuts} cuts, in the last ${met}`
+      if (isOver) return `${cuts} cuts; during the last one: ${met}`
     }
   }
   const done = flap()

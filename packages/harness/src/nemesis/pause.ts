@@ -8,7 +8,7 @@ const STALL_MS = { virtual: [100, 10_000], real: [1_000, 8_000] } as const
 
 export const pause: Fault = fault({
   name: 'pause',
-  about: 'a node stands still, and goes on with what it believed',
+  about: 'a node is paused, and resumes with stale state',
   sparesMajority: true,
   arguments: ofNode,
   draw: async (context) => {
@@ -16,5 +16,5 @@ export const pause: Fault = fault({
     const [leastMs, mostMs] = STALL_MS[context.lab.kind]
     return node === null ? null : { node, for: context.random.wholeOfAnyScale(leastMs, mostMs) }
   },
-  strike: async ({ lab }, { node }) => effectOf(`${node} stands still`, [node], await lab.pause(node)),
+  strike: async ({ lab }, { node }) => effectOf(`${node} is paused`, [node], await lab.pause(node)),
 })

@@ -13,7 +13,7 @@ const REMOVALS = 0.15
 
 export const plan: Fault = virtualFault({
   name: 'plan',
-  about: 'an operator asks a node for a change of the plan, or to remove an empty node',
+  about: 'an operator asks a node to change the plan or to remove an empty node',
   isOnRequest: true,
   arguments: { ...ofNode, operation: anOperation },
   draw: (context) => {

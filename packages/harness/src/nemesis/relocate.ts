@@ -9,7 +9,7 @@ const SPARE_PLACES = ['p1', 'p2', 'p3', 'p4', 'p5', 'p6', 'p7']
 /** Mostly relocates all running nodes, so that none is where the others know it to be. */
 export const relocate: Fault = virtualFault({
   name: 'move',
-  about: 'nodes crash, and each starts at another place, which may be one where another node was',
+  about: 'nodes crash and restart at different addresses, which other nodes may have used before',
   family: 'crash',
   isOnRequest: true,
   arguments: { ...ofNodes, to: listOf(processName) },
@@ -32,7 +32,7 @@ export const relocate: Fault = virtualFault({
     for (const machine of relocated) machine.crash(false)
     for (const [at, machine] of relocated.entries()) machine.place = to[at] ?? machine.place
     return {
-      proof: () => 'the nodes are elsewhere',
+      proof: () => 'the nodes changed addresses',
       heal: () => {
         for (const name of nodes) cluster.restartNode(name)
       },

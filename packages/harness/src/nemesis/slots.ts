@@ -40,7 +40,7 @@ export const slotsAndBack: Fault = fault({
         const arrived = half.filter((slot) => owners[slot] === to).length
         return arrived > 0 ? `${arrived} of ${half.length} slots moved` : null
       },
-      heal: () => insist(context, moveTo(from), 'the slots move back'),
+      heal: () => insist(context, moveTo(from), 'move the slots back'),
     }
   },
 })
@@ -60,7 +60,7 @@ const written = slotsOf(keysOf(registerShape))
 
 export const slots: Fault = virtualFault({
   name: 'slots',
-  about: 'an operator asks a node to open or retire a shard, to move slots, or to leave all as it is',
+  about: 'an operator asks a node to open or retire a shard, to move slots, or to cancel all moves',
   isOnRequest: true,
   arguments: { ...ofNode, operation },
   draw: (context) => {

@@ -34,7 +34,7 @@ export function summarize(
       `${outcome.toUpperCase()}: ${job.name}; its output is in ${logFile}. To repeat it:`,
       `  ${commandOf(job)}`,
     ]),
-    ...(passed.length + failed.length === 0 ? ['No job ran to its end, so nothing was tested.'] : []),
+    ...(passed.length + failed.length === 0 ? ['No job finished, so nothing was tested.'] : []),
     `${passed.length} passed, ${failed.length} failed`,
   ]
   return { lines, isOk: passed.length > 0 && failed.length === 0 }

@@ -38,7 +38,7 @@ export function figureBlocks(
       heads: ['code', 'outcome', 'times', 'first', 'last'],
       rows: errorRows(history),
     },
-    { kind: 'table', caption: 'By the time of their call', heads: ['from', ...HEADS], rows: spans },
+    { kind: 'table', caption: 'By start time', heads: ['from', ...HEADS], rows: spans },
   ]
 }
 

@@ -26,7 +26,7 @@ export function findingBlocks(
       ...evidence.map((operation) => [
         '',
         `${formatMoment(operation.callMs, 4)} ${operation.process}, ${operation.key}: ${inWords(operation)}`,
-        operation.isSuspect === true ? { text: 'has no place', mark: 'suspect' } : '',
+        operation.isSuspect === true ? { text: 'cannot be linearized', mark: 'suspect' } : '',
       ]),
     ])
   const [headline, ...stack] = first.message.split('\n')
@@ -88,11 +88,11 @@ function explain(evidence: readonly Evidence[], focus: Evidence, keys: string): 
   if (evidence.length === 1) return `Nothing that clients did explains this operation on ${keys}.`
   const sentences = [`No order of these ${evidence.length} operations on ${keys} explains what clients saw.`]
   if (focus.isSuspect === true)
-    sentences.push(`Without the answer to ${focus.process} (${inWords(focus)}) there would be one.`)
+    sentences.push(`Without the answer to ${focus.process} (${inWords(focus)}) a valid order would exist.`)
   const staleMs = staleForMs(focus, evidence)
   if (staleMs !== null)
     sentences.push(
-      `What ${focus.process} read had been replaced at least ${formatLength(staleMs)} before it asked.`,
+      `The value that ${focus.process} read had been replaced at least ${formatLength(staleMs)} before the read started.`,
     )
   return sentences.join(' ')
 }

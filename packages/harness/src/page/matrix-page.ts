@@ -32,7 +32,7 @@ export function formatMatrix(rows: readonly MatrixRow[], planned: number): strin
 }
 
 function cellsOf({ workload, nemesis, directory, result }: MatrixRow): Cell[] {
-  if (result === null) return [workload, nemesis, { text: 'did not end', mark: 'illegal' }]
+  if (result === null) return [workload, nemesis, { text: 'did not finish', mark: 'illegal' }]
   const { verdict, counts, faults } = result
   return [
     workload,

@@ -13,10 +13,10 @@ const FAULTS_MAX = 2_000
 const MOMENTS = 400
 
 const ISOLATIONS: Readonly<Record<string, string>> = {
-  namespaces: 'a network of its own for each machine',
+  namespaces: 'a network namespace for each machine',
   proxies: 'a proxy on each link between machines',
   none: 'one network for all machines',
-  image: 'a file system of its own for each machine',
+  image: 'a separate file system for each machine',
   folder: 'a folder for each machine',
 }
 
@@ -47,15 +47,15 @@ function meaningOf({ verdict, faults, nemeses, counts }: TrialResult): string {
     case 'ok':
       return `A correct store could have given all ${formatCount(counts.ok)} answers. ${
         nemeses.length === 0
-          ? 'Nothing was made to go wrong in this run.'
-          : `${plural(faults.length, 'fault')} took effect meanwhile.`
+          ? 'No faults were injected in this run.'
+          : `${plural(faults.length, 'fault')} took effect during the run.`
       }`
     case 'illegal':
-      return 'Clients saw what a correct store never shows.'
+      return 'Clients saw results that a correct store cannot return.'
     case 'unknown':
-      return 'A checker could not decide: nothing is shown to be wrong, nor to be right.'
+      return 'A checker could not decide whether the history is correct.'
     case 'failed':
-      return 'This run proves nothing: a fault had no effect, or the store did not serve as it should.'
+      return 'This run proves nothing: a fault had no effect, or the store missed its availability thresholds.'
   }
 }
 
@@ -73,8 +73,8 @@ function factsOf({
     Seed: String(seed),
     Network: ISOLATIONS[isolation.network] ?? isolation.network,
     Disks: ISOLATIONS[isolation.disks] ?? isolation.disks,
-    Began: startedAt.replace('T', ' ').replace(/\.\d+Z$/, ' UTC'),
-    Lasted: formatLength(lengthMs),
+    Started: startedAt.replace('T', ' ').replace(/\.\d+Z$/, ' UTC'),
+    Duration: formatLength(lengthMs),
   }
 }
 
@@ -117,7 +117,7 @@ function faultBlocks({ faults, nemeses }: TrialResult): Block[] {
       formatLength(fault.toMs - fault.fromMs),
       `${fault.nemesis}: ${fault.what}`,
       proofOf(fault),
-      fault.recoveryMs === null ? 'another fault went on' : formatLength(fault.recoveryMs),
+      fault.recoveryMs === null ? 'overlapped another fault' : formatLength(fault.recoveryMs),
     ])
   const byNemesis = nemeses.map((name) => {
     const own = faults.filter(({ nemesis }) => nemesis === name)
@@ -125,7 +125,7 @@ function faultBlocks({ faults, nemeses }: TrialResult): Block[] {
   })
   const caption =
     rows.length < faults.length
-      ? `The first ${plural(rows.length, 'fault')}; verdict.json has all`
+      ? `The first ${plural(rows.length, 'fault')}; see verdict.json for the rest`
       : 'Every fault'
   return [
     { kind: 'table', caption, heads: ['at', 'for', 'what', 'proof', 'recovery'], rows },
@@ -140,5 +140,5 @@ function faultBlocks({ faults, nemeses }: TrialResult): Block[] {
 
 function proofOf({ proof, problem = null }: FaultRecord): Cell {
   if (problem === null && proof !== null) return proof
-  return { text: problem ?? 'none: without any effect', mark: 'failed' }
+  return { text: problem ?? 'none: had no effect', mark: 'failed' }
 }

@@ -47,7 +47,7 @@ export async function visit<T>(url: string, directory: string, done: Promise<T>)
   const child = startBrowser(path.join(directory, 'browser'), url)
   const exit = once(child, 'exit')
   const early = exit.then(([code]) => {
-    throw new Error(`the browser has ended with ${String(code)}`)
+    throw new Error(`the browser exited with ${String(code)}`)
   })
   try {
     return await Promise.race([done, early, late()])
@@ -59,7 +59,7 @@ export async function visit<T>(url: string, directory: string, done: Promise<T>)
 
 async function late(): Promise<never> {
   await sleep(VISIT_MS, undefined, { ref: false })
-  throw new Error(`the page has not reported within ${VISIT_MS} ms`)
+  throw new Error(`the page did not report back within ${VISIT_MS} ms`)
 }
 
 export function endBrowser({ pid, exitCode, signalCode }: ChildProcess): void {

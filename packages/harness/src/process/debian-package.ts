@@ -17,7 +17,7 @@ export function needPrograms(parts: readonly Needing[], isAllowed: boolean): voi
   const missing = missingPackages(parts)
   if (missing.length === 0) return
   if (!isAllowed)
-    throw new NotHereError(`not installed: ${missing.join(', ')} (give --install, or install them yourself)`)
+    throw new NotHereError(`not installed: ${missing.join(', ')} (pass --install, or install them yourself)`)
   installPackages(...missing)
   const still = missingPackages(parts)
   if (still.length > 0) throw new Error(`installed, but not found: ${still.join(', ')}`)

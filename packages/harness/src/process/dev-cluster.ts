@@ -28,6 +28,6 @@ export async function startDev(directory: string, flags: readonly string[]): Pro
     const [url, pageUrl] = [said('ready'), said('page')]
     if (url !== undefined && pageUrl !== undefined) return { url, pageUrl, data, stop: () => dev.stop() }
     if ((await Promise.race([dev.wrote(), dev.ended])) !== undefined)
-      throw new Error(`quorate dev has ended: ${dev.output}`)
+      throw new Error(`quorate dev exited unexpectedly: ${dev.output}`)
   }
 }

@@ -52,7 +52,7 @@ export class DevTools {
     const exit = once(child, 'exit')
     // The browser writes its port and the path of its socket there.
     const file = path.join(profile, 'DevToolsActivePort')
-    const lines = await until('the browser has a port', async () => {
+    const lines = await until('the browser opens its debugging port', async () => {
       const read = existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : []
       return read.length === 2 ? read : null
     })
@@ -180,6 +180,6 @@ async function until<T>(
   seen: () => string = () => '',
 ): Promise<T> {
   const found = await waitFor(look, PATIENCE_MS)
-  if (found === null) throw new Error(`not within ${PATIENCE_MS} ms: ${what}\n${seen()}`)
+  if (found === null) throw new Error(`timed out after ${PATIENCE_MS} ms waiting until ${what}\n${seen()}`)
   return found
 }

@@ -9,7 +9,8 @@ const ATTEMPTS_MAX = 1_000
 export async function freePorts(count: number): Promise<number[]> {
   const ports = new Set<number>()
   for (let attempt = 0; ports.size < count; attempt++) {
-    if (attempt > ATTEMPTS_MAX) throw new Error(`no ${count} free ports in ${PORT_MIN}..${PORT_MAX}`)
+    if (attempt > ATTEMPTS_MAX)
+      throw new Error(`could not find ${count} free ports in ${PORT_MIN}..${PORT_MAX}`)
     const port = PORT_MIN + Math.floor(Math.random() * (PORT_MAX - PORT_MIN))
     if (!ports.has(port) && (await isFree(port))) ports.add(port)
   }

@@ -18,7 +18,7 @@ export class OrderedProcess<Order extends { readonly do: string }, Answer> {
   async ask(order: Order): Promise<Answer> {
     this.#child.send(order)
     const answer = await Promise.race([once(this.#child, 'message'), this.#exit.then(() => null)])
-    if (answer === null) throw new Error(`a program has ended during "${order.do}"`)
+    if (answer === null) throw new Error(`a child process exited during "${order.do}"`)
     return answer[0] as Answer
   }
 

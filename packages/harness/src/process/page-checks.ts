@@ -35,9 +35,9 @@ export async function markupStaysText(browser: DevTools, { url, pageUrl }: DevCl
   await page.reads(/40 keys[^]*<marquee>key[^]*<marquee>value/)
   await page.click('table.keys button')
   await page.reads(/<marquee>key.*\s+version \d+, never expires\s+<marquee>value/)
-  assert((await page.value('document.querySelector("marquee")')) === null, 'the page has made markup of text')
+  assert((await page.value('document.querySelector("marquee")')) === null, 'the page rendered text as HTML')
   await page.close()
-  printLine('markup stays text')
+  printLine('HTML in keys, values and events is escaped')
 }
 
 /** Runs in a page and in its frames. A frame whose document has loaded tells the page its address. */
@@ -65,10 +65,10 @@ export async function foreignPagesSeeNothing(browser: DevTools, dev: DevCluster)
   })()`)
   await page.has('window.read !== undefined')
   const seen = JSON.stringify(await page.value('[read, framed.filter((one) => one.startsWith("Quorate"))]'))
-  assert(seen === JSON.stringify([[own], [`Quorate ${own}`]]), `a foreign page has read and framed ${seen}`)
+  assert(seen === JSON.stringify([[own], [`Quorate ${own}`]]), `a cross-origin page read and framed ${seen}`)
   await page.close()
   server.close()
-  printLine('a foreign page can neither read the page nor frame it')
+  printLine('a cross-origin page can neither read the page nor frame it')
 }
 
 export async function nothingWithoutToken(browser: DevTools, { pageUrl, data }: DevCluster): Promise<void> {
@@ -81,11 +81,11 @@ export async function nothingWithoutToken(browser: DevTools, { pageUrl, data }: 
     await page.type('input[type=password]', token)
     await page.click('form button')
   }
-  await page.reads(/asks for a token/)
+  await page.reads(/requires a token/)
   await signIn('a-guess')
-  await page.reads(/is not known here/)
+  await page.reads(/is invalid or has been revoked/)
   await signIn(readFileSync(path.join(data, 'token'), 'utf8'))
-  await page.reads(/1 node[^]*Look at a key/)
+  await page.reads(/1 node[^]*Inspect a key/)
   await page.close()
-  printLine('with tokens the page shows nothing without one')
+  printLine('with tokens enabled, the page shows nothing before sign-in')
 }

@@ -43,7 +43,7 @@ export function releaseIn(checkout: string, name: string): ReleasedBuild {
 export function buildCommit(commit: string, directory: string): ReleasedBuild {
   // A clone may lack that part of the history, and a copy may have no repository.
   if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status !== 0)
-    throw new NotHereError(`git has no commit ${commit} here`)
+    throw new NotHereError(`commit ${commit} not found in this repository`)
   progress(`building ${commit}`)
   mkdirSync(directory, { recursive: true })
   const archive = `${directory}.tar`

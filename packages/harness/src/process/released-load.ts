@@ -54,7 +54,7 @@ export async function startReleasedLoad(
   const closed = once(child, 'close')
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   const first = await lines.next()
-  if (first.done === true) throw new Error(`the clients of ${name} have not started`)
+  if (first.done === true) throw new Error(`the clients of ${name} failed to start`)
   const later = Number(first.value) - clockAhead()
   let completed = 0
   const read = async (): Promise<void> => {
@@ -70,7 +70,7 @@ export async function startReleasedLoad(
       child.stdin.end()
       await reading
       const [code] = await closed
-      if (code !== 0) throw new Error(`the clients of ${name} have ended with ${code}`)
+      if (code !== 0) throw new Error(`the clients of ${name} exited with ${code}`)
     },
   }
 }

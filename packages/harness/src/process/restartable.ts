@@ -67,7 +67,7 @@ export abstract class Restartable {
   }
 
   start(): void {
-    if (this.running) throw new Error(`${this.name} runs already`)
+    if (this.running) throw new Error(`${this.name} is already running`)
     const children = this.launches().map((launch) => this.#spawn(launch))
     const [first, ...others] = children
     this.#children = children

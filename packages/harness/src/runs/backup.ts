@@ -21,22 +21,22 @@ const TIMEOUT_MS = 30_000
 const TOGETHER = 1_000
 
 const flags = {
-  keys: count('keys in the cluster', 1_000_000),
-  shards: count('shards of the cluster', 8),
-  valueBytes: count('bytes of each value', 128),
-  clients: count('clients that read and write meanwhile', 32),
-  think: amount('mean ms between two operations of a client', 10),
-  calm: amount('seconds without a backup before each one, for comparison', 10),
-  runs: count('backups; the last one is restored', 3),
-  rate: optional(text('as `quorate backup --rate` (default: that of the command)')),
-  restoreRate: text('as `quorate restore --rate`', '0'),
+  keys: count('number of keys', 1_000_000),
+  shards: count('number of shards', 8),
+  valueBytes: count('value size in bytes', 128),
+  clients: count('number of concurrent clients', 32),
+  think: amount('mean think time between operations, in ms', 10),
+  calm: amount('seconds of baseline load before each backup', 10),
+  runs: count('number of backups; the last one is restored', 3),
+  rate: optional(text('passed to `quorate backup --rate` if given')),
+  restoreRate: text('passed to `quorate restore --rate`', '0'),
 }
 
 type Given = Values<typeof flags>
 
 export const backup: NamedRun = scriptedRun({
   name: 'backup',
-  about: 'what clients notice of backups of 1,000,000 keys, and whether an empty cluster gets them back',
+  about: 'measure client latency during backups of 1,000,000 keys, and verify a restore',
   flags,
   scenario: (given) => ({
     nodes: 3,
@@ -87,7 +87,7 @@ async function backUp(cluster: QuorateCluster, steps: Steps, { runs, calm, rate 
     printLine(`backup ${run}: ${(statSync(file).size / 1e6).toFixed(1)} MB`)
   }
   const ratio = percentile(during, 0.5) / percentile(before, 0.5)
-  printLine(`p99 of clients, medians: ${ratio.toFixed(2)} times as long during a backup`)
+  printLine(`client p99 (median of runs): ${ratio.toFixed(2)} times as long during a backup`)
 }
 
 /** Starts an empty cluster on the same machines, and restores the last backup into it. The data of the first cluster stays beside it. */

@@ -15,8 +15,10 @@ const SERVED_TIMEOUT_MS = 30_000
 
 export const browser: NamedRun = checkRun({
   name: 'browser',
-  about: 'a web page in Chromium tries to reach a node; only a page whose origin is allowed may',
-  flags: { launcher: optional(text('bin/quorate.js of another build, which may not know allowed origins')) },
+  about: 'check in Chromium that only web pages from allowed origins can reach a node',
+  flags: {
+    launcher: optional(text('bin/quorate.js of another build, which need not support --allow-origin')),
+  },
   packages: browserPackages,
   network: 'loopback',
   check: async ({ launcher }, directory) => {
@@ -38,8 +40,8 @@ export const browser: NamedRun = checkRun({
     const wrong: string[] = []
     for (const [url, expected] of mayReach) {
       const reached = listOf(await visit(url, directory, server.nextReport()))
-      printLine(`a page of ${url} reached: ${reached}`)
-      if (reached !== listOf(expected)) wrong.push(`a page of ${url} should reach ${listOf(expected)}`)
+      printLine(`a page from ${url} reached: ${reached}`)
+      if (reached !== listOf(expected)) wrong.push(`a page from ${url} should reach ${listOf(expected)}`)
     }
     await cluster.stop()
     return wrong
@@ -55,5 +57,5 @@ async function servesPrograms(address: string, launcher: string | undefined): Pr
   await cache.close()
   const stdout = await runQuorate(['get', 'key'], [address], launcher)
   if (stdout !== 'value\n') throw new Error(`quorate get printed ${JSON.stringify(stdout)}`)
-  printLine('the client and quorate are served')
+  printLine('the client library and the CLI can connect')
 }

@@ -6,8 +6,8 @@ import { printLine } from '../process/report.ts'
 
 export const simulatedDrain: NamedRun = checkRun({
   name: 'drain',
-  about: 'simulated: every shard moves off a node; how many bytes of shard maps a busy client receives',
-  flags: { shards: count('shards of the cluster', 256), seed: count('the seed of the simulation', 1, 0) },
+  about: 'simulate draining a node, and measure the shard map traffic to a busy client',
+  flags: { shards: count('number of shards', 256), seed: count('the seed of the simulation', 1, 0) },
   check: async ({ shards, seed }) => {
     // The simulator brings the whole node with it, which every other run would have to load, too.
     const { Drain } = await import('../simulation/drain.ts')
@@ -23,7 +23,7 @@ export const simulatedDrain: NamedRun = checkRun({
     const { operations, slowestMs, failures } = await drain.world.time.until(using, 600_000)
     const { welcomes, pushes, bytes } = drain.mapsOf('c1')
     printLine(
-      `${shards} shards drained in ${(tookMs / 1_000).toFixed(1)} s: ${((bytes - before.bytes) / 1e6).toFixed(1)} MB of map that a client receives, ` +
+      `${shards} shards drained in ${(tookMs / 1_000).toFixed(1)} s: ${((bytes - before.bytes) / 1e6).toFixed(1)} MB of shard maps sent to a client, ` +
         `in ${pushes - before.pushes} pushes by 4 nodes and ${welcomes - before.welcomes} new connections`,
     )
     printLine(

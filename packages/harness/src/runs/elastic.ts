@@ -29,27 +29,27 @@ interface Step {
 }
 
 const growing: readonly Step[] = [
-  { what: 'one node becomes three', machines: ['n2', 'n3'], act: join, hosts: ['n1', 'n2', 'n3'] },
+  { what: 'the cluster grows to three nodes', machines: ['n2', 'n3'], act: join, hosts: ['n1', 'n2', 'n3'] },
 ]
 
 const comingAndGoing: readonly Step[] = [
   { what: 'two nodes join', machines: ['n4', 'n5'], act: join, hosts: ['n1', 'n2', 'n3', 'n4', 'n5'] },
   { what: 'a node is drained', machines: ['n1'], act: drain, hosts: ['n2', 'n3', 'n4', 'n5'] },
   { what: 'a disk is lost', machines: ['n2'], act: loseDisk, hosts: ['n2', 'n3', 'n4', 'n5'] },
-  { what: 'a node dies for good', machines: ['n3'], act: bury, hosts: ['n2', 'n4', 'n5'] },
+  { what: 'a node fails permanently', machines: ['n3'], act: bury, hosts: ['n2', 'n4', 'n5'] },
 ]
 
 export const elastic: NamedRun = scriptedRun({
   name: 'elastic',
-  about: 'nodes join, are drained, wiped and killed for good, and the cluster places its replicas',
+  about: 'add, drain, wipe and kill nodes under load, and check that replicas are rebalanced',
   flags: {
-    shards: count('shards of the cluster', 8),
-    clients: count('clients that work meanwhile', 64),
+    shards: count('number of shards', 8),
+    clients: count('number of concurrent clients', 64),
     // On two cores 20 would leave no CPU for the start of more nodes.
-    think: amount('mean ms between two operations of a client', 60),
-    calm: amount('seconds of load before the first step, for comparison', 25),
-    replaceAfter: text('as `quorate serve --replace-after`', '10s'),
-    killEvery: amount('seconds between two kills of a random node, which starts again at once; 0 = none', 0),
+    think: amount('mean think time between operations, in ms', 60),
+    calm: amount('seconds of baseline load before the first step', 25),
+    replaceAfter: text('passed to `quorate serve --replace-after`', '10s'),
+    killEvery: amount('kill and restart a random node at this interval in seconds; 0 = never', 0),
     grow: toggle('begin with a single node, which two others join'),
   },
   scenario: ({ shards, clients, think, calm, replaceAfter, killEvery, grow }) => ({
@@ -67,7 +67,7 @@ export const elastic: NamedRun = scriptedRun({
         for (const { what, machines, act, hosts } of grow ? growing : comingAndGoing)
           await steps.run(what, machines, async () => {
             for (const name of machines) await act(cluster.machine(name), cluster, kills)
-            const wanted = `${what}: all copies are on ${hosts.join(' ')}`
+            const wanted = `all replicas are on ${hosts.join(' ')} (${what})`
             await cluster.waitFor(wanted, STEP_TIMEOUT_MS, (seen) => isPlaced(seen, shards, hosts), POLL_MS)
           })
         await kills.stop()

@@ -33,26 +33,26 @@ const LEADER_AWAY_MS = 1_500
 const RECORDED_ONE_IN = 16
 
 const flags = {
-  maxMib: amount('MiB that the cluster may keep', 64),
+  maxMib: amount('size limit of the cluster in MiB', 64),
   writeMib: amount('MiB that the clients write', 1_024),
-  keys: count('keys from which the clients draw', 200_000),
-  value: count('bytes of a value', 1_024, 4, 1_000_000),
+  keys: count('number of distinct keys', 200_000),
+  value: count('value size in bytes', 1_024, 4, 1_000_000),
   skew: amount("the exponent of the keys' Zipf distribution", 0.99),
-  updates: amount('the share of hits that are followed by a write of the key; every miss is', 0.5),
-  shards: optional(count('shards of the cluster (default: as `quorate dev` makes for such a limit)', 1)),
-  clients: count('accesses under way at once', 256),
+  updates: amount('fraction of hits followed by a write (a miss always writes)', 0.5),
+  shards: optional(count('number of shards (default: what `quorate dev` picks for this limit)', 1)),
+  clients: count('number of operations in flight', 256),
   moveLeaders: amount(
-    'seconds between two pauses of the node that leads most, until others lead; 0 = none',
+    'force elections by pausing the busiest leader at this interval in seconds; 0 = never',
     0,
   ),
-  minutes: amount('the load ends after this time; values that are not written by then are missing', 20),
+  minutes: amount('time limit; the run fails if any values are still unwritten', 20),
 }
 
 type Given = Values<typeof flags>
 
 export const eviction: NamedRun = scriptedRun({
   name: 'eviction',
-  about: '1 GiB of values into a cluster that may keep 64 MiB; hits beside those of lru-cache',
+  about: 'write 1 GiB into a cluster limited to 64 MiB, and compare the hit rate with lru-cache',
   flags,
   scenario: (given) => ({
     nodes: 3,
@@ -79,7 +79,7 @@ async function start(context: WorkloadContext, cluster: QuorateCluster, given: G
         accesses.untilOver(),
         moveLeaders(cluster, steps, given.moveLeaders * 1_000, accesses),
       ])
-      printLine(`${accesses.describe()}; ${cluster.shards} shards, ${moves} times another leader`)
+      printLine(`${accesses.describe()}; ${cluster.shards} shards, ${moves} leader changes`)
     },
     stop: () => clients.stop(),
     judge: async () => {
@@ -158,7 +158,7 @@ class Accesses {
       wrong.push(`${this.#wanted - this.#written} values were not written in time`)
     if (this.#refused > 0) wrong.push(`${this.#refused} operations were refused`)
     if (ratio < HITS_OF_LRU_MIN * lru)
-      wrong.push(`reads hit less than ${HITS_OF_LRU_MIN} times as often as in lru-cache`)
+      wrong.push(`the hit rate is below ${HITS_OF_LRU_MIN} times that of lru-cache`)
     return wrong
   }
 
@@ -173,9 +173,9 @@ const percent = (part: number): string => `${(100 * part).toFixed(1)} %`
 /** Prints what the nodes held, and returns what is wrong. */
 function judgeContent({ share, looks, gapMs, residentMib, diskMib }: Watched): string[] {
   printLine(
-    `highest share of a replica's limit ${share.toFixed(3)} in ${looks} looks, at most ${gapMs.toFixed(0)} ms apart`,
+    `peak replica size: ${share.toFixed(3)} of its limit in ${looks} samples, at most ${gapMs.toFixed(0)} ms apart`,
   )
-  printLine(`at most, of one node: ${residentMib} MiB resident, ${diskMib} MiB on disk`)
+  printLine(`peak per node: ${residentMib} MiB resident, ${diskMib} MiB on disk`)
   return share > BYTES_ABOVE_LIMIT ? [`a replica held more than ${BYTES_ABOVE_LIMIT} times its limit`] : []
 }
 
@@ -196,9 +196,9 @@ async function moveLeaders(
     const [busiest] = (await cluster.statuses())
       .map(({ id, shards }) => ({ id, led: shards.filter(({ role }) => role === 'leader').length }))
       .toSorted((left, right) => right.led - left.led)
-    if (busiest === undefined || busiest.led === 0) throw new Error('nobody leads anything')
+    if (busiest === undefined || busiest.led === 0) throw new Error('no node leads a group')
     const machine = cluster.machine(busiest.id)
-    await steps.hurt('pause', `${machine.name} stands still`, machine, async () => {
+    await steps.hurt('pause', `${machine.name} is paused`, machine, async () => {
       machine.signal('SIGSTOP')
       await sleep(LEADER_AWAY_MS)
       machine.signal('SIGCONT')

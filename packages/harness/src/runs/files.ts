@@ -19,17 +19,17 @@ const [LATE_MS_MAX, EARLY_MS_MAX] = [20_000, 500]
 const SHOWN_MAX = 10
 
 const flags = {
-  keys: count('keys in the cluster', 1_000_000),
+  keys: count('number of keys', 1_000_000),
   shards: count('shards of the first cluster; the second has one more', 8),
-  csv: toggle('use CSV, and only texts and numbers'),
-  rate: text('as `--rate` of both commands', '0'),
+  csv: toggle('use CSV, with only strings and numbers as values'),
+  rate: text('passed as `--rate` to export and import', '0'),
 }
 
 type Given = Values<typeof flags>
 
 export const files: NamedRun = checkRun({
   name: 'files',
-  about: '1,000,000 keys out to a file and into an empty cluster: seconds, and whether they are equal',
+  about: 'time an export and import of 1,000,000 keys, and verify the result',
   flags,
   check: async (given, directory) => {
     const file = path.join(directory, given.csv ? 'keys.csv' : 'keys.jsonl')
@@ -144,7 +144,7 @@ async function compare(cache: Cache, given: Given, deadlines: Float64Array): Pro
     const lateMs = expiresAt - (deadlines[at] ?? 0)
     const faults = [
       ...(seen[at] === 0 && keyOf(at, given).equals(key) ? [] : ['was never written']),
-      ...(areEqual(value, valueOf(at, given)) ? [] : ['has another value']),
+      ...(areEqual(value, valueOf(at, given)) ? [] : ['has the wrong value']),
       ...(lateMs >= -EARLY_MS_MAX && lateMs <= LATE_MS_MAX ? [] : [`expires ${lateMs} ms late`]),
     ]
     seen[at] = 1
@@ -155,7 +155,7 @@ async function compare(cache: Cache, given: Given, deadlines: Float64Array): Pro
     if (wrong <= SHOWN_MAX) violations.push(`${Buffer.from(key).toString()} ${faults.join(', and ')}`)
   }
   const found = seen.reduce((sum, one) => sum + one, 0)
-  printLine(`compared ${found} keys: ${wrong} differ; deadlines moved by ${earliest} to ${latest} ms`)
+  printLine(`compared ${found} keys: ${wrong} differ; expiry times shifted by ${earliest} to ${latest} ms`)
   return found === given.keys
     ? violations
     : [...violations, `${given.keys - found} keys are missing, for example key:${seen.indexOf(0)}`]

@@ -37,12 +37,12 @@ await node.stop()
 
 export const firstGet: NamedRun = checkRun({
   name: 'first-get',
-  about: 'the package in an empty folder: how long until the first answer, beside what the README says',
+  about: 'time the first get after a fresh install, and compare it with the README',
   flags: { git: toggle('install from git, not from a packed file') },
   check: async ({ git }, directory) => {
     const readme = readFileSync(path.join(checkout, 'README.md'), 'utf8').replaceAll(/\s+/g, ' ')
     const promised = PROMISE.exec(readme)?.groups
-    if (promised === undefined) return ['README.md does not say how long it takes']
+    if (promised === undefined) return ['README.md does not state the time to the first get']
     const project = path.join(directory, 'project')
     await install(project, git ? `git+file://${checkout}` : await packed(directory))
     writeFileSync(path.join(project, 'program.mjs'), PROGRAM)
@@ -80,7 +80,9 @@ async function install(project: string, spec: string): Promise<void> {
   const bytes = files
     .filter((file) => file.isFile())
     .reduce((sum, { parentPath, name }) => sum + statSync(path.join(parentPath, name)).size, 0)
-  printLine(`installed in ${seconds(tookMs)} s, network included: ${megabytes(bytes)} MB with all it needs`)
+  printLine(
+    `installed in ${seconds(tookMs)} s, network included: ${megabytes(bytes)} MB including dependencies`,
+  )
 }
 
 async function repeated(measure: (run: number) => Promise<number>): Promise<number[]> {
@@ -125,7 +127,7 @@ async function firstOfProgram(project: string, run: number): Promise<number> {
   const answered = await Promise.race([once(program.stdout, 'data').then(() => true), exit.then(() => false)])
   const tookMs = performance.now() - startedMs
   const [code] = await exit
-  if (!answered || code !== 0) throw new Error(`the program with a node in it has ended with ${code}`)
+  if (!answered || code !== 0) throw new Error(`the program with an embedded node exited with ${code}`)
   return tookMs
 }
 

@@ -23,15 +23,15 @@ const KEY = 'acknowledged'
 
 export const firstStart: NamedRun = checkRun({
   name: 'first-start',
-  about: 'two nodes start on one blank volume at once: one must serve, the other must be refused',
+  about: 'start two nodes on one empty volume at once: one must serve, the other must be refused',
   flags: {
-    rounds: count('pairs of nodes', 200),
-    busy: count('cores that other work keeps busy meanwhile', 2, 0),
-    launcher: text('bin/quorate.js of another build, to see what that does', ownLauncher),
+    rounds: count('number of attempts', 200),
+    busy: count('number of cores to keep busy with background load', 2, 0),
+    launcher: text('bin/quorate.js of another build to test', ownLauncher),
   },
   check: async ({ rounds, busy, launcher }, directory) => {
     const isNamespaced = hasNamespaces()
-    if (!isNamespaced) progress('no process namespaces here (they need root): plain processes')
+    if (!isNamespaced) progress('PID namespaces are unavailable (they need root); using plain processes')
     for (let core = 0; core < busy; core += 1) keepCoreBusy()
     const wrong: string[] = []
     for (let round = 1; round <= rounds; round += 1) {
@@ -41,9 +41,9 @@ export const firstStart: NamedRun = checkRun({
       if (faults.length === 0) removeWorkDirectory(data)
       else wrong.push(`round ${round}: ${faults.join('; ')}`)
       if (faults.length > 0) progress(wrong.at(-1) ?? '')
-      if (round % PROGRESS_ROUNDS === 0) progress(`${round} rounds, ${wrong.length} wrong`)
+      if (round % PROGRESS_ROUNDS === 0) progress(`${round} rounds, ${wrong.length} failed`)
     }
-    printLine(`${rounds} rounds of two first starts at the same moment, ${wrong.length} wrong`)
+    printLine(`${rounds} rounds of two simultaneous first starts, ${wrong.length} failed`)
     return wrong
   },
 })
@@ -77,9 +77,9 @@ async function startTwo(round: Round): Promise<string[]> {
       other.ended.then((ended) => ({ ended, stayed: one, place: places[0] })),
       sleep(DECIDED_WITHIN_MS, null, { ref: false }),
     ])
-    if (first === null) return ['neither was refused']
+    if (first === null) return ['neither node was refused']
     const { ended, stayed, place } = first
-    const faults = /\(IN_USE\)/.test(ended.output) ? [] : [`one ended with ${lastLine(ended.output)}`]
+    const faults = /\(IN_USE\)/.test(ended.output) ? [] : [`one node exited with ${lastLine(ended.output)}`]
     return [...faults, ...(await expectKept(round, stayed, place))]
   } finally {
     await Promise.all([one.kill(), other.kill()])
@@ -94,15 +94,16 @@ async function expectKept(
 ): Promise<string[]> {
   const { data } = round
   const written = await asked(stayed, place, (cache) => cache.set(KEY, data))
-  if (written instanceof Error) return [`the other does not serve: ${written.message}`]
+  if (written instanceof Error) return [`the surviving node is not serving: ${written.message}`]
   const deleted = stayed.deletedFiles(data)
-  const faults = deleted.length === 0 ? [] : [`the other has lost ${deleted.length} open files`]
+  const faults =
+    deleted.length === 0 ? [] : [`${deleted.length} open files of the surviving node were deleted`]
   const { code, output } = await stayed.stop()
-  if (code !== 0) faults.push(`the other stopped with ${code}: ${lastLine(output)}`)
+  if (code !== 0) faults.push(`the surviving node exited with ${code}: ${lastLine(output)}`)
   const restarted = startNode(round, place)
   try {
     const found = await asked(restarted, place, (cache) => cache.get(KEY))
-    if (found instanceof Error) faults.push(`it does not start again: ${found.message}`)
+    if (found instanceof Error) faults.push(`the surviving node failed to restart: ${found.message}`)
     else if (found !== data) faults.push('THE ACKNOWLEDGED WRITE IS LOST')
   } finally {
     await restarted.kill()

@@ -14,10 +14,10 @@ const INPUT_BYTES_MAX = 20 * MIB
 
 export const fuzzRun: NamedRun = checkRun({
   name: 'fuzz',
-  about: 'no input may hang or crash a parser, exhaust its memory, or get an undocumented error',
+  about: 'fuzz the parsers for hangs, crashes, memory exhaustion and undocumented errors',
   flags: {
-    time: amount('seconds, for all targets together', 60),
-    seed: { ...trialFlags.seed, about: 'the seed of all inputs' },
+    time: amount('total duration in seconds', 60),
+    seed: { ...trialFlags.seed, about: 'random seed for the inputs' },
     target: optional(text('only this parser: resp, commands, scripts, frames, backup, jsonl or csv')),
     input: optional(count('only the input with this number, which is kept in a file if it fails', 1)),
   },
@@ -26,7 +26,7 @@ export const fuzzRun: NamedRun = checkRun({
     const { targets } = await import('../fuzz/targets.ts')
     const chosen = targets.filter(({ name }) => wanted === undefined || name === wanted)
     if (chosen.length === 0)
-      throw new UsageError(`--target is one of ${targets.map(({ name }) => name).join(', ')}`)
+      throw new UsageError(`--target must be one of ${targets.map(({ name }) => name).join(', ')}`)
     const endsAt = Date.now() + 1_000 * time
     const rows: string[][] = []
     const violations: string[] = []

@@ -38,7 +38,7 @@ const ways: Record<string, (folder: string, file: string) => Promise<void>> = {
       /^\d+\.\d+\.\d+-dev\+[\da-f]{7}\n$/,
     )
   },
-  'installed without the install scripts of what it needs': async (folder, file) => {
+  'installed without running install scripts': async (folder, file) => {
     await installInto(folder, '--ignore-scripts', file)
     await use(folder)
   },
@@ -48,9 +48,9 @@ const ways: Record<string, (folder: string, file: string) => Promise<void>> = {
     await runIn(folder, 'npx', '--yes', PNPM, 'add', '--ignore-scripts', file)
     await use(folder)
   },
-  'installed beside other versions of what it has adapters for': (folder, file) =>
+  'installed alongside older versions of keyv, express-session and unstorage': (folder, file) =>
     installInto(folder, file, 'keyv@4', 'express-session@1.17', 'unstorage@1.10'),
-  'used in a test of Jest': async (folder, file) => {
+  'used in a Jest test': async (folder, file) => {
     await installInto(folder, file, 'jest@30')
     const text = `const { connect } = require('quorate')
       const { createNode } = require('quorate/node')
@@ -60,7 +60,7 @@ const ways: Record<string, (folder: string, file: string) => Promise<void>> = {
     writeFileSync(path.join(folder, 'it.test.js'), text)
     await runIn(folder, 'npx', 'jest')
   },
-  'used in a test of Vitest': async (folder, file) => {
+  'used in a Vitest test': async (folder, file) => {
     await installInto(folder, file, 'vitest@4')
     const text = `import { connect } from 'quorate'
       import { createNode } from 'quorate/node'
@@ -71,7 +71,7 @@ const ways: Record<string, (folder: string, file: string) => Promise<void>> = {
     writeFileSync(path.join(folder, 'it.test.js'), text)
     await runIn(folder, 'npx', 'vitest', 'run')
   },
-  'typed, with and without the types of Node': async (folder, file) => {
+  'type-checked with and without @types/node': async (folder, file) => {
     const compilers = COMPILERS.map((version) => `typescript-${version}@npm:typescript@${version}`)
     await installInto(folder, file, '@types/node@20', ...compilers)
     for (const version of COMPILERS) {
@@ -88,12 +88,13 @@ const ways: Record<string, (folder: string, file: string) => Promise<void>> = {
 
 export const install: NamedRun = checkRun({
   name: 'install',
-  about: 'the package from git, by pnpm, under Jest, Vitest and TypeScript 5.0 to 7; needs the registry',
+  about: 'test the package with git installs, pnpm, Jest, Vitest and TypeScript 5.0 to 7; needs the registry',
   flags: {},
-  operand: ['[part]', 'tries only the ways whose name contains this text'],
+  operand: ['[part]', 'run only the scenarios whose name contains this text'],
   check: async (_, directory, [part = '']) => {
     const chosen = Object.entries(ways).filter(([name]) => name.includes(part))
-    if (chosen.length === 0) throw new UsageError(`there are only: ${Object.keys(ways).join('; ')}`)
+    if (chosen.length === 0)
+      throw new UsageError(`no scenario matches; choose from: ${Object.keys(ways).join('; ')}`)
     const file = await packPackage(directory)
     const failures: string[] = []
     for (const [name, way] of chosen) {
@@ -120,7 +121,7 @@ async function use(folder: string): Promise<void> {
 }
 
 function expectText(text: string, pattern: RegExp): void {
-  if (!pattern.test(text)) throw new Error(`${JSON.stringify(text)} is not as expected`)
+  if (!pattern.test(text)) throw new Error(`unexpected output: ${JSON.stringify(text)}`)
 }
 
 /**

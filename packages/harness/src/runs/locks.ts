@@ -20,24 +20,24 @@ interface Sizes {
 
 export const lockFigures: NamedRun = checkRun({
   name: 'locks',
-  about: 'locks: hand-overs a second among those who wait, and log entries while nothing happens',
+  about: 'measure lock hand-overs per second under contention, and log entries while waiters are idle',
   flags: {
-    waiters: text('how many calls wait, for each measurement', '10,100,10000'),
-    programs: count('clients, among which the calls are spread', 10),
-    seconds: amount('how long the lock goes round', 8),
-    idleSeconds: amount('how long one holds the lock while all others wait', 8),
+    waiters: text('comma-separated numbers of waiters to measure', '10,100,10000'),
+    programs: count('number of clients to spread the waiters over', 10),
+    seconds: amount('how long to measure hand-overs', 8),
+    idleSeconds: amount('how long one client holds the lock while all others wait', 8),
   },
   check: async ({ waiters, ...sizes }, directory) => {
     const crowds = waiters.split(',').map(Number)
     if (!crowds.every((size) => Number.isInteger(size) && size > 0))
-      throw new UsageError('--waiters takes whole numbers from 1 on, such as 10,100')
+      throw new UsageError('--waiters must be positive integers, such as 10,100')
     const cluster = await QuorateCluster.open({ nodes: 3, shards: 1, directory })
     const misses: string[] = []
     try {
       await cluster.start(START_MS)
       for (const size of crowds) {
         const figures = await measure(cluster, size, sizes)
-        printLine(`${formatFigures(`${size.toLocaleString('en')} wait`, figures)}\n`)
+        printLine(`${formatFigures(`${size.toLocaleString('en')} waiters`, figures)}\n`)
         misses.push(...missesOf(figures))
       }
     } finally {
@@ -71,7 +71,7 @@ async function measure(cluster: QuorateCluster, size: number, sizes: Sizes): Pro
     return [
       atLeast('hand-overs', rate, 1, '/s'),
       atMost(`log entries in ${idleSeconds} s without a hand-over`, idle, 0, ''),
-      atMost('grants beside a holder, or out of turn', early + crowd.wrong, 0, ''),
+      atMost('overlapping or out-of-order grants', early + crowd.wrong, 0, ''),
     ]
   } finally {
     await Promise.all([owner, ...caches].map((cache) => cache.close()))

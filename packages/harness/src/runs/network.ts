@@ -30,7 +30,7 @@ const impairments: Readonly<Record<string, Impairment>> = {
 
 export const networkFaults: NamedRun = checkRun({
   name: 'network',
-  about: 'one connection through each fault of the network, with its time and what the fault has met',
+  about: 'time one connection under each network fault, and show the affected traffic',
   flags: {},
   packages: { nftables: 'nft', socat: 'socat' },
   network: 'machines',
@@ -55,7 +55,7 @@ async function hurt({ machines, network }: RealLab): Promise<void> {
   const listens = async () =>
     (await exchange(host, Number(port), ANSWER_MS_MAX)) === 'ECONNREFUSED' ? null : true
   if ((await waitFor(listens, WAIT_MS_MAX)) === null)
-    throw new Error(`the echo does not listen:\n${machine.lastLog()}`)
+    throw new Error(`the echo server is not listening:\n${machine.lastLog()}`)
   for (const [name, impairment] of Object.entries(impairments)) {
     const impaired = await network.impair(bothWays([{ from: CLIENTS, to: machine.name }]), impairment)
     const timeoutMs = impairment.cut === 'drop' ? CUT_ANSWER_MS_MAX : ANSWER_MS_MAX
@@ -65,11 +65,11 @@ async function hurt({ machines, network }: RealLab): Promise<void> {
     // Chance may have spared the few packets of one exchange.
     while (met === null && Object.keys(impairment).length > 0) {
       if (performance.now() > deadlineMs)
-        throw new Error(`${name} has met no packet within ${WAIT_MS_MAX} ms`)
+        throw new Error(`${name} affected no packets within ${WAIT_MS_MAX} ms`)
       seen = await exchange(host, Number(port), timeoutMs)
       met = await impaired.met()
     }
-    printLine(`${name}: ${seen} (${met ?? 'nothing met'})`)
+    printLine(`${name}: ${seen} (${met ?? 'no traffic affected'})`)
     await impaired.end()
   }
 }

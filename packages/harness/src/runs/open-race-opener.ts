@@ -54,5 +54,5 @@ function open(directory: string, onSynced: () => void): Promise<Storage> {
 function unheard(): void {}
 
 function refuse(): never {
-  throw new Error('an opener has no network')
+  throw new Error('opening storage must not use the network')
 }

@@ -21,11 +21,11 @@ const OPENER = fileURLToPath(new URL('open-race-opener.js', import.meta.url))
 
 export const openRace: NamedRun = checkRun({
   name: 'open-race',
-  about: 'as first-start, for storage alone and ten times as fast; the refused one must change nothing',
-  flags: { rounds: count('directories', 200) },
+  about: 'like first-start, but storage only and ten times as fast; the refused process must change nothing',
+  flags: { rounds: count('number of attempts', 200) },
   check: async ({ rounds }, directory) => {
     const isNamespaced = hasNamespaces()
-    if (!isNamespaced) progress('no process namespaces here (they need root): plain processes')
+    if (!isNamespaced) progress('PID namespaces are unavailable (they need root); using plain processes')
     const openers = [0, 1].map(
       () => new Opener(new NamespacedProcess([process.execPath, OPENER], isNamespaced)),
     )
@@ -37,7 +37,7 @@ export const openRace: NamedRun = checkRun({
       if (faults.length === 0) removeWorkDirectory(data)
       else wrong.push(`round ${round}: ${faults.join('; ')}`)
     }
-    printLine(`${rounds} directories opened by two at the same moment, ${wrong.length} wrong`)
+    printLine(`${rounds} directories opened by two processes at once, ${wrong.length} failed`)
     return wrong
   },
 })
@@ -49,7 +49,8 @@ async function race(data: string, openers: readonly Opener[]): Promise<string[]>
   const winner = openers[answers.indexOf('open 0')]
   const loser = openers[answers.indexOf('IN_USE')]
   const faults: string[] = []
-  if (winner === undefined || loser === undefined) faults.push(`both answered: ${answers.join(', ')}`)
+  if (winner === undefined || loser === undefined)
+    faults.push(`expected one success and one IN_USE, got ${answers.join(', ')}`)
   else {
     const deleted = winner.process.deletedFiles(data)
     if (deleted.length > 0) faults.push(`open files were deleted: ${deleted.join(', ')}`)
@@ -58,11 +59,12 @@ async function race(data: string, openers: readonly Opener[]): Promise<string[]>
     const refused = await loser.ask(`open 0 ${data}`)
     const after = contentOf(data)
     const changed = [...before, ...after].filter((file) => !(before.includes(file) && after.includes(file)))
-    if (refused !== 'IN_USE') faults.push(`a later start was answered ${refused}`)
+    if (refused !== 'IN_USE') faults.push(`a later start returned ${refused}, expected IN_USE`)
     if (changed.length > 0) faults.push(`a refused start changed ${changed.join(', ')}`)
     await winner.ask('close')
     const found = await loser.ask(`open 0 ${data}`)
-    if (written !== 'written' || found !== 'open 7') faults.push(`${written}, and then there was: ${found}`)
+    if (written !== 'written' || found !== 'open 7')
+      faults.push(`expected "written" and then "open 7", got "${written}" and "${found}"`)
   }
   await Promise.all(openers.map((opener) => opener.ask('close')))
   return faults

@@ -35,7 +35,7 @@ for await (const _ of createInterface({ input: process.stdin })) {
   const startedAt = performance.now()
   let reads = 0
   for (; performance.now() - startedAt < ${ROUND_MS}; reads += 1)
-    if ((await cache.get('key', { consistency: 'lease' })) !== '${VALUE}') throw new Error('a wrong value')
+    if ((await cache.get('key', { consistency: 'lease' })) !== '${VALUE}') throw new Error('read a wrong value')
   console.log(((performance.now() - startedAt) * 1000) / reads)
 }
 await cache.close()
@@ -53,15 +53,15 @@ type Open = (dist: string, dataDirectory: string) => Reader | Promise<Reader>
 
 export const ownClients: NamedRun = checkRun({
   name: 'own-clients',
-  about: 'microseconds of an embedded lease read and of a GET through the Redis port, beside another build',
+  about: 'measure the latency of an embedded lease read and of a Redis GET, optionally against another build',
   flags: {
-    beside: optional(text('another checkout, which is built')),
+    beside: optional(text('path of a built checkout to compare with')),
     rounds: count(`rounds of ${ROUND_MS} ms for each build and kind of read`, 9),
   },
   check: async ({ beside, rounds }, directory) => {
     const builds = [checkout, ...(beside === undefined ? [] : [beside])].map((at) => path.resolve(at, 'dist'))
     const missing = builds.filter((dist) => !existsSync(path.join(dist, 'node.js')))
-    if (missing.length > 0) return missing.map((dist) => `${dist} has no build`)
+    if (missing.length > 0) return missing.map((dist) => `${dist} is not built`)
     report('embedded lease read', await inTurns(embedded, builds, path.join(directory, 'embedded'), rounds))
     report('GET at the Redis port', await inTurns(redisPort, builds, path.join(directory, 'redis'), rounds))
     return []
@@ -94,7 +94,7 @@ async function warmUp(reader: Reader): Promise<void> {
   for (let round = 0; round < WARM_ROUNDS_MAX && reads < WARM_READS; round += 1)
     reads += (ROUND_MS * 1_000) / (await reader.round())
   if (reads < WARM_READS)
-    printLine(`only ${Math.round(reads)} reads to warm up: the next figures may be too high`)
+    printLine(`only ${Math.round(reads)} warm-up reads: the following latencies may be too high`)
 }
 
 function report(what: string, [own = [], other]: readonly number[][]): void {
@@ -118,7 +118,7 @@ function embedded(dist: string, data: string): Reader {
     round: async () => {
       child.stdin.write('\n')
       const line = await lines.next()
-      if (line.done === true) throw new Error(`the program with the node of ${dist} has ended`)
+      if (line.done === true) throw new Error(`the embedded node from ${dist} exited unexpectedly`)
       return Number(line.value)
     },
     close: () => kill(child),
@@ -149,7 +149,7 @@ async function redisPort(dist: string, data: string): Promise<Reader> {
       const startedAt = performance.now()
       let reads = 0
       for (; performance.now() - startedAt < ROUND_MS; reads += 1)
-        if ((await redis.get('key')) !== VALUE) throw new Error(`a wrong value from ${dist}`)
+        if ((await redis.get('key')) !== VALUE) throw new Error(`read a wrong value from ${dist}`)
       return ((performance.now() - startedAt) * 1_000) / reads
     },
     close: () => {

@@ -34,9 +34,9 @@ const nodeUrl = nodeUrlAt(0)
 
 export const pageCost: NamedRun = checkRun({
   name: 'page-cost',
-  about: 'bytes and time of the page, CPU of the nodes with viewers, probes beside twenty browsers',
+  about: 'measure the web page: size, load time, node CPU, and health probes with twenty browsers open',
   flags: {
-    only: text('which of the measurements to take', 'time,cpu,probes'),
+    only: text('comma-separated measurements to take', 'time,cpu,probes'),
     runs: count('runs of each measurement', 10),
     seconds: amount('how long one run of the load lasts', 5),
   },
@@ -51,7 +51,7 @@ export const pageCost: NamedRun = checkRun({
     const isAnswered = !wanted.includes('probes') || (await probeBesideViewers(browser))
     await browser.close()
     await dev.stop()
-    return isAnswered ? [] : ['probes or scrapes failed beside the browsers']
+    return isAnswered ? [] : ['probes or scrapes failed while the browsers were open']
   },
 })
 
@@ -112,9 +112,7 @@ async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: numb
   }
   for (const viewers of crowds.slice(1)) {
     const ratios = runs.map((costs) => (costs.get(viewers) ?? NaN) / (costs.get(0) ?? NaN))
-    printLine(
-      `CPU of the nodes for each operation with ${viewers} looking: ${spreadOf(ratios, 3)} times that with none`,
-    )
+    printLine(`node CPU per operation with ${viewers} viewers: ${spreadOf(ratios, 3)} times that with none`)
   }
   await cache.close()
 }
@@ -177,11 +175,13 @@ async function probeBesideViewers(browser: DevTools): Promise<boolean> {
   const pages = await Promise.all(Array.from({ length: VIEWERS }, () => browser.page(nodeUrl, desktop)))
   await Promise.all(pages.map((page) => page.reads(/Hot and large keys/)))
   await Promise.all(pages.map((page) => page.click('section[aria-labelledby=hot] button')))
-  await Promise.all(pages.map((page) => page.reads(/busiest keys|Nothing was counted|wait for this already/)))
+  await Promise.all(
+    pages.map((page) => page.reads(/busiest keys|Nothing was counted|requests are already in progress/)),
+  )
   end.abort()
   await Promise.all(probes)
   printLine(
-    `beside ${VIEWERS} browsers ${times.length} probes and scrapes took ${spreadOf(times, 0)} ms; ${failures.length} failed`,
+    `with ${VIEWERS} browsers open, ${times.length} probes and scrapes took ${spreadOf(times, 0)} ms; ${failures.length} failed`,
   )
   for (const failure of failures.slice(0, 3)) printLine(`  ${String(failure)}`)
   return failures.length === 0

@@ -22,8 +22,8 @@ const phone: Screen = { width: 390, height: 844, colors: 'dark', isPhone: true }
 
 export const pagePictures: NamedRun = checkRun({
   name: 'page-pictures',
-  about: 'pictures of the page of `quorate dev` in Chromium, and whether it says what is so',
-  flags: { out: text('where the pictures go', 'page-pictures') },
+  about: 'take screenshots of the `quorate dev` page in Chromium, and check its content',
+  flags: { out: text('output directory for the screenshots', 'page-pictures') },
   packages: browserPackages,
   network: 'loopback',
   check: async ({ out }, directory) => {
@@ -41,15 +41,15 @@ export const pagePictures: NamedRun = checkRun({
     await nothingWithoutToken(browser, secured)
     await secured.stop()
     await browser.close()
-    printLine(`the pictures are in ${path.resolve(out)}`)
-    return complaints.map((complaint) => `the browser complains: ${complaint}`)
+    printLine(`screenshots saved in ${path.resolve(out)}`)
+    return complaints.map((complaint) => `browser error: ${complaint}`)
   },
 })
 
 async function realNodes(browser: DevTools, url: string, out: string): Promise<void> {
   const page = await browser.page(url, desktop)
   await page.reads(/All is well/)
-  await page.reads(/A small load/)
+  await page.reads(/Demo load/)
   await page.click('[role=switch]')
   await sleep(CURVE_MS)
   await page.click('section[aria-labelledby=hot] button')
@@ -86,7 +86,7 @@ async function realNodes(browser: DevTools, url: string, out: string): Promise<v
 async function madeUp(browser: DevTools, url: string, out: string): Promise<void> {
   const real = await pictureOf(url)
   const [first] = real.nodes
-  if (first === undefined) throw new Error('no node')
+  if (first === undefined) throw new Error('the page lists no nodes')
   const full: Picture = {
     ...real,
     nodes: real.nodes.map((node, index) => ({ ...node, isDiskFull: index === 1 })),
@@ -94,8 +94,8 @@ async function madeUp(browser: DevTools, url: string, out: string): Promise<void
       {
         level: 'wrong',
         what: 'the disk of n2 is full',
-        means: 'shards that it leads refuse writes, and it takes no more copies',
-        do: 'make space there; writes are accepted again by themselves',
+        means: 'the shards it leads refuse writes, and it accepts no new replicas',
+        do: 'free up disk space; writes resume automatically',
       },
     ],
   }
@@ -106,7 +106,7 @@ async function madeUp(browser: DevTools, url: string, out: string): Promise<void
       {
         level: 'wrong' as const,
         what: '<i>n5</i> is recovering',
-        means: 'it serves nothing yet',
+        means: 'it is not serving requests yet',
         do: 'wait a moment',
       },
     ],

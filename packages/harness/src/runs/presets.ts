@@ -19,11 +19,11 @@ const POWER_LOSS_SECONDS = 6
 export const presets: readonly NamedRun[] = [
   presetRun({
     name: 'kill',
-    about: 'nodes are killed (SIGKILL) under load, one at a time or all at once',
+    about: 'kill nodes (SIGKILL) under load, one at a time or all at once',
     size: { clients: 32 },
     flags: {
-      kills: count(`about so many kills, one in ${KILL_SECONDS} s`, 45),
-      seconds: count('the least time; the kills may need more', 0, 0),
+      kills: count(`approximate number of kills, one every ${KILL_SECONDS} s`, 45),
+      seconds: count('minimum duration; the kills may take longer', 0, 0),
       all: toggle('kill all nodes at once'),
     },
     trial: ({ kills, seconds, all }) => ({
@@ -34,31 +34,31 @@ export const presets: readonly NamedRun[] = [
   }),
   presetRun({
     name: 'pause',
-    about: 'nodes stand still for longer than elections take, and go on with what they believed',
+    about: 'pause nodes for longer than an election, then resume them with stale state',
     size: { clients: 32 },
     flags: { rounds: rounds(PAIR_SECONDS, 2) },
     trial: (given) => ({ workload: 'mixed', nemesis: 'pause', time: given.rounds * PAIR_SECONDS }),
   }),
   presetRun({
     name: 'snapshot',
-    about: 'nodes stay away until the log that they need is deleted, and come back by snapshots',
+    about: 'keep nodes down until the log is compacted, so that they catch up from snapshots',
     size: { shards: 2 },
     flags: { rounds: rounds(SNAPSHOT_SECONDS, 3) },
     trial: (given) => ({ workload: 'mixed', nemesis: 'away', time: given.rounds * SNAPSHOT_SECONDS }),
   }),
   presetRun({
     name: 'clock',
-    about: 'the wall clocks of nodes jump by up to an hour, and run too fast or too slowly',
+    about: 'make wall clocks jump by up to an hour and run fast or slow',
     flags: { rounds: rounds(PAIR_SECONDS, 2) },
     trial: (given) => ({ workload: 'mixed,deadlines', nemesis: 'clock', time: given.rounds * PAIR_SECONDS }),
   }),
   presetRun({
     name: 'power-loss',
-    about: 'some or all machines lose power under load',
+    about: 'cut the power of some or all machines under load',
     size: { shards: 2 },
     flags: {
       rounds: rounds(POWER_LOSS_SECONDS, 20),
-      lyingSync: toggle('a control: syncs do nothing, and the run has to find losses'),
+      lyingSync: toggle('negative control: disable fsync; the run must detect lost writes'),
     },
     trial: (given) => ({
       workload: 'register,counter',
@@ -69,9 +69,9 @@ export const presets: readonly NamedRun[] = [
   }),
   presetRun({
     name: 'membership',
-    about: 'nodes are emptied and filled again under load, so that every shard changes its members',
+    about: 'drain and refill nodes under load, so that every shard changes its members',
     size: { nodes: 5 },
-    flags: { seconds: count('how long clients work', 60) },
+    flags: { seconds: count('duration of the run', 60) },
     trial: ({ seconds }) => ({ workload: 'mixed', nemesis: 'members', time: seconds }),
   }),
 ]

@@ -8,7 +8,7 @@ import { printLine } from '../process/report.ts'
 
 export const redisAnswers: NamedRun = checkRun({
   name: 'redis-answers',
-  about: 'writes down what redis-server answers to the commands of packages/redis/suite/answers.txt',
+  about: 'record the replies of redis-server to the commands in packages/redis/suite/answers.txt',
   flags: {},
   packages: redisPackage,
   check: async () => {
@@ -17,7 +17,9 @@ export const redisAnswers: NamedRun = checkRun({
       const before = readFileSync(answersFile, 'utf8')
       const table = await replay(before, server.port, 'redis')
       writeFileSync(answersFile, table)
-      printLine(table === before ? 'redis-server answers as the table says' : `written: ${answersFile}`)
+      printLine(
+        table === before ? 'the replies of redis-server match the recorded ones' : `written: ${answersFile}`,
+      )
     } finally {
       await server.stop()
     }

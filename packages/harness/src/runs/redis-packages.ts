@@ -34,7 +34,7 @@ const PROGRAM_TIMEOUT_MS = 40_000
 
 export const redisPackages: NamedRun = checkRun({
   name: 'redis-packages',
-  about: 'socket.io, graphql-redis-subscriptions, NestJS and Bentocache use pub/sub across three nodes',
+  about: 'test pub/sub on three nodes with socket.io, graphql-redis-subscriptions, NestJS and Bentocache',
   flags: {},
   check: async (_, directory) => {
     const project = path.join(directory, 'project')
@@ -52,7 +52,9 @@ export const redisPackages: NamedRun = checkRun({
         const output = await outputOf(process.execPath, [`${name}.mjs`, ...ports], options)
         printLine(`${name}: ok (${output.trim().replaceAll('\n', ', ')})`)
       } catch (error) {
-        violations.push(`${name} failed, or did not end within ${PROGRAM_TIMEOUT_MS} ms: ${messageOf(error)}`)
+        violations.push(
+          `${name} failed, or did not finish within ${PROGRAM_TIMEOUT_MS} ms: ${messageOf(error)}`,
+        )
       }
     await cluster.stop()
     return violations

@@ -38,13 +38,13 @@ interface Counts {
 
 export const redisSuite: NamedRun = checkRun({
   name: 'redis-suite',
-  about: 'the tests that Redis has for its own server, against a node',
+  about: 'run the Redis test suite against a node',
   flags: {},
-  operand: ['[dir]', 'the source of Redis 7.0.15, as `apt-get source redis` brings it (default: .)'],
+  operand: ['[dir]', 'the Redis 7.0.15 source directory, from `apt-get source redis` (default: .)'],
   check: async (_, directory, [given = '.']) => {
     const source = path.resolve(given)
     if (!existsSync(path.join(source, 'runtest')))
-      throw new UsageError(`${source} has no runtest: give the source of Redis 7.0.15`)
+      throw new UsageError(`${source} has no runtest script: pass the Redis 7.0.15 source directory`)
     const [port = 0] = await freePorts(1)
     const cluster = await QuorateCluster.open({
       nodes: 1,
@@ -81,6 +81,6 @@ async function runFile(source: string, file: string, port: number): Promise<Coun
   const failed = [...output.matchAll(/^\[(?:err|exception)\]: (.*)/gm)].map(([, what = '']) => what)
   // A file that did not come to its end has proved nothing.
   if ((code !== 0 || passed === 0) && failed.length === 0)
-    failed.push(`${file} ended with ${code ?? 'a signal'}`)
+    failed.push(`${file} exited with ${code ?? 'a signal'}`)
   return { passed, failed }
 }

@@ -14,7 +14,7 @@ export async function settleShards(cache: Cache, change: ShardChange): Promise<v
     const slots = await cache.admin.view().then((view) => view.slots, ifKilled)
     if (slots != null && isSettled(slots)) return
     if (performance.now() > endMs)
-      throw new Error(`slots still move after ${STEP_TIMEOUT_MS} ms: ${JSON.stringify(slots)}`)
+      throw new Error(`slots are still moving after ${STEP_TIMEOUT_MS} ms: ${JSON.stringify(slots)}`)
     await sleep(LOOK_MS)
   }
 }
@@ -36,7 +36,9 @@ async function order(cache: Cache, change: ShardChange, endMs: number): Promise<
   }
   async function again(): Promise<void> {
     if (performance.now() > endMs)
-      throw new Error(`not ordered within ${STEP_TIMEOUT_MS} ms: ${JSON.stringify(change)}`)
+      throw new Error(
+        `the shard change was not accepted within ${STEP_TIMEOUT_MS} ms: ${JSON.stringify(change)}`,
+      )
     await sleep(LOOK_MS)
     return order(cache, change, endMs)
   }

@@ -16,13 +16,13 @@ const VIEW_TIMEOUT_MS = 1_000
 
 export const shardChanges: NamedRun = scriptedRun({
   name: 'shards',
-  about: 'shards come and go under load, and slots move',
+  about: 'add, remove, split and merge shards under load',
   flags: {
-    shards: count('shards with which the cluster is founded', 8),
-    clients: count('clients that work meanwhile', 64),
-    calm: amount('seconds of load before the first step, for comparison', 10),
+    shards: count('initial number of shards', 8),
+    clients: count('number of concurrent clients', 64),
+    calm: amount('seconds of baseline load before the first step', 10),
     killEvery: amount(
-      'seconds between two kills, of the leaders of a source, a target and the meta group in turn; 0 = none',
+      'kill the source, target and meta group leaders in turn at this interval in seconds; 0 = never',
       0,
     ),
   },
@@ -43,7 +43,7 @@ export const shardChanges: NamedRun = scriptedRun({
           })
         await kills.stop()
         await admin.close()
-        printLine(`a slot stood still for up to ${longestPauseMs(cluster)} ms`)
+        printLine(`a slot was paused for up to ${longestPauseMs(cluster)} ms`)
       },
     }),
   }),
@@ -51,16 +51,16 @@ export const shardChanges: NamedRun = scriptedRun({
 
 /** Ids go on where the cluster was founded. */
 const plan = (founded: number): readonly (readonly [string, readonly ShardChange[]])[] => [
-  ['four shards come', [{ do: 'add', count: 4 }]],
+  ['add four shards', [{ do: 'add', count: 4 }]],
   [
-    'two go',
+    'remove two shards',
     [
       { do: 'remove', shard: 1 },
       { do: 'remove', shard: founded + 2 },
     ],
   ],
-  ['one is split', [{ do: 'split', shard: 2 }]],
-  ['two become one', [{ do: 'merge', shard: 3, into: 4 }]],
+  ['split a shard', [{ do: 'split', shard: 2 }]],
+  ['merge two shards', [{ do: 'merge', shard: 3, into: 4 }]],
 ]
 
 /** Reads from the nodes' logs how long slots stood still while they moved. */

@@ -12,7 +12,7 @@ const CASES = [
 export const slowClock: NamedRun = checkRun({
   name: 'slow-clock',
   about:
-    'simulated, a control: a near cache or a lock on clocks over four times too slow has to be `illegal`',
+    'simulated negative control: near caches and locks must fail when clocks run over four times too slow',
   flags: {},
   check: async () => {
     // The simulator brings the whole node with it, which every other run would have to load, too.

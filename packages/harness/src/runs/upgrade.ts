@@ -38,18 +38,17 @@ const today = releaseIn(thisCheckout, 'today')
 
 export const upgrade: NamedRun = scriptedRun({
   name: 'upgrade',
-  about:
-    "the last release becomes today's version node by node and goes back, or moves its slots, under load",
+  about: 'do a rolling upgrade from the last release under load, then roll back or move slots',
   flags: {
     from: text(
-      'the version of the nodes: a packed release, or a commit, which is built with the registry',
+      'version to upgrade from: a packed release, or a commit to build (needs the npm registry)',
       lastRelease,
     ),
-    checkout: optional(text('a checkout in which that version is built already')),
+    checkout: optional(text('a checkout in which that version is already built')),
     // One of them goes back and forth while the cluster has both versions.
     steps: text('the nodes that change to the other version, in this order', 'n1,n2,n2,n2,n3,n1,n2,n3'),
-    shards: count('shards of the cluster', 4),
-    clients: count('clients of all versions together', 16),
+    shards: count('number of shards', 4),
+    clients: count('total number of clients across all versions', 16),
   },
   scenario: ({ from, checkout, steps, shards, clients }) => {
     const directory = makeWorkDirectory('releases')
@@ -127,13 +126,13 @@ async function changeVersions(
     const isBack = upgraded.delete(name)
     if (!isBack) upgraded.add(name)
     const [from, to] = isBack ? [today, released] : [released, today]
-    await steps.run(`${name} becomes ${to.name}`, [name], () =>
+    await steps.run(`${name} restarts as ${to.name}`, [name], () =>
       replace(cluster, cluster.machine(name), from, to),
     )
   }
   await waitForWork(loads)
   printLine(`${order.length} restarts with another version`)
-  printLine(`nodes of today at the end: ${[...upgraded].toSorted().join(', ') || 'none'}`)
+  printLine(`upgraded nodes at the end: ${[...upgraded].toSorted().join(', ') || 'none'}`)
   return upgraded.size
 }
 
@@ -156,7 +155,7 @@ async function waitForWork(loads: readonly ReleasedLoad[]): Promise<void> {
   const untilMs = performance.now() + SERVED_TIMEOUT_MS
   const goals = loads.map((load) => ({ load, goal: load.completed() + OPERATIONS_BETWEEN }))
   while (goals.some(({ load, goal }) => load.completed() < goal)) {
-    if (performance.now() > untilMs) throw new Error('the clients make no progress')
+    if (performance.now() > untilMs) throw new Error('the clients are making no progress')
     await sleep(POLL_MS)
   }
 }
@@ -176,9 +175,10 @@ async function replace(
   await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
   let said = await complaintOf(from, cluster.endpoints)
   while (said !== null) {
-    if (!node.running) throw new Error(`${node.name} has ended as ${to.name}:\n${node.lastLog()}`)
+    if (!node.running)
+      throw new Error(`${node.name} exited after restarting as ${to.name}:\n${node.lastLog()}`)
     if (performance.now() - startedMs > SERVED_TIMEOUT_MS)
-      throw new Error(`${from.name} does not call the cluster healthy:\n${said}\n${node.lastLog()}`)
+      throw new Error(`${from.name} reports the cluster as unhealthy:\n${said}\n${node.lastLog()}`)
     await sleep(POLL_MS)
     said = await complaintOf(from, cluster.endpoints)
   }

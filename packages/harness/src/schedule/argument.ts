@@ -24,7 +24,7 @@ const LIST_MAX = 1_000
 const RATE_DECIMALS = 3
 
 export const whole: ArgumentType<number> = {
-  description: 'a whole number from 0 up',
+  description: 'a non-negative integer',
   parse: (text) => {
     const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
     return Number.isSafeInteger(value) ? value : undefined
@@ -33,11 +33,14 @@ export const whole: ArgumentType<number> = {
 }
 
 /** Milliseconds are whole, so that a printed value is exactly the one that was used. */
-export const milliseconds: ArgumentType<number> = { ...whole, description: 'milliseconds, a whole number' }
+export const milliseconds: ArgumentType<number> = {
+  ...whole,
+  description: 'a non-negative integer (milliseconds)',
+}
 
 /** Milliseconds that may be negative. */
 export const offset: ArgumentType<number> = {
-  description: 'milliseconds, a whole number with or without a minus',
+  description: 'an integer (milliseconds, may be negative)',
   parse: (text) => {
     const value = whole.parse(text.replace(/^-/, ''))
     if (value === undefined || !text.startsWith('-')) return value
@@ -48,7 +51,7 @@ export const offset: ArgumentType<number> = {
 
 /** A speed, probability or mean. */
 export const rate: ArgumentType<number> = {
-  description: `a number from 0 up with at most ${RATE_DECIMALS} decimals`,
+  description: `a non-negative number with at most ${RATE_DECIMALS} decimals`,
   parse: (text) => (/^\d{1,9}(\.\d{1,3})?$/.test(text) ? Number(text) : undefined),
   format: String,
 }
@@ -102,7 +105,7 @@ export const operation: ArgumentType<Operation> = {
 /** A list with commas between its parts, at least one. */
 export function listOf<Value>(part: ArgumentType<Value>): ArgumentType<readonly Value[]> {
   return {
-    description: `a list, with commas, of: ${part.description}`,
+    description: `a comma-separated list in which each item is ${part.description}`,
     parse: (text) => {
       const texts = text.split(',')
       if (texts.length > LIST_MAX) return undefined

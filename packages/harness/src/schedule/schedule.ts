@@ -63,10 +63,10 @@ export function parseSchedule(text: string): ScheduledFault[] {
     if (words[0] === '' || words[0]?.startsWith('#') === true) continue
     const fault = parseFault(words, index + 1)
     if (fault.atMs < (faults.at(-1)?.atMs ?? 0))
-      throw new ScheduleError('NOT_ASCENDING', index + 1, 'earlier than the line before it')
+      throw new ScheduleError('NOT_ASCENDING', index + 1, 'the time is earlier than on the previous line')
     const family = familyOf(fault.kind)
     if (fault.atMs < (ends.get(family) ?? 0))
-      throw new ScheduleError('OVERLAP', index + 1, `another ${family} fault is not over yet`)
+      throw new ScheduleError('OVERLAP', index + 1, `another ${family} fault is still active`)
     ends.set(family, fault.atMs + durationOf(fault))
     faults.push(fault)
   }
@@ -83,9 +83,9 @@ export const familyOf = (kind: string): string => faultNamed(kind).family ?? kin
 function parseFault([time = '', kind = '', ...words]: readonly string[], line: number): ScheduledFault {
   const [, seconds, decimals] = TIME.exec(time) ?? []
   if (seconds === undefined)
-    throw new ScheduleError('BAD_TIME', line, `${time} is no time: write seconds, as in 12.345`)
+    throw new ScheduleError('BAD_TIME', line, `invalid time ${time}: expected seconds, such as 12.345`)
   const fault = knownFaults.find(({ name }) => name === kind)
-  if (fault === undefined) throw new ScheduleError('UNKNOWN_KIND', line, `no fault is called ${kind}`)
+  if (fault === undefined) throw new ScheduleError('UNKNOWN_KIND', line, `unknown fault ${kind}`)
   const obstacle = virtualObstacleOf(fault)
   if (obstacle !== null)
     throw new ScheduleError('NOT_SIMULATED', line, `${kind} is not possible in the simulator: ${obstacle}`)
@@ -107,17 +107,17 @@ function parseArguments(
       throw new ScheduleError(
         'UNKNOWN_ARGUMENT',
         line,
-        `${kind} takes no ${name}: ${[...shape.keys()].join(', ')}`,
+        `${kind} has no argument ${name}; valid arguments: ${[...shape.keys()].join(', ')}`,
       )
-    if (given.has(name)) throw new ScheduleError('REPEATED_ARGUMENT', line, `${name} is written twice`)
+    if (given.has(name)) throw new ScheduleError('REPEATED_ARGUMENT', line, `${name} is given twice`)
     const value = type.parse(rest.join('='))
     if (value === undefined)
-      throw new ScheduleError('BAD_ARGUMENT', line, `${word}: ${name} is ${type.description}`)
+      throw new ScheduleError('BAD_ARGUMENT', line, `${word}: ${name} must be ${type.description}`)
     given.set(name, value)
   }
   for (const [name, type] of shape) if ('absent' in type && !given.has(name)) given.set(name, type.absent)
   const missing = [...shape.keys()].filter((name) => !given.has(name))
   if (missing.length > 0)
-    throw new ScheduleError('MISSING_ARGUMENT', line, `${kind} needs ${missing.join(', ')} as well`)
+    throw new ScheduleError('MISSING_ARGUMENT', line, `${kind} is missing arguments: ${missing.join(', ')}`)
   return Object.fromEntries(given)
 }

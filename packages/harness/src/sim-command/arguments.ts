@@ -19,22 +19,22 @@ export const usage = `usage: npm run sim -- --seed N [--schedule FILE] [--print-
                 [--time T] [--shards S] [--cache] [--moves] [--plans] [--slot-moves] [--near] [--workload W]
                 [--jobs J] [--twice] [--out DIR]
   --seed N          runs one seed and prints what happens, a column per node
-  --schedule FILE   with exactly these faults, in place of those that the seed draws (docs/contributing/testing.md, "Schedules")
+  --schedule FILE   injects exactly these faults instead of random ones (docs/contributing/testing.md, "Schedules")
   --print-schedule  prints the faults of the run, and nothing else
-  --shrink N        leaves out faults as long as the seed still fails; writes the schedule and a page to --out
-  --seeds A..B      runs many and prints a summary
+  --shrink N        removes faults as long as the seed still fails; writes the schedule and a page to --out
+  --seeds A..B      runs a range of seeds and prints a summary
   --time T          simulated seconds of load and faults in every run (default 60)
-  --shards S        so many shards in every run (default: half of the seeds have 4, the others 1 to 64)
+  --shards S        number of shards in every run (default: half of the seeds have 4, the others 1 to 64)
   --cache           every run evicts and loads through getOrSet (default: a third of the runs evict, and half use getOrSet)
-  --moves           nodes come back at other addresses now and then, mostly all at once (default: they never do)
-  --plans           operators change the plan of the cluster, which heals itself and has spare nodes (default: a half heals)
-  --slot-moves      operators open and retire shards, and move slots there and back (default: all stays as it is)
-  --near            half of the clients read through a near cache and have faults; a run fails if that did not matter
+  --moves           nodes occasionally restart at different addresses, usually all at once (default: off)
+  --plans           operators change the plan of the cluster, which heals itself and has spare nodes (default: half of the runs self-heal)
+  --slot-moves      operators open and retire shards, and move slots back and forth (default: off)
+  --near            half of the clients read through a near cache and have faults; a run fails if the caches are barely used
                     (default: a quarter of the runs have near caches)
-  --workload W      every run has these workloads beside those that it draws: names, or modules (./mine.mjs), with commas
-  --out DIR         gets the files of a failing seed (default .)
+  --workload W      adds these workloads to every run: comma-separated names or modules (./mine.mjs)
+  --out DIR         directory for the files of a failing seed (default .)
   --jobs J          worker processes (default 1)
-  --twice           each seed in two processes with other time zone, stack and heap: the traces must be equal`
+  --twice           runs each seed in two processes with different time zones, stack and heap sizes; the traces must match`
 
 /** Parses the flags. Throws with a sentence if they make no sense. */
 export function parseSimArguments(argv: readonly string[]): SimArguments {
@@ -62,11 +62,11 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
   const { seed, seeds, shrink, schedule: scheduleFile, out, twice } = values
   const printsSchedule = values['print-schedule']
   if ([seed, seeds, shrink].filter((one) => one !== undefined).length !== 1)
-    throw new Error('give one of --seed, --seeds and --shrink')
+    throw new Error('specify exactly one of --seed, --seeds or --shrink')
   if (scheduleFile !== undefined && seeds !== undefined)
-    throw new Error('--schedule goes with --seed or --shrink')
+    throw new Error('--schedule requires --seed or --shrink')
   if (printsSchedule && (seed === undefined || twice))
-    throw new Error('--print-schedule goes with --seed alone')
+    throw new Error('--print-schedule requires --seed and cannot be used with --twice')
   const common = {
     seconds: values.time === undefined ? undefined : positive('--time', values.time),
     shards: values.shards === undefined ? undefined : positive('--shards', values.shards),
@@ -106,12 +106,13 @@ export function parseSeeds(text: string): number[] {
   const match = /^(\d+)\.\.(\d+)$/.exec(text)
   const from = Number(match?.[1])
   const to = Number(match?.[2])
-  if (match === null || to < from) throw new Error(`--seeds ${text}: write 1..300`)
+  if (match === null || to < from) throw new Error(`--seeds ${text}: expected a range such as 1..300`)
   return Array.from({ length: to - from + 1 }, (_, index) => from + index)
 }
 
 function positive(flag: string, text: string): number {
   const value = Number(text)
-  if (!Number.isSafeInteger(value) || value < 1) throw new Error(`${flag} ${text}: write a positive integer`)
+  if (!Number.isSafeInteger(value) || value < 1)
+    throw new Error(`${flag} ${text}: expected a positive integer`)
   return value
 }

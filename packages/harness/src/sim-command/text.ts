@@ -48,7 +48,7 @@ export function describeSums(results: readonly SeedResult[], realSeconds: number
   return [
     `runs ${results.length}, simulated ${simulatedSeconds.toFixed(0)} s in ${realSeconds.toFixed(0)} s: ` +
       `${(simulatedSeconds / realSeconds).toFixed(1)} simulated seconds per real second, ` +
-      `${(simulatedSeconds / cpuSeconds).toFixed(1)} per second of a core`,
+      `${(simulatedSeconds / cpuSeconds).toFixed(1)} per CPU second`,
     `events ${total(({ events }) => events)}, ${(total(({ events }) => events) / realSeconds).toFixed(0)} a second; ` +
       `operations ${(total(({ counts }) => counts.ok) / realSeconds).toFixed(1)} a second`,
     `faults ${sumByName(results.map(({ faults }) => faults))}`,
@@ -56,7 +56,7 @@ export function describeSums(results: readonly SeedResult[], realSeconds: number
       `unknown ${total(({ counts }) => counts.info)}; state hashes compared ${total((result) => result.hashesCompared)}, ` +
       `writes found on the disks ${total(({ durableJudged }) => durableJudged)}; ` +
       `evictions ${total(({ evictions }) => evictions)}, slots moved ${total(({ slotsMoved }) => slotsMoved)}`,
-    `of them read by lease ${total(({ relaxed }) => relaxed.lease)}, stale ${total(({ relaxed }) => relaxed.stale)} ` +
+    `lease reads ${total(({ relaxed }) => relaxed.lease)}, stale reads ${total(({ relaxed }) => relaxed.stale)} ` +
       `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}`,
     ...describeNear(results),
     ...describeTally(results),
@@ -74,12 +74,12 @@ function describeNear(results: readonly SeedResult[]): string[] {
   const sum = (value: (result: SeedResult) => number): number =>
     near.reduce((all, one) => all + value(one), 0)
   const reads = `${sum(({ relaxed }) => relaxed.fromMemory)} of ${sum(({ relaxed }) => relaxed.lease)} lease reads from memory`
-  const line = `${reads}, ${sum(({ gateWaits }) => gateWaits)} answers waited at a gate`
+  const line = `${reads}, ${sum(({ gateWaits }) => gateWaits)} answers waited for an invalidation`
   if (results.length === 1) return [`near caches: ${line}`]
   const share = Math.min(...near.map(({ relaxed }) => relaxed.fromMemory / Math.max(1, relaxed.lease)))
   const waits = Math.min(...near.map(({ gateWaits }) => gateWaits))
   return [
-    `near caches in ${near.length} runs: ${line}; the least in one run: ${Math.floor(100 * share)} % and ${waits}`,
+    `near caches in ${near.length} runs: ${line}; minimum per run: ${Math.floor(100 * share)} % and ${waits}`,
   ]
 }
 

@@ -80,9 +80,9 @@ function runOne(worker: ChildProcess, order: SeedOrder): Promise<SeedReport> {
     }
     const onMessage = (result: SeedResult): void => finish({ seed, result })
     const onExit = (code: number | null, signal: string | null): void =>
-      finish({ seed, error: `its process ended: ${signal ?? `exit code ${code}`}` })
+      finish({ seed, error: `the worker process exited: ${signal ?? `exit code ${code}`}` })
     const timer = setTimeout(
-      () => finish({ seed, error: `no end after ${SEED_TIMEOUT_MS} ms` }),
+      () => finish({ seed, error: `timed out after ${SEED_TIMEOUT_MS} ms` }),
       SEED_TIMEOUT_MS,
     )
     worker.on('message', onMessage)

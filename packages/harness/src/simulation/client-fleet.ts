@@ -159,7 +159,7 @@ export class ClientFleet {
       },
       connect: async () => {
         const client = await this.#spawn(workload.name, plainKind).connect()
-        if (client === null) throw new Error(`no node answers a client of ${workload.name}`)
+        if (client === null) throw new Error(`a client of ${workload.name} could not connect to any node`)
         return client
       },
     }

@@ -62,7 +62,7 @@ export class Drain {
     const client = await this.world.time.until(
       createSimulatedClient(name, this.world, this.cluster).connect(),
     )
-    if (client === null) throw new Error(`${name} found no node`)
+    if (client === null) throw new Error(`${name} could not connect to any node`)
     return client.cache
   }
 
@@ -117,6 +117,7 @@ export class Drain {
   }
 
   async #until(what: string, done: () => boolean): Promise<void> {
-    if (!(await this.world.time.run(BUDGET_MS, done, LOOK_AGAIN_MS))) throw new Error(`not yet: ${what}`)
+    if (!(await this.world.time.run(BUDGET_MS, done, LOOK_AGAIN_MS)))
+      throw new Error(`timed out waiting until ${what}`)
   }
 }

@@ -42,7 +42,8 @@ export class NearScene {
     const near = createSimulatedClient('c1', world, cluster, undefined, { isNear: true })
     const plain = createSimulatedClient('c2', world, cluster)
     const [reader, writer] = await world.time.until(Promise.all([near.connect(), plain.connect()]))
-    if (reader === null || writer === null || near.host === null) throw new Error('a client found no node')
+    if (reader === null || writer === null || near.host === null)
+      throw new Error('a client could not connect to any node')
     return new NearScene(world, near.host, { reader, writer })
   }
 
@@ -69,7 +70,7 @@ export class NearScene {
       if ((await this.run('reader', { f: 'get', how: 'lease' })).isFromMemory === true) return
       await this.world.pass(READ_AGAIN_MS)
     }
-    throw new Error('no read came from memory')
+    throw new Error('no read was served from the near cache')
   }
 }
 

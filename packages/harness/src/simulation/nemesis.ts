@@ -84,7 +84,8 @@ export class Nemesis {
     // on the faults alone.
     const at = (atMs: number, inject: () => Promise<void>): void =>
       void world.process.schedule(atMs, UNTOLD, () => {
-        if (!this.#stopped) inject().catch((error: unknown) => world.failWith('a fault broke off', error))
+        if (!this.#stopped)
+          inject().catch((error: unknown) => world.failWith('fault injection failed', error))
       })
     if (this.#given !== undefined) for (const fault of this.#given) at(fault.atMs, () => this.#inject(fault))
     else
@@ -98,7 +99,7 @@ export class Nemesis {
     this.#stopped = true
     for (const fault of this.#active) fault.end()
     if (!(await world.until(() => this.#active.size === 0, HEALING_BUDGET_MS)))
-      world.fail(`not healed: ${[...this.#active].map(({ kind }) => kind).join(', ')}`)
+      world.fail(`faults not healed in time: ${[...this.#active].map(({ kind }) => kind).join(', ')}`)
   }
 
   /** Operators and clients have streams of chance of their own, so that all other faults are the same with and without them. */
@@ -153,7 +154,7 @@ export class Nemesis {
     try {
       // The chance of a strike depends on its line alone, so that the run is the same under its own schedule.
       const effect = await faultNamed(kind).strike(this.#contextOf(`strike/${atMs}`), fault.arguments)
-      if (effect === null) return world.note('world', `nobody to hit: ${text}`)
+      if (effect === null) return world.note('world', `no target for fault: ${text}`)
       await over
       await this.#heal(kind, text, effect)
     } finally {

@@ -11,7 +11,7 @@ export class PlanWatch {
   readonly #cluster: SimulatedCluster
   #atRest = 0
   #refusals = 0
-  #flaws: readonly string[] = ['no node has told the plan']
+  #flaws: readonly string[] = ['no node has reported the plan']
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster

@@ -21,13 +21,15 @@ export async function heal(cluster: SimulatedCluster, plan: RunPlan): Promise<vo
   const { world, machines } = cluster
   world.weather.climate = { ...plan.climate, loss: 0, duplication: 0, overtakingMs: 0 }
   for (const { name, refused } of machines) if (!refused) cluster.restartNode(name)
-  world.note('world', 'healed for good')
+  world.note('world', 'healed all faults')
   // Where replicas are placed by a plan, it has to find the way out of changes that cannot end.
   if (plan.operatorPauseMsMean === undefined) withdrawChanges(cluster)
   const isServed = (): boolean =>
     cluster.machines.every(({ running, refused }) => running || refused) && cluster.served()
   if (!(await world.until(isServed, RECOVERY_BUDGET_MS)))
-    world.fail(`not served ${RECOVERY_BUDGET_MS} ms after healing: ${cluster.describe()}`)
+    world.fail(
+      `the cluster is still unavailable ${RECOVERY_BUDGET_MS} ms after healing: ${cluster.describe()}`,
+    )
 }
 
 /** Withdraws every open change, again and again until there is none: some wait for a node that never comes back. */
@@ -46,7 +48,7 @@ export async function carryOutPlan(cluster: SimulatedCluster, { shards }: RunPla
   watch.look()
   const budgetMs = PLAN_BUDGET_MS + PLAN_BUDGET_MS_PER_SHARD * shards
   if (!(await world.until(() => watch.isAtRest, budgetMs)))
-    world.fail(`the plan is not carried out after ${budgetMs} ms: ${watch.flaws.join('; ')}`)
+    world.fail(`the plan has not completed after ${budgetMs} ms: ${watch.flaws.join('; ')}`)
 }
 
 /** Waits until all slots are where operators want them. */
@@ -55,9 +57,9 @@ export async function moveSlots(cluster: SimulatedCluster): Promise<void> {
   const watch = new SlotWatch(cluster)
   watch.look()
   if (!(await world.until(() => watch.isAtRest, SLOTS_BUDGET_MS)))
-    world.fail(`slots are not where they shall be after ${SLOTS_BUDGET_MS} ms: ${watch.told}`)
+    world.fail(`slot moves have not completed after ${SLOTS_BUDGET_MS} ms: ${watch.told}`)
   else if (!(await world.until(() => cluster.slotsOwned() === limits.slots, RECOVERY_BUDGET_MS)))
-    world.fail(`the shards own ${cluster.slotsOwned()} slots together, of ${limits.slots}`)
+    world.fail(`the shards own ${cluster.slotsOwned()} slots in total, expected ${limits.slots}`)
 }
 
 /** Waits until the replicas of each group are equal. */

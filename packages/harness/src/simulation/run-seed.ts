@@ -91,7 +91,7 @@ export async function runSeed(seed: number, options: RunOptions = {}): Promise<S
   try {
     await run.execute()
   } catch (error) {
-    world.failWith('the run broke off', error)
+    world.failWith('the run was aborted', error)
   } finally {
     process.off('unhandledRejection', onRejection)
     removeGuards()

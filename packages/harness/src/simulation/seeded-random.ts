@@ -52,7 +52,7 @@ export class SeededRandom implements Random {
 
   pick<Item>(items: readonly Item[]): Item {
     const item = items[this.below(items.length)]
-    if (item === undefined) throw new Error('pick from an empty list')
+    if (item === undefined) throw new Error('cannot pick from an empty list')
     return item
   }
 

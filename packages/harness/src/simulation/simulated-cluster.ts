@@ -41,7 +41,7 @@ export class SimulatedCluster {
 
   machine(name: string): SimulatedMachine {
     const found = this.machines.find((machine) => machine.name === name)
-    if (found === undefined) throw new Error(`no machine ${name}`)
+    if (found === undefined) throw new Error(`unknown machine ${name}`)
     return found
   }
 

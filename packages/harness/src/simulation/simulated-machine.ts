@@ -210,7 +210,7 @@ export class SimulatedMachine {
   }
 
   start(): void {
-    if (this.running) throw new Error(`${this.name} runs already`)
+    if (this.running) throw new Error(`${this.name} is already running`)
     const { name } = this
     const world = this.#world
     const process = new SimulatedProcess(name, world.time)
@@ -240,7 +240,7 @@ export class SimulatedMachine {
         if (process.alive) world.note(name, `${code} ${JSON.stringify(facts)}`)
       },
     })
-    world.note(name, `start (life ${this.#life})`)
+    world.note(name, `start (run ${this.#life})`)
     process.receive('start', this.#life, () => {
       node.start().then(
         () => {
@@ -324,7 +324,7 @@ export class SimulatedMachine {
 
   /** Starts another node in place of one that was removed. */
   #replaceDirectory(): void {
-    this.#world.note(this.name, 'halted as it must: it was removed')
+    this.#world.note(this.name, 'halted as expected: it was removed')
     this.crash(false)
     this.#disk = this.#newDisk()
     this.#states = this.#newStates()
@@ -346,7 +346,7 @@ export class SimulatedMachine {
     const byDamage = !byDisk && this.damaged && damageHalt.test(text)
     if (!byDisk && !byDamage) return this.#world.fail(`${this.name} ${what}: ${text}`)
     // Leaves out the stack, which names files of the machine that runs this: a trace is the same wherever it is made.
-    this.#world.note(this.name, `${what} as it must: ${sayCauses(error)}`)
+    this.#world.note(this.name, `${what} as expected: ${sayCauses(error)}`)
     if (byDisk) this.haltsByDisk.add(process)
     this.crash(false)
     // A directory that the node does not trust is left to people. A disk may be better the next time.

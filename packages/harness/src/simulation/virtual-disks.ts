@@ -40,7 +40,8 @@ export class VirtualDisks implements Disks {
       machine.hooks.delete(hook)
       world.note(node, `EIO at ${operation} ${path}`)
       world.process.schedule(HALT_BUDGET_MS + machine.slowestSyncMs, 'must-have-halted', () => {
-        if (process.alive && !process.paused) world.fail(`${node} goes on after EIO at ${operation} ${path}`)
+        if (process.alive && !process.paused)
+          world.fail(`${node} kept running after EIO at ${operation} ${path}`)
       })
       throw new DiskError('EIO', `${operation} ${path}: injected EIO`)
     }
@@ -68,7 +69,7 @@ export class VirtualDisks implements Disks {
     }
     look()
     return {
-      met: () => (isNoticed ? 'the node was short of space' : null),
+      met: () => (isNoticed ? 'the node ran low on disk space' : null),
       end: () => {
         isOver = true
         disk.capacityBytes = Number.MAX_SAFE_INTEGER
@@ -102,7 +103,7 @@ export class VirtualDisks implements Disks {
       met: () => {
         if (machine.refused) return 'the node refuses to start'
         const isCondemned = machine.status()?.shards.some(({ state }) => state === 'condemned')
-        return isCondemned === true ? 'a replica is condemned' : null
+        return isCondemned === true ? 'a replica is quarantined' : null
       },
       end: () => this.#cluster.restartNode(node),
     }

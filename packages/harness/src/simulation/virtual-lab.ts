@@ -43,7 +43,7 @@ export class VirtualLab implements Lab {
     const machine = this.#cluster.machine(node)
     if (!machine.running) return null
     machine.crash(how?.power === true)
-    return { met: () => `${node} has died`, end: () => this.start(node) }
+    return { met: () => `${node} crashed`, end: () => this.start(node) }
   }
 
   async pause(node: string): Promise<Impaired | null> {
@@ -52,7 +52,8 @@ export class VirtualLab implements Lab {
     process.pause()
     const random = new SeededRandom(this.#cluster.world.seed, `${node} goes on after ${this.nowMs()}`)
     return {
-      met: () => (process.deferredSinceStart > 0 ? `${process.deferredSinceStart} events waited` : null),
+      met: () =>
+        process.deferredSinceStart > 0 ? `${process.deferredSinceStart} events were delayed` : null,
       end: () => process.resume(random),
     }
   }
@@ -62,6 +63,6 @@ export class VirtualLab implements Lab {
     // At rate 0 no timer would ever end.
     if (!process.alive || skew.rate === 0) return null
     process.skew(skew)
-    return { met: () => 'the clock was wrong', end: () => process.skew({ rate: 1, wallOffsetMs: 0 }) }
+    return { met: () => 'the clock was skewed', end: () => process.skew({ rate: 1, wallOffsetMs: 0 }) }
   }
 }

@@ -47,7 +47,8 @@ export class VirtualOperator implements Operator {
   #ask(operation: Operation): Promise<OperationAnswer> {
     return new Promise((resolve) => {
       const leader = this.#cluster.metaLeader()
-      if (leader === null) return resolve({ ok: false, code: 'NO_LEADER', message: 'nobody to ask' })
+      if (leader === null)
+        return resolve({ ok: false, code: 'NO_LEADER', message: 'the meta group has no leader' })
       leader.operate(operation, resolve)
       this.#cluster.world.process.schedule(ANSWER_MS_MAX, 'no-answer', () =>
         resolve({ ok: false, code: 'UNKNOWN', message: 'no answer' }),

@@ -64,7 +64,7 @@ export class World {
     tellHub()
     if (impairment.cut === 'reject') hub.cut((from, to) => hurt.severs(from, to))
     return {
-      met: () => (hurt.hits > 0 ? `frames and connections met it ${hurt.hits} times` : null),
+      met: () => (hurt.hits > 0 ? `frames or connections were affected ${hurt.hits} times` : null),
       end: () => {
         // Nothing is sent again on a link that loses frames. So the connection breaks, like TCP after a long silence.
         hub.cut((from, to) => hurt.hasBroken(from, to))

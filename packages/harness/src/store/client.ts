@@ -38,7 +38,10 @@ export function workloadClient(client: StoreClient | WorkloadClient): WorkloadCl
     execute: async (operation) => {
       const answer = call(client, operation)
       // Not an outcome: a workload whose every operation ends like this would prove nothing.
-      if (answer === null) throw new Error(`the client has no ${operation.f}, though its store claims it`)
+      if (answer === null)
+        throw new Error(
+          `the client does not implement ${operation.f}, although its store declares the feature`,
+        )
       const common = { position: null, shard: null }
       try {
         return { type: 'ok', ...(await answer), ...common, error: null }

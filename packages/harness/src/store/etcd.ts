@@ -12,7 +12,7 @@ interface Answer {
 
 export const etcd: Store = {
   name: 'etcd',
-  about: 'of Debian: linearizable, so nothing may be found',
+  about: 'etcd from Debian: linearizable, so it must pass',
   features: ['versions', 'counters'],
   packages: { 'etcd-server': 'etcd' },
   ports: ['client', 'peer'],

@@ -116,7 +116,7 @@ export class QuorateCluster {
       if (isMet(statuses)) return statuses
       if (performance.now() > deadlineMs) {
         const lines = [
-          `not within ${timeoutMs} ms: ${what}`,
+          `timed out after ${timeoutMs} ms waiting until ${what}`,
           ...statuses.map(describeStatus),
           ...this.#ended(),
         ]
@@ -135,7 +135,7 @@ export class QuorateCluster {
   #ended(): string[] {
     return this.founders
       .filter(({ running }) => !running)
-      .map((machine) => `${machine.name} does not run; its log ends with:\n${machine.lastLog()}`)
+      .map((machine) => `${machine.name} is not running; its log ends with:\n${machine.lastLog()}`)
   }
 }
 

@@ -9,7 +9,7 @@ import type { Store } from './store.ts'
 export const quorateUnsynced: Store = {
   ...quorateStore({
     name: 'quorate-unsynced',
-    about: 'a control: this build, whose syncs do nothing',
+    about: 'negative control: this build with fsync disabled',
     environment: { LD_PRELOAD: 'libeatmydata.so' },
   }),
   packages: { eatmydata: 'eatmydata' },
@@ -25,7 +25,7 @@ let launcher: string | undefined
 export const quorateStale: Store = {
   ...quorateStore({
     name: 'quorate-stale',
-    about: 'a control: this build, whose leaders read and lead on alone',
+    about: 'negative control: this build with leaders that serve reads without a quorum',
   }),
   prepare: async () => {
     const mutants = readMutants(path.join(checkout, 'packages/harness/mutants'))
@@ -33,14 +33,14 @@ export const quorateStale: Store = {
     const copy = new WorkspaceCopy(checkout)
     for (const name of TRUSTS_ITSELF) {
       const mutant = mutants.find((one) => one.name === name)
-      if (mutant === undefined) throw new Error(`there is no mutant "${name}"`)
+      if (mutant === undefined) throw new Error(`unknown mutant "${name}"`)
       await copy.apply(mutant)
     }
     copy.package()
     launcher = path.join(copy.directory, 'packages/cli/bin/quorate.js')
   },
   command: (machine, machines) => {
-    if (launcher === undefined) throw new Error('`prepare` makes the build first')
+    if (launcher === undefined) throw new Error('call `prepare` first to create the build')
     return quorateStore({ launcher }).command(machine, machines)
   },
 }

@@ -21,7 +21,7 @@ export async function compareCopies(
     for (const status of statuses) hashes.observe(status)
     return statuses.length === nodes && judgeGroups(statuses).every(isLevel)
   }
-  await cluster.waitFor('all copies are at the same index', timeoutMs, isSettled, POLL_MS)
+  await cluster.waitFor('all replicas are at the same index', timeoutMs, isSettled, POLL_MS)
   return hashes
 }
 
@@ -38,5 +38,5 @@ export async function untilWhole(cluster: QuorateCluster, timeoutMs: number): Pr
   }
   const areWhole = (statuses: readonly NodeStatus[]): boolean =>
     statuses.length === cluster.machines.length && judgeGroups(statuses).every(isWhole)
-  await cluster.waitFor('every group has all its copies', timeoutMs, areWhole, POLL_MS)
+  await cluster.waitFor('every group has all its replicas', timeoutMs, areWhole, POLL_MS)
 }

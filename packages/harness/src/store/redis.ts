@@ -61,7 +61,7 @@ export const singleRedis = (flags: Flags = {}): Server => ({
 
 export const redis: Store = {
   name: 'redis',
-  about: 'of Debian, with replicas and Sentinel: loses what it acknowledged',
+  about: 'Redis from Debian, with replicas and Sentinel: can lose acknowledged writes',
   features: ['counters'],
   packages: { 'redis-server': 'redis-server' },
   ports: ['client', 'sentinel'],

@@ -150,8 +150,8 @@ export class Faults {
     // Another fault that began meanwhile may have made it long.
     const recoveryMs = isAlone() ? servedMs : null
     this.records.push({ nemesis: nemesis.name, what, machines, fromMs, toMs, proof, problem, recoveryMs })
-    const recovered = recoveryMs === null ? '' : `; all served after ${recoveryMs.toFixed(0)} ms`
-    progress(`${nemesis.name}: healed, ${problem ?? proof ?? 'WITHOUT ANY EFFECT'}${recovered}`)
+    const recovered = recoveryMs === null ? '' : `; recovered after ${recoveryMs.toFixed(0)} ms`
+    progress(`${nemesis.name}: healed, ${problem ?? proof ?? 'HAD NO EFFECT'}${recovered}`)
   }
 
   /** Waits until all copies are complete. Other faults of the round may prevent that as long as they go on. */

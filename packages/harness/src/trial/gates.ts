@@ -32,16 +32,16 @@ export function checkGates(gates: Gates): Finding[] {
   if (rates.after < kept)
     find('rate', `${rates.after.toFixed(0)} operations/s after healing, expected at least ${kept.toFixed(0)}`)
   if (isAlwaysServed && unknown > 0)
-    find('outcome', `${unknown} operations have an unknown outcome, though a majority was always there`)
+    find('outcome', `${unknown} operations have an unknown outcome, though a majority was always available`)
   for (const nemesis of nemeses)
-    if (!faults.some((fault) => fault.nemesis === nemesis)) find('proof', `${nemesis} never struck`)
+    if (!faults.some((fault) => fault.nemesis === nemesis)) find('proof', `${nemesis} was never injected`)
   for (const { what, proof, problem = null } of faults)
-    if (proof === null || problem !== null) find('proof', `${what}: ${problem ?? 'without any effect'}`)
+    if (proof === null || problem !== null) find('proof', `${what}: ${problem ?? 'had no effect'}`)
   for (const { what, recoveryMs } of faults)
     if (recoveryMs !== null && recoveryMs > recoveryMsMax)
       find(
         'recovery',
-        `${what}: ${recoveryMs.toFixed(0)} ms until all keys were served, expected ${recoveryMsMax.toFixed(0)}`,
+        `${what}: ${recoveryMs.toFixed(0)} ms until all keys were served, expected at most ${recoveryMsMax.toFixed(0)}`,
       )
   return findings
 }

@@ -18,13 +18,13 @@ export function printResult({ result, history }: TrialEnd): void {
     const own = faults.filter((fault) => fault.nemesis === nemesis)
     const recoveries = recoveriesOf(own)
     const longest =
-      recoveries.length === 0 ? '' : `, all served within ${Math.max(...recoveries).toFixed(0)} ms`
+      recoveries.length === 0 ? '' : `, recovered within ${Math.max(...recoveries).toFixed(0)} ms`
     printLine(`${nemesis}: ${own.length} faults, ${own.filter(isProved).length} proved${longest}`)
   }
   if (near !== undefined) {
     const { fromMemory, lease, gateWaits } = near
     printLine(
-      `near caches: ${fromMemory} of ${lease} lease reads from memory, ${gateWaits} answers waited at a gate`,
+      `near caches: ${fromMemory} of ${lease} lease reads from memory, ${gateWaits} answers waited for an invalidation`,
     )
     for (const [kind, count] of Object.entries(near.faults)) printLine(`${kind}: ${count} faults proved`)
   }

@@ -51,7 +51,7 @@ export class Steps {
 
   /** Does nothing for a while, to compare steps with. */
   calm(seconds: number): Promise<Noticed> {
-    return this.#measure('calm', () => sleep(seconds * 1_000))
+    return this.#measure('baseline', () => sleep(seconds * 1_000))
   }
 
   /** Runs one step. `act` resolves when the step has had its effect, and rejects if it has none. */

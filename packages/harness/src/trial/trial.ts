@@ -99,7 +99,7 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   if (waitMs > 0) progress(`without a fault all keys are served after ${waitMs.toFixed(0)} ms`)
   await Promise.all(loads.map((load) => load.stop()))
   const endedMs = now()
-  progress(`${history.length} operations; judging`)
+  progress(`${history.length} operations; checking the history`)
 
   const violations: Violation[] = []
   for (const load of loads) violations.push(...(await load.judge()))
@@ -215,5 +215,5 @@ function shifted(operation: Operation, beganMs: number): Operation {
 
 function notServed(machines: readonly Machine[]): string {
   const logs = machines.map((machine) => `${machine.name}:\n${machine.lastLog()}`)
-  return `the store does not serve after ${SERVED_TIMEOUT_MS} ms\n${logs.join('\n')}`
+  return `the store is still unavailable after ${SERVED_TIMEOUT_MS} ms\n${logs.join('\n')}`
 }

@@ -4,7 +4,7 @@ import type { WorkloadClient } from './worker.ts'
 
 /** Throws for a client of another store: the workload has to say that it needs `quorate`. */
 export function cacheOf(client: WorkloadClient): Cache {
-  if (!isQuorate(client)) throw new Error('this client is none of Quorate')
+  if (!isQuorate(client)) throw new Error('this workload needs a Quorate client')
   return client.cache
 }
 

@@ -158,7 +158,8 @@ export class ClientGroup implements Clients {
 
   async once<Result>(task: (worker: Worker) => Promise<Result>): Promise<Result> {
     const client = await this.#connect(this.#world.spawn(`${this.#name}-0`, plainKind))
-    if (client === null) throw new Error(`no node answers the last client of ${this.#name}`)
+    if (client === null)
+      throw new Error(`the client for the final reads of ${this.#name} could not connect to any node`)
     const result = await task(this.#workerOf(client, client.process.name))
     await client.connection.close()
     return result

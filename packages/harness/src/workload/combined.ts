@@ -30,7 +30,7 @@ const LOYAL_KEYS = 3
 
 export const combined: Workload = {
   name: 'combined',
-  about: 'all operations on few keys; by chance also relaxed reads, long values and scans',
+  about: 'all operations on a few keys; some runs add relaxed reads, long values and scans',
   needs: ['quorate'],
   simulated: { share: 1, judgesEvictions: true },
   start: async (context) => {

@@ -80,7 +80,7 @@ export class FillCall {
       const value = await this.#call(cache)
       const isShared = (this.#options.loaded.get(value) ?? -Infinity) >= calledMs
       if (!this.#shown.has(value) && !isShared)
-        this.#violate(`got ${String(value)} of ${key}, which nobody said`)
+        this.#violate(`got ${String(value)} for ${key}, which no read or loader returned`)
     } catch (error) {
       if (!(error instanceof QuorateError || error instanceof LoaderError)) throw error
     }
@@ -90,7 +90,7 @@ export class FillCall {
     })
     for (let waitedMs = 0; waitedMs < RELEASE_MS_MAX; waitedMs += RELEASE_STEP_MS)
       if ((await Promise.race([ended, this.#options.clock.sleep(RELEASE_STEP_MS)])) === true) return
-    this.#violate(`loads ${key} no more and keeps its lease`)
+    this.#violate(`stopped loading ${key} but did not release its lease`)
   }
 
   /**
@@ -156,7 +156,7 @@ export class FillCall {
       if (seen !== null && position !== null) this.#looked(seen, expiresAt, position.t)
     } else {
       const intent = this.#intents.find((one) => one.key === key && (one.f === 'del') === (op === 'del'))
-      if (intent === undefined) return this.#violate(`made a ${op} of ${key} for no reason`)
+      if (intent === undefined) return this.#violate(`sent an unexpected ${op} for ${key}`)
       const applied = result?.type === 'written' || (result?.type === 'deleted' && result.existed)
       this.#record(intent, { ...common, applied })
       this.#wrote(intent, result)
@@ -174,7 +174,7 @@ export class FillCall {
       if (this.#lease.key !== key) return
       // The call may read again only if its lease was over when it got it.
       if (ownMs(this.#options.clock) - this.#lookedMs < lease)
-        this.#violate(`does not use its lease of ${key}`)
+        this.#violate(`did not use its lease on ${key}`)
       this.#lease = null
     }
     this.#lookedMs = this.#sinceOwnMs

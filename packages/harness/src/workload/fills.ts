@@ -20,7 +20,7 @@ const LAST_TIMEOUT_MS = 10_000
 
 export const fills: Workload = {
   name: 'fills',
-  about: 'getOrSet with loaders that are slow, fail or never end',
+  about: 'getOrSet with loaders that are slow, fail or hang',
   needs: ['quorate'],
   hasShortTimeouts: true,
   simulated: { share: 0.5, clients: 3, judgesEvictions: true },
@@ -55,7 +55,7 @@ export const fills: Workload = {
         })
         return [...calls.violations, ...checkFills(withEvictions(history, context))]
       },
-      lacks: () => lackUnless(history.some(isLease), 'fills', 'nobody had anything to load'),
+      lacks: () => lackUnless(history.some(isLease), 'fills', 'no client acquired a fill lease'),
     }
   },
 }

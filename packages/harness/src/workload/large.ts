@@ -16,7 +16,7 @@ const shape: WorkloadShape = {
 
 export const large: Workload = {
   name: 'large',
-  about: 'values of 1 MB among small ones, which cost no leader its place',
+  about: '1 MB values mixed with small ones, which must not trigger an election',
   // The limit of a simulated cluster that evicts is less than one such value.
   simulated: { ...partOfCombined, judgesEvictions: false },
   start: async (context) => {

@@ -63,7 +63,8 @@ export class LockHistory {
     if (others.length > 0) this.#counts['take-overs'] += 1
     for (const other of others) {
       // A look may fire the event, so this comes first.
-      if (this.#hasExactTimers && other.isUnheard()) this.#note(lock, { type: 'unheard', hold: other.name })
+      if (this.#hasExactTimers && other.isUnheard())
+        this.#note(lock, { type: 'abort-missed', hold: other.name })
       if (this.isAborted(other) && other.host.isKilled) this.leave(other)
     }
     let isHeard = signal.aborted
@@ -75,7 +76,7 @@ export class LockHistory {
 
   isAborted({ lock, name, signal }: Hold): boolean {
     const isAborted = signal.aborted
-    this.#note(lock, { type: 'looked', hold: name, isAborted })
+    this.#note(lock, { type: 'checked', hold: name, isAborted })
     return isAborted
   }
 

@@ -57,7 +57,7 @@ export class LockTurn {
   }
 
   abort(): void {
-    this.#call.abort(new Error('the client has lost interest'))
+    this.#call.abort(new Error('the client aborted the call'))
   }
 
   async #ask(signal: AbortSignal): Promise<void> {

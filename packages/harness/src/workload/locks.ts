@@ -110,7 +110,7 @@ class LockLoad {
       turn.abort()
       const { client, lock } = turn.claim
       return violation(
-        `${lock}: ${client} still waits ${DRAIN_MS} ms after healing: ${JSON.stringify(turn.plan)}`,
+        `${lock}: ${client} is still waiting ${DRAIN_MS} ms after healing: ${JSON.stringify(turn.plan)}`,
       )
     })
   }

@@ -31,7 +31,8 @@ const shape: WorkloadShape = {
 
 export const overload: Workload = {
   name: 'overload',
-  about: 'more clients than can be served at once: some wait or are refused, and nothing else happens',
+  about:
+    'more clients than can be served at once: some are throttled or refused, and the cluster stays stable',
   needs: ['quorate'],
   overloads: true,
   start: async (context) => {
@@ -59,7 +60,7 @@ export const overload: Workload = {
         ...lackUnless(
           servedMs < SERVED_MS_MAX,
           'overload',
-          `not all keys are served ${SERVED_MS_MAX} ms after the load has ended`,
+          `some keys are still unavailable ${SERVED_MS_MAX} ms after the load stopped`,
         ),
       ],
     }

@@ -94,5 +94,5 @@ function versionIn(events: readonly OperationEvent[]): number | null {
 /** Checks that a value is one that this workload writes: a string or an integer. */
 function plain(value: unknown): string | number {
   if (typeof value === 'string' || typeof value === 'number') return value
-  throw new Error(`a value that nobody wrote: ${JSON.stringify(value)}`)
+  throw new Error(`read a value that was never written: ${JSON.stringify(value)}`)
 }

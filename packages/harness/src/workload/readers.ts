@@ -9,7 +9,7 @@ const shape: WorkloadShape = { registerKeys: 8, counterKeys: 0, thinkMsMean: 10,
 
 export const readers: Workload = {
   name: 'readers',
-  about: 'some clients write, others only read and have no reason to look for another leader',
+  about: 'some clients write while others only read, and so may stay with a deposed leader',
   simulated: partOfCombined,
   start: async (context) => {
     const load = await startKeyed(context, 'readers', shape, { isLoyal: true })

@@ -22,13 +22,13 @@ const shape: WorkloadShape = {
 
 export const scan: Workload = {
   name: 'scan',
-  about: 'whole scans beside writes, each page of which shows what was there',
+  about: 'full scans during writes; each page must be linearizable',
   needs: ['quorate'],
   simulated: partOfCombined,
   start: async (context) => {
     const load = await startKeyed(context, 'scan', shape)
     const { history } = await joinScanners(load)
-    return { ...load, lacks: () => lackUnless(history.length > 0, 'scan', 'no scan brought a page') }
+    return { ...load, lacks: () => lackUnless(history.length > 0, 'scan', 'no scan returned a page') }
   },
 }
 
@@ -78,7 +78,7 @@ async function scanKeys(
   const shown = new Map<string, Scanned>()
   try {
     for await (const entry of cacheOf(client).scan('', { observer })) {
-      if (shown.has(entry.key)) throw new Error(`a scan showed ${entry.key} twice`)
+      if (shown.has(entry.key)) throw new Error(`a scan returned ${entry.key} twice`)
       shown.set(entry.key, entry)
     }
   } catch (error) {

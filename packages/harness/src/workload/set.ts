@@ -17,7 +17,7 @@ const FINAL_READ_ATTEMPTS = 4
 
 export const set: Workload = {
   name: 'set',
-  about: 'unique elements, none of which a scan of all may miss',
+  about: 'adds unique elements; a full scan must return all of them',
   needs: ['quorate'],
   start: async (context) => {
     const sets = [new ElementSet(0)]
@@ -41,7 +41,7 @@ export const set: Workload = {
           for (const one of sets) violations.push(...(await one.judge(worker, adding.history)))
           return violations
         }),
-      lacks: () => lackUnless(reads > 0, 'set', 'no scan came to its end'),
+      lacks: () => lackUnless(reads > 0, 'set', 'no scan completed'),
     }
   },
 }

@@ -21,7 +21,7 @@ interface Balance {
 
 export const transfers: Workload = {
   name: 'transfers',
-  about: 'sums over several keys, which transactions keep',
+  about: 'transactional transfers between accounts; the total must not change',
   needs: ['quorate'],
   start: async (context) => {
     const violations: Violation[] = []
@@ -70,7 +70,7 @@ export const transfers: Workload = {
           }
           return violations
         }),
-      lacks: () => lackUnless(proved > 0, 'transfers', 'no transaction took place'),
+      lacks: () => lackUnless(proved > 0, 'transfers', 'no transaction was applied'),
     }
   },
 }
@@ -114,6 +114,6 @@ function changeOf({ key, value, version }: Balance, gain: number): Change {
 function judged(bank: number, balances: readonly Balance[]): Violation[] {
   const sum = balances.reduce((all, { value }) => all + value, 0)
   if (sum === 0) return []
-  const message = `bank ${bank} has ${sum} where all accounts together have 0: ${JSON.stringify(balances)}`
+  const message = `the accounts of bank ${bank} sum to ${sum}, expected 0: ${JSON.stringify(balances)}`
   return [{ checker: 'transfers', message, operations: [] }]
 }

@@ -28,7 +28,7 @@ const violation = violationsOf('watch')
 
 export const watch: Workload = {
   name: 'watch',
-  about: 'watchers are told each change once and in order, or a gap',
+  about: 'watchers receive each change once and in order, or a gap',
   needs: ['quorate'],
   simulated: { share: 0.25, judgesEvictions: true },
   start: async (context) => {
@@ -75,14 +75,14 @@ export const watch: Workload = {
         // The simulator does not tell its faults, and many of them are meant to lose the window of changes.
         const excess = isReal ? tooManyGaps(gaps(), size.watchers, during) : null
         return [
-          ...lackUnless(changes >= size.changesMin, 'watch', `watchers were told only ${changes} changes`),
+          ...lackUnless(changes >= size.changesMin, 'watch', `watchers received only ${changes} changes`),
           ...lackUnless(
             watchers.streams.some(({ isOpen }) => isOpen),
             'watch',
             'no watch lasted until the final reads',
           ),
           ...lackUnless(!isReal || count('resumed') > 0, 'watch', 'no watcher resumed from a cursor'),
-          ...lackUnless(!isReal || count('current') > 0, 'watch', 'no watcher was told `current`'),
+          ...lackUnless(!isReal || count('current') > 0, 'watch', 'no watcher received `current`'),
           ...lackUnless(excess === null, 'watch-gaps', excess ?? ''),
         ]
       },

@@ -151,7 +151,7 @@ export class Watchers {
         await clock.sleep(random.between(0, STALL_MS))
         stallAtMs = nextStall()
       }
-      if (!signal.aborted) this.failures.push(`${stream.name} ended by itself`)
+      if (!signal.aborted) this.failures.push(`${stream.name} ended unexpectedly`)
     } catch (error) {
       if (!(error instanceof QuorateError) && error !== signal.reason) throw error
       if (!signal.aborted) this.failures.push(`${stream.name} ended with ${String(error)}`)

@@ -16,7 +16,7 @@ const step: Step = ({ run, random }) => {
 
 export const windows: Workload = {
   name: 'windows',
-  about: 'counters that end with their window of time, and count each increment once',
+  about: 'fixed-window counters that expire on time and count each increment once',
   needs: ['quorate'],
   simulated: { share: 0.5, judgesEvictions: true },
   start: async (context) => {
@@ -29,7 +29,7 @@ export const windows: Workload = {
         lackUnless(
           history.some(({ applied }) => applied),
           'windows',
-          'nothing was counted',
+          'no increment was applied',
         ),
     }
   },

@@ -18,11 +18,15 @@ const THINK_MS = 10
 
 export const workloads: readonly Workload[] = [
   keyedWorkload(
-    { name: 'register', about: 'get, set and del on few keys, so that clients meet', needs: [] },
+    { name: 'register', about: 'get, set and del on a few contended keys', needs: [] },
     { registerKeys: 16, counterKeys: 0, thinkMsMean: THINK_MS, weights: { get: 5, set: 4, del: 1 } },
   ),
   keyedWorkload(
-    { name: 'cas', about: 'conditional sets: of several who saw the same, one wins', needs: ['versions'] },
+    {
+      name: 'cas',
+      about: 'conditional sets: only one of the clients that read the same version may succeed',
+      needs: ['versions'],
+    },
     {
       registerKeys: 8,
       counterKeys: 0,
@@ -37,7 +41,7 @@ export const workloads: readonly Workload[] = [
   keyedWorkload(
     {
       name: 'deadlines',
-      about: 'keys that end at their deadline, and neither before nor after',
+      about: 'keys that must expire exactly at their deadline',
       needs: ['quorate'],
     },
     {

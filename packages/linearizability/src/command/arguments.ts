@@ -27,11 +27,11 @@ export function usage(): string {
   --model NAME       what the operations mean:
 ${known}
   --report FILE      writes an HTML page that explains the verdict
-  --faults FILE      JSON lines of {from, to, label, node}: bands in the report
+  --faults FILE      JSON lines of {from, to, label, node}, drawn as bands in the report
   --json             prints the verdict as JSON
-  --no-witness       does not look at the positions (epoch, version)
-  --seconds N        for each key, default ${SEARCH_SECONDS}; then its verdict is unknown
-  --steps N          for each key, default ${SEARCH_STEPS}
+  --no-witness       ignores the positions (epoch, version)
+  --seconds N        time limit per key (default ${SEARCH_SECONDS}), after which the verdict is unknown
+  --steps N          limit on search steps per key (default ${SEARCH_STEPS})
 
 exit codes: 0 ok, 1 illegal, 2 wrong usage or input, 3 unknown`
 }
@@ -41,10 +41,10 @@ export function parseCheckArguments(args: readonly string[]): CheckArguments | n
   const { values, positionals } = parse(args)
   if (values.help) return null
   const [history, ...more] = positionals
-  if (history === undefined || more.length > 0) throw new UsageError('one history is expected')
+  if (history === undefined || more.length > 0) throw new UsageError('expected exactly one history file')
   if (values.model === undefined) throw new UsageError('--model is missing')
   const model = modelNamed(values.model)
-  if (model === undefined) throw new UsageError(`there is no model ${values.model}`)
+  if (model === undefined) throw new UsageError(`unknown model ${values.model}`)
   return {
     history,
     model,
@@ -81,6 +81,6 @@ function parse(args: readonly string[]) {
 function positive(flag: string, text: string): number {
   const number = Number(text)
   if (!(number > 0 && Number.isFinite(number)))
-    throw new UsageError(`--${flag} is a number above 0, not ${text}`)
+    throw new UsageError(`--${flag} must be a positive number, got ${text}`)
   return number
 }

@@ -38,7 +38,7 @@ function check(parsed: CheckArguments, output: Output): number {
   const history = read(parsed.history, (path) => readHistory(path, parsed.model))
   if (history.counts.ok === 0) {
     // Perhaps the client never got through, or nobody wrote to the file: any system would pass.
-    output.error(`${parsed.history}: nothing in it was answered, so that it proves nothing`)
+    output.error(`${parsed.history}: the history has no ok operations, so there is nothing to check`)
     return EXIT_USAGE
   }
   const { seconds, steps, witness } = parsed

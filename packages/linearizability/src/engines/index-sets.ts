@@ -37,7 +37,7 @@ export class IndexSets {
     let id = this.#ids.get(key)
     if (id === undefined) {
       id = this.#left.push(left) - 1
-      if (id >= IDS_MAX) throw new RangeError(`more than ${IDS_MAX} parts of sets`)
+      if (id >= IDS_MAX) throw new RangeError(`more than ${IDS_MAX} index set nodes`)
       this.#right.push(right)
       this.#ids.set(key, id)
     }

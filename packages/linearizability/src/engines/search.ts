@@ -72,7 +72,7 @@ class Search {
     const cursor: Cursor = { node: events.first(), open: 0 }
     while (events.first() !== events.end) {
       if (budget.spend()) return { kind: 'unknown', reason: budget.exhausted ?? '' }
-      if (this.#memo.full) return { kind: 'unknown', reason: 'out of memory for what was tried' }
+      if (this.#memo.full) return { kind: 'unknown', reason: 'out of memory for visited states' }
       if (this.#tryNext(cursor)) {
         cursor.node = events.first()
         cursor.open = 0

@@ -44,7 +44,11 @@ export function followWitness(history: History, subject: Subject): WitnessFindin
       next = filled.state
     }
     if (operation.return < latestCall)
-      return { kind: 'refuted', index, reason: 'it ended before one that stands before it began' }
+      return {
+        kind: 'refuted',
+        index,
+        reason: 'it is ordered after an operation that was called after it returned',
+      }
     latestCall = Math.max(latestCall, operation.call)
     order.push(index)
     state = next
@@ -138,7 +142,7 @@ function earliestReturns(operations: readonly Operation[], order: readonly numbe
 }
 
 function refusal({ machine }: Subject, state: number, operation: Operation): string {
-  return `${machine.showOperation(operation)} does not fit ${machine.showState(state)}`
+  return `${machine.showOperation(operation)} is not possible in state ${machine.showState(state)}`
 }
 
 function operationAt(operations: readonly Operation[], index: number): Operation {

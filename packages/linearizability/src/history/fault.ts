@@ -21,9 +21,9 @@ export function readFaults(path: string): Fault[] {
 function parseFault(text: string, line: number): Fault {
   const fields = parseObject(text, line)
   const { label, node = null } = fields
-  if (typeof label !== 'string') throw new HistoryError(line, 'label', 'a string is expected')
+  if (typeof label !== 'string') throw new HistoryError(line, 'label', 'expected a string')
   if (node !== null && typeof node !== 'string' && typeof node !== 'number')
-    throw new HistoryError(line, 'node', 'a name is expected')
+    throw new HistoryError(line, 'node', 'expected a string or a number')
   const [from, to] = [time(fields, 'from', line), time(fields, 'to', line)]
   if (to < from) throw new HistoryError(line, 'to', `${to} is before ${from}`)
   return { from, to, label, node: node === null ? null : String(node) }

@@ -53,7 +53,7 @@ export function parseRecord(text: string, line: number): HistoryRecord {
     ttl: whole(fields, 'ttl', line),
   }
   if ((record.epoch === undefined) !== (record.version === undefined))
-    throw new HistoryError(line, 'version', 'epoch and version come together')
+    throw new HistoryError(line, 'version', 'epoch and version must be given together')
   return record
 }
 
@@ -62,17 +62,17 @@ export function parseObject(text: string, line: number): Fields {
   try {
     parsed = JSON.parse(text) as JsonValue
   } catch (error) {
-    throw new HistoryError(line, null, error instanceof Error ? error.message : 'no JSON')
+    throw new HistoryError(line, null, error instanceof Error ? error.message : 'invalid JSON')
   }
   if (parsed === null || typeof parsed !== 'object' || Array.isArray(parsed))
-    throw new HistoryError(line, null, 'an object is expected')
+    throw new HistoryError(line, null, 'expected an object')
   return parsed as Fields
 }
 
 function outcome(fields: Fields, line: number): Outcome {
   const type = fields['type']
   if (type !== 'ok' && type !== 'fail' && type !== 'info')
-    throw new HistoryError(line, 'type', `ok, fail or info is expected, not ${show(type)}`)
+    throw new HistoryError(line, 'type', `expected ok, fail or info, got ${show(type)}`)
   return type
 }
 
@@ -80,27 +80,27 @@ function processName(fields: Fields, line: number): string {
   const name = fields['process']
   if (typeof name === 'string' && name !== '') return name
   if (typeof name === 'number' && Number.isSafeInteger(name)) return String(name)
-  throw new HistoryError(line, 'process', `a whole number or a name is expected, not ${show(name)}`)
+  throw new HistoryError(line, 'process', `expected an integer or a name, got ${show(name)}`)
 }
 
 function string(fields: Fields, field: string, line: number): string {
   const value = fields[field]
   if (typeof value === 'string') return value
-  throw new HistoryError(line, field, `a string is expected, not ${show(value)}`)
+  throw new HistoryError(line, field, `expected a string, got ${show(value)}`)
 }
 
 export function time(fields: Fields, field: string, line: number): number {
   const value = fields[field]
   // Beyond this, neighbouring moments become one number, and their order would be lost or invented.
   if (typeof value === 'number' && Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value
-  throw new HistoryError(line, field, `a number of at most 2^53 is expected, not ${show(value)}`)
+  throw new HistoryError(line, field, `expected a number of at most 2^53, got ${show(value)}`)
 }
 
 function returned(fields: Fields, type: Outcome, call: number, line: number): number | null {
   if (type === 'fail') return null
   if (type === 'info') {
     if (fields['return'] === null || fields['return'] === undefined) return null
-    throw new HistoryError(line, 'return', 'an operation of type info is open for ever: null is expected')
+    throw new HistoryError(line, 'return', 'must be null for an operation of type info')
   }
   const value = time(fields, 'return', line)
   if (value < call) throw new HistoryError(line, 'return', `${value} is before the call at ${call}`)
@@ -111,7 +111,7 @@ function whole(fields: Fields, field: string, line: number): number | undefined 
   const value = fields[field]
   if (value === undefined || value === null) return undefined
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 0) return value
-  throw new HistoryError(line, field, `a whole number from 0 is expected, not ${show(value)}`)
+  throw new HistoryError(line, field, `expected a non-negative integer, got ${show(value)}`)
 }
 
 function show(value: JsonValue | undefined): string {

@@ -13,7 +13,7 @@ const functions = ['get', 'incr', 'del', 'evict']
 
 export const counter: Model = {
   name: 'counter',
-  summary: 'a whole number: get, incr by a value, del, evict',
+  summary: 'an integer: get, incr by a value, del, evict',
   start: (values): Machine => ({
     initial: ABSENT,
     encode: (record) => encode(record, values),
@@ -63,7 +63,8 @@ function step(state: number, { kind, argument, result }: Coded, values: Values):
       return state === result || (state === ABSENT && values.value(result) === 0) ? state : REFUSED
     case INCR: {
       const next = count(state, values) + count(argument, values)
-      if (!Number.isSafeInteger(next)) throw new FieldProblem('value', 'the counter leaves the whole numbers')
+      if (!Number.isSafeInteger(next))
+        throw new FieldProblem('value', 'the counter exceeds the safe integer range')
       const id = values.id(next)
       return result === UNKNOWN || result === id ? id : REFUSED
     }

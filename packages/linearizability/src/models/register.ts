@@ -73,7 +73,7 @@ function encode(record: HistoryRecord, values: Values, known: readonly string[])
       if (!isList(value) || value.length !== 2 || value[1] === null)
         throw new FieldProblem(
           'value',
-          'a list of two is expected: the expected value (null = none), a new one',
+          'expected [old value, new value], where only the old value may be null',
         )
       const won = requiredFlag(record)
       return coded(values.id(value[0] ?? null), values.id(value[1] ?? null), won, won !== FALSE)

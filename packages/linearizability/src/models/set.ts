@@ -70,7 +70,8 @@ function encode(record: HistoryRecord, values: Values, sets: StateTable<Members>
     case GET: {
       if (record.type === 'info') return code(UNKNOWN, UNKNOWN, false)
       const members = list(requiredResult(record), 'result').map((member) => values.id(member))
-      if (new Set(members).size < members.length) throw new FieldProblem('result', 'a member is there twice')
+      if (new Set(members).size < members.length)
+        throw new FieldProblem('result', 'contains a duplicate member')
       return code(UNKNOWN, sets.id(members.toSorted((a, b) => a - b)), false)
     }
     case CONTAINS:

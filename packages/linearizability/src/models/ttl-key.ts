@@ -112,7 +112,7 @@ function encode(record: HistoryRecord, values: Values): Coded {
   const kind = functions.indexOf(record.f)
   const certain = record.type === 'ok'
   if (certain && record.clock === undefined)
-    throw new FieldProblem('clock', 'an ok operation of a ttl-key has one')
+    throw new FieldProblem('clock', 'required for ok operations in the ttl-key model')
   const clock = certain ? (record.clock ?? UNKNOWN) : UNKNOWN
   const code = (argument: number, extra: number, result: number, changes: boolean): Coded => ({
     kind,
@@ -150,14 +150,14 @@ const TTL_MAX = 2 ** 31 - 1
 
 function ttlOf({ ttl }: HistoryRecord): number {
   if (ttl === undefined) return UNKNOWN
-  if (ttl < 1 || ttl > TTL_MAX) throw new FieldProblem('ttl', `1 to ${TTL_MAX} ms is expected`)
+  if (ttl < 1 || ttl > TTL_MAX) throw new FieldProblem('ttl', `must be between 1 and ${TTL_MAX} ms`)
   return ttl
 }
 
 function showState({ value, earliest, latest, clock }: State, values: Values): string {
   if (value === ABSENT) return `null at ${clock}`
   const until = earliest === latest ? `${latest}` : `${earliest}..${latest}`
-  return `${values.show(value)} at ${clock}, ${latest === Infinity ? 'for ever' : `until ${until}`}`
+  return `${values.show(value)} at ${clock}, ${latest === Infinity ? 'no expiry' : `until ${until}`}`
 }
 
 function showOperation({ kind, argument, extra, result, clock }: Coded, values: Values): string {

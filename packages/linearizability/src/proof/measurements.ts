@@ -66,7 +66,7 @@ export interface WrongRead {
 export function checkWrongRead(model: Model, seed: number, operations: number = plain.operations): WrongRead {
   const random = new Random(seed)
   const damaged = flipRead(generateHistory({ ...plain, model: model.name, operations }, random), random)
-  if (damaged === null) throw new Error(`seed ${seed} reads nothing`)
+  if (damaged === null) throw new Error(`seed ${seed} generated no read to corrupt`)
   const history = new History(model)
   for (const [at, record] of damaged.records.entries()) history.append(record, at + 1)
   const started = performance.now()
@@ -130,6 +130,6 @@ function writeHistory(target: string, records: readonly HistoryRecord[]): void {
 
 export function namedModel(name: string): Model {
   const model = modelNamed(name)
-  if (model === undefined) throw new Error(`there is no model ${name}`)
+  if (model === undefined) throw new Error(`unknown model ${name}`)
   return model
 }

@@ -32,7 +32,7 @@ export interface Vocabulary {
 
 export function referenceFor(model: string, vocabulary: Vocabulary): Reference {
   const reference = references[model]
-  if (reference === undefined) throw new Error(`there is no reference for ${model}`)
+  if (reference === undefined) throw new Error(`no reference implementation for model ${model}`)
   return reference(vocabulary)
 }
 

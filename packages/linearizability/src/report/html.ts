@@ -37,7 +37,7 @@ function keyBlocks(history: History, key: KeyVerdict, rows: Int32Array, faults: 
   if (key.refutedWitness !== null) {
     const { row, reason } = key.refutedWitness
     sentences.push(
-      `The positions that the system gave are no order: line ${history.row(row).line}, ${reason}.`,
+      `The positions that the system reported do not form a valid order: line ${history.row(row).line}, ${reason}.`,
     )
   }
   if (nearby.length < rows.length)

@@ -41,8 +41,8 @@ export function reportEvidence(history: History, verdict: KeyVerdict): ReportedO
 }
 
 function noteOf({ loose, cut }: EvidencePart): string | null {
-  if (loose) return 'whatever it found'
-  return cut ? 'not ended yet' : null
+  if (loose) return 'precondition ignored'
+  return cut ? 'still in flight' : null
 }
 
 /** Sums up the verdict in one sentence. */
@@ -57,8 +57,10 @@ export function summarise(history: History, verdict: KeyVerdict): string {
       const proof = `no order explains these ${parts.length} operations${confirmed ? '' : ' (not confirmed by brute force)'}`
       const lines = (rows: readonly number[]) => rows.map((row) => history.row(row).line).join(' or ')
       if (suspects.length > 0)
-        return `${proof}; without the answer in line ${lines(suspects)} there is an order`
-      return firstIllegal === null ? proof : `${proof}; it shows when line ${lines([firstIllegal])} returns`
+        return `${proof}; without the answer in line ${lines(suspects)} the history is linearizable`
+      return firstIllegal === null
+        ? proof
+        : `${proof}; the violation first appears when line ${lines([firstIllegal])} returns`
     }
   }
 }

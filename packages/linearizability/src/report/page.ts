@@ -37,7 +37,7 @@ export type Block =
 
 const NS_PER_SECOND = 1_000_000_000
 const LEGEND =
-  '<p class="legend"><span class="suspect">has no place</span> <span class="evidence">shows it</span> ' +
+  '<p class="legend"><span class="suspect">cannot be linearized</span> <span class="evidence">counterexample</span> ' +
   '<span class="open">outcome unknown</span> <span class="fault">fault</span></p>'
 
 export function renderPage(verdict: string, title: string, blocks: readonly Block[]): string {
@@ -92,18 +92,16 @@ function renderOperations(
     note === null ? operation : `${operation} (${note})`,
     formatSeconds(call),
     end === null ? 'unknown' : formatSeconds(end),
-    suspect ? { text: 'has no place', mark: 'suspect' } : '',
+    suspect ? { text: 'cannot be linearized', mark: 'suspect' } : '',
   ])
   return [
-    renderTable(
-      'The operations that show it',
-      ['line', 'process', 'operation', 'called, s', 'answered, s', ''],
-      rows,
-    ),
-    evidence.length < 2 ? '' : renderRegion('In their order', drawLanes(evidence, faults, { isEven: true })),
+    renderTable('Counterexample', ['line', 'process', 'operation', 'called, s', 'answered, s', ''], rows),
+    evidence.length < 2
+      ? ''
+      : renderRegion('In order (not to scale)', drawLanes(evidence, faults, { isEven: true })),
     nearby.length === 0
       ? ''
-      : renderRegion('In time, with other operations on the key', drawLanes(nearby, faults)) + LEGEND,
+      : renderRegion('To scale, with other operations on the key', drawLanes(nearby, faults)) + LEGEND,
   ].join('\n')
 }
 

@@ -33,7 +33,7 @@ export function formatText(history: History, { verdict, keys }: HistoryVerdict):
     if (refutedWitness === null) continue
     const { line } = reportOperation(history, refutedWitness.row)
     lines.push(
-      `note: key ${JSON.stringify(key)}: the positions are no order, line ${line}: ${oneLine(refutedWitness.reason)}`,
+      `note: key ${JSON.stringify(key)}: the positions do not form a valid order, line ${line}: ${oneLine(refutedWitness.reason)}`,
     )
   }
   return lines.join('\n')

@@ -42,6 +42,6 @@ function checkKey(history: History, rows: Int32Array, options: CheckOptions): Ke
   const order = decision.order.map(rowOf)
   const problem = verifyOrder(history, rows, order)
   if (problem !== null)
-    throw new Error(`a defect of the checker: ${decision.engine} found an order in which ${problem}`)
+    throw new Error(`bug in the checker: ${decision.engine} found an order in which ${problem}`)
   return { ...key, verdict: 'ok', order }
 }

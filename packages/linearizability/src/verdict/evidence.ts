@@ -18,7 +18,7 @@ export function gatherEvidence(subject: Subject, decision: Decision, now: () => 
   const minimised = shrink(parts, start, effort)
   const confirmation = bruteForce(parts.problem(minimised), CONFIRM_STEPS)
   if (confirmation === 'ok')
-    throw new Error('a defect of the checker: brute force finds an order where an engine found none')
+    throw new Error('bug in the checker: brute force found an order where an engine found none')
   const blame = new Effort(now)
   const suspects = findSuspects(parts, minimised, blame)
   return {

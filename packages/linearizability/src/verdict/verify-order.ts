@@ -10,12 +10,13 @@ export function verifyOrder(history: History, rows: Int32Array, order: Int32Arra
     if (listed[at] === row) at += 1
     else if (Number.isFinite(history.returnOf(row))) return `row ${row} is missing`
   }
-  if (at < listed.length) return `row ${listed[at]} is there twice, or none of this key`
+  if (at < listed.length) return `row ${listed[at]} appears twice or belongs to another key`
   const { machine } = history
   let state = machine.initial
   let latestCall = -Infinity
   for (const row of order) {
-    if (history.returnOf(row) < latestCall) return `row ${row} stands behind one that began after it ended`
+    if (history.returnOf(row) < latestCall)
+      return `row ${row} is ordered after a row that was called after it returned`
     latestCall = Math.max(latestCall, history.callOf(row))
     state = machine.step(state, history.codedOf(row))
     if (state < 0) return `the model refuses row ${row}`

@@ -56,12 +56,13 @@ export class Access {
     if (known !== undefined) return known
     if (!isRequired) return allowAdmin || isFromThisMachine(from) ? anyAdmin : anybody
     if (token === undefined)
-      return { code: 'NOT_ALLOWED', message: 'this cluster lets nobody in without a token' }
+      return { code: 'NOT_ALLOWED', message: 'this cluster does not accept connections without a token' }
     // A node that has just started hears the plan a moment later.
     if (this.#plan().epoch === 0 || !this.#isCurrent())
       return {
         code: 'NO_LEADER',
-        message: 'this node has not heard of that token: it has just started, or nobody has created one',
+        message:
+          'this node has not heard of that token yet: the node has just started, or no token has been created',
       }
     return { code: 'NOT_ALLOWED', message: 'the token is unknown, or was revoked' }
   }

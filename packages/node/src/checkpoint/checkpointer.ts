@@ -81,7 +81,7 @@ export class Checkpointer {
   /** Makes a checkpoint that includes everything the group has applied by now. Resolves with its number. */
   now(group: number): Promise<number> {
     return new Promise((resolve, reject) => {
-      if (this.#stopped) return reject(new Error('the node stops'))
+      if (this.#stopped) return reject(new Error('the node is shutting down'))
       this.#wanted.push({ group, resolve, reject })
       this.#start()
     })
@@ -145,7 +145,7 @@ export class Checkpointer {
     this.#parts.reclaimer.close()
     this.#timer?.cancel()
     this.#againTimer?.cancel()
-    for (const wanted of this.#wanted.splice(0)) wanted.reject(new Error('the node stops'))
+    for (const wanted of this.#wanted.splice(0)) wanted.reject(new Error('the node is shutting down'))
     await this.#chain
   }
 

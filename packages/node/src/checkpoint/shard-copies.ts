@@ -86,7 +86,10 @@ export class ShardCopies {
     if (this.#isClosed) throw stopped()
     if (this.#parts.storage.lowOnSpace) throw full()
     if (this.#open.size + this.#opening >= COPIES_MAX)
-      throw new CopyRefusedError('admin_limit', `this node is making ${COPIES_MAX} copies, and takes no more`)
+      throw new CopyRefusedError(
+        'admin_limit',
+        `this node is already serving the maximum of ${COPIES_MAX} shard copies`,
+      )
   }
 
   async #freeze(group: GroupId, wanted: Uint8Array): Promise<ShardCopy> {
@@ -136,7 +139,12 @@ export class ShardCopies {
       for (const copy of this.#open) {
         if (this.#parts.storage.lowOnSpace) void copy.end(full())
         else if (copy.idleMs > IDLE_MS)
-          void copy.end(new CopyRefusedError('TIMEOUT', `nobody asked for more within ${IDLE_MS / 1_000} s`))
+          void copy.end(
+            new CopyRefusedError(
+              'TIMEOUT',
+              `the shard copy was closed after ${IDLE_MS / 1_000} s without a read`,
+            ),
+          )
       }
       if (this.#open.size > 0 && !this.#isClosed) this.#look()
     })
@@ -201,7 +209,7 @@ export class ShardCopy {
 
   /** Is called by whoever asked for the copy, and needs no more of it. */
   close(): void {
-    void this.end(new CopyRefusedError('CLOSED', 'the copy was ended'))
+    void this.end(new CopyRefusedError('CLOSED', 'the shard copy was closed'))
   }
 
   /** Gives the view back. `reason` is what whoever asks for more hears. */
@@ -217,7 +225,8 @@ export class ShardCopy {
 
   /** Reads rows until `isEnough` says so, or until there are no more. */
   async #read(isEnough: () => boolean): Promise<void> {
-    if (this.#isReading) throw new CopyRefusedError('admin_limit', 'the copy is being read already')
+    if (this.#isReading)
+      throw new CopyRefusedError('admin_limit', 'another read of this shard copy is in progress')
     this.#isReading = true
     try {
       while (this.#end === null && !isEnough() && !this.#frozen.isEnded) await this.#step()
@@ -244,8 +253,11 @@ export class ShardCopy {
   }
 }
 
-const stopped = (): CopyRefusedError => new CopyRefusedError('CLOSED', 'the node stops')
+const stopped = (): CopyRefusedError => new CopyRefusedError('CLOSED', 'the node is shutting down')
 const full = (): CopyRefusedError =>
-  new CopyRefusedError('DISK_FULL', 'the disk is low on space, and a copy keeps old files from being deleted')
+  new CopyRefusedError(
+    'DISK_FULL',
+    'cannot copy a shard while the disk is low on space: an open copy keeps old files from being deleted',
+  )
 const gone = (group: GroupId): CopyRefusedError =>
-  new CopyRefusedError('NOT_LEADER', `the replica of shard ${group} here has ended`)
+  new CopyRefusedError('NOT_LEADER', `this node no longer has a running replica of shard ${group}`)

@@ -25,7 +25,7 @@ export class FlightFiles {
   async write(name: string, bytes: Uint8Array): Promise<string> {
     const path = `${this.#directory}/${name}`
     if (this.#isLow() || this.#disk.freeBytes(this.#dataDirectory) < FREE_FACTOR * bytes.length)
-      throw new Error(`too little space is free for a recording of ${bytes.length} bytes`)
+      throw new Error(`not enough free disk space for a recording of ${bytes.length} bytes`)
     this.#disk.makeDirectory(this.#directory)
     const file = this.#disk.create(path)
     let isWhole = false

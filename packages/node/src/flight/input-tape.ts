@@ -233,12 +233,12 @@ function readRow(rows: Float64Array, at: number): Input {
       return { type: 'message', from: value(0), message, ...moment }
     }
     default:
-      throw new Error(`a row of kind ${rows[at + 2]}`)
+      throw new Error(`unknown row kind ${rows[at + 2]} in the input tape`)
   }
 }
 
 function number(rows: Float64Array, at: number): number {
   const value = rows[at]
-  if (value === undefined) throw new Error('a row beyond the end of the tape')
+  if (value === undefined) throw new Error('read past the end of the input tape')
   return value
 }

@@ -86,12 +86,12 @@ export function encodeRecording(recording: Recording): Uint8Array {
 export function decodeRecording(bytes: Uint8Array): Recording {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   if (buffer.length < HEAD_BYTES || buffer.toString('latin1', 0, MAGIC.length) !== MAGIC)
-    throw new BadRecordingError('this is no flight recording of a version that this program reads')
+    throw new BadRecordingError('not a flight recording, or its format version is not supported')
   const body = buffer.subarray(HEAD_BYTES)
   if (zlib.crc32(body) !== buffer.readUInt32LE(MAGIC.length))
-    throw new BadRecordingError('the recording is damaged: its checksum does not fit')
+    throw new BadRecordingError('the recording is damaged: checksum mismatch')
   const decoded: unknown = packr.unpack(body)
   if (typeof decoded !== 'object' || decoded === null || !('core' in decoded) || !('machine' in decoded))
-    throw new BadRecordingError('the recording lacks its parts')
+    throw new BadRecordingError('the recording is incomplete: its "core" or "machine" field is missing')
   return decoded as Recording
 }

@@ -50,7 +50,7 @@ export function replayedStore(reads: readonly StoreRead[]): RowSource {
     const read = reads[at]
     at += 1
     if (read?.type !== type)
-      throw new BadRecordingError(`read ${at} of the store is ${read?.type ?? 'missing'}, not ${type}`)
+      throw new BadRecordingError(`recorded store read ${at} is ${read?.type ?? 'missing'}, expected ${type}`)
     return read as Extract<StoreRead, { type: Type }>
   }
   return {

@@ -96,9 +96,12 @@ export class EntrySource {
     const message = this.incoming
     const { group } = this.#parts
     if (message === null || message.message.type !== 'appendRequest')
-      throw new Error(`entry ${meta.index} of group ${group} came from nowhere`)
+      throw new Error(
+        `entry ${meta.index} of group ${group} was neither proposed here nor received in an append`,
+      )
     const payload: EntryPayload | undefined = message.payloads[meta.index - message.message.previousIndex - 1]
-    if (payload === undefined) throw new Error(`append to group ${group} lacks the payload of ${meta.index}`)
+    if (payload === undefined)
+      throw new Error(`the append to group ${group} has no payload for entry ${meta.index}`)
     return {
       index: meta.index,
       term: meta.term,

@@ -360,7 +360,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
         ticket = this.#host.journal.append({ group, incarnation, kind: 'hardState', hardState })
       if (entries.length > 0)
         ticket = this.#host.journal.append({ group, incarnation, kind: 'entries', entries })
-      if (ticket === 0) throw new Error('a persist effect without anything to write')
+      if (ticket === 0) throw new Error('a persist effect has neither a hard state nor entries')
       this.#unsynced.add({ ticket, number: persist.number, after: sendAfterPersist })
       this.waitsForDisk()
       return

@@ -16,7 +16,7 @@ export function faultOfMessage(raft: KnownRaft, { from, message, payloads }: Gro
   if (fault !== null) return fault
   if (message.type === 'appendAccepted') return faultOfAcceptance(raft, message)
   if (message.type !== 'appendRequest') return null
-  if (payloads.some(({ stamp }) => stamp > limits.logTimeMsMax)) return 'a stamp out of range'
+  if (payloads.some(({ stamp }) => stamp > limits.logTimeMsMax)) return 'entry timestamp is out of range'
   return faultOfEntries(message) ?? faultOfLeader(raft, from, message.term)
 }
 
@@ -27,17 +27,18 @@ export function faultOfLed(
   term: number,
   commitIndex: number,
 ): string | null {
-  if (commitIndex > limits.logIndexMax) return 'a commit index out of range'
+  if (commitIndex > limits.logIndexMax) return 'commit index is out of range'
   return faultOfTerm(raft, term) ?? faultOfLeader(raft, leader, term)
 }
 
 /** The same for what a chunk says of its snapshot. */
 export function faultOfSnapshot(raft: KnownRaft, { term, snapshot }: SnapshotChunk): string | null {
   const { index, configuration, configurationIndex } = snapshot
-  if (index === 0 || index > limits.logIndexMax) return 'a snapshot index out of range'
-  if (snapshot.term === 0 || snapshot.term > term) return 'a snapshot of a later term than its sender'
-  if (configurationIndex > index) return 'a snapshot with a configuration from behind it'
-  if (configuration.voters.length === 0) return 'a snapshot of a group without voters'
+  if (index === 0 || index > limits.logIndexMax) return 'snapshot index is out of range'
+  if (snapshot.term === 0 || snapshot.term > term)
+    return "snapshot term is 0 or greater than the sender's term"
+  if (configurationIndex > index) return "snapshot's configuration index is greater than its last index"
+  if (configuration.voters.length === 0) return "snapshot's configuration has no voters"
   return faultOfTerm(raft, term)
 }
 
@@ -58,7 +59,7 @@ const eraOf = (term: number): number => Math.floor(term / limits.termsPerEra)
  */
 function faultOfLeader({ currentTerm, leader }: KnownRaft, from: number, term: number): string | null {
   if (term !== currentTerm || leader === null || leader === from) return null
-  return `${from} claims to lead in term ${term}, which ${leader} leads`
+  return `replica ${from} claims to lead in term ${term}, but the leader is replica ${leader}`
 }
 
 function faultOfAcceptance(
@@ -67,23 +68,23 @@ function faultOfAcceptance(
 ): string | null {
   if (raft.role !== 'leader' || message.term !== raft.currentTerm || message.matchIndex <= raft.lastIndex)
     return null
-  return `${message.matchIndex} is acknowledged, the log ends at ${raft.lastIndex}`
+  return `the peer acknowledged index ${message.matchIndex}, but the log ends at ${raft.lastIndex}`
 }
 
 function faultOfEntries({ previousTerm, entries, term }: AppendRequest): string | null {
   let before = previousTerm
-  if (before > term) return 'an append behind an entry of a later term'
+  if (before > term) return "the append's previous term is greater than the sender's term"
   for (const entry of entries) {
     if (entry.term < before || entry.term > term || entry.term === 0)
-      return 'an append with terms out of order'
-    if (entry.configuration?.voters.length === 0) return 'a configuration without voters'
+      return 'the append has entries with terms out of order'
+    if (entry.configuration?.voters.length === 0) return 'the append has a configuration without voters'
     before = entry.term
   }
   return null
 }
 
 function faultOfNumbers(message: Message): string | null {
-  return greatestIndexOf(message) > limits.logIndexMax ? 'a log index out of range' : null
+  return greatestIndexOf(message) > limits.logIndexMax ? 'log index is out of range' : null
 }
 
 function greatestIndexOf(message: Message): number {

@@ -99,9 +99,9 @@ export class Bootstrap {
     const nodes = silent.map(({ name, address }) => (name === null ? address : `${name} at ${address}`))
     const isTold = bootstrap.length + join.length > 0
     const reason = !isTold
-      ? 'the directory is blank, and neither bootstrap nor join names a cluster'
+      ? 'the data directory is empty and no cluster is configured: set bootstrap or join'
       : nodes.length === 0
-        ? 'all nodes answer, and none has taken this one in yet'
+        ? 'all nodes are reachable, but this node has not been added to the cluster yet'
         : null
     this.#parts.event({ code: 'bootstrap_waits', nodes, reason })
     if (isTold) this.#armWaits()

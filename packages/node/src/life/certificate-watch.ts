@@ -69,7 +69,7 @@ export class CertificateWatch {
     if (between === 'nodes' || credentials.isFor(this.#host)) return credentials.objections
     return [
       ...credentials.objections,
-      `clients are told to connect to ${this.#host}, which is not among its alternative names`,
+      `the advertised host ${this.#host} is not among the certificate's subject alternative names`,
     ]
   }
 }

@@ -24,15 +24,19 @@ export type CompleteOptions = NodeOptions &
 
 export function completeOptions(options: NodeOptions): CompleteOptions {
   if (!('crc32' in zlib))
-    throw new Error(`a node needs Node 20.19 or 22.2: ${process.version} lacks zlib.crc32, for its checksums`)
+    throw new Error(`Quorate needs Node 20.19+ or 22.2+: ${process.version} lacks zlib.crc32`)
   const { name, advertise, peerAdvertise, bootstrap, join } = options
   const peerListen = written(options.peerListen ?? ANY_LOOPBACK_PORT)
   for (const one of ['allowOrigins', 'tls'] as const)
     if (options.runtime !== undefined && options[one] !== undefined)
-      throw new RangeError(`${one} is for the default network, and this node was given a runtime`)
+      throw new RangeError(
+        `${one} cannot be combined with a custom runtime: it only applies to the default network`,
+      )
   const events = parseKeyspaceEvents(options.redisNotify ?? '')
   if (events === null)
-    throw new RangeError("keyspace notifications take Redis's letters, for example KEA or Ex")
+    throw new RangeError(
+      "invalid keyspace notification flags: use those of Redis's notify-keyspace-events, for example KEA or Ex",
+    )
   const isAlone = bootstrap === undefined && join === undefined
   const first = isAlone ? [{ name, address: peerListen }] : (bootstrap ?? [])
   return {

@@ -21,7 +21,8 @@ export function readFounding(storage: Storage): Founding | null {
   const bytes = storage.readFile(FOUNDING_FILE)
   if (bytes === null) return null
   const decoded: unknown = packr.unpack(bytes)
-  if (!Array.isArray(decoded)) throw new BadFrameError('the founding note is no array')
+  if (!Array.isArray(decoded))
+    throw new BadFrameError('the file "founding" in the data directory is damaged: expected an array')
   const [format, clusterId, nodes, shards, replicas, bytesMax = 0] = decoded as unknown[]
   if (
     format !== 1 ||
@@ -31,6 +32,6 @@ export function readFounding(storage: Storage): Founding | null {
     typeof replicas !== 'number' ||
     typeof bytesMax !== 'number'
   )
-    throw new BadFrameError('the founding note has another format')
+    throw new BadFrameError('the file "founding" in the data directory has an unsupported format')
   return { clusterId, nodes: nodes.map(nodeOf), shards, replicas, bytesMax }
 }

@@ -35,7 +35,9 @@ export class OwnAddress {
     this.#listens = listen
     this.#advertised = advertised
     if (advertised !== undefined && !isPlace(advertised))
-      throw new RangeError(`${this.#audience.option} ${JSON.stringify(advertised)} is no host:port to dial`)
+      throw new RangeError(
+        `${this.#audience.option} must be a host:port that others can connect to, got ${JSON.stringify(advertised)}`,
+      )
   }
 
   /** The address with the real port, once there is one. */
@@ -91,11 +93,11 @@ export class OwnAddresses {
   check(isBlank: boolean, warn: (event: NodeEvent) => void): void {
     const gaps = [this.clients.gap, this.peers.gap].filter((gap) => gap !== null)
     if (gaps.length === 0) return
-    const hint = `say where this node is reached: ${gaps.map((gap) => gap.hint).join(', ')}`
+    const hint = `set the address to advertise: ${gaps.map((gap) => gap.hint).join(', ')}`
     const addresses = gaps.map(({ address }) => address)
     if (!isBlank || this.#isAlone) return warn({ code: 'address_unknown', addresses, hint })
     const others = gaps.map(({ who }) => who).join(' and ')
-    const message = `${addresses.join(' and ')}: every address of this machine, and none that ${others} could dial`
+    const message = `${addresses.join(' and ')}: ${others} cannot connect to a wildcard address`
     throw new QuorateError('ARGUMENT_INVALID', 'not-done', message, { hint })
   }
 }

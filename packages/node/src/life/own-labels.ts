@@ -58,7 +58,7 @@ export class OwnLabels {
     if (!seen.ok) return seen
     const own = seen.view?.nodes.find((node) => node.dirId === self)
     if (seen.view == null || own === undefined)
-      return { ok: false, code: 'UNKNOWN_NODE', message: 'this node is not in the map yet' }
+      return { ok: false, code: 'UNKNOWN_NODE', message: 'this node is not in the shard map yet' }
     const wanted = Object.entries(spelledAlike(this.#labels, seen.view))
     const news = wanted.filter(([name, value]) => own.labels[name] !== value)
     if (news.length === 0) return null

@@ -8,13 +8,13 @@ const MIB = 1_048_576
 /** Throws a RangeError if there is too little for the entries that the settings want in memory. Without `memory` there is no limit. */
 export function ownMemorySizes(memory: ProcessMemory | undefined, askedBytes?: number): MemorySizes {
   if (askedBytes !== undefined && !(Number.isSafeInteger(askedBytes) && askedBytes > 0))
-    throw new RangeError(`memory is a number of bytes above 0, got ${askedBytes}`)
+    throw new RangeError(`memory must be a positive integer (bytes), got ${askedBytes}`)
   if (memory === undefined) return memorySizes(Infinity, askedBytes)
   const available = availableBytes(memory)
   const needed = baseBytes(memory.isShared) + neededBytes(askedBytes)
   if (askedBytes !== undefined && needed > available)
     throw new RangeError(
-      `${inMebibytes(askedBytes)} of memory for entries need ${inMebibytes(needed)} in all, and ${memory.containerBytes === null ? 'this machine' : 'the container'} has ${inMebibytes(available)}`,
+      `keeping ${inMebibytes(askedBytes)} of entries in memory needs ${inMebibytes(needed)} in total, but ${memory.containerBytes === null ? 'this machine' : 'the container'} has ${inMebibytes(available)}`,
     )
   return memorySizes(available - baseBytes(memory.isShared), askedBytes)
 }

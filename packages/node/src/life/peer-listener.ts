@@ -63,10 +63,10 @@ export class PeerListener implements PairsListener {
       case 'join':
         // A node outside the map may ask only for itself. Members pass on the requests of others.
         if (frame.dirId !== peer && !this.#isMember(peer))
-          throw new PeerFault('a stranger wants another directory to join')
+          throw new PeerFault('a non-member sent a join request for another node')
         // What it has proved is the name in its hello.
         if (frame.dirId === peer && frame.name !== caller.hello.name)
-          throw new PeerFault('it wants to join by another name than it said')
+          throw new PeerFault('the node name in the join request differs from the one in the handshake')
         return parts.meta.join(peer, frame)
       case 'metaReport':
         return parts.meta.reported(peer, frame.command)

@@ -54,6 +54,7 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
   }
   const { cert, key, peers = tls } = tls
   // Public authorities sign for whoever asks, and would make nodes of strangers.
-  if (peers.ca === undefined) throw new RangeError('tls needs ca, the authority of the nodes')
+  if (peers.ca === undefined)
+    throw new RangeError('tls.ca is required: set it to the CA certificate that signed the node certificates')
   return { clients: secure('clients', { cert, key }), peers: secure('nodes', peers), certificates }
 }

@@ -47,7 +47,7 @@ export class Greeting {
 
   /** Returns the hello of a new link. Its three connections say the same, but for their channel. */
   hello(to: DirId | null): PeerHello {
-    if (this.#life === null) throw new Error('a hello before the life has begun')
+    if (this.#life === null) throw new Error('cannot send a hello before the run id is assigned')
     this.#links += 1
     return {
       type: 'hello',

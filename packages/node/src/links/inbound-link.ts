@@ -75,16 +75,17 @@ export class InboundLink {
     const inbound = this.#inbound.get(channel)
     // After the end of a link its connections may still deliver frames. They are late, as the caller has a newer link or boot.
     if (inbound === undefined || this.#ended) return
-    if (!this.bound) return this.refuse('BAD_FRAME', 'a frame before all three connections were there')
+    if (!this.bound)
+      return this.refuse('BAD_FRAME', 'received a frame before all three connections were established')
     inbound.silentTicks = 0
     if (frame.type === 'probe') return this.#probe(channel, inbound, frame.sent, length)
     if (!travelsOn(frame, channel))
-      return this.refuse('BAD_FRAME', `a frame of type ${frame.type} on the ${channel} connection`)
+      return this.refuse('BAD_FRAME', `unexpected frame of type ${frame.type} on the ${channel} connection`)
     if (
       channel === 'append' &&
       inbound.received - inbound.done > limits.appendCreditBytes + limits.frameBytes
     )
-      return this.refuse('BAD_FRAME', 'more appends than there was credit for')
+      return this.refuse('BAD_FRAME', 'received more appends than the flow control credit allows')
     this.#arrived(channel, inbound, length)
     this.#parts.received(frame)
     if (channel === 'append') this.#awaitSync(inbound)
@@ -127,7 +128,7 @@ export class InboundLink {
   #probe(channel: Channel, inbound: Inbound, sent: number, length: number): void {
     // If the counts differ, the network lost frames, and the caller's count is the right one.
     if (sent - inbound.received > limits.appendCreditBytes || sent > SENT_MAX)
-      return this.refuse('BAD_FRAME', 'a count of bytes far from what has arrived')
+      return this.refuse('BAD_FRAME', 'the probe reports far more bytes sent than were received')
     this.#arrived(channel, inbound, Math.max(sent - inbound.received, 0) + length)
     if (channel === 'append') this.#awaitSync(inbound)
     this.#tell(inbound)

@@ -26,6 +26,6 @@ export async function writeLives(storage: Pick<Storage, 'writeFile'>, lives: rea
 export function decodeLives(bytes: Uint8Array): readonly Life[] {
   const decoded: unknown = packr.unpack(bytes)
   if (!Array.isArray(decoded) || decoded[0] !== FORMAT || !Array.isArray(decoded[1]))
-    throw new BadFrameError('the file of lives has another format')
+    throw new BadFrameError('the file "lives" in the data directory has an unsupported format')
   return decoded[1] as readonly Life[]
 }

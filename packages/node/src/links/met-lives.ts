@@ -51,6 +51,6 @@ export class MetLives {
 function decodeMet(bytes: Uint8Array): readonly MetLife[] {
   const decoded: unknown = packr.unpack(bytes)
   if (!Array.isArray(decoded) || decoded[0] !== FORMAT || !Array.isArray(decoded[1]))
-    throw new BadFrameError('the file of lives that were met has another format')
+    throw new BadFrameError('the file "met" in the data directory has an unsupported format')
   return decoded[1] as readonly MetLife[]
 }

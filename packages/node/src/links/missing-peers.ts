@@ -105,4 +105,4 @@ export class MissingPeers {
 }
 
 const HINT =
-  'start these nodes; if they are at other addresses now, start them or this node with a bootstrap or join list that has those'
+  'start these nodes; if their addresses have changed, restart them or this node with the new addresses in bootstrap or join'

@@ -137,13 +137,13 @@ export class OutboundChannel {
     try {
       frame = decodePeerFrame(bytes)
     } catch {
-      return this.#break('an answer that is no frame')
+      return this.#break('the reply could not be decoded')
     }
     if (frame.type === 'unwelcome') {
       this.#parts.refused(frame.code, frame.message)
       this.#break(`refused: ${frame.code}`)
     } else if (frame.type === 'progress') this.#progress(frame)
-    else if (frame.type !== 'welcome') this.#break(`an answer of type ${frame.type}`)
+    else if (frame.type !== 'welcome') this.#break(`unexpected reply of type ${frame.type}`)
     else if (this.#welcome === null) {
       this.#welcome = frame
       this.#parts.welcomed()

@@ -187,8 +187,8 @@ export class PeerAcceptor {
         ? known.link
         : this.#begin(known, hello)
     if (!link.add(hello.channel, connection)) {
-      link.refuse('BAD_FRAME', `two ${hello.channel} connections of one link`)
-      return this.#refuse(connection, 'BAD_FRAME', `two ${hello.channel} connections of one link`)
+      link.refuse('BAD_FRAME', `duplicate ${hello.channel} connection for this link`)
+      return this.#refuse(connection, 'BAD_FRAME', `duplicate ${hello.channel} connection for this link`)
     }
     const own = this.#parts.identity()
     const protocol = agreeProtocol(hello.protocolMin, hello.protocolMax) ?? PROTOCOL_VERSION_MAX
@@ -213,14 +213,15 @@ export class PeerAcceptor {
     if (unproved !== null) {
       const { name } = hello
       this.#audit.tell({ code: 'peer_unproved', by: null, from: remote, name, certificateOf: nodeNames })
-      return ['WRONG_NODE', `your certificate does not speak for ${unproved}`]
+      return ['WRONG_NODE', `your certificate is not valid for ${unproved}`]
     }
     if (hello.clusterId !== null && own.clusterId !== null && hello.clusterId !== own.clusterId)
       return ['WRONG_CLUSTER', `this node belongs to cluster ${own.clusterId}`]
     if (this.#parts.map.isRemoved(hello.dirId)) return ['REMOVED', REMOVED]
     if (this.#isTooOld(hello)) return ['PROTOCOL_VERSION', TOO_OLD]
-    if (hello.dirId === own.dirId) return ['WRONG_NODE', 'a node does not talk to itself']
-    if (hello.to !== null && hello.to !== own.dirId) return ['WRONG_NODE', `this is ${own.dirId}`]
+    if (hello.dirId === own.dirId) return ['WRONG_NODE', 'a node cannot connect to itself']
+    if (hello.to !== null && hello.to !== own.dirId)
+      return ['WRONG_NODE', `connected to the wrong node: its directory id is ${own.dirId}`]
     if (known !== undefined && isOldCopy(hello, known)) return ['RESTORED', restored(known.boot)]
     return null
   }
@@ -319,9 +320,10 @@ function isOldCopy(hello: PeerHello, known: KnownPeer): boolean {
   return recoveredLog < known.syncedLog
 }
 
-const VERSIONS = `this node speaks versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`
-const TOO_OLD = 'this cluster uses what the version of this node does not know: upgrade it'
-const REMOVED = 'this directory was removed from the cluster: a node that comes back needs an empty one'
+const VERSIONS = `this node supports protocol versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`
+const TOO_OLD = "the cluster uses features that this node's version does not support: upgrade it"
+const REMOVED =
+  'this directory was removed from the cluster: to rejoin, start the node with an empty data directory'
 
 const restored = (boot: number): string =>
-  `this directory was met with boot ${boot}, in a life or with a log that it does not know: it is an old copy`
+  `this data directory is an old copy: it lacks state that a peer saw during boot ${boot} of this node`

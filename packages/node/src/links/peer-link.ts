@@ -132,7 +132,7 @@ export class PeerLink {
     const wasReady = this.ready
     this.#end()
     this.#backoffMs = REDIAL_MS_MIN
-    if (wasReady) this.#parts.lost('a newer life of the peer is there')
+    if (wasReady) this.#parts.lost('the peer has restarted')
     this.#dial()
   }
 
@@ -228,7 +228,7 @@ export class PeerLink {
     if (trio !== this.#trio || first === null || second === null || third === null) return
     // Another process may have taken over the address between two welcomes.
     if ([second, third].some(({ dirId, boot }) => dirId !== first.dirId || boot !== first.boot))
-      return this.#broken(trio, 'not one node answered, but several')
+      return this.#broken(trio, 'the connections of one link reached different nodes')
     for (const { nodeNames } of [control, append, bulk]) {
       const mistake = this.#parts.mistaken?.(first, nodeNames) ?? null
       if (mistake !== null) return this.#broken(trio, mistake)
@@ -242,8 +242,8 @@ export class PeerLink {
   /** Returns why the link is over, null if it is not. None of its three connections may be silent. */
   #silence(trio: Trio, now: number): string | null {
     trio.probes += 1
-    if (!trio.ready) return trio.probes * PROBE_MS >= GREETING_MS ? 'no welcome' : null
-    for (const channel of channels) if (!trio.connections[channel].probe(now)) return `${channel}: silent`
+    if (!trio.ready) return trio.probes * PROBE_MS >= GREETING_MS ? 'handshake timed out' : null
+    for (const channel of channels) if (!trio.connections[channel].probe(now)) return `${channel}: timed out`
     return null
   }
 

@@ -32,7 +32,7 @@ export class PeerPlaces {
   next(): string {
     const { likely } = this
     const address = likely[this.#dials % likely.length]
-    if (address === undefined) throw new Error('a peer without an address')
+    if (address === undefined) throw new Error('no address is known for the peer')
     this.#dials += 1
     return address
   }

@@ -96,14 +96,16 @@ export class Peer {
    * the peer.
    */
   #mistaken({ dirId, boot }: Welcome): string | null {
-    if (dirId !== this.#node.dirId) return `${dirId} answered`
-    return boot < this.#acceptor.bootOf(dirId) ? `an earlier life answered, of boot ${boot}` : null
+    if (dirId !== this.#node.dirId) return `a different node answered (directory id ${dirId})`
+    return boot < this.#acceptor.bootOf(dirId)
+      ? `an outdated instance of the peer answered (boot ${boot})`
+      : null
   }
 
   #unproved(proved: readonly string[] | undefined): string | null {
     const { dirId, name } = this.#node
     const unproved = unprovedName(proved, { name: null, dirId, mapped: name })
-    return unproved === null ? null : `its certificate does not speak for ${unproved}`
+    return unproved === null ? null : `the peer's certificate is not valid for ${unproved}`
   }
 
   #welcomed(): void {

@@ -122,8 +122,7 @@ export class LockKeeper {
     waiter.reply = reply
     this.#unanswered.delete(waiter)
     if (reply.asker.add(waiter)) this.#confirm(waiter)
-    else
-      this.#fail(waiter, 'lock_limit', 'too many claims wait for locks, of this connection or at this node')
+    else this.#fail(waiter, 'lock_limit', 'too many lock requests are waiting on this connection or node')
   }
 
   /** Renews the lock if it has this token. Call it only after a read that began after the question had arrived. */
@@ -235,7 +234,8 @@ export class LockKeeper {
     const claim = entry?.value.type === 'bytes' ? lockClaimIn(entry.value.bytes) : null
     this.changed(entry && claim && { version: entry.version, claim })
     if (entry === null || claim !== null) return
-    for (const waiter of this.#line.all()) this.#fail(waiter, 'NOT_A_LOCK', 'the key has an ordinary value')
+    for (const waiter of this.#line.all())
+      this.#fail(waiter, 'NOT_A_LOCK', 'the key holds an ordinary value, not a lock')
   }
 
   // Decisions.

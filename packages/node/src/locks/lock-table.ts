@@ -203,9 +203,9 @@ export class LockTable implements KeeperTable {
   limitAgainst(key: Uint8Array, claim: LockClaim): ReturnType<KeeperTable['limitAgainst']> {
     const { names, shard } = this.#parts
     if (names.size >= SHARD_LOCKS_MAX)
-      return { reason: 'lock_limit', message: `the shard holds ${SHARD_LOCKS_MAX} locks` }
+      return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }
     if (shard.hasRoomForLock(key.length + encodeLockValue(claim).length)) return null
-    const message = `locks and entries with evict: false fill their tenth of maxBytes, and the shard's ${names.size} locks fill the reserve for locks`
+    const message = `locks and entries with evict: false have reached their limit (10% of maxBytes), and the shard's ${names.size} locks have used up the space reserved for locks`
     return { reason: 'protected_entries', message }
   }
 

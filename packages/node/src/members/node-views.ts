@@ -47,13 +47,13 @@ export class NodeViews {
         .join(', ')
     const older = names((known) => known !== null && known < level)
     if (older !== '') {
-      const message = `${older} must be upgraded first: an older version does not know this`
+      const message = `${older} must be upgraded first: older versions do not support this feature`
       return { ok: false, code: 'MIXED_VERSIONS', message }
     }
     // Such a node has just lost its connection, and says hello or is silent in a moment. Until then the operation is tried again.
     const unknown = names((known) => known === null)
     if (unknown === '') return null
-    return { ok: false, code: 'NO_LEADER', message: `${unknown} has not said its version yet` }
+    return { ok: false, code: 'NO_LEADER', message: `the version of ${unknown} is not known yet` }
   }
 
   /** Returns null if the node has not said hello. */

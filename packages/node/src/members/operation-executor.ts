@@ -68,7 +68,7 @@ export class OperationExecutor {
 
   #forecast({ group, maxBytes }: Extract<Operation, { do: 'forecast' }>): OperationAnswer {
     const forecast = this.#parts.replicas.get(group)?.shard?.forecast(maxBytes) ?? null
-    if (forecast === null) return refusal('NO_LEADER', `shard ${group} has no leader here`)
+    if (forecast === null) return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)
     return { ok: true, view: null, forecast }
   }
 
@@ -83,12 +83,13 @@ export class OperationExecutor {
     const shards = map.groups.flatMap(({ group }) => (group === META_GROUP ? [] : group))
     const total = await this.#forecastOf(shards, maxBytes)
     // With the code NO_LEADER the whole operation would be tried again: the meta group has a leader.
-    if ('ok' in total) return refusal('UNSAFE', `nobody can tell what that would evict: ${total.message}`)
+    if ('ok' in total)
+      return refusal('UNSAFE', `cannot estimate how much the new limit would evict: ${total.message}`)
     const keeps = plan.plan.maxBytes ?? map.bytesMax
     const isLess = maxBytes > 0 && (keeps === 0 || maxBytes < keeps)
     if (isLess && maxBytes < total.maxBytesLeast) {
-      const why = 'of which entries with evict: false may take a tenth'
-      return refusal('UNSAFE', `maxBytes must be at least ${total.maxBytesLeast}, ${why}, not ${maxBytes}`)
+      const why = 'entries with evict: false may use only 10% of it'
+      return refusal('UNSAFE', `maxBytes must be at least ${total.maxBytesLeast}, got ${maxBytes}: ${why}`)
     }
     return { ...answer, view: { ...answer.view, forecast: total } }
   }
@@ -165,7 +166,7 @@ export class OperationExecutor {
     if (!plan.isReadable)
       return refusal(
         'MIXED_VERSIONS',
-        'the plan is of a newer version than the node that decides: upgrade it',
+        "the cluster plan was written by a newer version: upgrade the meta group's leader",
       )
     const result: PlanResult = changePlan(map, plan.plan, change, slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
@@ -194,7 +195,7 @@ export class OperationExecutor {
         if (error.code === 'UNKNOWN_CHANGE' || error.code === 'NOTHING_TO_DO') continue
         return refusal(
           'UNKNOWN',
-          'no more moves will begin, but some that are under way may go on: do it again',
+          'no new moves will start, but some running moves may not have been cancelled: try again',
         )
       }
     }
@@ -218,7 +219,8 @@ export class OperationExecutor {
 
   /** Removes a node with all that it hosts. Shards that have lost their quorum with it have to be recovered on a machine that has a copy. */
   async #strikeOut(state: MetaState, { dirId, name }: MapNode): Promise<OperationAnswer> {
-    if (this.#parts.nodes.isHeard(dirId)) return refusal('UNSAFE', `${name} is heard: it is not lost`)
+    if (this.#parts.nodes.isHeard(dirId))
+      return refusal('UNSAFE', `${name} is still reachable, so it cannot be removed as lost`)
     await this.#parts.meta.request({ type: 'banNodes', nodes: [dirId], survivors: [] })
     return this.#view(this.#parts.meta.state ?? state, undefined)
   }
@@ -226,18 +228,23 @@ export class OperationExecutor {
   #transfer({ group, to }: Extract<Operation, { do: 'transfer' }>): OperationAnswer {
     const { map, nodes, replicas } = this.#parts
     const replica = replicas.get(group)?.replica
-    if (replica?.isLeader !== true) return refusal('NO_LEADER', `shard ${group} has no leader here`)
+    if (replica?.isLeader !== true)
+      return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)
     const { voters } = replica.raft.configuration
     const hosts = new Map(voters.map((voter) => [voter, map.node(map.nodeOf(group, voter) ?? '')]))
     const isFit = (voter: number): boolean => nodes.isFit(hosts.get(voter)?.dirId ?? '')
     if (to === undefined) {
       if (transferLeadership(replica, isFit)) return { ok: true, view: null }
-      return refusal('UNSAFE', `no other replica of shard ${group} could lead now`)
+      return refusal('UNSAFE', `no other replica of shard ${group} is eligible to lead right now`)
     }
     const [heir] = [...hosts].find(([, node]) => node?.name === to || node?.dirId === to) ?? []
-    if (heir === undefined) return refusal('UNKNOWN_NODE', `${to} hosts no voter of shard ${group}`)
+    if (heir === undefined) return refusal('UNKNOWN_NODE', `${to} has no voting replica of shard ${group}`)
     if (heir === replica.incarnation) return { ok: true, view: null }
-    if (!isFit(heir)) return refusal('UNSAFE', `${to} could not lead now`)
+    if (!isFit(heir))
+      return refusal(
+        'UNSAFE',
+        `${to} is not eligible to lead right now: it is unreachable, stopping or has a disk problem`,
+      )
     replica.transferTo(heir)
     return { ok: true, view: null }
   }
@@ -262,16 +269,16 @@ const withSessionSecret = (plan: ClusterPlan, random: Random): ClusterPlan =>
 
 /** Says in words why the meta group refused a command. */
 const explained = (code: MembershipRefusal): OperationAnswer => {
-  const [given, message] = reasons[code] ?? ['UNSAFE', `the meta group refused it: ${code}`]
+  const [given, message] = reasons[code] ?? ['UNSAFE', `the meta group refused the change: ${code}`]
   return refusal(given, message)
 }
 
 const reasons: Readonly<Partial<Record<MembershipRefusal, readonly [OperationRefusal, string]>>> = {
   NOT_LEADER: ['NO_LEADER', 'another node leads the meta group now'],
-  UNKNOWN: ['UNKNOWN', 'the leader changed meanwhile: look whether it happened, or do it again'],
-  OVERLOADED: ['OVERLOADED', 'too many changes wait'],
+  UNKNOWN: ['UNKNOWN', 'the leader changed during the operation: check whether it took effect, or try again'],
+  OVERLOADED: ['OVERLOADED', 'too many changes are queued'],
   UNKNOWN_NODE: ['UNKNOWN_NODE', 'the node has left the cluster'],
-  NOTHING_TO_DO: ['BAD_REQUEST', 'the node is leaving already'],
-  LAST_NODE: ['UNSAFE', 'it is the last node'],
-  NOTHING_LEFT: ['UNSAFE', 'a shard would have no copy any more'],
+  NOTHING_TO_DO: ['BAD_REQUEST', 'the node is already leaving the cluster'],
+  LAST_NODE: ['UNSAFE', 'cannot remove the last node'],
+  NOTHING_LEFT: ['UNSAFE', 'a shard would lose its last replica'],
 }

@@ -82,13 +82,13 @@ export class OperationRouter {
       if (this.#leads(question.group)) answer({ ok: true, view: null })
       return
     }
-    if (!this.#leads(groupOf(question))) return answer(refusal('NO_LEADER', 'another node leads now'))
+    if (!this.#leads(groupOf(question))) return answer(refusal('NO_LEADER', 'another node is the leader now'))
     executor.carryOut(question).then(answer, (error: unknown) => halt(asError(error)))
   }
 
   async #operate(operation: unknown): Promise<OperationAnswer> {
-    if (!isQuestion(operation)) return refusal('BAD_REQUEST', 'this is no operation')
-    if (this.#underWay >= UNDER_WAY_MAX) return this.#overloaded('too many operations are under way')
+    if (!isQuestion(operation)) return refusal('BAD_REQUEST', 'unknown or malformed operation')
+    if (this.#underWay >= UNDER_WAY_MAX) return this.#overloaded('too many operations are in progress')
     this.#underWay += 1
     try {
       const answer = await this.#passOn(operation)
@@ -108,7 +108,7 @@ export class OperationRouter {
   }
 
   async #passOn(operation: Question): Promise<OperationAnswer> {
-    if (operation.do === 'who') return refusal('BAD_REQUEST', 'this is no operation')
+    if (operation.do === 'who') return refusal('BAD_REQUEST', 'unknown or malformed operation')
     const group = groupOf(operation)
     const { executor } = this.#parts
     if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
@@ -123,7 +123,7 @@ export class OperationRouter {
       await this.#waits.pause(LOOK_MS)
     }
     const what = group === META_GROUP ? 'the meta group' : `shard ${group}`
-    return refusal('NO_LEADER', `nobody leads ${what} now, or only nodes of an older version do`)
+    return refusal('NO_LEADER', `${what} has no leader right now, or its leader runs an older version`)
   }
 
   /** Returns false if there is no such group. A node that does not know the map yet cannot rule a group out. */
@@ -152,10 +152,10 @@ export class OperationRouter {
     const reply = await this.#asker.ask([leader], patienceMs, frameOf(operation))
     const answer = reply === null ? null : answerIn(reply.answer)
     if (answer !== null) return answer
-    if (operation.do === 'view') return refusal('NO_LEADER', 'the node that leads did not answer')
+    if (operation.do === 'view') return refusal('NO_LEADER', 'the leader did not answer')
     return refusal(
       'UNKNOWN',
-      'the node that decides did not answer: look whether it happened, or do it again',
+      'the leader did not answer: check whether the operation took effect, or try again',
     )
   }
 }

@@ -92,18 +92,18 @@ export class SlotPlacement {
   waits(state: SlotState, views: PlacementViews): string | null {
     const { plan } = state.plan
     if (state.slots.census !== null) return waitsFor(state.slots.census)
-    if (plan.paused) return 'paused: no more slots move until it is resumed'
+    if (plan.paused) return 'paused: no more slots move until rebalancing is resumed'
     if (lastGroupOf(state) < plan.slots.lastShard && placeShard(state.map, plan, views) === null)
-      return `shard ${lastGroupOf(state) + 1} cannot be opened: it needs a node for each copy`
+      return `shard ${lastGroupOf(state) + 1} cannot be opened: not enough nodes are available for its replicas`
     for (const [pair, { until }] of this.#pauses)
       if (until > this.#ticks) {
         const seconds = Math.ceil(((until - this.#ticks) * limits.heartbeatMs) / 1_000)
-        return `slots ${pair} stood still for too long and came back: tried again in ${seconds} s`
+        return `moving slots ${pair} blocked them for too long and was rolled back: retrying in ${seconds} s`
       }
     const first = slotMoveInTheWay(state.map, state.slots.moves, plan)
     return first === null
       ? null
-      : `slots leave shard ${first.to} once those from shard ${first.from} have come to it`
+      : `slots cannot leave shard ${first.to} until it has received those from shard ${first.from}`
   }
 
   #next(state: SlotState, views: PlacementViews): MetaCommand | null {
@@ -145,8 +145,8 @@ export class SlotPlacement {
 function waitsFor({ shards, slots }: Census): string {
   const names = shards.map(({ group }) => group).join(', ')
   return slots.length === 0
-    ? `after a recovery shards are told which slots are theirs: ${names}`
-    : `after a recovery the owner of ${slots.length} slots is not known: asking shards ${names}`
+    ? `recovery: reassigning slots to shards ${names}`
+    : `recovery: querying shards ${names} to find the owner of ${slots.length} slots`
 }
 
 const pairOf = (from: GroupId, to: GroupId): string => `from shard ${from} to shard ${to}`

@@ -383,8 +383,8 @@ export class MoveRun {
     const why = move.back
       ? 'undone'
       : standsStill
-        ? 'stood still for too long'
-        : `${misfits} copies did not fit`
+        ? 'slots were frozen for too long'
+        : `the copy differed from the source ${misfits} times`
     if (this.#progress.givesBack === null) {
       // What is left of the move goes back too: whoever planned it decides when to try again.
       this.#progress.givesBack = why

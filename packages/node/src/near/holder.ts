@@ -43,7 +43,7 @@ export class Holder {
 
   /** Notes that the client is about to get a grant or a renewal. The client counts from its question, which left before `now`. */
   renew(now: number): void {
-    if (this.hasEnded) throw new Error(`holder ${this.id} of group ${this.group} is renewed after its end`)
+    if (this.hasEnded) throw new Error(`holder ${this.id} of group ${this.group} was renewed after it ended`)
     this.#trustedUntil = now + limits.nearWaitMs
   }
 

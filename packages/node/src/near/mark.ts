@@ -29,7 +29,7 @@ export class Mark {
   change(to: 'set' | 'clear'): void {
     const from = this.#phase
     if (from !== (to === 'set' ? 'clear' : 'set'))
-      throw new Error(`the mark is ${from}, and cannot become ${to}`)
+      throw new Error(`the near-cache tracking flag cannot change from '${from}' to '${to}'`)
     this.#phase = to === 'set' ? 'setting' : 'clearing'
     const { group, proposals } = this.#replica
     const requester = {

@@ -33,16 +33,16 @@ const noTopics = (): Readonly<Record<TopicKind, Map<string, Topic>>> => ({
 })
 
 const notAllowed = (what: string): QuorateError =>
-  new QuorateError('NOT_ALLOWED', 'not-done', `the token may not ${what}`)
+  new QuorateError('NOT_ALLOWED', 'not-done', `the token is not allowed to ${what}`)
 
 function checkCount(broker: Broker, count: number): void {
   if (count > NAMES_MAX)
-    throw broker.overloaded(`a connection or a command has at most ${NAMES_MAX} channels`)
+    throw broker.overloaded(`too many channels: the limit is ${NAMES_MAX} per connection or command`)
 }
 
 function checkName(name: Uint8Array): void {
   if (name.length <= TOPIC_BYTES_MAX) return
-  const reason = `a channel or a pattern has at most ${TOPIC_BYTES_MAX} bytes`
+  const reason = `a channel name or pattern must not exceed ${TOPIC_BYTES_MAX} bytes`
   throw new QuorateError('ARGUMENT_INVALID', 'not-done', reason)
 }
 
@@ -171,7 +171,7 @@ export class BrokerClient implements MessageClient {
     const before = await this.events()
     if (maySetEvents(this.#caller())) return this.#broker.setEvents(events)
     // Libraries send `CONFIG SET` at each start, with a program's token. The command succeeds if an operator has made the same setting.
-    if (events !== before) throw notAllowed('change the notifications of all keys')
+    if (events !== before) throw notAllowed('configure keyspace notifications')
   }
 
   changeToken(token: string | undefined): void {
@@ -221,7 +221,7 @@ export class BrokerClient implements MessageClient {
       throw new QuorateError(
         'VALUE_TOO_LARGE',
         'not-done',
-        `a message has at most ${limits.publishedBytes} bytes`,
+        `a message must not exceed ${limits.publishedBytes} bytes`,
       )
     if (!mayPublish(this.#caller(), message.channel)) throw notAllowed('write to this channel')
     this.#broker.checkLevel(message)

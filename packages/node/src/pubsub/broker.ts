@@ -46,7 +46,7 @@ interface Spread extends Delivery {
 
 const bytesOf = (message: ChannelMessage): number => postBytes({ type: 'message', message })
 const isLarge = ({ payload }: ChannelMessage): boolean => payload.length > limits.valueBytes
-const stops = (): QuorateError => new QuorateError('CLOSED', 'unknown', 'the node stops')
+const stops = (): QuorateError => new QuorateError('CLOSED', 'unknown', 'the node is stopping')
 
 export class Broker implements PostTargets {
   readonly topics: Topics = new Topics()
@@ -118,7 +118,7 @@ export class Broker implements PostTargets {
   /** @throws QuorateError `OVERLOADED` */
   checkRoom(message: ChannelMessage): void {
     if (this.#waitingBytes + bytesOf(message) <= WAITING_BYTES_MAX) return
-    throw this.overloaded(`at most ${WAITING_BYTES_MAX} bytes of messages wait in a node`)
+    throw this.overloaded(`the node's pub/sub queue is full (limit: ${WAITING_BYTES_MAX} bytes)`)
   }
 
   /** Counts a refusal at a limit of pub/sub, and returns its error. */
@@ -130,7 +130,7 @@ export class Broker implements PostTargets {
   /** @throws QuorateError `MIXED_VERSIONS` */
   checkLevel(message: ChannelMessage): void {
     if (!isLarge(message) || !this.#hasPeerBelow(levels.largeMessages)) return
-    const reason = `a message has at most ${limits.valueBytes} bytes until all nodes are upgraded`
+    const reason = `a message must not exceed ${limits.valueBytes} bytes until all nodes are upgraded`
     throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
   }
 
@@ -190,7 +190,7 @@ export class Broker implements PostTargets {
   async setEvents(events: number): Promise<void> {
     const { clock } = this.#parts
     if (events !== 0 && this.#hasPeerBelow(levels.messages)) {
-      const reason = 'a node runs an older release, and would not tell of the keys that it leads'
+      const reason = 'a node runs a release that does not support keyspace notifications'
       throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
     }
     const order = this.setting.next(events, clock.wallMs())

@@ -68,8 +68,8 @@ export class Topics {
     const [used, { count, bytes }] = [this.#used[family], bounds[family]]
     const wanted = names.reduce((sum, { length }) => sum + length, 0)
     if (used.count + names.length <= count && used.bytes + wanted <= bytes) return null
-    const bound = `${count} subscriptions to ${family}, whose names have at most ${bytes} bytes together`
-    return `a node takes at most ${bound}`
+    const bound = `${count} subscriptions to ${family}, with names of up to ${bytes} bytes in total`
+    return `a node accepts at most ${bound}`
   }
 
   /** Adds a receiver that the topic does not have. */

@@ -65,7 +65,7 @@ function obstacleOf(
   if (state === 'condemned') return `its replica here is condemned: ${reason ?? 'damaged'}`
   const { voters, outgoing } = configuration
   if (voters.includes(incarnation) || outgoing.includes(incarnation)) return null
-  return 'its replica here was still being filled'
+  return 'its replica here had not finished its initial sync'
 }
 
 const incarnationsOf = (hosts: readonly MapReplica[]): number[] => hosts.map(({ incarnation }) => incarnation)

@@ -106,7 +106,7 @@ export class UnsafeRecovery {
     const size = segmentBytes === undefined ? {} : { segmentBytes }
     const place = { disk, clock, timers, random, directory, name, openStateStore, ...size }
     const found = await inspectStorage(place)
-    if (found === null) throw new RecoveryRefusedError(`${directory} is no data directory of a node`)
+    if (found === null) throw new RecoveryRefusedError(`${directory} is not a Quorate data directory`)
     const map = await newestMap(found, options.askOthers)
     // Drawn, so that no answer to an earlier recovery of the same shard is taken for one to this.
     const doubt = limits.moveMax + 1 + Math.floor(random.next() * (limits.moveMax - 2))
@@ -146,7 +146,9 @@ export class UnsafeRecovery {
     const isAsSeen = (one: LostGroup): boolean =>
       now.some((other) => JSON.stringify(other) === JSON.stringify(one))
     if (!chosen.every(isAsSeen))
-      throw new RecoveryRefusedError('the node has run since its directory was read: begin again')
+      throw new RecoveryRefusedError(
+        'the node has run since its directory was inspected: start the recovery again',
+      )
     const ban = this.#ban(chosen)
     await this.#keepMap(storage, ban)
     for (const { group, incarnation, lastTerm, lastIndex } of chosen) {
@@ -217,7 +219,7 @@ const doubtSlots = (group: GroupId, move: number): Uint8Array =>
 
 async function newestMap(found: InspectedStorage, ask: RecoveryOptions['askOthers']): Promise<ShardMap> {
   const bytes = found.readFile(MAP_FILE)
-  if (bytes === null) throw new RecoveryRefusedError('this directory belongs to no cluster yet')
+  if (bytes === null) throw new RecoveryRefusedError('this directory does not belong to a cluster yet')
   const own = decodeShardMap(bytes)
   const { replicas, identity } = found
   const hasMeta = replicas.some(({ group, state }) => group === META_GROUP && state !== 'removed')
@@ -226,7 +228,7 @@ async function newestMap(found: InspectedStorage, ask: RecoveryOptions['askOther
     .filter(({ clusterId }) => clusterId === own.clusterId)
     .reduce((one, other) => (other.epoch > one.epoch ? other : one), own)
   if (newest !== own && newest.nodes.every(({ dirId }) => dirId !== identity.dirId))
-    throw new RecoveryRefusedError('the cluster has removed this node since: recover another one')
+    throw new RecoveryRefusedError('this node was removed from the cluster: run the recovery on another node')
   return newest
 }
 
@@ -235,9 +237,10 @@ function lostIds({ nodes }: ShardMap, lost: readonly string[], self: DirId): Rea
     const node = nodes.find((one) => one.name === name)
     if (node === undefined)
       throw new RecoveryRefusedError(
-        `there is no node ${name}, only ${nodes.map((one) => one.name).join(', ')}`,
+        `there is no node ${name}; known nodes: ${nodes.map((one) => one.name).join(', ')}`,
       )
-    if (node.dirId === self) throw new RecoveryRefusedError(`${name} is the node whose directory this is`)
+    if (node.dirId === self)
+      throw new RecoveryRefusedError(`${name} cannot be listed as lost: it owns this data directory`)
     return node.dirId
   })
   return new Set(ids)

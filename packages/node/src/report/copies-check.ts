@@ -8,12 +8,12 @@ import type { ReadinessCheck } from '../status.ts'
 const NAMED_GROUPS = 5
 
 const whyNot: Readonly<Record<MissingCopy['prospect'], string>> = {
-  coming: 'a copy is on its way, or will be',
-  noMajority: 'nothing can be copied before a majority of their nodes is back',
-  outage: 'none is replaced, as more than a third of the nodes are away',
-  paused: 'none comes, as moves are paused',
-  ordered: 'none comes by itself, as --replace-after is 0',
-  nobody: 'no other node could take one',
+  coming: 'a new copy is pending or in progress',
+  noMajority: 'copying cannot start until a majority of their nodes is back',
+  outage: 'replacement is suspended because more than a third of the nodes are unreachable',
+  paused: 'copies are not replaced while moves are paused',
+  ordered: 'copies are not replaced automatically because --replace-after is 0',
+  nobody: 'no other node can host a copy',
 }
 
 export function copiesCheck(map: ShardMap, missing: readonly MissingCopy[]): ReadinessCheck {
@@ -23,13 +23,13 @@ export function copiesCheck(map: ShardMap, missing: readonly MissingCopy[]): Rea
   const prospect = (['noMajority', 'outage'] as const).find((one) => told.some((of) => of.prospect === one))
   const shown = prospect === undefined ? told : told.filter((one) => one.prospect === prospect)
   const [first] = shown
-  if (first === undefined) return { name: 'copies', ok: true, detail: 'every shard has its copies' }
+  if (first === undefined) return { name: 'copies', ok: true, detail: 'every shard is fully replicated' }
   const groups = shown.map(({ group }) => (group === META_GROUP ? 'the meta group' : `shard ${group}`))
   const named = groups.slice(0, NAMED_GROUPS).join(', ')
   const more = groups.length > NAMED_GROUPS ? ` and ${groups.length - NAMED_GROUPS} more` : ''
   const absent = [...new Set(shown.flatMap((one) => one.absent))].map((node) => nameOf(map, node))
   const away =
-    absent.length === 0 ? '' : ` while ${absent.join(', ')} ${absent.length === 1 ? 'is' : 'are'} away`
+    absent.length === 0 ? '' : ` while ${absent.join(', ')} ${absent.length === 1 ? 'is' : 'are'} unreachable`
   const detail = `${named}${more} ${groups.length === 1 ? 'has' : 'have'} too few copies${away}: ${whyNot[first.prospect]}`
   return { name: 'copies', ok: waits.length === 0, detail }
 }

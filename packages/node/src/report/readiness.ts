@@ -70,12 +70,18 @@ export function readinessOf(facts: ReadinessFacts): ReadinessCheck[] {
   const isAlone = !(map?.nodes ?? []).some((node) => node.dirId !== dirId && isHeard(node.dirId))
   return [
     storageCheck(facts),
-    healthCheck('cluster', clusterId !== null, clusterId ?? 'belongs to none yet'),
+    healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
     ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
     // A node that hosts nothing misses no leader when it is cut off. It could send clients only to where it hears nobody.
     ...(formed && groups.size === 0
-      ? [healthCheck('peers', !isAlone, isAlone ? 'hears no other node' : 'heard; it hosts no shard')]
+      ? [
+          healthCheck(
+            'peers',
+            !isAlone,
+            isAlone ? 'cannot reach any other node' : 'reachable; this node hosts no shard',
+          ),
+        ]
       : []),
     ...(formed && !isAlone && (facts.isFilling || !hostsShards) ? [copiesCheck(map, facts.missing())] : []),
     ...[...groups]
@@ -86,7 +92,7 @@ export function readinessOf(facts: ReadinessFacts): ReadinessCheck[] {
 
 function storageCheck({ lowOnSpace, mayLead }: ReadinessFacts): ReadinessCheck {
   if (lowOnSpace) return healthCheck('storage', false, 'low on space: writes are refused')
-  return healthCheck('storage', mayLead, mayLead ? 'writes' : 'a write or sync does not end')
+  return healthCheck('storage', mayLead, mayLead ? 'writable' : 'a disk write or sync is stalled')
 }
 
 function groupCheck(
@@ -98,11 +104,11 @@ function groupCheck(
   const buried = condemned.find((one) => one.group === group)
   const found = replicaCheck(group, replica === undefined ? undefined : standingOf(replica))
   const { name } = found
-  if (isArriving) return healthCheck(name, true, 'a copy is on its way here')
+  if (isArriving) return healthCheck(name, true, 'being copied to this node')
   if (replica === undefined && buried !== undefined)
-    return healthCheck(name, false, `condemned: ${buried.reason ?? 'no reason known'}`)
+    return healthCheck(name, false, `condemned: ${buried.reason ?? 'unknown reason'}`)
   // If the next node were restarted now, this replica might have to lead, and would answer nothing until it has applied its log.
-  if (found.ok && !hasCaughtUp(group)) return healthCheck(name, false, 'applies what its log holds')
+  if (found.ok && !hasCaughtUp(group)) return healthCheck(name, false, 'still applying its log')
   return found
 }
 

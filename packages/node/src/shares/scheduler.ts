@@ -85,7 +85,7 @@ export class Scheduler {
     if (period === this.#period) client.current -= cost
     else client.previous -= cost
     this.#underWay -= cost
-    assert(client.current >= 0 && client.previous >= 0, 'a request has ended twice')
+    assert(client.current >= 0 && client.previous >= 0, 'a request was completed twice')
   }
 
   /** Resumes waiting connections while the port has room: the tokens in turn, and the connections of a token in turn. */

@@ -14,15 +14,15 @@ interface Measure {
 const measures: readonly Measure[] = [
   { title: 'reads per second', valueOf: ({ readsPerSecond }) => readsPerSecond, textOf: short },
   { title: 'writes per second', valueOf: ({ writesPerSecond }) => writesPerSecond, textOf: short },
-  { title: 'a request takes', valueOf: ({ requestMs }) => requestMs, textOf: milliseconds },
-  { title: 'the event loop is busy', valueOf: ({ busy }) => busy, textOf: percent },
-  { title: 'a write to the disk takes', valueOf: ({ diskMs }) => diskMs, textOf: milliseconds },
+  { title: 'request latency', valueOf: ({ requestMs }) => requestMs, textOf: milliseconds },
+  { title: 'event loop utilization', valueOf: ({ busy }) => busy, textOf: percent },
+  { title: 'disk write latency', valueOf: ({ diskMs }) => diskMs, textOf: milliseconds },
   { title: 'memory', valueOf: ({ memoryBytes }) => memoryBytes, textOf: bytes },
 ]
 
 export function Charts({ moments }: { readonly moments: readonly Moment[] }): Markup {
   const times = moments.map(({ at }) => at)
-  return html`<section aria-label="the last minutes" class="charts">
+  return html`<section aria-label="the last five minutes" class="charts">
     ${measures.map(
       ({ title, valueOf, textOf }) =>
         html`<${Chart}
@@ -51,7 +51,7 @@ export function Load({ moments, onOrder }: LoadProps): Markup | null {
   const { isOn, done, failed, waitingMs } = load
   const times = moments.map(({ at }) => at)
   return html`<section aria-labelledby="load">
-    <h2 id="load">A small load</h2>
+    <h2 id="load">Demo load</h2>
     <p class="note">
       Switch the load on, then kill one node, even the one that leads the shards. Operations wait for a
       moment, and none fails. They fail only when a shard loses most of its copies.
@@ -64,7 +64,7 @@ export function Load({ moments, onOrder }: LoadProps): Markup | null {
           checked=${isOn}
           onClick=${() => onOrder(`load?on=${String(!isOn)}`)}
         />
-        write and read a few keys all the time
+        write and read a few keys continuously
       </label>
       <output>
         ${short(done)} succeeded, <b class=${failed > 0 ? 'wrong' : 'right'}>${failed} failed</b>

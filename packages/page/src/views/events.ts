@@ -13,7 +13,7 @@ export function Events({ events }: { readonly events: readonly LoggedEvent[] }):
     <h2 id="events">What happened</h2>
     <p class="search">
       <label>
-        with the words ${' '}
+        filter ${' '}
         <input
           type="search"
           value=${text}
@@ -21,7 +21,8 @@ export function Events({ events }: { readonly events: readonly LoggedEvent[] }):
         />
       </label>
       <label>
-        <input type="checkbox" checked=${isTrouble} onClick=${() => setIsTrouble(!isTrouble)} /> only trouble
+        <input type="checkbox" checked=${isTrouble} onClick=${() => setIsTrouble(!isTrouble)} /> only warnings
+        and errors
       </label>
     </p>
     <ol class="events">
@@ -33,7 +34,7 @@ export function Events({ events }: { readonly events: readonly LoggedEvent[] }):
           </li>`,
       )}
     </ol>
-    ${chosen.length === 0 && html`<p>Nothing of this kind.</p>`}
-    ${more > 0 && html`<p>and ${more} earlier ones: type words to find them</p>`}
+    ${chosen.length === 0 && html`<p>No matching events.</p>`}
+    ${more > 0 && html`<p>and ${more} earlier events: use the filter to find them</p>`}
   </section>`
 }

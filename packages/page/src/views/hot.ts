@@ -45,7 +45,7 @@ function Counted({ seen }: { readonly seen: HotPicture }): Markup {
   const where = `${counted(shards, 'shard')} that ${nodes.join(', ')} ${nodes.length === 1 ? 'leads' : 'lead'}`
   const rate = `${short(seen.operationsPerSecond)} operations per second over ${seen.seconds.toFixed(0)} seconds`
   return html`<p role="status">
-      ${`${rate}, in the ${where}. ${Math.floor(seen.seen * 100)} % of their entries were measured; an entry takes its key, its value and 64 bytes.`}
+      ${`${rate}, in the ${where}. ${Math.floor(seen.seen * 100)} % of their entries were measured; the size of an entry is its key and value plus 64 bytes.`}
     </p>
     <div class="lists">
       <${List} title="busiest keys" rows=${seen.busiestKeys} textOf=${perSecond} />

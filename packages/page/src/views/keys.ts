@@ -34,11 +34,11 @@ export function Keys(): Markup {
   const open = (name: string): void =>
     void attempt(async () => {
       const seen = await askKey(name)
-      if (seen === null) throw new Error(`${name} is gone`)
+      if (seen === null) throw new Error(`${name} no longer exists`)
       setKey(seen)
     })
   return html`<section aria-labelledby="keys">
-    <h2 id="keys">Look at a key</h2>
+    <h2 id="keys">Inspect a key</h2>
     <form class="search" onSubmit=${begin}>
       <label>
         begins with ${' '}
@@ -72,9 +72,9 @@ function Found({ search, onOpen, onMore }: FoundProps): Markup {
         : 'in the whole cluster'
   return html`<p role="status">
       ${keys.length} ${keys.length === 1 ? 'key' : 'keys'}, ${rest}
-      ${' '}${nextSlot !== null && html`<button type="button" onClick=${onMore}>search on</button>`}
+      ${' '}${nextSlot !== null && html`<button type="button" onClick=${onMore}>continue search</button>`}
     </p>
-    ${keys.length === 0 && search.prefix.endsWith('*') && html`<p>A star is no wildcard here. Type only how the keys begin.</p>`}
+    ${keys.length === 0 && search.prefix.endsWith('*') && html`<p>Wildcards are not supported. Enter a key prefix without the star.</p>`}
     ${
       keys.length > 0 &&
       html`<div class="scroll" tabindex="0" role="region" aria-label="keys">
@@ -108,6 +108,6 @@ function Value({ of: { key, version, leftMs, value, isCut } }: { readonly of: Ke
     <h3>${key}</h3>
     <p>version ${version}, ${leftMs === null ? 'never expires' : `expires in ${span(leftMs)}`}</p>
     <pre tabindex="0">${value}</pre>
-    ${isCut && html`<p>These are its first 16 KiB. <code>quorate get</code> prints all of it.</p>`}
+    ${isCut && html`<p>Only the first 16 KiB are shown. <code>quorate get</code> prints the whole value.</p>`}
   </article>`
 }

@@ -9,9 +9,9 @@ const FULL = 'full'
 const rows: readonly (readonly [string, (node: NodePicture) => string])[] = [
   ['reads/s', ({ readsPerSecond }) => short(readsPerSecond)],
   ['writes/s', ({ writesPerSecond }) => short(writesPerSecond)],
-  ['a request takes', ({ requestMs }) => milliseconds(requestMs)],
+  ['request latency', ({ requestMs }) => milliseconds(requestMs)],
   ['event loop busy', ({ busy }) => percent(busy)],
-  ['a disk write takes', ({ diskMs, isDiskFull }) => (isDiskFull ? FULL : milliseconds(diskMs))],
+  ['disk write latency', ({ diskMs, isDiskFull }) => (isDiskFull ? FULL : milliseconds(diskMs))],
   ['memory', ({ memoryBytes }) => bytes(memoryBytes)],
   ['shards it leads', ({ leads }) => String(leads)],
 ]

@@ -17,14 +17,12 @@ export function SignIn({ isWrong, onToken }: SignInProps): Markup {
     setToken(currentTarget.value)
   return html`<form onSubmit=${submit}>
     <p role="status">
-      ${isWrong ? 'This token is not known here, or not any more.' : 'This cluster asks for a token.'}
+      ${isWrong ? 'This token is invalid or has been revoked.' : 'This cluster requires a token.'}
     </p>
     <label
       >token <input type="password" autocomplete="off" autofocus required value=${token} onInput=${take}
     /></label>
     <button>show the cluster</button>
-    <p>
-      The token stays in this tab, and goes when you close it. <code>quorate token create</code> makes one.
-    </p>
+    <p>The token is kept until you close this tab. <code>quorate token create</code> creates one.</p>
   </form>`
 }

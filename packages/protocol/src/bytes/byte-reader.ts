@@ -30,7 +30,7 @@ export class ByteReader {
         : new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength)
     this.#offset = offset
-    if (!isNatural(offset) || offset > bytes.byteLength) this.fail('an offset outside the bytes')
+    if (!isNatural(offset) || offset > bytes.byteLength) this.fail('offset out of bounds')
   }
 
   get offset(): number {
@@ -42,7 +42,7 @@ export class ByteReader {
   }
 
   fail(what: string): never {
-    throw new BadFrameError(`${what} before offset ${this.#offset} of ${this.#bytes.length}`)
+    throw new BadFrameError(`${what} (before offset ${this.#offset} of ${this.#bytes.length})`)
   }
 
   u8(): number {
@@ -59,38 +59,38 @@ export class ByteReader {
 
   natural(): number {
     const value = this.#f64()
-    if (!isNatural(value)) this.fail('not a safe integer from 0')
+    if (!isNatural(value)) this.fail('expected a non-negative safe integer')
     return value
   }
 
   positive(): number {
     const value = this.natural()
-    if (value === 0) this.fail('not a safe integer from 1')
+    if (value === 0) this.fail('expected a positive safe integer')
     return value
   }
 
   integer(): number {
     const value = this.#f64()
-    if (!isInteger(value)) this.fail('not a safe integer')
+    if (!isInteger(value)) this.fail('expected a safe integer')
     return value
   }
 
   milliseconds(): number {
     const value = this.#f64()
-    if (!isMilliseconds(value)) this.fail('not milliseconds')
+    if (!isMilliseconds(value)) this.fail('invalid time in milliseconds')
     return value
   }
 
   flag(): boolean {
     const value = this.u8()
-    if (value > 1) this.fail('a flag that is neither 0 nor 1')
+    if (value > 1) this.fail('flag must be 0 or 1')
     return value === 1
   }
 
   /** Refuses bits outside of `mask`: they have no meaning yet, and a later version may give them one. */
   flags(mask: number): number {
     const value = this.u8()
-    if ((value & ~mask) !== 0) this.fail('an unknown flag')
+    if ((value & ~mask) !== 0) this.fail('unknown flag')
     return value
   }
 
@@ -141,9 +141,9 @@ export class ByteReader {
 
   text(maxBytes: number): string {
     const length = this.u16()
-    if (length > maxBytes) this.fail('text above its limit')
+    if (length > maxBytes) this.fail('string too long')
     const text = textOf(this.view(length))
-    return text ?? this.fail('text that is not well-formed UTF-8')
+    return text ?? this.fail('invalid UTF-8')
   }
 
   identity(): string {
@@ -162,7 +162,7 @@ export class ByteReader {
   #take(length: number): number {
     const at = this.#offset
     const end = at + length
-    if (end > this.#bytes.length) this.fail(`cut short: ${length} bytes wanted`)
+    if (end > this.#bytes.length) this.fail(`truncated input: expected ${length} bytes`)
     this.#offset = end
     return at
   }

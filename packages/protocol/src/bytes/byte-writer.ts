@@ -79,27 +79,28 @@ export class ByteWriter {
 
   /** Returns a view of what was written: it changes with the writer. */
   written(start: number, end: number): Uint8Array {
-    if (start < 0 || start > end || end > this.#offset) assert.fail(`nobody wrote ${start} to ${end}`)
+    if (start < 0 || start > end || end > this.#offset)
+      assert.fail(`range ${start} to ${end} is outside the written bytes`)
     return this.#bytes.subarray(start, end)
   }
 
   /** Sets bits of an earlier `u8`. */
   setBits(at: number, bits: number): void {
-    if (at + 1 > this.#offset) assert.fail('nobody wrote the flags yet')
+    if (at + 1 > this.#offset) assert.fail('cannot set bits in a byte that has not been written')
     this.#view.setUint8(at, this.#view.getUint8(at) | bits)
   }
 
   /** Overwrites an earlier `u32`. */
   replaceU32(at: number, value: number, field: string): void {
     if (!isNatural(value) || value > U32_MAX) failNumber(value, field)
-    if (at + 4 > this.#offset) assert.fail(`nobody wrote ${field} yet`)
+    if (at + 4 > this.#offset) assert.fail(`cannot overwrite ${field} before it has been written`)
     this.#view.setUint32(at, value, true)
   }
 
   /** Overwrites an earlier `natural`. */
   replaceNatural(at: number, value: number, field: string): void {
     if (!isNatural(value)) failNumber(value, field)
-    if (at + 8 > this.#offset) assert.fail(`nobody wrote ${field} yet`)
+    if (at + 8 > this.#offset) assert.fail(`cannot overwrite ${field} before it has been written`)
     this.#view.setFloat64(at, value, true)
   }
 
@@ -112,7 +113,7 @@ export class ByteWriter {
   text(text: string, maxBytes: number, field: string): void {
     const bytes = utf8(text)
     if (!isWellFormed(text) || bytes.length > maxBytes) {
-      assert.fail(`${field} must be well-formed text of at most ${maxBytes} bytes, not ${bytes.length}`)
+      assert.fail(`${field} must be a well-formed string of at most ${maxBytes} bytes, got ${bytes.length}`)
     }
     this.u16(bytes.length, field)
     this.raw(bytes)
@@ -120,7 +121,7 @@ export class ByteWriter {
 
   /** Writes 32 hex digits as 16 bytes. */
   identity(id: string, field: string): void {
-    if (!isIdentity(id)) assert.fail(`${field} must be 32 lower-case hex digits, not ${JSON.stringify(id)}`)
+    if (!isIdentity(id)) assert.fail(`${field} must be 32 lower-case hex digits, got ${JSON.stringify(id)}`)
     this.raw(bytesOfHex(id))
   }
 
@@ -147,7 +148,7 @@ export class ByteWriter {
   }
 
   #grow(): void {
-    if (this.#offset === Number.POSITIVE_INFINITY) assert.fail('a writer was used behind its end')
+    if (this.#offset === Number.POSITIVE_INFINITY) assert.fail('ByteWriter used after finish()')
     const grown = makeScratch(Math.max(this.#offset, this.#bytes.length * 2))
     grown.bytes.set(this.#bytes)
     this.#scratch = grown
@@ -191,5 +192,5 @@ function giveBack(scratch: Scratch): void {
 }
 
 function failNumber(value: unknown, field: string): never {
-  assert.fail(`${field} does not fit its field on the wire: ${String(value)}`)
+  assert.fail(`${field} is out of range for its wire encoding: ${String(value)}`)
 }

@@ -9,24 +9,24 @@ export class FieldReader {
 
   /** `fields` must be an array of exactly `length` fields. */
   constructor(fields: unknown, length: number) {
-    if (!Array.isArray(fields)) throw new BadFrameError('not an array of fields')
+    if (!Array.isArray(fields)) throw new BadFrameError('expected an array of fields')
     this.#fields = fields
-    if (fields.length !== length) this.fail(`${length} fields expected`)
+    if (fields.length !== length) this.fail(`expected ${length} fields`)
   }
 
   fail(what: string): never {
-    throw new BadFrameError(`${what} before field ${this.#at} of ${this.#fields.length}`)
+    throw new BadFrameError(`${what} (before field ${this.#at} of ${this.#fields.length})`)
   }
 
   natural(max: number = Number.MAX_SAFE_INTEGER): number {
     const value = this.#next()
-    if (!isNatural(value) || value > max) this.fail('an integer out of range')
+    if (!isNatural(value) || value > max) this.fail('integer out of range')
     return value
   }
 
   positive(max: number = Number.MAX_SAFE_INTEGER): number {
     const value = this.natural(max)
-    if (value === 0) this.fail('an integer out of range')
+    if (value === 0) this.fail('integer out of range')
     return value
   }
 
@@ -36,16 +36,16 @@ export class FieldReader {
 
   flag(): boolean {
     const value = this.#next()
-    if (typeof value !== 'boolean') this.fail('not a boolean')
+    if (typeof value !== 'boolean') this.fail('expected a boolean')
     return value
   }
 
   /** Reads text of `minBytes` to `maxBytes` in UTF-8. */
   text(minBytes: number, maxBytes: number): string {
     const value = this.#next()
-    if (typeof value !== 'string') this.fail('not text')
+    if (typeof value !== 'string') this.fail('expected a string')
     const length = Buffer.byteLength(value)
-    if (length < minBytes || length > maxBytes) this.fail('text length out of range')
+    if (length < minBytes || length > maxBytes) this.fail('string length out of range')
     return value
   }
 
@@ -57,20 +57,20 @@ export class FieldReader {
 
   identity(): string {
     const value = this.#next()
-    if (!isIdentity(value)) this.fail('not 32 lower-case hex digits')
+    if (!isIdentity(value)) this.fail('expected 32 lower-case hex digits')
     return value
   }
 
   identityOrNull(): string | null {
     const value = this.#next()
-    if (value !== null && !isIdentity(value)) this.fail('neither nil nor 32 lower-case hex digits')
+    if (value !== null && !isIdentity(value)) this.fail('expected nil or 32 lower-case hex digits')
     return value
   }
 
   /** Reads one of `words`. */
   word<Word extends string>(words: readonly Word[]): Word {
     const value = this.#next()
-    return words.find((word) => word === value) ?? this.fail('an unknown word')
+    return words.find((word) => word === value) ?? this.fail('unknown enum value')
   }
 
   /** Reads bytes and copies them, as msgpackr returns views. */
@@ -80,19 +80,19 @@ export class FieldReader {
 
   view(): Uint8Array {
     const value = this.#next()
-    if (!(value instanceof Uint8Array)) this.fail('not binary')
+    if (!(value instanceof Uint8Array)) this.fail('expected binary data')
     return value
   }
 
   array(): readonly unknown[] {
     const value = this.#next()
-    if (!Array.isArray(value)) this.fail('not an array')
+    if (!Array.isArray(value)) this.fail('expected an array')
     return value
   }
 
   arrayOrNull(): readonly unknown[] | null {
     const value = this.#next()
-    if (value !== null && !Array.isArray(value)) this.fail('neither nil nor an array')
+    if (value !== null && !Array.isArray(value)) this.fail('expected nil or an array')
     return value as readonly unknown[] | null
   }
 

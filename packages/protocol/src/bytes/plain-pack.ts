@@ -29,8 +29,8 @@ export function packFrame(type: number, fields: readonly Plain[]): Uint8Array {
 /** Asserts that every number in a rare frame is a safe integer from 0, and every text well-formed. */
 function assertPlain(value: Plain): void {
   if (typeof value === 'number' && !isNatural(value))
-    assert.fail(`not a safe integer from 0: ${String(value)}`)
-  if (typeof value === 'string' && !isWellFormed(value)) assert.fail('text with a lone surrogate')
+    assert.fail(`expected a non-negative safe integer, got ${String(value)}`)
+  if (typeof value === 'string' && !isWellFormed(value)) assert.fail('string contains a lone surrogate')
   if (Array.isArray(value)) value.forEach(assertPlain)
 }
 
@@ -47,7 +47,7 @@ export function unpackFrame(bytes: Uint8Array): unknown {
   try {
     return packr.unpack(Buffer.from(bytes.buffer, bytes.byteOffset + 1, bytes.byteLength - 1))
   } catch (error) {
-    throw new BadFrameError('not MessagePack', { cause: error })
+    throw new BadFrameError('invalid MessagePack', { cause: error })
   }
 }
 
@@ -55,7 +55,7 @@ export function unpackFrame(bytes: Uint8Array): unknown {
 function walk(reader: ByteReader, depth: number): void {
   const token = reader.u8()
   if (token < 0x80 || token >= 0xe0) return
-  if (token < 0x90) reader.fail('a MessagePack map')
+  if (token < 0x90) reader.fail('MessagePack maps are not allowed in a frame')
   if (token < 0xa0) walkArray(reader, token & 0x0f, depth)
   else if (token < 0xc0) walkText(reader, token & 0x1f)
   else walkToken(reader, token, depth)
@@ -95,7 +95,7 @@ function walkToken(reader: ByteReader, token: number, depth: number): void {
       walkArray(reader, bigEndian(reader, 2 << (token - 0xdc)), depth)
       return
     default:
-      reader.fail('a MessagePack type that has no place in a frame')
+      reader.fail('unsupported MessagePack type')
   }
 }
 
@@ -105,7 +105,7 @@ function walkArray(reader: ByteReader, length: number, depth: number): void {
 }
 
 function walkText(reader: ByteReader, length: number): void {
-  if (!isUtf8(reader.view(length))) reader.fail('text that is not well-formed UTF-8')
+  if (!isUtf8(reader.view(length))) reader.fail('invalid UTF-8')
 }
 
 function bigEndian(reader: ByteReader, length: number): number {

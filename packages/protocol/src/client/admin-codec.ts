@@ -50,7 +50,7 @@ function requestOf(
   if (action === 'cancel' && node === undefined) return { action, group, change }
   if (action === 'remove' && node !== undefined && nodes.length === 1 && group === 0 && change === 0)
     return { action, node }
-  return fields.fail(`fields that do not belong to ${action}`)
+  return fields.fail(`invalid fields for the admin action ${action}`)
 }
 
 export function encodeAdminAnswer({ requestId, change, reason }: AdminAnswer): Uint8Array {

@@ -39,7 +39,8 @@ export class ChangeChunk {
 
   /** Appends the bytes that `encodeWatchRecord` would make, and returns where they start. The record has to fit. */
   add(change: TaggedChange): number {
-    if (changeBytes(change) > this.room) assert.fail(`no room for ${changeBytes(change)} bytes`)
+    if (changeBytes(change) > this.room)
+      assert.fail(`a record of ${changeBytes(change)} bytes does not fit in the chunk`)
     const writer = this.#writer
     const start = writer.length
     writeRecordHead(writer, change)

@@ -112,7 +112,7 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
     case clientFrameTypes.unwatch:
       return decodeWatchRequest('unwatch', bytes)
     default:
-      throw new BadFrameError('an unknown type of client frame')
+      throw new BadFrameError('unknown client frame type')
   }
 }
 
@@ -131,7 +131,7 @@ function decodeHello(bytes: Uint8Array): ClientFrame {
   const fields = new FieldReader(unpackFrame(bytes), 4)
   const protocolMin = fields.positive()
   const protocolMax = fields.positive()
-  if (protocolMin > protocolMax) fields.fail('an empty range of versions')
+  if (protocolMin > protocolMax) fields.fail('protocolMin is greater than protocolMax')
   const clusterId = fields.identityOrNull()
   return { type: 'hello', protocolMin, protocolMax, clusterId, features: fields.u32() }
 }
@@ -160,16 +160,18 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
   if (near !== undefined) writeNearHead(writer, how, near.remembers)
   else if (how !== null) writeHow(writer, how)
   const { group, keys } = request.section
-  if (keys.length === 0 || keys.length > limits.sectionCommands) assert.fail(`a read of ${keys.length} keys`)
+  if (keys.length === 0 || keys.length > limits.sectionCommands)
+    assert.fail(`key count of a read out of range: ${keys.length}`)
   writer.u32(group, 'group')
   writer.u16(keys.length, 'keys')
   for (const key of keys) {
-    if (key.length === 0 || key.length > limits.keyBytes) assert.fail(`a key of ${key.length} bytes`)
+    if (key.length === 0 || key.length > limits.keyBytes)
+      assert.fail(`key length out of range: ${key.length} bytes`)
     writer.u16(key.length, 'key length')
     writer.raw(key)
   }
   if (near === undefined) return
-  assert.equal(near.versions.length, keys.length, 'one version for each key')
+  assert.equal(near.versions.length, keys.length, 'expected one version per key')
   for (const version of near.versions) writer.natural(version, 'known version')
 }
 
@@ -196,7 +198,7 @@ export function writeHow(writer: ByteWriter, how: RelaxedRead): void {
 
 /** Writes what a near read has in front of its group. */
 export function writeNearHead(writer: ByteWriter, how: RelaxedRead | null, remembers: boolean): void {
-  assert.ok(!remembers || how?.consistency === 'lease', 'only a lease read may be remembered')
+  assert.ok(!remembers || how?.consistency === 'lease', 'only a lease read may request key tracking')
   if (how === null) writer.u8(LINEARIZABLE, 'consistency')
   else writeHow(writer, how)
   writer.flag(remembers)
@@ -218,7 +220,7 @@ function readRequest(reader: ByteReader): ClientRequest {
     case WRITE: {
       const group = reader.u32()
       const length = reader.u32()
-      if (length > limits.sectionBytes) reader.fail('a section above its limit')
+      if (length > limits.sectionBytes) reader.fail('section too large')
       return { type: 'write', requestId, group, section: reader.view(length) }
     }
     case READ:
@@ -232,7 +234,7 @@ function readRequest(reader: ByteReader): ClientRequest {
     case SCAN:
       return { type: 'scan', requestId, section: readScanSection(reader) }
     default:
-      return reader.fail('an unknown type of request')
+      return reader.fail('unknown request type')
   }
 }
 
@@ -240,7 +242,7 @@ function readNearRead(reader: ByteReader, requestId: number): ClientRequest {
   const consistency = reader.u8()
   const how = consistency === LINEARIZABLE ? null : readHow(reader, consistency)
   const remembers = reader.flag()
-  if (remembers && consistency !== LEASE) reader.fail('only a lease read may be remembered')
+  if (remembers && consistency !== LEASE) reader.fail('only a lease read may request key tracking')
   const section = readReadSection(reader)
   const near = { versions: section.keys.map(() => reader.natural()), remembers }
   return how === null
@@ -255,18 +257,18 @@ function readHow(reader: ByteReader, consistency: number): RelaxedRead {
     case STALE:
       return { consistency: 'stale', maxAge: reader.flag() ? reader.milliseconds() : null }
     default:
-      return reader.fail('an unknown consistency')
+      return reader.fail('unknown consistency level')
   }
 }
 
 function readReadSection(reader: ByteReader): ReadSection {
   const group = reader.u32()
   const count = reader.u16()
-  if (count === 0 || count > limits.sectionCommands) reader.fail('a number of keys out of range')
+  if (count === 0 || count > limits.sectionCommands) reader.fail('number of keys out of range')
   const keys: Uint8Array[] = []
   for (let left = count; left > 0; left -= 1) {
     const length = reader.u16()
-    if (length === 0 || length > limits.keyBytes) reader.fail('a key length out of range')
+    if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
     keys.push(reader.slice(length))
   }
   return { group, keys }

@@ -127,13 +127,14 @@ function readAnswer(type: CopyAnswer['type'], array: readonly unknown[]): CopyAn
 
 function readSlots(fields: FieldReader): Uint8Array {
   const slots = fields.copy()
-  return slots.length === SLOT_BITS_BYTES ? slots : fields.fail('slots of another length')
+  return slots.length === SLOT_BITS_BYTES ? slots : fields.fail('slot bitmap has the wrong length')
 }
 
 function encodeEntries(entries: readonly CopiedEntry[]): Uint8Array {
   const writer = new ByteWriter(entries.reduce((sum, entry) => sum + copiedEntryBytes(entry), 0))
   for (const { key, value, version, expiresAt, pinned } of entries) {
-    if (key.length === 0 || key.length > limits.keyBytes) assert.fail(`a key of ${key.length} bytes`)
+    if (key.length === 0 || key.length > limits.keyBytes)
+      assert.fail(`key length out of range: ${key.length} bytes`)
     writer.positive(version, 'version')
     writer.natural(expiresAt, 'expiresAt')
     writer.flag(pinned)
@@ -155,7 +156,7 @@ function decodeEntries(bytes: Uint8Array): CopiedEntry[] {
     const pinned = reader.flag()
     const keyLength = reader.u16()
     const valueLength = reader.u32()
-    if (keyLength === 0 || keyLength > limits.keyBytes) throw new BadFrameError('a key length out of range')
+    if (keyLength === 0 || keyLength > limits.keyBytes) throw new BadFrameError('key length out of range')
     const key = reader.view(keyLength)
     const valueAt = reader.offset
     skipValue(reader, valueLength)

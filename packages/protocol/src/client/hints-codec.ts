@@ -34,6 +34,6 @@ function readHint(reader: ByteReader): SlotHint {
   const to = reader.u32()
   const leader = reader.flag() ? reader.text(limits.addressBytes) : null
   const slots = Array.from({ length: reader.u16() }, () => reader.u16())
-  if (slots.some((slot) => slot >= limits.slots)) reader.fail('a slot out of range')
+  if (slots.some((slot) => slot >= limits.slots)) reader.fail('slot out of range')
   return { from, to, leader, slots }
 }

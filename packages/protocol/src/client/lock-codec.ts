@@ -27,14 +27,14 @@ const USUAL_BYTES = 96
 export function encodeLockQuestions({ questions }: LockQuestionsFrame): Uint8Array {
   const writer = begin(clientFrameTypes.locks, questions.length)
   for (const question of questions) {
-    writer.u8(questionTypes.indexOf(question.type) + 1, 'question type')
+    writer.u8(questionTypes.indexOf(question.type) + 1, 'request type')
     writer.positive(question.number, 'number')
     writer.u32(question.group, 'group')
     writeLockKey(writer, question.key)
     if (question.type === 'renew') writer.positive(question.token, 'token')
     else writer.identity(question.id, 'claim')
     if (question.type !== 'acquire') continue
-    assert.ok(isLockTtl(question.ttl), `a lock for ${question.ttl} ms`)
+    assert.ok(isLockTtl(question.ttl), `lock ttl out of range: ${question.ttl} ms`)
     writer.u32(question.ttl, 'ttl')
     writer.text(question.holder, limits.lockHolderBytes, 'holder')
     writer.natural(question.place, 'place')
@@ -46,7 +46,7 @@ export function encodeLockQuestions({ questions }: LockQuestionsFrame): Uint8Arr
 /** The keys are copies. */
 export function decodeLockQuestions(bytes: Uint8Array): LockQuestionsFrame {
   const questions = readList(bytes, (reader): LockQuestion => {
-    const type = questionTypes[reader.u8() - 1] ?? reader.fail('an unknown question about a lock')
+    const type = questionTypes[reader.u8() - 1] ?? reader.fail('unknown lock request type')
     const head = { number: reader.positive(), group: reader.u32(), key: new Uint8Array(readLockKey(reader)) }
     return { ...head, ...readWish(reader, type) }
   })
@@ -58,7 +58,7 @@ function readWish(reader: ByteReader, type: LockWish['type']): LockWish {
   const id = reader.identity()
   if (type === 'release') return { type, id }
   const ttl = reader.u32()
-  if (!isLockTtl(ttl)) reader.fail('the ttl of a lock out of range')
+  if (!isLockTtl(ttl)) reader.fail('lock ttl out of range')
   return {
     type,
     id,
@@ -85,7 +85,7 @@ export function encodeLockAnswers({ answers }: LockAnswersFrame): Uint8Array {
 
 export function decodeLockAnswers(bytes: Uint8Array): LockAnswersFrame {
   const answers = readList(bytes, (reader): LockAnswer => {
-    const type = answerTypes[reader.u8() - 1] ?? reader.fail('an unknown answer about a lock')
+    const type = answerTypes[reader.u8() - 1] ?? reader.fail('unknown lock answer type')
     return { number: reader.positive(), ...readOutcome(reader, type) }
   })
   return { type: 'locks', answers }
@@ -108,7 +108,7 @@ function readOutcome(reader: ByteReader, type: LockOutcome['type']): LockOutcome
 }
 
 function begin(frameType: number, count: number): ByteWriter {
-  assert.ok(count <= limits.lockQuestions, `${count} locks in a frame`)
+  assert.ok(count <= limits.lockQuestions, `too many locks in one frame: ${count}`)
   const writer = new ByteWriter(USUAL_BYTES * (count + 1))
   writer.u8(frameType, 'frame type')
   writer.u16(count, 'count')
@@ -118,7 +118,7 @@ function begin(frameType: number, count: number): ByteWriter {
 function readList<Item>(bytes: Uint8Array, read: (reader: ByteReader) => Item): Item[] {
   const reader = new ByteReader(bytes, 1)
   const length = reader.u16()
-  if (length > limits.lockQuestions) reader.fail('a number of locks out of range')
+  if (length > limits.lockQuestions) reader.fail('number of locks out of range')
   const items = Array.from({ length }, () => read(reader))
   reader.end()
   return items

@@ -24,7 +24,10 @@ export function encodeNearFrame(frame: NearFrame): Uint8Array {
       writer.positive(frame.upTo, 'upTo')
       break
     case 'release':
-      assert.ok(frame.holders.length <= limits.releasedHolders, `a release of ${frame.holders.length}`)
+      assert.ok(
+        frame.holders.length <= limits.releasedHolders,
+        `too many holders in one release frame: ${frame.holders.length}`,
+      )
       writer.u16(frame.holders.length, 'holders')
       for (const holder of frame.holders) writer.positive(holder, 'holder')
   }
@@ -42,7 +45,7 @@ function readNearFrame(type: NearFrame['type'], reader: ByteReader): NearFrame {
   if (type === 'renew') return { type, renewal: reader.positive(), reads: reader.natural() }
   if (type === 'forgotten') return { type, upTo: reader.positive() }
   const length = reader.u16()
-  if (length > limits.releasedHolders) reader.fail('a number of holders out of range')
+  if (length > limits.releasedHolders) reader.fail('number of holders out of range')
   return { type, holders: Array.from({ length }, () => reader.positive()) }
 }
 
@@ -59,7 +62,7 @@ export function writeNotice(writer: ByteWriter, notice: NearNotice): void {
   }
   const { key } = notice
   if (key !== null && (key.length === 0 || key.length > limits.keyBytes))
-    assert.fail(`a key of ${key.length} bytes`)
+    assert.fail(`key length out of range: ${key.length} bytes`)
   writer.u8(RECALL, 'reply type')
   writer.positive(notice.number, 'number')
   writer.positive(notice.holder, 'holder')
@@ -73,6 +76,6 @@ export function readNotice(reader: ByteReader, type: typeof RECALL | typeof RENE
   const holder = reader.positive()
   if (type === RENEWED) return { type: 'renewed', renewal: number, holder, leaderTime: reader.natural() }
   const length = reader.u16()
-  if (length > limits.keyBytes) reader.fail('a key length out of range')
+  if (length > limits.keyBytes) reader.fail('key length out of range')
   return { type: 'recall', number, holder, key: length === 0 ? null : reader.copy(length) }
 }

@@ -75,7 +75,7 @@ export class RequestsWriter {
   ): void {
     const writer = this.#writer
     const length = SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES + header.draftBytes
-    if (length > limits.sectionBytes) assert.fail(`a section of ${length} bytes`)
+    if (length > limits.sectionBytes) assert.fail(`section too large: ${length} bytes`)
     let count = drafts.length
     let firstSequence = Number.MAX_SAFE_INTEGER
     for (const { sequence, further = NONE } of drafts) {
@@ -110,7 +110,7 @@ export class RequestsWriter {
       }
       at += draft.length
     }
-    assert.ok(at === end && writer.length === end, 'a section is as long as its header says')
+    assert.ok(at === end && writer.length === end, 'section length does not match its header')
   }
 
   /** Writes an encoded section of any other kind. */
@@ -138,7 +138,7 @@ export class RequestsWriter {
     { versions, remembers }: NearRead,
   ): void {
     checkCount(drafts.length)
-    assert.equal(versions.length, drafts.length, 'one version for each key')
+    assert.equal(versions.length, drafts.length, 'expected one version per key')
     this.#writer.u8(NEAR_READ, 'request type')
     this.#writer.natural(requestId, 'requestId')
     writeNearHead(this.#writer, how, remembers)
@@ -194,5 +194,6 @@ function markDraft(writer: ByteWriter, at: number, further: readonly number[]): 
 }
 
 function checkCount(count: number): void {
-  if (count === 0 || count > limits.sectionCommands) assert.fail(`a section of ${count}`)
+  if (count === 0 || count > limits.sectionCommands)
+    assert.fail(`command or key count of a section out of range: ${count}`)
 }

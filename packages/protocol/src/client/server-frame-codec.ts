@@ -122,7 +122,7 @@ export function decodeServerFrame(bytes: Uint8Array): ServerFrame {
     case serverFrameTypes.progress:
       return decodeWatchNotice(bytes)
     default:
-      throw new BadFrameError('an unknown type of server frame')
+      throw new BadFrameError('unknown type of server frame')
   }
 }
 
@@ -181,7 +181,7 @@ function writeAnswersReply(writer: ByteWriter, reply: Extract<ClientReply, { typ
   if (grant === undefined) return
   assert.ok(
     age === undefined && grant.keys.length === answers.length,
-    'a grant that does not fit its answers',
+    'a reply with a grant must have one flag per answer and no age',
   )
   writer.positive(grant.holder, 'holder')
   for (const isGranted of grant.keys) writer.flag(isGranted)
@@ -193,7 +193,7 @@ function writeAge(writer: ByteWriter, age: number | null): void {
 }
 
 function writeAnswers(writer: ByteWriter, leaderTime: number, answers: readonly Answer[]): void {
-  if (answers.length > limits.sectionCommands) assert.fail(`${answers.length} answers in a reply`)
+  if (answers.length > limits.sectionCommands) assert.fail(`too many answers in one reply: ${answers.length}`)
   writer.natural(leaderTime, 'leaderTime')
   writer.u16(answers.length, 'answers')
   let previous = positionZero
@@ -241,13 +241,13 @@ function readReply(reader: ByteReader): ClientReply | NearNotice {
       return { type: 'refused', requestId, ...why, leader, leaderTime: reader.natural() }
     }
     default:
-      return reader.fail('an unknown type of reply')
+      return reader.fail('unknown reply type')
   }
 }
 
 function readAnswers(reader: ByteReader): Answer[] {
   const count = reader.u16()
-  if (count > limits.sectionCommands) reader.fail('a number of answers out of range')
+  if (count > limits.sectionCommands) reader.fail('number of answers out of range')
   const answers: Answer[] = []
   let previous = positionZero
   for (let left = count; left > 0; left -= 1) {

@@ -72,7 +72,7 @@ function readWatch(reader: ByteReader, stream: number): WatchRequest {
 }
 
 function readOrigin(reader: ByteReader): WatchOrigin {
-  const type = origins[reader.u8()] ?? reader.fail('an unknown origin')
+  const type = origins[reader.u8()] ?? reader.fail('unknown watch origin')
   if (type === 'after') return { type, version: reader.natural(), index: reader.natural() }
   return type === 'arrival' ? { type, move: reader.positive() } : { type }
 }
@@ -107,13 +107,13 @@ export function writeRecordHead(writer: ByteWriter, record: RecordHead): void {
 }
 
 function readRecord(reader: ByteReader): WatchRecord {
-  const kind = recordKinds[reader.u8()] ?? reader.fail('an unknown kind of record')
+  const kind = recordKinds[reader.u8()] ?? reader.fail('unknown watch record kind')
   const version = reader.natural()
   const index = reader.natural()
   if (kind === 'arrived' || kind === 'left') {
     const [move, other, sourceVersion] = [reader.positive(), reader.u32(), reader.natural()]
     const slots = Array.from({ length: reader.u16() }, () => reader.u16())
-    if (slots.some((slot) => slot >= limits.slots)) reader.fail('a slot out of range')
+    if (slots.some((slot) => slot >= limits.slots)) reader.fail('slot out of range')
     return { type: kind, version, index, move, other, sourceVersion, slots }
   }
   const key = readKey(reader, 1)
@@ -196,7 +196,8 @@ function readNotice(reader: ByteReader): WatchNotice {
     return { type: 'begun', stream, head, served: reader.flag() ? reader.copy(SLOT_BITS_BYTES) : null }
   }
   const word = reader.text(FIELDS_BYTES)
-  const why = streamEnds.find((end) => end === word) ?? reader.fail('an unknown end of a stream')
+  const why =
+    streamEnds.find((end) => end === word) ?? reader.fail('unknown reason for ending a watch stream')
   return { type: 'ended', stream, why, leader: reader.flag() ? reader.text(limits.addressBytes) : null }
 }
 
@@ -219,6 +220,6 @@ export function writeKey(writer: ByteWriter, key: Uint8Array): void {
 
 function readKey(reader: ByteReader, lengthMin: number): Uint8Array {
   const length = reader.u16()
-  if (length < lengthMin || length > limits.keyBytes) reader.fail('a key length out of range')
+  if (length < lengthMin || length > limits.keyBytes) reader.fail('key length out of range')
   return reader.copy(length)
 }

@@ -16,10 +16,10 @@ const DIR_ID_BYTES = 16
 
 /** Says what is wrong with a map; null if nothing is. */
 export function faultOfShardMap(map: ShardMap): string | null {
-  if (!isIdentity(map.clusterId)) return 'a cluster id that is not 32 lower-case hex digits'
-  if (!isNatural(map.epoch)) return 'an epoch that is not a safe integer from 0'
+  if (!isIdentity(map.clusterId)) return 'clusterId must be 32 lower-case hex digits'
+  if (!isNatural(map.epoch)) return 'epoch must be a non-negative safe integer'
   if (!isNatural(map.nextIncarnation) || map.nextIncarnation === 0)
-    return 'a next incarnation that is not a safe integer from 1'
+    return 'nextIncarnation must be a positive safe integer'
   return (
     faultOfNodes(map.nodes) ??
     faultOfFormer(map) ??
@@ -42,27 +42,28 @@ function faultOfLength({ nodes, leaving, removed, groups }: ShardMap): string | 
       GROUP_BYTES +
       REPLICA_BYTES * replicas.length +
       INCARNATION_BYTES * (founders.length + (change?.target.length ?? 0))
-  return bytes > limits.mapBytes ? 'more than fits one frame' : null
+  return bytes > limits.mapBytes ? 'map is too large for one frame' : null
 }
 
 /** A leaving node must still be in the map, and a removed one must not. */
 function faultOfFormer({ nodes, leaving, removed }: ShardMap): string | null {
   const known = new Set(nodes.map((node) => node.dirId))
   if (removed.length > limits.mapRemoved) return 'too many removed nodes'
-  if (removed.some((dirId) => !isIdentity(dirId) || known.has(dirId))) return 'a removed node that is there'
-  if (new Set(removed).size !== removed.length) return 'a node removed twice'
-  if (leaving.some((dirId) => !known.has(dirId))) return 'an unknown node that leaves'
-  if (new Set(leaving).size !== leaving.length) return 'a node that leaves twice'
+  if (removed.some((dirId) => !isIdentity(dirId) || known.has(dirId)))
+    return 'a removed node has an invalid dirId or is still a member'
+  if (new Set(removed).size !== removed.length) return 'duplicate removed node'
+  if (leaving.some((dirId) => !known.has(dirId))) return 'a leaving node is not a member'
+  if (new Set(leaving).size !== leaving.length) return 'duplicate leaving node'
   return null
 }
 
 function faultOfNodes(nodes: readonly MapNode[]): string | null {
   if (nodes.length > limits.mapNodes) return 'too many nodes'
-  if (nodes.some((node) => !isIdentity(node.dirId))) return 'a dirId that is not 32 lower-case hex digits'
-  if (new Set(nodes.map((node) => node.dirId)).size !== nodes.length) return 'a node named twice'
-  if (new Set(nodes.map((node) => node.name)).size !== nodes.length) return 'two nodes of one name'
+  if (nodes.some((node) => !isIdentity(node.dirId))) return 'dirId must be 32 lower-case hex digits'
+  if (new Set(nodes.map((node) => node.dirId)).size !== nodes.length) return 'duplicate dirId'
+  if (new Set(nodes.map((node) => node.name)).size !== nodes.length) return 'duplicate node name'
   if (nodes.some((node) => node.name === '' || node.peerAddress === '' || node.clientAddress === '')) {
-    return 'a node without name or address'
+    return 'a node has an empty name or address'
   }
   return null
 }
@@ -72,13 +73,13 @@ function faultOfGroups(map: ShardMap): string | null {
   if (groups.length > U16_MAX) return 'too many groups'
   const nodes = new Set(map.nodes.map((node) => node.dirId))
   for (const [at, group] of groups.entries()) {
-    if (!isNatural(group.group) || group.group > U32_MAX) return 'a group id out of range'
-    if (at > 0 && group.group <= (groups[at - 1]?.group ?? 0)) return 'groups that are not strictly ascending'
-    if (!isNatural(group.foundedAt)) return 'a founding index that is not a safe integer from 0'
+    if (!isNatural(group.group) || group.group > U32_MAX) return 'group id out of range'
+    if (at > 0 && group.group <= (groups[at - 1]?.group ?? 0)) return 'group ids are not strictly ascending'
+    if (!isNatural(group.foundedAt)) return 'foundedAt must be a non-negative safe integer'
     const fault = faultOfReplicas(group, nodes) ?? faultOfChange(group)
     if (fault !== null) return fault
     if (group.replicas.some(({ incarnation }) => incarnation >= map.nextIncarnation))
-      return 'an incarnation that was never minted'
+      return 'incarnation must be below nextIncarnation'
   }
   return null
 }
@@ -87,25 +88,25 @@ function faultOfReplicas(group: MapGroup, nodes: ReadonlySet<string>): string | 
   const { replicas } = group
   if (replicas.length > limits.configurationReplicas) return 'too many replicas'
   if (replicas.some(({ incarnation }) => !isNatural(incarnation) || incarnation === 0)) {
-    return 'an incarnation that is not a safe integer from 1'
+    return 'incarnation must be a positive safe integer'
   }
   if (new Set(replicas.map(({ incarnation }) => incarnation)).size !== replicas.length)
-    return 'an incarnation used twice'
-  if (replicas.some(({ node }) => !nodes.has(node))) return 'a replica on an unknown node'
+    return 'duplicate incarnation'
+  if (replicas.some(({ node }) => !nodes.has(node))) return 'a replica is on an unknown node'
   return null
 }
 
 function faultOfChange({ replicas, founders, change }: MapGroup): string | null {
   if (founders.length > limits.configurationReplicas || !areIncarnations(founders))
-    return 'founders that are not ascending incarnations'
+    return 'initial members must be a bounded, ascending list of incarnations'
   if (change === null) return null
-  if (!isNatural(change.id) || change.id === 0) return 'a change without an id'
-  if (!isNatural(change.term)) return 'a change with a term that is not a safe integer from 0'
+  if (!isNatural(change.id) || change.id === 0) return 'membership change has no id'
+  if (!isNatural(change.term)) return 'term of a membership change must be a non-negative safe integer'
   if (change.target.length === 0 || !areIncarnations(change.target))
-    return 'a change whose target is not ascending incarnations'
+    return 'target of a membership change must be a non-empty, ascending list of incarnations'
   const known = new Set(replicas.map(({ incarnation }) => incarnation))
   return change.target.some((incarnation) => !known.has(incarnation))
-    ? 'a change to an unknown replica'
+    ? 'membership change names an unknown replica'
     : null
 }
 
@@ -114,7 +115,9 @@ function areIncarnations(list: readonly number[]): boolean {
 }
 
 function faultOfSlots({ slots, groups }: ShardMap): string | null {
-  if (slots.length !== limits.slots) return 'not one group for each slot'
+  if (slots.length !== limits.slots) return 'slot table has the wrong length'
   const known = new Set(groups.map(({ group }) => group))
-  return [...groupsOf(slots)].every((group) => known.has(group)) ? null : 'a slot of an unknown group'
+  return [...groupsOf(slots)].every((group) => known.has(group))
+    ? null
+    : 'a slot is assigned to an unknown group'
 }

@@ -51,7 +51,7 @@ export function readPackedSlots(reader: ByteReader, ids: readonly number[]): Uin
       at += 1
     }
     const place = bits & mask
-    if (place > ids.length) reader.fail('a slot of an unknown group')
+    if (place > ids.length) reader.fail('a slot is assigned to an unknown group')
     slots[slot] = place === 0 ? UNASSIGNED : (ids[place - 1] ?? UNASSIGNED)
     bits >>>= width
     count -= width

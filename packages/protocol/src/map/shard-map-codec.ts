@@ -50,7 +50,7 @@ export function encodeShardMap(map: ShardMap, form: SlotForm = 'runs'): Uint8Arr
 
 function encode(map: ShardMap, isPacked: boolean): Uint8Array {
   const fault = faultOfShardMap(map)
-  if (fault !== null) assert.fail(`a shard map with ${fault}`)
+  if (fault !== null) assert.fail(`invalid shard map: ${fault}`)
   const writer = new ByteWriter(CAPACITY_BYTES)
   const isBounded = map.bytesMax !== 0
   const version = isBounded ? BOUNDED_MAP_VERSION : SHARD_MAP_VERSION
@@ -90,7 +90,7 @@ export function decodeShardMap(bytes: Uint8Array): ShardMap {
 function decode(bytes: Uint8Array): ShardMap {
   const reader = new ByteReader(bytes)
   const version = reader.u8()
-  if (version < SHARD_MAP_VERSION || version > PACKED_MAP_VERSION) reader.fail('an unknown map version')
+  if (version < SHARD_MAP_VERSION || version > PACKED_MAP_VERSION) reader.fail('unknown map version')
   const clusterId = reader.identity()
   const epoch = reader.natural()
   const nodes: MapNode[] = []

@@ -41,10 +41,10 @@ export function readSlots(reader: ByteReader): Uint32Array {
     const length = view.getUint16(at, true)
     const group = view.getUint32(at + 2, true)
     const end = slot + length
-    if (length === 0 || end > limits.slots) reader.fail('a run of slots out of range')
+    if (length === 0 || end > limits.slots) reader.fail('run of slots out of range')
     for (; slot < end; slot += 1) slots[slot] = group
   }
-  if (slot !== limits.slots) reader.fail('not one group for each slot')
+  if (slot !== limits.slots) reader.fail('slot table has the wrong length')
   last = { runs: Buffer.from(runs), slots }
   return slots
 }

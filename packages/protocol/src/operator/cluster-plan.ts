@@ -119,13 +119,13 @@ function parseObject(text: string): object {
   try {
     value = JSON.parse(text)
   } catch (error) {
-    throw new BadFrameError('a plan that is no JSON', { cause: error })
+    throw new BadFrameError('cluster plan is not valid JSON', { cause: error })
   }
-  return isRecord(value) ? value : fail('form')
+  return isRecord(value) ? value : fail('top-level value')
 }
 
 function fail(field: string): never {
-  throw new BadFrameError(`a plan with another ${field}`)
+  throw new BadFrameError(`malformed cluster plan: invalid ${field}`)
 }
 
 const isText = (value: unknown): value is string => typeof value === 'string'

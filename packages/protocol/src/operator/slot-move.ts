@@ -73,7 +73,7 @@ function readSlots(reader: ByteReader): number[] {
   let last = -1
   for (let left = reader.u16(); left > 0; left -= 1) {
     const slot = reader.u16()
-    if (slot <= last || slot >= limits.slots) reader.fail('slots that are not ascending')
+    if (slot <= last || slot >= limits.slots) reader.fail('slots are out of range or not ascending')
     slots.push(slot)
     last = slot
   }

@@ -41,7 +41,7 @@ export function writeGroupMessage(
   { group, from, to, message, payloads }: GroupMessage,
 ): void {
   const entries = message.type === 'appendRequest' ? message.entries.length : 0
-  assert.equal(payloads.length, entries, 'one payload for each entry')
+  assert.equal(payloads.length, entries, 'expected one payload per entry')
   writer.u8(typeOf(message), 'message type')
   writer.u32(group, 'group')
   writer.positive(from, 'from')
@@ -135,7 +135,7 @@ function readBody(reader: ByteReader, type: number, term: number): Message {
     case TERM_NOTICE:
       return { type: 'termNotice', term }
     default:
-      return reader.fail('an unknown type of message')
+      return reader.fail('unknown Raft message type')
   }
 }
 
@@ -153,7 +153,7 @@ function writeAppendRequest(
     assert.equal(
       meta?.index,
       message.previousIndex + 1 + at,
-      'entries of an append follow its previous index',
+      'entries of an append must directly follow previousIndex',
     )
     writeEntry(writer, meta, payload)
   }
@@ -163,13 +163,16 @@ function writeEntry(writer: ByteWriter, meta: EntryMeta, { type, stamp, payload 
   assert.equal(
     meta.configuration !== undefined,
     type === 'configuration',
-    'core and host agree on the type of an entry',
+    'entry metadata and payload disagree on the entry type',
   )
   if (meta.configuration !== undefined) {
     const encoded = encodeConfiguration(meta.configuration)
-    assert.ok(Buffer.compare(encoded, payload) === 0, 'a configuration entry holds its encoded configuration')
+    assert.ok(
+      Buffer.compare(encoded, payload) === 0,
+      'payload of a configuration entry does not match its configuration',
+    )
   }
-  assert.ok(type !== 'noop' || payload.length === 0, 'a no-op has no payload')
+  assert.ok(type !== 'noop' || payload.length === 0, 'a no-op entry must not have a payload')
   writer.natural(meta.term, 'entry term')
   writer.u8(entryTypes.indexOf(type), 'entry type')
   writer.u32(meta.bytes, 'entry bytes')
@@ -183,7 +186,7 @@ function readAppendRequest(reader: ByteReader, term: number, payloads: EntryPayl
   const previousTerm = reader.natural()
   const commitIndex = reader.natural()
   const count = reader.u32()
-  if (!Number.isSafeInteger(previousIndex + count)) reader.fail('an entry index that is no safe integer')
+  if (!Number.isSafeInteger(previousIndex + count)) reader.fail('entry index is not a safe integer')
   const entries: EntryMeta[] = []
   for (let at = 1; at <= count; at += 1) entries.push(readEntry(reader, previousIndex + at, payloads))
   return { type: 'appendRequest', term, previousIndex, previousTerm, entries, commitIndex }
@@ -192,11 +195,11 @@ function readAppendRequest(reader: ByteReader, term: number, payloads: EntryPayl
 function readEntry(reader: ByteReader, index: number, payloads: EntryPayload[]): EntryMeta {
   const term = reader.natural()
   const type = entryTypes[reader.u8()]
-  if (type === undefined) reader.fail('an unknown type of entry')
+  if (type === undefined) reader.fail('unknown entry type')
   const bytes = reader.u32()
   const stamp = reader.natural()
   const payload = reader.passingCopy(reader.u32())
-  if (type === 'noop' && payload.length > 0) reader.fail('a no-op with a payload')
+  if (type === 'noop' && payload.length > 0) reader.fail('a no-op entry must not have a payload')
   payloads.push({ type, stamp, payload })
   if (type !== 'configuration') return { index, term, bytes }
   return { index, term, bytes, configuration: decodeConfiguration(payload) }

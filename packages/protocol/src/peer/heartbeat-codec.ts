@@ -84,7 +84,7 @@ export function encodeHeartbeatAnswer(frame: PairAnswer): Uint8Array {
   writer.natural(frame.setNumber, 'setNumber')
   writer.natural(frame.sequence, 'sequence')
   writer.milliseconds(frame.wallMs, 'wallMs')
-  writer.u8(fitnesses.indexOf(frame.fitness), 'fitness')
+  writer.u8(fitnesses.indexOf(frame.fitness), 'eligibility')
   writer.u32(frame.exceptions.length, 'exceptions')
   for (const group of frame.exceptions) writer.u32(group, 'group')
   return writer.finish()
@@ -96,7 +96,7 @@ export function decodeHeartbeatAnswer(bytes: Uint8Array): PairAnswer {
   const setNumber = reader.natural()
   const sequence = reader.natural()
   const wallMs = reader.milliseconds()
-  const fitness = fitnesses[reader.u8()] ?? reader.fail('an unknown fitness')
+  const fitness = fitnesses[reader.u8()] ?? reader.fail('unknown leader eligibility value')
   const exceptions: number[] = []
   for (let left = reader.u32(); left > 0; left -= 1) exceptions.push(reader.u32())
   reader.end()

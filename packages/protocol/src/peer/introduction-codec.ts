@@ -43,7 +43,7 @@ export function decodePeerHello(bytes: Uint8Array): PeerHello {
   const fields = new FieldReader(unpackFrame(bytes), 16)
   const protocolMin = fields.positive()
   const protocolMax = fields.positive()
-  if (protocolMin > protocolMax) fields.fail('an empty range of versions')
+  if (protocolMin > protocolMax) fields.fail('protocolMin is greater than protocolMax')
   return {
     type: 'hello',
     protocolMin,
@@ -67,7 +67,7 @@ export function decodePeerHello(bytes: Uint8Array): PeerHello {
 
 function readLives(fields: FieldReader): readonly Life[] {
   const lives = fields.array()
-  if (lives.length > limits.earlierLives) fields.fail('too many lives')
+  if (lives.length > limits.earlierLives) fields.fail('too many earlier run ids')
   return lives.map((one) => {
     const life = new FieldReader(one, 3)
     return [life.natural(), life.natural(), life.natural()]

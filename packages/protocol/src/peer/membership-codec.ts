@@ -29,7 +29,7 @@ export function encodeMetaReport({ command }: Frame<'metaReport'>): Uint8Array {
 export function decodeMetaReport(bytes: Uint8Array): Frame<'metaReport'> {
   const fields = new FieldReader(unpackFrame(bytes), 1)
   const command = fields.copy()
-  if (command.length > REPORT_BYTES_MAX) fields.fail('a meta command that is too long')
+  if (command.length > REPORT_BYTES_MAX) fields.fail('meta command too long')
   return { type: 'metaReport', command }
 }
 

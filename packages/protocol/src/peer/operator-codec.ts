@@ -51,7 +51,7 @@ function decodeFindings(bytes: Uint8Array): OperatorFrame {
 
 function decodeSilences(bytes: Uint8Array): OperatorFrame {
   const { listed, reader } = listOf(new FieldReader(unpackFrame(bytes), 1))
-  if (listed.length % 2 !== 0) reader.fail('a node without its time')
+  if (listed.length % 2 !== 0) reader.fail('a silent node is listed without a duration')
   const silences = listed.slice(listed.length / 2).map(() => [reader.identity(), reader.natural()] as const)
   return { type: 'silences', silences }
 }

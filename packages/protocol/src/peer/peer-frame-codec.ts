@@ -181,7 +181,7 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
     case peerFrameTypes.posted:
       return decodePosted(bytes)
     default:
-      throw new BadFrameError('an unknown type of peer frame')
+      throw new BadFrameError('unknown peer frame type')
   }
 }
 
@@ -215,6 +215,6 @@ function decodeStateHash(bytes: Uint8Array): PeerFrame {
   const from = fields.positive()
   const index = fields.natural()
   const hash = fields.text(1, HASH_DIGITS_MAX)
-  if (!HASH.test(hash)) fields.fail('a hash that is not lower-case hex')
+  if (!HASH.test(hash)) fields.fail('state hash is not lower-case hex')
   return { type: 'stateHash', group, from, index, hash }
 }

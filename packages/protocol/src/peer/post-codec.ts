@@ -20,7 +20,7 @@ export function encodePostFrame(frame: PostFrame): Uint8Array {
   if (frame.type === 'posted') writer.natural(frame.sequence, 'sequence')
   else {
     writer.positive(frame.sequence, 'sequence')
-    writer.u32(frame.posts.length, 'posts')
+    writer.u32(frame.posts.length, 'messages')
     for (const post of frame.posts) writePost(writer, post)
   }
   return checkedFrame(writer.finish())
@@ -43,14 +43,14 @@ export function decodePosted(bytes: Uint8Array): PostFrame {
 }
 
 function writePost(writer: ByteWriter, post: Post): void {
-  writer.u8(postTypes[post.type], 'post type')
+  writer.u8(postTypes[post.type], 'message type')
   switch (post.type) {
     case 'message': {
       const { kind, channel, key, payload } = post.message
       writer.u8(topicKinds.indexOf(kind), 'kind')
       writeName(writer, channel, TOPIC_BYTES_MAX)
       writeName(writer, key ?? new Uint8Array(0), limits.keyBytes)
-      assert.ok(payload.length <= limits.publishedBytes, 'a payload is within its limit')
+      assert.ok(payload.length <= limits.publishedBytes, 'pub/sub payload too large')
       writer.u32(payload.length, 'payload')
       return writer.raw(payload)
     }
@@ -72,7 +72,7 @@ function readPost(reader: ByteReader): Post {
   switch (reader.u8()) {
     case postTypes.message: {
       const kind = readKind(reader)
-      if (kind === 'pattern') return reader.fail('a message to a pattern')
+      if (kind === 'pattern') return reader.fail('cannot publish to a pattern')
       const channel = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
       const key = readBytes(reader, reader.u16(), limits.keyBytes)
       const payload = readBytes(reader, reader.u32(), limits.publishedBytes)
@@ -85,23 +85,25 @@ function readPost(reader: ByteReader): Post {
     }
     case postTypes.events: {
       const [stamp, events] = [reader.natural(), reader.u16()]
-      if (stamp > limits.logTimeMsMax || events > KEYSPACE_EVENTS_MAX) reader.fail('events out of range')
+      if (stamp > limits.logTimeMsMax || events > KEYSPACE_EVENTS_MAX)
+        reader.fail('keyspace event flags or stamp out of range')
       return { type: 'events', stamp, events }
     }
     case postTypes.current:
       return { type: 'current', stream: reader.positive() }
     default:
-      return reader.fail('an unknown type of post')
+      return reader.fail('unknown cluster bus message type')
   }
 }
 
 function writeName(writer: ByteWriter, name: Uint8Array, bytesMax: number): void {
-  assert.ok(name.length <= bytesMax, 'a name is within its limit')
+  assert.ok(name.length <= bytesMax, 'channel name or key too long')
   writer.u16(name.length, 'name')
   writer.raw(name)
 }
 
-const readKind = (reader: ByteReader): TopicKind => topicKinds[reader.u8()] ?? reader.fail('an unknown kind')
+const readKind = (reader: ByteReader): TopicKind =>
+  topicKinds[reader.u8()] ?? reader.fail('unknown subscription kind')
 
 const readBytes = (reader: ByteReader, length: number, bytesMax: number): Uint8Array =>
-  length > bytesMax ? reader.fail('bytes above their limit') : reader.copy(length)
+  length > bytesMax ? reader.fail('channel name, key or payload too long') : reader.copy(length)

@@ -27,7 +27,7 @@ export function decodeProbe(bytes: Uint8Array): Frame<'probe'> {
 }
 
 export function encodeProgress({ received, done }: Frame<'progress'>): Uint8Array {
-  assert.ok(done <= received, 'no more is done than was received')
+  assert.ok(done <= received, 'progress frame reports more bytes done than received')
   const writer = new ByteWriter(PROGRESS_BYTES)
   writer.u8(peerFrameTypes.progress, 'frame type')
   writer.natural(received, 'received')
@@ -39,7 +39,7 @@ export function decodeProgress(bytes: Uint8Array): Frame<'progress'> {
   const reader = new ByteReader(bytes, 1)
   const received = reader.natural()
   const done = reader.natural()
-  if (done > received) reader.fail('more done than received')
+  if (done > received) reader.fail('progress frame reports more bytes done than received')
   reader.end()
   return { type: 'progress', received, done }
 }

@@ -76,8 +76,7 @@ function readQuestion(type: SlotQuestion['type'], array: readonly unknown[]): Sl
     const move = fields.positive()
     const isFrozen = fields.flag()
     const places = fields.array()
-    if (places.length === 0 || places.length > limits.movedRows)
-      fields.fail('a number of places out of range')
+    if (places.length === 0 || places.length > limits.movedRows) fields.fail('number of cursors out of range')
     return { type, move, isFrozen, places: places.map(readPlace) }
   }
   if (type === 'own') {
@@ -190,13 +189,13 @@ function readEntry(array: unknown): StagedEntry {
 
 function readKey(fields: FieldReader, least: number): Uint8Array {
   const key = fields.copy()
-  if (key.length < least || key.length > limits.keyBytes) fields.fail('a key length out of range')
+  if (key.length < least || key.length > limits.keyBytes) fields.fail('key length out of range')
   return key
 }
 
 function readSlots(fields: FieldReader): number[] {
   const slots = decodeSlots(fields.view())
-  return slots.length === 0 ? fields.fail('no slot') : slots
+  return slots.length === 0 ? fields.fail('empty slot list') : slots
 }
 
 function rows(fields: FieldReader): readonly unknown[] {
@@ -212,7 +211,7 @@ function naturals(fields: FieldReader): number[] {
 
 function readSeals(fields: FieldReader, slots: number): SlotSeal[] {
   const listed = fields.array()
-  if (listed.length !== 0 && listed.length !== 3 * slots) fields.fail('not one seal for each slot')
+  if (listed.length !== 0 && listed.length !== 3 * slots) fields.fail('seal count does not match slot count')
   const each = new FieldReader(listed, listed.length)
   return Array.from({ length: listed.length / 3 }, () => ({
     count: each.natural(),

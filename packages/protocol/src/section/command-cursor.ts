@@ -112,15 +112,15 @@ export class CommandCursor {
   begin(offset: number): void {
     const { view } = this
     this.#at = offset
-    if (offset + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES > view.byteLength) this.#fail('cut short')
-    if (view.getUint8(offset) !== sectionKinds.commands) this.#fail('no section of commands')
-    if (view.getUint8(offset + 1) !== SECTION_VERSION) this.#fail('an unknown section version')
+    if (offset + SECTION_HEADER_BYTES + COMMANDS_HEADER_BYTES > view.byteLength) this.#fail('truncated input')
+    if (view.getUint8(offset) !== sectionKinds.commands) this.#fail('expected a commands section')
+    if (view.getUint8(offset + 1) !== SECTION_VERSION) this.#fail('unknown section version')
     this.group = view.getUint32(offset + 2, true)
     const length = view.getUint32(offset + 6, true)
     if (length < SECTION_HEADER_BYTES || length > limits.sectionBytes)
-      this.#fail('a section length out of range')
+      this.#fail('section length out of range')
     this.count = view.getUint16(offset + 10, true)
-    if (this.count === 0 || this.count > limits.sectionCommands) this.#fail('a section count out of range')
+    if (this.count === 0 || this.count > limits.sectionCommands) this.#fail('section count out of range')
     const body = offset + SECTION_HEADER_BYTES
     this.session = { group: view.getUint32(body, true), version: this.#natural(body + 4) }
     this.ackedUpTo = this.#natural(body + 12)
@@ -128,7 +128,7 @@ export class CommandCursor {
     this.#left = this.count
     this.#next = body + COMMANDS_HEADER_BYTES
     this.#end = offset + length
-    if (this.#end > view.byteLength) this.#fail('cut short')
+    if (this.#end > view.byteLength) this.#fail('truncated input')
   }
 
   /** Goes before a command that begins the payload and has no section around it, as in a draft. */
@@ -148,24 +148,24 @@ export class CommandCursor {
     const at = this.#next
     this.#at = at
     if (this.#left === 0) {
-      if (at !== this.#end) this.#fail('a section that is not as long as it says')
+      if (at !== this.#end) this.#fail('section length does not match its header')
       return false
     }
     this.#left -= 1
-    if (at + FIXED_BYTES > this.#end) this.#fail('cut short')
+    if (at + FIXED_BYTES > this.#end) this.#fail('truncated input')
     const form = formsByCode[view.getUint8(at)]
-    if (form === undefined) this.#fail('an unknown op')
+    if (form === undefined) this.#fail('unknown op')
     const { op } = form
     const flags = view.getUint8(at + 1)
-    if ((flags & ~form.flags) !== 0) this.#fail('an unknown flag')
-    if (op === 'touch' && (flags & HAS_TTL) === 0) this.#fail('a touch without a ttl')
+    if ((flags & ~form.flags) !== 0) this.#fail('unknown flag')
+    if (op === 'touch' && (flags & HAS_TTL) === 0) this.#fail('touch requires a ttl')
     this.keyLength = view.getUint16(at + 2, true)
     this.valueLength = view.getUint32(at + 4, true)
     this.sequence = this.#firstSequence + view.getUint32(at + 8, true)
-    if (this.keyLength === 0 || this.keyLength > limits.keyBytes) this.#fail('a key length out of range')
+    if (this.keyLength === 0 || this.keyLength > limits.keyBytes) this.#fail('key length out of range')
     if (this.valueLength !== 0 && op !== 'set' && op !== 'transact')
-      this.#fail('a value where the op has none')
-    if (!Number.isSafeInteger(this.sequence)) this.#fail('a sequence that is no safe integer')
+      this.#fail('this op does not take a value')
+    if (!Number.isSafeInteger(this.sequence)) this.#fail('sequence is not a safe integer')
     this.notAfter = this.#natural(at + 12)
     this.op = op
     this.condition = flags & CONDITION_MASK
@@ -174,7 +174,7 @@ export class CommandCursor {
     this.keyAt = this.#readOptions(flags, at + FIXED_BYTES)
     this.valueAt = this.keyAt + this.keyLength
     this.#next = this.valueAt + this.valueLength
-    if (this.#next > this.#end) this.#fail('cut short')
+    if (this.#next > this.#end) this.#fail('truncated input')
     this.changes = op === 'transact' ? this.#readChanges() : null
     if (op === 'set') this.#checkValue()
     return true
@@ -237,7 +237,7 @@ export class CommandCursor {
     let behind = at
     if (this.op === 'incr') {
       this.by = this.#float(behind)
-      if (!isInteger(this.by)) this.#fail('not a safe integer')
+      if (!isInteger(this.by)) this.#fail('expected a safe integer')
       behind += FLOAT_BYTES
     } else if (this.condition === IF_VERSION) {
       this.ifVersion = this.#natural(behind)
@@ -245,7 +245,7 @@ export class CommandCursor {
     }
     if ((flags & HAS_TTL) === 0) return behind
     this.ttl = this.#natural(behind)
-    if (this.ttl === 0 || this.ttl > limits.ttlMs) this.#fail('a ttl out of range')
+    if (this.ttl === 0 || this.ttl > limits.ttlMs) this.#fail('ttl out of range')
     return behind + FLOAT_BYTES
   }
 
@@ -256,25 +256,25 @@ export class CommandCursor {
 
   #checkValue(): void {
     const { view, valueAt, valueLength } = this
-    if (valueLength === 0 || valueLength > VALUE_LENGTH_MAX) this.#fail('a value length out of range')
+    if (valueLength === 0 || valueLength > VALUE_LENGTH_MAX) this.#fail('value length out of range')
     const tag = view.getUint8(valueAt)
-    if (tag > TAG_INTEGER) this.#fail('an unknown value tag')
+    if (tag > TAG_INTEGER) this.#fail('unknown value tag')
     if (tag === TAG_INTEGER && (valueLength !== INTEGER_LENGTH || !isInteger(this.#float(valueAt + 1))))
-      this.#fail('an integer value that is none')
+      this.#fail('malformed integer value')
   }
 
   #natural(at: number): number {
     const value = this.#float(at)
-    if (!isNatural(value)) this.#fail('not a safe integer from 0')
+    if (!isNatural(value)) this.#fail('expected a non-negative safe integer')
     return value
   }
 
   #float(at: number): number {
-    if (at + FLOAT_BYTES > this.view.byteLength) this.#fail('cut short')
+    if (at + FLOAT_BYTES > this.view.byteLength) this.#fail('truncated input')
     return this.view.getFloat64(at, true)
   }
 
   #fail(what: string): never {
-    throw new BadFrameError(`${what} at offset ${this.#at} of ${this.bytes.length}`)
+    throw new BadFrameError(`${what} (at offset ${this.#at} of ${this.bytes.length})`)
   }
 }

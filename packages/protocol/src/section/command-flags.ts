@@ -59,7 +59,7 @@ export const optionBytes = (command: KeyBody): number =>
 export function writeOptions(writer: ByteWriter, command: KeyBody): void {
   if (command.condition.type === 'ifVersion') writer.natural(command.condition.version, 'ifVersion')
   if (!hasTtl(command)) return
-  if (command.ttl > limits.ttlMs) assert.fail(`a ttl of ${command.ttl} ms`)
+  if (command.ttl > limits.ttlMs) assert.fail(`ttl too large: ${command.ttl} ms`)
   writer.positive(command.ttl, 'ttl')
 }
 

@@ -67,7 +67,8 @@ export function writeCommand(
   notAfter: number,
   settles = false,
 ): void {
-  if (key.length === 0 || key.length > limits.keyBytes) assert.fail(`a key of ${key.length} bytes`)
+  if (key.length === 0 || key.length > limits.keyBytes)
+    assert.fail(`key length out of range: ${key.length} bytes`)
   writer.u8(commandForms[command.op].code, 'op')
   const flags = command.op === 'incr' || command.op === 'transact' ? 0 : flagsOf(command)
   writer.u8(flags | (settles ? SETTLES : 0), 'flags')

@@ -74,7 +74,7 @@ export function validateSection(
 ): SectionHeader {
   const header = headerAt(bytes, 0)
   if (header.bytes !== bytes.length)
-    throw new BadFrameError(`trailing bytes behind offset ${header.bytes} of ${bytes.length}`)
+    throw new BadFrameError(`trailing bytes after offset ${header.bytes} of ${bytes.length}`)
   if (options.origin === 'client' && leadersOnly.has(header.kind)) {
     throw new BadFrameError(`a client must not send a ${header.kind} section`)
   }
@@ -214,14 +214,13 @@ function headerOfOther(payload: Uint8Array, offset: number): SectionHeader {
 function decodeOther(payload: Uint8Array, offset: number): Decoded<OtherSection> {
   const reader = new ByteReader(payload, offset)
   const kind = readKind(reader)
-  if (reader.u8() !== SECTION_VERSION) reader.fail('an unknown section version')
+  if (reader.u8() !== SECTION_VERSION) reader.fail('unknown section version')
   const group = reader.u32()
   const bytes = reader.u32()
-  if (bytes < SECTION_HEADER_BYTES || bytes > limits.sectionBytes)
-    reader.fail('a section length out of range')
-  if (reader.u16() !== 1) reader.fail('a section count out of range')
+  if (bytes < SECTION_HEADER_BYTES || bytes > limits.sectionBytes) reader.fail('section length out of range')
+  if (reader.u16() !== 1) reader.fail('section count out of range')
   const section = readBody(reader, kind, group)
-  if (reader.offset !== offset + bytes) reader.fail('a section that is not as long as it says')
+  if (reader.offset !== offset + bytes) reader.fail('section length does not match its header')
   return { section, end: reader.offset }
 }
 
@@ -287,25 +286,25 @@ function readKind(reader: ByteReader): OtherSection['kind'] {
     case sectionKinds.mark:
       return 'mark'
     default:
-      return reader.fail('an unknown section kind')
+      return reader.fail('unknown section kind')
   }
 }
 
 function readSweepLimit(reader: ByteReader): number {
   const limit = reader.u32()
-  if (limit === 0 || limit > limits.sweepEntries) reader.fail('a sweep limit out of range')
+  if (limit === 0 || limit > limits.sweepEntries) reader.fail('sweep limit out of range')
   return limit
 }
 
 /** Reads victims; their keys are views. */
 function readVictims(reader: ByteReader): Victim[] {
   const count = reader.u32()
-  if (count === 0 || count > limits.evictEntries) reader.fail('a number of victims out of range')
+  if (count === 0 || count > limits.evictEntries) reader.fail('number of victims out of range')
   const victims: Victim[] = []
   for (let left = count; left > 0; left -= 1) {
     const version = reader.positive()
     const length = reader.u16()
-    if (length === 0 || length > limits.keyBytes) reader.fail('a key length out of range')
+    if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
     victims.push({ key: reader.view(length), version })
   }
   return victims

@@ -67,7 +67,7 @@ export function sectionBytes(section: Section): number {
 /** Encodes a section in bytes of its own. Asserts that it keeps its limits: callers cut sections before. */
 export function encodeSection(section: Section): Uint8Array {
   const length = sectionBytes(section)
-  if (length > limits.sectionBytes) assert.fail(`a section of ${length} bytes`)
+  if (length > limits.sectionBytes) assert.fail(`section too large: ${length} bytes`)
   const writer = new ByteWriter(length)
   writer.u8(sectionKinds[section.kind], 'section kind')
   writer.u8(SECTION_VERSION, 'section version')
@@ -75,7 +75,7 @@ export function encodeSection(section: Section): Uint8Array {
   writer.u32(length, 'section length')
   writer.u16(section.kind === 'commands' ? section.commands.length : 1, 'section count')
   writeBody(writer, section)
-  assert.equal(writer.length, length, 'a section is as long as its header says')
+  assert.equal(writer.length, length, 'section length does not match its header')
   return writer.finish()
 }
 
@@ -92,14 +92,17 @@ function writeBody(writer: ByteWriter, section: Section): void {
       writer.natural(section.session.version, 'session version')
       return
     case 'found':
-      assert.equal(section.slots.length, SLOT_BITS_BYTES, 'one bit for each slot')
+      assert.equal(section.slots.length, SLOT_BITS_BYTES, 'slot bitmap has the wrong length')
       writer.natural(section.epoch, 'epoch')
       writer.raw(section.slots)
       return
     case 'tick':
       return
     case 'sweep':
-      assert.ok(section.limit >= 1 && section.limit <= limits.sweepEntries, `a sweep of ${section.limit}`)
+      assert.ok(
+        section.limit >= 1 && section.limit <= limits.sweepEntries,
+        `sweep limit out of range: ${section.limit}`,
+      )
       writer.u32(section.limit, 'sweep limit')
       return
     case 'evict':
@@ -130,10 +133,11 @@ function writeBody(writer: ByteWriter, section: Section): void {
 
 function writeVictims(writer: ByteWriter, { victims }: EvictSection): void {
   if (victims.length === 0 || victims.length > limits.evictEntries)
-    assert.fail(`an eviction of ${victims.length}`)
+    assert.fail(`number of eviction victims out of range: ${victims.length}`)
   writer.u32(victims.length, 'victims')
   for (const { key, version } of victims) {
-    if (key.length === 0 || key.length > limits.keyBytes) assert.fail(`a key of ${key.length} bytes`)
+    if (key.length === 0 || key.length > limits.keyBytes)
+      assert.fail(`key length out of range: ${key.length} bytes`)
     writer.positive(version, 'version')
     writer.u16(key.length, 'key length')
     writer.raw(key)
@@ -143,7 +147,7 @@ function writeVictims(writer: ByteWriter, { victims }: EvictSection): void {
 function writeCommands(writer: ByteWriter, section: CommandSection): void {
   const { commands } = section
   if (commands.length === 0 || commands.length > limits.sectionCommands) {
-    assert.fail(`a section of ${commands.length} commands`)
+    assert.fail(`command count of a section out of range: ${commands.length}`)
   }
   const firstSequence = commands.reduce(
     (first, command) => Math.min(first, command.sequence),

@@ -34,11 +34,12 @@ export function readLock(reader: ByteReader): Omit<LockSection, 'kind' | 'group'
   }
   const value = reader.view(reader.u16())
   if (value.length === 0) return { ...head, claim: null }
-  return { ...head, claim: lockClaimIn(value) ?? reader.fail('a value that is no lock') }
+  return { ...head, claim: lockClaimIn(value) ?? reader.fail('malformed lock value') }
 }
 
 export function writeLockKey(writer: ByteWriter, key: Uint8Array): void {
-  if (key.length === 0 || key.length > limits.keyBytes) assert.fail(`a key of ${key.length} bytes`)
+  if (key.length === 0 || key.length > limits.keyBytes)
+    assert.fail(`key length out of range: ${key.length} bytes`)
   writer.u16(key.length, 'key length')
   writer.raw(key)
 }
@@ -46,6 +47,6 @@ export function writeLockKey(writer: ByteWriter, key: Uint8Array): void {
 /** Returns a view. */
 export function readLockKey(reader: ByteReader): Uint8Array {
   const length = reader.u16()
-  if (length === 0 || length > limits.keyBytes) reader.fail('a key length out of range')
+  if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
   return reader.view(length)
 }

@@ -35,26 +35,27 @@ export function writeMove(writer: ByteWriter, section: MoveSection): void {
   writer.positive(move, 'move')
   writeSlots(writer, slots)
   if (!raises(step)) {
-    if (seals.length > 0 || lastVersion !== 0 || clock !== 0) assert.fail(`a seal for a ${step}`)
+    if (seals.length > 0 || lastVersion !== 0 || clock !== 0)
+      assert.fail(`move step ${step} must not have seals, a version or a clock`)
     return
   }
   if (seals.length !== (step === 'accept' ? slots.length : 0))
-    assert.fail(`${seals.length} seals for ${slots.length} slots`)
-  if (clock > limits.logTimeMsMax) assert.fail(`a log clock of ${clock}`)
+    assert.fail(`wrong number of seals: ${seals.length} for ${slots.length} slots`)
+  if (clock > limits.logTimeMsMax) assert.fail(`log clock out of range: ${clock}`)
   for (const seal of seals) writeSeal(writer, seal)
   writer.natural(lastVersion, 'lastVersion')
   writer.natural(clock, 'clock')
 }
 
 export function readMove(reader: ByteReader): Omit<MoveSection, 'kind' | 'group'> {
-  const step = steps[reader.u8() - 1] ?? reader.fail('an unknown step of a move')
+  const step = steps[reader.u8() - 1] ?? reader.fail('unknown slot move step')
   const move = reader.positive()
   const slots = readSlots(reader)
   if (!raises(step)) return { step, move, slots, seals: [], lastVersion: 0, clock: 0 }
   const seals = step === 'accept' ? slots.map(() => readSeal(reader)) : []
   const lastVersion = reader.natural()
   const clock = reader.natural()
-  if (clock > limits.logTimeMsMax) reader.fail('a log clock out of range')
+  if (clock > limits.logTimeMsMax) reader.fail('log clock out of range')
   return { step, move, slots, seals, lastVersion, clock }
 }
 
@@ -64,7 +65,7 @@ export function stageBodyBytes({ entries, absent }: StageSection): number {
 
 export function writeStage(writer: ByteWriter, { move, entries, absent }: StageSection): void {
   const rows = entries.length + absent.length
-  if (rows === 0 || rows > limits.movedRows) assert.fail(`a stage of ${rows} rows`)
+  if (rows === 0 || rows > limits.movedRows) assert.fail(`number of staged rows out of range: ${rows}`)
   writer.positive(move, 'move')
   writer.u32(entries.length, 'entries')
   for (const { key, version, value, expiresAt, pinned } of entries) {
@@ -83,11 +84,11 @@ export function writeStage(writer: ByteWriter, { move, entries, absent }: StageS
 export function readStage(reader: ByteReader): Omit<StageSection, 'kind' | 'group'> {
   const move = reader.positive()
   const count = reader.u32()
-  if (count > limits.movedRows) reader.fail('a number of staged rows out of range')
+  if (count > limits.movedRows) reader.fail('number of staged rows out of range')
   const entries: StagedEntry[] = []
   for (let left = count; left > 0; left -= 1) entries.push(readEntry(reader))
   const absent = readKeys(reader, limits.movedRows - count)
-  if (count + absent.length === 0) reader.fail('a stage of no rows')
+  if (count + absent.length === 0) reader.fail('stage section has no rows')
   return { move, entries, absent }
 }
 
@@ -96,7 +97,7 @@ export function purgeBodyBytes({ slots, keys }: PurgeSection): number {
 }
 
 export function writePurge(writer: ByteWriter, { move, slots, keys }: PurgeSection): void {
-  if (keys.length > limits.movedRows) assert.fail(`a purge of ${keys.length} rows`)
+  if (keys.length > limits.movedRows) assert.fail(`too many rows in a purge section: ${keys.length}`)
   writer.positive(move, 'move')
   writeSlots(writer, slots)
   writeKeys(writer, keys)
@@ -127,7 +128,7 @@ export function writeSlots(writer: ByteWriter, slots: readonly number[], least =
 
 export function readSlots(reader: ByteReader, least = 1): number[] {
   const count = reader.u16()
-  if (count > limits.slots) reader.fail('a number of slots out of range')
+  if (count > limits.slots) reader.fail('number of slots out of range')
   const slots: number[] = []
   for (let left = count; left > 0; left -= 1) slots.push(reader.u16())
   const fault = faultOfSlots(slots, least)
@@ -145,10 +146,10 @@ export function readSeal(reader: ByteReader): SlotSeal {
 }
 
 function faultOfSlots(slots: readonly number[], least: number): string | null {
-  if (slots.length < least) return 'no slot'
+  if (slots.length < least) return 'empty slot list'
   let before = -1
   for (const slot of slots) {
-    if (slot <= before || slot >= limits.slots) return 'slots that are not ascending'
+    if (slot <= before || slot >= limits.slots) return 'slots are out of range or not ascending'
     before = slot
   }
   return null
@@ -178,7 +179,7 @@ function writeKeys(writer: ByteWriter, keys: readonly Uint8Array[]): void {
 
 function readKeys(reader: ByteReader, most: number): Uint8Array[] {
   const count = reader.u32()
-  if (count > most) reader.fail('a number of rows out of range')
+  if (count > most) reader.fail('number of rows out of range')
   const keys: Uint8Array[] = []
   for (let left = count; left > 0; left -= 1) keys.push(reader.view(readKeyLength(reader)))
   return keys
@@ -186,11 +187,12 @@ function readKeys(reader: ByteReader, most: number): Uint8Array[] {
 
 function readKeyLength(reader: ByteReader): number {
   const length = reader.u16()
-  if (length === 0 || length > limits.keyBytes) reader.fail('a key length out of range')
+  if (length === 0 || length > limits.keyBytes) reader.fail('key length out of range')
   return length
 }
 
 function checkedKey(key: Uint8Array): Uint8Array {
-  if (key.length === 0 || key.length > limits.keyBytes) assert.fail(`a key of ${key.length} bytes`)
+  if (key.length === 0 || key.length > limits.keyBytes)
+    assert.fail(`key length out of range: ${key.length} bytes`)
   return key
 }

@@ -42,11 +42,12 @@ export const changesBytes = (changes: readonly Change[]): number =>
 
 export function writeChanges(writer: ByteWriter, changes: readonly Change[]): void {
   if (changes.length === 0 || changes.length > limits.sectionCommands)
-    assert.fail(`a transaction of ${changes.length} changes`)
+    assert.fail(`number of changes in a transaction out of range: ${changes.length}`)
   writer.u16(changes.length, 'changes')
   for (const change of changes) {
     const { key } = change
-    if (key.length === 0 || key.length > limits.keyBytes) assert.fail(`a key of ${key.length} bytes`)
+    if (key.length === 0 || key.length > limits.keyBytes)
+      assert.fail(`key length out of range: ${key.length} bytes`)
     writer.u8(ops[change.op], 'op')
     writer.u8(flagsOf(change) | (keeps(change) ? KEEPS : 0), 'flags')
     writer.u16(key.length, 'key length')
@@ -61,18 +62,18 @@ export function writeChanges(writer: ByteWriter, changes: readonly Change[]): vo
 export function readChanges(reader: ByteReader, length: number, key: Uint8Array): Change[] {
   const end = reader.offset + length
   const count = reader.u16()
-  if (count === 0 || count > limits.sectionCommands) reader.fail('a number of changes out of range')
+  if (count === 0 || count > limits.sectionCommands) reader.fail('number of changes out of range')
   const changes: Change[] = []
   const slot = slotOf(key)
   for (let left = count; left > 0; left -= 1) {
     const change = readChange(reader)
     const before = changes.at(-1)?.key
     const isInOrder = before === undefined ? isSame(change.key, key) : Buffer.compare(before, change.key) < 0
-    if (!isInOrder) reader.fail('changes whose keys do not ascend')
-    if (slotOf(change.key) !== slot) reader.fail('changes of more than one slot')
+    if (!isInOrder) reader.fail('transaction keys are not in ascending order')
+    if (slotOf(change.key) !== slot) reader.fail('transaction keys are not all in one slot')
     changes.push(change)
   }
-  if (reader.offset !== end) reader.fail('changes that are not as long as they say')
+  if (reader.offset !== end) reader.fail('transaction length does not match its header')
   return changes
 }
 
@@ -82,12 +83,12 @@ function readChange(reader: ByteReader): Change {
   const op = reader.u8()
   const flags = readFlags(reader, op)
   const keyBytes = reader.u16()
-  if (keyBytes === 0 || keyBytes > limits.keyBytes) reader.fail('a key length out of range')
+  if (keyBytes === 0 || keyBytes > limits.keyBytes) reader.fail('key length out of range')
   const valueBytes = reader.u32()
-  if (op !== OP_SET && valueBytes !== 0) reader.fail('a value where the op has none')
+  if (op !== OP_SET && valueBytes !== 0) reader.fail('this op does not take a value')
   const condition = conditionOf(flags, (flags & CONDITION_MASK) === IF_VERSION ? reader.natural() : 0)
   const ttl = (flags & HAS_TTL) === 0 ? 0 : reader.positive()
-  if (ttl > limits.ttlMs) reader.fail('a ttl above its limit')
+  if (ttl > limits.ttlMs) reader.fail('ttl too large')
   const common = { key: reader.view(keyBytes), condition }
   switch (op) {
     case OP_DEL:
@@ -112,17 +113,17 @@ function readFlags(reader: ByteReader, op: number): number {
     case OP_SET: {
       const flags = reader.flags(CONDITION_MASK | HAS_TTL | PINS | KEEPS)
       const isTorn = (flags & KEEPS) !== 0 && (flags & (HAS_TTL | PINS)) !== 0
-      return isTorn ? reader.fail('a set that keeps what it gives') : flags
+      return isTorn ? reader.fail('a set with keeps cannot also have a ttl or evict: false') : flags
     }
     case OP_TOUCH: {
       const flags = reader.flags(CONDITION_MASK | HAS_TTL)
-      return (flags & HAS_TTL) === 0 ? reader.fail('a touch without a ttl') : flags
+      return (flags & HAS_TTL) === 0 ? reader.fail('touch requires a ttl') : flags
     }
     case OP_DEL:
     case OP_PERSIST:
     case OP_CHECK:
       return reader.flags(CONDITION_MASK)
     default:
-      return reader.fail('an unknown op')
+      return reader.fail('unknown op')
   }
 }

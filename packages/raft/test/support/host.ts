@@ -165,7 +165,8 @@ export class Host {
   /** Installs a snapshot durably, unless the core has already committed as much. No write may be pending. */
   install(snapshot: Checkpoint): boolean {
     const { raft } = this
-    if (raft === null || this.pending.length > 0) throw new Error('not the moment for a snapshot')
+    if (raft === null || this.pending.length > 0)
+      throw new Error('cannot install a snapshot: the host is down or has pending writes')
     if (snapshot.index <= raft.commitIndex) return false
     const agrees = raft.termAt(snapshot.index) === snapshot.term
     this.disk.checkpoint = snapshot
@@ -235,7 +236,7 @@ function appendTo(log: Log, entries: readonly StoredEntry[]): void {
   const [first] = entries
   if (first === undefined) return
   const kept = first.index - log.compacted.index - 1
-  if (kept < 0 || kept > log.entries.length) throw new Error(`a gap before ${first.index}`)
+  if (kept < 0 || kept > log.entries.length) throw new Error(`the log has a gap before index ${first.index}`)
   log.entries.splice(kept, log.entries.length - kept, ...entries)
 }
 

@@ -117,7 +117,7 @@ async function sourcesOf(context: Context, names: readonly Buffer[]): Promise<Bu
     const text = (await textAt(context, name)) ?? NOTHING
     bytes += text.length
     if (bytes > SOURCE_BYTES_MAX)
-      throw new Refused(`ERR the sources have more than ${SOURCE_BYTES_MAX} bytes together`)
+      throw new Refused(`ERR the source values exceed ${SOURCE_BYTES_MAX} bytes in total`)
     texts.push(text)
   }
   return texts

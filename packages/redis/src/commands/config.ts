@@ -21,7 +21,9 @@ async function config([part, ...given]: readonly Buffer[], { subscriber, client 
   }
   const [name, value] = given
   if (wanted !== 'SET' || lowerOf(name) !== EVENTS || given.length > 2)
-    throw new Refused('ERR settings belong to the node, which reads them when it starts')
+    throw new Refused(
+      'ERR CONFIG can only set notify-keyspace-events; other settings are startup options of the node',
+    )
   if (value === undefined) throw new Refused("ERR wrong number of arguments for 'config|set' command")
   const events = parseKeyspaceEvents(value.toString('latin1'))
   if (events === null)

@@ -119,7 +119,7 @@ function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
     case 'CACHING':
     case 'GETREDIR':
       return missing(
-        `ERR unknown subcommand '${String(part)}'; this server has no client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
+        `ERR unknown subcommand '${String(part)}'; this server does not support client-side caching. Turn it off in your Redis client (node-redis: remove clientSideCache), or use the near cache of Quorate's client`,
       )
     default:
       return missing(`ERR unknown subcommand '${String(part)}'. Try CLIENT HELP.`)

@@ -105,7 +105,7 @@ const HELP = [
   'CHANNELS [<pattern>], SHARDCHANNELS [<pattern>]',
   '    Lists the channels that have subscribers.',
   'NUMSUB [<channel> ...], SHARDNUMSUB [<channel> ...]',
-  '    Counts the subscribers of each channel, without those of patterns.',
+  '    Counts the subscribers of each channel, excluding pattern subscribers.',
   'NUMPAT',
   '    Counts the patterns that have subscribers.',
 ]

@@ -102,7 +102,10 @@ async function pageFrom(context: Context, cursor: string, count: number, begin: 
   if (!(place >= 0)) throw new Refused('ERR invalid cursor')
   if (place >= limits.slots) {
     const kept = context.cursors.take(String(place - limits.slots), context.cache, context.client.prefix)
-    if (kept === null) throw new Refused('ERR the cursor is of another node, or too old: begin with 0 again')
+    if (kept === null)
+      throw new Refused(
+        'ERR the cursor has expired or belongs to another node; restart the scan with cursor 0',
+      )
     return nextOf(context, kept, count)
   }
   const names: Buffer[] = []

@@ -139,7 +139,7 @@ class Scripts {
     const name = (command[0] ?? NOTHING).toString('latin1').toLowerCase()
     const isAboutKeys = !name.startsWith('eval') && this.#carrier.keysOf(command).length > 0
     if (!isAboutKeys && !keyless.has(name))
-      throw new Refused('ERR a script calls only commands about keys here')
+      throw new Refused('ERR scripts on this server can only call commands that take keys')
     const reply = await this.#carrier.run(command, context)
     // Libraries recognise this error by its code, which the error of a script would hide.
     if (reply === crossSlot) throw new Refused(crossSlot)
@@ -177,7 +177,7 @@ export const scriptCommands = (carrier: Carrier): Commands => {
         // There never are any.
         if (wanted === 'FLUSH') return OK
         if (wanted === 'LIST') return []
-        return missing('ERR this server runs no functions')
+        return missing('ERR this server does not support functions')
       },
     },
     script: {

@@ -180,7 +180,7 @@ async function delex([key = NOTHING, ...rest]: readonly Buffer[], context: Conte
   const text = wanted === null ? null : options.get(wanted)
   if (!Buffer.isBuffer(text)) return Number(await context.cache.del(keyOf(context, key)))
   if (wanted !== 'IFEQ' && wanted !== 'IFNE')
-    throw new Refused('ERR DELEX compares texts here, with IFEQ and IFNE, and no digests')
+    throw new Refused('ERR DELEX does not support digests on this server; use IFEQ or IFNE')
   return deleteIf(context, key, text, wanted === 'IFEQ')
 }
 

@@ -23,7 +23,7 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
   // A key is watched from the first time on.
   const added = [...keys].filter(([name]) => !watched.has(name))
   if (watched.size + added.length > WATCHED_MAX)
-    throw new Refused(`ERR a connection watches at most ${WATCHED_MAX} keys`)
+    throw new Refused(`ERR a connection can watch at most ${WATCHED_MAX} keys`)
   const seen = await Promise.all(
     added.map(async ([name, key]) => [name, await watchedKey(cache, key)] as const),
   )

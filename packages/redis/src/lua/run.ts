@@ -175,7 +175,7 @@ class Machine {
   #joined(left: Value, right: Value): string {
     const [one, other] = [textIn(left), textIn(right)]
     this.#budget.use(VALUE_BYTES)
-    if (one.length + other.length > REPLY_BYTES_MAX) fail(`a string has more than ${REPLY_BYTES_MAX} bytes`)
+    if (one.length + other.length > REPLY_BYTES_MAX) fail(`a string is longer than ${REPLY_BYTES_MAX} bytes`)
     return one + other
   }
 
@@ -201,7 +201,7 @@ class Machine {
     if (typeof reply === 'number' || reply instanceof Status) return reply
     return Array.isArray(reply)
       ? listOf((reply as readonly Reply[]).map((part) => this.#valueOf(part)))
-      : fail('a command answered what Lua does not know')
+      : fail('a command returned a reply that cannot be converted to a Lua value')
   }
 }
 
@@ -217,7 +217,7 @@ const isTrue = (value: Value): boolean => value !== null && value !== false
 const isList = (value: Value): value is List =>
   typeof value === 'object' && value !== null && 'parts' in value
 
-const listIn = (value: Value): List => (isList(value) ? value : fail('there is no list'))
+const listIn = (value: Value): List => (isList(value) ? value : fail('expected a table'))
 
 function partOf(of: Value, at: Value): Value {
   if (of instanceof Status) return at === 'ok' ? of.text : null
@@ -227,7 +227,7 @@ function partOf(of: Value, at: Value): Value {
 
 function numberIn(value: Value): number {
   if (typeof value === 'number') return value
-  return typeof value === 'string' && NUMBER.test(value) ? Number(value) : fail('there is no number')
+  return typeof value === 'string' && NUMBER.test(value) ? Number(value) : fail('expected a number')
 }
 
 /** Returns the text that a number becomes. Those with a point are refused: Lua rounds them differently here and there. */
@@ -240,7 +240,7 @@ function textIn(value: Value): string {
     !Object.is(value, -0)
   )
     return String(value)
-  return fail('a text or a whole number is missing')
+  return fail('expected a string or an integer')
 }
 
 function unary(sign: string, value: Value): Value {
@@ -249,7 +249,7 @@ function unary(sign: string, value: Value): Value {
   if (typeof value === 'string') return value.length
   const { parts, length } = listIn(value)
   // Lua does not say where a list with gaps ends.
-  return length < parts.length ? fail('a list has gaps') : length
+  return length < parts.length ? fail('cannot get the length of a table that contains nil') : length
 }
 
 function binary(sign: string, left: Value, right: Value): Value {
@@ -257,7 +257,8 @@ function binary(sign: string, left: Value, right: Value): Value {
   if (sign === '~=') return left !== right
   if (['<', '>', '<=', '>='].includes(sign)) {
     // The order of texts depends on the language of the server.
-    if (typeof left !== 'number' || typeof right !== 'number') return fail('only numbers have an order')
+    if (typeof left !== 'number' || typeof right !== 'number')
+      return fail('only numbers can be compared with <, <=, > or >=')
     return sign.startsWith('<')
       ? left < right || (sign === '<=' && left === right)
       : binary(sign.replace('>', '<'), right, left)
@@ -278,7 +279,7 @@ function replyBytesOf(returned: Value): number {
     if (typeof value === 'string') bytes += value.length
     if (bytes > REPLY_BYTES_MAX) fail(`its reply has more than ${REPLY_BYTES_MAX} bytes`)
     if (!isList(value)) return
-    if (depth > REPLY_DEPTH_MAX) fail(`its reply has more than ${REPLY_DEPTH_MAX} tables within each other`)
+    if (depth > REPLY_DEPTH_MAX) fail(`its reply has more than ${REPLY_DEPTH_MAX} levels of nested tables`)
     for (let at = 0; at < value.length; at += 1) visit(value.parts[at] ?? null, depth + 1)
   }
   visit(returned, 1)
@@ -291,7 +292,7 @@ function replyOf(value: Value): Reply {
   if (value === true) return 1
   if (typeof value === 'string') return Buffer.from(value, 'latin1')
   if (typeof value === 'number')
-    return Number.isFinite(value) ? Math.trunc(value) + 0 : fail('the answer is no number')
+    return Number.isFinite(value) ? Math.trunc(value) + 0 : fail('cannot return NaN or infinity')
   if (value instanceof Status) return value
   return value.parts.slice(0, value.length).map(replyOf)
 }

@@ -67,7 +67,7 @@ const nil: Expression = { type: 'constant', value: null }
 
 /** @throws Refused */
 export function scriptOf(text: Buffer): Script {
-  if (text.length > SCRIPT_BYTES_MAX) return notOffered(`more than ${SCRIPT_BYTES_MAX} bytes`, 1)
+  if (text.length > SCRIPT_BYTES_MAX) return notOffered(`script longer than ${SCRIPT_BYTES_MAX} bytes`, 1)
   return new Reader(tokensOf(text.toString('latin1'))).script()
 }
 
@@ -90,7 +90,7 @@ class Reader {
   }
 
   get #next(): Token {
-    return this.#tokens[this.#at] ?? { type: 'end', text: 'the end', line: 0 }
+    return this.#tokens[this.#at] ?? { type: 'end', text: 'unexpected end of script', line: 0 }
   }
 
   #refuse(): never {

@@ -36,7 +36,7 @@ export function tokensOf(script: string): Token[] {
   for (;;) {
     const start = endOf(SPACE, script, at)
     line += script.slice(at, start).split('\n').length - 1
-    if (start === script.length) return [...tokens, { type: 'end', text: 'the end', line }]
+    if (start === script.length) return [...tokens, { type: 'end', text: 'unexpected end of script', line }]
     at = endOf(TOKEN, script, start)
     if (at === 0) return notOffered(JSON.stringify(script.slice(start, start + 16)), line)
     tokens.push({ ...tokenOf(script.slice(start, at), line), line })

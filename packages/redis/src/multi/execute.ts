@@ -24,8 +24,8 @@ import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
 /** Values within the lists of all replies. Each takes memory and time to encode, also if it has no bytes. */
 const VALUES_MAX = 1_048_576
 
-const tooManyBytes = new Failure(`ERR the answers have more than ${REPLY_BYTES_MAX} bytes together`)
-const tooManyValues = new Failure(`ERR the answers have more than ${VALUES_MAX} values together`)
+const tooManyBytes = new Failure(`ERR the replies exceed ${REPLY_BYTES_MAX} bytes in total`)
+const tooManyValues = new Failure(`ERR the replies exceed ${VALUES_MAX} values in total`)
 
 /** Resolves with the reply of EXEC. @throws Refused, QuorateError if the MULTI is one transaction, and that fails. */
 export async function executeMulti(
@@ -77,7 +77,10 @@ class Execution {
     const watchedKeys = [...watched.values()].map(({ key }) => key)
     const [watchedKey] = watchedKeys
     if (watchedKey !== undefined) {
-      if (steps.length > 1) throw new Refused('ERR a transaction that watches keys is about some keys only')
+      if (steps.length > 1)
+        throw new Refused(
+          'ERR a transaction with WATCH cannot contain database-wide commands such as KEYS or FLUSHDB',
+        )
       checkSlots([...transactions.flatMap(keysOf), ...watchedKeys])
       if (!(await this.#commitWhole(only, slotOf(watchedKey)))) return false
     } else if (steps.length === 1 && transactions.length === 1)

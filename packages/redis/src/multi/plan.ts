@@ -79,7 +79,7 @@ class Planner {
     const known = this.#slots.get(slot) ?? { transaction: this.#begin(slot), firstStep: step, step }
     if (step - known.firstStep > SPANNED_MAX)
       throw new Refused(
-        `ERR at most ${SPANNED_MAX} commands about all keys may stand between the commands on one slot; nothing was done`,
+        `ERR at most ${SPANNED_MAX} database-wide commands (such as KEYS) are allowed between commands on the same slot; nothing was done`,
       )
     const { transaction } = known
     for (const { wide } of this.#steps.slice(known.step, step))

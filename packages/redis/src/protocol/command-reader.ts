@@ -101,7 +101,7 @@ export class CommandReader {
     if (this.#from === this.#to) return null
     const first = this.#bytes[this.#from] ?? 0
     if (first !== ARRAY) {
-      if (beginsNoText(first)) fail('expected a command: is this TLS, at a port without it?')
+      if (beginsNoText(first)) fail('expected a command; is the client using TLS on a non-TLS port?')
       const line = this.#line(LF, 'too big inline request')
       return line === null ? null : splitLine(line.at(-1) === CR ? line.subarray(0, -1) : line)
     }
@@ -231,7 +231,7 @@ const WORD =
 function splitLine(line: Buffer): Buffer[] {
   // Each byte is one character here, so that any byte can be typed but the one that ends a text in C.
   const typed = line.toString('latin1')
-  if (isWebRequest(typed)) throw new WebRequestError('a request of HTTP')
+  if (isWebRequest(typed)) throw new WebRequestError('received an HTTP request')
   const [text = ''] = typed.split('\0', 1)
   const words: Buffer[] = []
   for (let at = endOf(SPACES, text, 0); at < text.length; at = endOf(SPACES, text, WORD.lastIndex)) {

@@ -183,7 +183,7 @@ function integerLine(value: number | bigint): string {
   if (Number.isSafeInteger(value)) return `:${value}\r\n`
   const exact = typeof value === 'bigint' || Number.isInteger(value) ? BigInt(value) : null
   if (exact !== null && BigInt.asIntN(64, exact) === exact) return `:${exact}\r\n`
-  return `-ERR the command was carried out, but its result ${value} is not a 64-bit integer\r\n`
+  return `-ERR the command was executed, but its result ${value} is not a 64-bit integer\r\n`
 }
 
 function writeList(

@@ -15,7 +15,7 @@ export const isWebRequest = (line: string): boolean => REQUEST_LINE.test(line) |
  */
 export const beginsNoText = (byte: number): boolean => byte < 0x20 && !(byte >= 0x09 && byte <= 0x0d)
 
-const TEXT = 'This port speaks the protocol of Redis.\n'
+const TEXT = 'This port uses the Redis protocol, not HTTP.\n'
 /** The page that a person sees who opens the port in a browser. Other pages cannot read it. */
 export const WEB_ANSWER: string = [
   'HTTP/1.1 400 Bad Request',

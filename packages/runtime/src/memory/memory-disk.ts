@@ -223,7 +223,7 @@ function memoryProcessDisk(world: World, isAlive: () => boolean): Disk {
       const file = path.normalize(given)
       world.boundary('create', file, assertAlive)
       assertDirectory(path.dirname(file))
-      if (names.get(file) !== undefined) throw new DiskError('EEXIST', `exists: ${file}`)
+      if (names.get(file) !== undefined) throw new DiskError('EEXIST', `file already exists: ${file}`)
       const content = new MemoryFile()
       names.link(file, content)
       return memoryHandle(world, file, content, isAlive, assertAlive)
@@ -272,7 +272,7 @@ function memoryProcessDisk(world: World, isAlive: () => boolean): Disk {
     },
     lock: (file) => {
       assertAlive()
-      if (world.locks.has(file)) throw new DiskError('LOCKED', `${file} is held`)
+      if (world.locks.has(file)) throw new DiskError('LOCKED', `${file} is already locked`)
       world.locks.add(file)
       return { release: () => (isAlive() ? void world.locks.delete(file) : undefined) }
     },
@@ -289,7 +289,7 @@ function memoryHandle(
   let open = true
   const assertOpen = (): void => {
     assertAlive()
-    if (!open) throw new DiskError('EBADF', `closed: ${file}`)
+    if (!open) throw new DiskError('EBADF', `file is closed: ${file}`)
   }
   const handle: DiskFile = {
     size: () => {

@@ -168,7 +168,7 @@ export class VirtualTime {
     }
     promise.then(settle, settle)
     if (!(await this.run(budgetMs, () => settled)))
-      throw new Error(`nothing settled it within ${budgetMs} ms of virtual time`)
+      throw new Error(`the promise did not settle within ${budgetMs} ms of virtual time`)
     return promise
   }
 
@@ -237,7 +237,9 @@ export class VirtualTime {
     this.#nowMs = Math.max(this.#nowMs, timeMs)
     this.#instantEvents += 1
     if (this.#instantEvents > INSTANT_EVENTS_MAX)
-      throw new Error(`time stands still at ${this.#nowMs} ms: ${owner.name} again and again (${kind})`)
+      throw new Error(
+        `virtual time is stuck at ${this.#nowMs} ms: ${owner.name} keeps scheduling events without a delay (${kind})`,
+      )
   }
 }
 

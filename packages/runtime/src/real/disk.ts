@@ -116,7 +116,7 @@ function writeAll(descriptor: number, buffers: readonly Uint8Array[], position: 
   let at = position
   while (rest.length > 0) {
     let written = fs.writevSync(descriptor, rest, at)
-    if (written === 0) throw new DiskError('EIO', 'a write took no bytes')
+    if (written === 0) throw new DiskError('EIO', 'write failed: 0 bytes written')
     at += written
     let whole = 0
     while (whole < rest.length && written >= (rest[whole]?.length ?? 0)) written -= rest[whole++]?.length ?? 0
@@ -136,7 +136,7 @@ function writeSome(descriptor: number, file: string, bytes: Uint8Array, position
   return new Promise((resolve, reject) => {
     fs.write(descriptor, bytes, 0, bytes.length, position, (error, written) => {
       if (error) reject(diskError('write', file, error))
-      else if (written === 0) reject(new DiskError('EIO', `write ${file}: it took no bytes`))
+      else if (written === 0) reject(new DiskError('EIO', `write ${file}: 0 bytes written`))
       else resolve(written)
     })
   })

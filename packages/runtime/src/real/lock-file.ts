@@ -91,9 +91,13 @@ function linked(from: string, to: string): boolean {
     const code = systemErrorCode(error)
     if (code === 'EEXIST') return false
     if (!NO_LINKS.includes(code)) throw error
-    throw new DiskError('ENOLCK', `the file system of ${to} has no hard links, which a lock is made by`, {
-      cause: error,
-    })
+    throw new DiskError(
+      'ENOLCK',
+      `the file system of ${to} does not support hard links, which the lock file requires`,
+      {
+        cause: error,
+      },
+    )
   }
 }
 
@@ -158,6 +162,6 @@ function startOf(pid: number): string | null {
 }
 
 function locked(file: string, owner: Owner | null): DiskError {
-  const who = owner === null ? 'an owner that cannot be read' : `process ${owner.pid}`
+  const who = owner === null ? 'an unknown process' : `process ${owner.pid}`
   return new DiskError('LOCKED', `${file} is held by ${who}`)
 }

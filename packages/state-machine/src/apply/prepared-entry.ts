@@ -245,6 +245,6 @@ export function fillMissing(
   for (const { key, name, deadline } of expiring) {
     const entry = known.find(key, known.hash(key)) ?? fetched.get(name)
     if (entry?.deadline !== deadline)
-      throw new BadStateError(`slot ${slotOf(key)}: a deadline at ${deadline} without an entry that has it`)
+      throw new BadStateError(`slot ${slotOf(key)}: indexed deadline ${deadline} has no matching entry`)
   }
 }

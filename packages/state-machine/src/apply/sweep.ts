@@ -9,14 +9,17 @@ import { nameKey } from '../entries/key-name.ts'
 export function sweep(limit: number, context: ApplyContext): void {
   const { clock, deadlines } = context
   const found = deadlines.expired(clock, limit)
-  assert(found !== null, `group ${context.group}: a sweep of ${limit} entries beyond what was looked up`)
+  assert(
+    found !== null,
+    `group ${context.group}: a sweep of ${limit} entries goes past the prefetched deadlines`,
+  )
   for (const { name, deadline } of found) {
     const key = nameKey(name)
     const place = { key, hash: context.known.hash(key), slot: slotOf(key) }
     const before = knownEntry(place, context)
     assert(
       before !== null && isExpired(before, clock),
-      `group ${context.group}: a deadline at ${deadline} without its entry`,
+      `group ${context.group}: indexed deadline ${deadline} has no matching entry`,
     )
     context.lastVersion += 1
     context.removals.push({

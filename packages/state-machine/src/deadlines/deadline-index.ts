@@ -316,7 +316,7 @@ export class DeadlineIndex {
  */
 export function decodeDeadlineRow(key: Uint8Array, value: Uint8Array): string {
   if (value.length !== 1 || value[0] !== DEADLINE_FORMAT)
-    throw new BadStateError(`deadline row: ${value.length} bytes, format ${value[0]}`)
+    throw new BadStateError(`deadline row: invalid value (${value.length} bytes, format ${value[0]})`)
   return decodeDeadlineRowKey(key)
 }
 

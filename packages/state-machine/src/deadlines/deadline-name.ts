@@ -57,7 +57,7 @@ export function decodeDeadlineRowKey(key: Uint8Array): string {
   const deadline = deadlineOf(text)
   const nameBytes = text.length - DEADLINE_BYTES
   if (!Number.isSafeInteger(deadline) || deadline === 0 || nameBytes < 1 || nameBytes > limits.keyBytes)
-    throw new BadStateError(`deadline row: key of ${key.length} bytes, deadline ${deadline}`)
+    throw new BadStateError(`deadline row: invalid key (${key.length} bytes, deadline ${deadline})`)
   return text
 }
 

@@ -76,14 +76,14 @@ export function decodeEntryRow(key: Uint8Array, bytes: Uint8Array): Entry {
   const row = rowReader(bytes, 'entry row')
   const format = row.u8()
   if (format !== ENTRY_FORMAT && format !== PINNED_ENTRY_FORMAT)
-    throw new BadStateError(`entry row: format ${format}`)
+    throw new BadStateError(`entry row: unknown format ${format}`)
   const version = row.number(1)
   const deadline = row.number()
   const value = row.bytes(row.remaining)
   try {
     decodeValue(value)
   } catch (error) {
-    throw new BadStateError('entry row: value', { cause: error })
+    throw new BadStateError('entry row: malformed value', { cause: error })
   }
   return makeEntry(key, value, version, deadline, format === PINNED_ENTRY_FORMAT)
 }
@@ -98,7 +98,7 @@ const ROW_HEAD_BYTES = 17
 export function viewEntryRow(row: Uint8Array): Pick<Entry, 'value' | 'version' | 'deadline' | 'pinned'> {
   const format = row[0]
   if ((format !== ENTRY_FORMAT && format !== PINNED_ENTRY_FORMAT) || row.length <= ROW_HEAD_BYTES)
-    throw new BadStateError(`entry row: format ${format}, ${row.length} bytes`)
+    throw new BadStateError(`entry row: truncated or unknown format (format ${format}, ${row.length} bytes)`)
   const fields = new DataView(row.buffer, row.byteOffset, ROW_HEAD_BYTES)
   return {
     version: fields.getFloat64(1, true),

@@ -321,7 +321,7 @@ export class RecordArena {
     const isReused = free !== undefined && free > this.#droppedChunk
     const number = isReused ? free : this.#chunks.length
     if (isReused) this.reusedChunks += 1
-    assert(number < CHUNKS_MAX, `a table of more than ${CHUNKS_MAX} chunks`)
+    assert(number < CHUNKS_MAX, `entry table exceeds ${CHUNKS_MAX} chunks`)
     this.#chunks[number] = chunk
     return number
   }

@@ -37,7 +37,7 @@ export class PageReads {
   }
 
   completeScan(ticket: ScanTicket, walked: WalkedEntries): ScanStep {
-    assert(ticket.owner === this, 'a scan of another state object')
+    assert(ticket.owner === this, 'scan ticket belongs to another state object')
     const { section, end } = ticket
     const { clock, releases } = this.#now
     const isCurrent = ticket.releases === releases && this.#pages.serves(section, end)
@@ -58,7 +58,7 @@ export class PageReads {
   }
 
   completeCopy(ticket: CopyTicket, walked: WalkedEntries): CopyStep {
-    assert(ticket.owner === this, 'a copy of another state object')
+    assert(ticket.owner === this, 'copy ticket belongs to another state object')
     const { request, releases } = ticket
     if (releases !== this.#now.releases) return this.beginCopy(request)
     const page = this.#pages.copy(request, walked)

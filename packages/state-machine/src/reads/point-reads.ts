@@ -76,8 +76,11 @@ export class PointReads {
   }
 
   complete(ticket: ReadTicket, rows: readonly (Uint8Array | undefined)[]): ReadStep {
-    assert(ticket.owner === this, 'a read of another state object')
-    assert(rows.length === ticket.missing.length, `${rows.length} rows for ${ticket.missing.length}`)
+    assert(ticket.owner === this, 'read ticket belongs to another state object')
+    assert(
+      rows.length === ticket.missing.length,
+      `expected ${ticket.missing.length} rows, got ${rows.length}`,
+    )
     const { t, places } = ticket
     const isCurrent =
       ticket.releases === this.#now.releases &&

@@ -17,7 +17,7 @@ export function rowReader(row: Uint8Array, name: string): RowReader {
   const view = new DataView(row.buffer, row.byteOffset, row.byteLength)
   let offset = 0
   const take = (length: number): number => {
-    if (offset + length > row.length) throw new BadStateError(`${name}: ${row.length} bytes are too few`)
+    if (offset + length > row.length) throw new BadStateError(`${name}: truncated at ${row.length} bytes`)
     offset += length
     return offset - length
   }
@@ -28,7 +28,7 @@ export function rowReader(row: Uint8Array, name: string): RowReader {
       const value = view.getFloat64(take(8), true)
       // Each number has one encoding: -0 is never written.
       if (!Number.isSafeInteger(value) || value < least || Object.is(value, -0))
-        throw new BadStateError(`${name}: number ${value}`)
+        throw new BadStateError(`${name}: invalid number ${value}`)
       return value
     },
     // A Buffer's own `slice` would share memory, and keep the store's whole block alive.
@@ -40,7 +40,7 @@ export function rowReader(row: Uint8Array, name: string): RowReader {
       return row.length - offset
     },
     end() {
-      if (offset !== row.length) throw new BadStateError(`${name}: ${row.length - offset} bytes too many`)
+      if (offset !== row.length) throw new BadStateError(`${name}: ${row.length - offset} trailing bytes`)
     },
   }
 }

@@ -25,7 +25,7 @@ export function rowWriter(size: number): RowWriter {
       offset += 4
     },
     number(value) {
-      assert(Number.isSafeInteger(value), `row: ${value} is no safe integer`)
+      assert(Number.isSafeInteger(value), `row: ${value} is not a safe integer`)
       view.setFloat64(offset, value, true)
       offset += 8
     },
@@ -34,7 +34,7 @@ export function rowWriter(size: number): RowWriter {
       offset += value.length
     },
     finish() {
-      assert(offset === size, `row: ${offset} of ${size} bytes written`)
+      assert(offset === size, `row: wrote ${offset} bytes, expected ${size}`)
       return row
     },
   }

@@ -123,7 +123,7 @@ export class SessionTable {
 
   #remove(name: string): void {
     const session = this.#sessions.records.get(name)
-    assert(session !== undefined, `session ${name} is not here`)
+    assert(session !== undefined, `session ${name} does not exist`)
     this.#answerBytes -= session.answers.bytes
     this.#sessions.remove(name)
     this.#byLastUse.delete(name)
@@ -135,13 +135,13 @@ export class SessionTable {
   ): void {
     const sessions: Session[] = []
     for (const row of rows) {
-      if (row.slot !== 0) throw new BadStateError(`session row in slot ${row.slot}`)
+      if (row.slot !== 0) throw new BadStateError(`session row is in slot ${row.slot}, expected slot 0`)
       sessions.push(decodeSessionRow(row.key, row.value))
     }
     sessions.sort((left, right) => left.lastUse - right.lastUse)
     for (const session of sessions) {
       const name = sessionName(session.id)
-      if (this.#byLastUse.has(name)) throw new BadStateError(`session row ${name} twice`)
+      if (this.#byLastUse.has(name)) throw new BadStateError(`duplicate session row ${name}`)
       this.#sessions.restore(name, session)
       this.#byLastUse.set(name, session.lastUse)
       this.#answerBytes += session.answers.bytes

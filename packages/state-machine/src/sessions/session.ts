@@ -70,15 +70,15 @@ export function decodeSessionRow(key: Uint8Array, bytes: Uint8Array): Session {
   const name = `session row ${sessionName(id)}`
   const row = rowReader(bytes, name)
   const format = row.u8()
-  if (format !== SESSION_FORMAT) throw new BadStateError(`${name}: format ${format}`)
+  if (format !== SESSION_FORMAT) throw new BadStateError(`${name}: unknown format ${format}`)
   const session: Session = { id, ackedUpTo: row.number(), lastUse: row.number(), answers: new AnswerWindow() }
   const count = row.u32()
-  if (count > limits.sessionWindow) throw new BadStateError(`${name}: ${count} answers`)
+  if (count > limits.sessionWindow) throw new BadStateError(`${name}: too many stored answers (${count})`)
   for (let answer = 0; answer < count; answer++) {
     const [sequence, stored] = decodeStoredAnswer(row)
     const inWindow = sequence > session.ackedUpTo && sequence <= session.ackedUpTo + limits.sessionWindow
     if (!inWindow || session.answers.get(sequence) !== undefined)
-      throw new BadStateError(`${name}: sequence ${sequence}`)
+      throw new BadStateError(`${name}: sequence ${sequence} is duplicated or outside the session window`)
     storeAnswer(session, sequence, stored)
   }
   row.end()
@@ -86,11 +86,12 @@ export function decodeSessionRow(key: Uint8Array, bytes: Uint8Array): Session {
 }
 
 function decodeSessionKey(key: Uint8Array): SessionId {
-  if (key.length !== SESSION_KEY_BYTES) throw new BadStateError(`session row: key of ${key.length} bytes`)
+  if (key.length !== SESSION_KEY_BYTES)
+    throw new BadStateError(`session row: invalid key length ${key.length}`)
   const view = new DataView(key.buffer, key.byteOffset, key.byteLength)
   const version = view.getBigUint64(4)
   if (version === 0n || version > BigInt(Number.MAX_SAFE_INTEGER)) {
-    throw new BadStateError(`session row: version ${version}`)
+    throw new BadStateError(`session row: invalid version ${version}`)
   }
   return { group: view.getUint32(0), version: Number(version) }
 }

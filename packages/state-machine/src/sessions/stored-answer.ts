@@ -49,7 +49,7 @@ export function storedAnswer(answer: Applied | Moved): StoredAnswer {
   const bytes = answerBytes(answer.result)
   if (bytes <= limits.storedAnswerBytes) return { answer, bytes, hash: null }
   const { result } = answer
-  assert(result.type === 'lost', `a ${result.type} of ${bytes} bytes`)
+  assert(result.type === 'lost', `result of type ${result.type} is too large to store: ${bytes} bytes`)
   const short: Applied = { ...answer, result: { ...result, value: null, valueOmitted: true } }
   return { answer: short, bytes: answerBytes(short.result), hash: null }
 }
@@ -140,7 +140,7 @@ function decodeResult(row: RowReader, resultTag: number): StoredResult {
     case tag.touched:
       return { type: 'touched', version: row.number() }
     default:
-      throw new BadStateError(`stored answer: tag ${resultTag}`)
+      throw new BadStateError(`stored answer: unknown result tag ${resultTag}`)
   }
 }
 
@@ -161,12 +161,12 @@ function decodeLost(row: RowReader): StoredResult {
   if (what === seen.nothing || what === seen.omitted) {
     return { type: 'lost', version, value: null, valueOmitted: what === seen.omitted }
   }
-  if (what !== seen.value) throw new BadStateError(`stored answer: seen ${what}`)
+  if (what !== seen.value) throw new BadStateError(`stored answer: unknown value marker ${what}`)
   const bytes = row.bytes(row.u32())
   try {
     return { type: 'lost', version, value: decodeValue(bytes), valueOmitted: false }
   } catch (error) {
-    throw new BadStateError('stored answer: value', { cause: error })
+    throw new BadStateError('stored answer: malformed value', { cause: error })
   }
 }
 

@@ -42,7 +42,7 @@ export class TouchedRecords<Key, Record> {
   }
 
   add(key: Key, record: Record): void {
-    assert(!this.records.has(key), `${this.#options.name(key)} exists`)
+    assert(!this.records.has(key), `${this.#options.name(key)} already exists`)
     this.records.set(key, record)
     this.#dirty.set(key, record)
     this.#unsummed.add(key)
@@ -50,7 +50,7 @@ export class TouchedRecords<Key, Record> {
 
   /** Adds a record that the store already holds, so it counts as unchanged. */
   restore(key: Key, record: Record): void {
-    assert(!this.records.has(key), `${this.#options.name(key)} exists`)
+    assert(!this.records.has(key), `${this.#options.name(key)} already exists`)
     this.records.set(key, record)
     this.#unsummed.add(key)
   }

@@ -47,15 +47,17 @@ export function encodeContentRow({ count, bytes, pinnedBytes, low, high }: SlotC
 /** Decodes a row. Throws `BadStateError` for anything that `encodeContentRow` would not have written. */
 export function decodeContentRow(slot: number, key: Uint8Array, bytes: Uint8Array): SlotContent {
   if (!Number.isInteger(slot) || slot < 0 || slot >= limits.slots || key.length > 0)
-    throw new BadStateError(`slot row ${slot} with ${key.length} bytes of key`)
+    throw new BadStateError(`slot row ${slot}: slot out of range or key not empty (${key.length} bytes)`)
   const row = rowReader(bytes, `slot row ${slot}`)
   const format = row.u8()
   if (format !== CONTENT_FORMAT && format !== PINNED_CONTENT_FORMAT)
-    throw new BadStateError(`slot row ${slot}: format ${format}`)
+    throw new BadStateError(`slot row ${slot}: unknown format ${format}`)
   const content = { slot, count: row.number(1), bytes: row.number(1), low: row.u32(), high: row.u32() }
   const pinnedBytes = format === PINNED_CONTENT_FORMAT ? row.number(1) : 0
   row.end()
   if (pinnedBytes > content.bytes)
-    throw new BadStateError(`slot row ${slot}: ${pinnedBytes} of ${content.bytes} bytes are pinned`)
+    throw new BadStateError(
+      `slot row ${slot}: ${pinnedBytes} pinned bytes exceed the total of ${content.bytes}`,
+    )
   return { ...content, pinnedBytes }
 }

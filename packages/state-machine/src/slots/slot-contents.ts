@@ -71,7 +71,7 @@ export class SlotContents {
     fields[at + HIGH] = ((fields[at + HIGH] ?? 0) + high) >>> 0
     if (fields[at + FLAGS] !== (DIRTY | UNSUMMED)) this.#mark(place)
     if (countAfter > 0 ? bytesAfter <= 0 : !this.#isEmpty(place))
-      broken(`slot ${slot}: ${bytesAfter} bytes in ${countAfter} entries`)
+      broken(`slot ${slot}: inconsistent totals (${bytesAfter} bytes in ${countAfter} entries)`)
   }
 
   /** Returns slots of the bitmap (bit `slot & 7` of byte `slot >> 3`) below `end` that hold entries, ascending, at most `limit`. */

@@ -186,21 +186,24 @@ export class SlotOwnership {
 
   /** Takes over the row in the store. Throws `BadStateError` for anything that `encode` would not have written. */
   restore(slot: number, key: Uint8Array, bytes: Uint8Array): void {
-    if (slot !== 0 || key.length > 0) throw refuse(`slot ${slot}, ${key.length} bytes of key`)
-    if (this.#owners.length > 1) throw refuse('twice')
+    if (slot !== 0 || key.length > 0)
+      throw refuse(`expected slot 0 and an empty key, got slot ${slot} and a key of ${key.length} bytes`)
+    if (this.#owners.length > 1) throw refuse('stored twice')
     const row = rowReader(bytes, 'ownership row')
     const format = row.u8()
-    if (format !== OWNERSHIP_FORMAT) throw refuse(`format ${format}`)
+    if (format !== OWNERSHIP_FORMAT) throw refuse(`unknown format ${format}`)
     const count = row.u32()
-    if (count === 0 || count > limits.slots) throw refuse(`${count} owners`)
+    if (count === 0 || count > limits.slots) throw refuse(`owner count out of range: ${count}`)
     for (let at = 0; at < count; at++) {
       const state = states[row.u8()]
       if (state === undefined) throw refuse(`owner ${at} has an unknown state`)
       const owner = { state, move: row.number(), epoch: row.number(), lastMove: row.number(1) }
       const moving = state === 'leaving' || state === 'gone' || state === 'arriving'
-      if (moving !== owner.move > 0) throw refuse(`owner ${at} is ${state} with move ${owner.move}`)
+      if (moving !== owner.move > 0)
+        throw refuse(`owner ${at} has state ${state}, which is inconsistent with move ${owner.move}`)
       const length = row.u32()
-      if (length > row.remaining / SLOT_BYTES) throw refuse(`owner ${at} has ${length} slots`)
+      if (length > row.remaining / SLOT_BYTES)
+        throw refuse(`too short for the ${length} slots of owner ${at}`)
       const slots: number[] = []
       for (let left = length; left > 0; left--) slots.push(row.u8() + row.u8() * 256)
       if (slots.some((each) => each >= limits.slots)) throw refuse(`owner ${at} has a slot out of range`)
@@ -208,7 +211,7 @@ export class SlotOwnership {
     }
     row.end()
     // As there is one encoding, this finds a wrong order, a history that stands twice and a slot with two histories.
-    if (Buffer.compare(this.encode(), bytes) !== 0) throw refuse('another order')
+    if (Buffer.compare(this.encode(), bytes) !== 0) throw refuse('encoding is not canonical')
     this.#hash = rowHash(bytes)
   }
 

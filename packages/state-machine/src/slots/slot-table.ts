@@ -132,7 +132,7 @@ export class SlotTable {
   /** Accounts for an entry that takes the place of another: by how much count, bytes, hash (modulo 2^32) and pinned bytes differ. */
   replace(slot: number, count: number, bytes: number, low: number, high: number, pinned: number): void {
     const { state } = this.#ownership.ownerOf(slot)
-    if (state === 'none') broken(`slot ${slot} is not here`)
+    if (state === 'none') broken(`this shard does not hold slot ${slot}`)
     if (!isServed(state)) {
       this.#strange.count += count
       this.#strange.bytes += bytes
@@ -164,7 +164,7 @@ export class SlotTable {
   }
 
   restoreContent(slot: number, key: Uint8Array, row: Uint8Array): void {
-    if (this.#contents.has(slot)) throw new BadStateError(`slot row ${slot} twice`)
+    if (this.#contents.has(slot)) throw new BadStateError(`duplicate slot row ${slot}`)
     const content = decodeContentRow(slot, key, row)
     this.#contents.restore(content)
     this.#count += content.count

@@ -54,12 +54,13 @@ export class EntryReader {
 
   #readRecord(replica: ReplicaLog, { place, firstIndex, lastIndex }: Run): readonly LogEntry[] {
     const segment = place === null ? undefined : this.#files.get(place.segment)
-    if (place === null || segment === undefined) throw new DamageError(`entry ${firstIndex} has no place`)
+    if (place === null || segment === undefined)
+      throw new DamageError(`entry ${firstIndex} is not in any log segment`)
     const where = `segment ${place.segment} offset ${place.offset}`
     const bytes = readable(segment.file, place.offset, place.bytes)
     if (bytes === null)
       throw new DamageError(
-        `the disk cannot read entries from ${firstIndex} of group ${replica.group} in ${where}`,
+        `the disk cannot read entries from index ${firstIndex} of group ${replica.group} in ${where}`,
       )
     const start = seedAt(this.#identity.seed, place.segment, place.offset)
     const intact = intactRecordBytes(bytes, 0, bytes.length, start) === place.bytes
@@ -68,7 +69,7 @@ export class EntryReader {
     const isTheirs = record?.group === replica.group && record.incarnation === replica.incarnation
     if (!isEntries || !isTheirs || (record.entries.at(-1)?.index ?? 0) < lastIndex) {
       throw new DamageError(
-        `entries from ${firstIndex} of group ${replica.group} in ${where} fail their checksum`,
+        `entries from index ${firstIndex} of group ${replica.group} in ${where} fail their checksum`,
       )
     }
     return record.entries

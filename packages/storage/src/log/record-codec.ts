@@ -54,7 +54,8 @@ export function writeRecord(out: Buffer, at: number, start: number, record: Stor
   const payload = at + RECORD_HEADER_BYTES
   const end = writePayload(out, payload, record)
   const length = end - at
-  if (length > RECORD_BYTES_MAX) assert.fail(`a record of ${length} bytes (limit ${RECORD_BYTES_MAX})`)
+  if (length > RECORD_BYTES_MAX)
+    assert.fail(`a record of ${length} bytes exceeds the limit of ${RECORD_BYTES_MAX}`)
   out.writeUInt32LE(length, at + 4)
   out[at + 8] = KINDS.indexOf(record.kind) + 1
   out.writeUInt32LE(record.group, at + 9)

@@ -184,12 +184,12 @@ export async function makeSegment(
   if (number > SEGMENT_MAX)
     throw new StorageRefusedError(
       'LOG_ENDED',
-      `the log has come to its last segment, ${SEGMENT_MAX}: empty the directory and let the node join again`,
+      `the log has reached its last segment number, ${SEGMENT_MAX}: empty the data directory and let the node rejoin`,
     )
   const file = disk.create(`${directory}/${segmentName(number)}`)
   try {
     for (let at = 0; at < bytes; at += ZERO_SLICE_BYTES) {
-      if (isAbandoned()) throw new Error(`segment ${number} is not needed any more`)
+      if (isAbandoned()) throw new Error(`segment ${number} is no longer needed`)
       const length = Math.min(ZERO_SLICE_BYTES, bytes - at)
       if (file.writeZeros === undefined) file.write([new Uint8Array(length)], at)
       else await file.writeZeros(at, length)

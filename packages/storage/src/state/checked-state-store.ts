@@ -158,10 +158,10 @@ export class CheckedStateStore implements StateStore {
 
   async checkpoint(replicas: readonly ReplicaCheckpoint[], position: LogPosition): Promise<number> {
     this.#assertWritable()
-    assert(this.#checkpointing === null, 'one checkpoint at a time')
+    assert(this.#checkpointing === null, 'another checkpoint is in progress')
     assertPosition(position)
     const groups = new Map(replicas.map(({ head }) => [head.group, head.generation]))
-    assert(groups.size === replicas.length, 'a checkpoint holds a replica once')
+    assert(groups.size === replicas.length, 'a checkpoint lists the same replica twice')
     for (const { head } of replicas) this.#assertGeneration(head.group, head.generation)
     this.#checkpointing = groups
     try {
@@ -287,7 +287,7 @@ export class CheckedStateStore implements StateStore {
 
   async forget(group: number, position: LogPosition): Promise<void> {
     this.#assertWritable()
-    assert(this.#checkpointing?.has(group) !== true, `group ${group} is in the checkpoint under way`)
+    assert(this.#checkpointing?.has(group) !== true, `group ${group} is part of the checkpoint in progress`)
     assertPosition(position)
     await this.#batch(async (batch) => batch.del(headKey(group)), { position, forgotten: group })
   }
@@ -351,7 +351,7 @@ export class CheckedStateStore implements StateStore {
         const { kind, slot, value } = change
         assert(
           kind >= 1 && kind <= KIND_MAX && slot <= SLOT_MAX,
-          `no row of a state machine: kind ${kind}, slot ${slot}`,
+          `invalid state machine row: kind ${kind}, slot ${slot}`,
         )
         const key = rowKey(group, generation, change)
         if (value === null) batch.del(key)
@@ -398,10 +398,10 @@ export class CheckedStateStore implements StateStore {
   }
 
   #assertGeneration(group: number, generation: number): void {
-    assert(Number.isInteger(group) && group >= 0 && group < SYSTEM_GROUP, `no group: ${group}`)
+    assert(Number.isInteger(group) && group >= 0 && group < SYSTEM_GROUP, `invalid group number: ${group}`)
     assert(
       generation >= 1 && generation <= this.#lastGeneration,
-      `generation ${generation} was not handed out (newest ${this.#lastGeneration})`,
+      `generation ${generation} was never allocated (newest ${this.#lastGeneration})`,
     )
     const name = nameOf(group, generation)
     assert(!this.#dropping.has(name), `${name} is being dropped`)
@@ -409,14 +409,14 @@ export class CheckedStateStore implements StateStore {
 
   #assertUnnamed(group: number, generation: number): void {
     const named = this.#checkpointing?.get(group) === generation
-    assert(!named, `generation ${generation} of group ${group} is named by the checkpoint under way`)
+    assert(!named, `generation ${generation} of group ${group} is used by the checkpoint in progress`)
     assert(
       this.#groups.generationOf(group) !== generation,
       `generation ${generation} of group ${group} is in use`,
     )
     assert(
       !this.#groups.damagedHeads.has(group),
-      `which generation of group ${group} is in use cannot be read`,
+      `the head row of group ${group} cannot be read, so its current generation is unknown`,
     )
   }
 }

@@ -34,7 +34,10 @@ export function encodeHead(head: ReplicaHead): Buffer {
   number(head.configurationIndex)
   for (const list of LISTS) {
     const members = head.configuration[list]
-    assert(members.length <= MEMBERS_MAX, `${list}: ${members.length} members, at most ${MEMBERS_MAX}`)
+    assert(
+      members.length <= MEMBERS_MAX,
+      `${list}: ${members.length} members exceed the limit of ${MEMBERS_MAX}`,
+    )
     bytes.writeUInt16BE(members.length, offset)
     offset += LIST_LENGTH_BYTES
     for (const member of members) number(member)
@@ -48,18 +51,19 @@ export function decodeHead(value: Uint8Array): ReplicaHead {
   const bytes = asBuffer(value)
   let offset = 0
   const take = (length: number): number => {
-    if (offset + length > bytes.length) throw new MalformedHeadError(`head row ends at ${bytes.length}`)
+    if (offset + length > bytes.length)
+      throw new MalformedHeadError(`head row is truncated at byte ${bytes.length}`)
     offset += length
     return offset - length
   }
   const number = (name: string): number => {
     const read = readUint64(bytes, take(NUMBER_BYTES))
-    if (!Number.isSafeInteger(read)) throw new MalformedHeadError(`${name} is no safe integer`)
+    if (!Number.isSafeInteger(read)) throw new MalformedHeadError(`${name} is not a safe integer`)
     return read
   }
   const list = (name: string): number[] => {
     const length = bytes.readUInt16BE(take(LIST_LENGTH_BYTES))
-    if (length > MEMBERS_MAX) throw new MalformedHeadError(`${name}: ${length} members`)
+    if (length > MEMBERS_MAX) throw new MalformedHeadError(`${name} has too many members: ${length}`)
     return Array.from({ length }, () => number(name))
   }
   const group = number('group')

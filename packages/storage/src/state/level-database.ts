@@ -70,7 +70,7 @@ export async function deleteDatabase(directory: string): Promise<void> {
 async function claim(directory: string): Promise<string> {
   const { dev, ino } = await stat(directory, { bigint: true })
   const place = `${dev}:${ino}`
-  if (open.has(place)) throw new StorageRefusedError('IN_USE', `this process has ${directory} open already`)
+  if (open.has(place)) throw new StorageRefusedError('IN_USE', `${directory} is already open in this process`)
   open.add(place)
   return place
 }

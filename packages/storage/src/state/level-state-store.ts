@@ -57,7 +57,10 @@ async function deleteRemains(directory: string): Promise<void> {
     await deleteDatabase(directory)
     await syncDirectory(path.dirname(directory))
   } catch (error) {
-    throw databaseRefusal(`what a first start has left in ${directory} cannot be deleted`, error)
+    throw databaseRefusal(
+      `cannot delete the files that an interrupted first start left in ${directory}`,
+      error,
+    )
   }
 }
 

@@ -57,7 +57,8 @@ export function createMemoryStateWorld(options: MemoryStateWorldOptions): Memory
   }
   const lockDirectory = async (dataDirectory: string): Promise<DirectoryLock> => {
     const directory = at(path.join(dataDirectory, 'state'))
-    if (directory.holder !== null) throw new StorageRefusedError('IN_USE', `${dataDirectory} is held`)
+    if (directory.holder !== null)
+      throw new StorageRefusedError('IN_USE', `${dataDirectory} is locked by another process`)
     const lock: DirectoryLock = {
       // A dead process changes nothing.
       release: async () => {
@@ -70,7 +71,7 @@ export function createMemoryStateWorld(options: MemoryStateWorldOptions): Memory
   const open = async (name: string, dirId: string): Promise<StateStore> => {
     const directory = at(name)
     if (directory.locked)
-      throw new StorageRefusedError('IN_USE', `the state store in ${name} is open already`)
+      throw new StorageRefusedError('IN_USE', `the state store in ${name} is already open`)
     directory.locked = true
     directory.restart()
     const engine = new MemoryEngine(directory, { timers, random, latency: () => latency })

@@ -111,7 +111,7 @@ export async function readFirstRows(engine: RowEngine): Promise<FirstRow[]> {
       if (row === undefined) return found
       const place = rowPlace(row[0])
       if (place === null || !Number.isSafeInteger(place.generation + 1)) {
-        throw new UnreadableRowError('a key is no row')
+        throw new UnreadableRowError('malformed row key')
       }
       const { group, generation } = place
       found.push({ group, generation, sound: unsealValue(row[0], row[1]) !== null })
@@ -159,17 +159,18 @@ async function checkIdentity(engine: RowEngine, dirId: string): Promise<void> {
     return writeIdentity(engine, dirId)
   const formatBytes = format && unsealValue(FORMAT_KEY, format)
   if (!formatBytes || formatBytes.length !== 4) {
-    throw new StorageRefusedError('DAMAGED', 'the state store does not say which format it has')
+    throw new StorageRefusedError('DAMAGED', 'the format version of the state store is missing or damaged')
   }
   const version = Buffer.from(formatBytes).readUInt32BE(0)
   if (version > FORMAT) {
     throw new StorageRefusedError(
       'NEWER_FORMAT',
-      `the state store has format ${version}, this program knows ${FORMAT}`,
+      `the state store has format ${version}, but this release supports formats up to ${FORMAT}`,
     )
   }
   const ownerBytes = owner && unsealValue(DIR_ID_KEY, owner)
-  if (!ownerBytes) throw new StorageRefusedError('DAMAGED', 'the state store does not say whose it is')
+  if (!ownerBytes)
+    throw new StorageRefusedError('DAMAGED', 'the directory id of the state store is missing or damaged')
   const found = Buffer.from(ownerBytes).toString('utf8')
   if (found !== dirId) {
     throw new StorageRefusedError('WRONG_IDS', `the state store belongs to directory ${found}, not ${dirId}`)

@@ -104,7 +104,7 @@ export class MemoryConnection implements Link {
     this.#hanging = faults.isSevered(here, there) || faults.isSevered(there, here)
     if (this.#hanging) return
     const bound = find()
-    if (bound === undefined) return this.#end(near, `ECONNREFUSED: nobody listens at ${address}`)
+    if (bound === undefined) return this.#end(near, `ECONNREFUSED: nothing is listening at ${address}`)
     this.#timeout?.cancel()
     this.#accept(near, bound)
   }

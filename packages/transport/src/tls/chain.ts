@@ -81,7 +81,7 @@ function usesMissingIn({ keyUsage: uses }: X509Certificate, shownTo: 'nodes' | '
   const needed = { serverAuth: SERVER_AUTH, ...(shownTo === 'nodes' && { clientAuth: CLIENT_AUTH }) }
   const missing = Object.entries(needed).flatMap(([name, id]) => (uses.includes(id) ? [] : name))
   if (missing.length === 0) return []
-  const why = shownTo === 'nodes' ? ': nodes call each other, and show it on both sides' : ''
+  const why = shownTo === 'nodes' ? ': nodes use it as both a server and a client certificate' : ''
   return [`its extended key usage lacks ${missing.join(' and ')}${why}`]
 }
 
@@ -89,10 +89,12 @@ function namesMissingIn(own: X509Certificate, shownTo: 'nodes' | 'clients'): str
   if (shownTo === 'nodes')
     return nodeNamesIn(own).length > 0
       ? []
-      : ['its alternative names lack that of a node, as URI:quorate:node:n1']
+      : ['its subject alternative names include no node name, such as URI:quorate:node:n1']
   return /\b(?:DNS|IP Address):/.test(own.subjectAltName ?? '')
     ? []
-    : ['its alternative names lack the host by which clients reach this node; its common name does not count']
+    : [
+        'its subject alternative names include no host name or IP address for clients to verify; the common name is not used',
+      ]
 }
 
 function signersMissingIn({ own, between, authority, isKnown }: Chain): string[] {
@@ -101,17 +103,17 @@ function signersMissingIn({ own, between, authority, isKnown }: Chain): string[]
   if (authority === null && !isKnown && !last.infoAccess?.includes('CA Issuers')) return []
   if (authority === null)
     return [
-      `none of the authorities that others trust has signed it: that of "${oneLine(last.issuer)}" is missing there, or a certificate between both is missing in its file`,
+      `it is not signed by a trusted CA: add "${oneLine(last.issuer)}" to the CA file, or add the missing intermediate certificate to the certificate file`,
     ]
   return authority.ca || authority === own || authority.fingerprint256 === own.fingerprint256
     ? []
-    : [`"${oneLine(authority.subject)}", which has signed it, is no authority (basic constraints CA:TRUE)`]
+    : [`its issuer "${oneLine(authority.subject)}" is not a CA (basic constraints lack CA:TRUE)`]
 }
 
 function datesWrongIn(one: X509Certificate, own: X509Certificate, wallMs: number): string[] {
-  const which = one === own ? 'it' : `the certificate of "${oneLine(one.subject)}", which has signed it,`
-  if (endOf(one) < wallMs) return [`${which} ended on ${one.validTo}`]
-  return beginOf(one) > wallMs ? [`${which} holds only from ${one.validFrom} on: compare the clocks`] : []
+  const which = one === own ? 'it' : `the certificate of its issuer "${oneLine(one.subject)}"`
+  if (endOf(one) < wallMs) return [`${which} expired on ${one.validTo}`]
+  return beginOf(one) > wallMs ? [`${which} is not valid until ${one.validFrom}: check the clocks`] : []
 }
 
 const oneLine = (name: string): string => name.replaceAll('\n', ', ')

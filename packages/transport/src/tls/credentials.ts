@@ -100,7 +100,7 @@ export class Credentials {
 /** Returns `before` if the files say the same as then. */
 function load({ cert, key, ca }: TlsOptions, { shownTo, trusted }: CredentialsUse, before?: Loaded): Loaded {
   if ((cert === undefined) !== (key === undefined))
-    throw new RangeError('a certificate needs its key, and a key its certificate')
+    throw new RangeError('a certificate and its private key must be given together')
   const caPem = ca === undefined ? null : readPem(ca, 'certificate')
   const authorities = caPem === null ? [] : authoritiesIn(caPem)
   const trust = caPem === null ? {} : { ca: caPem.text }
@@ -148,7 +148,7 @@ function ownFirst(
   const at = all.findIndex((one) => one.checkPrivateKey(key))
   const certificate = all[at]
   if (certificate === undefined)
-    throw new RangeError(`the key in ${keyPem.place} is not that of a certificate in ${cert.place}`)
+    throw new RangeError(`the key in ${keyPem.place} does not match any certificate in ${cert.place}`)
   const text = [texts[at], ...texts.toSpliced(at, 1)].join('\n')
   return { own: { certificate, text }, others: all.toSpliced(at, 1) }
 }
@@ -179,7 +179,7 @@ function certificateIn({ place, text }: Pem): X509Certificate {
   try {
     return new X509Certificate(text)
   } catch (error) {
-    throw new RangeError(`${place} holds no certificate that can be read: ${messageOf(error)}`, {
+    throw new RangeError(`${place} contains no readable certificate: ${messageOf(error)}`, {
       cause: error,
     })
   }
@@ -188,7 +188,7 @@ function certificateIn({ place, text }: Pem): X509Certificate {
 /** Node takes authorities that it cannot read for none, and then trusts nobody. */
 function authoritiesIn(pem: Pem): X509Certificate[] {
   const texts = certificatesIn(pem.text)
-  if (texts.length === 0) throw new RangeError(`${pem.place} holds no certificate of an authority`)
+  if (texts.length === 0) throw new RangeError(`${pem.place} contains no CA certificate`)
   return texts.map((text) => certificateIn({ ...pem, text }))
 }
 
@@ -198,9 +198,9 @@ function keyIn({ place, text }: Pem): KeyObject {
   } catch (error) {
     const isLocked = text.includes('ENCRYPTED')
     const why = isLocked
-      ? 'it has a passphrase, and there is nobody who could type it. "openssl pkey -in KEY -out OPEN" takes it away'
+      ? 'it has a passphrase, which is not supported; remove it with "openssl pkey -in KEY -out NEW_KEY"'
       : messageOf(error)
-    throw new RangeError(`${place} holds no private key that can be read: ${why}`, { cause: error })
+    throw new RangeError(`${place} contains no readable private key: ${why}`, { cause: error })
   }
 }
 

@@ -14,7 +14,7 @@ export function readPem(source: PemSource, what: string): Pem {
   const isText = typeof source !== 'string' || isPem(source)
   const place = isText ? `the ${what} that was given as text` : source
   const text = isText ? textOf(source) : textOf(readFile(source, what))
-  if (!isPem(text)) throw new RangeError(`${place} is no ${what} in PEM form, which begins with -----BEGIN`)
+  if (!isPem(text)) throw new RangeError(`${place} is not a ${what} in PEM format (no -----BEGIN line)`)
   return { place, text }
 }
 

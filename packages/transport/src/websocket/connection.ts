@@ -105,7 +105,7 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketP
   socket.on('message', (data, isBinary) => {
     if (closing || ended) return
     if (!isBinary) {
-      failure = 'a text frame arrived'
+      failure = 'received an unexpected text frame'
       closing = true
       return socket.close(UNSUPPORTED_DATA)
     }
@@ -156,7 +156,7 @@ export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketP
 
 function assertLength({ byteLength }: Uint8Array, { maxFrameBytes }: WebSocketSettings): void {
   if (byteLength > maxFrameBytes)
-    throw new RangeError(`a frame of ${byteLength} bytes exceeds ${maxFrameBytes}`)
+    throw new RangeError(`a frame of ${byteLength} bytes exceeds the limit of ${maxFrameBytes}`)
 }
 
 /** Part of the reason why a connection over TLS failed where the other side speaks without it. */

@@ -16,7 +16,7 @@ const timers = createRealTimers()
 /** Bytes of a refusal that are read: it is for people. */
 const REFUSAL_BYTES_MAX = 1_024
 
-const REFUSED = 'it may not believe the certificate of this node: its log says why (handshake_refused)'
+const REFUSED = 'the peer may have rejected the certificate of this node: see handshake_refused in its log'
 
 /** Dials one address after the other. Remembers which of them speak no TLS yet, where that is optional. */
 export class Dialler {
@@ -133,7 +133,7 @@ function secureOptions(
 const checkServerIdentity = (_: string, { subjectaltname }: PeerCertificate): Error | undefined =>
   nodeNamesIn({ subjectAltName: subjectaltname }).length > 0
     ? undefined
-    : new Error('its certificate names no node: it needs a URI as quorate:node:n1')
+    : new Error('its certificate names no node: it needs a URI such as quorate:node:n1')
 
 /** Returns the nodes for which the other side of a socket has proved to speak; none without TLS. */
 export function nodeNamesOf(socket: unknown): string[] {

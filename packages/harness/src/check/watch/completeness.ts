@@ -36,7 +36,7 @@ export function checkCompleteness(
   return parts.flatMap((part) => {
     const isEnd = stream.isOpen && part === parts.at(-1)
     if (isEnd && part.sinceMs === Infinity)
-      return [behind(`${stream.name} still waits for \`${stream.hasCurrent ? 'current' : 'ready'}\``)]
+      return [behind(`${stream.name} is still waiting for \`${stream.hasCurrent ? 'current' : 'ready'}\``)]
     return stream.keys.flatMap((key) => {
       const place = { stream, part, key, ledger: ledger.of(key) }
       const read = isEnd ? finalReads.get(key) : undefined
@@ -87,7 +87,7 @@ function findHole({ stream, part, key, ledger }: Place, isEnd: boolean): Violati
     const change = ledger.changes[at]
     if (change === undefined || (change.version > last && !isEnd)) return undefined
     if (versions.has(change.version) || (change.renews !== 'no' && !stream.hasRenewals)) continue
-    const message = `${stream.name} was not told ${describeChange(change)}, and no gap says so`
+    const message = `${stream.name} missed ${describeChange(change)} without a gap event`
     return (change.version > last ? behind : violation)(message, ...evidenceOf(change))
   }
 }
@@ -96,7 +96,7 @@ function findHole({ stream, part, key, ledger }: Place, isEnd: boolean): Violati
 function checkScan({ stream, part, key, ledger }: Place): Violation | undefined {
   if (!stream.hasCurrent || part.isScanning) return undefined
   const wrong = (change: KeyChange): Violation =>
-    violation(`${stream.name} was told \`current\` without ${describeChange(change)}`, ...evidenceOf(change))
+    violation(`${stream.name} received \`current\` without ${describeChange(change)}`, ...evidenceOf(change))
   const called = ledger.changes.slice(
     0,
     ledger.indexOfFirst(({ earliestMs }) => earliestMs >= stream.openedMs),
@@ -123,7 +123,10 @@ function compareEnd({ stream, part, key }: Place, read: Operation): Violation | 
   if (last === undefined && !stream.hasCurrent) return undefined
   const [believed, found] = [last?.type === 'set' ? last.value : null, read.seen?.value ?? null]
   if (believed === found) return undefined
-  return behind(`${stream.name} ends with ${String(believed)} at ${key}, which has ${String(found)}`, read)
+  return behind(
+    `${stream.name} last saw ${String(believed)} for ${key}, but the final value is ${String(found)}`,
+    read,
+  )
 }
 
 const evidenceOf = ({ write }: KeyChange): Operation[] => (write === undefined ? [] : [write])

@@ -40,5 +40,5 @@ export function tooManyGaps(
   if (faults.length === 0) return `${gaps} gaps without a fault, expected none`
   const changes = countLeaderChanges(leaders)
   if (gaps < watchers * changes) return null
-  return `${gaps} gaps for ${watchers} watchers and ${changes} changes of leader, expected fewer than one for each watcher and change`
+  return `${gaps} gaps for ${watchers} watchers and ${changes} leader changes, expected fewer than one per watcher per change`
 }

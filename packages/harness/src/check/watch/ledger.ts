@@ -154,7 +154,9 @@ export class KeyLedger {
       known.value = told.value
     }
     if (known.why !== undefined || told.value !== known.value) return `but that is ${describeChange(known)}`
-    return told.hasTtl === known.hasTtl ? null : `${told.hasTtl ? 'with' : 'without'} a time to live`
+    return told.hasTtl === known.hasTtl
+      ? null
+      : `${told.hasTtl ? 'with an unexpected' : 'without the expected'} time to live`
   }
 
   /** Enters a change that no client had an answer for. */
@@ -169,7 +171,7 @@ export class KeyLedger {
     }
     if (told.type === 'gone' || typeof told.value === 'number') {
       const write = this.#takeUnknown(told.type === 'gone' ? 'del' : 'incr', atMs)
-      if (write === undefined) return 'which no write of unknown outcome is left to explain'
+      if (write === undefined) return 'which no remaining write of unknown outcome explains'
       const effect = told.type === 'gone' ? { why: told.why } : { value: told.value }
       this.#add({ ...change, ...effect, earliestMs: write.callMs, write })
       return null

@@ -16,7 +16,7 @@ export function checkOrder(stream: Stream, ledger: Ledger, transactions: Transac
   const reader = new OrderReader(stream, ledger, transactions)
   for (const heard of stream.heard) {
     const problem = isChange(heard) ? reader.change(heard.told) : reader.mark(heard.told.type)
-    if (problem !== null) return [violation(`${stream.name} was told ${problem}`)]
+    if (problem !== null) return [violation(`${stream.name} received ${problem}`)]
   }
   return []
 }
@@ -48,7 +48,7 @@ class OrderReader {
       this.#open = null
       return null
     }
-    if (type === 'current' && !this.#isScanning) return '`current`, though no scan was under way'
+    if (type === 'current' && !this.#isScanning) return '`current`, though no scan was in progress'
     const torn = this.#close()
     this.#isScanning = type === 'gap' && this.#stream.hasCurrent
     if (type === 'gap') this.#toldSinceGap.clear()
@@ -95,6 +95,6 @@ class OrderReader {
     const open = this.#open
     this.#open = null
     if (open === null) return null
-    return `a part of the transaction ${String(open.value)}, without ${[...open.due].join(' and ')}`
+    return `only part of transaction ${String(open.value)}, without ${[...open.due].join(' and ')}`
   }
 }

@@ -62,7 +62,10 @@ function checkReadsAfterEvents(
         if (one.told.version > (newest?.version ?? 0)) newest = one.told
       if (newest !== undefined && isOlder(read, newest, ledger))
         return [
-          violation(`a read is older than ${describeChange(newest)}, which a watcher had been told`, read),
+          violation(
+            `a read is older than ${describeChange(newest)}, which a watcher had already received`,
+            read,
+          ),
         ]
     }
     return []

@@ -51,7 +51,7 @@ export async function loseMachine(site: Site, cache: Cache): Promise<string[]> {
   return [
     ...(wasServed === null ? ['not all shards were served before the machine died'] : []),
     ...(served() < site.shards ? [`${site.shards - served()} shards are not served`] : []),
-    ...(lost.length > 0 ? [`acknowledged writes are lost, as that of ${lost[0]}`] : []),
+    ...(lost.length > 0 ? [`acknowledged writes were lost, for example ${lost[0]}`] : []),
   ]
 }
 

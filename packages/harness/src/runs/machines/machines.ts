@@ -9,8 +9,8 @@ import { PORTS, Site } from './site.ts'
 
 export const sharedMachines: NamedRun = checkRun({
   name: 'machines',
-  about: 'two nodes on each of three machines; one machine dies, and all shards must be served',
-  flags: { shards: count('shards of the cluster', 8, 2) },
+  about: 'run two nodes on each of three machines and kill one machine; all shards must stay available',
+  flags: { shards: count('number of shards', 8, 2) },
   network: 'machines',
   check: async ({ shards }, directory) => {
     const lab = await openLab({ nodes: 3, ports: PORTS, directory, needsImages: false })
@@ -40,7 +40,7 @@ async function faultsOfRedisPorts(site: Site): Promise<string[]> {
     const answer = await ask(address, 'CLUSTER SLOTS')
     const told = [...answer.matchAll(/"([\d.]+)", :(\d+)/g)].map(([, host, port]) => `${host}:${port}`)
     if (told.length === 0 || told.some((one) => !known.includes(one)))
-      faults.push(`${address} directs clients to ${[...new Set(told)].join(', ') || 'nobody'}`)
+      faults.push(`${address} directs clients to ${[...new Set(told)].join(', ') || 'no address'}`)
   }
   return faults
 }

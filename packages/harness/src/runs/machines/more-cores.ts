@@ -37,13 +37,13 @@ interface Contender {
 
 export const moreCores: NamedRun = checkRun({
   name: 'more-cores',
-  about: 'measures three machines with one node each and with two, in turns; then a machine dies',
+  about: 'compare one and two nodes per machine on three machines, then kill a machine',
   flags: {
-    shards: count('shards of each cluster', 12, 6),
-    turns: count('measured turns', 5),
-    seconds: count('length of each load', 3),
-    warm: count('seconds of each load before the turns, in which Node compiles', 6),
-    idle: count('seconds for which the idle nodes are watched', 15),
+    shards: count('shards per cluster', 12, 6),
+    turns: count('number of measured rounds', 5),
+    seconds: count('duration of each load', 3),
+    warm: count('warm-up for each load, in seconds', 6),
+    idle: count('how long to measure the idle nodes, in seconds', 15),
   },
   network: 'machines',
   check: async ({ shards, turns, seconds, warm, idle }, directory) => {
@@ -66,7 +66,7 @@ export const moreCores: NamedRun = checkRun({
       await watchIdle(contenders, idle)
       for (const { site } of contenders) await load(site, warm, new Map())
       for (let turn = 1; turn <= turns; turn += 1) {
-        progress(`turn ${turn} of ${turns}`)
+        progress(`round ${turn} of ${turns}`)
         for (const { site, figures } of turn % 2 === 1 ? contenders : contenders.toReversed())
           await load(site, seconds, figures)
       }
@@ -92,7 +92,7 @@ async function untilAllLead({ cache }: Contender): Promise<void> {
     return sleep(1_000, null)
   }
   if ((await waitFor(look, LEADERS_TIMEOUT_MS)) === null)
-    throw new Error(`leaders are not spread: the nodes lead ${leads.join(', ')} shards`)
+    throw new Error(`leaders are not balanced: the nodes lead ${leads.join(', ')} shards`)
   printLine(`${leads.length} nodes lead ${leads.join(', ')} shards`)
 }
 
@@ -120,8 +120,8 @@ async function load(site: Site, seconds: number, figures: Figures): Promise<void
     const usedUs = site.pids.map((pid, at) => (cpuMsOf([pid]) - (before[at] ?? 0)) * 1_000)
     const { operations, operationsPerSecond } = JSON.parse(printed) as BenchResult
     add(`${kind} a second`, operationsPerSecond)
-    add(`${kind}: CPU us each, all nodes`, usedUs.reduce((sum, us) => sum + us) / operations)
-    add(`${kind}: CPU us each, busiest node`, Math.max(...usedUs) / operations)
+    add(`${kind}: CPU us/op, all nodes`, usedUs.reduce((sum, us) => sum + us) / operations)
+    add(`${kind}: CPU us/op, busiest node`, Math.max(...usedUs) / operations)
   }
 }
 

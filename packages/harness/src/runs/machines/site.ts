@@ -51,7 +51,7 @@ export class Site {
     const cache = await connect(this.addresses(), { timeout: ANSWER_MS_MAX })
     try {
       if ((await waitFor(() => this.#isSpread(cache), SPREAD_TIMEOUT_MS)) === null)
-        throw new Error(`copies are not spread: ${JSON.stringify(hostsIn(cache.shardMap()))}`)
+        throw new Error(`replicas are not balanced: ${JSON.stringify(hostsIn(cache.shardMap()))}`)
       return cache
     } catch (error) {
       await cache.close()
@@ -78,7 +78,7 @@ export class Site {
     const map = cache.shardMap()
     const shared = hostsIn(map).find((names) => new Set(names.map(machineIn)).size < names.length)
     if (shared !== undefined)
-      throw new Error(`${shared.join(', ')} have copies of one group, and share a machine`)
+      throw new Error(`${shared.join(', ')} host the same group, but two of them are on one machine`)
     if (map.groups.length <= this.shards) return null
     const { nodes, underWay, next } = await cache.admin.view()
     const hosting = nodes.filter(({ replicas }) => replicas > 0).length

@@ -52,7 +52,7 @@ export class EtcdGrpcClient {
       stream.on('error', reject)
       stream.on('close', () => {
         if (last['grpc-status'] === '0') resolve(Buffer.concat(chunks).subarray(PREFIX_BYTES))
-        else reject(new Error(`etcd refuses ${method}: ${String(last['grpc-message'])}`))
+        else reject(new Error(`etcd rejected ${method}: ${String(last['grpc-message'])}`))
       })
       const prefix = Buffer.alloc(PREFIX_BYTES)
       prefix.writeUInt32BE(message.length, 1)
@@ -63,7 +63,7 @@ export class EtcdGrpcClient {
 
 function textField(field: number, text: string): Buffer {
   const bytes = Buffer.from(text)
-  if (bytes.length > 127) throw new Error(`the length of "${text}" does not fit one byte`)
+  if (bytes.length > 127) throw new Error(`the length of "${text}" does not fit in one byte`)
   return Buffer.concat([Buffer.of(8 * field + BYTES, bytes.length), bytes])
 }
 
@@ -80,7 +80,7 @@ function fieldOf(message: Buffer, field: number): Buffer | null {
   while (at < message.length) {
     const [tag, number] = [varint(), varint()]
     if (tag % 8 === VARINT) continue
-    if (tag % 8 !== BYTES) throw new Error(`a field of etcd's answer has the tag ${tag}`)
+    if (tag % 8 !== BYTES) throw new Error(`unsupported field tag ${tag} in the response from etcd`)
     if (tag === 8 * field + BYTES) return message.subarray(at, at + number)
     at += number
   }

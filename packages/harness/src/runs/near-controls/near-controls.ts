@@ -32,15 +32,14 @@ const names = contenders.map(({ name }) => name)
 
 export const nearControls: NamedRun = checkRun({
   name: 'near-controls',
-  about:
-    'a reader with a client-side cache loses its link: Quorate, the leasing of etcd, the tracking of Redis',
-  flags: { only: text('which of the stores to try', names.join()) },
+  about: 'partition a reader with a client-side cache, in Quorate, etcd (leasing) and Redis (tracking)',
+  flags: { only: text('comma-separated stores to test', names.join()) },
   packages: { ...redisPackage, ...etcd.packages },
   check: async ({ only }, directory) => {
     const wanted = only.split(',')
     const unknown = wanted.find((name) => !names.includes(name))
     if (unknown !== undefined)
-      throw new UsageError(`there is no store "${unknown}"; the stores are ${names.join(', ')}`)
+      throw new UsageError(`unknown store "${unknown}"; the stores are ${names.join(', ')}`)
     // All at once, as most of the time is spent waiting for etcd's lease.
     const trials = contenders
       .filter(({ name }) => wanted.includes(name))

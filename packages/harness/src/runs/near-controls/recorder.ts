@@ -64,7 +64,7 @@ export function judgeSteps(steps: readonly Step[]): {
   readonly shortest: readonly Step[]
 } {
   const model = modelNamed('register')
-  if (model === undefined) throw new Error('there is no model register')
+  if (model === undefined) throw new Error('the checker has no "register" model')
   const history = new History(model)
   for (const [at, { value, ...step }] of steps.entries()) {
     // Reads overlap, so each operation is a process of its own.

@@ -41,7 +41,7 @@ export async function takeSteps(server: ContenderServer, slowMs: number): Promis
       await trial.end()
       return value === 'old' ? true : null
     }, PATIENCE_MS)
-    if (isCached === null) throw new Error('the reader never answers from its cache')
+    if (isCached === null) throw new Error('the reader never answered from its cache')
 
     const reading = keepReading(recorder, reader, end.signal)
     const slow = slowMs === 0 ? null : await network.impair(TO_READER, { delayMs: DELAY_MS })
@@ -57,7 +57,7 @@ export async function takeSteps(server: ContenderServer, slowMs: number): Promis
       async () => ((await recorder.read(reader)) === 'new' ? true : null),
       PATIENCE_MS,
     )
-    if (isBack === null) throw new Error('the reader does not see the new value after its link is back')
+    if (isBack === null) throw new Error('the reader did not see the new value after the partition healed')
     end.abort()
     await reading
     return recorder.steps

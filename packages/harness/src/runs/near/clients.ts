@@ -44,7 +44,7 @@ export class Rememberer {
       await this.cache.get(key)
       return this.#counts.fromNode === before ? true : null
     }, TIMEOUT_MS)
-    if (isRemembered === null) throw new Error(`${key} is never read from memory`)
+    if (isRemembered === null) throw new Error(`${key} was never served from the near cache`)
   }
 }
 

@@ -38,7 +38,7 @@ export function formatFigures(title: string, figures: readonly Figure[]): string
     what,
     seen,
     target?.asked ?? '',
-    target?.isMet === false ? (isSpeed === true ? 'missed (only measured)' : 'MISSED') : '',
+    target?.isMet === false ? (isSpeed === true ? 'missed (not enforced)' : 'MISSED') : '',
   ])
   return formatTable([title, 'seen', 'asked', ''], rows)
 }
@@ -46,5 +46,5 @@ export function formatFigures(title: string, figures: readonly Figure[]): string
 /** Returns a sentence for each figure that misses its target and fails the run. */
 export const missesOf = (figures: readonly Figure[]): string[] =>
   figures.flatMap(({ what, seen, target, isSpeed }) =>
-    target?.isMet === false && isSpeed !== true ? [`${what}: ${seen}, asked ${target.asked}`] : [],
+    target?.isMet === false && isSpeed !== true ? [`${what}: ${seen}, expected ${target.asked}`] : [],
   )

@@ -9,14 +9,14 @@ import { SHARD, type Sizes, type Stage } from './stage.ts'
 
 /** Longer than the 600 ms for which a change counts as recent, and for which a new leader may hold answers back. */
 const SETTLE_MS = 800
-const PROBES = ['read of a quiet key', 'read of a changing key', 'write'] as const
+const PROBES = ['read of an unchanged key', 'read of a changing key', 'write'] as const
 
 /** Replaces the leader, and resolves when the fault is made. */
 type Fault = (cluster: QuorateCluster, leader: string, client: Cache) => Promise<unknown>
 
 const faults: Readonly<Record<string, Fault>> = {
   'kill -9': (cluster, leader) => cluster.machine(leader).kill(),
-  'hand-over': ({ machines }, leader, { admin }) =>
+  'leader transfer': ({ machines }, leader, { admin }) =>
     admin.transferLeader(SHARD, machines.find(({ name }) => name !== leader)?.name),
 }
 

@@ -22,21 +22,21 @@ const parts: Readonly<Record<string, (stage: Stage, sizes: Sizes) => Promise<Fig
 
 export const near: NamedRun = checkRun({
   name: 'near',
-  about: 'near caches: speed of reads, cost for writers, stopped programs, gaps after a change of leader',
+  about: 'measure near caches: read speed, write cost, stalls from paused clients, and failover gaps',
   flags: {
-    only: text('which of the parts to measure', Object.keys(parts).join()),
-    rounds: count('rounds of reads and gaps, and half the rounds of the counter; the median counts', 3),
+    only: text('comma-separated parts to measure', Object.keys(parts).join()),
+    rounds: count('rounds for reads and gaps (doubled for counter); the median is reported', 3),
     seconds: amount('how long a round of reads or of the counter lasts', 1),
-    keys: count('remembered keys to write', 10_000),
-    programs: count('clients that remember each key in the second measurement of writes', 100),
-    writeSeconds: amount('ends a measurement of writes early, with fewer keys', 50),
+    keys: count('number of cached keys to write', 10_000),
+    programs: count('clients that cache each key in the second write measurement', 100),
+    writeSeconds: amount('time limit for each write measurement', 50),
   },
   packages: redisPackage,
   check: async ({ only, ...sizes }, directory) => {
     const wanted = only.split(',')
     const unknown = wanted.find((name) => !Object.hasOwn(parts, name))
     if (unknown !== undefined)
-      throw new UsageError(`there is no part "${unknown}"; the parts are ${Object.keys(parts).join(', ')}`)
+      throw new UsageError(`unknown part "${unknown}"; the parts are ${Object.keys(parts).join(', ')}`)
     const stage = new Stage(directory)
     const misses: string[] = []
     try {

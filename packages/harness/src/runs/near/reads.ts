@@ -66,7 +66,7 @@ export async function measureReads(stage: Stage, { rounds, seconds }: Sizes): Pr
       speed(atLeast(`${name}: reads`, median(all, 'perSecond'), READS_PER_SECOND_MIN, '/s')),
       speed(
         atLeast(
-          `${name}: share of lru-cache`,
+          `${name}: rate relative to lru-cache`,
           median(all, 'perSecond') / median(local.rounds, 'perSecond'),
           SHARE_OF_LRU_MIN,
           '',

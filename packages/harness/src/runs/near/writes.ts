@@ -55,18 +55,23 @@ async function writeRemembered(
   const who = clients === 1 ? 'read by 1 program' : `read by ${clients} programs`
   const factorMax = clients === 1 ? FACTOR_MAX.one : FACTOR_MAX.many
   return [
-    shown(`${who}: remembered keys written`, remembered.length, ''),
+    shown(`${who}: cached keys written`, remembered.length, ''),
     ...[50, 99].flatMap((percent) => {
       const [near, far] = [percentile(remembered, percent / 100), percentile(plain, percent / 100)]
       return [
-        shown(`${who}: p${percent} of a remembered key`, near, 'ms'),
-        shown(`${who}: p${percent} of another key`, far, 'ms'),
-        speed(atMost(`${who}: p${percent}, remembered to other`, near / far, factorMax, 'times')),
+        shown(`${who}: p${percent} of a cached key`, near, 'ms'),
+        shown(`${who}: p${percent} of an uncached key`, far, 'ms'),
+        speed(atMost(`${who}: p${percent}, cached relative to uncached`, near / far, factorMax, 'times')),
       ]
     }),
     // With fewer recalls the programs did not remember the keys, and the times above would be too good.
-    atLeast(`${who}: recalls per write, each with a reply`, recalled / remembered.length, 0.95 * clients, ''),
-    shown(`${who}: writes that waited at the gate`, (100 * waited) / remembered.length, '%'),
+    atLeast(
+      `${who}: invalidations per write, each acknowledged`,
+      recalled / remembered.length,
+      0.95 * clients,
+      '',
+    ),
+    shown(`${who}: writes that waited for an invalidation`, (100 * waited) / remembered.length, '%'),
   ]
 }
 
@@ -96,6 +101,6 @@ export async function measureCounter(stage: Stage, { rounds, seconds }: Sizes): 
   return [
     shown(`${COUNTING_CLIENTS} clients get and incr, with near caches`, withNear, '/s'),
     shown(`${COUNTING_CLIENTS} clients get and incr, without`, without, '/s'),
-    speed(atLeast('share of the rate without near caches', withNear / without, COUNTER_SHARE_MIN, '')),
+    speed(atLeast('rate with near caches relative to without', withNear / without, COUNTER_SHARE_MIN, '')),
   ]
 }

@@ -27,7 +27,7 @@ export class GreedyClient {
   }
 
   async #ask(seconds: number, instead?: Load['operation']): Promise<Asked> {
-    if (this.#joined === null) throw new Error('the greedy client has not joined')
+    if (this.#joined === null) throw new Error('the greedy client is not connected')
     const { connections, keys, load } = this.#joined
     const isRead = (instead ?? load.operation) === 'get'
     const value = 'x'.repeat(load.valueBytes)

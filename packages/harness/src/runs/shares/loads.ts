@@ -33,6 +33,11 @@ export const loads: Readonly<Record<string, Load>> = {
   reads: { ...writes, about: '20,000 reads in flight', operation: 'get' },
   large: { ...writes, about: '256 writes of 64 KiB in flight', inFlight: 256, valueBytes: 65_536 },
   redis: { ...writes, about: '20,000 SETs in 4 Redis pipelines', connections: 4, isRedis: true },
-  token: { ...writes, about: '20,000 writes, 50 connections of a token', connections: 50, hasOwnToken: true },
+  token: {
+    ...writes,
+    about: '20,000 writes, 50 connections with one token',
+    connections: 50,
+    hasOwnToken: true,
+  },
   follower: { ...writes, about: '20,000 writes at another leader', isApart: true },
 }

@@ -48,14 +48,14 @@ interface Side {
 
 export const shareFigures: NamedRun = checkRun({
   name: 'shares',
-  about: 'one client asks as fast as it can: p99 and rate of ten others, and its own rate alone',
+  about: 'measure fair queuing: how one greedy client affects the p99 and rate of ten others',
   flags: {
-    loads: text('the ways of being greedy', Object.keys(loads).join()),
-    beside: optional(text('another checkout, which is built')),
-    seconds: amount('how long the ordinary clients are measured before, during and after', 6),
-    rate: count('operations a second of the ten ordinary clients together', 500),
-    rounds: count(`rounds of ${ALONE_SECONDS} s of the greedy client alone; the median counts`, 3, 0),
-    repeats: count('measurements of the ordinary clients beside the greedy one; the median counts', 1),
+    loads: text('comma-separated loads for the greedy client', Object.keys(loads).join()),
+    beside: optional(text('path of a built checkout to compare with')),
+    seconds: amount('how long the ordinary clients are measured before, during and after the greedy load', 6),
+    rate: count('total operations per second of the ten ordinary clients', 500),
+    rounds: count(`rounds of ${ALONE_SECONDS} s of the greedy client alone; the median is reported`, 3, 0),
+    repeats: count('measurements of the ordinary clients beside the greedy one; the median is reported', 1),
     nice: count('the nice value of the greedy process', 19, 0, 19),
   },
   check: async ({ loads: listed, beside, ...sizes }, directory) => {
@@ -74,7 +74,7 @@ export const shareFigures: NamedRun = checkRun({
         printLine(`${formatFigures(load.about, own)}\n`)
         const unjudged = others?.map(({ what, seen }) => ({ what, seen }))
         if (unjudged !== undefined) printLine(`${formatFigures(`the same with ${beside}`, unjudged)}\n`)
-        misses.push(...missesOf(own).map((miss) => `beside ${load.about}, ${miss}`))
+        misses.push(...missesOf(own).map((miss) => `with ${load.about}, ${miss}`))
       }
     } finally {
       await Promise.all(sites.map((site) => site.end()))
@@ -86,13 +86,14 @@ export const shareFigures: NamedRun = checkRun({
 function loadNamed(name: string): Load {
   const load = Object.hasOwn(loads, name) ? loads[name] : undefined
   if (load === undefined)
-    throw new UsageError(`--loads takes ${Object.keys(loads).join(', ')}, not "${name}"`)
+    throw new UsageError(`--loads accepts ${Object.keys(loads).join(', ')}; got "${name}"`)
   return load
 }
 
 function launcherOf(checkout: string): string {
   const launcher = path.resolve(checkout, 'packages/cli/bin/quorate.js')
-  if (!existsSync(launcher)) throw new UsageError(`--beside takes a checkout, but ${launcher} does not exist`)
+  if (!existsSync(launcher))
+    throw new UsageError(`--beside must be a checkout, but ${launcher} does not exist`)
   return launcher
 }
 
@@ -132,7 +133,7 @@ function aloneFigures({ alone }: Side): Figure[] {
   if (alone.length === 0) return []
   return [
     shown('rate of the greedy client alone', median(alone, 'rate'), '/s'),
-    shown('CPU of the nodes for each of these', median(alone, 'cpuUs'), 'µs'),
+    shown('node CPU per greedy operation', median(alone, 'cpuUs'), 'µs'),
   ]
 }
 
@@ -185,13 +186,19 @@ function togetherFigures({ before, during }: Ordinary, after: Served): Figure[] 
   const sum = (name: 'failures' | 'greedyFailures'): number =>
     during.reduce((total, round) => total + round[name], 0)
   return [
-    ...phases.map(([when, rounds]) => shown(`p50 of the ten ${when}`, median(rounds, 'p50Ms'), 'ms')),
-    ...phases.map(([when, rounds]) => shown(`p99 of the ten ${when}`, median(rounds, 'p99Ms'), 'ms')),
-    ...phases.map(([when, rounds]) => shown(`rate of the ten ${when}`, median(rounds, 'rate'), '/s')),
+    ...phases.map(([when, rounds]) =>
+      shown(`p50 of ordinary clients ${when}`, median(rounds, 'p50Ms'), 'ms'),
+    ),
+    ...phases.map(([when, rounds]) =>
+      shown(`p99 of ordinary clients ${when}`, median(rounds, 'p99Ms'), 'ms'),
+    ),
+    ...phases.map(([when, rounds]) =>
+      shown(`rate of ordinary clients ${when}`, median(rounds, 'rate'), '/s'),
+    ),
     shown('p99 during, as a multiple of before', median(during, 'p99Ms') / before.p99Ms, ''),
-    atLeast('rate during, as a share of before', median(during, 'rate') / before.rate, RATE_SHARE_MIN, ''),
-    atMost('operations of the ten that failed', sum('failures'), 0, ''),
+    atLeast('rate during, as a fraction of before', median(during, 'rate') / before.rate, RATE_SHARE_MIN, ''),
+    atMost('failed operations of ordinary clients', sum('failures'), 0, ''),
     shown('rate of the greedy client during', median(during, 'greedyRate'), '/s'),
-    shown('its operations that failed', sum('greedyFailures'), ''),
+    shown('failed operations of the greedy client', sum('greedyFailures'), ''),
   ]
 }

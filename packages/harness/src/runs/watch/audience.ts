@@ -35,7 +35,7 @@ export class Audience {
     )
     if (this.#failure !== null) throw this.#failure
     const delays = this.#delays
-    if (delays.length !== due) throw new Error(`watchers were told ${delays.length} changes, expected ${due}`)
+    if (delays.length !== due) throw new Error(`watchers received ${delays.length} changes, expected ${due}`)
     this.#delays = []
     return delays
   }
@@ -50,7 +50,7 @@ export class Audience {
     const watch = cache.watch<string>({ prefix: PREFIX })
     const listen = async (): Promise<void> => {
       for await (const event of watch) {
-        if (event.type !== 'set') throw new Error(`a watcher was told \`${event.type}\``)
+        if (event.type !== 'set') throw new Error(`a watcher received the unexpected event \`${event.type}\``)
         this.#delays.push(machineMs() - Number(event.value))
       }
     }

@@ -40,21 +40,21 @@ interface Stage {
 
 export const watchFigures: NamedRun = checkRun({
   name: 'watch',
-  about: 'many watchers of one prefix: CPU for each delivered change, delays, and writes of another shard',
+  about: 'measure many watchers of one prefix: CPU per event, delivery delay, and impact on another shard',
   flags: {
     watchers: count('clients that watch, each over its own connection', 1_000, PROBES),
-    rates: text('changes a second, for each measurement', '10,50'),
+    rates: text('comma-separated rates to measure, in changes per second', '10,50'),
     rounds: count('rounds in which the delays are measured', 5),
     // On two shared cores, two rounds of equal clusters differ by a quarter. Five pairs gave shares from 0.7 to 1.3.
     pairs: count('pairs of rounds in which the other shard is written, with watchers and without', 100, 2),
     seconds: amount('how long a round lasts', 1.5),
-    writers: count('writes to the other shard that are under way at a time', 16),
-    apart: toggle('another node leads the other shard'),
+    writers: count('writes in flight to the other shard', 16),
+    apart: toggle('let a different node lead the other shard'),
   },
   check: async ({ rates: listed, apart, ...sizes }, directory) => {
     const rates = listed.split(',').map(Number)
     if (!rates.every((rate) => rate > 0))
-      throw new UsageError(`--rates takes numbers above 0, not "${listed}"`)
+      throw new UsageError(`--rates must be positive numbers, got "${listed}"`)
     const stage: Stage = {
       watched: await Site.start(path.join(directory, 'watched'), apart),
       plain: await Site.start(path.join(directory, 'plain'), apart),
@@ -162,9 +162,9 @@ async function measureOtherShard(
     for (const side of index % 2 === 0 ? sides : sides.toReversed()) await side()
   const { mean, least, most } = pairedRatio(beside.map((writes, index) => [writes, alone[index] ?? NaN]))
   return [
-    shown('writes of another shard', percentile(beside, 0.5), '/s'),
-    shown('writes of another shard without watchers', percentile(alone, 0.5), '/s'),
-    speed(atLeast('share of the rate without watchers', mean, OTHER_SHARD_SHARE_MIN, '')),
+    shown('writes to another shard', percentile(beside, 0.5), '/s'),
+    shown('writes to another shard without watchers', percentile(alone, 0.5), '/s'),
+    speed(atLeast('rate with watchers relative to without', mean, OTHER_SHARD_SHARE_MIN, '')),
     { what: 'its 95 % confidence interval', seen: `${written(least, '')} to ${written(most, '')}` },
   ]
 }

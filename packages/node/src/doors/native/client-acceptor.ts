@@ -55,7 +55,10 @@ export class ClientAcceptor {
       helloMs: HELLO_MS,
       full: (connection) => {
         parts.overloads.add('connection_limit')
-        const message = describeOverload('connection_limit', `this node has ${CLIENT_CONNECTIONS} clients`)
+        const message = describeOverload(
+          'connection_limit',
+          `this node has reached its limit of ${CLIENT_CONNECTIONS} clients`,
+        )
         connection.send(encodeServerFrame({ type: 'unwelcome', code: 'OVERLOADED', message }))
       },
     })

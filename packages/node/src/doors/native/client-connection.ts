@@ -173,7 +173,9 @@ export class ClientConnection {
     if (frame.type === 'copy') return this.#copy(frame, caller)
     if (frame.type === 'watch' || frame.type === 'unwatch') return this.#watches.receive(frame, caller)
     if (frame.type !== 'requests')
-      return this.#nearOf(caller).receive(frame) ? undefined : this.#refuse('BAD_FRAME', 'an unknown recall')
+      return this.#nearOf(caller).receive(frame)
+        ? undefined
+        : this.#refuse('BAD_FRAME', 'the client acknowledged an invalidation that was never sent')
     this.map.told(frame.mapEpoch, this.#parts.service.map(), this.#heardAt)
     for (const request of frame.requests) this.#request(request)
   }
@@ -231,7 +233,7 @@ export class ClientConnection {
     const caller = this.#admit()
     if (caller === null) return
     if (clusterId === null || map === null || map.epoch === 0)
-      return this.#refuse('NO_LEADER', 'this node belongs to no cluster yet')
+      return this.#refuse('NO_LEADER', 'this node has not joined a cluster yet')
     this.#caller = caller
     this.#shared.share.useToken(caller.name)
     this.map.welcomed(map)
@@ -348,7 +350,7 @@ export class ClientConnection {
   /** Hands a request to its shard, with the rights that the token has now: they may have changed while the request waited. */
   #begin({ request, bytes, arrivedAt }: Arrival, ticket: Ticket | null): void {
     const caller = this.#caller
-    assert(caller !== null, 'a request begins on a connection that was refused')
+    assert(caller !== null, 'a request started on a refused connection')
     const { requestId, type } = request
     const group = groupOf(request)
     const kind = kindOf(type)
@@ -456,4 +458,4 @@ export class ClientConnection {
 
 const kindOf = (type: ClientRequest['type']): RequestKind => (type === 'write' ? 'write' : 'read')
 
-const VERSIONS = `this node speaks versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`
+const VERSIONS = `this node supports protocol versions ${PROTOCOL_VERSION_MIN} to ${PROTOCOL_VERSION_MAX}`

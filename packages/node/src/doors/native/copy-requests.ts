@@ -50,7 +50,8 @@ export class CopyRequests {
       if (question.type === 'begin') return await this.#begin(question, caller)
       if (question.type === 'raise') return await this.#raise(question, caller)
       const copy = this.#copies.get(question.copy)
-      if (copy === undefined) return refusal('ARGUMENT_INVALID', 'there is no such copy on this connection')
+      if (copy === undefined)
+        return refusal('ARGUMENT_INVALID', 'no such shard copy is open on this connection')
       if (question.type === 'next' && mayCopy(caller)) return { type: 'entries', ...(await copy.next()) }
       this.#end(question.copy, copy)
       // The rights of a token may change while a copy is read.
@@ -75,7 +76,7 @@ export class CopyRequests {
 
   #deny(caller: Caller): CopyAnswer {
     this.#parts.denied(caller, 'read')
-    return refusal('NOT_ALLOWED', 'a copy takes a token that may read all keys')
+    return refusal('NOT_ALLOWED', 'copying a shard requires a token that can read all keys')
   }
 
   async #begin(question: Begin, caller: Caller): Promise<CopyAnswer> {
@@ -105,7 +106,7 @@ export class CopyRequests {
       const message =
         name === null
           ? this.#parts.onlyHere()
-          : 'a restore takes a token with the rights admin and write, for all keys'
+          : 'a restore requires a token with the admin and write rights for all keys'
       return refusal('NOT_ALLOWED', message)
     }
     this.#parts.audit(caller, question)
@@ -119,7 +120,7 @@ export class CopyRequests {
   #elsewhere(group: GroupId, code: Rejection): CopyAnswer {
     const answer = isOverloadReason(code)
       ? this.#overloaded(code)
-      : refusal(code, messages[code] ?? 'this node cannot do it now')
+      : refusal(code, messages[code] ?? 'this node cannot serve the request right now')
     return { ...answer, leader: this.#parts.service.leaderHint(group) }
   }
 

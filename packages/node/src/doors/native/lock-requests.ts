@@ -26,8 +26,7 @@ const CONNECTION_WAITERS = { requests: 65_536, bytes: 67_108_864 }
 /** About what a renewal takes in memory beside its key, bytes. */
 const RENEWAL_BYTES = 256
 
-const notAllowed = (key: Uint8Array): string =>
-  `the token does not give the right to write the key ${quotedKey(key)}`
+const notAllowed = (key: Uint8Array): string => `the token is not allowed to write the key ${quotedKey(key)}`
 
 export interface LockRequestsParts {
   readonly service: Service
@@ -95,7 +94,8 @@ export class LockRequests {
 
   #ask(question: Exclude<LockQuestion, { type: 'renew' }>, reply: LockReply): void {
     const notYet = question.type === 'acquire' ? this.#parts.service.levelRefusal(levels.locks) : null
-    if (notYet === 'MIXED_VERSIONS') return reply.fail(notYet, 'a node is too old for locks')
+    if (notYet === 'MIXED_VERSIONS')
+      return reply.fail(notYet, 'a node runs a release that does not support locks')
     const table = notYet ?? this.#tableOf(question.group)
     if (typeof table === 'string') reply.refuse(table)
     else table.ask(question, reply)

@@ -47,7 +47,7 @@ export class OperatorRequests {
       void service.operate(json).then(answer)
       return
     }
-    const message = caller.name === null ? onlyHere(listensAt) : 'the token does not have the right admin'
+    const message = caller.name === null ? onlyHere(listensAt) : 'the token does not have the admin right'
     // Only a caller without a token may look without the right `admin`. With tokens, the operator has chosen who may look.
     if (caller.name === null && isLook(json)) {
       void service.operate(json).then((text) => answer(shownToLooker(text, message)))
@@ -60,4 +60,4 @@ export class OperatorRequests {
 
 /** A port that is open at one address alone is not open at 127.0.0.1. */
 export const onlyHere = (listensAt: string | undefined): string =>
-  `this node lets only programs on its own machine change the cluster: ${listensAt === undefined ? 'connect to 127.0.0.1 there' : 'go there'}, or start it with --allow-admin`
+  `this node accepts cluster changes only from its own machine: ${listensAt === undefined ? 'connect to 127.0.0.1 on that machine' : 'connect from that machine'}, or start the node with --allow-admin`

@@ -22,7 +22,7 @@ export function generationTests(create: CreateStateStoreWorld): void {
       await again.close()
     }))
 
-  it('C14: an install that failed and was begun again leaves no row of the first try', () =>
+  it('C14: a retried install leaves no rows from the failed attempt', () =>
     inWorld(create, 21, async (world) => {
       let store = await world.open()
       for (let attempt = 0; attempt < 3; attempt += 1) {
@@ -154,23 +154,23 @@ export function ruleTests(create: CreateStateStoreWorld): void {
       await store.close()
     }))
 
-  it('what breaks the rules of generations is refused as a programming mistake, and nothing is written', () =>
+  it('a call that breaks the rules of generations is refused as a programming mistake, and nothing is written', () =>
     inWorld(create, 26, async (world) => {
       const store = await world.open()
       const generation = await store.nextGeneration()
       await store.checkpoint([{ head: head(1, generation, 1), changes: [row('a', '1')] }], 1)
       await expect(store.stage(1, generation, [row('a', '2')])).rejects.toThrow('is in use')
       await expect(store.dropGeneration(1, generation)).rejects.toThrow('is in use')
-      await expect(store.stage(1, generation + 1, [row('a', '2')])).rejects.toThrow('was not handed out')
+      await expect(store.stage(1, generation + 1, [row('a', '2')])).rejects.toThrow('was never allocated')
       await expect(store.checkpoint([{ head: head(2, generation + 1, 1), changes: [] }], 1)).rejects.toThrow(
-        'was not handed out',
+        'was never allocated',
       )
       await expect(
         store.checkpoint([{ head: head(1, generation, 2), changes: [row('a', '2', 251)] }], 1),
       ).rejects.toThrow('kind 251')
       const first = store.checkpoint([{ head: head(1, generation, 3), changes: [] }], 2)
       await expect(store.checkpoint([{ head: head(1, generation, 4), changes: [] }], 2)).rejects.toThrow(
-        'one checkpoint at a time',
+        'another checkpoint is in progress',
       )
       await first
       expect(await contents(store, 1, generation)).toEqual(['a=1'])

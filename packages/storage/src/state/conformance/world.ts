@@ -108,6 +108,6 @@ export function flipped(bytes: Uint8Array, at: number): Uint8Array {
 
 async function findRow(world: StateStoreWorld, matches: (key: Uint8Array) => boolean): Promise<RawRow> {
   const found = (await world.rows()).find(([key]) => matches(key))
-  if (found === undefined) throw new Error('the row that the test wants to hurt is not there')
+  if (found === undefined) throw new Error('the row that the test wants to corrupt does not exist')
   return found
 }

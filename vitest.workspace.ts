@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import { defineConfig } from 'vitest/config'
-import { parsePart, parseTier, selectTests } from './scripts/test-tiers.ts'
+import { pathOf, parsePart, parseTier, selectTests } from './scripts/test-tiers.ts'
 
 const tier = parseTier(process.env['TEST_TIER'])
 const part = parsePart(process.env['TEST_PART'])
@@ -45,7 +45,7 @@ function project(name: string, kind: Kind) {
   const isCompiled = tier !== undefined && name !== NEVER_COMPILED
   return {
     extends: true as const,
-    root: `packages/${name}`,
+    root: pathOf(name),
     ...(isCompiled ? compiled : sources),
     test: {
       name: `${name}:${kind}`,
@@ -62,7 +62,7 @@ export default defineConfig({
   test: {
     maxWorkers: 2,
     coverage: { include: ['packages/*/src/**/*.ts'], reporter: ['text-summary', 'html'] },
-    projects: packages
+    projects: [...packages, 'scripts']
       .flatMap((name) => kinds.map((kind) => project(name, kind)))
       .filter(({ test }) => test.include.length > 0),
   },

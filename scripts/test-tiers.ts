@@ -1,5 +1,5 @@
 // Assigns each test file to `npm test` or to `npm run test:slow` (docs/contributing/testing.md, "The three tiers"). A unit test is quick
-// and a system test is slow, unless a list below names its file. Paths start at `packages/`.
+// and a system test is slow, unless a list below names its file. Paths start with a package's name, or with `scripts`.
 
 export type Tier = 'quick' | 'slow'
 
@@ -125,6 +125,9 @@ export const exclusiveSystemTests: readonly string[] = [
  * clocks run in the `foreground`. The `exclusive` ones follow when both have ended.
  */
 export type Part = 'background' | 'foreground' | 'exclusive'
+
+/** Returns where a project or a listed file is, from the root. The checks of the repository are in `scripts`, which is not a package. */
+export const pathOf = (name: string): string => (name.startsWith('scripts') ? name : `packages/${name}`)
 
 export interface Selection {
   readonly include: string[]

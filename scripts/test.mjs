@@ -84,8 +84,8 @@ function printLeftOut() {
 }
 
 function countTestFiles() {
-  const packages = path.join(root, 'packages')
-  return readdirSync(packages)
-    .flatMap((name) => readdirSync(path.join(packages, name, 'test'), { recursive: true, encoding: 'utf8' }))
+  const packages = readdirSync(path.join(root, 'packages')).map((name) => `packages/${name}`)
+  return [...packages, 'scripts']
+    .flatMap((folder) => readdirSync(path.join(root, folder, 'test'), { recursive: true, encoding: 'utf8' }))
     .filter((file) => file.endsWith('.test.ts')).length
 }

@@ -1,4 +1,4 @@
-// Every table that the documents take from the code, by the name in its marker. packages/cli/test/tables.test.ts compares them with the
+// Every table that the documents take from the code, by the name in its marker. scripts/test/tables.test.ts compares them with the
 // pages, and writes them for `npm run fix`.
 import type { Project } from 'typescript/unstable/sync'
 import { eventCodes } from '../../packages/cli/src/serve/event-codes.ts'

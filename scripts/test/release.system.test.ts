@@ -6,7 +6,7 @@ import path from 'node:path'
 import process from 'node:process'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 
-const scripts = path.resolve(import.meta.dirname, '../../../scripts')
+const scripts = path.resolve(import.meta.dirname, '..')
 const checkout = mkdtempSync(path.join(tmpdir(), 'quorate-release-test-'))
 const output = path.join(checkout, 'release/1.0.0')
 const environment = { ...process.env, GIT_CONFIG_GLOBAL: '/dev/null', GIT_CONFIG_NOSYSTEM: '1' }

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 
-const root = path.resolve(import.meta.dirname, '..', '..', '..')
+const root = path.resolve(import.meta.dirname, '..', '..')
 const docs = path.join(root, 'docs')
 const read = (name: string) => readFileSync(path.join(docs, name), 'utf8')
 
@@ -76,7 +76,7 @@ const pageNames = new Set(
 
 test('every pointer of a comment leads to a page, and to a heading of it', () => {
   const lost = [...texts]
-    .filter(([file]) => !file.endsWith('.md') && file !== 'packages/cli/test/docs.test.ts')
+    .filter(([file]) => !file.endsWith('.md') && file !== 'scripts/test/docs.test.ts')
     .flatMap(([file, text]) => lostPointers(text).map((pointer) => `${file}: ${pointer}`))
   expect(lost).toEqual([])
 })

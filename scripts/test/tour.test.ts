@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 
-const page = path.resolve(import.meta.dirname, '../../../docs/internals/tour.md')
+const page = path.resolve(import.meta.dirname, '../../docs/internals/tour.md')
 const tour = readFileSync(page, 'utf8')
 const stops = [...tour.matchAll(/^(\d+)\.\s.*(?:\n +.*)*/gm)].map(([text, number]) => ({
   number: Number(number),

@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { skipWithout } from '../../harness/test/skip.ts'
+import { skipWithout } from '../../packages/harness/test/skip.ts'
 
-const rulesFile = path.resolve(import.meta.dirname, '../../../docs/deploy/alerts.yaml')
+const rulesFile = path.resolve(import.meta.dirname, '../../docs/deploy/alerts.yaml')
 const { groups } = parse(readFileSync(rulesFile, 'utf8')) as {
   readonly groups: readonly [{ readonly rules: readonly { readonly alert: string }[] }]
 }

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { buildVersion } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 
-const root = path.resolve(import.meta.dirname, '../../..')
+const root = path.resolve(import.meta.dirname, '../..')
 const script = (name: string): Promise<unknown> => import(path.join(root, 'scripts', name))
 const { refusalsOf, editsFor, mayHoldVersion } = (await script('release-plan.mjs')) as {
   refusalsOf: (version: string, state: object) => string[]

@@ -4,40 +4,45 @@ import path from 'node:path'
 import { expect, test } from 'vitest'
 import {
   exclusiveSystemTests,
+  type Part,
+  pathOf,
   quickSystemTests,
   selectTests,
   slowUnitTests,
   virtualSystemTests,
-} from '../../../scripts/test-tiers.ts'
+} from '../test-tiers.ts'
 
-const root = path.resolve(import.meta.dirname, '../../..')
+const root = path.resolve(import.meta.dirname, '../..')
 
 test('the lists of the tiers name existing files of their kind', () => {
   const system = [...quickSystemTests, ...virtualSystemTests, ...exclusiveSystemTests]
   const files = [...slowUnitTests, ...system]
-  expect(files.filter((file) => !existsSync(path.join(root, 'packages', file)))).toEqual([])
+  expect(files.filter((file) => !existsSync(path.join(root, pathOf(file))))).toEqual([])
   expect(files.filter((file) => file.includes('.system.'))).toEqual(system)
 })
 
 test.each([
   ['node', 'unit', 'quick', 'slow', 'test/census.test.ts'],
   ['cli', 'system', 'slow', 'quick', 'test/kill-leader.system.test.ts'],
-])('a file of %s:%s that the tier %s excludes is in the tier %s', (name, kind, usual, other, file) => {
-  const { include, exclude } = selectTests(name, kind, usual)
-  expect(include).toEqual(selectTests(name, kind, undefined).include)
-  expect(exclude).toContain(file)
-  expect(selectTests(name, kind, other)).toEqual({ include: exclude, exclude: [] })
-})
+] as const)(
+  'a file of %s:%s that the tier %s excludes is in the tier %s',
+  (name, kind, usual, other, file) => {
+    const { include, exclude } = selectTests(name, kind, usual)
+    expect(include).toEqual(selectTests(name, kind, undefined).include)
+    expect(exclude).toContain(file)
+    expect(selectTests(name, kind, other)).toEqual({ include: exclude, exclude: [] })
+  },
+)
 
 test.each(['bench', 'harness', 'node'])('each slow test file of %s is in exactly one part', (name) => {
   const all = readdirSync(path.join(root, 'packages', name, 'test')).map((file) => `test/${file}`)
-  for (const kind of ['unit', 'system']) {
-    const filesOf = (part) => {
+  for (const kind of ['unit', 'system'] as const) {
+    const filesOf = (part?: Part) => {
       const { include, exclude } = selectTests(name, kind, 'slow', part)
       const files = include[0]?.includes('*') ? all.filter((file) => file.includes(`.${kind}.`)) : include
       return files.filter((file) => !exclude.includes(file))
     }
-    expect(['background', 'foreground', 'exclusive'].flatMap(filesOf).toSorted()).toEqual(
+    expect((['background', 'foreground', 'exclusive'] as const).flatMap(filesOf).toSorted()).toEqual(
       filesOf().toSorted(),
     )
   }

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 
-export const packages = path.resolve(import.meta.dirname, '..', '..')
+export const packages = path.resolve(import.meta.dirname, '../../packages')
 
 export interface Import {
   readonly file: string

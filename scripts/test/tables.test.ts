@@ -2,9 +2,9 @@
 import { readFileSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { makeTables } from '../../../scripts/tables/index.ts'
-import { blocksOf, withTables } from '../../../scripts/tables/markdown.ts'
-import { root } from '../../../scripts/tables/sources.ts'
+import { makeTables } from '../tables/index.ts'
+import { blocksOf, withTables } from '../tables/markdown.ts'
+import { root } from '../tables/sources.ts'
 
 const tables = await makeTables()
 const pages = ['docs', 'packages']

@@ -148,7 +148,7 @@ function executeAt(command: SingleCommand, hash: number, slot: number, context: 
   const before = knownEntry(place, context)
   const { clock } = context
   // An expired entry is absent for every command, but it is counted and indexed until a sweep removes it.
-  const seen = before !== null && isExpired(before, clock) ? null : before
+  const seen = before !== null && isExpired(before.deadline, clock) ? null : before
   const execution = execute(command, seen, { version: context.lastVersion + 1, clock })
   if (execution.changed) {
     context.lastVersion += 1

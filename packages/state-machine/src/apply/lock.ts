@@ -26,7 +26,7 @@ export function applyLock(
   if (!slots.isServed(place.slot) || slots.epoch(place.slot) !== epoch)
     return { type: 'refused', code: 'MOVED', position: position() }
   const before = knownEntry(place, context)
-  const found = before === null || isExpired(before, clock) ? 0 : before.version
+  const found = before === null || isExpired(before.deadline, clock) ? 0 : before.version
   if (found !== version)
     return applied({ type: 'lost', version: found, value: null, valueOmitted: found > 0 })
   if (claim === null && found === 0) return applied({ type: 'deleted', existed: false })

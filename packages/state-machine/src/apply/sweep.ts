@@ -18,7 +18,7 @@ export function sweep(limit: number, context: ApplyContext): void {
     const place = { key, hash: context.known.hash(key), slot: slotOf(key) }
     const before = knownEntry(place, context)
     assert(
-      before !== null && isExpired(before, clock),
+      before !== null && isExpired(before.deadline, clock),
       `group ${context.group}: indexed deadline ${deadline} has no matching entry`,
     )
     context.lastVersion += 1

@@ -24,7 +24,12 @@ export function transact(
   const found = changes.map((change): LookedUpChange => {
     const place = { key: change.key, hash: context.known.hash(change.key), slot }
     const before = knownEntry(place, context)
-    return { change, place, before, seen: before !== null && isExpired(before, clock) ? null : before }
+    return {
+      change,
+      place,
+      before,
+      seen: before !== null && isExpired(before.deadline, clock) ? null : before,
+    }
   })
   const failed = found.find(({ change, seen }) => !holds(change.condition, seen))
   if (failed !== undefined) return lost(failed.seen)

@@ -68,8 +68,8 @@ export function entryValue(entry: Entry): Value {
 }
 
 /** True if the deadline has come: the entry exists until it is swept, and is absent for everybody (docs/internals/time.md). */
-export function isExpired(entry: Entry, clock: number): boolean {
-  return entry.deadline !== 0 && entry.deadline <= clock
+export function isExpired(deadline: number, clock: number): boolean {
+  return deadline !== 0 && deadline <= clock
 }
 
 export function decodeEntryRow(key: Uint8Array, bytes: Uint8Array): Entry {

@@ -75,8 +75,8 @@ export class PageReader {
     const entries: ScannedEntry[] = []
     let bytes = 0
     for (const { slot, key, entry } of this.#walk(section, end, { rows, isWhole })) {
-      if (isExpired(entry, clock)) continue
-      if (isExpired(entry, t)) return null
+      if (isExpired(entry.deadline, clock)) continue
+      if (isExpired(entry.deadline, t)) return null
       const scanned = { key, version: entry.version, value: entryValue(entry), expiresAt: entry.deadline }
       entries.push(entry.pinned ? { ...scanned, pinned: true } : scanned)
       bytes += scannedEntryBytes(scanned)

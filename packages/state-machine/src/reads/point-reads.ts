@@ -2,7 +2,7 @@
 import type { Answer, Position } from '@quorate/protocol'
 import { limits, slotOf, valueLength } from '@quorate/protocol'
 import { assert } from '../assert.ts'
-import { decodeEntryRow } from '../entries/entry.ts'
+import { decodeEntryRow, isExpired } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { KnownEntries } from '../entries/known-entries.ts'
 import { rowKind } from '../rows/row-kind.ts'
@@ -139,4 +139,4 @@ export class PointReads {
 }
 
 const hasExpired = (result: ReadResult, t: number): boolean =>
-  result.type === 'entry' && result.expiresAt !== 0 && result.expiresAt <= t
+  result.type === 'entry' && isExpired(result.expiresAt, t)

@@ -1,5 +1,6 @@
 // The reports of a node about itself: its status document, its numbers, and whether it can do its part.
 import type { ErrorCode, HealthCheck, OverloadReason } from '@quorate/protocol'
+import type { ShardCounts } from '@quorate/state-machine'
 import type { Durations } from '@quorate/storage'
 
 /** The document of `quorate status -o json`, one per node. Fields are only added, so a node of an older version omits newer ones. */
@@ -215,7 +216,7 @@ export interface ChangeStatus {
 }
 
 /** One replica in a {@link NodeStatus}. */
-export interface ShardStatus {
+export interface ShardStatus extends Readonly<ShardCounts> {
   /** Number of the shard; 0 is the meta group. */
   readonly group: number
   /** Id of the replica, never reused. */
@@ -260,14 +261,6 @@ export interface ShardStatus {
   readonly pinnedBytes: number
   /** Limit of `bytes`; 0 is no limit. While the shard evicts, `bytes` may be a quarter higher. */
   readonly bytesMax: number
-  /** Keys that reads found here. Like `misses`, `evictions` and `expiries`, it counts since the state was loaded or came as a snapshot. */
-  readonly hits: number
-  /** Keys that reads did not find. */
-  readonly misses: number
-  /** Evicted entries. */
-  readonly evictions: number
-  /** Expired entries. */
-  readonly expiries: number
   /** Version of the newest change. Each change raises it, so two reports show how much was written. */
   readonly lastVersion: number
   /** Snapshots received. */
@@ -397,48 +390,31 @@ export interface AwaitedToken {
   readonly delays: number
 }
 
+/** The fields of a replica's status that are also metrics. */
+type ShardMetricField =
+  | keyof ShardCounts
+  | 'group'
+  | 'state'
+  | 'role'
+  | 'servesReads'
+  | 'term'
+  | 'lastIndex'
+  | 'commitIndex'
+  | 'appliedIndex'
+  | 'checkpointIndex'
+  | 'slots'
+  | 'keys'
+  | 'bytes'
+  | 'snapshotsInstalled'
+
 /** The metrics of one replica. */
-export interface ShardMeasures {
-  /** 0 is the meta group. */
-  readonly group: number
-  /** As in {@link ShardStatus.state}. */
-  readonly state: ShardStatus['state']
-  /** For example `leader` or `follower`. */
-  readonly role: string
+export interface ShardMeasures extends Pick<ShardStatus, ShardMetricField> {
   /** True if the group has a leader, as far as this replica knows. */
   readonly leaderKnown: boolean
-  /** True for a leader that can answer reads. */
-  readonly servesReads: boolean
-  /** The current Raft term. */
-  readonly term: number
-  /** End of the log. */
-  readonly lastIndex: number
-  /** End of the committed log. */
-  readonly commitIndex: number
-  /** End of the applied log. */
-  readonly appliedIndex: number
-  /** Applied index of the newest checkpoint on disk. */
-  readonly checkpointIndex: number
-  /** Number of slots. */
-  readonly slots: number
-  /** Number of entries. */
-  readonly keys: number
-  /** Bytes of the entries: keys, values and overhead. */
-  readonly bytes: number
-  /** Keys that reads found here. Like the next three, it counts since the replica's state was loaded. */
-  readonly hits: number
-  /** Keys that reads did not find. */
-  readonly misses: number
-  /** Evicted entries. */
-  readonly evictions: number
-  /** Expired entries. */
-  readonly expiries: number
   /** Open client sessions. */
   readonly sessions: number
   /** Bytes of commands that wait to be proposed. */
   readonly queuedBytes: number
-  /** Snapshots received. */
-  readonly snapshotsInstalled: number
 }
 
 export type RequestKind = 'read' | 'write'

@@ -32,5 +32,6 @@ export type {
   ShardStateOptions,
   ShardStats,
 } from './shard-state.ts'
+export { zeroShardCounts } from './shard-state.ts'
 export { keyName, nameKey } from './entries/key-name.ts'
 export type { LockChange } from './apply/lock-change.ts'

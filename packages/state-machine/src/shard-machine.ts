@@ -40,6 +40,7 @@ import type {
   ShardStateOptions,
   ShardStats,
 } from './shard-state.ts'
+import { zeroShardCounts } from './shard-state.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
 import { SlotTable } from './slots/slot-table.ts'
 
@@ -59,7 +60,7 @@ export class ShardMachine implements ShardState {
   readonly #cold: ColdCursor
   readonly #reads: PointReads
   readonly #pages: PageReads
-  readonly counts: ShardCounts = { hits: 0, misses: 0, evictions: 0, expiries: 0 }
+  readonly counts: ShardCounts = { ...zeroShardCounts }
   #appliedIndex = 0
   #appliedTerm = 0
   #clock = 0

@@ -271,6 +271,101 @@ const nearDefinitions: readonly MetricDefinition[] = [
   },
 ]
 
+/** `group` and `role` are labels. Every other field needs a metric, so a new counter does not compile without one. */
+const shardMetrics: Record<Exclude<keyof ShardMeasures, 'group' | 'role'> | 'lag', MetricDefinition> = {
+  state: perShard(
+    'gauge',
+    'quorate_shard_live',
+    '0 for a replica that is stopped or quarantined (condemned)',
+    ({ state }) => flag(state === 'live'),
+  ),
+  leaderKnown: perShard(
+    'gauge',
+    'quorate_shard_leader_known',
+    '1 while the replica knows a leader',
+    ({ leaderKnown }) => flag(leaderKnown),
+  ),
+  servesReads: perShard(
+    'gauge',
+    'quorate_shard_serves_reads',
+    '1 while this node leads the shard and serves reads',
+    (shard) => flag(shard.servesReads && shard.role === 'leader'),
+  ),
+  term: perShard(
+    'gauge',
+    'quorate_shard_term',
+    'Term of the replica; each election raises it',
+    ({ term }) => term,
+  ),
+  lastIndex: perShard(
+    'gauge',
+    'quorate_shard_last_index',
+    'Index of the last log entry',
+    ({ lastIndex }) => lastIndex,
+  ),
+  commitIndex: perShard(
+    'gauge',
+    'quorate_shard_commit_index',
+    'Index of the last entry known to be committed',
+    (shard) => shard.commitIndex,
+  ),
+  appliedIndex: perShard(
+    'gauge',
+    'quorate_shard_applied_index',
+    'Index of the last entry applied',
+    ({ appliedIndex }) => appliedIndex,
+  ),
+  lag: perShard('gauge', 'quorate_shard_lag', 'Entries known to be committed and not applied', (shard) =>
+    Math.max(0, shard.commitIndex - shard.appliedIndex),
+  ),
+  checkpointIndex: perShard(
+    'gauge',
+    'quorate_shard_checkpoint_index',
+    'Index of the last entry in a durable checkpoint',
+    (shard) => shard.checkpointIndex,
+  ),
+  slots: perShard('gauge', 'quorate_shard_slots', 'Slots that the shard owns', ({ slots }) => slots),
+  keys: perShard('gauge', 'quorate_shard_keys', 'Keys in the shard', ({ keys }) => keys),
+  bytes: perShard(
+    'gauge',
+    'quorate_shard_bytes',
+    'Size of the entries: key, value and 64 bytes each',
+    (shard) => shard.bytes,
+  ),
+  hits: perShard('counter', 'quorate_shard_hits_total', 'Cache hits on this node', ({ hits }) => hits),
+  misses: perShard(
+    'counter',
+    'quorate_shard_misses_total',
+    'Cache misses on this node',
+    ({ misses }) => misses,
+  ),
+  evictions: perShard(
+    'counter',
+    'quorate_shard_evictions_total',
+    'Entries evicted to stay within the size limit',
+    (shard) => shard.evictions,
+  ),
+  expiries: perShard(
+    'counter',
+    'quorate_shard_expiries_total',
+    'Entries removed because they expired',
+    (shard) => shard.expiries,
+  ),
+  sessions: perShard('gauge', 'quorate_shard_sessions', 'Client sessions', ({ sessions }) => sessions),
+  queuedBytes: perShard(
+    'gauge',
+    'quorate_shard_queued_bytes',
+    'Bytes of commands waiting to be proposed',
+    (shard) => shard.queuedBytes,
+  ),
+  snapshotsInstalled: perShard(
+    'counter',
+    'quorate_shard_snapshots_installed_total',
+    'Snapshots installed on this node',
+    (shard) => shard.snapshotsInstalled,
+  ),
+}
+
 const shardDefinitions: readonly MetricDefinition[] = [
   {
     name: 'quorate_shard_copies_missing',
@@ -288,79 +383,7 @@ const shardDefinitions: readonly MetricDefinition[] = [
     read: ({ shards }) =>
       shards.map(({ group, role }) => ({ labels: { shard: shardLabel(group), role }, value: 1 })),
   },
-  perShard(
-    'gauge',
-    'quorate_shard_live',
-    '0 for a replica that is stopped or quarantined (condemned)',
-    ({ state }) => flag(state === 'live'),
-  ),
-  perShard('gauge', 'quorate_shard_leader_known', '1 while the replica knows a leader', ({ leaderKnown }) =>
-    flag(leaderKnown),
-  ),
-  perShard(
-    'gauge',
-    'quorate_shard_serves_reads',
-    '1 while this node leads the shard and serves reads',
-    (shard) => flag(shard.servesReads && shard.role === 'leader'),
-  ),
-  perShard('gauge', 'quorate_shard_term', 'Term of the replica; each election raises it', ({ term }) => term),
-  perShard('gauge', 'quorate_shard_last_index', 'Index of the last log entry', ({ lastIndex }) => lastIndex),
-  perShard(
-    'gauge',
-    'quorate_shard_commit_index',
-    'Index of the last entry known to be committed',
-    (shard) => shard.commitIndex,
-  ),
-  perShard(
-    'gauge',
-    'quorate_shard_applied_index',
-    'Index of the last entry applied',
-    ({ appliedIndex }) => appliedIndex,
-  ),
-  perShard('gauge', 'quorate_shard_lag', 'Entries known to be committed and not applied', (shard) =>
-    Math.max(0, shard.commitIndex - shard.appliedIndex),
-  ),
-  perShard(
-    'gauge',
-    'quorate_shard_checkpoint_index',
-    'Index of the last entry in a durable checkpoint',
-    (shard) => shard.checkpointIndex,
-  ),
-  perShard('gauge', 'quorate_shard_slots', 'Slots that the shard owns', ({ slots }) => slots),
-  perShard('gauge', 'quorate_shard_keys', 'Keys in the shard', ({ keys }) => keys),
-  perShard(
-    'gauge',
-    'quorate_shard_bytes',
-    'Size of the entries: key, value and 64 bytes each',
-    (shard) => shard.bytes,
-  ),
-  perShard('counter', 'quorate_shard_hits_total', 'Cache hits on this node', ({ hits }) => hits),
-  perShard('counter', 'quorate_shard_misses_total', 'Cache misses on this node', ({ misses }) => misses),
-  perShard(
-    'counter',
-    'quorate_shard_evictions_total',
-    'Entries evicted to stay within the size limit',
-    (shard) => shard.evictions,
-  ),
-  perShard(
-    'counter',
-    'quorate_shard_expiries_total',
-    'Entries removed because they expired',
-    (shard) => shard.expiries,
-  ),
-  perShard('gauge', 'quorate_shard_sessions', 'Client sessions', ({ sessions }) => sessions),
-  perShard(
-    'gauge',
-    'quorate_shard_queued_bytes',
-    'Bytes of commands waiting to be proposed',
-    (shard) => shard.queuedBytes,
-  ),
-  perShard(
-    'counter',
-    'quorate_shard_snapshots_installed_total',
-    'Snapshots installed on this node',
-    (shard) => shard.snapshotsInstalled,
-  ),
+  ...Object.values(shardMetrics),
 ]
 
 const ofPubsub = (

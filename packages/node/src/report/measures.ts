@@ -1,4 +1,5 @@
 // Collects the numbers of a node at one moment, for a program that shows them. They were counted anyway, or are read here.
+import { zeroShardCounts } from '@quorate/state-machine'
 import { RequestCounts } from './request-counts.ts'
 import { memoryStatus } from './memory-status.ts'
 import type { NodeParts } from '../life/node-parts.ts'
@@ -72,7 +73,6 @@ function copiesMissing({ map, copies }: NodeParts): NodeMeasures['copiesMissing'
 function shardMeasures({ replica, shard }: Hosted, checkpointIndex: number): ShardMeasures {
   const { raft, state } = replica
   const { slots = 0, keys = 0, bytes = 0, sessions = 0 } = shard?.state.stats ?? {}
-  const { hits, misses, evictions, expiries } = shard?.state.counts ?? noCounts
   return {
     group: replica.group,
     state: replica.condition,
@@ -87,10 +87,7 @@ function shardMeasures({ replica, shard }: Hosted, checkpointIndex: number): Sha
     slots,
     keys,
     bytes,
-    hits,
-    misses,
-    evictions,
-    expiries,
+    ...(shard?.state.counts ?? zeroShardCounts),
     sessions,
     queuedBytes: replica.proposals.queuedBytes,
     snapshotsInstalled: replica.snapshotsInstalled,
@@ -98,7 +95,6 @@ function shardMeasures({ replica, shard }: Hosted, checkpointIndex: number): Sha
 }
 
 const noDurations = new RequestCounts().durations
-const noCounts = { hits: 0, misses: 0, evictions: 0, expiries: 0 }
 
 /** For a replica that was condemned before this start or by recovery: it has no core. */
 const nothing: ShardMeasures = {
@@ -115,7 +111,7 @@ const nothing: ShardMeasures = {
   slots: 0,
   keys: 0,
   bytes: 0,
-  ...noCounts,
+  ...zeroShardCounts,
   sessions: 0,
   queuedBytes: 0,
   snapshotsInstalled: 0,

@@ -1,6 +1,7 @@
 // Builds the node's status document from its parts, when it is asked for.
 import { NODE_FEATURES } from '@quorate/protocol'
 import { buildVersion } from '@quorate/runtime'
+import { zeroShardCounts } from '@quorate/state-machine'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
 import type { MapHolder } from '../members/map-holder.ts'
 import type { Hosted } from '../hosting/host-replica.ts'
@@ -48,18 +49,14 @@ const noContent = {
   bytes: 0,
   pinnedBytes: 0,
   bytesMax: 0,
-  hits: 0,
-  misses: 0,
-  evictions: 0,
-  expiries: 0,
+  ...zeroShardCounts,
   lastVersion: 0,
 }
 
 function contentStatus({ state, bytesMax }: NonNullable<Hosted['shard']>): typeof noContent {
-  const { hits, misses, evictions, expiries } = state.counts
   const { bytes, pinnedBytes } = state.stats
   const { lastVersion } = state
-  return { bytes, pinnedBytes, bytesMax, hits, misses, evictions, expiries, lastVersion }
+  return { bytes, pinnedBytes, bytesMax, ...state.counts, lastVersion }
 }
 
 /** Returns the status of a replica that was condemned before this start or by recovery: it has no core. */

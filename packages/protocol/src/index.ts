@@ -179,7 +179,7 @@ export {
   type LockQuestion,
   type LockWish,
 } from './lock.ts'
-export { LEVEL, LEVEL_MIN, levelIn, levels, peerFeatures } from './levels.ts'
+export { directoryFormatOf, LEVEL, LEVEL_MIN, levelIn, levels, peerFeatures } from './levels.ts'
 
 // Copies of decoded bytes, for those who keep them.
 export { ownBytes, ownCopy, passingCopy } from './bytes/own-bytes.ts'

@@ -33,8 +33,21 @@ export const levels = {
   largeMessages: 9,
 } as const
 
+export type Level = (typeof levels)[keyof typeof levels]
+
+/**
+ * The format that a data directory needs once the plan has a level. A level that adds something to logs needs a new format, so that a
+ * downgraded node refuses its directory instead of skipping log entries.
+ */
+const formatsByLevel = { 1: null, 2: null, 3: 2, 4: 2, 5: 3, 6: 4, 7: 4, 8: 4, 9: 4 } as const
+
+/** Returns null if the level needs no particular format. */
+export function directoryFormatOf(level: number): (typeof formatsByLevel)[Level] {
+  return formatsByLevel[Math.min(level, LEVEL) as Level] ?? null
+}
+
 /** The highest level that this version knows. */
-export const LEVEL = 9
+export const LEVEL: number = Math.max(...Object.values(levels))
 /** What 02fa112 knows, the release before. Nodes that know less are refused. */
 export const LEVEL_MIN = 3
 

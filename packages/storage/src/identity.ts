@@ -5,10 +5,10 @@ import type { Disk } from '@quorate/runtime'
 import type { LogPosition } from './log/log.ts'
 import { StorageRefusedError } from './failure.ts'
 import { readSmallFile, replaceFile } from './small-file.ts'
-import type { DirectoryIdentity } from './storage.ts'
+import { directoryFormats, type DirectoryIdentity } from './storage.ts'
 
 /** The newest format that this program knows. Its fields are those of the first one. */
-const FORMAT = 4
+const FORMAT = Math.max(...directoryFormats)
 /** A new directory stays open to the release before, until its node uses something that needs a higher format. */
 export const NEW_DIRECTORY_FORMAT = 2
 
@@ -86,13 +86,9 @@ function parse(text: string): Record<string, unknown> | null {
 }
 
 function checked(parsed: Record<string, unknown>): NodeFile | null {
-  const { format, dirId, clusterId, name, boot, logPosition, silentSince = null, checksum } = parsed
-  if (
-    (format !== 1 && format !== 2 && format !== 3 && format !== FORMAT) ||
-    typeof dirId !== 'string' ||
-    !/^[0-9a-f]{32}$/.test(dirId)
-  )
-    return null
+  const format = directoryFormats.find((known) => known === parsed['format'])
+  const { dirId, clusterId, name, boot, logPosition, silentSince = null, checksum } = parsed
+  if (format === undefined || typeof dirId !== 'string' || !/^[0-9a-f]{32}$/.test(dirId)) return null
   if (clusterId !== null && typeof clusterId !== 'string') return null
   if (typeof name !== 'string' || !isCount(boot) || boot < 1 || !isCount(logPosition)) return null
   if (silentSince !== null && !isCount(silentSince)) return null

@@ -34,4 +34,4 @@ export {
   StoreFailedError,
   type Walked,
 } from './state/state-store.ts'
-export type { DirectoryIdentity, Storage, StorageOptions } from './storage.ts'
+export type { DirectoryFormat, DirectoryIdentity, Storage, StorageOptions } from './storage.ts'

@@ -3,10 +3,14 @@ import type { DiskSizes } from './disk-sizes.ts'
 import type { LogPosition, RecoveredReplica, WriteAheadLog } from './log/log.ts'
 import type { OpenStateStore, ReplicaHead, StateStore } from './state/state-store.ts'
 
+/** The formats of a data directory that this program can open. */
+export const directoryFormats = [1, 2, 3, 4] as const
+export type DirectoryFormat = (typeof directoryFormats)[number]
+
 /** The identity of a data directory, in `node.json`. It is written atomically, as the first of all files. */
 export interface DirectoryIdentity {
   /** Says which releases may open the directory (see `raiseFormat`). Only 507e88b wrote 1. A release refuses a number that it does not know. */
-  readonly format: 1 | 2 | 3 | 4
+  readonly format: DirectoryFormat
   readonly dirId: string
   /** Null for a blank node. */
   readonly clusterId: string | null
@@ -57,7 +61,7 @@ export interface Storage {
    * Keeps older releases from opening the directory from now on: format 2 keeps 507e88b out, format 3 also 02fa112, and format 4 every release
    * without locks and watches. Never lowers it.
    */
-  raiseFormat(format: 2 | 3 | 4): Promise<void>
+  raiseFormat(format: DirectoryFormat): Promise<void>
   /** Replaces a small file atomically (temporary file, sync, rename, sync of the directory), such as the cached map. */
   writeFile(name: string, bytes: Uint8Array): Promise<void>
   readFile(name: string): Uint8Array | null

@@ -1,6 +1,13 @@
 // Builds the running parts of a node and holds them. Each part is given this object, and names in its own file which of the parts it uses
 // (docs/internals/node.md, "Parts").
-import { type DirId, type GroupId, levels, type MapNode, type ShardMap } from '@quorate/protocol'
+import {
+  directoryFormatOf,
+  type DirId,
+  type GroupId,
+  levels,
+  type MapNode,
+  type ShardMap,
+} from '@quorate/protocol'
 import type { Clock, Disk, Effort, Network, ProcessMemory, Random, Runtime, Timers } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import { Checkpointer } from '../checkpoint/checkpointer.ts'
@@ -290,10 +297,8 @@ export class NodeParts implements NodeContext {
     this.broker.checkRights()
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
     for (const { shard } of this.replicas.all()) shard?.locks.look()
-    const { level } = this.plan.record.plan
-    if (level >= levels.locks) raiseFormat(this, 4)
-    else if (level >= levels.nearCaches) raiseFormat(this, 3)
-    else if (level >= levels.transactions) raiseFormat(this, 2)
+    const format = directoryFormatOf(this.plan.record.plan.level)
+    if (format !== null) raiseFormat(this, format)
   }
 
   #followSlotMoves(): void {

@@ -3,6 +3,7 @@
 import { planRecord } from '@quorate/cluster'
 import { type DirId, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
+import type { DirectoryFormat } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
 import { PeerFault } from '../heartbeat/peer-fault.ts'
 import type { Replicas } from '../hosting/replicas.ts'
@@ -154,7 +155,7 @@ export class PeerListener implements PairsListener {
  */
 export function raiseFormat(
   { storage, halt }: Pick<NodeContext, 'storage' | 'halt'>,
-  format: 2 | 3 | 4,
+  format: DirectoryFormat,
 ): void {
   storage.raiseFormat(format).catch((error: unknown) => halt(asError(error)))
 }

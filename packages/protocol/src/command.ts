@@ -1,7 +1,8 @@
 import type { GroupId } from './identity.ts'
+import { type Level, levels } from './levels.ts'
 import type { LockClaim } from './lock.ts'
 import type { Page } from './scan.ts'
-import type { Value } from './value.ts'
+import { INTEGER_LENGTH, type Value } from './value.ts'
 
 export type CommandBody =
   | KeyCommandBody
@@ -40,6 +41,59 @@ export type Change = { readonly key: Uint8Array } & (
     })
   | { readonly op: 'check'; readonly condition: Condition }
 )
+
+/** A command that has no condition and no value, only integers: its *operands*. The codec needs nothing but its row in `commandForms`. */
+export type NumericCommandBody = Exclude<CommandBody, KeyCommandBody | { op: 'transact' }>
+
+/** What the codec, the leader's admission and the client need to know of a command. */
+export interface CommandForm {
+  /** The op's number on the wire. 7 is taken by `check`, in transactions. */
+  readonly code: number
+  /** The level that the cluster needs before the command may enter a log; 0 if every version knows the command. */
+  readonly level: Level | 0
+  /** The results that may answer the command. A command with a condition may also get `lost`. */
+  readonly results: readonly Result['type'][]
+  /** The fields that flags may announce. */
+  readonly options?: readonly ('condition' | 'ttl' | 'evict')[]
+  /** The fields of a numeric command, in their order on the wire. */
+  readonly operands?: Readonly<Record<string, 'int'>>
+  /** The length, with its tag, of the longest value that a numeric command stores. The leader reserves capacity for it. */
+  readonly storedBytesMax?: number
+}
+
+/** Demands every field of a numeric command as an operand. A field that is not a number needs its own code in the codec. */
+interface NumericForm<Body> {
+  readonly operands: {
+    readonly [Name in Exclude<keyof Body, 'op'>]: Body[Name] extends number ? 'int' : never
+  }
+  readonly storedBytesMax: number
+}
+
+export const commandForms: {
+  readonly [Body in CommandBody as Body['op']]: CommandForm &
+    (Body extends NumericCommandBody ? NumericForm<Body> : unknown)
+} = {
+  set: { code: 1, level: 0, results: ['written'], options: ['condition', 'ttl', 'evict'] },
+  del: { code: 2, level: 0, results: ['deleted'], options: ['condition'] },
+  incr: {
+    code: 3,
+    level: 0,
+    results: ['counted', 'notANumber', 'overflow'],
+    operands: { by: 'int' },
+    storedBytesMax: INTEGER_LENGTH,
+  },
+  touch: { code: 4, level: 0, results: ['touched'], options: ['condition', 'ttl'] },
+  persist: { code: 5, level: 0, results: ['touched'], options: ['condition'] },
+  transact: { code: 6, level: levels.transactions, results: ['written'] },
+}
+
+/** Returns true for a command that has a condition. */
+export function isKeyCommand(body: CommandBody): body is KeyCommandBody {
+  const { op } = body
+  if (op === 'set' || op === 'del' || op === 'touch' || op === 'persist') return true
+  op satisfies NumericCommandBody['op'] | 'transact'
+  return false
+}
 
 /** A command as apply sees it. Keys are bytes; strings exist only at the API. */
 export type Command = CommandBody & {

@@ -31,7 +31,8 @@ export { VACANT } from './vacant.ts'
 export { Glob } from './glob.ts'
 
 // Writes: commands, the sections in which they travel and lie in the log, and their answers.
-export type * from './command.ts'
+export * from './command.ts'
+export { COMMAND_EXPANSION_MAX } from './section/command-layout.ts'
 export type { SectionHeader } from './section/section-kind.ts'
 export { encodeSection, sectionBytes } from './section/encode-section.ts'
 export {

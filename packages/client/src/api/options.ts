@@ -1,5 +1,6 @@
 // The options that users give, and the checks of their numbers.
 import {
+  type CommandBody,
   type Position,
   type Result,
   type ErrorCode,
@@ -109,7 +110,7 @@ export interface GetManyOptions extends ReadOptions, UnreadableOption {}
 /** The end of one operation, with its place in the key's history (docs/internals/sessions.md, "Version"). */
 export interface OperationEvent {
   /** The kind of operation. A scan has one event per page. */
-  readonly op: 'get' | 'set' | 'del' | 'incr' | 'touch' | 'persist' | 'scan' | 'transact'
+  readonly op: 'get' | 'scan' | CommandBody['op']
   /** The key. For a scan it is the prefix, and for a transaction the first key. */
   readonly key: Uint8Array
   /** `ok`, or the outcome of the error. */

@@ -1,5 +1,7 @@
 // Operations on their way, and the requests in which their attempts travel. The two name each other, so they share a file.
 import {
+  type CommandForm,
+  commandForms,
   type DraftChunk,
   type GroupId,
   type Outcome,
@@ -39,6 +41,8 @@ export interface NearWish {
  */
 export abstract class Call implements DraftOwner {
   readonly op: UserBody['op'] | 'scan' | 'open'
+  /** Null unless the call is a write. */
+  readonly form: CommandForm | null
   /** Monotonic ms. A long turn of the event loop moves the deadline, as long as no attempt has left. */
   deadlineAt: number
   /** In which turn of the event loop it began, as `Deadlines` counts them. */
@@ -97,6 +101,7 @@ export abstract class Call implements DraftOwner {
    */
   constructor(op: Call['op'], now: number, timeoutMs: number) {
     this.op = op
+    this.form = op === 'get' || op === 'scan' || op === 'open' ? null : commandForms[op]
     this.deadlineAt = now + timeoutMs
     this.timeoutMs = timeoutMs
   }
@@ -104,6 +109,11 @@ export abstract class Call implements DraftOwner {
   /** How many commands the call is on the wire. Each has a sequence and an answer of its own; the last answer is the call's. */
   get commands(): number {
     return 1 + this.further.length
+  }
+
+  /** True for a command that nodes of an older version cannot read. */
+  get needsLevel(): boolean {
+    return this.form !== null && this.form.level !== 0
   }
 
   get kind(): 'write' | 'read' | 'open' {

@@ -1,5 +1,6 @@
 // The body of an operation: what its user asks of the key.
 import type { Answer, Change, CommandBody, RelaxedRead } from '@quorate/protocol'
+import { isKeyCommand } from '@quorate/protocol'
 
 export type UserBody = CommandBody | Series | ReadBody
 
@@ -28,9 +29,8 @@ export const isStaleRead = (how: RelaxedRead | null): boolean => how?.consistenc
 
 /** Returns true for a write that may be answered with a condition that did not hold. */
 export function isConditional(body: Exclude<UserBody, ReadBody>): boolean {
-  if (body.op === 'incr') return false
-  const parts = body.op === 'transact' ? body.changes : [body]
-  return parts.some(({ condition }) => condition.type !== 'always')
+  if (isKeyCommand(body)) return body.condition.type !== 'always'
+  return body.op === 'transact' && body.changes.some(({ condition }) => condition.type !== 'always')
 }
 
 /** Returns how many bytes the body has besides its key. */

@@ -275,8 +275,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     time: LogTime | null,
   ): void {
     const { code: given, reason } = why
-    // An older version cannot read a transaction.
-    const code = given === 'BAD_FRAME' && call.op === 'transact' ? 'MIXED_VERSIONS' : given
+    const code = given === 'BAD_FRAME' && call.needsLevel ? 'MIXED_VERSIONS' : given
     call.unrefused -= 1
     if (time !== null) this.#topology.noteTime(request.group, time)
     // One key of a request may be forbidden, and the others are not: each call learns its own answer.

@@ -212,8 +212,8 @@ export class UserOperations implements CallOwner {
     const call = new UserCall(body.op, now, timeoutMs, this, options, map)
     if (body.op === 'get') this.#describeRead(call, given, body, now)
     else call.isConditional = isConditional(body)
-    // A node that cannot carry out a transaction refuses the whole section.
-    call.alone = body.op === 'transact'
+    // A node that does not know a command refuses the whole section.
+    call.alone = call.needsLevel
     call.pins = body.op === 'set' && body.evict === false
     if ('before' in body) call.before = body.before
     call.slot = slotOf(key)

@@ -1,5 +1,6 @@
 // Judges whether answers can belong to the request that they name.
 import type { Answer, ClientReply, GroupId, Result } from '@quorate/protocol'
+import { commandForms } from '@quorate/protocol'
 import type { Call, Request } from '../calls/call.ts'
 import { type CommandsBefore, isConditional } from '../calls/user-body.ts'
 
@@ -25,34 +26,18 @@ export function faultOf(
 }
 
 /** Whether a result can be the answer to this call. Any other result comes from a confused node, and proves nothing. */
-function answers(call: Pick<Call, 'op' | 'isConditional' | 'near'>, result: Result, group: GroupId): boolean {
-  const { op, near } = call
-  switch (result.type) {
-    case 'written':
-      return op === 'set' || op === 'transact'
-    case 'lost':
-      return call.isConditional
-    case 'deleted':
-      return op === 'del'
-    case 'touched':
-      return op === 'touch' || op === 'persist'
-    case 'counted':
-    case 'notANumber':
-    case 'overflow':
-      return op === 'incr'
-    case 'entry':
-    case 'absent':
-      return op === 'get'
-    case 'unchanged':
-      return result.version === near?.known?.version
-    case 'page':
-      return op === 'scan'
-    case 'sessionOpened':
-      return op === 'open' && result.session.group === group
-    case 'done':
-    case 'slots':
-      return false
-  }
+function answers(
+  call: Pick<Call, 'op' | 'form' | 'isConditional' | 'near'>,
+  result: Result,
+  group: GroupId,
+): boolean {
+  const { op, form, near } = call
+  const { type } = result
+  if (form !== null) return type === 'lost' ? call.isConditional : form.results.some((one) => one === type)
+  if (type === 'entry' || type === 'absent') return op === 'get'
+  if (type === 'unchanged') return result.version === near?.known?.version
+  if (type === 'page') return op === 'scan'
+  return type === 'sessionOpened' && op === 'open' && result.session.group === group
 }
 
 /** Whether all commands of a series were executed, or none: a correct shard never executes only some. `last` is the index of the last answer. */
@@ -67,7 +52,7 @@ function isBegun(
     if (answer?.type !== given[last]?.type) return false
     if (answer?.type !== 'applied') return true
     return answers(
-      { op: command.op, isConditional: isConditional(command), near: null },
+      { op: command.op, form: commandForms[command.op], isConditional: isConditional(command), near: null },
       answer.result,
       group,
     )

@@ -3,6 +3,7 @@
  * writes that are under way, and proposes evictions as soon as the shard is above the limit. Apply never checks the limit.
  */
 import {
+  COMMAND_EXPANSION_MAX,
   encodeSection,
   limits,
   type OverloadReason,
@@ -26,11 +27,8 @@ export const EVICT_LOOK_MS = 1
 /** Pause if nothing could be evicted. */
 export const EVICT_IDLE_MS = 100
 
-/**
- * The most by which an entry can be longer than the command that makes it. `incr` gains most: its command has 28 bytes besides the key, its
- * entry a value of 9 and the overhead.
- */
-const COMMAND_GROWTH = ENTRY_OVERHEAD_BYTES + 9 - 28
+/** The most by which an entry can be longer than the command that makes it. */
+const COMMAND_GROWTH = ENTRY_OVERHEAD_BYTES + COMMAND_EXPANSION_MAX
 /** The same for a change in a transaction, which has 8 bytes besides key and value. */
 const CHANGE_GROWTH = ENTRY_OVERHEAD_BYTES - 8
 /** What `admit` counts for a lock beside key and value: its section has 33 bytes more. */

@@ -5,10 +5,9 @@
 import { BadFrameError } from '../bad-frame-error.ts'
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { isInteger, isNatural, U8_MAX } from '../bytes/numbers.ts'
-import type { Change, Command, Condition, SessionId } from '../command.ts'
+import type { Change, Command, Condition, NumericCommandBody, SessionId } from '../command.ts'
 import type { GroupId } from '../identity.ts'
 import { limits } from '../limits.ts'
-import { unreachable } from '../unreachable.ts'
 import { INTEGER_LENGTH, TAG_INTEGER, type Value, VALUE_LENGTH_MAX } from '../value.ts'
 import {
   CONDITION_MASK,
@@ -21,7 +20,7 @@ import {
   PINS,
   SETTLES,
 } from './command-flags.ts'
-import { type CommandForm, commandForms, FIXED_BYTES } from './command-layout.ts'
+import { type CommandLayout, commandLayouts, FIXED_BYTES } from './command-layout.ts'
 import { COMMANDS_HEADER_BYTES, SECTION_HEADER_BYTES, SECTION_VERSION, sectionKinds } from './section-kind.ts'
 import { readChanges } from './transaction.ts'
 
@@ -45,8 +44,8 @@ export function claimedCommands(section: Uint8Array): number {
 }
 
 /** The form for each value of a command's first byte; undefined where no op has that number. */
-const formsByCode: readonly (CommandForm | undefined)[] = Array.from({ length: U8_MAX + 1 }, (_, code) =>
-  Object.values(commandForms).find((form) => form.code === code),
+const formsByCode: readonly (CommandLayout | undefined)[] = Array.from({ length: U8_MAX + 1 }, (_, code) =>
+  Object.values(commandLayouts).find((form) => form.code === code),
 )
 
 const noBytes = new Uint8Array(0)
@@ -82,8 +81,8 @@ export class CommandCursor {
   ifVersion = 0
   /** The time to live; 0 = none. */
   ttl = 0
-  /** What an `incr` adds; 0 for every other command. */
-  by = 0
+  /** The command's number, level and operands. */
+  layout: CommandLayout = commandLayouts.set
   /** For a set: the entry is never evicted. */
   pins = false
   /** The command is marked (`Command.settles`). */
@@ -168,10 +167,11 @@ export class CommandCursor {
     if (!Number.isSafeInteger(this.sequence)) this.#fail('sequence is not a safe integer')
     this.notAfter = this.#natural(at + 12)
     this.op = op
+    this.layout = form
     this.condition = flags & CONDITION_MASK
     this.pins = (flags & PINS) !== 0
     this.settles = (flags & SETTLES) !== 0
-    this.keyAt = this.#readOptions(flags, at + FIXED_BYTES)
+    this.keyAt = this.#readOptions(flags, form.operands.length, at + FIXED_BYTES)
     this.valueAt = this.keyAt + this.keyLength
     this.#next = this.valueAt + this.valueLength
     if (this.#next > this.#end) this.#fail('truncated input')
@@ -194,6 +194,7 @@ export class CommandCursor {
   #unmarked(): Command {
     const { op, sequence, notAfter, ttl } = this
     const key = this.#viewOf(this.keyAt, this.keyLength)
+    // oxlint-disable-next-line typescript/switch-exhaustiveness-check -- `#numeric` accepts only numeric commands.
     switch (op) {
       case 'set': {
         const set = { op, sequence, notAfter, key, condition: this.#condition(), value: this.#value(), ttl }
@@ -204,13 +205,22 @@ export class CommandCursor {
         return { op, sequence, notAfter, key, condition: this.#condition() }
       case 'touch':
         return { op, sequence, notAfter, key, condition: this.#condition(), ttl }
-      case 'incr':
-        return { op, sequence, notAfter, key, by: this.by }
       case 'transact':
         return { op, sequence, notAfter, key, changes: this.changes ?? [] }
       default:
-        return unreachable(op)
+        return this.#numeric(op, key)
     }
+  }
+
+  #numeric(op: NumericCommandBody['op'], key: Uint8Array): Command {
+    const command: Record<string, unknown> = { op, sequence: this.sequence, notAfter: this.notAfter, key }
+    let at = this.#at + FIXED_BYTES
+    for (const name of this.layout.operands) {
+      command[name] = this.#float(at)
+      at += FLOAT_BYTES
+    }
+    // The type of `commandForms` ensures that the operands are all the fields of this op.
+    return command as Command
   }
 
   #condition(): Condition {
@@ -230,16 +240,15 @@ export class CommandCursor {
   }
 
   /** Reads the optional fields; returns where the key begins. */
-  #readOptions(flags: number, at: number): number {
+  #readOptions(flags: number, operands: number, at: number): number {
     this.ifVersion = 0
     this.ttl = 0
-    this.by = 0
     let behind = at
-    if (this.op === 'incr') {
-      this.by = this.#float(behind)
-      if (!isInteger(this.by)) this.#fail('expected a safe integer')
+    for (let left = operands; left > 0; left -= 1) {
+      if (!isInteger(this.#float(behind))) this.#fail('expected a safe integer')
       behind += FLOAT_BYTES
-    } else if (this.condition === IF_VERSION) {
+    }
+    if (this.condition === IF_VERSION) {
       this.ifVersion = this.#natural(behind)
       behind += FLOAT_BYTES
     }

@@ -1,16 +1,14 @@
 // What commands, and the changes of a transaction, have in common on the wire: ops, flags, and the fields that flags announce.
 import assert from 'node:assert/strict'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import type { Change, Condition, KeyCommandBody } from '../command.ts'
+import { type Change, commandForms, type Condition, type KeyCommandBody } from '../command.ts'
 import { limits } from '../limits.ts'
 import { unreachable } from '../unreachable.ts'
 
-export const OP_SET = 1
-export const OP_DEL = 2
-export const OP_INCR = 3
-export const OP_TOUCH = 4
-export const OP_PERSIST = 5
-export const OP_TRANSACT = 6
+export const OP_SET: number = commandForms.set.code
+export const OP_DEL: number = commandForms.del.code
+export const OP_TOUCH: number = commandForms.touch.code
+export const OP_PERSIST: number = commandForms.persist.code
 /** Only in a transaction. */
 export const OP_CHECK = 7
 

@@ -1,8 +1,14 @@
-// One command in its section: `op u8 | flags u8 | keyLen u16 | valueLen u32 | sequence u32 | notAfter f64 | [ifVersion f64] | [ttl f64] | [by f64] | key | value`.
+// One command in its section: `op u8 | flags u8 | keyLen u16 | valueLen u32 | sequence u32 | notAfter f64 | [ifVersion f64] | [ttl f64] | [operands f64] | key | value`.
 // This file writes commands, and `CommandCursor` reads them.
 import assert from 'node:assert/strict'
 import type { ByteWriter } from '../bytes/byte-writer.ts'
-import type { CommandBody } from '../command.ts'
+import {
+  type CommandBody,
+  type CommandForm,
+  commandForms,
+  isKeyCommand,
+  type NumericCommandBody,
+} from '../command.ts'
 import { limits } from '../limits.ts'
 import { valueLength, writeValue } from '../value.ts'
 import {
@@ -10,12 +16,6 @@ import {
   FLOAT_BYTES,
   flagsOf,
   HAS_TTL,
-  OP_DEL,
-  OP_INCR,
-  OP_PERSIST,
-  OP_SET,
-  OP_TOUCH,
-  OP_TRANSACT,
   optionBytes,
   PINS,
   SETTLES,
@@ -23,31 +23,39 @@ import {
 } from './command-flags.ts'
 import { changesBytes, writeChanges } from './transaction.ts'
 
-export interface CommandForm<Op = CommandBody['op']> {
-  readonly op: Op
-  /** The op's number on the wire. */
-  readonly code: number
+/** A row of `commandForms`, prepared for the codec. */
+export interface CommandLayout extends Pick<CommandForm, 'code' | 'level'> {
+  readonly op: CommandBody['op']
   /** The flags that the command may have. Others have no meaning yet, and a later version may give them one. */
   readonly flags: number
+  readonly operands: readonly string[]
 }
 
-export const commandForms: { readonly [Op in CommandBody['op']]: CommandForm<Op> } = {
-  set: { op: 'set', code: OP_SET, flags: SETTLES | CONDITION_MASK | HAS_TTL | PINS },
-  del: { op: 'del', code: OP_DEL, flags: SETTLES | CONDITION_MASK },
-  incr: { op: 'incr', code: OP_INCR, flags: SETTLES },
-  touch: { op: 'touch', code: OP_TOUCH, flags: SETTLES | CONDITION_MASK | HAS_TTL },
-  persist: { op: 'persist', code: OP_PERSIST, flags: SETTLES | CONDITION_MASK },
-  transact: { op: 'transact', code: OP_TRANSACT, flags: SETTLES },
-}
+const optionFlags = { condition: CONDITION_MASK, ttl: HAS_TTL, evict: PINS }
+
+export const commandLayouts = Object.fromEntries(
+  Object.entries<CommandForm>(commandForms).map(([op, { code, level, options = [], operands = {} }]) => {
+    const flags = options.reduce((all, option) => all | optionFlags[option], SETTLES)
+    return [op, { op, code, level, flags, operands: Object.keys(operands) } as CommandLayout]
+  }),
+) as Readonly<Record<CommandBody['op'], CommandLayout>>
 
 /** Length of the fields up to and with `notAfter`. */
 export const FIXED_BYTES = 20
 
+/** The maximum by which the key and value that a command stores are longer than the command. It is negative if they are always shorter. */
+export const COMMAND_EXPANSION_MAX: number = Math.max(
+  ...Object.values(commandLayouts).map(
+    ({ op, operands }) =>
+      (commandForms[op].storedBytesMax ?? 0) - FIXED_BYTES - operands.length * FLOAT_BYTES,
+  ),
+)
+
 /** Returns the length on the wire of a command with a key of `keyBytes`. */
 export function commandBytes(command: CommandBody, keyBytes: number): number {
   const length = FIXED_BYTES + keyBytes + valueBytesOf(command)
-  if (command.op === 'transact') return length
-  return length + (command.op === 'incr' ? FLOAT_BYTES : optionBytes(command))
+  if (isKeyCommand(command)) return length + optionBytes(command)
+  return length + commandLayouts[command.op].operands.length * FLOAT_BYTES
 }
 
 function valueBytesOf(command: CommandBody): number {
@@ -69,16 +77,23 @@ export function writeCommand(
 ): void {
   if (key.length === 0 || key.length > limits.keyBytes)
     assert.fail(`key length out of range: ${key.length} bytes`)
-  writer.u8(commandForms[command.op].code, 'op')
-  const flags = command.op === 'incr' || command.op === 'transact' ? 0 : flagsOf(command)
+  const { code, operands } = commandLayouts[command.op]
+  const hasOptions = isKeyCommand(command)
+  writer.u8(code, 'op')
+  const flags = hasOptions ? flagsOf(command) : 0
   writer.u8(flags | (settles ? SETTLES : 0), 'flags')
   writer.u16(key.length, 'key length')
   writer.u32(valueBytesOf(command), 'value length')
   writer.u32(distance, 'sequence')
   writer.natural(notAfter, 'notAfter')
-  if (command.op === 'incr') writer.integer(command.by, 'by')
-  else if (command.op !== 'transact') writeOptions(writer, command)
+  if (hasOptions) writeOptions(writer, command)
+  else if (command.op !== 'transact') writeOperands(writer, command, operands)
   writer.raw(key)
   if (command.op === 'set') writeValue(writer, command.value)
   else if (command.op === 'transact') writeChanges(writer, command.changes)
+}
+
+function writeOperands(writer: ByteWriter, command: NumericCommandBody, names: readonly string[]): void {
+  const fields: Readonly<Record<string, unknown>> = command
+  for (const name of names) writer.integer(fields[name] as number, name)
 }

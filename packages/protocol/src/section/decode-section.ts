@@ -164,6 +164,7 @@ function headerOfCommands(payload: Uint8Array, offset: number): SectionHeader {
 /** Adds to the header what the leader needs to know of the cursor's present command. */
 function noteCommand(header: Writable<SectionHeader>): void {
   if (cursor.notAfter > header.notAfterMax) header.notAfterMax = cursor.notAfter
+  if (cursor.layout.level > header.level) header.level = cursor.layout.level
   if (cursor.op !== 'del') header.deletesOnly = false
   if (cursor.pins) header.pins = true
   if (cursor.settles) header.settles = true
@@ -196,6 +197,7 @@ function plainHeader(
     keeps: false,
     settles: false,
     changes: 0,
+    level: 0,
     notAfterMax: 0,
   }
 }

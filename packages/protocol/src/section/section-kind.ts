@@ -52,6 +52,8 @@ export interface SectionHeader {
   readonly settles: boolean
   /** The number of changes in all transactions of the section. */
   readonly changes: number
+  /** The highest level that one of the commands needs; 0 if none needs a level. */
+  readonly level: number
   /** The latest `notAfter` in the section; 0 without one. */
   readonly notAfterMax: number
 }

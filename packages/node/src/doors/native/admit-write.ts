@@ -1,12 +1,5 @@
 // What a write has to be before its shard sees it: well-formed, allowed, and neither too late nor too early.
-import {
-  BadFrameError,
-  type GroupId,
-  levels,
-  limits,
-  type SectionHeader,
-  validateSection,
-} from '@quorate/protocol'
+import { BadFrameError, type GroupId, limits, type SectionHeader, validateSection } from '@quorate/protocol'
 import { type Caller, mayPropose } from '../../access/caller.ts'
 import type { Service } from '../service.ts'
 import type { Rejection } from '../../overloads.ts'
@@ -31,7 +24,7 @@ export function admitWrite(section: Uint8Array, context: WriteContext): Admissio
   const header = headerOf(section)
   if (header === null || header.group !== context.group) return { type: 'refused', code: 'BAD_FRAME' }
   if (!mayPropose(context.caller, section)) return { type: 'denied' }
-  const notYet = header.changes === 0 ? null : context.service.levelRefusal(levels.transactions)
+  const notYet = header.level === 0 ? null : context.service.levelRefusal(header.level)
   if (notYet !== null) return { type: 'refused', code: notYet }
   const { leaderTime } = context
   if (leaderTime !== null && !mayStillBe(header, leaderTime)) return { type: 'late', leaderTime }

@@ -30,7 +30,7 @@ const TOUCHED = 12
 const PAGE = 13
 const SLOTS = 14
 const UNCHANGED = 15
-/** Tags from 16 on mean refused, with the code at that place of the list. */
+/** Tags from 16 to 31 mean refused, with the code at that place of the list. Further results take 32 to 63. */
 const REFUSED = 16
 /** Codes by number. The list only grows at its end, since numbers are stored. */
 const refusalCodes: readonly RefusalCode[] = [
@@ -74,13 +74,33 @@ export function decodeAnswer(bytes: Uint8Array): Answer {
 
 /** Returns an upper bound of an answer's length on the wire. */
 export function answerBytesMax(answer: Answer): number {
+  // Type and position take at most 25 of these bytes, which leaves enough for two numbers of the result.
   const fixed = 48
   if (answer.type === 'refused') return fixed
   const { result } = answer
-  if (result.type === 'page') return fixed + pageBytesMax(result.entries)
-  if (result.type === 'slots') return fixed + slotsBytes(result.holds) + sealsBytes(result.seals)
-  const value = result.type === 'entry' || result.type === 'lost' ? result.value : null
-  return value === null ? fixed : fixed + valueLength(value)
+  switch (result.type) {
+    case 'written':
+      return fixed
+    case 'entry':
+    case 'lost':
+      return result.value === null ? fixed : fixed + valueLength(result.value)
+    case 'absent':
+    case 'counted':
+    case 'deleted':
+    case 'touched':
+    case 'unchanged':
+    case 'notANumber':
+    case 'overflow':
+    case 'sessionOpened':
+    case 'done':
+      return fixed
+    case 'page':
+      return fixed + pageBytesMax(result.entries)
+    case 'slots':
+      return fixed + slotsBytes(result.holds) + sealsBytes(result.seals)
+    default:
+      return unreachable(result)
+  }
 }
 
 export function writeAnswer(writer: ByteWriter, answer: Answer, previous: Position): void {
@@ -101,10 +121,9 @@ export function readAnswer(reader: ByteReader, previous: Position): Answer {
   const t = (first & SAME_T) === 0 ? reader.natural() : previous.t
   const type = first & TYPE_MASK
   const position: Position = { epoch, version, t }
-  if (type < REFUSED) return { type: 'applied', position, result: readResult(reader, type) }
-  const code = refusalCodes[type - REFUSED]
-  if (code === undefined) reader.fail('unknown refusal code')
-  return { type: 'refused', code, position }
+  const code = type < REFUSED ? undefined : refusalCodes[type - REFUSED]
+  if (code !== undefined) return { type: 'refused', code, position }
+  return { type: 'applied', position, result: readResult(reader, type as ResultCode) }
 }
 
 function typeOf(answer: Answer): number {
@@ -113,13 +132,20 @@ function typeOf(answer: Answer): number {
     assert.notEqual(place, -1, `${answer.code} is not a refusal code of the state machine`)
     return REFUSED + place
   }
-  switch (answer.result.type) {
+  return resultCodeOf(answer.result)
+}
+
+/** The numbers that the encoder writes. `readResult` does not compile unless it reads them all. */
+type ResultCode = ReturnType<typeof resultCodeOf>
+
+function resultCodeOf(result: Result) {
+  switch (result.type) {
     case 'written':
       return WRITTEN
     case 'lost':
       return LOST
     case 'deleted':
-      return answer.result.existed ? DELETED : NOT_DELETED
+      return result.existed ? DELETED : NOT_DELETED
     case 'counted':
       return COUNTED
     case 'notANumber':
@@ -143,7 +169,7 @@ function typeOf(answer: Answer): number {
     case 'unchanged':
       return UNCHANGED
     default:
-      return unreachable(answer.result)
+      return unreachable(result)
   }
 }
 
@@ -196,10 +222,13 @@ function writeResult(writer: ByteWriter, result: Result): void {
     case 'overflow':
     case 'done':
     case 'absent':
+      return
+    default:
+      unreachable(result)
   }
 }
 
-function readResult(reader: ByteReader, type: number): Result {
+function readResult(reader: ByteReader, type: ResultCode): Result {
   switch (type) {
     case WRITTEN:
       return { type: 'written', version: reader.natural() }
@@ -238,7 +267,7 @@ function readResult(reader: ByteReader, type: number): Result {
     case SLOTS:
       return readHeldSlots(reader)
     default:
-      return reader.fail('unknown result type')
+      return reader.fail((type satisfies never) < REFUSED ? 'unknown result type' : 'unknown refusal code')
   }
 }
 

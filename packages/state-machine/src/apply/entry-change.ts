@@ -3,7 +3,6 @@ import { isPlaceholder, PLACEHOLDER_BYTES } from '@quorate/protocol'
 import type { Known } from '../entries/entry.ts'
 import type { EntryChange, EntryContent } from '../replicated-state.ts'
 import type { ApplyContext, KeyPlace } from './apply-context.ts'
-import type { SingleCommand } from './execute.ts'
 
 /** The length of a placeholder with its tag. A value of another length need not be looked at. */
 export const TAGGED_PLACEHOLDER_BYTES: number = PLACEHOLDER_BYTES + 1
@@ -11,14 +10,6 @@ export const TAGGED_PLACEHOLDER_BYTES: number = PLACEHOLDER_BYTES + 1
 /** Tells a user's value from a placeholder. `value` is tagged. */
 export const contentOf = (value: Uint8Array): EntryContent =>
   value.length === TAGGED_PLACEHOLDER_BYTES && isPlaceholder(value.subarray(1)) ? 'placeholder' : 'value'
-
-export const changeKinds: Readonly<Record<SingleCommand['op'], EntryChange['kind']>> = {
-  set: 'set',
-  incr: 'counted',
-  touch: 'redated',
-  persist: 'redated',
-  del: 'deleted',
-}
 
 /** Reports the change that has just taken `context.lastVersion`. */
 export function reportChange(

@@ -1,8 +1,9 @@
 // What a command does to one entry. Pure: it knows no session, slot or store.
-import type { Change, Command, Condition, KeyCommandBody } from '@quorate/protocol'
+import type { Change, Command, Condition, KeyCommandBody, NumericCommandBody } from '@quorate/protocol'
 import { encodeValue, limits } from '@quorate/protocol'
 import { unreachable } from '../assert.ts'
 import { type Entry, entryValue, type Known, makeEntry } from '../entries/entry.ts'
+import type { EntryChange } from '../replicated-state.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 
 /**
@@ -41,15 +42,21 @@ export function isUnknownCommand(command: Command | Change): boolean {
     case 'transact':
       return command.changes.some(isUnknownCommand)
     default:
-      return true
+      return unreachable(command)
   }
 }
 
 /** What is done to one key. */
-export type SingleCommand = { readonly key: Uint8Array } & (
-  | KeyCommandBody
-  | { readonly op: 'incr'; readonly by: number }
-)
+export type SingleCommand = { readonly key: Uint8Array } & (KeyCommandBody | NumericCommandBody)
+
+/** How watches and keyspace notifications report each command's change. */
+export const changeKinds: Readonly<Record<SingleCommand['op'], EntryChange['kind']>> = {
+  set: 'set',
+  incr: 'counted',
+  touch: 'redated',
+  persist: 'redated',
+  del: 'deleted',
+}
 
 /** Executes a command. `before` is null if there is no such entry, or if it has expired. */
 export function execute(command: SingleCommand, before: Known, moment: Moment): Execution {

@@ -3,8 +3,8 @@ import type { Change, Command } from '@quorate/protocol'
 import { type Entry, isExpired, type Known, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
 import { type ApplyContext, type KeyPlace, knownEntry, putEntry } from './apply-context.ts'
-import { changeKinds, reportChange } from './entry-change.ts'
-import { execute, holds } from './execute.ts'
+import { reportChange } from './entry-change.ts'
+import { changeKinds, execute, holds } from './execute.ts'
 
 interface LookedUpChange {
   readonly change: Change

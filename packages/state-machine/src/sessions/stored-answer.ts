@@ -9,10 +9,7 @@ import type { RowReader } from '../rows/row-reader.ts'
 import { type RowWriter, rowWriter } from '../rows/row-writer.ts'
 
 /** Results of executed commands. Other answers are refusals, or belong to reads and sessions, and are never stored. */
-export type StoredResult = Extract<
-  Result,
-  { type: 'written' | 'lost' | 'deleted' | 'counted' | 'notANumber' | 'overflow' | 'touched' }
->
+export type StoredResult = Extract<Result, { type: keyof typeof tag }>
 
 /** The answer to an executed command. */
 export interface Applied extends Extract<Answer, { type: 'applied' }> {
@@ -34,6 +31,7 @@ export interface StoredAnswer {
 
 /** Numbers of the results in the disk format. */
 const tag = { written: 1, lost: 2, deleted: 3, counted: 4, notANumber: 5, overflow: 6, touched: 7 } as const
+type ResultTag = (typeof tag)[keyof typeof tag]
 /** A refusal of a marked command. Only a shard whose slots have moved has any. */
 const MOVED_TAG = 8
 const seen = { nothing: 0, value: 1, omitted: 2 } as const
@@ -119,11 +117,11 @@ export function decodeStoredAnswer(row: RowReader): readonly [sequence: number, 
   const resultTag = row.u8()
   const position = { epoch: row.number(), version: row.number(), t: row.number() }
   if (resultTag === MOVED_TAG) return [sequence, storedAnswer({ type: 'refused', code: 'MOVED', position })]
-  const result = decodeResult(row, resultTag)
+  const result = decodeResult(row, resultTag as ResultTag)
   return [sequence, { answer: { type: 'applied', position, result }, bytes: answerBytes(result), hash: null }]
 }
 
-function decodeResult(row: RowReader, resultTag: number): StoredResult {
+function decodeResult(row: RowReader, resultTag: ResultTag): StoredResult {
   switch (resultTag) {
     case tag.written:
       return { type: 'written', version: row.number(1) }
@@ -140,7 +138,7 @@ function decodeResult(row: RowReader, resultTag: number): StoredResult {
     case tag.touched:
       return { type: 'touched', version: row.number() }
     default:
-      throw new BadStateError(`stored answer: unknown result tag ${resultTag}`)
+      throw new BadStateError(`stored answer: unknown result tag ${String(resultTag satisfies never)}`)
   }
 }
 

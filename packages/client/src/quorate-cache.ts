@@ -14,6 +14,7 @@ import { argumentInvalid } from './api/argument-invalid.ts'
 import type { Cache } from './api/cache.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './api/cluster.ts'
 import { conditionOf } from './api/condition.ts'
+import { CountingCache } from './api/counting.ts'
 import { type GetOrSetOptions, type Loader, fillTimes } from './api/get-or-set-options.ts'
 import { keyBytes, keyName, keyText, prefixBytes } from './api/key.ts'
 import type { Keyspace, KeyspaceOptions } from './api/keyspace.ts'
@@ -22,7 +23,6 @@ import {
   type CloseOptions,
   type DelOptions,
   type GetManyOptions,
-  type IncrOptions,
   type Key,
   type OperationOptions,
   type ReadOptions,
@@ -39,6 +39,7 @@ import {
 import { PrefixedCache, checkedPrefix } from './api/prefixed-cache.ts'
 import { checkedConsistency, relaxedReadOf } from './api/read-options.ts'
 import type { ConditionalResult, Entry, Scanned, Updated, Written } from './api/results.ts'
+import { started } from './api/started.ts'
 import { type Change, type Transacted, wireChanges } from './api/transaction.ts'
 import { checkedTtl, ttlOf } from './api/ttl.ts'
 import type { Watch, WatchOptions, WatchTarget } from './api/watch.ts'
@@ -46,9 +47,7 @@ import type { ReadBody } from './calls/user-body.ts'
 import type { QuorateCacheOptions } from './cache-options.ts'
 import { KeyAccess } from './key-access.ts'
 import type { Seen } from './compound/seen.ts'
-import { increment } from './dispatch/increment.ts'
 import { failureOfKey, runMany } from './dispatch/run-many.ts'
-import { started } from './dispatch/started.ts'
 import { updateKey } from './compound/update.ts'
 import type { UserOperations } from './dispatch/user-operations.ts'
 import { quiet } from './dispatch/quiet.ts'
@@ -73,7 +72,7 @@ import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
 const none = {} as const
 const linearizableRead: ReadBody = { op: 'get', how: null, isNear: false }
 
-export class QuorateCache implements Cache, RawClient {
+export class QuorateCache extends CountingCache implements Cache, RawClient {
   readonly admin: Admin
   readonly #options: QuorateCacheOptions
   readonly #operations: UserOperations
@@ -85,6 +84,7 @@ export class QuorateCache implements Cache, RawClient {
   #closing: Promise<void> | null = null
 
   constructor(options: QuorateCacheOptions) {
+    super(options.operations)
     this.#options = options
     this.#operations = options.operations
     this.#codec = options.codec
@@ -176,10 +176,6 @@ export class QuorateCache implements Cache, RawClient {
       const [{ key }] = wanted as [WireChange]
       return this.#operations.run(key, { op: 'transact', changes: wanted }, options, transacted)
     })
-  }
-
-  incr(key: Key, by = 1, options: IncrOptions = none): Promise<number> {
-    return started(() => increment(this.#operations, key, by, options))
   }
 
   getRaw(key: Uint8Array): Promise<Value | null> {
@@ -336,7 +332,7 @@ export class QuorateCache implements Cache, RawClient {
       ([name, value]) => this.#options[name as keyof typeof own] === value,
     )
     const cache = isSame ? this : new QuorateCache({ ...this.#options, ...own })
-    return new PrefixedCache<V>(cache, prefix, ttl)
+    return new PrefixedCache<V>(cache, this.#operations, prefix, ttl)
   }
 
   async health(options: OperationOptions = {}): Promise<Health> {

@@ -2,6 +2,7 @@
 import type { QuorateError, ShardMap } from '@quorate/protocol'
 import type { Admin } from './admin.ts'
 import type { ClientEvents, Health, Listener, NodeReport, TopologyView } from './cluster.ts'
+import type { Counting } from './counting.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Keyspace, KeyspaceOptions } from './keyspace.ts'
 import type { Locking } from './lock.ts'
@@ -9,7 +10,6 @@ import type {
   CloseOptions,
   DelOptions,
   GetManyOptions,
-  IncrOptions,
   Key,
   OperationOptions,
   ReadOptions,
@@ -39,7 +39,7 @@ declare global {
  * rejects with a `QuorateError`. If its `outcome` is `not-done`, the operation never takes effect; if it is `unknown`, the operation may
  * have happened (docs/guide/consistency.md, "Outcomes"). A failed read is always `not-done`.
  */
-export interface Cache extends AsyncDisposable, Locking {
+export interface Cache extends AsyncDisposable, Counting, Locking {
   /** Administers the cluster: drains and removes nodes, sets the number of copies, and manages tokens. */
   readonly admin: Admin
   /** Resolves with the value, or undefined on a miss. */
@@ -78,12 +78,6 @@ export interface Cache extends AsyncDisposable, Locking {
    * with `ARGUMENT_INVALID` if they do not, and with `MIXED_VERSIONS` while a node is too old for transactions.
    */
   transact(changes: Iterable<Change>, options?: OperationOptions): Promise<Transacted>
-  /**
-   * Adds `by` (default 1) to an integer and resolves with the sum. A missing key counts as 0. `ttl` applies only if this call creates the
-   * counter, so it can be the window of a rate limit. Rejects with `NOT_A_NUMBER` if the value is not an integer, and with `OVERFLOW` if
-   * the sum is not a safe integer; both are `not-done`.
-   */
-  incr(key: Key, by?: number, options?: IncrOptions): Promise<number>
   /**
    * Reads any number of keys within one `timeout`, and resolves with the keys that exist. Each key is read separately, so the result is not
    * a snapshot. Rejects if any key could not be read.

@@ -3,13 +3,13 @@ import type { QuorateError } from '@quorate/protocol'
 import type { Codec } from '../values/codec.ts'
 import type { BytesAs } from '../values/buffers.ts'
 import type { CodecName } from '../values/value.ts'
+import type { Counting } from './counting.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Locking } from './lock.ts'
 import type {
   Consistency,
   DelOptions,
   GetManyOptions,
-  IncrOptions,
   Key,
   OperationOptions,
   ReadOptions,
@@ -47,7 +47,7 @@ export interface KeyspaceOptions {
 }
 
 /** The operations of {@link Cache} under a key prefix, for values of one type. The type is not checked at run time. */
-export interface Keyspace<Value> extends Locking {
+export interface Keyspace<Value> extends Counting, Locking {
   /** The prefix that is added to every key. */
   readonly prefix: string
   /** Resolves with the value, or undefined on a miss. */
@@ -72,11 +72,6 @@ export interface Keyspace<Value> extends Locking {
   persist(key: Key, options: DelOptions): Promise<ConditionalResult<Value>>
   /** Applies several changes atomically, as {@link Cache.transact} does. */
   transact(changes: Iterable<Change<Value>>, options?: OperationOptions): Promise<Transacted>
-  /**
-   * Adds `by` (default 1) to an integer and resolves with the sum, as {@link Cache.incr} does. The keyspace's `ttl` does not apply: a new
-   * counter expires only if the call has a `ttl`.
-   */
-  incr(key: Key, by?: number, options?: IncrOptions): Promise<number>
   /** Reads each key separately, and resolves with the keys that exist. Rejects if any key could not be read. */
   getMany<K extends Key = string>(keys: Iterable<K>, options?: GetManyOptions): Promise<Map<K, Value>>
   /** Writes each entry separately, with the `ttl` of the call or else of the keyspace. Resolves with a result or an error per key. */

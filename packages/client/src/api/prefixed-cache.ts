@@ -2,13 +2,13 @@
 import { type QuorateError, encodeKey } from '@quorate/protocol'
 import { isBytes } from '../values/realm.ts'
 import type { Cache } from './cache.ts'
+import { type CommandRunner, CountingCache } from './counting.ts'
 import type { GetOrSetOptions, Loader } from './get-or-set-options.ts'
 import type { Keyspace } from './keyspace.ts'
 import type { LeadOptions, Lock, LockedWork, LockOptions } from './lock.ts'
 import {
   type DelOptions,
   type GetManyOptions,
-  type IncrOptions,
   type Key,
   type OperationOptions,
   type ReadOptions,
@@ -35,13 +35,14 @@ type DataCache = Omit<
   'admin' | 'close' | 'status' | 'health' | 'topology' | 'on' | 'keyspace' | symbol
 >
 
-export class PrefixedCache<Value> implements Keyspace<Value> {
+export class PrefixedCache<Value> extends CountingCache implements Keyspace<Value> {
   readonly prefix: string
   readonly #cache: DataCache
   readonly #prefixBytes: Uint8Array
   readonly #ttl: number | undefined
 
-  constructor(cache: DataCache, prefix: string, ttl: number | undefined) {
+  constructor(cache: DataCache, runner: CommandRunner, prefix: string, ttl: number | undefined) {
+    super({ run: async (key, body, options, map) => runner.run(this.#key(key), body, options, map) })
     this.#cache = cache
     this.prefix = prefix
     this.#prefixBytes = encodeKey(prefix)
@@ -87,10 +88,6 @@ export class PrefixedCache<Value> implements Keyspace<Value> {
       return named.op === 'set' ? this.#withTtl(named) : named
     }
     return this.#cache.transact([...changes].map(own), options)
-  }
-
-  async incr(key: Key, by?: number, options?: IncrOptions): Promise<number> {
-    return this.#cache.incr(this.#key(key), by, options)
   }
 
   async getMany<K extends Key = string>(

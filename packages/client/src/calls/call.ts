@@ -21,7 +21,8 @@ import type { Alarm, AlarmStep } from '../time/wheel.ts'
 import { type DraftOwner, NO_DRAFT } from './drafts.ts'
 import type { Age, AppliedAnswer, Failure } from './outcome.ts'
 import type { Session } from './session.ts'
-import type { CommandsBefore, UserBody } from './user-body.ts'
+import type { CommandsBefore } from '../api/series.ts'
+import type { UserBody } from './user-body.ts'
 
 /** A message names at most this many keys of a transaction. */
 const KEYS_NAMED_MAX = 10

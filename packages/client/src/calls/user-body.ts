@@ -1,21 +1,9 @@
 // The body of an operation: what its user asks of the key.
-import type { Answer, Change, CommandBody, RelaxedRead } from '@quorate/protocol'
+import type { Change, CommandBody, RelaxedRead } from '@quorate/protocol'
 import { isKeyCommand } from '@quorate/protocol'
+import type { Series } from '../api/series.ts'
 
 export type UserBody = CommandBody | Series | ReadBody
-
-/**
- * A command with others on the same key in front of it, such as the `set` that creates the count of an `incr` with a `ttl`. They travel in
- * one section in every attempt. The shard applies them in their order in one step at one time, so nothing expires, is evicted or is written
- * by others between them; and all are executed, repeated and refused as one.
- */
-type Series = CommandBody & { readonly before: CommandsBefore }
-
-export interface CommandsBefore {
-  readonly commands: readonly CommandBody[]
-  /** Set just before the call gets the answer to its last command. */
-  answers: readonly Answer[]
-}
 
 export interface ReadBody {
   readonly op: 'get'

@@ -1,7 +1,7 @@
 // The internal operation `writeInOrder`, with which the Redis port sends a client's writes of one key.
 import assert from 'node:assert/strict'
 import type { CommandBody, Result } from '@quorate/protocol'
-import type { CommandsBefore } from '../calls/user-body.ts'
+import type { CommandsBefore } from '../api/series.ts'
 import type { AnswerMap } from './user-call.ts'
 import type { UserOperations } from './user-operations.ts'
 

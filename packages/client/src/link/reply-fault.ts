@@ -1,8 +1,9 @@
 // Judges whether answers can belong to the request that they name.
 import type { Answer, ClientReply, GroupId, Result } from '@quorate/protocol'
 import { commandForms } from '@quorate/protocol'
+import type { CommandsBefore } from '../api/series.ts'
 import type { Call, Request } from '../calls/call.ts'
-import { type CommandsBefore, isConditional } from '../calls/user-body.ts'
+import { isConditional } from '../calls/user-body.ts'
 
 /** Returns why these answers cannot belong to that request, or null. If one does not fit, none of them is believed. */
 export function faultOf(

@@ -1,0 +1,68 @@
+// The operations on counters. They use no codec and no type of values, so a cache and its keyspaces share one implementation.
+import { type CommandBody, QuorateError, type Result } from '@quorate/protocol'
+import { argumentInvalid } from './argument-invalid.ts'
+import type { IncrOptions, Key, OperationOptions } from './options.ts'
+import type { Series } from './series.ts'
+import { started } from './started.ts'
+import { ttlOf } from './ttl.ts'
+
+/** The operations on counters, which a cache and a keyspace both have. */
+export interface Counting {
+  /**
+   * Adds `by` (default 1) to an integer and resolves with the sum. A missing key counts as 0. `ttl` applies only if this call creates the
+   * counter, so it can be the window of a rate limit. Rejects with `NOT_A_NUMBER` if the value is not an integer, and with `OVERFLOW` if
+   * the sum is not a safe integer; both are `not-done`. A keyspace's `ttl` does not apply.
+   */
+  incr(key: Key, by?: number, options?: IncrOptions): Promise<number>
+}
+
+export interface CommandRunner {
+  /** Sends a command, and resolves with what `map` makes of its answer. */
+  run<T>(
+    key: Key,
+    body: CommandBody | Series,
+    options: OperationOptions,
+    map: (answer: { readonly result: Result }) => T,
+  ): Promise<T>
+}
+
+/** Shared default, so that a call without options allocates nothing. */
+const none = {} as const
+
+export abstract class CountingCache implements Counting {
+  readonly #runner: CommandRunner
+
+  constructor(runner: CommandRunner) {
+    this.#runner = runner
+  }
+
+  incr(key: Key, by = 1, options: IncrOptions = none): Promise<number> {
+    return started(() => increment(this.#runner, key, by, options))
+  }
+}
+
+/** The command that begins a count with a ttl, if there is none yet. */
+const zero = { op: 'set', value: { type: 'integer', integer: 0 }, condition: { type: 'ifAbsent' } } as const
+
+function increment(runner: CommandRunner, key: Key, by: number, options: IncrOptions): Promise<number> {
+  if (!Number.isSafeInteger(by))
+    throw argumentInvalid(`the increment must be a safe integer, got ${String(by)}`)
+  // `+ 0` turns -0 into 0: integers on the wire have no -0.
+  const count = { op: 'incr', by: by + 0 } as const
+  const ttl = ttlOf(options)
+  const body = ttl === 0 ? count : { ...count, before: { commands: [{ ...zero, ttl }], answers: [] } }
+  return runner.run(key, body, options, ({ result }) => {
+    if (result.type === 'counted') return result.integer
+    throw result.type === 'overflow' ? overflow(by) : notANumber()
+  })
+}
+
+function notANumber(): QuorateError {
+  return new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is not an integer', {
+    hint: 'incr works only on keys that hold a safe integer or do not exist',
+  })
+}
+
+function overflow(by: number): QuorateError {
+  return new QuorateError('OVERFLOW', 'not-done', `adding ${by} would overflow the safe integer range`)
+}

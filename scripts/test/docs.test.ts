@@ -138,3 +138,14 @@ test('no tracked text file has the markers of a merge conflict', () => {
   // Git exits with 1 if it has searched and found nothing.
   expect({ status, stdout, stderr }).toEqual({ status: 1, stdout: '', stderr: '' })
 })
+
+test('every constant in the table of backpressure is in the package that its row names', () => {
+  const rows = [...read('internals/backpressure.md').matchAll(/^\|[^|]+\| (`[^|]+) \| ([^|]+) \|/gm)]
+  const missing = rows.flatMap(([, constants = '', packages = '']) => {
+    const sources = packages.split(', ').flatMap((name) => filesIn(`packages/${name}/src`))
+    const code = sources.map((file) => texts.get(file)).join('\n')
+    return (constants.match(/\w+/g) ?? []).filter((name) => !new RegExp(`\\b${name}(?::| =)`).test(code))
+  })
+  expect(rows.length).toBeGreaterThan(20)
+  expect(missing).toEqual([])
+})

@@ -213,8 +213,11 @@ export class CommandCursor {
   }
 
   #numeric(op: NumericCommandBody['op'], key: Uint8Array): Command {
-    const command: Record<string, unknown> = { op, sequence: this.sequence, notAfter: this.notAfter, key }
+    const { sequence, notAfter } = this
     let at = this.#at + FIXED_BYTES
+    // `incr` is frequent, and a literal is faster than fields that are added by name.
+    if (op === 'incr') return { op, sequence, notAfter, key, by: this.#float(at) }
+    const command: Record<string, unknown> = { op, sequence, notAfter, key }
     for (const name of this.layout.operands) {
       command[name] = this.#float(at)
       at += FLOAT_BYTES

@@ -27,11 +27,10 @@ export { createShardState, restoreShardState } from './create-shard-state.ts'
 export type {
   CheckpointRow,
   ShardCheckpoint,
-  ShardCounts,
   ShardState,
   ShardStateOptions,
   ShardStats,
 } from './shard-state.ts'
-export { zeroShardCounts } from './shard-state.ts'
+export { type ShardCounts, zeroShardCounts } from './shard-counts.ts'
 export { keyName, nameKey } from './entries/key-name.ts'
 export type { LockChange } from './apply/lock-change.ts'

@@ -35,12 +35,11 @@ import type { ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
 import type {
   CheckpointRow,
   ShardCheckpoint,
-  ShardCounts,
   ShardState,
   ShardStateOptions,
   ShardStats,
 } from './shard-state.ts'
-import { zeroShardCounts } from './shard-state.ts'
+import { type ShardCounts, zeroShardCounts } from './shard-counts.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
 import { SlotTable } from './slots/slot-table.ts'
 

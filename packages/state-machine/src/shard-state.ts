@@ -8,6 +8,7 @@ import type { CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
 import type { ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
 import type { EntryChange, Removal, ReplicatedState, RowScan, SlotChange } from './replicated-state.ts'
 import type { SlotOwner, SlotState } from './slots/slot-owner.ts'
+import type { ShardCounts } from './shard-counts.ts'
 
 export interface ShardState extends ReplicatedState {
   readonly group: number
@@ -101,21 +102,6 @@ export interface ShardStats {
   readonly strangeBytes: number
   readonly sessions: number
 }
-
-/** The counters of a replica. Each one appears in the node's status and needs a metric. */
-export interface ShardCounts {
-  /** Keys that reads found here. Like `misses`, `evictions` and `expiries`, it counts since the state was loaded or came as a snapshot. */
-  hits: number
-  /** Keys that reads did not find. */
-  misses: number
-  /** Evicted entries. */
-  evictions: number
-  /** Expired entries. */
-  expiries: number
-}
-
-/** The status document lists the counters in this order. */
-export const zeroShardCounts: Readonly<ShardCounts> = { hits: 0, misses: 0, evictions: 0, expiries: 0 }
 
 export interface ShardStateOptions {
   /**

@@ -6,6 +6,7 @@ import { decodeEntryRow, isExpired } from '../entries/entry.ts'
 import { keyName } from '../entries/key-name.ts'
 import type { KnownEntries } from '../entries/known-entries.ts'
 import { rowKind } from '../rows/row-kind.ts'
+import type { ShardCounts } from '../shard-counts.ts'
 import { isServed } from '../slots/slot-owner.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import type { Moment } from './moment.ts'
@@ -15,19 +16,13 @@ import type { ReadPlace, ReadStep, ReadTicket } from './shard-read.ts'
 /** The most that one read fetches, by the average size of entries. It is several frames, as entries differ in size. */
 const FETCHED_BYTES_MAX = 16 * limits.frameBytes
 
-/** What reads have found, and what not. */
-export interface ReadCounts {
-  hits: number
-  misses: number
-}
-
 export class PointReads {
   readonly #now: Moment
   readonly #known: KnownEntries
   readonly #slots: SlotTable
-  readonly #counts: ReadCounts
+  readonly #counts: ShardCounts
 
-  constructor(now: Moment, known: KnownEntries, slots: SlotTable, counts: ReadCounts) {
+  constructor(now: Moment, known: KnownEntries, slots: SlotTable, counts: ShardCounts) {
     this.#now = now
     this.#known = known
     this.#slots = slots

@@ -1,0 +1,16 @@
+// The counters of a replica.
+
+/** Each counter appears in the node's status and needs a metric. */
+export interface ShardCounts {
+  /** Keys that reads found here. Like `misses`, `evictions` and `expiries`, it counts since the state was loaded or came as a snapshot. */
+  hits: number
+  /** Keys that reads did not find. */
+  misses: number
+  /** Evicted entries. */
+  evictions: number
+  /** Expired entries. */
+  expiries: number
+}
+
+/** The status document lists the counters in this order. */
+export const zeroShardCounts: Readonly<ShardCounts> = { hits: 0, misses: 0, evictions: 0, expiries: 0 }

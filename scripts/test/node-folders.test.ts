@@ -15,7 +15,7 @@ const ground = [
   'turn',
   'journal',
   'waits',
-  'asker',
+  'rpc-client',
   'client-records',
   'overloads',
 ]

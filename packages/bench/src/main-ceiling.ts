@@ -19,7 +19,7 @@ import {
 const WINDOW = 2
 const MAJORITY = 2
 
-interface Asked {
+interface PendingOperation {
   readonly socket: WebSocket
   readonly operation: CeilingOperation
 }
@@ -39,8 +39,8 @@ function follow(socket: WebSocket, data: Uint8Array): void {
 async function lead(addresses: readonly string[]): Promise<(socket: WebSocket, data: Uint8Array) => void> {
   const followers = addresses.map((address) => new WebSocket(`ws://${address}`, socketOptions))
   await Promise.all(followers.map((follower) => once(follower, 'open')))
-  const inFlight = new Map<number, { copies: number; readonly asked: readonly Asked[] }>()
-  let waiting: Asked[] = []
+  const inFlight = new Map<number, { copies: number; readonly requests: readonly PendingOperation[] }>()
+  let waiting: PendingOperation[] = []
   let last = 0
   const copied = (number: number): void => {
     const batch = inFlight.get(number)
@@ -48,25 +48,25 @@ async function lead(addresses: readonly string[]): Promise<(socket: WebSocket, d
     batch.copies += 1
     if (batch.copies < MAJORITY) return
     inFlight.delete(number)
-    for (const { operation } of batch.asked) state.set(operation[1], operation[2])
-    answer(batch.asked)
+    for (const { operation } of batch.requests) state.set(operation[1], operation[2])
+    answer(batch.requests)
     flush()
   }
   const flush = (): void => {
     if (waiting.length === 0 || inFlight.size >= WINDOW) return
-    const asked = waiting
+    const requests = waiting
     waiting = []
     last += 1
     const number = last
-    inFlight.set(number, { copies: 0, asked })
-    const batch = pack(asked.map(({ operation }) => operation))
+    inFlight.set(number, { copies: 0, requests })
+    const batch = pack(requests.map(({ operation }) => operation))
     const frame = pack([number, batch])
     for (const follower of followers) follower.send(frame)
     append(batch, () => copied(number))
   }
   for (const follower of followers) follower.on('message', (data: Uint8Array) => copied(unpackNumber(data)))
   return (socket, data) => {
-    const reads: Asked[] = []
+    const reads: PendingOperation[] = []
     for (const operation of unpackOperations(data)) {
       if (operation.length === 3) waiting.push({ socket, operation })
       else if (state.has(operation[1])) reads.push({ socket, operation })
@@ -77,9 +77,9 @@ async function lead(addresses: readonly string[]): Promise<(socket: WebSocket, d
   }
 }
 
-function answer(asked: readonly Asked[]): void {
+function answer(requests: readonly PendingOperation[]): void {
   const bySocket = new Map<WebSocket, number[]>()
-  for (const { socket, operation } of asked) {
+  for (const { socket, operation } of requests) {
     const ids = bySocket.get(socket)
     if (ids === undefined) bySocket.set(socket, [operation[0]])
     else ids.push(operation[0])

@@ -33,7 +33,7 @@ export interface CliContext {
   /** Prints progress, warnings and failures. */
   readonly err: (text: string) => void
   /** Asks the person at the terminal. Resolves with the answer; with null if there is none, as after Ctrl-C. */
-  readonly ask: (question: string) => Promise<string | null>
+  readonly prompt: (message: string) => Promise<string | null>
   /** Resolves with all of standard input; with a little more than `bytesMax` if there is more. */
   readonly input: (bytesMax: number) => Promise<Uint8Array>
   /** Returns standard input as it comes. */

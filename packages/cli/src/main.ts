@@ -37,7 +37,7 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
       return outFailure === null
     },
     err: (text) => process.stderr.write(text),
-    ask: (question) => ask(question, interruption.signal),
+    prompt: (message) => prompt(message, interruption.signal),
     input: (bytesMax) => readInput(bytesMax, interruption.signal),
     inputChunks: () => addAbortSignal(interruption.signal, process.stdin),
     signal: interruption.signal,
@@ -73,11 +73,11 @@ function start(args: readonly string[], context: CliContext): Promise<ExitCode> 
 }
 
 /** Reads one line from standard input. Without `terminal`, Ctrl-C stays a signal, which ends the command as ever. */
-async function ask(question: string, signal: AbortSignal): Promise<string | null> {
+async function prompt(message: string, signal: AbortSignal): Promise<string | null> {
   const lines = createInterface({ input: process.stdin, output: process.stderr, terminal: false })
   const ended = once(lines, 'close').then(() => null)
   try {
-    return await Promise.race([lines.question(question, { signal }), ended])
+    return await Promise.race([lines.question(message, { signal }), ended])
   } catch (error) {
     if (signal.aborted) return null
     throw error

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import process from 'node:process'
 import { type Cache, connect, QuorateError } from '@quorate/client'
-import { type CopyQuestion, slotOf } from '@quorate/protocol'
+import { type ShardCopyRequest, slotOf } from '@quorate/protocol'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BackupReader } from '../src/backup/backup-reader.ts'
 import { openDestination } from '../src/backup/destination.ts'
@@ -139,7 +139,7 @@ test('each shard is in a backup as it was at one moment, though clients write, s
   let killed = ''
   let moved = -1
   /** Changes the cluster in the middle of shards: between two pages of the same copy. */
-  const disturb = async (address: string, { type }: CopyQuestion): Promise<void> => {
+  const disturb = async (address: string, { type }: ShardCopyRequest): Promise<void> => {
     if (type !== 'next') return
     pages += 1
     if (pages === 2) {
@@ -165,9 +165,9 @@ test('each shard is in a backup as it was at one moment, though clients write, s
         {
           cluster: {
             ...nodes,
-            ask: async (address, question) => {
-              await disturb(address, question)
-              return nodes.ask(address, question)
+            request: async (address, query) => {
+              await disturb(address, query)
+              return nodes.request(address, query)
             },
           },
           patienceMs,

@@ -65,10 +65,10 @@ test('ends after so many seconds', async () => {
 })
 
 test('counts failures by their code, goes on after them, and exits 1', async () => {
-  let asked = 0
+  let requestCount = 0
   vi.spyOn(terminal.cache, 'getEntry').mockImplementation(async () => {
-    asked += 1
-    if (asked % 10 === 0) throw new QuorateError('TIMEOUT', 'not-done', 'late')
+    requestCount += 1
+    if (requestCount % 10 === 0) throw new QuorateError('TIMEOUT', 'not-done', 'late')
     return undefined
   })
   const { code, figures } = await bench('--operations', '100', '--mix', '1:0', '--connections', '1')

@@ -1,5 +1,5 @@
 // A backup has every slot once, whatever moves, whoever leads and whatever is cut off while it is made; or it fails.
-import { type CopiedEntry, type CopyAnswer, type CopyQuestion, limits, slotOf } from '@quorate/protocol'
+import { type CopiedEntry, type CopyAnswer, type ShardCopyRequest, limits, slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BackupReader } from '../src/backup/backup-reader.ts'
@@ -62,7 +62,7 @@ class World {
     this.#happenings = [...happenings]
   }
 
-  answer(node: string, question: CopyQuestion): CopyAnswer {
+  answer(node: string, query: ShardCopyRequest): CopyAnswer {
     const next = this.#happenings.shift() ?? null
     if (next?.type === 'move') this.owners.fill(next.to, next.from, next.from + next.share)
     if (next?.type === 'lead') this.leaders[next.shard] = `n${next.node}`
@@ -74,16 +74,16 @@ class World {
       this.nowMs += 20_000
       return { type: 'refused', code: 'TIMEOUT', leader: null, message: 'no answer' }
     }
-    if (question.type === 'next') this.nowMs += this.pageMs
-    if (question.type === 'begin') return this.#begin(node, question)
-    if (question.type !== 'next') return { type: 'ended' }
-    const left = this.#copies.get(question.copy)
+    if (query.type === 'next') this.nowMs += this.pageMs
+    if (query.type === 'begin') return this.#begin(node, query)
+    if (query.type !== 'next') return { type: 'ended' }
+    const left = this.#copies.get(query.copy)
     if (left === undefined)
       return { type: 'refused', code: 'ARGUMENT_INVALID', leader: null, message: 'gone' }
     return { type: 'entries', entries: left.splice(0, 3), isLast: left.length === 0 }
   }
 
-  #begin(node: string, { group, slots: wanted }: Extract<CopyQuestion, { type: 'begin' }>): CopyAnswer {
+  #begin(node: string, { group, slots: wanted }: Extract<ShardCopyRequest, { type: 'begin' }>): CopyAnswer {
     const leader = this.leaders[group] ?? ''
     if (leader !== node) return { type: 'refused', code: 'NOT_LEADER', leader: `${leader}:7400`, message: '' }
     const slots = noSlots()
@@ -113,8 +113,8 @@ async function backupOf(world: World, patienceMs = 10_000): Promise<string[]> {
   write(writer.begin({ format: 1, cluster: 'c', createdAt: '', quorate: '' }))
   const cluster = {
     map: () => ({ ...world.map }),
-    ask: async (address: string, question: CopyQuestion) =>
-      world.answer(address.split(':')[0] ?? '', question),
+    request: async (address: string, query: ShardCopyRequest) =>
+      world.answer(address.split(':')[0] ?? '', query),
     now: () => world.nowMs,
     sleep: async (ms: number) => {
       world.nowMs += ms
@@ -168,8 +168,8 @@ test('the next leader is asked when a node has fallen silent', async () => {
   world.owners.fill(1)
   world.map.slots.fill(1)
   const answer = world.answer.bind(world)
-  world.answer = (node, question) => {
-    const given = answer(node, question)
+  world.answer = (node, query) => {
+    const given = answer(node, query)
     if (world.leaders[1] === 'n2') world.silent = 'n1'
     return given
   }

@@ -251,11 +251,11 @@ test('alerts.yaml and grafana.json ask for metrics that there are', () => {
   // Another test compares that page with the metrics themselves.
   const page = readFileSync(path.join(docs, 'operations/metrics.md'), 'utf8')
   const known = new Set([...page.matchAll(/^\| `(quorate_\w+)`/gm)].map(([, name]) => name))
-  const asked = rules.flatMap(({ expr }) => expr.match(/\bquorate_\w+/g) ?? [])
+  const queried = rules.flatMap(({ expr }) => expr.match(/\bquorate_\w+/g) ?? [])
   // What prom-client tells of every process is not listed one by one.
   const isKnown = (name: string): boolean =>
     known.has(name.replace(/_bucket$/, '')) || /^quorate_(?:process|nodejs)_/.test(name)
-  expect(asked.filter((name) => !isKnown(name))).toEqual([])
+  expect(queried.filter((name) => !isKnown(name))).toEqual([])
 })
 
 test('each alert names a heading of a page that says what to do', () => {

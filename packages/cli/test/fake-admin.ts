@@ -47,7 +47,7 @@ export class FakeAdmin implements Admin {
     waits: null,
   }
   /** Every operation but for views, as the client would send it. */
-  readonly asked: unknown[] = []
+  readonly requests: unknown[] = []
   /** What else a change brings: the moves that follow from it. */
   follows: (change: PlanChange) => Partial<ClusterView> = () => ({})
   /** The views that `settled` meets on its way. Empty: what moves is done at once. */
@@ -85,7 +85,7 @@ export class FakeAdmin implements Admin {
   async apply(change: PlanChange, { basis }: ApplyOptions = {}): Promise<ClusterView> {
     if (basis !== undefined && basis !== this.current.basis)
       throw new QuorateError('STALE', 'not-done', 'the cluster has changed since that plan was made')
-    this.asked.push(basis === undefined ? change : { change, basis })
+    this.requests.push(basis === undefined ? change : { change, basis })
     this.current = { ...(await this.plan(change)), basis: `${this.current.basis}+` }
     return this.current
   }
@@ -98,13 +98,13 @@ export class FakeAdmin implements Admin {
   resume = (): Promise<ClusterView> => this.apply({ paused: false })
   cancel = (): Promise<ClusterView> => this.apply({ moves: [] })
   async removeNode(node: string, { lost = false }: { readonly lost?: boolean } = {}): Promise<ClusterView> {
-    this.asked.push(lost ? { remove: node, lost } : { remove: node })
+    this.requests.push(lost ? { remove: node, lost } : { remove: node })
     this.current = { ...this.current, nodes: this.current.nodes.filter(({ name }) => name !== node) }
     return this.current
   }
   onTransfer: (shard: number, node: string | undefined) => void = () => undefined
   async transferLeader(shard: number, node?: string): Promise<void> {
-    this.asked.push({ transfer: shard, to: node })
+    this.requests.push({ transfer: shard, to: node })
     this.onTransfer(shard, node)
   }
   async settled({ signal, onProgress }: SettledOptions = {}): Promise<ClusterView> {

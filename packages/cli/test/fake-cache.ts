@@ -167,8 +167,8 @@ export function openTerminal(screen: Partial<Screen> = {}): Terminal {
         outBytes: (bytes) => (out += Buffer.from(bytes).toString('latin1')),
         wantsMore: async () => terminal.isRead,
         err: (text) => (err += text),
-        ask: async (question) => {
-          err += question
+        prompt: async (message) => {
+          err += message
           return terminal.answer
         },
         input: async () => Buffer.from(terminal.input),

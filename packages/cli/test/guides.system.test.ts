@@ -72,9 +72,13 @@ function run(command: string, ...args: string[]): Promise<string> {
   return runAt(cluster, command, ...args)
 }
 
-async function runAt({ endpoints: asked }: DevCluster, command: string, ...args: string[]): Promise<string> {
+async function runAt(
+  { endpoints: requested }: DevCluster,
+  command: string,
+  ...args: string[]
+): Promise<string> {
   const searched = `${directory}${path.delimiter}${process.env['PATH'] ?? ''}`
-  const endpoints = asked.join(',')
+  const endpoints = requested.join(',')
   const env = { ...process.env, PATH: searched, QUORATE_ENDPOINTS: endpoints, QUORATE_TIMEOUT: '30s' }
   const options = { cwd: directory, env, timeout: 60_000 }
   return new Promise((resolve, reject) => {

@@ -53,8 +53,8 @@ function lines(
 const ended: CopyAnswer = { type: 'ended' }
 
 test('an older node is named, and told what to do', async () => {
-  const { lines: asked } = lines(FEATURE_COPIES - 1, () => null)
-  const answer = await asked.ask('n2:7400', raise)
+  const { lines: requested } = lines(FEATURE_COPIES - 1, () => null)
+  const answer = await requested.request('n2:7400', raise)
   expect(answer).toMatchObject({
     code: 'MIXED_VERSIONS',
     message: expect.stringContaining('n2 must be upgraded first'),
@@ -63,23 +63,23 @@ test('an older node is named, and told what to do', async () => {
 
 test('a connection that was cut is a refusal, and the next question dials anew', async () => {
   const answers: (ServerFrame | 'cut')[] = ['cut']
-  const { lines: asked, dials } = lines(
+  const { lines: requested, dials } = lines(
     FEATURE_COPIES,
     (requestId) => answers.shift() ?? { type: 'copied', requestId, answer: ended },
   )
-  expect(await asked.ask('n2:7400', raise)).toMatchObject({ code: 'CANNOT_CONNECT' })
-  expect(await asked.ask('n2:7400', raise)).toEqual(ended)
-  expect(await asked.ask('n2:7400', raise)).toEqual(ended)
+  expect(await requested.request('n2:7400', raise)).toMatchObject({ code: 'CANNOT_CONNECT' })
+  expect(await requested.request('n2:7400', raise)).toEqual(ended)
+  expect(await requested.request('n2:7400', raise)).toEqual(ended)
   expect(dials()).toBe(2)
 })
 
 test('a silent node is given up, and an interruption ends what is asked', async () => {
   vi.useFakeTimers()
-  const { lines: asked, stop } = lines(FEATURE_COPIES, () => null)
-  const silent = asked.ask('n2:7400', raise)
+  const { lines: requested, stop } = lines(FEATURE_COPIES, () => null)
+  const silent = requested.request('n2:7400', raise)
   await vi.advanceTimersByTimeAsync(30_000)
   expect(await silent).toMatchObject({ code: 'TIMEOUT' })
-  const interrupted = asked.ask('n2:7400', raise)
+  const interrupted = requested.request('n2:7400', raise)
   await vi.advanceTimersByTimeAsync(10)
   stop.abort()
   expect(await interrupted).toMatchObject({ code: 'ABORTED' })
@@ -91,16 +91,16 @@ test('a node of another cluster, which has the address of a former one, is asked
     requestId,
     answer: ended,
   }))
-  const { lines: asked } = lines(FEATURE_COPIES, answer, 'b'.repeat(32))
-  expect(await asked.ask('n2:7400', raise)).toMatchObject({ code: 'WRONG_CLUSTER' })
+  const { lines: requested } = lines(FEATURE_COPIES, answer, 'b'.repeat(32))
+  expect(await requested.request('n2:7400', raise)).toMatchObject({ code: 'WRONG_CLUSTER' })
   expect(answer).not.toHaveBeenCalled()
 })
 
 test('the newest shard map is known, whoever sent it', async () => {
   const map = { ...emptyShardMap(clusterId), epoch: 4 }
-  const { lines: asked } = lines(FEATURE_COPIES, () => ({ type: 'map', map }))
-  expect(asked.map().epoch).toBe(3)
-  void asked.ask('n2:7400', raise)
-  await vi.waitFor(() => expect(asked.map().epoch).toBe(4))
-  asked.close()
+  const { lines: requested } = lines(FEATURE_COPIES, () => ({ type: 'map', map }))
+  expect(requested.map().epoch).toBe(3)
+  void requested.request('n2:7400', raise)
+  await vi.waitFor(() => expect(requested.map().epoch).toBe(4))
+  requested.close()
 })

@@ -94,7 +94,7 @@ const measures: NodeMeasures = {
 }
 
 let http: HttpPort
-let asked = 0
+let callCount = 0
 let checks: ReadinessCheck[] = []
 let told: NodeMeasures | null = measures
 let halt: (error: Error) => void = () => undefined
@@ -105,7 +105,7 @@ async function open(
   web: Partial<Pick<OperatorParts, 'address' | 'allowHosts' | 'allowOrigins'>> = {},
 ): Promise<void> {
   refusals.length = 0
-  asked = 0
+  callCount = 0
   told = measures
   checks = [{ name: 'running', ok: true, detail: 'running' }]
   http = await openOperatorHttp(
@@ -114,7 +114,7 @@ async function open(
         ...quietNode,
         readiness: () => checks,
         measures: () => {
-          asked += 1
+          callCount += 1
           return told
         },
         halted: new Promise((resolve) => (halt = resolve)),
@@ -142,7 +142,10 @@ function raw(...headers: readonly string[]): Promise<string> {
 
 afterEach(async () => http.close())
 
-async function ask(pathname: string, init: RequestInit = {}): Promise<{ status: number; body: string }> {
+async function fetchPath(
+  pathname: string,
+  init: RequestInit = {},
+): Promise<{ status: number; body: string }> {
   const response = await fetch(`http://${http.address}${pathname}`, init)
   return { status: response.status, body: await response.text() }
 }
@@ -163,17 +166,17 @@ test('every address of the machine can be listened on without IPv6, too', async 
 describe('/healthz and /readyz', () => {
   test('healthz is ok until the node halts', async () => {
     await open()
-    expect(await ask('/healthz')).toEqual({ status: 200, body: 'ok\n' })
+    expect(await fetchPath('/healthz')).toEqual({ status: 200, body: 'ok\n' })
     halt(new Error('disk'))
-    expect(await ask('/healthz')).toEqual({ status: 503, body: 'halted\n' })
+    expect(await fetchPath('/healthz')).toEqual({ status: 503, body: 'halted\n' })
   })
 
   test('readyz is 503 as long as one check fails, and says which; verbose gives a line for each', async () => {
     await open()
-    expect(await ask('/readyz')).toEqual({ status: 200, body: 'ready\n' })
+    expect(await fetchPath('/readyz')).toEqual({ status: 200, body: 'ready\n' })
     checks.push({ name: 'shard 3', ok: false, detail: 'hears no leader' })
-    expect(await ask('/readyz')).toEqual({ status: 503, body: 'not ready: shard 3\n' })
-    expect(await ask('/readyz?verbose')).toEqual({
+    expect(await fetchPath('/readyz')).toEqual({ status: 503, body: 'not ready: shard 3\n' })
+    expect(await fetchPath('/readyz?verbose')).toEqual({
       status: 503,
       body: '[+] running: running\n[-] shard 3: hears no leader\nnot ready: shard 3\n',
     })
@@ -181,10 +184,10 @@ describe('/healthz and /readyz', () => {
 
   test('what is not there is 404, what only writes is 405, HEAD has no body', async () => {
     await open()
-    expect((await ask('/readyz/../etc')).status).toBe(404)
-    expect((await ask('/healthz', { method: 'POST', body: 'x' })).status).toBe(405)
-    expect(await ask('/healthz', { method: 'HEAD' })).toEqual({ status: 200, body: '' })
-    expect((await ask('/')).body).toContain('/metrics')
+    expect((await fetchPath('/readyz/../etc')).status).toBe(404)
+    expect((await fetchPath('/healthz', { method: 'POST', body: 'x' })).status).toBe(405)
+    expect(await fetchPath('/healthz', { method: 'HEAD' })).toEqual({ status: 200, body: '' })
+    expect((await fetchPath('/')).body).toContain('/metrics')
   })
 
   test('bytes that are no HTTP are answered with 400 and cut off; others are served', async () => {
@@ -200,7 +203,7 @@ describe('/healthz and /readyz', () => {
       socket.on('close', () => resolve(text))
     })
     expect(heard).toMatch(/^HTTP\/1\.1 400/)
-    expect((await ask('/healthz')).status).toBe(200)
+    expect((await fetchPath('/healthz')).status).toBe(200)
   })
 
   test('a port that is in use is the error of the network', async () => {
@@ -266,7 +269,7 @@ describe('a browser between', () => {
 describe('/metrics', () => {
   test('shows the measures of one moment, with the name of the node', async () => {
     await open()
-    const { status, body } = await ask('/metrics')
+    const { status, body } = await fetchPath('/metrics')
     expect(status).toBe(200)
     for (const line of [
       'quorate_map_epoch{node="n1"} 9',
@@ -310,18 +313,18 @@ describe('/metrics', () => {
     expect(body).not.toContain('peer="n3"')
     expect(body).toMatch(/^quorate_nodejs_eventloop_lag_seconds\{/m)
     expect(body).toMatch(/^quorate_process_cpu_seconds_total\{/m)
-    expect(asked).toBe(1)
+    expect(callCount).toBe(1)
   })
 
   test('forgets a shard that is no longer hosted here, and shows no measures before there are any', async () => {
     await open()
-    expect((await ask('/metrics')).body).toContain('quorate_shard_keys{shard="1"')
+    expect((await fetchPath('/metrics')).body).toContain('quorate_shard_keys{shard="1"')
     told = { ...measures, shards: measures.shards.slice(0, 1) }
-    const { body } = await ask('/metrics')
+    const { body } = await fetchPath('/metrics')
     expect(body).toContain('quorate_shard_keys{shard="meta"')
     expect(body).not.toContain('shard="1"')
     told = null
-    expect(await ask('/metrics')).toMatchObject({
+    expect(await fetchPath('/metrics')).toMatchObject({
       status: 200,
       body: expect.not.stringContaining('quorate_shard_keys{') as string,
     })
@@ -329,7 +332,7 @@ describe('/metrics', () => {
 
   test('the metrics that are described for docs/operations/metrics.md are those that are served', async () => {
     await open()
-    const { body } = await ask('/metrics')
+    const { body } = await fetchPath('/metrics')
     // The metrics that the library has of a process differ between systems.
     const own = /^# TYPE (quorate_(?!process_|nodejs_)\w+) (\w+)$/gm
     const served = [...body.matchAll(own)].map(([, name = '', type = '']) => `${name} ${type}`)

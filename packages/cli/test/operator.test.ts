@@ -59,14 +59,14 @@ describe('node', () => {
       out: 'done; 2 moves pending: quorate rebalance status --watch\n',
       err: `${consequence}Continue? [y/N] `,
     })
-    expect(yes.cache.admin.asked).toEqual([{ drain: ['n4'] }])
+    expect(yes.cache.admin.requests).toEqual([{ drain: ['n4'] }])
     for (const answer of ['', 'n', 'yesterday', null]) {
       const no = atTerminal(answer)
       expect(await no.type('node', 'drain', 'n4')).toMatchObject({
         code: 1,
         err: `${consequence}Continue? [y/N] ${answer === null ? '\n' : ''}nothing was changed\n`,
       })
-      expect(no.cache.admin.asked).toEqual([])
+      expect(no.cache.admin.requests).toEqual([])
     }
     const interrupted = atTerminal(null)
     interrupted.interruption.abort()
@@ -77,9 +77,9 @@ describe('node', () => {
     const { code, err } = await terminal.type('node', 'drain', 'n4')
     expect(code).toBe(2)
     expect(err).toContain('hint: add --yes; --dry-run shows what would happen\n')
-    expect(terminal.cache.admin.asked).toEqual([])
+    expect(terminal.cache.admin.requests).toEqual([])
     expect(await terminal.type('node', 'drain', 'n4', '-y')).toMatchObject({ code: 0, err: consequence })
-    expect(terminal.cache.admin.asked).toEqual([{ drain: ['n4'] }])
+    expect(terminal.cache.admin.requests).toEqual([{ drain: ['n4'] }])
   })
 
   test('--dry-run shows the moves, changes nothing, and exits 10; 0 if nothing would change', async () => {
@@ -89,7 +89,7 @@ describe('node', () => {
       `SHARD  MOVES    COPIES  WHY    STATE\n1      +n1 -n4  20 MB   drain  next\n2      +n2 -n4  20 MB   drain  next\n${consequence}`,
     )
     expect((await terminal.type('node', 'undrain', 'n4', '--dry-run')).code).toBe(0)
-    expect(terminal.cache.admin.asked).toEqual([])
+    expect(terminal.cache.admin.requests).toEqual([])
   })
 
   test('a node that nobody can relieve is not called free to be stopped', async () => {
@@ -116,7 +116,7 @@ describe('node', () => {
     }
     await terminal.type('node', 'label', 'n2', 'Zone = EU-A', 'host=Rack7,disk=ssd', '--yes')
     await terminal.type('node', 'label', 'n2', 'zone=', 'host=h8', 'disk-', '--yes')
-    expect(admin.asked).toEqual([
+    expect(admin.requests).toEqual([
       { labels: { n2: { zone: 'eu-a', host: 'Rack7', disk: 'ssd' } } },
       { labels: { n2: { zone: null, host: 'h8', disk: null } } },
     ])
@@ -136,7 +136,7 @@ describe('node', () => {
       code: 0,
       out: 'n4 was removed\n',
     })
-    expect(admin.asked).toEqual([{ remove: 'n4' }])
+    expect(admin.requests).toEqual([{ remove: 'n4' }])
   })
 })
 
@@ -156,7 +156,7 @@ describe('rebalance', () => {
     const file = path.join(directory, 'plan.json')
     writeFileSync(file, out)
     expect(await terminal.type('rebalance', 'apply', file, '--yes')).toMatchObject({ code: 0 })
-    expect(admin.asked).toEqual([
+    expect(admin.requests).toEqual([
       { change: { moves: [{ group: 1, nodes: ['n1', 'n2', 'n3'] }] }, basis: 'basis-1' },
     ])
     const again = await terminal.type('rebalance', 'apply', file)
@@ -171,7 +171,7 @@ describe('rebalance', () => {
     const file = path.join(directory, 'plan.json')
     writeFileSync(file, out)
     expect((await terminal.type('rebalance', 'apply', file, '--yes')).code).toBe(0)
-    expect(admin.asked).toEqual([])
+    expect(admin.requests).toEqual([])
   })
 
   test('where replicas move only when they are ordered, a plan has what the cluster needs', async () => {
@@ -189,7 +189,7 @@ describe('rebalance', () => {
     expect((await terminal.type('rebalance', 'plan')).code).toBe(10)
     await terminal.type('rebalance', 'apply', '--yes')
     // Only the last of both steps is ordered, as it leads to where the shard shall be.
-    expect(admin.asked).toEqual([{ moves: [{ group: 2, nodes: ['n1', 'n4', 'n5'] }] }])
+    expect(admin.requests).toEqual([{ moves: [{ group: 2, nodes: ['n1', 'n4', 'n5'] }] }])
     const { out } = await terminal.type('rebalance', 'set', '--copies', '5', '--dry-run')
     expect(out).toContain(
       'could be moved, but --replace-after 0 disables automatic moves; see "quorate rebalance plan"',
@@ -204,7 +204,7 @@ describe('rebalance', () => {
     }
     for (const words of [['no such file'], [file, '--move', '1=n1']])
       expect(await terminal.type('rebalance', 'apply', ...words, '--yes')).toMatchObject({ code: 2 })
-    expect(terminal.cache.admin.asked).toEqual([])
+    expect(terminal.cache.admin.requests).toEqual([])
   })
 
   test('another limit of bytes says beforehand what it evicts', async () => {
@@ -215,7 +215,7 @@ describe('rebalance', () => {
     expect(err).toContain(
       'about 1.1 GB will be evicted; that takes about 26 s, or longer if the evicted entries are smaller than average\n',
     )
-    expect(admin.asked).toEqual([{ maxBytes: 2_147_483_648 }])
+    expect(admin.requests).toEqual([{ maxBytes: 2_147_483_648 }])
     expect((await terminal.type('rebalance', 'status')).out).toContain('size limit 2.1 GB')
   })
 
@@ -233,7 +233,7 @@ describe('rebalance', () => {
       '50mb',
       '--yes',
     )
-    expect(admin.asked).toEqual([
+    expect(admin.requests).toEqual([
       {
         moves: [
           { group: 1, nodes: ['n1', 'n2'] },
@@ -253,7 +253,7 @@ describe('rebalance', () => {
     expect((await terminal.type('rebalance', 'resume')).code).toBe(2)
     await terminal.type('rebalance', 'resume', '--yes')
     await terminal.type('rebalance', 'cancel', '--yes')
-    expect(admin.asked).toEqual([{ paused: true }, { paused: false }, { moves: [] }])
+    expect(admin.requests).toEqual([{ paused: true }, { paused: false }, { moves: [] }])
   })
 
   test('status tells settings, nodes and moves', async () => {
@@ -347,7 +347,7 @@ describe('waiting', () => {
     expect(err).toContain(
       'the moves continue in the background; follow them with: quorate rebalance status --watch\n',
     )
-    expect(terminal.cache.admin.asked).toEqual([{ drain: ['n3'] }])
+    expect(terminal.cache.admin.requests).toEqual([{ drain: ['n3'] }])
   })
 
   test('a paused cluster is not waited for for ever', async () => {
@@ -382,7 +382,7 @@ describe('shard transfer-leader', () => {
       'shard 1 is already led by n4\n',
     )
     expect((await terminal.type('shard', 'transfer-leader', '1', '--dry-run')).code).toBe(10)
-    expect(admin.asked).toEqual([{ transfer: 1, to: 'n4' }])
+    expect(admin.requests).toEqual([{ transfer: 1, to: 'n4' }])
     terminal.cache.map = shardMap([['n1', 'n2']])
     for (const words of [['9'], ['x'], ['1', '--to', 'n3'], ['1', '--to', 'n7']])
       expect(await terminal.type('shard', 'transfer-leader', ...words)).toMatchObject({ code: 2 })
@@ -415,7 +415,7 @@ test('somebody who may only look sees the cluster and what a change would do, an
       out: '',
       err: expect.stringContaining('only from here'),
     })
-  expect(admin.asked).toEqual([])
+  expect(admin.requests).toEqual([])
 })
 
 test('a shard that moves in several steps is listed once, with where it goes in the end', async () => {

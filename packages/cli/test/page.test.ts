@@ -29,8 +29,9 @@ beforeEach(() => {
 })
 afterEach(async () => port.close())
 
-const ask = (path: string, init: RequestInit = {}) => fetch(`http://${port.address}${path}`, init)
-const look = async (init: RequestInit = {}) => (await (await ask('/page/picture', init)).json()) as Picture
+const fetchPath = (path: string, init: RequestInit = {}) => fetch(`http://${port.address}${path}`, init)
+const look = async (init: RequestInit = {}) =>
+  (await (await fetchPath('/page/picture', init)).json()) as Picture
 
 describe('at a node', () => {
   beforeEach(async () => {
@@ -46,7 +47,7 @@ describe('at a node', () => {
   })
 
   test('only a browser gets the page at /, with no script in its text and from nowhere else', async () => {
-    const page = await ask('/', { headers: html })
+    const page = await fetchPath('/', { headers: html })
     expect(page.headers.get('content-type')).toBe('text/html; charset=utf-8')
     const policy = page.headers.get('content-security-policy')
     expect(policy).toContain("default-src 'none'; script-src 'self'; style-src 'self';")
@@ -56,11 +57,12 @@ describe('at a node', () => {
     const text = await page.text()
     expect(text).not.toMatch(/<script(?! type="module" src="\/page\/page\.js"><)|\son\w+=|https?:/)
     expect(text).not.toContain('quorate-orders')
-    expect(await (await ask('/')).text()).toMatch(/^\/healthz\n\/readyz\n/)
+    expect(await (await fetchPath('/')).text()).toMatch(/^\/healthz\n\/readyz\n/)
   })
 
   test('the page may load its own module, for which a browser names the origin; no other page may', async () => {
-    const statusFor = async (origin: string) => (await ask('/page/page.js', { headers: { origin } })).status
+    const statusFor = async (origin: string) =>
+      (await fetchPath('/page/page.js', { headers: { origin } })).status
     expect(await statusFor(`http://${port.address}`)).toBe(200)
     expect(await statusFor(`https://${port.address}`)).toBe(200)
     expect(await statusFor('http://127.0.0.1:1')).toBe(403)
@@ -70,20 +72,20 @@ describe('at a node', () => {
   test('everything that the page loads takes less than 100 KiB', async () => {
     const sizes = await Promise.all(
       ['/', '/page/page.js', '/page/charts.js', '/page/page.css', '/page/icon.svg'].map(async (path) => {
-        const response = await ask(path, { headers: html })
+        const response = await fetchPath(path, { headers: html })
         expect(response.status, path).toBe(200)
         return Number(response.headers.get('content-length'))
       }),
     )
     expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(100 * 1024)
     for (const path of ['/page/', '/page/index.html', '/page/../LICENSES', '/page/%2e%2e/cli.js', '/page.js'])
-      expect((await ask(path, { headers: html })).status, path).toBe(404)
+      expect((await fetchPath(path, { headers: html })).status, path).toBe(404)
   })
 
   test('nobody sees the cluster without a token, and each sees it with his own', async () => {
-    expect((await ask('/', { headers: html })).status).toBe(200)
-    expect((await ask('/page/picture')).status).toBe(401)
-    expect((await ask('/page/picture', { headers: { authorization: 'Bearer bad' } })).status).toBe(401)
+    expect((await fetchPath('/', { headers: html })).status).toBe(200)
+    expect((await fetchPath('/page/picture')).status).toBe(401)
+    expect((await fetchPath('/page/picture', { headers: { authorization: 'Bearer bad' } })).status).toBe(401)
     expect(tokens).toEqual([])
     const { nodes, findings, shards, servedShards } = await look({
       headers: { authorization: 'Bearer good' },
@@ -110,7 +112,7 @@ describe('at a node', () => {
     expect(status).toHaveBeenCalledTimes(1)
     const answers = await Promise.all(
       Array.from({ length: 9 }, (_, index) =>
-        ask('/page/picture', { headers: { authorization: `Bearer good${index}` } }),
+        fetchPath('/page/picture', { headers: { authorization: `Bearer good${index}` } }),
       ),
     )
     expect(answers.filter((answer) => answer.status === 200)).toHaveLength(7)
@@ -119,7 +121,7 @@ describe('at a node', () => {
 
   test('keys are found by how they begin, the one that is meant first, with values that are cut', async () => {
     const headers = { authorization: 'Bearer good' }
-    const get = async (path: string): Promise<unknown> => (await ask(path, { headers })).json()
+    const get = async (path: string): Promise<unknown> => (await fetchPath(path, { headers })).json()
     const entry = (value: unknown) => ({ value, version: 7, ttl: 5000 })
     cache.entries.set('user', entry('x'.repeat(20_000)))
     const search = vi.spyOn(cache, 'scan').mockImplementation(async function* (_, { slots }) {
@@ -142,22 +144,22 @@ describe('at a node', () => {
     ])
     expect(await get('/page/key?key=user')).toEqual({ ...user, value: 'x'.repeat(16_384) })
     expect(await get('/page/key?key=none')).toBeNull()
-    expect((await ask('/page/keys?prefix=&slot=16384', { headers })).status).toBe(400)
-    expect((await ask('/page/keys?prefix=user')).status).toBe(401)
+    expect((await fetchPath('/page/keys?prefix=&slot=16384', { headers })).status).toBe(400)
+    expect((await fetchPath('/page/keys?prefix=user')).status).toBe(401)
   })
 
   test('the page gets the reports of the node, in an array', async () => {
     const headers = { authorization: 'Bearer good' }
-    const report = await ask('/page/events?level=info', { headers })
+    const report = await fetchPath('/page/events?level=info', { headers })
     expect(await report.json()).toMatchObject([{ node: 'n1', events: [] }])
     expect(report.headers.get('connection')).toBe('close')
-    const refusal = await ask('/page/events')
+    const refusal = await fetchPath('/page/events')
     expect([refusal.status, refusal.headers.get('connection')]).toEqual([401, 'close'])
   })
 
   test('a node takes no orders', async () => {
     const headers = { authorization: 'Bearer good' }
-    expect((await ask('/page/kill?node=n1', { method: 'POST', headers })).status).toBe(405)
+    expect((await fetchPath('/page/kill?node=n1', { method: 'POST', headers })).status).toBe(405)
   })
 })
 
@@ -178,7 +180,7 @@ describe('at quorate dev', () => {
         kill: async (name) => (orders.push(`kill ${name}`), null),
         start: (name) => (orders.push(`start ${name}`), name === 'n1' ? 'n1 is already running' : null),
       },
-      askNodes: async (path) => {
+      queryNodes: async (path) => {
         if (stopped.length === names.length) throw new Error('no node is reachable')
         return [{ node: 'n1', events: [path] }]
       },
@@ -187,8 +189,9 @@ describe('at quorate dev', () => {
   })
 
   const secretOf = async (): Promise<string> =>
-    /name="quorate-orders" content="([\w-]+)"/.exec(await (await ask('/')).text())?.[1] ?? 'none'
-  const order = (path: string, headers: Record<string, string>) => ask(path, { method: 'POST', headers })
+    /name="quorate-orders" content="([\w-]+)"/.exec(await (await fetchPath('/')).text())?.[1] ?? 'none'
+  const order = (path: string, headers: Record<string, string>) =>
+    fetchPath(path, { method: 'POST', headers })
 
   test('orders are taken from its page alone', async () => {
     const secret = { 'x-quorate-orders': await secretOf() }
@@ -203,7 +206,7 @@ describe('at quorate dev', () => {
       expect((await order('/page/kill?node=n2', headers)).status, JSON.stringify(headers)).toBe(403)
     expect(orders).toEqual([])
     expect((await order('/page/kill?node=n2', own)).status).toBe(200)
-    expect((await ask('/page/kill?node=n2', { headers: own })).status).toBe(404)
+    expect((await fetchPath('/page/kill?node=n2', { headers: own })).status).toBe(404)
     const refused = await order('/page/start?node=n1', own)
     expect([refused.status, await refused.text()]).toEqual([409, 'n1 is already running\n'])
     expect((await order('/page/drop', own)).status).toBe(409)
@@ -227,12 +230,12 @@ describe('at quorate dev', () => {
 
   test('it asks the nodes while the browser still loads the page', async () => {
     const status = vi.spyOn(cache, 'status')
-    await ask('/', { headers: html })
+    await fetchPath('/', { headers: html })
     await vi.waitFor(() => expect(status).toHaveBeenCalledTimes(1))
   })
 
   test('it tells what all nodes report, and whom it has killed, also when no node is left', async () => {
-    const events = async (): Promise<unknown> => (await ask('/page/events?since=x')).json()
+    const events = async (): Promise<unknown> => (await fetchPath('/page/events?since=x')).json()
     expect(await events()).toEqual([
       { node: 'n1', events: ['/events?since=x'] },
       { node: 'dev', events: kills },

@@ -1,8 +1,8 @@
 // No lock token of before is valid after a restore: all shards give higher versions, whatever clocks say and shards do meanwhile.
-import type { CopyAnswer, CopyQuestion, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
+import type { CopyAnswer, ShardCopyRequest, ErrorCode, GroupId, ShardMap } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { raiseVersions } from '../src/backup/restore-entries.ts'
-import { askAsTyped } from '../src/backup/with-nodes.ts'
+import { withEndpointFallback } from '../src/backup/with-nodes.ts'
 import { shardMap } from './fake-cache.ts'
 
 const CLOCK = 1_797_000_000_000
@@ -12,9 +12,9 @@ function world(shards: number, raising: (group: GroupId, map: (map: ShardMap) =>
   let map = shardMap(Array.from({ length: shards }, () => ['n1']))
   let nowMs = 0
   const versions = new Map<GroupId, number>()
-  const answer = (question: CopyQuestion): CopyAnswer => {
-    if (question.type !== 'raise') throw new Error(question.type)
-    const { group, ahead } = question
+  const answer = (query: ShardCopyRequest): CopyAnswer => {
+    if (query.type !== 'raise') throw new Error(query.type)
+    const { group, ahead } = query
     raising(group, (next) => (map = next))
     if (!map.groups.some((one) => one.group === group))
       return { type: 'refused', code: 'WRONG_SHARD', leader: null, message: 'there is no such shard' }
@@ -23,7 +23,7 @@ function world(shards: number, raising: (group: GroupId, map: (map: ShardMap) =>
   }
   const cluster = {
     map: () => map,
-    ask: async (_: string, question: CopyQuestion) => answer(question),
+    request: async (_: string, query: ShardCopyRequest) => answer(query),
     now: () => nowMs,
     sleep: async (ms: number) => void (nowMs += ms),
   }
@@ -49,30 +49,30 @@ test('a shard that is opened meanwhile rises too, and one that has gone is not w
 
 test('a shard without a leader is named after a while, and nothing was restored', async () => {
   const { cluster } = world(2)
-  const ask = async (address: string, question: CopyQuestion): Promise<CopyAnswer> =>
-    question.type === 'raise' && question.group === 2
+  const request = async (address: string, query: ShardCopyRequest): Promise<CopyAnswer> =>
+    query.type === 'raise' && query.group === 2
       ? { type: 'refused', code: 'NOT_LEADER', leader: null, message: '' }
-      : cluster.ask(address, question)
-  await expect(raiseVersions({ ...cluster, ask }, { ahead: 0, clock: 1 }, 30_000)).rejects.toThrow(
+      : cluster.request(address, query)
+  await expect(raiseVersions({ ...cluster, request }, { ahead: 0, clock: 1 }, 30_000)).rejects.toThrow(
     /nothing was restored.*shard 2/,
   )
   expect(cluster.now()).toBeLessThan(31_000)
 })
 
 test('a node that takes changes only from its own machine is asked at the address that was typed', async () => {
-  const asked: string[] = []
+  const requested: string[] = []
   const refused = (code: ErrorCode): CopyAnswer => ({ type: 'refused', code, leader: null, message: '' })
-  const ask = askAsTyped(
+  const request = withEndpointFallback(
     async (address) => {
-      asked.push(address)
+      requested.push(address)
       if (address === '127.0.0.1:7400') return { type: 'raised', lastVersion: 1, clock: 1 }
       return refused(address === '127.0.0.1:7401' ? 'NOT_LEADER' : 'NOT_ALLOWED')
     },
     ['quorates://127.0.0.1:7401', '127.0.0.1:7400'],
   )
   const raise = { type: 'raise', group: 1, ahead: 0 } as const
-  expect(await ask('n1:7400', raise)).toMatchObject({ type: 'raised' })
-  expect(asked).toEqual(['n1:7400', '127.0.0.1:7401', '127.0.0.1:7400'])
-  const nowhere = askAsTyped(async () => refused('NOT_ALLOWED'), ['127.0.0.1:7400'])
+  expect(await request('n1:7400', raise)).toMatchObject({ type: 'raised' })
+  expect(requested).toEqual(['n1:7400', '127.0.0.1:7401', '127.0.0.1:7400'])
+  const nowhere = withEndpointFallback(async () => refused('NOT_ALLOWED'), ['127.0.0.1:7400'])
   expect(await nowhere('n1:7400', raise)).toMatchObject({ code: 'NOT_ALLOWED' })
 })

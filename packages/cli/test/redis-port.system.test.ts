@@ -52,7 +52,7 @@ async function open(
 }
 
 /** Sends typed commands, and returns their answers as they came. */
-async function ask(socket: Socket, ...lines: readonly string[]): Promise<string> {
+async function sendCommands(socket: Socket, ...lines: readonly string[]): Promise<string> {
   socket.end(`${lines.join('\r\n')}\r\n`)
   return text(socket).catch(({ message }: Error) => message)
 }
@@ -66,20 +66,22 @@ test('while a cluster changes over to TLS, clients with it and without it are se
   const flags = { tlsCert: files.cert, tlsKey: files.key, tlsCa: authority.cert, tlsOptional: true }
   const { port, events } = await open({ tls }, flags)
   const host = '127.0.0.1'
-  expect(await ask(dial({ port, host }), 'SET a plain')).toBe('+OK\r\n')
-  expect(await ask(dialSecure({ port, host, ca: authority.cert }), 'GET a')).toBe('$5\r\nplain\r\n')
-  expect(await ask(dial({ port, host }), '\u0016 is how TLS begins, and this is none')).not.toMatch(/OK/)
+  expect(await sendCommands(dial({ port, host }), 'SET a plain')).toBe('+OK\r\n')
+  expect(await sendCommands(dialSecure({ port, host, ca: authority.cert }), 'GET a')).toBe('$5\r\nplain\r\n')
+  expect(await sendCommands(dial({ port, host }), '\u0016 is how TLS begins, and this is none')).not.toMatch(
+    /OK/,
+  )
   await expect.poll(() => events.map(({ code }) => code)).toContain('handshake_refused')
 })
 
 test('the port reaches its own node by calls', async () => {
   const { port } = await open({}, {})
   const host = '127.0.0.1'
-  await ask(dial({ port, host }), 'SET a 1')
+  await sendCommands(dial({ port, host }), 'SET a 1')
   const write = vi.spyOn(Socket.prototype, 'write')
   ends.push(() => write.mockRestore())
-  expect(await ask(dial({ port, host }), 'GET a')).toBe('$1\r\n1\r\n')
-  // `ask` sends with `end`, so the only write is the answer to the Redis client.
+  expect(await sendCommands(dial({ port, host }), 'GET a')).toBe('$1\r\n1\r\n')
+  // `sendCommands` sends with `end`, so the only write is the answer to the Redis client.
   expect(write.mock.calls.map(([bytes]) => Buffer.from(bytes).toString())).toEqual(['$1\r\n1\r\n'])
 })
 
@@ -88,14 +90,14 @@ test('clients are told the addresses that were given for them, else the port tha
   const host = '127.0.0.1'
   const sentinel = 'SENTINEL get-master-addr-by-name cache'
   const plain = await open({}, { redisCluster: '127.0.0.1:1', redisSentinel: ['cache'] })
-  expect(await ask(dial({ port: plain.port, host }), 'CLUSTER SLOTS')).toContain(
+  expect(await sendCommands(dial({ port: plain.port, host }), 'CLUSTER SLOTS')).toContain(
     `127.0.0.1\r\n:${plain.port}\r\n`,
   )
   const mapped = await open(
     {},
     { redisCluster: '127.0.0.1:1', redisSentinel: ['cache'], redisAdvertise: [told] },
   )
-  const answers = await ask(dial({ port: mapped.port, host }), 'CLUSTER SLOTS', sentinel)
+  const answers = await sendCommands(dial({ port: mapped.port, host }), 'CLUSTER SLOTS', sentinel)
   expect(answers).toContain('cache.example.com\r\n:6379\r\n')
   // A client that asks for a sentinel is not in cluster mode, so it is told the port without one.
   expect(answers).toContain(`127.0.0.1\r\n$${String(mapped.port).length}\r\n${mapped.port}\r\n`)
@@ -111,17 +113,19 @@ test('without TLS a token is enough, wherever the node says that it is', async (
   const token = await admin.admin.createToken('web', { rights: ['read', 'write'] })
   await admin.close()
   const host = '127.0.0.1'
-  expect(await ask(dial({ port, host }), `AUTH ${token}`, 'SET a 1', 'GET a')).toBe(
+  expect(await sendCommands(dial({ port, host }), `AUTH ${token}`, 'SET a 1', 'GET a')).toBe(
     '+OK\r\n+OK\r\n$1\r\n1\r\n',
   )
   for (const wrong of ['wrong', 'wört'])
-    expect(await ask(dial({ port, host }), `AUTH ${wrong}`, 'GET a')).toMatch(/^-WRONGPASS .*\r\n-NOAUTH /)
+    expect(await sendCommands(dial({ port, host }), `AUTH ${wrong}`, 'GET a')).toMatch(
+      /^-WRONGPASS .*\r\n-NOAUTH /,
+    )
 })
 
 test('commands and parts of commands that are not there are logged by name, once each', async () => {
   const { port, events } = await open({}, {})
   const socket = dial({ port, host: '127.0.0.1' })
-  const answers = await ask(
+  const answers = await sendCommands(
     socket,
     'HSET user name secret',
     'HSET user name other',
@@ -150,6 +154,6 @@ test('FLUSHALL does not let `quorate lock --once` repeat a job within its period
   const claim = () => claimPeriod(cache, {}, { name: 'report', periodMs: 3_600_000, wallMs: Date.now() })
   await claim()
   await cache.set('shown:once', { startedAt: 1 })
-  expect(await ask(dial(port, '127.0.0.1'), 'FLUSHALL', 'EXISTS shown:once')).toBe('+OK\r\n:0\r\n')
+  expect(await sendCommands(dial(port, '127.0.0.1'), 'FLUSHALL', 'EXISTS shown:once')).toBe('+OK\r\n:0\r\n')
   expect(await claim()).toBeFalsy()
 })

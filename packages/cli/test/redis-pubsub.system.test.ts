@@ -59,7 +59,7 @@ class Client {
   }
 
   /** Sends the lines at once. Returns the texts, numbers and errors that have arrived since the last call, messages among them. */
-  async ask(...lines: readonly string[]): Promise<string> {
+  async request(...lines: readonly string[]): Promise<string> {
     this.#marks += 1
     const mark = `mark${this.#marks}\r\n`
     this.socket.write([...lines, `ECHO ${mark}`].join('\r\n'))
@@ -74,13 +74,13 @@ class Client {
 test('pipelined commands keep their order, and no message precedes its subscription or follows its end', async () => {
   const client = new Client(everything)
   expect(
-    await client.ask('SUBSCRIBE a', 'PUBLISH a 1', 'PUBLISH a 2', 'UNSUBSCRIBE a', 'PUBLISH a 3'),
+    await client.request('SUBSCRIBE a', 'PUBLISH a 1', 'PUBLISH a 2', 'UNSUBSCRIBE a', 'PUBLISH a 3'),
   ).toMatch(/^subscribe a :1 message a 1 (?::1 message a 2|message a 2 :1) :1 unsubscribe a :0 :0$/)
 })
 
 test('a command with many channels is confirmed in order, before the command after it', async () => {
   const names = Array.from({ length: 1_200 }, (_, at) => `c${at}`)
-  const answers = await new Client(everything).ask(
+  const answers = await new Client(everything).request(
     `SUBSCRIBE ${names.join(' ')}`,
     'SUBSCRIBE last',
     'UNSUBSCRIBE',
@@ -96,8 +96,8 @@ test('a command with many channels is confirmed in order, before the command aft
 
 test('a message leaves only after the writes before it, in a pipeline and in a transaction over two slots', async () => {
   const [subscriber, publisher] = [new Client(everything), new Client(everything)]
-  await subscriber.ask('SUBSCRIBE done __keyevent@0__:set')
-  await publisher.ask(
+  await subscriber.request('SUBSCRIBE done __keyevent@0__:set')
+  await publisher.request(
     'SET foo 1',
     'PUBLISH done 1',
     'MULTI',
@@ -106,32 +106,32 @@ test('a message leaves only after the writes before it, in a pipeline and in a t
     'SET bar 2',
     'EXEC',
   )
-  expect((await subscriber.ask()).replaceAll(/message \S+ /g, '')).toBe('foo 1 bar 2')
+  expect((await subscriber.request()).replaceAll(/message \S+ /g, '')).toBe('foo 1 bar 2')
 })
 
 test('the messages of a transaction keep the order of its commands, whichever slot commits first', async () => {
   const [subscriber, publisher] = [new Client(everything), new Client(everything)]
-  await subscriber.ask('SUBSCRIBE turns')
+  await subscriber.request('SUBSCRIBE turns')
   const script = `EVAL "redis.call('SET', KEYS[1], 1) redis.call('PUBLISH', 'turns', ARGV[1])" 1`
-  await publisher.ask('MULTI', `${script} foo 1`, `${script} bar 2`, 'PUBLISH turns 3', 'EXEC')
-  expect((await subscriber.ask()).replaceAll('message turns ', '')).toBe('1 2 3')
+  await publisher.request('MULTI', `${script} foo 1`, `${script} bar 2`, 'PUBLISH turns 3', 'EXEC')
+  expect((await subscriber.request()).replaceAll('message turns ', '')).toBe('1 2 3')
 })
 
 test('a token reaches only its own channels, and hears only of its own keys', async () => {
   const reader = new Client(await tokenFor('reader', ['read'], ['app:']))
   const writer = new Client(everything)
-  await writer.ask('SUBSCRIBE secret')
+  await writer.request('SUBSCRIBE secret')
   for (const line of [
     'SUBSCRIBE b',
     'PUBLISH app:1 x',
     'PUBSUB NUMSUB secret',
     'CONFIG SET notify-keyspace-events KEA',
   ])
-    expect(await reader.ask(line)).toMatch(/^-NOPERM /)
-  expect(await reader.ask('PUBSUB CHANNELS', 'CONFIG SET notify-keyspace-events E$')).toBe('+OK')
-  await reader.ask('PSUBSCRIBE *')
-  await writer.ask('SET hidden 1', 'SET app:key 1', 'PUBLISH other no', 'PUBLISH app:1 yes')
-  expect(await reader.ask()).toBe('pmessage * __keyevent@0__:set app:key pmessage * app:1 yes')
+    expect(await reader.request(line)).toMatch(/^-NOPERM /)
+  expect(await reader.request('PUBSUB CHANNELS', 'CONFIG SET notify-keyspace-events E$')).toBe('+OK')
+  await reader.request('PSUBSCRIBE *')
+  await writer.request('SET hidden 1', 'SET app:key 1', 'PUBLISH other no', 'PUBLISH app:1 yes')
+  expect(await reader.request()).toBe('pmessage * __keyevent@0__:set app:key pmessage * app:1 yes')
   const closed = once(reader.socket, 'close')
   await admin.admin.revokeToken('reader')
   await closed
@@ -139,20 +139,20 @@ test('a token reaches only its own channels, and hears only of its own keys', as
 
 test('a subscriber that shows a token without the right to its channel is disconnected', async () => {
   const client = new Client(everything)
-  await client.ask('SUBSCRIBE theirs')
+  await client.request('SUBSCRIBE theirs')
   const closed = once(client.socket, 'close')
   client.socket.write(`AUTH ${await tokenFor('other', ['read'], ['other:'])}\r\n`)
   await closed
-  expect(await new Client(everything).ask('PUBLISH theirs x')).toBe(':0')
+  expect(await new Client(everything).request('PUBLISH theirs x')).toBe(':0')
 })
 
 test('a subscriber that does not read is disconnected, logged and counted', async () => {
   const [slow, publisher] = [new Client(everything), new Client(everything)]
-  await slow.ask('SUBSCRIBE flood')
+  await slow.request('SUBSCRIBE flood')
   slow.socket.pause()
   const command = `*3\r\n$7\r\nPUBLISH\r\n$5\r\nflood\r\n$1000000\r\n${'x'.repeat(1_000_000)}`
   let sent = 0
-  while ((await publisher.ask(command)) === ':1' && sent < 100) sent += 1
+  while ((await publisher.request(command)) === ':1' && sent < 100) sent += 1
   expect(sent).toBeGreaterThan(32)
   expect(events.map(({ code }) => code)).toEqual(['redis_subscriber_slow'])
   expect(node.measures()?.pubsub).toMatchObject({ slowSubscribers: 1, waitingBytes: 0 })

@@ -36,7 +36,10 @@ async function open(): Promise<void> {
 
 afterEach(async () => http.close())
 
-async function ask(pathname: string, init: RequestInit = {}): Promise<{ status: number; body: string }> {
+async function fetchPath(
+  pathname: string,
+  init: RequestInit = {},
+): Promise<{ status: number; body: string }> {
   const response = await fetch(`http://${http.address}${pathname}`, init)
   return { status: response.status, body: await response.text() }
 }
@@ -49,7 +52,7 @@ describe('/events', () => {
   }
   const recent = async (query = '', token?: string): Promise<Told> => {
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
-    const { status, body } = await ask(`/events${query}`, { headers })
+    const { status, body } = await fetchPath(`/events${query}`, { headers })
     expect(status, body).toBe(200)
     return JSON.parse(body) as Told
   }
@@ -72,7 +75,7 @@ describe('/events', () => {
         { level: 'error', code: 'halted', error: 'Error: EIO\u009b', path: `${'x'.repeat(1000)}…` },
       ],
     })
-    expect((await ask('/events')).body).toContain(String.raw`EIO\u009b`)
+    expect((await fetchPath('/events')).body).toContain(String.raw`EIO\u009b`)
     expect(await codes('?level=info')).toEqual(['leads', 'halted'])
     expect(await codes('?since=2026-12-22T12:00:01Z')).toEqual(['led_elsewhere', 'halted'])
     expect(await codes(`?since=${next}`)).toEqual([])
@@ -80,7 +83,7 @@ describe('/events', () => {
     expect(await codes(`?since=${next}`)).toEqual(['stopping'])
     expect(await codes('?since=1500000000000-99'), 'of an earlier process').toHaveLength(4)
     for (const query of ['since=yesterday', 'since=7', 'since=2026-99-99', 'level=fatal'])
-      expect((await ask(`/events?${query}`)).status, query).toBe(400)
+      expect((await fetchPath(`/events?${query}`)).status, query).toBe(400)
   })
 
   test('are bounded; many new leaders do not push out all else; the answer says since when it is whole', async () => {
@@ -105,7 +108,7 @@ describe('/events', () => {
     events.note({ code: 'operation', by: 'me', operation: { do: 'change' } })
     events.note({ code: 'leads', group: 3 })
     rights = { web: ['read', 'write'], me: ['admin'] }
-    expect((await ask('/events')).status).toBe(401)
+    expect((await fetchPath('/events')).status).toBe(401)
     expect(await codes('', 'web')).toEqual(['leads'])
     expect(await codes('', 'me')).toEqual(['operation', 'leads'])
   })
@@ -214,7 +217,7 @@ describe('/clients', () => {
       { address: '10.0.0.3:5000', since: 0, token: 'secret', underWay: 0, done: 5, heldMs: 7 },
       { address: '10.0.0.4:5000', since: 0, token: null, underWay: 0, done: 0, heldMs: 0 },
     ]
-    const { status, body } = await ask('/clients')
+    const { status, body } = await fetchPath('/clients')
     expect(status).toBe(200)
     expect(body).not.toContain('secret')
     const { clients: shown, ...rest } = JSON.parse(body) as { clients: ClientReport[] }
@@ -229,7 +232,10 @@ describe('/clients', () => {
     })
     expect(shown.slice(2)).toMatchObject([{ address: '10.0.0.1:5000' }, { protocol: 'redis', token: null }])
     clients = Array.from({ length: 1500 }, (_, done) => client(`10.0.0.1:${done + 1}`, done))
-    const many = JSON.parse((await ask('/clients')).body) as { connections: number; clients: ClientReport[] }
+    const many = JSON.parse((await fetchPath('/clients')).body) as {
+      connections: number
+      clients: ClientReport[]
+    }
     expect([many.connections, many.clients.length, many.clients[0]?.done]).toEqual([1502, 1000, 1499])
   })
 
@@ -242,7 +248,7 @@ describe('/clients', () => {
     expect(out).toMatch(/^NODE +ADDRESS .*\nn1 +10\.0\.0\.1:5000 +quorate +web +5 s +1 +3\nn1 .* 2 +4 s\n$/)
     rights = { web: ['read', 'write'], me: ['admin'] }
     const statuses = ['', 'web', 'me'].map((token) =>
-      ask('/clients', token === '' ? {} : { headers: { authorization: `Bearer ${token}` } }),
+      fetchPath('/clients', token === '' ? {} : { headers: { authorization: `Bearer ${token}` } }),
     )
     expect((await Promise.all(statuses)).map(({ status }) => status)).toEqual([401, 403, 200])
   })
@@ -256,7 +262,7 @@ describe('/hot', () => {
       durations.push(durationMs)
       return report
     }
-    const { status, body } = await ask('/hot')
+    const { status, body } = await fetchPath('/hot')
     expect([status, durations]).toEqual([200, [10_000]])
     expect(body).toContain(String.raw`"user:\u001b[2J\u009b"`)
     expect(JSON.parse(body)).toMatchObject({
@@ -266,7 +272,7 @@ describe('/hot', () => {
       largestKeys: [{ key: 'film', bytes: 1_000_000 }],
     })
     for (const seconds of ['0', '61', '1.5', 'x', ''])
-      expect((await ask(`/hot?seconds=${seconds}`)).status, seconds).toBe(400)
+      expect((await fetchPath(`/hot?seconds=${seconds}`)).status, seconds).toBe(400)
     const { code, out } = await openTerminal().type('hot', '--seconds', '2', '--node', http.address)
     expect([code, durations]).toEqual([0, [10_000, 2000]])
     expect(out).toMatch(/^n1: 40 keys read or written in 2\.001 s\n/)
@@ -279,7 +285,7 @@ describe('/hot', () => {
     hotKeys = async () => report
     rights = { web: ['read', 'write'], part: [], me: ['admin'] }
     const statuses = ['', 'web', 'part', 'me'].map((token) =>
-      ask('/hot', token === '' ? {} : { headers: { authorization: `Bearer ${token}` } }),
+      fetchPath('/hot', token === '' ? {} : { headers: { authorization: `Bearer ${token}` } }),
     )
     expect((await Promise.all(statuses)).map(({ status }) => status)).toEqual([401, 200, 403, 403])
   })
@@ -289,8 +295,8 @@ describe('/hot', () => {
     hotKeys = async () => report
     const elsewhere = { headers: { 'x-forwarded-for': '10.0.0.9' } }
     const statusOf = async (path: string): Promise<number[]> => [
-      (await ask(path)).status,
-      (await ask(path, elsewhere)).status,
+      (await fetchPath(path)).status,
+      (await fetchPath(path, elsewhere)).status,
     ]
     expect(await Promise.all(['/hot', '/clients', '/events', '/page/hot'].map(statusOf))).toEqual([
       [200, 403],
@@ -309,13 +315,13 @@ describe('/hot', () => {
       waiting += 1
       return ended.then(() => report)
     }
-    const answers = Array.from({ length: waitingMax }, () => ask('/hot'))
+    const answers = Array.from({ length: waitingMax }, () => fetchPath('/hot'))
     await vi.waitUntil(() => waiting === waitingMax)
-    expect((await ask('/hot')).status).toBe(503)
-    expect((await ask('/healthz')).status).toBe(200)
+    expect((await fetchPath('/hot')).status).toBe(503)
+    expect((await fetchPath('/healthz')).status).toBe(200)
     end()
     expect((await Promise.all(answers)).every(({ status }) => status === 200)).toBe(true)
     hotKeys = quietNode.hotKeys
-    expect(await ask('/hot')).toEqual({ status: 503, body: 'it does not run\n' })
+    expect(await fetchPath('/hot')).toEqual({ status: 503, body: 'it does not run\n' })
   })
 })

@@ -23,7 +23,10 @@ afterEach(async () => {
   rmSync(directory, { recursive: true })
 })
 
-async function ask(address: string, pathname: string): Promise<{ status: number; body: string } | undefined> {
+async function fetchPath(
+  address: string,
+  pathname: string,
+): Promise<{ status: number; body: string } | undefined> {
   try {
     const response = await fetch(`http://${address}${pathname}`)
     return { status: response.status, body: await response.text() }
@@ -47,7 +50,7 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
   const blank = await until(
     async () => {
       expect(node.child.exitCode, node.err()).toBe(null)
-      const seen = await ask(http, '/readyz?verbose')
+      const seen = await fetchPath(http, '/readyz?verbose')
       return seen?.body.includes('cluster') ? seen : undefined
     },
     () => node.err(),
@@ -57,8 +60,8 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
   expect(blank.body).toMatch(
     /\[\+\] running: running\n[^]*\[-\] cluster: has not joined a cluster yet\n[^]*not ready: /,
   )
-  expect(await ask(http, '/healthz')).toEqual({ status: 200, body: 'ok\n' })
-  expect((await ask(http, '/metrics'))?.body).toMatch(/^quorate_ready\{node="n1"\} 0$/m)
+  expect(await fetchPath(http, '/healthz')).toEqual({ status: 200, body: 'ok\n' })
+  expect((await fetchPath(http, '/metrics'))?.body).toMatch(/^quorate_ready\{node="n1"\} 0$/m)
 
   const peer = [
     '--listen',
@@ -92,7 +95,7 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
   try {
     const ready = await until(
       async () => {
-        const seen = await ask(http, '/readyz?verbose')
+        const seen = await fetchPath(http, '/readyz?verbose')
         return seen?.status === 200 ? seen : undefined
       },
       () => `${node.err()}${second.err()}`,
@@ -115,7 +118,7 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
     // A follower hears later than its leader, and than the client, that the last write is committed.
     const body = await until(
       async () => {
-        const { body: shown = '' } = (await ask(http, '/metrics')) ?? {}
+        const { body: shown = '' } = (await fetchPath(http, '/metrics')) ?? {}
         const keys = [...shown.matchAll(/^quorate_shard_keys\{shard="[12]",node="n1"\} (\d+)$/gm)]
         return keys.reduce((sum, [, count]) => sum + Number(count), 0) === 6 ? shown : undefined
       },
@@ -137,13 +140,15 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
       await until(
         async () => {
           const { entries, entriesSeen } = JSON.parse(
-            (await ask(http, '/hot?seconds=1'))?.body ?? '',
+            (await fetchPath(http, '/hot?seconds=1'))?.body ?? '',
           ) as Record<string, number>
           return entriesSeen === entries ? true : undefined
         },
         () => 'a count does not see all entries',
       )
-      const clients = JSON.parse((await ask(http, '/clients'))?.body ?? '') as { clients: { token: null }[] }
+      const clients = JSON.parse((await fetchPath(http, '/clients'))?.body ?? '') as {
+        clients: { token: null }[]
+      }
       expect(clients.clients[0]).toMatchObject({
         protocol: 'quorate',
         address: expect.stringContaining('127.0.0.1:') as string,
@@ -159,10 +164,10 @@ test('a node is alive, then ready, counts what it does, and on SIGTERM ends with
       () => (node.err().includes('"hangup_ignored"') ? true : undefined),
       () => node.err(),
     )
-    expect(await ask(http, '/healthz')).toEqual({ status: 200, body: 'ok\n' })
+    expect(await fetchPath(http, '/healthz')).toEqual({ status: 200, body: 'ok\n' })
     node.child.kill('SIGTERM')
     expect(await node.exit, node.err()).toBe(0)
-    expect(await ask(http, '/healthz')).toBe(undefined)
+    expect(await fetchPath(http, '/healthz')).toBe(undefined)
     const lines = node
       .err()
       .trimEnd()

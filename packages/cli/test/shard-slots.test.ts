@@ -68,13 +68,13 @@ describe('shard', () => {
 ${sentences}`,
     })
     expect((await terminal.type('shard', 'add')).code).toBe(2)
-    expect(terminal.cache.admin.asked).toEqual([])
+    expect(terminal.cache.admin.requests).toEqual([])
     expect(await terminal.type('shard', 'add', '--yes', '--max-pause', '200ms')).toEqual({
       code: 0,
       err: sentences,
       out: 'done; 5461 slots pending: quorate rebalance status --watch\n',
     })
-    expect(terminal.cache.admin.asked).toEqual([
+    expect(terminal.cache.admin.requests).toEqual([
       { shards: { do: 'add', count: 1, weight: 1 }, maxPauseMs: 200 },
     ])
   })
@@ -96,7 +96,7 @@ ${sentences}`,
     ['move --to 2 --slots 7,3-5', { do: 'move', to: 2, slots: [3, 4, 5, 7] }],
   ])('%s is taken as typed', async (words, shards) => {
     expect(await terminal.type('shard', ...words.split(' '), '--yes')).toMatchObject({ code: 0 })
-    expect(terminal.cache.admin.asked).toEqual([{ shards }])
+    expect(terminal.cache.admin.requests).toEqual([{ shards }])
   })
 
   test.each([
@@ -113,7 +113,7 @@ ${sentences}`,
     'move --to 2 --slots 16384',
   ])('%s is a mistake', async (words) => {
     expect(await terminal.type('shard', ...words.split(' '), '--yes')).toMatchObject({ code: 2 })
-    expect(terminal.cache.admin.asked).toEqual([])
+    expect(terminal.cache.admin.requests).toEqual([])
   })
 })
 
@@ -167,7 +167,7 @@ shard 4 to 1: cleaning up
     expect(change).toEqual({ shards: { do: 'move', from: 1, to: 2, slots: 3_641 } })
     const applied = await terminal.type('rebalance', 'apply', '--yes')
     expect(applied.err).toContain('shard 1 has 1.8 times its share of the bytes: 3641 slots of its 8192')
-    expect(cache.admin.asked).toEqual([change])
+    expect(cache.admin.requests).toEqual([change])
   })
 
   test('are named by "moves", "doctor", and whatever says what will move', async () => {

@@ -57,7 +57,7 @@ import { getOrSet, isStale } from './fill/get-or-set.ts'
 import { leaseKeyOf } from './fill/revalidate.ts'
 import { CLOSE_LEASES_MS } from './limits.ts'
 import { healthOf } from './observe/health.ts'
-import { type AskStatus, askEveryNode } from './observe/status.ts'
+import { type RequestStatus, queryAllNodes } from './observe/status.ts'
 import { topologyView } from './observe/topology-view.ts'
 import { scanEntries } from './scan/scan.ts'
 import type { Codec } from './values/codec.ts'
@@ -247,7 +247,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
       limit: checkedLimit(options.limit),
       slots: checkedSlots(options.slots),
       topology: this.#options.topology,
-      ask: (wish) => this.#operations.page(wish, options),
+      fetchPage: (wish) => this.#operations.page(wish, options),
       show: ({ key, version, value: stored, expiresAt, pinned }, t) => {
         try {
           const value = this.#shown.valueOf(key, stored)
@@ -380,8 +380,9 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
   async status(options: OperationOptions = {}): Promise<readonly NodeReport[]> {
     if (this.#closing !== null) throw new QuorateError('CLOSED', 'not-done', 'the client was closed')
     const { runtime, calls, topology, timeoutMs } = this.#options
-    const ask: AskStatus = (address, answered) => calls.links.to(address).ask({ type: 'status' }, answered)
-    return askEveryNode({ runtime, topology, timeoutMs, ask }, options)
+    const requestStatus: RequestStatus = (address, answered) =>
+      calls.links.to(address).requestAdmin({ type: 'status' }, answered)
+    return queryAllNodes({ runtime, topology, timeoutMs, requestStatus }, options)
   }
 
   async close({ timeout }: CloseOptions = none): Promise<void> {

@@ -34,13 +34,20 @@ const toChanges =
 /** Connects to three nodes that answer as `say` decides. Notes what they are asked. */
 async function createAdmin(say: (operation: Operation, node: FakeNode) => Said) {
   const { cluster, cache } = await createScripted()
-  const asked: { readonly node: string; readonly operation: Operation }[] = []
+  const received: { readonly node: string; readonly operation: Operation }[] = []
   cluster.operate = (operation, node) => {
-    asked.push({ node: node.name, operation })
+    received.push({ node: node.name, operation })
     return say(operation, node)
   }
-  const changes = () => asked.filter(({ operation }) => operation.do !== 'view')
-  return { cluster, cache, admin: cache.admin, asked, changes, until: cluster.time.until.bind(cluster.time) }
+  const changes = () => received.filter(({ operation }) => operation.do !== 'view')
+  return {
+    cluster,
+    cache,
+    admin: cache.admin,
+    received,
+    changes,
+    until: cluster.time.until.bind(cluster.time),
+  }
 }
 
 test('a setting that only the node that decides does not know is refused as one for which nodes are too old', async () => {
@@ -59,7 +66,7 @@ test('a setting that only the node that decides does not know is refused as one 
 })
 
 test('each method sends its operation, and resolves with the view that comes back', async () => {
-  const { admin, asked, cache, changes, until } = await createAdmin(({ do: what }) =>
+  const { admin, received, cache, changes, until } = await createAdmin(({ do: what }) =>
     what === 'transfer' ? '{"ok":true,"view":null}' : answered,
   )
   const calls = [
@@ -80,7 +87,7 @@ test('each method sends its operation, and resolves with the view that comes bac
   await until(admin.transferLeader(3))
   await until(admin.transferLeader(3, 'n2'))
   const change = (what: object) => ({ do: 'change', change: what })
-  expect(asked.slice(0, 3).map(({ operation }) => operation)).toEqual([
+  expect(received.slice(0, 3).map(({ operation }) => operation)).toEqual([
     { do: 'view', onlyLooks: true },
     { do: 'view', change: {}, onlyLooks: true },
     { do: 'view', change: { copies: 5 }, onlyLooks: true },
@@ -158,16 +165,16 @@ test('a change does not go to a node that is silent, nor to one that may not tak
     expect(changes().map(({ node }) => node)).toEqual(['n3'])
     await until(cache.close())
   }
-  const { admin, asked, cache, until } = await createAdmin(() => refusal('NOT_ALLOWED'))
+  const { admin, received, cache, until } = await createAdmin(() => refusal('NOT_ALLOWED'))
   expect(await until(ending(admin.pause()))).toEqual({ code: 'NOT_ALLOWED', outcome: 'not-done' })
-  expect(asked).toHaveLength(3)
+  expect(received).toHaveLength(3)
   await until(cache.close())
 })
 
 test('who may not change the cluster may look, and is told all if a single node takes changes from here', async () => {
   const shown = { ok: true, view: { ...emptyView, onlyLooks: 'go there' } } as const
   let open = 'n3'
-  const { admin, asked, cache, changes, until } = await createAdmin((operation, { name }) => {
+  const { admin, received, cache, changes, until } = await createAdmin((operation, { name }) => {
     if (name === open) return answered
     return operation.do === 'view' && operation.onlyLooks === true ? shown : refusal('NOT_ALLOWED')
   })
@@ -176,9 +183,9 @@ test('who may not change the cluster may look, and is told all if a single node 
   expect(changes().map(({ node }) => node)).toEqual(['n3'])
   open = 'none'
   expect(await until(admin.view())).toEqual(shown.view)
-  asked.length = 0
+  received.length = 0
   expect(await until(admin.view())).toEqual(shown.view)
-  expect(asked).toHaveLength(1)
+  expect(received).toHaveLength(1)
   expect(await until(ending(admin.pause()))).toEqual({ code: 'NOT_ALLOWED', outcome: 'not-done' })
   await until(cache.close())
 })
@@ -238,7 +245,7 @@ test('a signal and close end an operation: a change that has left is unknown', a
 })
 
 test('mistakes are refused before anything is sent', async () => {
-  const { admin, asked, cache, until } = await createAdmin(() => answered)
+  const { admin, received, cache, until } = await createAdmin(() => answered)
   const mistakes = [
     () => admin.drain(''),
     () => admin.undrain(undefined as never),
@@ -252,7 +259,7 @@ test('mistakes are refused before anything is sent', async () => {
   ]
   for (const mistake of mistakes)
     expect(await until(ending(mistake()))).toEqual({ code: 'ARGUMENT_INVALID', outcome: 'not-done' })
-  expect(asked).toEqual([])
+  expect(received).toEqual([])
   await until(cache.close())
 })
 

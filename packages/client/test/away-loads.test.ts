@@ -12,22 +12,22 @@ test('while no node answers a key is loaded once at a time for all callers of a 
   const { cluster, cache, run } = await open()
   stop(cluster)
   const source = slow(cluster, 'page', 100)
-  const ask = async (): Promise<number> => {
+  const request = async (): Promise<number> => {
     const begun = cluster.time.nowMs
     const callers = Array.from({ length: 100 }, () => cache.getOrSet('key', source.loader))
     expect(new Set(await run(Promise.all(callers)))).toEqual(new Set(['page']))
     return cluster.time.nowMs - begun
   }
-  expect(await ask()).toBeLessThan(1_800)
+  expect(await request()).toBeLessThan(1_800)
   expect(source.calls).toBe(1)
   await cluster.time.run(3_000)
   for (let page = 2; page < 10; page += 1) {
-    expect(await ask()).toBeLessThan(100 + 2 * 16)
+    expect(await request()).toBeLessThan(100 + 2 * 16)
     expect(source.calls).toBe(page)
   }
   start(cluster)
   await cluster.time.run(3_000)
-  await ask()
+  await request()
   expect(await run(cache.get('key'))).toBe('page')
 })
 

@@ -46,8 +46,8 @@ test('a client that was closed while it kept a value, without a leader to take i
   await cluster.time.run(60)
   await run(cache.close())
   expect(await run(loading)).toBe('loaded')
-  const asked = cluster.asked.length
+  const received = cluster.received.length
   await cluster.time.run(600_000)
-  expect(cluster.asked).toHaveLength(asked)
+  expect(cluster.received).toHaveLength(received)
   expect(cluster.nodes.map(({ connections }) => connections.size)).toEqual(cluster.nodes.map(() => 0))
 })

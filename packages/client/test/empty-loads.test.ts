@@ -57,8 +57,8 @@ test('a loader that its own caller cancelled, in whatever way, fails nobody else
   ]
   for (const way of ways) {
     const { cluster, cache, run } = await open()
-    cluster.script = (asked) =>
-      asked.type === 'read' && asked.keys.some((key) => Buffer.from(key).toString() === 'slow')
+    cluster.script = (received) =>
+      received.type === 'read' && received.keys.some((key) => Buffer.from(key).toString() === 'slow')
         ? 'silent'
         : 'serve'
     const controller = new AbortController()

@@ -27,7 +27,7 @@ test('of all who miss a key at once, in all clients, one loads and everybody get
 test('callers of one client look again together, and at once when one of them has the value', async () => {
   const { cluster, cache, other, run } = await open()
   const source = slow(cluster, 'loaded', 500)
-  cluster.asked.length = 0
+  cluster.received.length = 0
   const begun = cluster.time.nowMs
   const ends: number[] = []
   const callers = Array.from({ length: 50 }, async () => {
@@ -38,7 +38,7 @@ test('callers of one client look again together, and at once when one of them ha
   expect(source.calls).toBe(1)
   // 500 ms for the load, and 2 ms each for the read before it, two writes and the last read.
   expect(Math.max(...ends)).toBeLessThan(515)
-  expect(cluster.asked.length).toBeLessThan(500 / 20 + 10)
+  expect(cluster.received.length).toBeLessThan(500 / 20 + 10)
   // A caller in another client is not told of the end: it may wait up to one pause longer.
   const late = slow(cluster, 'later', 500)
   const waits = [cache.getOrSet('other', late.loader), other.getOrSet('other', late.loader)]
@@ -395,9 +395,9 @@ test('one signal for many loads has one listener, and none once they have ended'
     cache.getOrSet(`key ${index}`, slow(cluster, index).loader, { signal }),
   )
   await cluster.time.run(50)
-  const asked = cache.status({ signal })
+  const pendingStatus = cache.status({ signal })
   expect(getEventListeners(signal, 'abort')).toHaveLength(1)
-  await run(Promise.all([...loads, asked]))
+  await run(Promise.all([...loads, pendingStatus]))
   expect(getEventListeners(signal, 'abort')).toEqual([])
 })
 

@@ -6,7 +6,7 @@ import { connect } from '../src/index.ts'
 import { createFakeCluster, type FakeCluster } from './support/fake-cluster.ts'
 
 /** Lets the nodes ask for grants as real ones do, and returns the names of the sessions that were refused for want of one. */
-function askForGrants(cluster: FakeCluster): string[] {
+function requireGrants(cluster: FakeCluster): string[] {
   const known = new Map<Connection, Set<string>>()
   const missing: string[] = []
   const note = (connection: Connection, { group, version }: SessionId): void => {
@@ -17,9 +17,9 @@ function askForGrants(cluster: FakeCluster): string[] {
   cluster.onClaims = (connection, grants) => {
     for (const { session, seal } of grants) if (seal === sealOf(session)) note(connection, session)
   }
-  cluster.script = (asked, node, connection) => {
-    if (asked.type !== 'write') return 'serve'
-    const { group, section } = asked
+  cluster.script = (received, node, connection) => {
+    if (received.type !== 'write') return 'serve'
+    const { group, section } = received
     const { leader, lastVersion } = cluster.group(group)
     if (section.kind === 'openSession' && leader === node.address && section.notAfter >= cluster.logTime()) {
       const session = { group, version: lastVersion + 1 }
@@ -37,7 +37,7 @@ function askForGrants(cluster: FakeCluster): string[] {
 
 test('each node sees the grant of a session before the first write in it, on old connections and on new ones', async () => {
   const cluster = await createFakeCluster({ shards: 2 })
-  const missing = askForGrants(cluster)
+  const missing = requireGrants(cluster)
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
   const write = (): Promise<unknown> =>

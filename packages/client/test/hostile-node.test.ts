@@ -86,11 +86,11 @@ test('E5: whatever nodes say besides, every operation ends with its own answer o
 test('E5: a second reply to a request, and answers of another number or kind, are nobody else’s', async () => {
   const { cluster, cache } = await createScripted()
   const { time } = cluster
-  cluster.script = (asked, node) => {
-    if (asked.type !== 'read') return 'serve'
+  cluster.script = (received, node) => {
+    if (received.type !== 'read') return 'serve'
     const twice = {
       type: 'answers',
-      requestId: asked.requestId,
+      requestId: received.requestId,
       leaderTime: 1,
       answers: [wrongAnswer],
     } as const

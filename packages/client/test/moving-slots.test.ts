@@ -276,8 +276,9 @@ describe('while the slot of a key moves', () => {
   /** Lets the next request with commands meet this fate. */
   function befall(cluster: FakeCluster, said: Said): void {
     const { script } = cluster
-    cluster.script = (asked, node, connection) => {
-      if (asked.type !== 'write' || asked.section.kind !== 'commands') return script(asked, node, connection)
+    cluster.script = (received, node, connection) => {
+      if (received.type !== 'write' || received.section.kind !== 'commands')
+        return script(received, node, connection)
       cluster.script = script
       return said
     }
@@ -308,9 +309,10 @@ describe('while the slot of a key moves', () => {
     await time.until(cache.setMany([key, other].map((name) => [name, 0])))
     const { script } = cluster
     let isFirst = true
-    cluster.script = (asked, node, connection) => {
-      if (asked.type !== 'write' || asked.section.kind !== 'commands') return script(asked, node, connection)
-      const { requestId, section } = asked
+    cluster.script = (received, node, connection) => {
+      if (received.type !== 'write' || received.section.kind !== 'commands')
+        return script(received, node, connection)
+      const { requestId, section } = received
       // What asks the first shard to settle is answered, and what the second one gets is lost.
       if (!isFirst) return section.commands.every(({ settles }) => settles === true) ? 'serve' : 'silent'
       isFirst = false
@@ -339,13 +341,13 @@ describe('while the slot of a key moves', () => {
     go(2)
     remap(cluster, 1)
     const { script } = cluster
-    cluster.script = (asked, node, connection) =>
-      asked.group === 1 ? refused('WRONG_SHARD') : script(asked, node, connection)
-    const [asked, dialled] = [cluster.asked.length, heard.dials()]
+    cluster.script = (received, node, connection) =>
+      received.group === 1 ? refused('WRONG_SHARD') : script(received, node, connection)
+    const [received, dialled] = [cluster.received.length, heard.dials()]
     expect(await time.until(cache.incr(key))).toBe(1)
     await time.run(10_000)
     expect(heard.dials() - dialled).toBeLessThanOrEqual(2)
-    expect(cluster.asked.length - asked).toBeLessThan(10)
+    expect(cluster.received.length - received).toBeLessThan(10)
   })
 
   test('a write of which no node knows the shard any more ends as unknown, after a few questions', async () => {
@@ -358,11 +360,11 @@ describe('while the slot of a key moves', () => {
     go(2)
     publish(cluster, 1)
     const { script } = cluster
-    cluster.script = (asked, node, connection) =>
-      asked.group === 1 ? refused('WRONG_SHARD') : script(asked, node, connection)
-    const [asked, dialled] = [heard.attempts.length, heard.dials()]
+    cluster.script = (received, node, connection) =>
+      received.group === 1 ? refused('WRONG_SHARD') : script(received, node, connection)
+    const [received, dialled] = [heard.attempts.length, heard.dials()]
     expect(await time.until(counted)).toMatchObject({ outcome: 'unknown' })
-    expect(heard.attempts.length - asked).toBeLessThan(80)
+    expect(heard.attempts.length - received).toBeLessThan(80)
     expect(heard.dials() - dialled).toBeLessThanOrEqual(2)
   })
 })
@@ -377,9 +379,9 @@ test('a hint that leads to a shard which gave the slot back is forgotten, though
   const cache = await time.until(connect(cluster.addresses, { runtime }))
   await time.until(cache.set('key', 1))
   let hasMoved = false
-  cluster.script = (asked, { address }, connection) => {
-    if (asked.type !== 'write' || asked.section.kind !== 'commands') return 'serve'
-    if (asked.group === to) return refused('MOVED', cluster.group(to).leader)
+  cluster.script = (received, { address }, connection) => {
+    if (received.type !== 'write' || received.section.kind !== 'commands') return 'serve'
+    if (received.group === to) return refused('MOVED', cluster.group(to).leader)
     if (hasMoved || address !== cluster.group(from).leader) return 'serve'
     hasMoved = true
     const hint = { from, to, leader: cluster.group(to).leader, slots: [slot] }

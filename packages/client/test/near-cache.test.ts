@@ -6,18 +6,18 @@ import { createScripted, ending, type Scripted } from './support/scripted.ts'
 /** The age that replicas of the fake cluster report, ms. */
 const TOLD_MS = 40
 
-async function near(nearCacheBytes = 1_000_000): Promise<Scripted & { readonly asked: () => number }> {
+async function near(nearCacheBytes = 1_000_000): Promise<Scripted & { readonly received: () => number }> {
   const made = await createScripted({ nearCacheBytes, codec: 'raw' })
   const { cluster, cache } = made
   await cluster.time.until(cache.set('key', Uint8Array.of(1)))
-  cluster.asked.length = 0
-  return { ...made, asked: () => cluster.asked.filter(({ request }) => request.type === 'read').length }
+  cluster.received.length = 0
+  return { ...made, received: () => cluster.received.filter(({ request }) => request.type === 'read').length }
 }
 
 const within = (maxAge: number) => ({ consistency: 'stale', maxAge }) as const
 
 test('a stale read is answered near as long as that is young enough, and tells its age', async () => {
-  const { cluster, cache, asked } = await near()
+  const { cluster, cache, received } = await near()
   const { time } = cluster
   const startedAt = time.nowMs
   await time.until(cache.get('key', within(500)))
@@ -28,25 +28,25 @@ test('a stale read is answered near as long as that is young enough, and tells i
   const age = time.nowMs - startedAt + TOLD_MS
   expect(entry).toMatchObject({ value: Uint8Array.of(1), age })
   expect(events).toMatchObject([{ op: 'get', outcome: 'ok', attempts: 0, age }])
-  expect(asked()).toBe(1)
+  expect(received()).toBe(1)
 
   await time.run(500 - age + 1)
   expect(await time.until(cache.get('key', within(500)))).toEqual(Uint8Array.of(2))
-  expect(asked()).toBe(2)
+  expect(received()).toBe(2)
 })
 
 test('linearizable reads, those of a lease, and stale ones that name no age ask the cluster', async () => {
-  const { cluster, cache, asked } = await near()
+  const { cluster, cache, received } = await near()
   const { time } = cluster
   await time.until(cache.get('key', within(60_000)))
   await time.until(cache.set('key', Uint8Array.of(2)))
   for (const options of [{}, { consistency: 'lease' }, { consistency: 'stale' }] as const)
     expect(await time.until(cache.get('key', options))).toEqual(Uint8Array.of(2))
-  expect(asked()).toBe(4)
+  expect(received()).toBe(4)
 })
 
 test('a miss is kept as well, and what somebody does to his value changes nobody else’s', async () => {
-  const { cluster, cache, asked } = await near()
+  const { cluster, cache, received } = await near()
   const { time } = cluster
   for (let read = 0; read < 3; read += 1) {
     expect(await time.until(cache.get('nobody', within(60_000)))).toBeUndefined()
@@ -54,25 +54,25 @@ test('a miss is kept as well, and what somebody does to his value changes nobody
     expect(value).toEqual(Uint8Array.of(1))
     value?.fill(9)
   }
-  expect(asked()).toBe(2)
+  expect(received()).toBe(2)
 })
 
 test('it keeps no more bytes than it may, and lets go what was not used lately', async () => {
-  const { cluster, cache, asked } = await near(3 * 1_024)
+  const { cluster, cache, received } = await near(3 * 1_024)
   const { time } = cluster
   const value = new Uint8Array(500)
   for (const key of ['a', 'b', 'c', 'd']) await time.until(cache.set(key, value))
   for (const key of ['a', 'b', 'a', 'c', 'd', 'a']) await time.until(cache.get(key, within(60_000)))
-  expect(asked()).toBe(4)
+  expect(received()).toBe(4)
   await time.until(cache.get('b', within(60_000)))
-  expect(asked()).toBe(5)
+  expect(received()).toBe(5)
 })
 
 test('nothing is kept unless it is asked for, and a size that is none is refused', async () => {
-  const { cluster, cache, asked } = await near(0)
+  const { cluster, cache, received } = await near(0)
   const { time } = cluster
   for (let read = 0; read < 3; read += 1) await time.until(cache.get('key', within(60_000)))
-  expect(asked()).toBe(3)
+  expect(received()).toBe(3)
   for (const nearCacheBytes of [-1, 0.5, Number.NaN])
     expect(
       await time.until(ending(connect(cluster.addresses, { runtime: cluster.runtime, nearCacheBytes }))),

@@ -39,7 +39,7 @@ class Near {
   }
 
   /** Sends a read. Returns the function that delivers its answer. */
-  ask(name: string, given: Given = {}): () => void {
+  request(name: string, given: Given = {}): () => void {
     const { holder = 1, group = 1, version = 1, expiresAt = 0, isStale = false, link = this.link } = given
     const how = isStale ? { consistency: 'stale', maxAge: null } : { consistency: 'lease' }
     const request = { group, how, sentAt: this.time.nowMs, sentAtWall: this.#clock.wallMs() } as Request
@@ -52,7 +52,7 @@ class Near {
   }
 
   grant(name: string, given: Given = {}): void {
-    this.ask(name, given)()
+    this.request(name, given)()
   }
 
   /** Returns the version that a lease read gets from memory; null if it has to ask a node. */
@@ -77,7 +77,7 @@ const renewed = (renewal: number, holder = 1): NearNotice => ({
 
 test('a grant holds from the moment at which the read was sent', async () => {
   const near = new Near()
-  const deliver = near.ask('k')
+  const deliver = near.request('k')
   await near.time.run(TRUST_MS - 1)
   deliver()
   expect(near.read('k')).toBe(1)

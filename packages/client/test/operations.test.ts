@@ -173,10 +173,10 @@ test('operations of one turn to one node travel in one frame, by shard', async (
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
   await time.until(Promise.all(Array.from({ length: 100 }, (_, index) => cache.set(`warm${index}`, index))))
-  cluster.asked.length = 0
+  cluster.received.length = 0
   await time.until(Promise.all(Array.from({ length: 1500 }, (_, index) => cache.get(`key${index}`))))
-  expect(cluster.asked).toHaveLength(2)
-  expect(new Set(cluster.asked.map(({ at }) => at)).size).toBe(1)
+  expect(cluster.received).toHaveLength(2)
+  expect(new Set(cluster.received.map(({ at }) => at)).size).toBe(1)
   await time.until(cache.close())
 })
 
@@ -214,16 +214,16 @@ test('reads that a node could not answer together are repeated each in a section
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
   await time.until(cache.get('warm up'))
-  const asked: number[] = []
+  const received: number[] = []
   cluster.script = (request) => {
     if (request.type !== 'read') return 'serve'
-    asked.push(request.keys.length)
+    received.push(request.keys.length)
     return request.keys.length > 1 ? { type: 'refused', code: 'OVERLOADED', leader: null } : 'serve'
   }
   // With this many keys some of the retries leave together again.
   const keys = Array.from({ length: 200 }, (_, index) => `key ${index}`)
   expect(await time.until(cache.getMany(keys))).toEqual(new Map())
-  expect(asked).toEqual([200, ...keys.map(() => 1)])
+  expect(received).toEqual([200, ...keys.map(() => 1)])
   await time.until(cache.close())
 })
 
@@ -235,9 +235,9 @@ test.each([
   const { time, runtime } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime }))
   await time.until(cache.get('warm up'))
-  const asked: number[] = []
+  const received: number[] = []
   cluster.script = (request, node) => {
-    if (request.type !== 'read' || asked.push(request.keys.length) > 1) return 'serve'
+    if (request.type !== 'read' || received.push(request.keys.length) > 1) return 'serve'
     const leader = isFromShard ? node.address : null
     const reply = { type: 'refused', requestId: request.requestId, code: 'OVERLOADED', leader } as const
     runtime.timers.after(1_250, () =>
@@ -248,7 +248,7 @@ test.each([
   const keys = Array.from({ length: 1_000 }, (_key, index) => `key ${index}`)
   expect(await time.until(cache.getMany(keys))).toEqual(new Map())
   // The retries are spread over the backoff, and those of one moment leave together.
-  expect(asked.length > keys.length / 10).toBe(isFromShard)
+  expect(received.length > keys.length / 10).toBe(isFromShard)
   await time.until(cache.close())
 })
 
@@ -322,13 +322,13 @@ test('an operation that is given up takes no answer away from those that travell
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime: cluster.runtime }))
   await time.until(cache.set('warm up', 1))
-  const before = cluster.asked.length
+  const before = cluster.received.length
   const abort = new AbortController()
   const attempts: number[] = []
   const observer = (event: OperationEvent): void => void attempts.push(event.attempts)
   const first = ending(cache.set('a', 1, { signal: abort.signal }))
   const second = cache.set('b', 2, { observer })
-  while (cluster.asked.length === before) await time.run(0.5)
+  while (cluster.received.length === before) await time.run(0.5)
   abort.abort()
   expect(await time.until(first)).toEqual({ code: 'ABORTED', outcome: 'unknown' })
   await time.until(second)

@@ -1,7 +1,7 @@
 // Compares operations whose attempts meet random fates with what the outcome table says (docs/guide/consistency.md, "Outcomes").
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Asked, FakeNode, Said } from './support/fake-cluster.ts'
+import type { ReceivedRequest, FakeNode, Said } from './support/fake-cluster.ts'
 import { type Scripted, createScripted, ending, open, refused } from './support/scripted.ts'
 
 /** The fate of one attempt. With `Late` it is executed, or refused, some time after the client gave it up. */
@@ -56,13 +56,18 @@ type Outcome = 'ok' | 'not-done' | 'unknown'
 type Seen = 'applied' | 'refused' | 'open'
 
 /** Lets an attempt meet its fate. Returns what the node says, and what the client can know. */
-function meet(fate: Fate, asked: Asked, node: FakeNode, scripted: Scripted): readonly [Said, Seen] {
+function meet(
+  fate: Fate,
+  received: ReceivedRequest,
+  node: FakeNode,
+  scripted: Scripted,
+): readonly [Said, Seen] {
   const { cluster } = scripted
   const group = cluster.group(1)
   // The node that is asked becomes the leader, so that only the fate decides.
   group.leader = node.address
   const execute = (): void => {
-    if (asked.type === 'write') cluster.apply(group, asked.section)
+    if (received.type === 'write') cluster.apply(group, received.section)
   }
   const forgetSessions = (): void => group.sessions.clear()
   switch (fate.type) {
@@ -108,12 +113,12 @@ test.each([undefined, 60_000])(
         const scripted = await createScripted({ timeout: 900 })
         const { cluster, cache } = scripted
         const seen: { readonly known: Seen; readonly at: number }[] = []
-        cluster.script = (asked, node) => {
-          if (asked.type !== 'write' || asked.section.kind !== 'commands') {
+        cluster.script = (received, node) => {
+          if (received.type !== 'write' || received.section.kind !== 'commands') {
             cluster.group(1).leader = node.address
             return 'serve'
           }
-          const [said, known] = meet(script[seen.length] ?? last, asked, node, scripted)
+          const [said, known] = meet(script[seen.length] ?? last, received, node, scripted)
           seen.push({ known, at: cluster.time.nowMs + LATENCY_MS })
           return said
         }

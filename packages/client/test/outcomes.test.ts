@@ -33,12 +33,12 @@ describe('applied', () => {
     const scripted = await createScripted({ timeout: 3_000 })
     const { cluster, cache } = scripted
     scripted.say(
-      (asked, node) => {
+      (received, node) => {
         // The answer comes after the first attempt's third of the deadline, and before the end of the second.
         const group = cluster.group(1)
-        if (asked.type !== 'write') return 'silent'
-        const answers = cluster.apply(group, asked.section)
-        const { requestId } = asked
+        if (received.type !== 'write') return 'silent'
+        const answers = cluster.apply(group, received.section)
+        const { requestId } = received
         cluster.time.timers.after(1_500, () =>
           cluster.send(node, {
             type: 'replies',
@@ -173,8 +173,8 @@ describe('open', () => {
   test('E3 leadership lost after the append is retried under the same name, so that it happens once', async () => {
     const scripted = await createScripted()
     // The old leader appended the entry, lost its leadership and said so. The entry is committed all the same.
-    scripted.say((asked) => {
-      if (asked.type === 'write') scripted.cluster.apply(scripted.cluster.group(1), asked.section)
+    scripted.say((received) => {
+      if (received.type === 'write') scripted.cluster.apply(scripted.cluster.group(1), received.section)
       return open('LEADERSHIP_LOST')
     })
     expect(await scripted.cluster.time.until(ending(scripted.cache.incr('key')))).toEqual({ ok: 1 })
@@ -241,7 +241,7 @@ describe('open', () => {
 
   test('a socket closed after the frame left, and nobody there any more, is unknown', async () => {
     const scripted = await createScripted({ timeout: 500 })
-    scripted.say((_asked, node) => {
+    scripted.say((_received, node) => {
       for (const other of scripted.cluster.nodes)
         if (other !== node) scripted.cluster.hub.disconnect(other.name)
       scripted.cluster.time.timers.endOfTurn(() => scripted.cluster.hub.disconnect(node.name))
@@ -337,10 +337,10 @@ describe('open', () => {
 describe('E9 every operation ends by its deadline', () => {
   test('a read whose connection was lost does not say that the client was closed', async () => {
     const { cluster, cache } = await createScripted({ timeout: 300 })
-    let asked = 0
+    let received = 0
     cluster.script = () => {
-      asked += 1
-      return asked === 1 ? 'cut' : 'silent'
+      received += 1
+      return received === 1 ? 'cut' : 'silent'
     }
     expect(await cluster.time.until(ending(cache.get('key')))).toEqual({
       code: 'CANNOT_CONNECT',
@@ -421,11 +421,11 @@ describe('E5 replies never cross', () => {
           },
         ],
       }) as const
-    scripted.say((asked, node) => {
+    scripted.say((received, node) => {
       const replies = [
-        replyTo(asked.requestId + 1, 111),
-        replyTo(asked.requestId, 42),
-        replyTo(asked.requestId, 222),
+        replyTo(received.requestId + 1, 111),
+        replyTo(received.requestId, 42),
+        replyTo(received.requestId, 222),
         replyTo(0, 333),
       ]
       cluster.send(node, { type: 'replies', mapEpoch: 10, replies })

@@ -4,8 +4,9 @@ import { createScripted, ending, refused } from './support/scripted.ts'
 
 test('a plain write gets through among pinned writes for which the shard has no room', async () => {
   const { cluster, cache } = await createScripted()
-  cluster.script = (asked, { address }) => {
-    const commands = asked.type === 'write' && asked.section.kind === 'commands' ? asked.section.commands : []
+  cluster.script = (received, { address }) => {
+    const commands =
+      received.type === 'write' && received.section.kind === 'commands' ? received.section.commands : []
     const pins = commands.some((command) => command.op === 'set' && command.evict === false)
     return pins ? refused('OVERLOADED', address) : 'serve'
   }

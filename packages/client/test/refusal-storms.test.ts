@@ -17,7 +17,7 @@ describe('a session that cannot be opened', () => {
     const ends = Array.from({ length: 3 }, (_, key) => ending(cache.set(`key${key}`, 1)))
     for (const end of ends) expect(await time.until(end)).toEqual({ code: 'DISK_FULL', outcome: 'not-done' })
     expect(time.nowMs - startedAt).toBeLessThan(100)
-    expect(cluster.asked.length).toBeLessThan(4)
+    expect(cluster.received.length).toBeLessThan(4)
     // The refused operations hold no names: the next one is served as soon as there is room.
     cluster.script = () => 'serve'
     expect(await time.until(cache.incr('key0'))).toBe(1)
@@ -32,7 +32,7 @@ describe('a session that cannot be opened', () => {
       code: 'UNKNOWN_COMMAND',
       outcome: 'not-done',
     })
-    expect(cluster.asked.length).toBeLessThan(4)
+    expect(cluster.received.length).toBeLessThan(4)
   })
 })
 
@@ -63,11 +63,11 @@ test('a write for which its leader has no room goes to no other node, and seldom
     code: 'OVERLOADED',
     outcome: 'not-done',
   })
-  const asked = scripted.commands().slice(before)
-  expect(new Set(asked.map(({ node }) => node))).toEqual(new Set([leader]))
+  const received = scripted.commands().slice(before)
+  expect(new Set(received.map(({ node }) => node))).toEqual(new Set([leader]))
   // The first three pauses take 0.14 to 0.7 s together, each other one 0.16 to 0.8 s.
-  expect(asked.length).toBeGreaterThan(12)
-  expect(asked.length).toBeLessThan(67)
+  expect(received.length).toBeGreaterThan(12)
+  expect(received.length).toBeLessThan(67)
 })
 
 test('a client whose cluster is gone dials seldom, and is served soon once the cluster is back', async () => {
@@ -134,10 +134,10 @@ describe('a machine that takes connections while its program says nothing', () =
       expect(time.nowMs - startedAt).toBeLessThan(3_500)
       await time.run(500)
     }
-    const askedAt = time.nowMs
+    const requestedAt = time.nowMs
     const health = await time.until(cache.health())
     expect(health.nodes.filter(({ error }) => error !== null)).toHaveLength(1)
-    expect(time.nowMs - askedAt).toBeLessThan(1_600)
+    expect(time.nowMs - requestedAt).toBeLessThan(1_600)
   })
 })
 
@@ -200,7 +200,7 @@ test('one slow reply does not let the next commands take effect long after their
   cluster.script = ({ type }) => (type === 'read' ? 'silent' : 'serve')
   const slow = ending(cache.get('slow', { timeout: 60_000 }))
   await cluster.time.run(4_000)
-  const read = must(cluster.asked.find(({ request }) => request.type === 'read')).request
+  const read = must(cluster.received.find(({ request }) => request.type === 'read')).request
   const position = { epoch: 1, version: 1, t: cluster.logTime() }
   const answers = [{ type: 'applied', position, result: { type: 'absent' } }] as const
   const { requestId } = read

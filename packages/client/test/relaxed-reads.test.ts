@@ -2,17 +2,17 @@
 import { encodeServerFrame } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import type { OperationEvent } from '../src/index.ts'
-import { type Asked, type FakeCluster, type FakeNode, must } from './support/fake-cluster.ts'
+import { type ReceivedRequest, type FakeCluster, type FakeNode, must } from './support/fake-cluster.ts'
 import { createScripted, ending, refused, type Scripted } from './support/scripted.ts'
 
-const asRead = (asked: Asked): Extract<Asked, { type: 'read' }> => {
-  if (asked.type !== 'read') throw new Error('no read')
-  return asked
+const asRead = (received: ReceivedRequest): Extract<ReceivedRequest, { type: 'read' }> => {
+  if (received.type !== 'read') throw new Error('no read')
+  return received
 }
 
 /** Returns the reads so far, each as the node and the consistency. */
 function reads(cluster: FakeCluster): string[] {
-  return cluster.asked
+  return cluster.received
     .filter(({ request }) => request.type === 'read')
     .map(({ node, request }) => {
       const { how } = asRead(request)
@@ -24,7 +24,7 @@ function reads(cluster: FakeCluster): string[] {
 async function scripted(): Promise<Scripted & { readonly leader: FakeNode }> {
   const made = await createScripted()
   await made.cluster.time.until(made.cache.set('key', 'value'))
-  made.cluster.asked.length = 0
+  made.cluster.received.length = 0
   made.events.length = 0
   return { ...made, leader: made.cluster.node(0) }
 }
@@ -79,7 +79,7 @@ describe('consistency', () => {
         code: 'ARGUMENT_INVALID',
         outcome: 'not-done',
       })
-    expect(cluster.asked).toEqual([])
+    expect(cluster.received).toEqual([])
   })
 
   test('nodes that do not know it are asked for linearizable reads, of which a stale one has the age 0', async () => {
@@ -89,7 +89,7 @@ describe('consistency', () => {
     for (const node of cluster.nodes) for (const connection of node.connections) connection.close()
     await cluster.time.run(10)
     await cluster.time.until(made.cache.set('key', 'value'))
-    cluster.asked.length = 0
+    cluster.received.length = 0
     expect(await cluster.time.until(made.cache.get('key', { consistency: 'lease' }))).toBe('value')
     const entry = await cluster.time.until(made.cache.getEntry('key', { ...stale, maxAge: 10 }))
     expect(entry).toMatchObject({ value: 'value', age: 0 })
@@ -136,7 +136,7 @@ describe('a stale read', () => {
     ).toBe(true)
     await time.run(11_000)
     cluster.hub.setFault((from, to) => [[from, to].includes('n2') ? 1 : 20])
-    cluster.asked.length = 0
+    cluster.received.length = 0
     for (let count = 0; count < 20; count += 1) await time.until(cache.get('key', stale))
     expect(
       reads(cluster)
@@ -171,7 +171,7 @@ describe('a stale read', () => {
     if (what !== 'silent') cluster.hub.disconnect('n2')
     // After 20 ms the client knows that the connection is closed, and cannot connect again.
     if (what === 'unreachable') await time.run(20)
-    cluster.script = (asked, node) => (asked.type === 'read' && node.name === 'n2' ? 'silent' : 'serve')
+    cluster.script = (received, node) => (received.type === 'read' && node.name === 'n2' ? 'silent' : 'serve')
     const startedAt = time.nowMs
     expect(await time.until(cache.get('key', { ...stale, timeout: 900 }))).toBe('value')
     expect(time.nowMs - startedAt).toBeLessThan(350)
@@ -185,14 +185,14 @@ describe('a stale read', () => {
     const { time } = cluster
     cluster.ageAt = (node) => (node === leader ? 500 : 1)
     for (let count = 0; count < 9; count += 1) await time.until(cache.get('key', { ...stale, maxAge: 100 }))
-    cluster.script = (asked) =>
-      asked.type === 'read' && asked.how !== undefined ? refused('TOO_OLD') : 'serve'
+    cluster.script = (received) =>
+      received.type === 'read' && received.how !== undefined ? refused('TOO_OLD') : 'serve'
     await time.until(ending(cache.get('key', { ...stale, maxAge: 100, timeout: 300 })))
     cluster.script = () => 'serve'
-    cluster.asked.length = 0
+    cluster.received.length = 0
     await time.until(cache.get('key'))
     await time.until(cache.set('key', 'next'))
-    expect(cluster.asked.map(({ node }) => node)).toEqual([leader.name, leader.name])
+    expect(cluster.received.map(({ node }) => node)).toEqual([leader.name, leader.name])
   })
 
   test("tells nothing about the time: a follower's clock is behind, and the next write must not be late", async () => {
@@ -217,8 +217,8 @@ describe('an age where none belongs, or none where one does', () => {
   ] as const)('%s: the node is confused, and proves nothing', async (_, options, age) => {
     const { cluster, cache } = await scripted()
     let lies = 0
-    cluster.script = (asked, node) => {
-      if (asked.type !== 'read' || lies > 0) return 'serve'
+    cluster.script = (received, node) => {
+      if (received.type !== 'read' || lies > 0) return 'serve'
       lies += 1
       const answers = [
         {
@@ -227,7 +227,7 @@ describe('an age where none belongs, or none where one does', () => {
           result: { type: 'absent' as const },
         },
       ]
-      const reply = { type: 'answers' as const, requestId: asked.requestId, leaderTime: 1, answers }
+      const reply = { type: 'answers' as const, requestId: received.requestId, leaderTime: 1, answers }
       const aged = age === undefined ? reply : { ...reply, age }
       for (const connection of node.connections)
         connection.send(encodeServerFrame({ type: 'replies', mapEpoch: 10, replies: [aged] }))

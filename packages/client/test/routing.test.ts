@@ -145,10 +145,10 @@ describe('leaders', () => {
     cluster.group(1).leader = null
     const write = cache.set('key', 1)
     await cluster.time.run(600)
-    const asked = scripted.commands().map(({ node }) => node)
-    expect(new Set(asked)).toEqual(new Set(['n1', 'n2', 'n3']))
+    const received = scripted.commands().map(({ node }) => node)
+    expect(new Set(received)).toEqual(new Set(['n1', 'n2', 'n3']))
     // After three prompt retries each backoff takes 20-100 ms, so there is no storm.
-    expect(asked.length).toBeLessThan(80)
+    expect(received.length).toBeLessThan(80)
     cluster.group(1).leader = cluster.node(1).address
     await cluster.time.until(write)
     expect(scripted.commands().at(-1)?.node).toBe('n2')
@@ -160,7 +160,7 @@ describe('leaders', () => {
     await cluster.time.until(cache.set('key', 1))
     const former = must(scripted.commands().at(-1)?.node)
     cluster.group(1).leader = cluster.node(1).address
-    cluster.script = (_asked, node) => (node.name === former ? refused('WRONG_SHARD') : 'serve')
+    cluster.script = (_received, node) => (node.name === former ? refused('WRONG_SHARD') : 'serve')
     const startedAt = cluster.time.nowMs
     await cluster.time.until(cache.set('key', 2))
     expect(scripted.commands().at(-1)?.node).toBe('n2')
@@ -170,9 +170,9 @@ describe('leaders', () => {
   test('two nodes that name each other cause no storm', async () => {
     const scripted = await createScripted({ timeout: 1_000 })
     const { cluster, cache } = scripted
-    cluster.script = (_asked, node) => refused('NOT_LEADER', node.name === 'n1' ? 'n2:7400' : 'n1:7400')
+    cluster.script = (_received, node) => refused('NOT_LEADER', node.name === 'n1' ? 'n2:7400' : 'n1:7400')
     await cluster.time.until(ending(cache.set('key', 1)))
-    expect(cluster.asked.length).toBeLessThan(120)
+    expect(cluster.received.length).toBeLessThan(120)
   })
 
   test('a crashed leader is left for the next one', async () => {

@@ -20,7 +20,7 @@ async function open(count = 40, features?: number): Promise<Opened> {
   const cache = await cluster.time.until(connect(cluster.addresses, options))
   const run = <T>(promise: Promise<T>): Promise<T> => cluster.time.until(promise)
   await run(cache.setMany(keysTo(count).map((key) => [key, { of: key }])))
-  cluster.asked.length = 0
+  cluster.received.length = 0
   events.length = 0
   return { cluster, cache, events, run }
 }
@@ -88,7 +88,7 @@ describe('a scan', () => {
       value: { of: 'user:8' },
       expiresAt: undefined,
     })
-    expect(new Set(cluster.asked.map(({ request }) => request.group)).size).toBe(3)
+    expect(new Set(cluster.received.map(({ request }) => request.group)).size).toBe(3)
     expect(await run(all(cache.scan()))).toHaveLength(41)
     expect(await run(all(cache.scan('nothing')))).toEqual([])
     await run(cache.close())
@@ -97,11 +97,11 @@ describe('a scan', () => {
   test('asks one shard about one slot where the prefix has a whole hash tag', async () => {
     const { cluster, cache, run } = await open(0)
     for (const key of ['{a}:2', '{a}:10', '{a}:1', '{b}:1']) await run(cache.set(key, 1))
-    cluster.asked.length = 0
+    cluster.received.length = 0
     const found = await run(all(cache.scan('{a}:')))
     // Keys of one slot come in the order of their bytes.
     expect(found.map(({ key }) => key)).toEqual(['{a}:1', '{a}:10', '{a}:2'])
-    expect(cluster.asked).toHaveLength(1)
+    expect(cluster.received).toHaveLength(1)
     await run(cache.close())
   })
 
@@ -153,8 +153,8 @@ describe('a scan', () => {
   test('ends at its limit, and asks for no page that nobody wants', async () => {
     const { cluster, cache, run } = await open()
     expect(await run(all(cache.scan('user:', { limit: 5 })))).toHaveLength(5)
-    const asked = cluster.asked.length
-    expect(asked).toBeGreaterThan(0)
+    const received = cluster.received.length
+    expect(received).toBeGreaterThan(0)
     const first = await run(
       (async () => {
         for await (const entry of cache.scan('user:')) return entry
@@ -162,7 +162,7 @@ describe('a scan', () => {
       })(),
     )
     expect(first).not.toBeNull()
-    expect(cluster.asked).toHaveLength(asked + 1)
+    expect(cluster.received).toHaveLength(received + 1)
     await run(cache.close())
   })
 
@@ -192,8 +192,8 @@ describe('a scan', () => {
     await run(all(cache.scan()))
     const shown = events.flatMap(({ result, slots = new Uint8Array() }) => {
       const end = result?.type === 'page' ? (result.next?.slot ?? limits.slots) : 0
-      const asked = Array.from({ length: end }, (_, slot) => slot)
-      return asked.filter((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0)
+      const received = Array.from({ length: end }, (_, slot) => slot)
+      return received.filter((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0)
     })
     expect(shown.toSorted((left, right) => left - right)).toEqual([...Array(limits.slots).keys()])
     await run(cache.close())
@@ -209,7 +209,7 @@ describe('a scan', () => {
     for (const limit of [0, -1, 1.5, Number.NaN])
       expect(() => cache.scan('', { limit })).toThrow(expect.objectContaining({ code: 'ARGUMENT_INVALID' }))
     expect(() => cache.scan('', { timeout: -1 })).toThrow('timeout')
-    expect(cluster.asked).toEqual([])
+    expect(cluster.received).toEqual([])
     await run(cache.close())
   })
 
@@ -240,7 +240,7 @@ describe('a scan', () => {
   test('is told by nodes of an older version that they know none, and is not sent to them', async () => {
     const { cluster, cache, run } = await open(2, FEATURE_RELAXED_READS)
     expect(await run(ending(all(cache.scan())))).toEqual({ code: 'UNKNOWN_COMMAND', outcome: 'not-done' })
-    expect(cluster.asked).toEqual([])
+    expect(cluster.received).toEqual([])
     await run(cache.close())
   })
 

@@ -71,8 +71,8 @@ describe('names', () => {
     const cache = await cluster.time.until(
       connect(cluster.addresses, { runtime: { ...cluster.runtime, clock } }),
     )
-    cluster.script = (asked, { address }) => {
-      const opens = asked.type === 'write' && asked.section.kind === 'openSession'
+    cluster.script = (received, { address }) => {
+      const opens = received.type === 'write' && received.section.kind === 'openSession'
       if (opens && address === cluster.group(1).leader) lateMs = 6_000
       return 'serve'
     }
@@ -131,8 +131,8 @@ describe('SESSION_EXPIRED', () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     // The command is executed, its answer is lost, and the session with it.
-    scripted.say((asked) => {
-      if (asked.type === 'write') cluster.apply(cluster.group(1), asked.section)
+    scripted.say((received) => {
+      if (received.type === 'write') cluster.apply(cluster.group(1), received.section)
       cluster.group(1).sessions.clear()
       return open('LEADERSHIP_LOST')
     })
@@ -177,8 +177,8 @@ describe('SESSION_EXPIRED', () => {
   test('SESSIONS_FULL is what the operations that need a session end with', async () => {
     const scripted = await createScripted({ timeout: 400, shards: 2 })
     const { cluster, cache } = scripted
-    cluster.script = (asked) =>
-      asked.type === 'write' && asked.section.kind === 'openSession'
+    cluster.script = (received) =>
+      received.type === 'write' && received.section.kind === 'openSession'
         ? [{ type: 'refused', code: 'SESSIONS_FULL', position: positionOf(cluster, cluster.group(1)) }]
         : 'serve'
     // One of the two shards has a session from the warm-up.
@@ -242,8 +242,8 @@ describe('notAfter', () => {
     const scripted = await createScripted()
     const { cluster, cache } = scripted
     const late: (() => unknown)[] = []
-    cluster.script = (asked) => {
-      if (asked.type === 'write') late.push(() => cluster.apply(cluster.group(1), asked.section))
+    cluster.script = (received) => {
+      if (received.type === 'write') late.push(() => cluster.apply(cluster.group(1), received.section))
       return 'silent'
     }
     expect(await cluster.time.until(ending(cache.set('key', 1, { timeout: 300 })))).toEqual({

@@ -193,10 +193,10 @@ test('with an attempt open behind a stall it stays unknown', async () => {
   const { time } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime }))
   await time.until(cache.set('key', 1))
-  cluster.script = (asked) => {
-    if (asked.type !== 'write') return 'serve'
+  cluster.script = (received) => {
+    if (received.type !== 'write') return 'serve'
     cluster.script = () => 'serve'
-    cluster.apply(cluster.group(1), asked.section)
+    cluster.apply(cluster.group(1), received.section)
     cluster.group(1).sessions.clear()
     return open()
   }

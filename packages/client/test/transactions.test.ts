@@ -100,10 +100,10 @@ test('a codec may use its memory again for each value', async () => {
 test('what an older node refuses takes no other operation with it', async () => {
   const { cluster, cache } = await started()
   for (const code of ['MIXED_VERSIONS', 'BAD_FRAME'] as const) {
-    cluster.script = (asked) =>
-      asked.type === 'write' &&
-      asked.section.kind === 'commands' &&
-      asked.section.commands.some(({ op }) => op === 'transact')
+    cluster.script = (received) =>
+      received.type === 'write' &&
+      received.section.kind === 'commands' &&
+      received.section.commands.some(({ op }) => op === 'transact')
         ? { type: 'refused', code, leader: null }
         : 'serve'
     const ends = Promise.allSettled([

@@ -40,7 +40,7 @@ test('clients that wait for a value which cannot be kept then load it all at onc
     Promise.all(Array.from({ length: 20 }, () => connect(cluster.addresses, { runtime: cluster.runtime }))),
   )
   const source = slow(cluster, large, 1_000)
-  const ask = async (): Promise<number> => {
+  const request = async (): Promise<number> => {
     const begun = cluster.time.nowMs
     const got = await run(
       Promise.all(clients.flatMap((one) => [1, 2].map(() => one.getOrSet('key', source.loader)))),
@@ -48,9 +48,9 @@ test('clients that wait for a value which cannot be kept then load it all at onc
     expect(got.every((value) => value === large)).toBe(true)
     return cluster.time.nowMs - begun
   }
-  expect(await ask()).toBeLessThan(2_100)
+  expect(await request()).toBeLessThan(2_100)
   expect(source.calls).toBe(20)
-  for (let round = 0; round < 12; round += 1) expect(await ask()).toBeLessThan(1_020)
+  for (let round = 0; round < 12; round += 1) expect(await request()).toBeLessThan(1_020)
   // A loader that finds nothing takes the note away.
   const [first] = clients
   expect(await run(first?.getOrSet('key', () => undefined) ?? Promise.resolve(1))).toBeUndefined()

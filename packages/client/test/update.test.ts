@@ -37,10 +37,10 @@ test.each(['today', 'mixed'])(
     const run = <T>(promise: Promise<T>) => cluster.time.until(promise)
     const isOlder = nodes === 'mixed'
     if (isOlder)
-      cluster.script = (asked) =>
-        asked.type === 'write' &&
-        asked.section.kind === 'commands' &&
-        asked.section.commands[0]?.op === 'transact'
+      cluster.script = (received) =>
+        received.type === 'write' &&
+        received.section.kind === 'commands' &&
+        received.section.commands[0]?.op === 'transact'
           ? refused('MIXED_VERSIONS')
           : 'serve'
     const add = (options: UpdateOptions = {}) =>

@@ -147,7 +147,7 @@ describe('refused before it is sent', () => {
       outcome: 'not-done',
     })
     await cluster.time.run(100)
-    expect(scripted.cluster.asked).toEqual([])
+    expect(scripted.cluster.received).toEqual([])
   })
 })
 

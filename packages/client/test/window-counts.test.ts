@@ -2,7 +2,7 @@
 import { limits, type Answer } from '@quorate/protocol'
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { Asked } from './support/fake-cluster.ts'
+import type { ReceivedRequest } from './support/fake-cluster.ts'
 import { createScripted, ending, open } from './support/scripted.ts'
 
 const TTL = 200
@@ -122,8 +122,8 @@ test('E5 a count that was given up takes no answer from those that travelled wit
 test('an answer to half of a count is none: it is asked again under its names', async () => {
   const { cluster, cache, say, names } = await createScripted()
   const position = { epoch: 1, version: 1, t: 1 }
-  const half = (asked: Asked): readonly Answer[] => {
-    const whole = asked.type === 'write' ? cluster.apply(cluster.group(1), asked.section) : []
+  const half = (received: ReceivedRequest): readonly Answer[] => {
+    const whole = received.type === 'write' ? cluster.apply(cluster.group(1), received.section) : []
     return [{ type: 'refused', code: 'LATE', position }, ...whole.slice(1)]
   }
   say(half)

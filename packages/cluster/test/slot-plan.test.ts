@@ -41,9 +41,9 @@ class Cluster {
   }
 
   /** Returns null, or why the change was refused. */
-  ask(asked: ShardChange | 'cancel'): string | null {
+  request(requested: ShardChange | 'cancel'): string | null {
     const { map, plan, slots } = this.state
-    const change = { movesAtOnce: 4, ...(asked === 'cancel' ? { moves: [] } : { shards: asked }) }
+    const change = { movesAtOnce: 4, ...(requested === 'cancel' ? { moves: [] } : { shards: requested }) }
     const result = changePlan(map, plan.plan, change, slots)
     if ('code' in result) return result.code
     const again = changePlan(map, plan.plan, change, slots)
@@ -148,7 +148,7 @@ describe('slots', () => {
     (shards) => {
       const cluster = new Cluster(shards)
       const { map } = cluster
-      expect(cluster.ask({ do: 'add' })).toBe(null)
+      expect(cluster.request({ do: 'add' })).toBe(null)
       const { least, left, spread } = cluster.view
       expect([left, least]).toEqual(Array(2).fill(Math.round(limits.slots / (shards + 1))))
       expect(spread[0]).toBeGreaterThan(shards === 100 ? 0.6 : 0.9)
@@ -156,7 +156,7 @@ describe('slots', () => {
       cluster.finish()
       expect(changed(map, cluster.map)).toHaveLength(left)
       expect(new Set(changed(map, cluster.map).map(({ to }) => to))).toEqual(new Set([shards + 1]))
-      expect(cluster.ask({ do: 'remove', shard: shards + 1 })).toBe(null)
+      expect(cluster.request({ do: 'remove', shard: shards + 1 })).toBe(null)
       cluster.finish()
       expect(cluster.map.slots).toEqual(map.slots)
       expect(cluster.map.groups).toEqual(map.groups)
@@ -167,24 +167,24 @@ describe('slots', () => {
     const cluster = new Cluster(8)
     const { map } = cluster
     const own = cluster.counts().get(3)
-    expect(cluster.ask({ do: 'remove', shard: 3 })).toBe(null)
+    expect(cluster.request({ do: 'remove', shard: 3 })).toBe(null)
     expect(cluster.view).toMatchObject({ left: own, least: own, done: 0 })
     cluster.finish()
     expect(new Set(changed(map, cluster.map).map(({ from }) => from))).toEqual(new Set([3]))
     expect(new Set(changed(map, cluster.map).map(({ to }) => to)).size).toBe(7)
-    expect(cluster.ask({ do: 'remove', shard: 3 })).toBe('UNKNOWN_SHARD')
+    expect(cluster.request({ do: 'remove', shard: 3 })).toBe('UNKNOWN_SHARD')
   })
 
   it('are halved by a split, and all together again after a merge', () => {
     const cluster = new Cluster(3)
     const { map } = cluster
     const own = cluster.counts().get(2) ?? 0
-    cluster.ask({ do: 'split', shard: 2 })
+    cluster.request({ do: 'split', shard: 2 })
     expect(cluster.view.shards.at(-1)).toMatchObject({ shard: 4, state: 'planned', weight: 0.5, slots: 0 })
     cluster.finish()
     expect(cluster.counts().get(4)).toBe(Math.floor(own / 2))
     expect(cluster.counts().get(2)).toBe(Math.ceil(own / 2))
-    cluster.ask({ do: 'merge', shard: 4, into: 2 })
+    cluster.request({ do: 'merge', shard: 4, into: 2 })
     cluster.finish()
     expect(cluster.map.slots).toEqual(map.slots)
     expect(cluster.state.plan.plan.slots.weights).toEqual({})
@@ -193,11 +193,11 @@ describe('slots', () => {
   it('follow the weight of a shard, and come back with it', () => {
     const cluster = new Cluster(8)
     const { map } = cluster
-    cluster.ask({ do: 'weight', shard: 5, weight: 0.5 })
+    cluster.request({ do: 'weight', shard: 5, weight: 0.5 })
     cluster.finish()
     expect(cluster.counts().get(5)).toBe(Math.round((limits.slots * 0.5) / 7.5))
     expect(changed(map, cluster.map).every(({ from }) => from === 5)).toBe(true)
-    cluster.ask({ do: 'weight', shard: 5, weight: 1 })
+    cluster.request({ do: 'weight', shard: 5, weight: 1 })
     cluster.finish()
     expect(cluster.counts().get(5)).toBe(limits.slots / 8)
     // The founding gave it a few more or less than its share.
@@ -207,14 +207,14 @@ describe('slots', () => {
   it('are moved as ordered, by number or by name, and stay there when others move', () => {
     const cluster = new Cluster(3)
     const own = cluster.counts().get(1) ?? 0
-    cluster.ask({ do: 'move', from: 1, to: 2, slots: 100 })
+    cluster.request({ do: 'move', from: 1, to: 2, slots: 100 })
     cluster.finish()
     expect(cluster.counts().get(1)).toBe(own - 100)
-    cluster.ask({ do: 'move', to: 3, slots: [5, 6, 7] })
+    cluster.request({ do: 'move', to: 3, slots: [5, 6, 7] })
     cluster.finish()
     expect(cluster.map.slots.slice(5, 8)).toEqual(Uint32Array.of(3, 3, 3))
-    expect(cluster.ask({ do: 'move', from: 1, to: 2, slots: own })).toBe('BAD_REQUEST')
-    cluster.ask({ do: 'remove', shard: 1 })
+    expect(cluster.request({ do: 'move', from: 1, to: 2, slots: own })).toBe('BAD_REQUEST')
+    cluster.request({ do: 'remove', shard: 1 })
     cluster.finish()
     expect(cluster.map.slots.slice(5, 8)).toEqual(Uint32Array.of(3, 3, 3))
     expect(cluster.counts().get(2)).toBeGreaterThan(limits.slots / 2)
@@ -222,24 +222,24 @@ describe('slots', () => {
 
   it('leave no trace of a shard that was to come and to go again, after a cancel', () => {
     const cluster = new Cluster(3)
-    expect(cluster.ask({ do: 'split', shard: 1 })).toBe(null)
-    expect(cluster.ask({ do: 'merge', shard: 4, into: 1 })).toBe(null)
-    expect(cluster.ask('cancel')).toBe(null)
+    expect(cluster.request({ do: 'split', shard: 1 })).toBe(null)
+    expect(cluster.request({ do: 'merge', shard: 4, into: 1 })).toBe(null)
+    expect(cluster.request('cancel')).toBe(null)
     cluster.finish()
     expect(cluster.map.groups).toHaveLength(4)
   })
 
   it('stay where they are after a cancel, and shards that were not opened are forgotten', () => {
     const cluster = new Cluster(2)
-    cluster.ask({ do: 'add', count: 2 })
+    cluster.request({ do: 'add', count: 2 })
     for (let steps = 0; steps < 3; steps += 1) cluster.step()
     const { map } = cluster
-    cluster.ask({ do: 'remove', shard: 1 })
-    cluster.ask('cancel')
+    cluster.request({ do: 'remove', shard: 1 })
+    cluster.request('cancel')
     expect(cluster.view).toMatchObject({ left: 0, done: 0, least: 0 })
     cluster.finish()
     expect(cluster.map).toEqual(map)
-    cluster.ask({ do: 'add' })
+    cluster.request({ do: 'add' })
     expect(cluster.view.shards.at(-1)).toMatchObject({ shard: 5, state: 'planned' })
   })
 
@@ -250,12 +250,12 @@ describe('slots', () => {
     { do: 'remove', shard: 3 },
   ])('are shared as before once the change %o is cancelled', (change) => {
     const cluster = new Cluster(3)
-    cluster.ask({ do: 'weight', shard: 3, weight: 2 })
+    cluster.request({ do: 'weight', shard: 3, weight: 2 })
     cluster.finish()
     const { view } = cluster
-    cluster.ask(change)
-    cluster.ask({ do: 'weight', shard: 1, weight: 3 })
-    cluster.ask('cancel')
+    cluster.request(change)
+    cluster.request({ do: 'weight', shard: 1, weight: 3 })
+    cluster.request('cancel')
     expect(cluster.view).toEqual(view)
     cluster.finish()
     expect(cluster.view).toEqual(view)
@@ -263,20 +263,20 @@ describe('slots', () => {
 
   it('keep the weights by which they were moved if a cancel comes too late', () => {
     const cluster = new Cluster(3)
-    cluster.ask({ do: 'merge', shard: 1, into: 2 })
+    cluster.request({ do: 'merge', shard: 1, into: 2 })
     while (cluster.map.slots.includes(1)) cluster.step()
-    cluster.ask('cancel')
+    cluster.request('cancel')
     cluster.finish()
     expect(cluster.state.plan.plan.slots.weights).toEqual({ 2: 2 })
   })
 
   it('never go to a shard that was to be removed before it was opened, whatever is asked next', () => {
     const cluster = new Cluster(2)
-    cluster.ask({ do: 'add' })
-    cluster.ask({ do: 'remove', shard: 3 })
-    cluster.ask({ do: 'weight', shard: 1, weight: 2 })
+    cluster.request({ do: 'add' })
+    cluster.request({ do: 'remove', shard: 3 })
+    cluster.request({ do: 'weight', shard: 1, weight: 2 })
     expect(plannedOwners(cluster.map, cluster.state.plan.plan.slots)).not.toContain(3)
-    expect(cluster.ask({ do: 'split', shard: 3 })).toBe('BAD_REQUEST')
+    expect(cluster.request({ do: 'split', shard: 3 })).toBe('BAD_REQUEST')
     cluster.finish()
     expect([...cluster.counts().keys()]).toEqual([1, 2])
   })
@@ -284,10 +284,10 @@ describe('slots', () => {
   it('that still arrive at a shard which is to be removed by then leave it again', () => {
     const cluster = new Cluster(2)
     const { map } = cluster
-    cluster.ask({ do: 'add' })
+    cluster.request({ do: 'add' })
     cluster.step()
     cluster.begin()
-    cluster.ask({ do: 'remove', shard: 3 })
+    cluster.request({ do: 'remove', shard: 3 })
     cluster.begin()
     expect(cluster.state.slots.moves).toMatchObject([{ to: 3, back: true }])
     cluster.goOn(100, limits.slots)
@@ -299,11 +299,11 @@ describe('slots', () => {
 
   it('that are gone from a shard let it be retired, also after a cancel', () => {
     const cluster = new Cluster(3)
-    cluster.ask({ do: 'merge', shard: 1, into: 2 })
-    cluster.ask({ do: 'remove', shard: 3 })
+    cluster.request({ do: 'merge', shard: 1, into: 2 })
+    cluster.request({ do: 'remove', shard: 3 })
     while (cluster.map.slots.includes(1)) cluster.step()
     expect(cluster.map.slots.includes(3)).toBe(true)
-    cluster.ask('cancel')
+    cluster.request('cancel')
     cluster.finish()
     expect(cluster.map.groups.map(({ group }) => group)).toEqual([0, 2, 3])
   })
@@ -339,7 +339,7 @@ describe('slots', () => {
           const cluster = new Cluster(shards)
           for (const turn of turns) {
             const isAtRest = cluster.view.left === 0
-            const refused = cluster.ask(turn.change)
+            const refused = cluster.request(turn.change)
             const { left, least, shards: shares } = cluster.view
             // From rest, each change moves as few slots as its result needs; named slots are moved whatever the shares.
             const isMinimal =
@@ -382,7 +382,7 @@ describe('slots', () => {
       const { user, system } = process.cpuUsage(began)
       const ms = (user + system) / 1_000
       expect(result).toHaveProperty('plan')
-      cluster.ask(change)
+      cluster.request(change)
       const { left, least, spread } = cluster.view
       console.log(
         `${change.do}: ${ms.toFixed(0)} ms, ${left} slots move, ${least} at least, spread ${spread.map((one) => one.toFixed(2)).join(' to ')}`,

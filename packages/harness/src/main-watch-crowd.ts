@@ -3,4 +3,4 @@ import { takeOrders } from './process/ordered-process.ts'
 import { Audience, type AudienceOrder } from './runs/watch/audience.ts'
 
 const audience = new Audience()
-takeOrders((order: AudienceOrder) => audience.ask(order))
+takeOrders((order: AudienceOrder) => audience.execute(order))

@@ -52,7 +52,7 @@ class Loaders {
   }
 
   /** Lets all callers of all clients ask for one key that does not exist. */
-  async ask(lease?: number): Promise<void> {
+  async requestMissingKey(lease?: number): Promise<void> {
     await this.until('served', () => this.nodes.served())
     for (const client of this.clients)
       void client.connect().then((connected) => {
@@ -76,7 +76,7 @@ class Loaders {
 describe('of all callers in many processes who miss one key', () => {
   it.each(crowds)('H9: one loads, though its leader loses power meanwhile (%j)', async (crowd) => {
     const loaders = new Loaders(crowd)
-    await loaders.ask(10_000)
+    await loaders.requestMissingKey(10_000)
     const leader = loaders.nodes.leaders().find(({ group }) => group === 1)?.leader ?? 'n1'
     loaders.nodes.crashNode(leader, { powerLoss: true })
     await loaders.until('all have it', () => loaders.values.length === crowd.clients * crowd.callersOfEach)
@@ -88,7 +88,7 @@ describe('of all callers in many processes who miss one key', () => {
     'H10: exactly one more loads if the process of the first one is killed (%j)',
     async (crowd) => {
       const loaders = new Loaders(crowd)
-      await loaders.ask(1_000)
+      await loaders.requestMissingKey(1_000)
       await loaders.world.pass(LOAD_MS / 2)
       const [first] = loaders.loads
       first?.client.crash()
@@ -107,7 +107,7 @@ describe('of all callers in many processes who miss one key', () => {
 
   it('without a lease of their own, the others wait for a small part of their timeout if the first one is killed', async () => {
     const loaders = new Loaders({ seed: 4, clients: 8, callersOfEach: 25 })
-    await loaders.ask()
+    await loaders.requestMissingKey()
     await loaders.world.pass(LOAD_MS / 2)
     loaders.loads[0]?.client.crash()
     await loaders.until('all others have it', () => loaders.values.length === 7 * 25)

@@ -23,8 +23,8 @@ test('locks have a reserve; beyond it `lock` fails, a hand-over works, and `lead
   const taken: Lock[] = []
   const refusals = new Set<string>()
   for (let round = 0; round < 5; round += 1) {
-    const asked = Array.from({ length: 100 }, (_, n) => other.cache.lock(`lock${round}:${n}`))
-    for (const result of await near.wait(Promise.allSettled(asked)))
+    const requests = Array.from({ length: 100 }, (_, n) => other.cache.lock(`lock${round}:${n}`))
+    for (const result of await near.wait(Promise.allSettled(requests)))
       if (result.status === 'fulfilled') taken.push(result.value)
       else refusals.add(`${result.reason.code}: ${result.reason.message}`)
   }

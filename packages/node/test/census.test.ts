@@ -6,7 +6,7 @@ import {
   limits,
   type PeerFrame,
   type Section,
-  type SlotQuestion,
+  type SlotRequest,
   levels,
 } from '@quorate/protocol'
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
@@ -93,7 +93,7 @@ test('a recovered target does not end a move whose source still has rows', async
 
 test('a census begins once all nodes know its questions', async () => {
   const time = new VirtualTime()
-  const asked: PeerFrame[] = []
+  const requested: PeerFrame[] = []
   const group = {
     group: 1,
     replicas: [{ incarnation: 2, node: 'b' }],
@@ -112,7 +112,7 @@ test('a census begins once all nodes know its questions', async () => {
     slotMoves: { moves: [] },
     replicas: { get: () => undefined, all: () => [], leaderOf: () => null },
     map: { hostsOf: () => ['b'] },
-    pairs: { send: (_, frame) => void asked.push(frame) },
+    pairs: { send: (_, frame) => void requested.push(frame) },
     meta: {
       get leaderState() {
         return {
@@ -128,11 +128,11 @@ test('a census begins once all nodes know its questions', async () => {
   })
   part.tick()
   await time.run(1_000)
-  expect(asked).toEqual([])
+  expect(requested).toEqual([])
   level = levels.slotMoves
   part.tick()
   await time.run(10)
-  expect(asked).toMatchObject([{ type: 'slotRequest', question: { type: 'fence', move: 9 } }])
+  expect(requested).toMatchObject([{ type: 'slotRequest', request: { type: 'fence', move: 9 } }])
   part.close()
 })
 
@@ -143,10 +143,10 @@ test('a recovered shard believes only a census that knows of its recovery, and t
   const shard = group.leader
   if (shard === null) throw new Error('nobody leads')
   const [first = 0, second = 0, ...others] = world.slots
-  const ask = async (question: SlotQuestion): Promise<unknown> => {
-    if (question.type !== 'fence' && question.type !== 'own') throw new Error('unreachable')
+  const sendRequest = async (request: SlotRequest): Promise<unknown> => {
+    if (request.type !== 'fence' && request.type !== 'own') throw new Error('unreachable')
     let answer: unknown
-    answerCensus(shard, question, (event) => void world.events.push(event)).then(
+    answerCensus(shard, request, (event) => void world.events.push(event)).then(
       (given) => (answer = given),
       (error: unknown) => (answer = error),
     )
@@ -160,17 +160,20 @@ test('a recovered shard believes only a census that knows of its recovery, and t
   expect(shard.state.slotOwner(first).state).toBe('gone')
 
   for (const stale of [0, doubt - 1])
-    expect(await ask({ type: 'fence', move: 20, doubt: stale })).toMatchObject({ code: 'NOT_HERE' })
-  expect(await ask({ type: 'own', move: 20, slots: [first], isAll: false })).toMatchObject({
+    expect(await sendRequest({ type: 'fence', move: 20, doubt: stale })).toMatchObject({ code: 'NOT_HERE' })
+  expect(await sendRequest({ type: 'own', move: 20, slots: [first], isAll: false })).toMatchObject({
     type: 'refused',
   })
-  expect(await ask({ type: 'fence', move: 30, doubt })).toEqual({
+  expect(await sendRequest({ type: 'fence', move: 30, doubt })).toEqual({
     type: 'told',
     told: [{ isServed: false, epoch: 5, slots: world.slots }],
   })
   const strange = all.find((slot) => !world.slots.includes(slot)) ?? 0
   const slots = [strange, first, second].toSorted((left, right) => left - right)
-  expect(await ask({ type: 'own', move: 30, slots, isAll: true })).toMatchObject({ type: 'holds', slots })
+  expect(await sendRequest({ type: 'own', move: 30, slots, isAll: true })).toMatchObject({
+    type: 'holds',
+    slots,
+  })
   expect(slots.map((slot) => shard.state.slotOwner(slot).state)).toEqual(['owned', 'owned', 'owned'])
   expect(others.map((slot) => shard.state.slotOwner(slot).state)).toEqual(others.map(() => 'none'))
   expect(world.events).toEqual([

@@ -128,15 +128,15 @@ describe('a checkpoint that somebody waits for', () => {
 
   it('is tried again soon for apply that waits for memory, also where the last one freed none', async () => {
     const { time, checkpointer, replica, log } = fake()
-    let asked = 0
+    let requested = 0
     const again = (): void => {
-      asked += 1
+      requested += 1
       replica.appliedIndex += 1
       log.synced(replica.appliedIndex)
-      if (asked < 3) checkpointer.onRelease(again)
+      if (requested < 3) checkpointer.onRelease(again)
     }
     checkpointer.onRelease(again)
-    expect(await time.run(100, () => asked === 3)).toBe(true)
+    expect(await time.run(100, () => requested === 3)).toBe(true)
   })
 
   it('is refused once the node ends', async () => {

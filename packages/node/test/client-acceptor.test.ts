@@ -81,12 +81,12 @@ it('a client that waits for a slow answer is never left in silence, and a node w
   client.frame(encodeClientFrame({ type: 'hello', ...version, clusterId: null, features: 0 }))
   const atRest = time.armed()
   const section = { group: 1, keys: [new Uint8Array([1])] }
-  const askedAt = time.nowMs
+  const requestedAt = time.nowMs
   client.frame(
     encodeClientFrame({ type: 'requests', mapEpoch: 1, requests: [{ type: 'read', requestId: 1, section }] }),
   )
   await time.run(3_000)
-  const moments = [askedAt, ...heard.map(({ atMs }) => atMs), time.nowMs]
+  const moments = [requestedAt, ...heard.map(({ atMs }) => atMs), time.nowMs]
   for (const [at, moment] of moments.slice(1).entries())
     expect(moment - (moments[at] ?? 0)).toBeLessThan(SILENCE_MS)
   expect(heard.every(({ replies }) => replies === 0)).toBe(true)

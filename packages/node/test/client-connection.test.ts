@@ -20,7 +20,7 @@ import { MapFrames } from '../src/doors/native/map-frames.ts'
 import { RequestBudget } from '../src/doors/native/request-budget.ts'
 import type { ServedShard } from '../src/doors/service.ts'
 import type { Caller } from '../src/access/caller.ts'
-import type { NearAsker } from '../src/near/gate.ts'
+import type { NearCaller } from '../src/near/gate.ts'
 import { Turn } from '../src/turn.ts'
 import { bareShares } from './support/bare-shares.ts'
 import { emptyMap as map } from './support/empty-map.ts'
@@ -35,14 +35,14 @@ const UNKNOWN = 3
 const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text))
 
 type Kind = 'read' | 'set' | 'del' | 'close' | 'rubbish' | 'otherGroup' | 'tooLate'
-interface Asked {
+interface ShardCall {
   readonly kind: Kind
   readonly group: number
   /** The number of keys of a read; for other kinds only a difference between requests. */
   readonly size: number
 }
 
-function sectionOf({ kind, group, size }: Asked): Uint8Array {
+function sectionOf({ kind, group, size }: ShardCall): Uint8Array {
   const session = { group, version: size }
   if (kind === 'rubbish') return bytes('x'.repeat(size))
   if (kind === 'close') return encodeSection({ kind: 'closeSession', group, session })
@@ -61,16 +61,16 @@ function sectionOf({ kind, group, size }: Asked): Uint8Array {
   })
 }
 
-function requestOf(asked: Asked, requestId: number): ClientRequest {
-  const { kind, group, size } = asked
-  if (kind !== 'read') return { type: 'write', requestId, group, section: sectionOf(asked) }
+function requestOf(requested: ShardCall, requestId: number): ClientRequest {
+  const { kind, group, size } = requested
+  if (kind !== 'read') return { type: 'write', requestId, group, section: sectionOf(requested) }
   const keys = Array.from({ length: size }, (_, at) => bytes(`${size}/${at}`))
   return { type: 'read', requestId, section: { group, keys } }
 }
 
 /** Connects to a node that leads one group. It answers with what it was asked, or always with `value`, when `settle` lets it. */
 function connected(value?: Uint8Array): {
-  readonly ask: (frames: readonly (readonly ClientRequest[])[]) => void
+  readonly sendRequest: (frames: readonly (readonly ClientRequest[])[]) => void
   readonly settle: (order: readonly number[]) => Map<number, Omit<ClientReply, 'requestId'>[]>
   readonly connection: ClientConnection
   /** How many frames were sent and not read yet. */
@@ -81,13 +81,13 @@ function connected(value?: Uint8Array): {
   /** Gives the client's token other rights. */
   readonly become: (caller: Caller) => void
   /** The near cache of each lease read so far. */
-  readonly askers: readonly (NearAsker | null)[]
+  readonly nearCallers: readonly (NearCaller | null)[]
 } {
   const counts = new RequestCounts()
   const overloads = new OverloadCounts()
   let now = NOW
   let caller = anyAdmin
-  const askers: (NearAsker | null)[] = []
+  const nearCallers: (NearCaller | null)[] = []
   const sent: Uint8Array[] = []
   const open: (() => void)[] = []
   const endOfTurn: (() => void)[] = []
@@ -118,7 +118,7 @@ function connected(value?: Uint8Array): {
       clock: NOW - 1,
       locks: { table: null },
       watch: unwatched,
-      relaxedRead: (_read, _how, asker) => void askers.push(asker),
+      relaxedRead: (_read, _how, nearCaller) => void nearCallers.push(nearCaller),
       read: ({ keys, answers, refused }) =>
         void open.push(() =>
           isLeader
@@ -187,9 +187,9 @@ function connected(value?: Uint8Array): {
       caller = other
       connection.checkAccess()
     },
-    askers,
+    nearCallers,
     heard: () => sent.length,
-    ask: (frames) => {
+    sendRequest: (frames) => {
       for (const requests of frames) {
         const frame = encodeClientFrame({ type: 'requests', mapEpoch: 1, requests })
         connection.receive(frame)
@@ -214,7 +214,7 @@ function connected(value?: Uint8Array): {
   }
 }
 
-const asked: fc.Arbitrary<Asked> = fc.record({
+const requested: fc.Arbitrary<ShardCall> = fc.record({
   kind: fc.constantFrom('read', 'set', 'del', 'close', 'rubbish', 'otherGroup', 'tooLate'),
   group: fc.constantFrom(OWN, OWN, OWN, LED_ELSEWHERE, UNKNOWN),
   size: fc.integer({ min: 1, max: 30 }),
@@ -224,23 +224,23 @@ type Reply = Omit<ClientReply, 'requestId'>
 
 it('E11: a request is answered as it is alone, whatever came before it or in its frame, refused or not, and once', () => {
   const known = new Map<string, readonly Reply[] | undefined>()
-  const alone = (one: Asked): readonly Reply[] | undefined => {
+  const alone = (one: ShardCall): readonly Reply[] | undefined => {
     const name = JSON.stringify(one)
     if (!known.has(name)) {
       const connection = connected()
-      connection.ask([[requestOf(one, 1)]])
+      connection.sendRequest([[requestOf(one, 1)]])
       known.set(name, connection.settle([]).get(1))
     }
     return known.get(name)
   }
   fc.assert(
     fc.property(
-      fc.array(fc.array(asked, { minLength: 1, maxLength: 6 }), { minLength: 1, maxLength: 12 }),
+      fc.array(fc.array(requested, { minLength: 1, maxLength: 6 }), { minLength: 1, maxLength: 12 }),
       fc.array(fc.nat(50), { maxLength: 40 }),
       (frames, order) => {
         let requestId = 0
         const together = connected()
-        together.ask(frames.map((frame) => frame.map((one) => requestOf(one, (requestId += 1)))))
+        together.sendRequest(frames.map((frame) => frame.map((one) => requestOf(one, (requestId += 1)))))
         const replies = together.settle(order)
         for (const [at, one] of frames.flat().entries()) {
           expect(alone(one)).toHaveLength(1)
@@ -268,10 +268,10 @@ it('E11: a request is answered as it is alone, whatever came before it or in its
 })
 
 it('refuses reads beyond what one client may have waiting, instead of closing its connection: it asks again', () => {
-  const { ask, settle, overloads } = connected(new Uint8Array(900_000))
+  const { sendRequest, settle, overloads } = connected(new Uint8Array(900_000))
   /** Returns the reads that were refused. */
   const refusedOf = (ids: number[]): number[] => {
-    ask([ids.map((requestId) => requestOf({ kind: 'read', group: OWN, size: 1 }, requestId))])
+    sendRequest([ids.map((requestId) => requestOf({ kind: 'read', group: OWN, size: 1 }, requestId))])
     const replies = settle([])
     expect(replies.size).toBe(ids.length)
     return ids.filter((id) =>
@@ -285,10 +285,10 @@ it('refuses reads beyond what one client may have waiting, instead of closing it
 })
 
 it('counts how long a request took from its arrival to its reply, by kind, unless it was refused', () => {
-  const { ask, settle, counts, pass } = connected()
-  ask([[requestOf({ kind: 'read', group: OWN, size: 1 }, 1)]])
+  const { sendRequest, settle, counts, pass } = connected()
+  sendRequest([[requestOf({ kind: 'read', group: OWN, size: 1 }, 1)]])
   pass(3)
-  ask([
+  sendRequest([
     [
       requestOf({ kind: 'set', group: OWN, size: 2 }, 2),
       requestOf({ kind: 'read', group: LED_ELSEWHERE, size: 1 }, 3),
@@ -310,11 +310,11 @@ it('counts how long a request took from its arrival to its reply, by kind, unles
 })
 
 it('gives a sign of life to a client that waits for an answer and has heard nothing for a while', () => {
-  const { connection, ask, heard, settle } = connected()
+  const { connection, sendRequest, heard, settle } = connected()
   const atFirst = heard()
   connection.reassure(NOW)
   expect(heard()).toBe(atFirst)
-  ask([[requestOf({ kind: 'read', group: OWN, size: 1 }, 1)]])
+  sendRequest([[requestOf({ kind: 'read', group: OWN, size: 1 }, 1)]])
   connection.reassure(NOW - 1)
   expect(heard()).toBe(atFirst)
   connection.reassure(NOW)
@@ -338,20 +338,20 @@ it.each<[string, Partial<Caller>, number]>([
   ['may read fewer keys', { prefixes: [Buffer.from('public:')] }, 1],
   ['loses only other rights', { rights: new Set(['read']) }, 0],
 ])('ends the holders of a token if it may read other keys: one that %s', (_, change, endings) => {
-  const { ask, askers, become } = connected()
-  ask([[remembering]])
+  const { sendRequest, nearCallers, become } = connected()
+  sendRequest([[remembering]])
   become({ ...anyAdmin, ...change })
-  expect(askers).toMatchObject([{ remembers: true, client: { endings } }])
+  expect(nearCallers).toMatchObject([{ remembers: true, client: { endings } }])
 })
 
 it('takes a renewal and a release of nothing, and ends a connection that confirms an unknown recall', () => {
-  const { connection, ask, askers, heard } = connected()
-  ask([[remembering]])
+  const { connection, sendRequest, nearCallers, heard } = connected()
+  sendRequest([[remembering]])
   const atFirst = heard()
   connection.receive(encodeClientFrame({ type: 'renew', renewal: 1, reads: 0 }))
   connection.receive(encodeClientFrame({ type: 'release', holders: [1, 2] }))
-  expect([heard(), askers[0]?.client.isTrusted]).toEqual([atFirst, true])
+  expect([heard(), nearCallers[0]?.client.isTrusted]).toEqual([atFirst, true])
   connection.receive(encodeClientFrame({ type: 'forgotten', upTo: 1 }))
   // The reason, and the end of the connection.
-  expect([heard(), askers[0]?.client.isTrusted]).toEqual([atFirst + 2, false])
+  expect([heard(), nearCallers[0]?.client.isTrusted]).toEqual([atFirst + 2, false])
 })

@@ -1,5 +1,5 @@
 // A client gets copies of shards only with the right to read all keys, and they end with its connection.
-import type { CopyAnswer, CopyQuestion, Right } from '@quorate/protocol'
+import type { CopyAnswer, ShardCopyRequest, Right } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import { anyAdmin } from '../src/access/access.ts'
 import type { Caller } from '../src/access/caller.ts'
@@ -9,8 +9,8 @@ import { unwatched } from './support/no-watches.ts'
 import { OverloadCounts, type Rejection } from '../src/overloads.ts'
 
 const slots = new Uint8Array(2048).fill(0xff)
-const begin: CopyQuestion = { type: 'begin', group: 1, slots }
-const raise: CopyQuestion = { type: 'raise', group: 1, ahead: 0 }
+const begin: ShardCopyRequest = { type: 'begin', group: 1, slots }
+const raise: ShardCopyRequest = { type: 'raise', group: 1, ahead: 0 }
 
 const holder = (rights: readonly Right[], prefixes: readonly string[] | null = null): Caller => ({
   name: 'a token',
@@ -97,7 +97,7 @@ it('a copy that begins for a client that has gone meanwhile is given back', asyn
 it('a token that may no longer read all keys gets no more of its copy', async () => {
   const { requests, closed } = desk()
   expect(codeOf(await requests.answer(begin, holder(['read'])))).toBe('begun')
-  const next: CopyQuestion = { type: 'next', copy: 1 }
+  const next: ShardCopyRequest = { type: 'next', copy: 1 }
   expect(codeOf(await requests.answer(next, holder(['read'])))).toBe('entries')
   expect(codeOf(await requests.answer(next, holder(['read'], ['user:'])))).toBe('NOT_ALLOWED')
   expect(closed).toEqual([7])

@@ -77,7 +77,7 @@ const fail = (): never => {
 }
 
 /** Asks the former leader in each way for the value, and for a write: four requests. */
-const askAll = (client: TestClient, group: number): Promise<ClientReply>[] => {
+const queryAll = (client: TestClient, group: number): Promise<ClientReply>[] => {
   const section = { group, keys: [key] }
   const read = (how?: RelaxedRead): Promise<ClientReply> =>
     client.request((requestId) => ({ type: 'read', requestId, section, ...(how && { how }) }))
@@ -110,10 +110,10 @@ it('D7, H3: a leader that slept while its slot moved shows no old value, and tak
   const { cluster, former, client, from } = world
   former.process.pause()
   // They arrive while it sleeps, and are what it handles first.
-  const early = askAll(client, from)
+  const early = queryAll(client, from)
   await moved(world)
   former.process.resume()
-  expectRefused(await heard(cluster, [...early, ...askAll(client, from)]))
+  expectRefused(await heard(cluster, [...early, ...queryAll(client, from)]))
 })
 
 it('D7, H3: nor does one that was cut off, meanwhile and afterwards', async () => {
@@ -121,7 +121,7 @@ it('D7, H3: nor does one that was cut off, meanwhile and afterwards', async () =
   const { cluster, former, client, from } = world
   cluster.isolate(former.name)
   await moved(world)
-  expectRefused(await heard(cluster, askAll(client, from)))
+  expectRefused(await heard(cluster, queryAll(client, from)))
   cluster.heal()
-  expectRefused(await heard(cluster, askAll(client, from)))
+  expectRefused(await heard(cluster, queryAll(client, from)))
 })

@@ -25,7 +25,7 @@ class History {
   readonly #outcomes: Outcome[] = []
   /** The outcomes of clients without a near cache. They count as shown when they leave. */
   readonly #plain: Outcome[] = []
-  readonly #asked = new Map<Outcome, { readonly key: string; readonly sentAt: number }>()
+  readonly #requested = new Map<Outcome, { readonly key: string; readonly sentAt: number }>()
   /** By key: the highest version that somebody knows of. */
   readonly #shown = new Map<string, number>()
 
@@ -60,7 +60,7 @@ class History {
     if (roll < 40) {
       const keys = dice.chance(0.3) ? KEYS.slice(0, 2) : [key]
       const outcome = roll < 30 ? world.read(key, from) : world.propose(keys, from)
-      this.#asked.set(outcome, { key, sentAt })
+      this.#requested.set(outcome, { key, sentAt })
       this.#outcomes.push(outcome)
       if (from === null) this.#plain.push(outcome)
     } else if (roll < 68) for (let count = dice.below(6); count >= 0; count -= 1) this.#hear(cache)
@@ -94,10 +94,10 @@ class History {
     if (heard === undefined) return
     if (heard instanceof Outcome) {
       this.#show(heard)
-      const [asked, [version = 0], { grant }] = [this.#asked.get(heard), heard.versions, heard]
-      if (asked === undefined || grant === undefined) return
-      trustedUntil.set(grant.holder, asked.sentAt + limits.nearWaitMs)
-      if (grant.keys.includes(true)) copies.set(asked.key, { version, holder: grant.holder })
+      const [requested, [version = 0], { grant }] = [this.#requested.get(heard), heard.versions, heard]
+      if (requested === undefined || grant === undefined) return
+      trustedUntil.set(grant.holder, requested.sentAt + limits.nearWaitMs)
+      if (grant.keys.includes(true)) copies.set(requested.key, { version, holder: grant.holder })
     } else if (heard.type === 'renewed') {
       if (trustedUntil.has(heard.holder)) trustedUntil.set(heard.holder, heard.renewal + limits.nearWaitMs)
     } else {

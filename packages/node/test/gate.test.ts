@@ -231,7 +231,7 @@ describe('holders', () => {
     const near = world.near()
     const parts = { service, nearClients: world.clients } as unknown as NearRequestsParts
     const requests = new NearRequests(near.client.connection, parts)
-    expect(requests.asker(true).remembers).toBe(false)
+    expect(requests.caller(true).remembers).toBe(false)
     const { grant } = world.read('k', Object.assign(near, { client: requests.client }))
     requests.receive({ type: 'renew', renewal: 1, reads: 0 })
     reads[0]?.refused('NOT_LEADER')

@@ -6,7 +6,7 @@ import type { Replica } from '../src/group/replica.ts'
 
 interface Course {
   /** When each voter was asked to take over, in ms after the beginning. */
-  readonly asked: readonly (readonly [voter: number, at: number])[]
+  readonly requested: readonly (readonly [voter: number, at: number])[]
   readonly endedAt: number
 }
 
@@ -14,7 +14,7 @@ interface Course {
 async function course(answer: (voter: number, at: number) => { leadsFrom: number } | null): Promise<Course> {
   let now = 0
   let leadsFrom: number | null = null
-  const asked: [number, number][] = []
+  const requested: [number, number][] = []
   const raft = {
     configuration: { voters: [1, 2, 3] },
     matchIndexOf: () => 9,
@@ -29,7 +29,7 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
       return leadsFrom === null
     },
     transferTo: (to: number) => {
-      asked.push([to, now])
+      requested.push([to, now])
       leadsFrom = answer(to, now)?.leadsFrom ?? null
     },
   } as unknown as Replica
@@ -41,23 +41,23 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
     },
   } as unknown as Runtime['timers']
   await handOver([{ replica }], { clock, timers })
-  return { asked, endedAt: now }
+  return { requested, endedAt: now }
 }
 
 it('goes on until somebody else leads: before that the vote of this node may be the one that is missing', async () => {
-  const { asked, endedAt } = await course((_, at) => ({ leadsFrom: at + 60 }))
-  expect(asked).toEqual([[2, 0]])
+  const { requested, endedAt } = await course((_, at) => ({ leadsFrom: at + 60 }))
+  expect(requested).toEqual([[2, 0]])
   expect(endedAt).toBe(60)
 })
 
 it('asks the next voter where the first does not take over', async () => {
-  const { asked, endedAt } = await course((voter, at) => (voter === 3 ? { leadsFrom: at } : null))
-  expect(asked.map(([voter]) => voter)).toEqual([2, 3])
+  const { requested, endedAt } = await course((voter, at) => (voter === 3 ? { leadsFrom: at } : null))
+  expect(requested.map(([voter]) => voter)).toEqual([2, 3])
   expect(endedAt).toBeLessThan(200)
 })
 
 it('ends where nobody takes over', async () => {
-  const { asked, endedAt } = await course(() => null)
-  expect(new Set(asked.map(([voter]) => voter))).toEqual(new Set([2, 3]))
+  const { requested, endedAt } = await course(() => null)
+  expect(new Set(requested.map(([voter]) => voter))).toEqual(new Set([2, 3]))
   expect(endedAt).toBeLessThan(500)
 })

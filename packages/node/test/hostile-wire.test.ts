@@ -250,10 +250,10 @@ async function client(world: World): Promise<TestClient> {
 
 async function reply(
   world: World,
-  ask: (client: TestClient) => ReturnType<TestClient['get']>,
+  sendRequest: (client: TestClient) => ReturnType<TestClient['get']>,
 ): Promise<ClientReply> {
   for (let attempts = ATTEMPTS; attempts > 0; attempts -= 1) {
-    const heard = await world.cluster.wait(ask(await client(world)))
+    const heard = await world.cluster.wait(sendRequest(await client(world)))
     if (codeOf(heard) !== 'refused NOT_LEADER') return heard
   }
   throw new Error(`nobody leads\n${world.cluster.describe()}`)

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { LevelGate } from '../src/access/level-gate.ts'
 
 it('asks once for it to be allowed, and says soon that a node is too old', async () => {
-  let [asked, nowMs] = [0, 0]
+  let [requested, nowMs] = [0, 0]
   const recordOf = (level: number) => ({ ...noPlan, plan: { ...noPlan.plan, level } })
   const plan = { record: recordOf(1) }
   const answers: OperationAnswer[] = [
@@ -14,17 +14,17 @@ it('asks once for it to be allowed, and says soon that a node is too old', async
   ]
   const gate = new LevelGate({
     plan,
-    router: { operate: async () => answers[asked++] ?? { ok: true, view: null } },
+    router: { operate: async () => answers[requested++] ?? { ok: true, view: null } },
     now: () => nowMs,
   })
   expect([gate.refusal(3), gate.refusal(3)]).toEqual(['not_ready', 'not_ready'])
-  expect(asked).toBe(1)
+  expect(requested).toBe(1)
   await new Promise(setImmediate)
   expect(gate.refusal(3)).toBe('not_ready')
   await new Promise(setImmediate)
-  expect([gate.refusal(3), asked]).toEqual(['MIXED_VERSIONS', 2])
+  expect([gate.refusal(3), requested]).toEqual(['MIXED_VERSIONS', 2])
   nowMs = 2_000
-  expect([gate.refusal(3), asked]).toEqual(['not_ready', 3])
+  expect([gate.refusal(3), requested]).toEqual(['not_ready', 3])
   expect(gate.refusal(1)).toBe(null)
   plan.record = recordOf(3)
   expect(gate.refusal(3)).toBe(null)

@@ -3,7 +3,7 @@ import { type Answer, encodeLockValue, type LockOutcome, type Result } from '@qu
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import { type KeeperTable, LockKeeper } from '../src/locks/lock-keeper.ts'
-import { LockAsker, type LockReply, TURN_MS } from '../src/locks/waiter.ts'
+import { LockConnection, type LockReply, TURN_MS } from '../src/locks/waiter.ts'
 import type { ReadRequest } from '../src/requests.ts'
 import { OverloadCounts } from '../src/overloads.ts'
 import { Refusals } from '../src/doors/native/refusals.ts'
@@ -22,9 +22,9 @@ class Scene {
   readonly reads: ReadRequest[] = []
   readonly proposals: Parameters<KeeperTable['propose']>[] = []
   readonly keeper: LockKeeper
-  readonly #asker = new LockAsker({ take: () => true, giveBack: () => {} })
+  readonly #connection = new LockConnection({ take: () => true, giveBack: () => {} })
   #lock = { version: 1, claim: claimOf(0) }
-  #questions = 0
+  #requests = 0
 
   constructor() {
     const { timers } = this.time
@@ -43,13 +43,13 @@ class Scene {
   }
 
   /** Returns the list that gets the answers to this question. */
-  ask(question: (reply: LockReply) => void): LockOutcome[] {
+  sendRequest(request: (reply: LockReply) => void): LockOutcome[] {
     const refusals = new Refusals(new OverloadCounts())
     const outcomes: LockOutcome[] = []
-    this.#questions += 1
-    question({
-      number: this.#questions,
-      asker: this.#asker,
+    this.#requests += 1
+    request({
+      number: this.#requests,
+      connection: this.#connection,
       answer: (outcome) => void outcomes.push(outcome),
       refuse: (code) => void outcomes.push({ type: 'refused', ...refusals.report(code), leader: null }),
       fail: (code, message) => void outcomes.push({ type: 'failed', ...refusals.report(code), message }),
@@ -59,7 +59,7 @@ class Scene {
 
   acquire(name: number): LockOutcome[] {
     const wish = { type: 'acquire', ...claimOf(name), place: name, waits: true } as const
-    return this.ask((reply) => this.keeper.acquire(wish, reply))
+    return this.sendRequest((reply) => this.keeper.acquire(wish, reply))
   }
 
   /** Answers the read at this place among those that are open, with the lock as it is now. */
@@ -82,7 +82,7 @@ class Scene {
   }
 
   async release(name: number): Promise<void> {
-    this.ask((reply) => this.keeper.release(claimOf(name).id, reply))
+    this.sendRequest((reply) => this.keeper.release(claimOf(name).id, reply))
     await this.time.run(1)
   }
 }
@@ -100,7 +100,7 @@ test('the questions of one turn share a read, so that a crowd leaves room for th
 
 test('a question that has not had its read is refused when the term ends', () => {
   const scene = new Scene()
-  const renewal = scene.ask((reply) => scene.keeper.renewAfterRead(1, reply))
+  const renewal = scene.sendRequest((reply) => scene.keeper.renewAfterRead(1, reply))
   scene.keeper.end('NOT_LEADER')
   expect(renewal).toMatchObject([{ type: 'refused', code: 'NOT_LEADER' }])
 })

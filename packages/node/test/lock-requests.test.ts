@@ -1,5 +1,5 @@
 // The door in front of the locks: rights, versions and the bound on waiters.
-import type { ErrorCode, LockAnswer, LockQuestion } from '@quorate/protocol'
+import type { ErrorCode, LockAnswer, LockRequest } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import type { Caller } from '../src/access/caller.ts'
 import { LockRequests, type LockRequestsParts } from '../src/doors/native/lock-requests.ts'
@@ -18,7 +18,7 @@ const writer = (prefix: string): Caller => ({
 })
 const about = { group: 1, key: text('jobs/a') }
 
-const acquire = (number: number): LockQuestion => ({
+const acquire = (number: number): LockRequest => ({
   ...about,
   number,
   type: 'acquire',
@@ -41,8 +41,8 @@ function openDoor(levelRefusal: ErrorCode | null = null): {
     1,
     0,
   )
-  const table: Pick<LockTable, 'ask'> = {
-    ask: (question, reply) => (question.type === 'acquire' ? keeper.acquire(question, reply) : undefined),
+  const table: Pick<LockTable, 'handle'> = {
+    handle: (request, reply) => (request.type === 'acquire' ? keeper.acquire(request, reply) : undefined),
   }
   const parts = {
     service: { levelRefusal: () => levelRefusal, shard: () => ({ locks: { table } }) },
@@ -62,8 +62,8 @@ function openDoor(levelRefusal: ErrorCode | null = null): {
 
 test('every question needs the right to write the key, and a waiter that loses the right leaves the queue', () => {
   const { door, keeper, answers } = openDoor()
-  const renew: LockQuestion = { ...about, number: 2, type: 'renew', token: 5 }
-  const release: LockQuestion = { ...about, number: 3, type: 'release', id: 'ab'.repeat(16) }
+  const renew: LockRequest = { ...about, number: 2, type: 'renew', token: 5 }
+  const release: LockRequest = { ...about, number: 3, type: 'release', id: 'ab'.repeat(16) }
   expect(door.receive([acquire(1), renew, release], writer('other/'))).toBe(false)
   expect(door.receive([acquire(4)], { ...writer('jobs/'), rights: new Set(['read']) })).toBe(false)
   expect(door.receive([acquire(5)], writer('jobs/'))).toBe(true)

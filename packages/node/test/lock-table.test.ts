@@ -27,7 +27,7 @@ function renewing() {
   const outcomes: (LockOutcome | string)[] = []
   const hear = (outcome: LockOutcome | string): void => void outcomes.push(outcome)
   const reply = { answer: hear, refuse: hear } as unknown as LockReply
-  table.renew([{ question: { type: 'renew', token: 7, number: 1, group: 1, key: KEY }, reply }], () => {})
+  table.renew([{ request: { type: 'renew', token: 7, number: 1, group: 1, key: KEY }, reply }], () => {})
   return { table, owner, outcomes, answerRead: () => reads[0]?.answers([]) }
 }
 

@@ -40,12 +40,12 @@ describe('the memory of a node', () => {
       fc.property(
         fc.integer({ min: baseBytes(true) + neededBytes(), max: 16 * GIB - 1 }),
         fc.option(fc.integer({ min: MIB, max: 64 * GIB }), { nil: undefined }),
-        (available, asked) => {
-          fc.pre(baseBytes(true) + neededBytes(asked) <= available)
-          const { entryBytesMax, changedBytesMax } = ownMemorySizes(container(available), asked)
+        (available, requested) => {
+          fc.pre(baseBytes(true) + neededBytes(requested) <= available)
+          const { entryBytesMax, changedBytesMax } = ownMemorySizes(container(available), requested)
           expect(320 * MIB + 1.35 * entryBytesMax + 5 * changedBytesMax).toBeLessThanOrEqual(available + 1)
           expect(entryBytesMax).toBeGreaterThan(0)
-          expect(asked ?? entryBytesMax).toBe(entryBytesMax)
+          expect(requested ?? entryBytesMax).toBe(entryBytesMax)
         },
       ),
     )

@@ -109,8 +109,8 @@ it('a node makes a few copies at a time, and ends those whose client is gone', a
   await begin(cluster, client)
   const gone = await cluster.client(leader.name)
   for (let count = 1; count < COPIES_MAX; count += 1) await begin(cluster, gone)
-  const question = { type: 'begin', group: 1, slots: all } as const
-  expect(await cluster.wait(client.copy(question))).toMatchObject({
+  const request = { type: 'begin', group: 1, slots: all } as const
+  expect(await cluster.wait(client.copy(request))).toMatchObject({
     code: 'OVERLOADED',
     message: expect.stringContaining('(admin_limit); wait') as string,
   })
@@ -128,8 +128,8 @@ it('no copy is open while a disk is low on space, as it keeps old files', async 
   await cluster.run(1_100)
   expect(await cluster.wait(client.copy({ type: 'next', copy }))).toMatchObject({ code: 'DISK_FULL' })
   const present = await cluster.client((await cluster.served()).name)
-  const question = { type: 'begin', group: 1, slots: all } as const
-  expect(await cluster.wait(present.copy(question))).toMatchObject({ type: 'refused', code: 'DISK_FULL' })
+  const request = { type: 'begin', group: 1, slots: all } as const
+  expect(await cluster.wait(present.copy(request))).toMatchObject({ type: 'refused', code: 'DISK_FULL' })
 })
 
 it('a node that stops ends its copies first', async () => {

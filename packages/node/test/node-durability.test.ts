@@ -21,9 +21,9 @@ describe('acknowledgement', () => {
     const machine = cluster.machine('n1')
     const client = await leaderWithClient(cluster)
     machine.disk.syncLatencyMs = [400, 400]
-    const asked = cluster.time.nowMs
+    const requested = cluster.time.nowMs
     expect(written(await cluster.wait(client.set('a', '1')))).toBe(true)
-    expect(cluster.time.nowMs - asked).toBeGreaterThanOrEqual(400)
+    expect(cluster.time.nowMs - requested).toBeGreaterThanOrEqual(400)
     let early: ClientReply | null = null
     void client.set('b', '2').then((reply) => {
       early = reply
@@ -88,9 +88,9 @@ describe('acknowledgement', () => {
     const [away] = cluster.followers()
     away?.crash({ powerLoss: false })
     leader.disk.syncLatencyMs = [900, 900]
-    const asked = cluster.time.nowMs
+    const requested = cluster.time.nowMs
     expect(written(await cluster.wait(client.set('a', '1')))).toBe(true)
-    expect(cluster.time.nowMs - asked).toBeGreaterThanOrEqual(900)
+    expect(cluster.time.nowMs - requested).toBeGreaterThanOrEqual(900)
   })
 })
 
@@ -100,7 +100,7 @@ describe('a disk that fails', () => {
     const client = await leaderWithClient(cluster)
     const leader = await cluster.served()
     leader.disk.failNext('sync', 1, 'EIO')
-    const before = client.asked.size
+    const before = client.requested.size
     void client.set('a', '1')
     await cluster.until('the node halted', () => leader.halted !== null)
     expect(leader.halted?.message).toContain('EIO')

@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
-import { ask, hosts, isOpen, namesOf, settled } from './support/members.ts'
+import { sendRequest, hosts, isOpen, namesOf, settled } from './support/members.ts'
 
 // Virtual time costs real time where many share a machine.
 vi.setConfig({ testTimeout: 240_000 })
@@ -192,7 +192,7 @@ it('a node can be removed while another member of the meta group is lost, and no
   if (dead === undefined || leaving === undefined) throw new Error('no spare nodes')
   dead.crash({ powerLoss: false })
   await cluster.run(10_000)
-  await ask(cluster, (leader) => leader.node?.removeNode(leaving.name))
+  await sendRequest(cluster, (leader) => leader.node?.removeNode(leaving.name))
   await cluster.until('it is out of the map', () => cluster.leader(0)?.status()?.nodes.length === 4)
   // Three sound members are enough, so that the lost one goes as well. Then nothing changes any more.
   const rest = cluster.machines.filter((one) => one !== dead && one !== leaving)

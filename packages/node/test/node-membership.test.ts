@@ -2,7 +2,17 @@
 import { describe, expect, it, vi } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import { clientAddress, type Machine } from './support/machine.ts'
-import { ask, assign, equal, hosts, isIn, isOpen, refusal, rowsOf, settled } from './support/members.ts'
+import {
+  sendRequest,
+  assign,
+  equal,
+  hosts,
+  isIn,
+  isOpen,
+  refusal,
+  rowsOf,
+  settled,
+} from './support/members.ts'
 import { Writer } from './support/writer.ts'
 
 // Virtual time costs real time, more of it on a busy machine.
@@ -28,7 +38,7 @@ describe('a cluster of three', () => {
       await settled(cluster, writer.group, ['n3', 'n4', 'n5'])
     }
     for (const name of ['n1', 'n2']) {
-      await ask(cluster, (leader) => leader.node?.removeNode(name))
+      await sendRequest(cluster, (leader) => leader.node?.removeNode(name))
       await cluster.until(`${name} is removed`, () => cluster.machine(name).halted !== null, 60_000)
       expect(cluster.machine(name).halted?.message).toContain('removed')
       // The removed node has deleted its rows, and its part of the log.
@@ -67,24 +77,24 @@ describe('a change of members', () => {
     const { cluster } = await loaded()
     const leader = cluster.leader(0)
     const other = cluster.machines.find((machine) => machine !== leader)
-    const asked = async (machine: Machine | null | undefined, nodes: string[]): Promise<string> =>
+    const requested = async (machine: Machine | null | undefined, nodes: string[]): Promise<string> =>
       cluster.wait(refusal(machine?.node?.changeMembership(1, nodes)))
-    expect(await asked(other, ['n1', 'n2', 'n4'])).toBe('NOT_LEADER')
-    expect(await asked(leader, ['n1', 'n9'])).toBe('UNKNOWN_NODE')
-    expect(await asked(leader, ['n1', 'n1'])).toBe('DUPLICATE_NODE')
-    expect(await asked(leader, [])).toBe('NO_NODES')
-    expect(await asked(leader, ['n3', 'n2', 'n1'])).toBe('NOTHING_TO_DO')
+    expect(await requested(other, ['n1', 'n2', 'n4'])).toBe('NOT_LEADER')
+    expect(await requested(leader, ['n1', 'n9'])).toBe('UNKNOWN_NODE')
+    expect(await requested(leader, ['n1', 'n1'])).toBe('DUPLICATE_NODE')
+    expect(await requested(leader, [])).toBe('NO_NODES')
+    expect(await requested(leader, ['n3', 'n2', 'n1'])).toBe('NOTHING_TO_DO')
     expect(await cluster.wait(refusal(leader?.node?.removeNode(leader.name)))).toBe('HOSTS_SHARDS')
     const away = cluster.machines.filter((machine) => machine !== leader).slice(0, 1)
     for (const machine of away) machine.crash({ powerLoss: false })
     await cluster.run(1_000)
     // A group of this node and a dead one could do nothing.
-    expect(await asked(leader, [leader?.name ?? '', ...away.map((machine) => machine.name)])).toBe(
+    expect(await requested(leader, [leader?.name ?? '', ...away.map((machine) => machine.name)])).toBe(
       'NO_LIVE_QUORUM',
     )
     for (const machine of away) machine.start()
-    expect(await asked(leader, ['n1', 'n2', 'n4'])).toBe('accepted')
-    expect(await asked(leader, ['n2', 'n3', 'n4'])).toBe('CHANGE_OPEN')
+    expect(await requested(leader, ['n1', 'n2', 'n4'])).toBe('accepted')
+    expect(await requested(leader, ['n2', 'n3', 'n4'])).toBe('CHANGE_OPEN')
     await settled(cluster, 1, ['n1', 'n2', 'n4'])
   })
 
@@ -125,7 +135,7 @@ describe('a change of members', () => {
       { group: 1, id: change, cancelled: false, step: 'catching up' },
     ])
     const used = cluster.machines.flatMap((machine) => machine.shard(1)?.incarnation ?? [])
-    await ask(cluster, (leader) => leader.node?.cancelMembershipChange(1, change))
+    await sendRequest(cluster, (leader) => leader.node?.cancelMembershipChange(1, change))
     await settled(cluster, 1, ['n1', 'n2', 'n3'])
     await writer.more(10)
     fourth.start()
@@ -169,9 +179,9 @@ describe('a change of members', () => {
     await settled(cluster, 1, ['n2'])
     expect(cluster.leader(1)?.name).toBe('n2')
     await cluster.until('the old replica is gone', () => first.saw('replica_removed').length === 1)
-    const asking = await cluster.client('n1')
+    const requester = await cluster.client('n1')
     const refused = { type: 'refused', code: 'NOT_LEADER', leader: clientAddress('n2') }
-    expect(await cluster.wait(asking.get('k0'))).toMatchObject(refused)
+    expect(await cluster.wait(requester.get('k0'))).toMatchObject(refused)
     await writer.more(10)
     await writer.stop()
     expect(await writer.lost()).toEqual([])
@@ -181,8 +191,8 @@ describe('a change of members', () => {
     const { cluster, writer } = await loaded()
     const leader = cluster.leader(0)
     cluster.isolate(leader?.name ?? '')
-    const asked = refusal(leader?.node?.changeMembership(1, [leader.name]))
-    expect(await cluster.wait(asked, 60_000)).toMatch(/^(UNKNOWN|NO_LIVE_QUORUM|NOT_LEADER)$/)
+    const requested = refusal(leader?.node?.changeMembership(1, [leader.name]))
+    expect(await cluster.wait(requested, 60_000)).toMatch(/^(UNKNOWN|NO_LIVE_QUORUM|NOT_LEADER)$/)
     await cluster.until(
       'the others have a leader of their own',
       () => cluster.leader(0) !== leader && cluster.leader(0) !== null,

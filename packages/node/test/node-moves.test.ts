@@ -149,11 +149,11 @@ describe('a drained node', () => {
     const dead = spare(cluster, 1)
     dead.crash({ powerLoss: true })
     const rest = FIVE.slice(0, 4).filter((name) => name !== dead.name)
-    const [asked = ''] = rest
+    const [requested = ''] = rest
     await cluster.run(1_000)
-    await change(cluster, asked, { drain: [dead.name] })
+    await change(cluster, requested, { drain: [dead.name] })
     for (const group of [0, 1, 2]) await settled(cluster, group, rest)
-    const { nodes } = await viewAt(cluster, asked, { do: 'remove', node: dead.name })
+    const { nodes } = await viewAt(cluster, requested, { do: 'remove', node: dead.name })
     expect(nodes.map(({ name }) => name).toSorted()).toEqual(rest)
   })
 

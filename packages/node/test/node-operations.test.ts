@@ -111,8 +111,8 @@ describe('an operation', () => {
     machine.crash({ powerLoss: false })
     machine.start()
     await cluster.until('it runs', () => machine.started)
-    const asked = machine.node?.operate({ do: 'view' }) ?? Promise.reject(new Error('it does not run'))
-    expect(await cluster.wait(asked)).toMatchObject({ ok: true, view: { copies: 3 } })
+    const requested = machine.node?.operate({ do: 'view' }) ?? Promise.reject(new Error('it does not run'))
+    expect(await cluster.wait(requested)).toMatchObject({ ok: true, view: { copies: 3 } })
   })
 
   it('that changes what the cluster keeps is refused soon where a shard has no leader to say what would go', async () => {
@@ -155,8 +155,8 @@ describe('an operation', () => {
     expect(await viewAt(cluster, 'n2', preview)).toMatchObject({ paused: true })
     expect((await viewAt(cluster, 'n2', { do: 'view', onlyLooks: true })).paused).toBe(false)
     // What is said of a token that is not there tells which ones are.
-    const asks = { do: 'view', onlyLooks: true, change: { tokens: { revoke: ['web'] } } } as const
-    expect(await operate(cluster, 'n2', asks)).toMatchObject({ ok: false, code: 'NOT_ALLOWED' })
+    const viewRequest = { do: 'view', onlyLooks: true, change: { tokens: { revoke: ['web'] } } } as const
+    expect(await operate(cluster, 'n2', viewRequest)).toMatchObject({ ok: false, code: 'NOT_ALLOWED' })
   })
 
   it('gives a token: the node knows its name, its rights and when it was last used', async () => {

@@ -16,13 +16,13 @@ async function started(options: ConstructorParameters<typeof TestCluster>[0]): P
   return cluster
 }
 
-async function asked(cluster: TestCluster, node: string, operation: Operation): Promise<OperationAnswer> {
+async function requested(cluster: TestCluster, node: string, operation: Operation): Promise<OperationAnswer> {
   const client = await cluster.client(node)
   return cluster.wait(client.operate(operation), 60_000)
 }
 
 async function viewAt(cluster: TestCluster, node: string, operation?: Operation): Promise<ClusterView> {
-  const answer = await asked(cluster, node, operation ?? { do: 'view' })
+  const answer = await requested(cluster, node, operation ?? { do: 'view' })
   if (!answer.ok || answer.view === null) throw new Error(JSON.stringify(answer))
   return answer.view
 }
@@ -68,10 +68,10 @@ describe('an operation', () => {
       cluster.isolate(name)
       // By then it has given up the connections of all others.
       await cluster.run(8_000)
-      expect(await asked(cluster, name, { do: 'view' })).toMatchObject({ ok: false, code: 'NO_LEADER' })
+      expect(await requested(cluster, name, { do: 'view' })).toMatchObject({ ok: false, code: 'NO_LEADER' })
       cluster.heal()
       await cluster.run(2_000)
-      expect(codeOf(await asked(cluster, name, { do: 'view' }))).toBe('ok')
+      expect(codeOf(await requested(cluster, name, { do: 'view' }))).toBe('ok')
     }
   })
 

@@ -98,15 +98,17 @@ describe('requests', () => {
     const second = await cluster.client(name)
     await cluster.wait(second.open())
     const random = createSeededRandom(5)
-    const asked: Promise<string | null>[] = []
+    const requested: Promise<string | null>[] = []
     for (let at = 0; at < 150; at += 1) {
       const client = random.next() < 0.5 ? first : second
       const key = `k${Math.floor(random.next() * 20)}`
       // Each value begins with its key, which shows whether a reply went to the wrong request.
       if (random.next() < 0.4)
-        asked.push(client.set(key, `${key} ${at}`).then((reply) => (written(reply) ? null : codeOf(reply))))
+        requested.push(
+          client.set(key, `${key} ${at}`).then((reply) => (written(reply) ? null : codeOf(reply))),
+        )
       else
-        asked.push(
+        requested.push(
           client.get(key).then((reply) => {
             const value = valueIn(reply)
             return value === null || value.startsWith(`${key} `) ? null : `${value} for ${key}`
@@ -114,7 +116,7 @@ describe('requests', () => {
         )
       if (random.next() < 0.3) await cluster.run(1)
     }
-    expect((await cluster.wait(Promise.all(asked))).filter((wrong) => wrong !== null)).toEqual([])
+    expect((await cluster.wait(Promise.all(requested))).filter((wrong) => wrong !== null)).toEqual([])
     expect([...first.notAnsweredOnce(), ...second.notAnsweredOnce()]).toEqual([])
   })
 
@@ -206,14 +208,14 @@ describe('linearizable reads', () => {
     const old = await cluster.served()
     cluster.isolate(old.name)
     const replies: ClientReply[] = []
-    const ask = (): void => void client.get('a').then((reply) => replies.push(reply))
-    ask()
+    const sendRequest = (): void => void client.get('a').then((reply) => replies.push(reply))
+    sendRequest()
     await cluster.until('another leads', () => cluster.leader() !== null && cluster.leader() !== old)
-    ask()
+    sendRequest()
     const now = await cluster.client(cluster.leader()?.name ?? '')
     await cluster.wait(now.open())
     expect(written(await cluster.wait(now.set('a', 'new')))).toBe(true)
-    ask()
+    sendRequest()
     await cluster.until('the old leader has answered', () => replies.length === 3)
     cluster.heal()
     await cluster.run(2_000)

@@ -73,18 +73,18 @@ async function read({ cluster, client }: Started, times: number): Promise<number
 
 it('asks one of two followers', async () => {
   const world = await started()
-  const asked = new Map<string, number>()
+  const requested = new Map<string, number>()
   const types = new Set<PeerFrame['type']>(['heartbeat'])
   world.cluster.hub.setFault((from, to, bytes) => {
     const isPeer = [from, to].every((one) => world.cluster.options.names.includes(one))
     if (isPeer && from === world.leader.name && types.has(decodePeerFrame(bytes).type))
-      asked.set(to, (asked.get(to) ?? 0) + 1)
+      requested.set(to, (requested.get(to) ?? 0) + 1)
     return [1]
   })
   const begunMs = world.cluster.time.nowMs
   await read(world, 100)
   const ticks = Math.ceil((world.cluster.time.nowMs - begunMs) / 50) + 1
-  const total = [...asked.values()].reduce((sum, count) => sum + count, 0)
+  const total = [...requested.values()].reduce((sum, count) => sum + count, 0)
   expect(total).toBeGreaterThanOrEqual(100)
   // Twice as many if each read asked both.
   expect(total).toBeLessThanOrEqual(100 + 2 * ticks)

@@ -7,10 +7,10 @@ import { CAPACITY, CAPACITY_ALONE, QUANTUM } from '../src/shares/scheduler.ts'
 import { PERIOD_MS } from '../src/shares/shares.ts'
 import { bareShares } from './support/bare-shares.ts'
 
-interface Asked {
+interface Submission {
   readonly client: RequestQueue
   readonly cost: number
-  readonly askedAt: number
+  readonly requestedAt: number
   readonly ends: ('begun' | 'refused')[]
   period: number
 }
@@ -18,10 +18,10 @@ interface Asked {
 /** The shares with their clock, and a record of all that they did. */
 class Bench {
   now = 0
-  readonly asked: Asked[] = []
-  readonly begun: Asked[] = []
+  readonly requested: Submission[] = []
+  readonly begun: Submission[] = []
   /** The requests that have begun and not ended, oldest first. */
-  readonly open: Asked[] = []
+  readonly open: Submission[] = []
   readonly #turn = new Set<() => void>()
   readonly shares = bareShares({ now: () => this.now, turn: { at: (_, work) => void this.#turn.add(work) } })
 
@@ -35,25 +35,25 @@ class Bench {
     return client
   }
 
-  ask(client: RequestQueue, cost: number, bytes = 0): Asked {
-    const asked: Asked = { client, cost, askedAt: this.now, ends: [], period: -1 }
-    this.asked.push(asked)
+  sendRequest(client: RequestQueue, cost: number, bytes = 0): Submission {
+    const requested: Submission = { client, cost, requestedAt: this.now, ends: [], period: -1 }
+    this.requested.push(requested)
     const begin = (): void => {
-      asked.period = client.share.begin(cost)
-      asked.ends.push('begun')
-      this.begun.push(asked)
-      this.open.push(asked)
+      requested.period = client.share.begin(cost)
+      requested.ends.push('begun')
+      this.begun.push(requested)
+      this.open.push(requested)
     }
-    const refuse = (): void => void asked.ends.push('refused')
+    const refuse = (): void => void requested.ends.push('refused')
     if (client.share.mayBegin(cost)) begin()
     else if (client.admits(bytes)) client.add({ cost, bytes, since: this.now, begin, refuse })
     else refuse()
-    return asked
+    return requested
   }
 
   /** Makes the clients active, so that none of them is alone. */
   greet(...clients: RequestQueue[]): void {
-    for (const client of clients) this.ask(client, 1)
+    for (const client of clients) this.sendRequest(client, 1)
     while (this.open.length > 0) this.answer()
     this.begun.length = 0
   }
@@ -93,16 +93,16 @@ it('each request begins or is refused once, in the order of its client, and none
     fc.property(fc.array(step, { maxLength: 150, size: 'max' }), (steps) => {
       const bench = new Bench()
       const clients = [null, null, 'a', 'a', 'b'].map((token) => bench.join(token))
-      const waiting = (): Asked[] => bench.asked.filter(({ ends }) => ends.length === 0)
+      const waiting = (): Submission[] => bench.requested.filter(({ ends }) => ends.length === 0)
       for (const next of steps) {
         const client = clients['who' in next ? next.who : 0]
         assert(client !== undefined)
-        if (next.do === 'ask') bench.ask(client, next.cost, next.large ? BACKLOG_BYTES / 5 : 0)
+        if (next.do === 'ask') bench.sendRequest(client, next.cost, next.large ? BACKLOG_BYTES / 5 : 0)
         else if (next.do === 'answer') bench.answer(next.at)
         else if (next.do === 'token') client.share.useToken(next.name)
         else if (next.do === 'pass') {
           bench.pass(next.ms)
-          assert(waiting().every(({ askedAt }) => bench.now - askedAt < WAIT_MS_MAX))
+          assert(waiting().every(({ requestedAt }) => bench.now - requestedAt < WAIT_MS_MAX))
         } else {
           client.close()
           clients[next.who] = bench.join()
@@ -111,11 +111,11 @@ it('each request begins or is refused once, in the order of its client, and none
         assert(waiting().length === 0 || sum(bench.open) >= CAPACITY)
       }
       while (bench.open.length > 0) bench.answer()
-      assert(bench.asked.every(({ ends }) => ends.length === 1))
+      assert(bench.requested.every(({ ends }) => ends.length === 1))
       for (const client of new Set(bench.begun.map((one) => one.client))) {
         const places = bench.begun
           .filter((one) => one.client === client)
-          .map((one) => bench.asked.indexOf(one))
+          .map((one) => bench.requested.indexOf(one))
         expect(places).toEqual(places.toSorted((one, other) => one - other))
       }
     }),
@@ -123,14 +123,14 @@ it('each request begins or is refused once, in the order of its client, and none
 })
 
 it('however many connections ask, at most twice the capacity and one request are under way', () => {
-  const asks = fc.array(fc.tuple(fc.nat(39), anyCost, fc.boolean()), { maxLength: 300, size: 'max' })
+  const requests = fc.array(fc.tuple(fc.nat(39), anyCost, fc.boolean()), { maxLength: 300, size: 'max' })
   fc.assert(
-    fc.property(asks, (steps) => {
+    fc.property(requests, (steps) => {
       const bench = new Bench()
       const clients = Array.from({ length: 40 }, (_, at) => bench.join(at < 3 ? `${at}` : null))
       bench.greet(...clients)
       for (const [at, cost, isAnswered] of steps) {
-        bench.ask(clients[at], cost)
+        bench.sendRequest(clients[at], cost)
         if (isAnswered) bench.answer()
         assert(sum(bench.open) - Math.max(0, ...bench.open.map((one) => one.cost)) < 2 * CAPACITY)
       }
@@ -141,8 +141,8 @@ it('however many connections ask, at most twice the capacity and one request are
 it('nothing waits while the port has room, whoever else asks', () => {
   const bench = new Bench()
   const [busy, light] = [bench.join(), bench.join()]
-  for (let cost = 0; cost < CAPACITY; cost += 16) bench.ask(cost % 1_024 === 0 ? light : busy, 16)
-  expect(bench.begun).toEqual(bench.asked)
+  for (let cost = 0; cost < CAPACITY; cost += 16) bench.sendRequest(cost % 1_024 === 0 ? light : busy, 16)
+  expect(bench.begun).toEqual(bench.requested)
   expect(bench.shares.measures).toEqual({ waiting: 0, tokens: [] })
 })
 
@@ -150,7 +150,7 @@ it('a client that is alone may have more under way, until another asks, and agai
   const bench = new Bench()
   const [busy, light] = [bench.join(), bench.join()]
   const taken = (): number => {
-    for (let count = 0; count < 100; count += 1) bench.ask(busy, 1_024)
+    for (let count = 0; count < 100; count += 1) bench.sendRequest(busy, 1_024)
     const cost = sum(bench.open)
     while (bench.open.length > 0) bench.answer()
     return cost
@@ -167,10 +167,10 @@ it('small requests pass a full port, but a token gains no more than its part by 
   const bench = new Bench()
   const [shop, many] = [bench.join('shop'), Array.from({ length: 256 }, () => bench.join('batch'))]
   bench.greet(shop, ...many)
-  for (let round = 0; round < 20; round += 1) for (const client of many) bench.ask(client, 8)
+  for (let round = 0; round < 20; round += 1) for (const client of many) bench.sendRequest(client, 8)
   expect(sum(bench.open)).toBeLessThanOrEqual(1.5 * CAPACITY)
   const before = sum(bench.open)
-  for (let count = 0; count < 1_000; count += 1) bench.ask(shop, 8)
+  for (let count = 0; count < 1_000; count += 1) bench.sendRequest(shop, 8)
   expect(sum(bench.open) - before).toBe(CAPACITY / 2)
 })
 
@@ -183,12 +183,13 @@ it('while they wait, tokens are served alike, and so are the clients of a token'
       // Each client has more than its part under way, so that all its further requests wait for their turn.
       for (const client of clients) client.share.begin(CAPACITY / 2)
       for (const [at, client] of clients.entries())
-        for (let cost = 0; cost < 10 * CAPACITY; cost += costs[at] ?? 1) bench.ask(client, costs[at] ?? 1)
+        for (let cost = 0; cost < 10 * CAPACITY; cost += costs[at] ?? 1)
+          bench.sendRequest(client, costs[at] ?? 1)
       for (const client of clients) client.share.end(CAPACITY / 2, 1)
       while (sum(bench.begun) < 16 * CAPACITY)
         for (let open = bench.open.length + 1; open > 0; open -= 1) bench.answer()
       const [one = 0, ...eight] = clients.map((client) =>
-        sum(bench.begun.filter((asked) => asked.client === client)),
+        sum(bench.begun.filter((requested) => requested.client === client)),
       )
       expect(one / sum(bench.begun)).toBeGreaterThan(0.4)
       expect(Math.min(...eight) / Math.max(...eight)).toBeGreaterThan(0.5)
@@ -201,8 +202,8 @@ it('a request that is larger than its part waits for one request of another toke
   const bench = new Bench()
   const [shop, many] = [bench.join('shop'), Array.from({ length: 50 }, () => bench.join('batch'))]
   bench.greet(shop, ...many)
-  for (const client of [...many, ...many]) bench.ask(client, CAPACITY)
-  const large = bench.ask(shop, CAPACITY)
+  for (const client of [...many, ...many]) bench.sendRequest(client, CAPACITY)
+  const large = bench.sendRequest(shop, CAPACITY)
   bench.answer()
   bench.answer()
   expect(large.ends).toEqual(['begun'])
@@ -212,9 +213,9 @@ it('a full backlog refuses the client that has filled it, and not the others', (
   const bench = new Bench()
   const [greedy, other] = [bench.join(), bench.join()]
   bench.greet(greedy, other)
-  const asked = Array.from({ length: 6 }, () => bench.ask(greedy, CAPACITY, BACKLOG_BYTES / 4))
-  expect(asked.map(({ ends }) => ends)).toEqual([['begun'], [], [], [], [], ['refused']])
-  expect(bench.ask(other, CAPACITY, BACKLOG_BYTES / 4).ends).toEqual([])
+  const requested = Array.from({ length: 6 }, () => bench.sendRequest(greedy, CAPACITY, BACKLOG_BYTES / 4))
+  expect(requested.map(({ ends }) => ends)).toEqual([['begun'], [], [], [], [], ['refused']])
+  expect(bench.sendRequest(other, CAPACITY, BACKLOG_BYTES / 4).ends).toEqual([])
 })
 
 it.each([
@@ -224,8 +225,8 @@ it.each([
   const bench = new Bench()
   const [greedy, light] = [bench.join('batch'), bench.join('shop')]
   for (let ms = 0; ms < 3_000; ms += 50) {
-    for (let count = 0; count < 10; count += 1) bench.ask(greedy, CAPACITY)
-    if (hasCompany) bench.ask(light, 1)
+    for (let count = 0; count < 10; count += 1) bench.sendRequest(greedy, CAPACITY)
+    if (hasCompany) bench.sendRequest(light, 1)
     bench.pass(50)
   }
   expect(greedy.share.heldMs).toBeGreaterThan(2_900)

@@ -333,7 +333,7 @@ function countViews(world: ScrubWorld, opened: (group: number) => void = () => {
 }
 
 /** Counts the pages that have been asked for. */
-function countPages(world: ScrubWorld, asked: () => void = () => {}): () => number {
+function countPages(world: ScrubWorld, requested: () => void = () => {}): () => number {
   let pages = 0
   const openSnapshot = world.store.openSnapshot.bind(world.store)
   world.store.openSnapshot = (group, generation) => {
@@ -341,7 +341,7 @@ function countPages(world: ScrubWorld, asked: () => void = () => {}): () => numb
     return {
       next: (maxBytes) => {
         pages += 1
-        asked()
+        requested()
         return view.next(maxBytes)
       },
       seek: (place) => view.seek(place),

@@ -200,7 +200,7 @@ describe('slots that move between shards', () => {
       const send = world.send.bind(world)
       let isHeld = false
       world.send = (from, to, frame) => {
-        if (isHeld || frame.type !== 'slotRequest' || frame.question.type !== 'freeze')
+        if (isHeld || frame.type !== 'slotRequest' || frame.request.type !== 'freeze')
           return send(from, to, frame)
         isHeld = true
         // The next leader has something to copy or to delete again, and no room for it.
@@ -234,7 +234,7 @@ describe('slots that move between shards', () => {
     const send = world.send.bind(world)
     world.send = (from, to, frame) => {
       const isSlow = isFrozen && from === next && frame.type === 'slotRequest'
-      if (isSlow && (frame.question.type === 'sizes' || frame.question.type === 'versions'))
+      if (isSlow && (frame.request.type === 'sizes' || frame.request.type === 'versions'))
         world.time.timers.after(240, () => send(from, to, frame))
       else send(from, to, frame)
     }

@@ -13,9 +13,9 @@ function raise(state: SlotState, changesTo: SlotState = state) {
     moving: { leads: true },
     state: {
       lastVersion: 3,
-      slotsIn: (asked: SlotState) => [
-        ...(asked === 'owned' ? [5] : []),
-        ...(asked === (isWritten ? changesTo : state) ? [6] : []),
+      slotsIn: (requested: SlotState) => [
+        ...(requested === 'owned' ? [5] : []),
+        ...(requested === (isWritten ? changesTo : state) ? [6] : []),
       ],
     },
     write: (_: unknown, __: unknown, { answers }: { answers: (given: never[]) => void }) => {

@@ -36,7 +36,7 @@ class FakeNode {
 
   /** Lets two feeds ask for a wave, and returns after how many ms both got it. */
   pause(load: number): number {
-    const askedAt = this.#now
+    const requestedAt = this.#now
     const feeds = [(): void => {}, (): void => {}]
     for (const feed of feeds) this.#pace.soon(feed)
     while (this.#timer !== null) {
@@ -44,7 +44,7 @@ class FakeNode {
       this.#timer.fire()
     }
     expect(this.#endOfTurn.splice(0)).toEqual(feeds)
-    return this.#now - askedAt
+    return this.#now - requestedAt
   }
 }
 

@@ -98,8 +98,8 @@ class Leader {
   /** Returns a leader whose shard is watched, with an open stream of `a:`. */
   static async watched(credit?: number): Promise<Leader> {
     const leader = new Leader()
-    expect(await leader.ask()).toEqual(['OVERLOADED'])
-    expect(await leader.ask(credit)).toEqual(['begun'])
+    expect(await leader.sendRequest()).toEqual(['OVERLOADED'])
+    expect(await leader.sendRequest(credit)).toEqual(['begun'])
     return leader
   }
 
@@ -138,7 +138,7 @@ class Leader {
     })
   }
 
-  ask(credit = 1_000_000, stream = 1): Promise<string[]> {
+  sendRequest(credit = 1_000_000, stream = 1): Promise<string[]> {
     const filter = { key: bytesOf('a:'), isPrefix: true, renewals: false }
     this.requests.receive({ type: 'watch', stream, group, filter, origin: this.origin, credit }, reader('a'))
     return this.heard()
@@ -166,12 +166,12 @@ test('a stream ends when its credit is used up or its client does not read, and 
   expect(await leader.heard()).toEqual(['set a:1'])
   leader.set('a:2')
   expect(await leader.heard()).toEqual(['more'])
-  expect(await leader.ask()).toEqual(['begun', 'set a:2'])
+  expect(await leader.sendRequest()).toEqual(['begun', 'set a:2'])
   leader.wire.bufferedBytes = 9 * 2 ** 20
   leader.set('a:3')
   expect(await leader.heard()).toEqual(['OVERLOADED'])
   leader.wire.bufferedBytes = 0
-  expect(await leader.ask()).toEqual(['begun', 'set a:3'])
+  expect(await leader.sendRequest()).toEqual(['begun', 'set a:3'])
   expect(leader.watches.counts).toMatchObject({ streams: 1, changes: 3, gaps: 0 })
 })
 
@@ -181,7 +181,7 @@ test('the window keeps to its bytes, and a stream that is further behind gets a 
   const value = new Uint8Array(limits.valueBytes)
   for (let bytes = 0; bytes <= WINDOWS_BYTES; bytes += value.length) leader.set('b', value)
   expect(leader.watches.counts.windowBytes).toBeLessThanOrEqual(WINDOWS_BYTES)
-  expect(await leader.ask()).toEqual(['gap'])
+  expect(await leader.sendRequest()).toEqual(['gap'])
   expect(leader.watches.counts).toMatchObject({ streams: 0, gaps: 1 })
 })
 
@@ -190,7 +190,7 @@ test('the window outlives its last watcher by five minutes, and then the shard p
   leader.requests.close()
   leader.set('a:1')
   await leader.heard(WINDOW_MS - 2_000)
-  expect(await leader.ask()).toEqual(['begun', 'set a:1'])
+  expect(await leader.sendRequest()).toEqual(['begun', 'set a:1'])
   leader.requests.close()
   await leader.heard(WINDOW_MS + 3_000)
   expect([leader.state.isWatched, leader.watch.wantsChanges, leader.watches.counts.windowBytes]).toEqual([
@@ -199,16 +199,16 @@ test('the window outlives its last watcher by five minutes, and then the shard p
     0,
   ])
   leader.set('a:2')
-  expect([await leader.ask(), await leader.ask()]).toEqual([['OVERLOADED'], ['gap']])
+  expect([await leader.sendRequest(), await leader.sendRequest()]).toEqual([['OVERLOADED'], ['gap']])
 })
 
 test('a recovery is a gap, and so is a position that the leader has not reached', async () => {
   const leader = await Leader.watched()
   const slots = [0]
   leader.append({ kind: 'move', group, step: 'fence', move: 9, slots, seals: [], lastVersion: 0, clock: 0 })
-  expect([await leader.heard(), await leader.ask()]).toEqual([['gap'], ['gap']])
+  expect([await leader.heard(), await leader.sendRequest()]).toEqual([['gap'], ['gap']])
   leader.origin = { type: 'after', version: leader.state.lastVersion + 1, index: 1 }
-  expect(await leader.ask()).toEqual(['gap'])
+  expect(await leader.sendRequest()).toEqual(['gap'])
 })
 
 test('a value that a placeholder replaces is gone, and the placeholder itself is no news', async () => {
@@ -250,7 +250,7 @@ test('a stream needs the right to read its prefix, for as long as it is open', a
 test('a node refuses a stream beyond its limit', async () => {
   const leader = await Leader.watched()
   leader.watches.counts.streams = limits.watchStreams
-  expect(await leader.ask(1, 2)).toEqual(['full'])
+  expect(await leader.sendRequest(1, 2)).toEqual(['full'])
   expect(leader.overloads.byReason.watch_limit).toBe(1)
 })
 

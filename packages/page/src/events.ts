@@ -22,7 +22,7 @@ export function mergeEvents(
 const OVERLAP_MS = 5000
 
 /** Returns the time from which on the nodes are asked next; empty for all that they remember. */
-export const askedSince = ([newest]: readonly LoggedEvent[]): string =>
+export const nextQuerySince = ([newest]: readonly LoggedEvent[]): string =>
   newest === undefined ? '' : new Date(Date.parse(newest.time) - OVERLAP_MS).toISOString()
 
 export const keyOf = (event: LoggedEvent): string => JSON.stringify(event)

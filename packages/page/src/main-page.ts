@@ -1,11 +1,11 @@
 // The page: it asks its server for a picture of the cluster, shows it, and asks again, as long as somebody looks.
 import { render } from 'preact'
 import { type Moment, remember } from './curves.ts'
-import { askedSince, mergeEvents } from './events.ts'
+import { nextQuerySince, mergeEvents } from './events.ts'
 import { html, type Markup } from './html.ts'
 import type { Picture } from './picture.ts'
 import type { LoggedEvent } from './reports.ts'
-import { askEvents, askPicture, type Answer, keepToken, order } from './server.ts'
+import { fetchEvents, fetchOverview, type Answer, keepToken, order } from './server.ts'
 import { Charts, Load } from './views/charts.ts'
 import { Events } from './views/events.ts'
 import { Hot } from './views/hot.ts'
@@ -51,7 +51,7 @@ async function look(): Promise<void> {
 }
 
 async function lookAtPicture(): Promise<void> {
-  answer = await askPicture()
+  answer = await fetchOverview()
   if (answer.kind === 'picture')
     moments = remember(moments, { at: Date.now() / 1000, picture: answer.picture })
 }
@@ -59,7 +59,7 @@ async function lookAtPicture(): Promise<void> {
 async function lookAtEvents(): Promise<void> {
   eventsAnsweredAt = Infinity
   // The next picture tells of a server that does not answer.
-  const reports = await askEvents(askedSince(events ?? [])).catch(() => [])
+  const reports = await fetchEvents(nextQuerySince(events ?? [])).catch(() => [])
   events = mergeEvents(events ?? [], reports)
   eventsAnsweredAt = Date.now()
   draw()

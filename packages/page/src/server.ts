@@ -12,7 +12,7 @@ export type Answer =
 
 export const keepToken = (token: string): void => sessionStorage.setItem(TOKEN, token)
 
-export async function askPicture(): Promise<Answer> {
+export async function fetchOverview(): Promise<Answer> {
   try {
     const response = await send('GET', '/page/picture')
     if (response.ok) return { kind: 'picture', picture: (await response.json()) as Picture }
@@ -25,20 +25,21 @@ export async function askPicture(): Promise<Answer> {
 
 /** Searches from a slot on. Rejects with what the server says. */
 export const searchKeys = (prefix: string, slot: number): Promise<FoundKeys> =>
-  ask(`/page/keys?${new URLSearchParams({ prefix, slot: String(slot) }).toString()}`)
+  fetchJson(`/page/keys?${new URLSearchParams({ prefix, slot: String(slot) }).toString()}`)
 
 /** Resolves with null if there is no such key. */
-export const askKey = (key: string): Promise<KeyPicture | null> =>
-  ask(`/page/key?${new URLSearchParams({ key }).toString()}`)
+export const fetchKey = (key: string): Promise<KeyPicture | null> =>
+  fetchJson(`/page/key?${new URLSearchParams({ key }).toString()}`)
 
 /** `since`: a time; empty for all that nodes remember. */
-export const askEvents = (since: string): Promise<readonly EventsReport[]> =>
-  ask(`/page/events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
+export const fetchEvents = (since: string): Promise<readonly EventsReport[]> =>
+  fetchJson(`/page/events?${new URLSearchParams({ since, level: 'info' }).toString()}`)
 
 /** Lets the nodes count for so long. */
-export const askHot = (seconds: number): Promise<readonly HotReport[]> => ask(`/page/hot?seconds=${seconds}`)
+export const fetchHot = (seconds: number): Promise<readonly HotReport[]> =>
+  fetchJson(`/page/hot?seconds=${seconds}`)
 
-async function ask<T>(path: string): Promise<T> {
+async function fetchJson<T>(path: string): Promise<T> {
   const response = await send('GET', path)
   if (!response.ok) throw new Error(await response.text())
   return (await response.json()) as T

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { askedSince, chooseEvents, EVENTS_MAX, mergeEvents, tellEvent } from '../src/events.ts'
+import { nextQuerySince, chooseEvents, EVENTS_MAX, mergeEvents, tellEvent } from '../src/events.ts'
 import type { LoggedEvent } from '../src/reports.ts'
 
 const event = (second: number, node: string, code: string, facts: object = {}): LoggedEvent => ({
@@ -18,7 +18,10 @@ test('events of all nodes are one list, the newest first, none twice and not too
     { node: 'n2', events: [two] },
   ])
   expect(both).toEqual([three, two, one])
-  expect([askedSince([]), askedSince([event(60, 'n1', 'leads')])]).toEqual(['', '1970-01-01T00:00:55.000Z'])
+  expect([nextQuerySince([]), nextQuerySince([event(60, 'n1', 'leads')])]).toEqual([
+    '',
+    '1970-01-01T00:00:55.000Z',
+  ])
   const many = Array.from({ length: EVENTS_MAX + 5 }, (_, second) => event(second, 'n1', 'leads'))
   const kept = mergeEvents(both, [{ node: 'n1', events: many }])
   expect([kept.length, kept[0]]).toEqual([EVENTS_MAX, many.at(-1)])

@@ -1,8 +1,8 @@
 import type { Answer, ReadSection, SessionId } from './command.ts'
-import type { CopyAnswer, CopyQuestion } from './copy.ts'
+import type { CopyAnswer, ShardCopyRequest } from './copy.ts'
 import type { ErrorCode } from './errors.ts'
 import type { ClusterId, GroupId } from './identity.ts'
-import type { LockAnswersFrame, LockQuestionsFrame } from './lock.ts'
+import type { LockAnswersFrame, LockRequestsFrame } from './lock.ts'
 import type { NearFrame, NearGrant, NearNotice, NearRead } from './near.ts'
 import type { ScanSection } from './scan.ts'
 import type { ShardMap } from './shard-map.ts'
@@ -26,7 +26,7 @@ export type ClientFrame =
   | OperateFrame
   /** What the client was given with its sessions. A node that told `FEATURE_TOKENS` gets them ahead of the first writes in them. */
   | { readonly type: 'claims'; readonly grants: readonly SessionGrant[] }
-  | LockQuestionsFrame
+  | LockRequestsFrame
   | CopyFrame
   | NearFrame
   | WatchRequest
@@ -49,7 +49,7 @@ export interface OperateFrame {
 export interface CopyFrame {
   readonly type: 'copy'
   readonly requestId: number
-  readonly question: CopyQuestion
+  readonly request: ShardCopyRequest
 }
 
 export interface CopiedFrame {

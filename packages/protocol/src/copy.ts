@@ -2,7 +2,7 @@
 import type { ErrorCode } from './errors.ts'
 import type { GroupId } from './identity.ts'
 
-export type CopyQuestion =
+export type ShardCopyRequest =
   /**
    * Begins a copy of the shard as it is now, with everything that was acknowledged before. `slots` has a bit for each slot that is wanted:
    * `slot & 7` of byte `slot >> 3`.

@@ -102,7 +102,7 @@ export { decodePeerFrame, encodePeerFrame, MESSAGES_HEADER_BYTES } from './peer/
 export { groupMessageBytesMax } from './peer/group-message-codec.ts'
 export { rowChecksum, snapshotRowBytesMax } from './peer/snapshot-codec.ts'
 export { channelOf, channels, travelsOn } from './peer/channel.ts'
-export type * from './slot-question.ts'
+export type * from './slot-request.ts'
 export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 
 // Pub/sub: what nodes post to each other, and what a door asks of its node.
@@ -177,7 +177,7 @@ export {
   type LockClaim,
   lockClaimIn,
   type LockOutcome,
-  type LockQuestion,
+  type LockRequest,
   type LockWish,
 } from './lock.ts'
 export { directoryFormatOf, LEVEL, LEVEL_MIN, levelIn, levels, peerFeatures } from './levels.ts'

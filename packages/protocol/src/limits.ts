@@ -43,7 +43,7 @@ export const limits = {
   /** The name of a lock's holder, in UTF-8. */
   lockHolderBytes: 255,
   /** Questions about locks, or their answers, in one frame. */
-  lockQuestions: 1000,
+  lockRequests: 1000,
   /** A node tells each connection with watches so often how far its shards have come. */
   watchProgressMs: 1000,
   /** Streams of watches on one node. A watch of a prefix has one for each shard. */

@@ -23,7 +23,7 @@ export type LockWish =
   | { readonly type: 'release'; readonly id: string }
 
 /** `number` grows over all connections of a client, so that a leader can tell which of two questions is newer. */
-export type LockQuestion = LockWish & {
+export type LockRequest = LockWish & {
   readonly number: number
   readonly group: GroupId
   readonly key: Uint8Array
@@ -46,9 +46,9 @@ export type LockOutcome =
 export type LockAnswer = LockOutcome & { readonly number: number }
 
 /** Only for a node that told `FEATURE_LOCKS`. A frame without questions asks for a sign of life: a frame without answers. */
-export interface LockQuestionsFrame {
+export interface LockRequestsFrame {
   readonly type: 'locks'
-  readonly questions: readonly LockQuestion[]
+  readonly requests: readonly LockRequest[]
 }
 
 export interface LockAnswersFrame {

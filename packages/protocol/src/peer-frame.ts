@@ -3,7 +3,7 @@ import type { ClusterId, DirId, GroupId } from './identity.ts'
 import type { SlotMove } from './operator/slot-move.ts'
 import type { PostFrame } from './pubsub/post.ts'
 import type { ShardMap } from './shard-map.ts'
-import type { SlotAnswer, SlotQuestion } from './slot-question.ts'
+import type { SlotAnswer, SlotRequest } from './slot-request.ts'
 
 /**
  * The three connections of a link: one for what is small and urgent, one for log entries, one for snapshots and pub/sub. peer/channel.ts says which
@@ -108,7 +108,7 @@ export type PeerFrame =
       readonly type: 'slotRequest'
       readonly requestId: number
       readonly group: GroupId
-      readonly question: SlotQuestion
+      readonly request: SlotRequest
     }
   | { readonly type: 'slotAnswer'; readonly requestId: number; readonly answer: SlotAnswer }
 

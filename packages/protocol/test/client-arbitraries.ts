@@ -6,7 +6,7 @@ import {
   type ClientRequest,
   type CopiedEntry,
   type CopyAnswer,
-  type CopyQuestion,
+  type ShardCopyRequest,
   encodeSection,
   encodeValue,
   errorCodes,
@@ -57,7 +57,7 @@ export const scanSection: fc.Arbitrary<ScanSection> = fc
 
 const slots = fc.uint8Array({ minLength: 2048, maxLength: 2048 })
 
-const copyQuestion: fc.Arbitrary<CopyQuestion> = fc.oneof(
+const copyRequest: fc.Arbitrary<ShardCopyRequest> = fc.oneof(
   fc.record({ type: fc.constant('begin' as const), group, slots }),
   fc.record({ type: fc.constantFrom('next' as const, 'end' as const), copy: natural }),
   fc.record({ type: fc.constant('raise' as const), group, ahead: fc.nat() }),
@@ -135,7 +135,7 @@ export const clientFrame: fc.Arbitrary<ClientFrame> = fc.oneof(
     fc.record({ type: fc.constant('forgotten' as const), upTo: positive }),
     fc.record({ type: fc.constant('release' as const), holders: fc.array(positive, { maxLength: 5 }) }),
   ),
-  fc.record({ type: fc.constant('copy' as const), requestId: natural, question: copyQuestion }),
+  fc.record({ type: fc.constant('copy' as const), requestId: natural, request: copyRequest }),
   fc
     .tuple(protocolRange, fc.option(identity), features)
     .map(([range, clusterId, bits]) => ({ type: 'hello' as const, ...range, clusterId, features: bits })),

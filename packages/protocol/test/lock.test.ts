@@ -10,13 +10,13 @@ import {
   encodeServerFrame,
   type LockAnswer,
   lockClaimIn,
-  type LockQuestion,
+  type LockRequest,
 } from '../src/index.ts'
 import { lockClaim } from './arbitraries.ts'
 
 const claim = { id: 'ab'.repeat(16), ttl: 15_000, holder: 'web-1:4711' }
 const about = { group: 3, key: Uint8Array.of(1, 2) }
-const questions: LockQuestion[] = [
+const requests: LockRequest[] = [
   { ...about, number: 1, type: 'acquire', ...claim, place: 2 ** 52, waits: true },
   { ...about, number: 2, type: 'renew', token: 9 },
   { ...about, number: 3, type: 'release', id: claim.id },
@@ -32,12 +32,12 @@ const answers: LockAnswer[] = [
 ]
 
 test('questions and answers come back as they were, and no shorter frame decodes', () => {
-  const asked = encodeClientFrame({ type: 'locks', questions })
+  const requested = encodeClientFrame({ type: 'locks', requests })
   const answered = encodeServerFrame({ type: 'locks', answers })
-  expect(decodeClientFrame(asked)).toEqual({ type: 'locks', questions })
+  expect(decodeClientFrame(requested)).toEqual({ type: 'locks', requests })
   expect(decodeServerFrame(answered)).toEqual({ type: 'locks', answers })
-  for (const length of asked.keys())
-    expect(() => decodeClientFrame(asked.slice(0, length))).toThrow(BadFrameError)
+  for (const length of requested.keys())
+    expect(() => decodeClientFrame(requested.slice(0, length))).toThrow(BadFrameError)
   for (const length of answered.keys())
     expect(() => decodeServerFrame(answered.slice(0, length))).toThrow(BadFrameError)
 })

@@ -24,7 +24,7 @@ import {
   U32_MAX,
 } from './arbitraries.ts'
 import { postFrame } from './post-arbitraries.ts'
-import { slotFrame } from './slot-question-arbitraries.ts'
+import { slotFrame } from './slot-request-arbitraries.ts'
 
 const milliseconds = fc.oneof(natural, fc.double({ min: 0, max: 2 ** 50, noNaN: true }).map(Math.abs))
 const term = natural

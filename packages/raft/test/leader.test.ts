@@ -134,9 +134,9 @@ describe('commitment', () => {
 
   test('B11, D10: alone, nothing is committed or read before the own disk has it', () => {
     const lone = new Lone({ term: 3, terms: [1, 3], configuration: configurationOf([1]), commitIndex: 1 })
-    const asked = lone.step({ type: 'tick' })
+    const retry = lone.step({ type: 'tick' })
     expect(lone.raft.role).toBe('candidate')
-    const won = lone.persist(asked)
+    const won = lone.persist(retry)
     expect([won?.appended, won?.commitIndex, lone.raft.servesReads]).toEqual([
       [{ index: 3, term: 4, bytes: 0 }],
       null,

@@ -37,7 +37,7 @@ function leaderOf(text: string, past: ConstructorParameters<typeof Lone>[0] = {}
   return lone
 }
 
-const ask = (lone: Lone, { voters, learners }: Request): Effects =>
+const proposeChange = (lone: Lone, { voters, learners }: Request): Effects =>
   lone.step({ type: 'proposeConfiguration', voters, learners })
 
 describe('what a request leads to (4.3)', () => {
@@ -63,9 +63,9 @@ describe('what a request leads to (4.3)', () => {
     ['a voter goes, a learner comes', '1 2 3;', '1 2; 9', '1 2; 9 | 1 2 3;', '1 2; 9'],
     ['demoted, promoted, come and go', '1 2 3; 4 5', '1 2 4; 3 9', '1 2 4; 9 | 1 2 3; 3', '1 2 4; 3 9'],
     ['asked for in any order', '1 2 3; 4', '4 2 1; 9 3', '1 2 4; 9 | 1 2 3; 3', '1 2 4; 3 9'],
-  ])('%s: from (%s) by (%s) to (%s) and (%s)', (_, from, asked, entered, left) => {
+  ])('%s: from (%s) by (%s) to (%s) and (%s)', (_, from, requested, entered, left) => {
     const lone = leaderOf(from)
-    const effects = ask(lone, parse(asked))
+    const effects = proposeChange(lone, parse(requested))
     expect([effects.dropped, effects.appended[0]?.configuration]).toEqual([null, parse(entered)])
     // Without a fourth column nothing was joint, and leaving changes nothing.
     expect(leaveConfiguration(parse(entered))).toEqual(parse(left ?? entered))
@@ -86,9 +86,9 @@ describe('what is refused, and why', () => {
     ['a negative id', '1 2 3;', '1 2 3; -4', 'unsafeChange'],
     ['a fraction', '1 2 3;', '1 2 3; 4.5', 'unsafeChange'],
     ['an id that no integer holds', '1 2 3;', '1 2 3; 9007199254740993', 'unsafeChange'],
-  ])('%s: from (%s) by (%s): %s', (_, from, asked, reason) => {
+  ])('%s: from (%s) by (%s): %s', (_, from, requested, reason) => {
     const lone = leaderOf(from)
-    const effects = ask(lone, parse(asked))
+    const effects = proposeChange(lone, parse(requested))
     expect([effects.dropped, effects.appended, effects.persist]).toEqual([reason, [], null])
   })
 
@@ -106,13 +106,13 @@ describe('what is refused, and why', () => {
     [[4], '1 2 3; 4', '1 2 3 4;', 'unsafeChange'],
     [[2, 4], '1 2 3; 4', '1 2 3 4;', null],
     [[2], '1 2 3; 4', '1 2 3;', null],
-  ] as const)('rule 9, F3: with %j heard lately, from (%s) by (%s): %s', (heard, from, asked, reason) => {
+  ] as const)('rule 9, F3: with %j heard lately, from (%s) by (%s): %s', (heard, from, requested, reason) => {
     const lone = leaderOf(from)
     lone.now += 700
     for (const peer of heard) {
       lone.step({ type: 'confirmed', from: peer, term: 2, round: 1, sentAt: lone.now })
     }
-    expect(ask(lone, parse(asked)).dropped).toBe(reason)
+    expect(proposeChange(lone, parse(requested)).dropped).toBe(reason)
   })
 
   test.each([
@@ -131,7 +131,7 @@ describe('what is refused, and why', () => {
       'changeInFlight',
       (): Lone => {
         const lone = leaderOf('1 2 3;')
-        ask(lone, parse('1 2 3; 4'))
+        proposeChange(lone, parse('1 2 3; 4'))
         return lone
       },
     ],
@@ -140,7 +140,7 @@ describe('what is refused, and why', () => {
       'changeInFlight',
       (): Lone => {
         const lone = leaderOf('1 2 3;')
-        lone.persist(ask(lone, parse('1 2;')))
+        lone.persist(proposeChange(lone, parse('1 2;')))
         lone.accepted(2, 2)
         expect(lone.raft.configuration).toEqual(parse('1 2;'))
         return lone
@@ -170,7 +170,7 @@ describe('what is refused, and why', () => {
     ],
   ] as const)('%s answers %s', (_, reason, make) => {
     const lone = make()
-    expect(ask(lone, parse('1 2 3; 9')).dropped).toBe(reason)
+    expect(proposeChange(lone, parse('1 2 3; 9')).dropped).toBe(reason)
   })
 
   // An entry has 80 bytes, and the window 100.
@@ -186,7 +186,7 @@ describe('what is refused, and why', () => {
       lone.accepted(2, lone.raft.lastIndex)
     }
     for (let index = 2; index < 2 + has; index++) lone.accepted(4, index)
-    expect(ask(lone, parse('1 2 3 4;')).dropped).toBe(reason)
+    expect(proposeChange(lone, parse('1 2 3 4;')).dropped).toBe(reason)
   })
 })
 
@@ -273,11 +273,12 @@ describe('sequences of changes whose leader crashes at any moment (F5, F6)', () 
         world.settle(300)
         const found = settled(world)
         expect(found.outgoing).toEqual([])
-        const asked = { voters: sorted(target.voters), learners: sorted(target.learners) }
+        const requested = { voters: sorted(target.voters), learners: sorted(target.learners) }
         const isWhole =
-          found.voters.join() === asked.voters.join() && found.learners.join() === asked.learners.join()
+          found.voters.join() === requested.voters.join() &&
+          found.learners.join() === requested.learners.join()
         const isDone = dropped === null && isWhole
-        expect(found).toEqual(isDone ? { ...asked, outgoing: [], learnersNext: [] } : current)
+        expect(found).toEqual(isDone ? { ...requested, outgoing: [], learnersNext: [] } : current)
         floor[isDone ? 'whole' : dropped === null ? 'none' : 'refused']++
         for (const member of [...found.voters, ...found.learners]) {
           expect(world.host(member).raft?.configuration, `${member}`).toEqual(found)

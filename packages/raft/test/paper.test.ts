@@ -15,11 +15,11 @@ const voteFor = (lone: Lone, from: number): Effects =>
 function candidate(voters: readonly number[] = [1, 2, 3], terms: readonly number[] = [1]): Lone {
   const lone = new Lone({ term: 1, terms, configuration: configurationOf(voters) })
   lone.step({ type: 'tick' })
-  let asked: Effects | null = null
+  let requested: Effects | null = null
   for (const voter of voters.slice(1)) {
-    if (lone.raft.role === 'preCandidate') asked = preVote(lone, voter)
+    if (lone.raft.role === 'preCandidate') requested = preVote(lone, voter)
   }
-  if (asked !== null) lone.persist(asked)
+  if (requested !== null) lone.persist(requested)
   expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['candidate', 2])
   return lone
 }
@@ -51,9 +51,9 @@ describe('3.3, 3.8: terms and what is kept', () => {
   })
 
   test('3.8: a term is on the disk before anything is said in it', () => {
-    const asked = new Lone({ term: 1, configuration: configurationOf([1, 2]) })
-    asked.step({ type: 'tick' })
-    const effects = preVote(asked, 2)
+    const requested = new Lone({ term: 1, configuration: configurationOf([1, 2]) })
+    requested.step({ type: 'tick' })
+    const effects = preVote(requested, 2)
     expect(effects.persist?.hardState).toEqual({ currentTerm: 2, votedFor: 1 })
     expect([effects.send, effects.sendAfterPersist.length]).toEqual([[], 1])
   })
@@ -149,8 +149,8 @@ describe('3.4, 9.6: elections', () => {
     lone.now += 600
     lone.step({ type: 'tick' })
     preVote(lone, 4)
-    const asked = preVote(lone, 5)
-    lone.persist(asked)
+    const requested = preVote(lone, 5)
+    lone.persist(requested)
     expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['candidate', 3])
     voteFor(lone, 3)
     lone.hear(4, { type: 'voteReply', term: 2, preVote: false, granted: true })
@@ -182,13 +182,13 @@ describe('3.5: log replication', () => {
     const lone = leader()
     lone.persist(lone.step({ type: 'propose', bytes: 1 }))
     lone.accepted(2, 2)
-    let asked = 0
+    let requested = 0
     for (let count = 0; count < 40; count++) {
       lone.now += 100
       lone.step({ type: 'confirmed', from: 2, term: 2, round: count + 1, sentAt: lone.now })
-      asked += appends(lone.step({ type: 'tick' }), 3).length
+      requested += appends(lone.step({ type: 'tick' }), 3).length
     }
-    expect(asked).toBeGreaterThanOrEqual(6)
+    expect(requested).toBeGreaterThanOrEqual(6)
     expect(lone.raft.role).toBe('leader')
   })
 
@@ -335,8 +335,8 @@ describe('4: cluster membership changes', () => {
       lone.step({ type: 'tick' })
       for (const from of [1, 2, 3]) {
         if (from === self || lone.raft.role !== 'preCandidate') continue
-        const asked = preVote(lone, from)
-        lone.persist(asked)
+        const requested = preVote(lone, from)
+        lone.persist(requested)
       }
       for (const from of [1, 2, 3]) if (from !== self && lone.raft.role === 'candidate') voteFor(lone, from)
       expect(lone.raft.role, `${self}`).toBe('leader')

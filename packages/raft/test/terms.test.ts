@@ -151,11 +151,11 @@ describe('votes', () => {
   test('the own vote counts when it is durable, not before', () => {
     const lone = new Lone({ term: 1 })
     lone.step({ type: 'tick' })
-    const asked = lone.hear(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
-    expect(asked.send).toEqual([])
+    const requested = lone.hear(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
+    expect(requested.send).toEqual([])
     lone.hear(3, { type: 'voteReply', term: 2, preVote: false, granted: true })
     expect(lone.raft.role).toBe('candidate')
-    lone.persist(asked)
+    lone.persist(requested)
     expect(lone.raft.role).toBe('leader')
   })
 

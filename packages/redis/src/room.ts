@@ -51,7 +51,7 @@ interface ShardStatus {
 }
 
 /** The newest answers of the nodes, kept for a moment: if one lock has no room, mostly many wait. */
-const asked = new WeakMap<Store, Promise<readonly ShardStatus[]>>()
+const statusCache = new WeakMap<Store, Promise<readonly ShardStatus[]>>()
 
 async function shardsOf(store: Store): Promise<readonly ShardStatus[]> {
   const reports = (await store.status?.()) ?? []
@@ -60,11 +60,11 @@ async function shardsOf(store: Store): Promise<readonly ShardStatus[]> {
 
 async function isFull(store: Store, key: Uint8Array): Promise<boolean> {
   const shard = store.shardMap?.().slots[slotOf(key)]
-  let shards = asked.get(store)
+  let shards = statusCache.get(store)
   if (shards === undefined) {
     shards = shardsOf(store)
-    asked.set(store, shards)
-    setTimeout(() => asked.delete(store), LOOK_AFTER_MS).unref()
+    statusCache.set(store, shards)
+    setTimeout(() => statusCache.delete(store), LOOK_AFTER_MS).unref()
   }
   return (await shards).some(
     ({ group, role, pinnedBytes, bytesMax }) =>

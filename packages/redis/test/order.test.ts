@@ -57,8 +57,8 @@ function storedValue({ groups }: FakeCluster, key: string): number | null {
 }
 
 /** The commands of each section that has reached a node. */
-const sectionsIn = ({ asked }: FakeCluster): (readonly Command[])[] =>
-  asked.flatMap(({ request }) =>
+const sectionsIn = ({ received: requested }: FakeCluster): (readonly Command[])[] =>
+  requested.flatMap(({ request }) =>
     request.type === 'write' && request.section.kind === 'commands' ? [request.section.commands] : [],
   )
 
@@ -99,8 +99,10 @@ test('through lost messages, new leaders, refusals and slot moves, the commands 
     for (const slot of slots) repeat(trouble.stepMs, () => moving.step(slot))
     repeat(500, () => moving.publish())
     const meetFate = fateful(cluster, moving, random, trouble.fates)
-    cluster.script = (asked, node, link) =>
-      random.next() < trouble.overloaded ? refused('OVERLOADED', node.address) : meetFate(asked, node, link)
+    cluster.script = (requested, node, link) =>
+      random.next() < trouble.overloaded
+        ? refused('OVERLOADED', node.address)
+        : meetFate(requested, node, link)
 
     const steps = plan.map((one, at) => ({
       ...one,
@@ -133,19 +135,19 @@ async function quietPort() {
   const port = await connectFake(cluster)
   port.send(['DEL warm-up'])
   await port.answers()
-  cluster.asked.length = port.writes.length = 0
-  const ask = (...commands: string[]): Promise<string[]> => {
+  cluster.received.length = port.writes.length = 0
+  const sendRequest = (...commands: string[]): Promise<string[]> => {
     port.send(commands)
     return port.answers()
   }
   const sections = (): string[] =>
     sectionsIn(cluster).map((commands) => commands.map(({ op }) => op).join(' '))
-  return { ...port, cluster, ask, sections }
+  return { ...port, cluster, sendRequest, sections }
 }
 
 test('writes of one key share a commit, its reads share a read, and replies share a write to the socket', async () => {
-  const { ask, sections, cluster, writes } = await quietPort()
-  const replies = await ask(
+  const { sendRequest, sections, cluster, writes } = await quietPort()
+  const replies = await sendRequest(
     'SET a 5 EX 9',
     'EXPIRE a 7',
     'INCR a',
@@ -157,29 +159,38 @@ test('writes of one key share a commit, its reads share a read, and replies shar
   )
   expect(replies).toEqual(['+OK', ':1', ':6', ':6', '6', '6', ':1', ':0'])
   expect(sections()).toEqual(['set touch incr incr', 'del del'])
-  expect(cluster.asked.flatMap(({ request }) => (request.type === 'read' ? request.keys : []))).toHaveLength(
-    1,
-  )
+  expect(
+    cluster.received.flatMap(({ request }) => (request.type === 'read' ? request.keys : [])),
+  ).toHaveLength(1)
   expect(writes[0]).toMatch(/^\+OK\r\n:1\r\n:6\r\n:6/)
 })
 
 test('INCR counts digits that another client has written as a string, before the commands behind it', async () => {
-  const { ask, cache, cluster } = await quietPort()
+  const { sendRequest, cache, cluster } = await quietPort()
   await cluster.time.until(cache.set('a', '41'))
-  expect(await ask('INCR a', 'INCR a', 'SET a 7', 'INCR a')).toEqual([':42', ':43', '+OK', ':8'])
+  expect(await sendRequest('INCR a', 'INCR a', 'SET a 7', 'INCR a')).toEqual([':42', ':43', '+OK', ':8'])
   const notInteger = '-ERR value is not an integer or out of range'
-  expect(await ask('SET a x', 'INCR a', 'INCR a', 'GET a')).toEqual(['+OK', notInteger, notInteger, 'x'])
+  expect(await sendRequest('SET a x', 'INCR a', 'INCR a', 'GET a')).toEqual([
+    '+OK',
+    notInteger,
+    notInteger,
+    'x',
+  ])
 })
 
 test('a full disk refuses the SET of a pipeline, and not the DEL beside it', async () => {
-  const { ask, cluster } = await quietPort()
-  cluster.script = (asked) =>
-    asked.type === 'write' &&
-    asked.section.kind === 'commands' &&
-    asked.section.commands.some(({ op }) => op !== 'del')
+  const { sendRequest, cluster } = await quietPort()
+  cluster.script = (requested) =>
+    requested.type === 'write' &&
+    requested.section.kind === 'commands' &&
+    requested.section.commands.some(({ op }) => op !== 'del')
       ? refused('DISK_FULL')
       : 'serve'
-  expect(await ask('DEL a', 'SET a 1', 'DEL a')).toEqual([':0', expect.stringContaining('DISK_FULL'), ':0'])
+  expect(await sendRequest('DEL a', 'SET a 1', 'DEL a')).toEqual([
+    ':0',
+    expect.stringContaining('DISK_FULL'),
+    ':0',
+  ])
 })
 
 test.each([
@@ -192,13 +203,14 @@ test.each([
     const { time, logTime } = cluster
     const endsAt = time.nowMs + TIMEOUT_MS
     let isFirstAttempt = true
-    cluster.script = (asked) => {
-      if (asked.type !== 'write' || asked.section.kind !== 'commands' || time.nowMs >= endsAt) return 'serve'
-      if (!asked.section.commands.some(({ key }) => String.fromCodePoint(...key) === 'a'))
+    cluster.script = (requested) => {
+      if (requested.type !== 'write' || requested.section.kind !== 'commands' || time.nowMs >= endsAt)
+        return 'serve'
+      if (!requested.section.commands.some(({ key }) => String.fromCodePoint(...key) === 'a'))
         return isFirstAttempt ? 'silent' : 'serve'
       cluster.logTime = () => logTime() - 400
       if (isFirstAttempt)
-        time.timers.after(TIMEOUT_MS + 300, () => void cluster.apply(cluster.group(1), asked.section))
+        time.timers.after(TIMEOUT_MS + 300, () => void cluster.apply(cluster.group(1), requested.section))
       isFirstAttempt = false
       return 'silent'
     }
@@ -215,12 +227,12 @@ test.each([
 )
 
 test('a long pipeline on one key leaves in series that fit a section', async () => {
-  const { ask, cluster } = await quietPort()
+  const { sendRequest, cluster } = await quietPort()
   const counts = Array.from({ length: 2_000 }, (_, at) => `:${at + 1}`)
-  expect(await ask(...counts.map(() => 'INCR a'))).toEqual(counts)
+  expect(await sendRequest(...counts.map(() => 'INCR a'))).toEqual(counts)
   expect(Math.max(...sectionsIn(cluster).map(({ length }) => length))).toBe(128)
-  cluster.asked.length = 0
-  await ask(...Array.from({ length: 100 }, () => `SET a ${'x'.repeat(60_000)}`))
+  cluster.received.length = 0
+  await sendRequest(...Array.from({ length: 100 }, () => `SET a ${'x'.repeat(60_000)}`))
   expect(Math.max(...sectionsIn(cluster).map(({ length }) => length))).toBe(4)
 })
 

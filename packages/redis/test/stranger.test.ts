@@ -26,10 +26,10 @@ function socketWith(bytes: string): { readonly socket: Socket; readonly answered
 
 test('is refused without a question to the node, as its library waits for an answer to each of its first commands', async () => {
   const { socket, answered } = socketWith('*1\r\n$4\r\nPING\r\n')
-  let questions = 0
+  let requests = 0
   const caches = {
     enter: () => {
-      questions += 1
+      requests += 1
       throw new Error('a node that does not answer')
     },
     leave: () => {},
@@ -45,7 +45,7 @@ test('is refused without a question to the node, as its library waits for an ans
   }
   const connection = new Connection(socket, 1, parts as unknown as ConnectionParts)
   expect(await answered).toBe('-NOAUTH Authentication required.\r\n')
-  expect(questions).toBe(0)
+  expect(requests).toBe(0)
   socket.destroy()
   await connection.stop()
 })

@@ -41,13 +41,13 @@ function contextOf(door: Partial<Context['door']> = {}): Context {
   return { client, subscriber, door: facts, ...layouts, now: () => 5_000 } as unknown as Context
 }
 
-async function ask(context: Context, ...words: readonly string[]): Promise<string> {
+async function sendRequest(context: Context, ...words: readonly string[]): Promise<string> {
   return encodeReply(await carryOut(requestOf(words.map((word) => Buffer.from(word))), context), 2).toString()
 }
 
 describe('INFO', () => {
   it('has the lines that clients and exporters look for', async () => {
-    const text = await ask(contextOf(), 'INFO')
+    const text = await sendRequest(contextOf(), 'INFO')
     for (const line of ['role:master', 'cluster_enabled:1', 'redis_mode:standalone', 'connected_clients:3'])
       expect(text).toContain(`${line}\r\n`)
     expect(text).toContain('# Keyspace\r\ndb0:keys=100,expires=0,avg_ttl=0\r\n')
@@ -55,7 +55,7 @@ describe('INFO', () => {
   })
 
   it('tells one section, and in cluster mode the keys of the own slots', async () => {
-    expect(await ask(contextOf({ isCluster: true }), 'info', 'keyspace')).toBe(
+    expect(await sendRequest(contextOf({ isCluster: true }), 'info', 'keyspace')).toBe(
       '$45\r\n# Keyspace\r\ndb0:keys=50,expires=0,avg_ttl=0\r\n\r\n',
     )
   })
@@ -74,27 +74,29 @@ it('COMMAND tells where the keys of each command are', async () => {
     [3, 1, 2, 1],
     [-1, 0, 0, 0],
   ])
-  expect(await ask(context, 'COMMAND', 'COUNT')).toBe(`:${places.size}\r\n`)
-  expect(await ask(context, 'COMMAND', 'INFO', 'GET', 'nosuch')).toMatch(
+  expect(await sendRequest(context, 'COMMAND', 'COUNT')).toBe(`:${places.size}\r\n`)
+  expect(await sendRequest(context, 'COMMAND', 'INFO', 'GET', 'nosuch')).toMatch(
     /^\*2\r\n\*10\r\n\$3\r\nget\r\n.*\$-1\r\n$/s,
   )
 })
 
 it('CLIENT names connections in the form that libraries read', async () => {
   const context = contextOf()
-  expect(await ask(context, 'CLIENT', 'SETNAME', 'a b')).toMatch(/^-ERR Client names cannot contain spaces/)
-  expect(await ask(context, 'CLIENT', 'SETNAME', 'web')).toBe('+OK\r\n')
-  const line = await ask(context, 'CLIENT', 'INFO')
+  expect(await sendRequest(context, 'CLIENT', 'SETNAME', 'a b')).toMatch(
+    /^-ERR Client names cannot contain spaces/,
+  )
+  expect(await sendRequest(context, 'CLIENT', 'SETNAME', 'web')).toBe('+OK\r\n')
+  const line = await sendRequest(context, 'CLIENT', 'INFO')
   expect(line).toContain('id=7 addr=10.0.0.9:1234 name=web age=5 db=0 ')
   // redis-py fails without any of these.
   for (const field of 'idle sub psub multi qbuf qbuf-free obl argv-mem oll omem tot-mem'.split(' '))
     expect(line).toMatch(new RegExp(` ${field}=-?\\d+ `))
-  expect(await ask(context, 'CLIENT', 'LIST')).toBe(line)
+  expect(await sendRequest(context, 'CLIENT', 'LIST')).toBe(line)
 })
 
 it('in cluster mode the numbers of subscribers add up over the nodes', async () => {
   const counts = async (isCluster: boolean, part: string): Promise<unknown> =>
-    (await ask(contextOf({ isCluster }), 'PUBSUB', part, 'bar', 'foo')).match(/:\d/g)
+    (await sendRequest(contextOf({ isCluster }), 'PUBSUB', part, 'bar', 'foo')).match(/:\d/g)
   expect(await counts(false, 'NUMSUB')).toEqual([':3', ':3'])
   expect(await counts(false, 'SHARDNUMSUB')).toEqual([':3', ':3'])
   expect(await counts(true, 'NUMSUB')).toEqual([':1', ':1'])
@@ -105,36 +107,38 @@ it('in cluster mode the numbers of subscribers add up over the nodes', async () 
 it('StackExchange.Redis takes a server for a cluster only at the port for those', async () => {
   for (const isCluster of [false, true]) {
     const context = contextOf({ isCluster })
-    await ask(context, 'CLIENT', 'SETINFO', 'lib-name', 'SE.Redis')
-    expect(await ask(context, 'CLUSTER', 'NODES')).toMatch(isCluster ? /myself,master/ : /^-ERR .*disabled/)
+    await sendRequest(context, 'CLIENT', 'SETINFO', 'lib-name', 'SE.Redis')
+    expect(await sendRequest(context, 'CLUSTER', 'NODES')).toMatch(
+      isCluster ? /myself,master/ : /^-ERR .*disabled/,
+    )
   }
 })
 
 it('a client that wants client-side caching learns that there is none, and what to do', async () => {
-  expect(await ask(contextOf(), 'CLIENT', 'TRACKING', 'ON')).toMatch(
+  expect(await sendRequest(contextOf(), 'CLIENT', 'TRACKING', 'ON')).toMatch(
     /^-ERR .*does not support client-side caching.*clientSideCache.*near cache/,
   )
 })
 
 describe('a client that looks for a sentinel', () => {
   it('hears how many others there are', async () => {
-    const reply = await ask(contextOf({ masters: ['cache'] }), 'SENTINEL', 'master', 'cache')
+    const reply = await sendRequest(contextOf({ masters: ['cache'] }), 'SENTINEL', 'master', 'cache')
     expect(reply).toContain('num-other-sentinels\r\n$1\r\n1\r\n')
   })
 
   it('finds none where no name was given', async () => {
-    expect(await ask(contextOf(), 'SENTINEL', 'masters')).toMatch(/^-ERR unknown command/)
+    expect(await sendRequest(contextOf(), 'SENTINEL', 'masters')).toMatch(/^-ERR unknown command/)
   })
 
   it('is sent to the node that answers, for the names that were given', async () => {
     const context = contextOf({ masters: ['cache'] })
     const where = ['SENTINEL', 'get-master-addr-by-name'] as const
-    expect(await ask(context, ...where, 'cache')).toBe('*2\r\n$2\r\nn1\r\n$4\r\n7450\r\n')
-    expect(await ask(context, ...where, 'other')).toBe('$-1\r\n')
-    expect(await ask(context, 'SENTINEL', 'sentinels', 'cache')).toMatch(
+    expect(await sendRequest(context, ...where, 'cache')).toBe('*2\r\n$2\r\nn1\r\n$4\r\n7450\r\n')
+    expect(await sendRequest(context, ...where, 'other')).toBe('$-1\r\n')
+    expect(await sendRequest(context, 'SENTINEL', 'sentinels', 'cache')).toMatch(
       /^\*1\r\n.*\$2\r\nip\r\n\$2\r\nn2\r\n/s,
     )
-    expect(await ask(context, 'SENTINEL', 'sentinels', 'other')).toMatch(/^-ERR No such master/)
-    expect(await ask(context, 'ROLE')).toBe('*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n')
+    expect(await sendRequest(context, 'SENTINEL', 'sentinels', 'other')).toMatch(/^-ERR No such master/)
+    expect(await sendRequest(context, 'ROLE')).toBe('*3\r\n$6\r\nmaster\r\n:0\r\n*0\r\n')
   })
 })

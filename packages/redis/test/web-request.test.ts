@@ -9,14 +9,14 @@ import { openRedisDoor, type RedisDoor } from '../src/index.ts'
 import { wholeShare } from './whole-share.ts'
 
 /** Requests that reached the cluster. */
-const asked: string[] = []
+const requested: string[] = []
 const cluster = new Proxy(
   {},
   {
     get: (_, name) => {
       if (name === 'then') return undefined
       return (key: unknown) => {
-        if (name !== 'close') asked.push(`${String(name)} ${String(key)}`)
+        if (name !== 'close') requested.push(`${String(name)} ${String(key)}`)
         return Promise.resolve(null)
       }
     },
@@ -38,7 +38,7 @@ beforeAll(async () => {
   })
   port = Number(door.address.split(':').at(-1))
 })
-beforeEach(() => void asked.splice(0))
+beforeEach(() => void requested.splice(0))
 afterAll(() => door.close())
 
 /** Sends each part once the one before was received, and returns what is answered until the connection ends. */
@@ -62,7 +62,7 @@ describe('nothing is carried out of', () => {
       400,
       'This port uses the Redis protocol, not HTTP.\n',
     ])
-    expect(asked).toEqual([])
+    expect(requested).toEqual([])
   })
 
   it.each([
@@ -75,7 +75,7 @@ describe('nothing is carried out of', () => {
     ['a method that looks like an array', [`*1 / HTTP/1.1\r\n${SET}`]],
   ])('%s', async (_, parts) => {
     expect(await answerTo(...parts)).toMatch(/^(?:HTTP\/1\.1 400 |-ERR Protocol error)/)
-    expect(asked).toEqual([])
+    expect(requested).toEqual([])
   })
 
   it.each([
@@ -85,7 +85,7 @@ describe('nothing is carried out of', () => {
   ])('%s', async (_, bytes) => {
     expect(await answerTo(bytes)).toMatch(/^-ERR Protocol error: [^\r]*TLS[^\r]*\r\n$/)
     expect(await answerTo(bytes.subarray(0, 1), bytes.subarray(1))).toMatch(/^-ERR Protocol error/)
-    expect(asked).toEqual([])
+    expect(requested).toEqual([])
   })
 
   it('a client of TLS, which is told so at once', async () => {
@@ -99,5 +99,5 @@ it('a person at a terminal is understood, also with HTTP in a value', async () =
   expect(await answerTo('ping\r\n', '\r\necho "HTTP/1.1 is old"\n', 'GET a\n', 'QUIT\r\n')).toBe(
     '+PONG\r\n$15\r\nHTTP/1.1 is old\r\n$-1\r\n+OK\r\n',
   )
-  expect(asked).toEqual(['getRaw a'])
+  expect(requested).toEqual(['getRaw a'])
 })

@@ -23,11 +23,11 @@ test('garbage is collected though nothing else is allocated', async () => {
     collections += kinds.filter((kind) => kind === constants.NODE_PERFORMANCE_GC_MAJOR).length
   })
   observer.observe({ entryTypes: ['gc'] })
-  const asked = (): number => {
+  const measure = (): number => {
     memory.collect()
     return collections
   }
   // The test runner causes one now and then, too.
-  await expect.poll(asked, { timeout: 10_000 }).toBeGreaterThan(4)
+  await expect.poll(measure, { timeout: 10_000 }).toBeGreaterThan(4)
   observer.disconnect()
 })

@@ -101,9 +101,9 @@ describe('a run', () => {
   test('asks a dear condition now and then, and at the end', async () => {
     const time = new VirtualTime()
     for (let at = 1; at <= 100; at += 1) time.timers.after(at, () => {})
-    const asked: number[] = []
-    expect(await time.run(95, () => asked.push(time.nowMs) === 0, 20)).toBe(false)
-    expect(asked).toEqual([0, 20, 40, 60, 80, 95])
+    const checkedAt: number[] = []
+    expect(await time.run(95, () => checkedAt.push(time.nowMs) === 0, 20)).toBe(false)
+    expect(checkedAt).toEqual([0, 20, 40, 60, 80, 95])
   })
 
   test('without an end stops at the last event', async () => {

@@ -14,7 +14,7 @@ const sizes = [1, 40, 140_000, 300_000]
 const step = fc.record({
   key: fc.nat(keys.length - 1),
   size: fc.constantFrom(null, ...sizes),
-  isAsked: fc.boolean(),
+  isQueried: fc.boolean(),
 })
 
 test('every record of a slot is found, whatever came before it and whenever it was asked for', () => {
@@ -24,7 +24,7 @@ test('every record of a slot is found, whatever came before it and whenever it w
       const table = new EntryTable()
       const bySlot = new RecordsBySlot(table)
       let large = false
-      for (const [version, { key: number, size, isAsked }] of steps.entries()) {
+      for (const [version, { key: number, size, isQueried }] of steps.entries()) {
         const key = keys[number] ?? new Uint8Array()
         const known = {
           value: new Uint8Array(size ?? 0),
@@ -36,7 +36,7 @@ test('every record of a slot is found, whatever came before it and whenever it w
         }
         table.putKnown(key, number + 1, size === null ? null : known)
         large ||= (size ?? 0) > 131_072
-        if (!isAsked) continue
+        if (!isQueried) continue
         if (large) largeBeforeSmall += 1
         for (const slot of slots)
           expect(bySlot.of(slot).toSorted(ascending)).toEqual(

@@ -8,7 +8,7 @@ import { commandsEntry, foundAll, GROUP, Replica } from './support/replica.ts'
 import { Run } from './support/run-scenario.ts'
 import { allKeys, allSteps, strangeKey, withMoves } from './support/scenario.ts'
 
-type Asked =
+type ScanAction =
   | { readonly do: 'scan'; readonly section: ScanSection; readonly ahead: number }
   /** The store is read, or its answer arrives. */
   | { readonly do: 'walk' | 'arrive' }
@@ -21,7 +21,7 @@ function bitmapOf(keys: readonly Uint8Array[]): Uint8Array {
   return slots
 }
 
-const scan: fc.Arbitrary<Asked> = fc
+const scan: fc.Arbitrary<ScanAction> = fc
   .record({
     keys: fc.subarray([...allKeys, strangeKey], { minLength: 1 }),
     prefix: fc.constantFrom('', '', 'u', 'user:', 'b', 'nothing'),
@@ -45,15 +45,15 @@ class ScanRun extends Run {
   #strange: readonly number[] = []
   pages = 0
 
-  ask(asked: Asked): void {
-    if (asked.do === 'scan') {
+  request(requested: ScanAction): void {
+    if (requested.do === 'scan') {
       // A waiting scan gets its rows later, so that checkpoints come between.
       if (this.#waiting?.ticket.owner === this.replica.state) return
-      const t = this.model.clock + asked.ahead
-      this.#take(this.replica.state.beginScan(asked.section, t), asked.section, t)
+      const t = this.model.clock + requested.ahead
+      this.#take(this.replica.state.beginScan(requested.section, t), requested.section, t)
     } else if (this.#waiting !== null && this.#waiting.step.type === 'fetch') {
       const { ticket, step, walked } = this.#waiting
-      if (asked.do === 'walk') this.#waiting = { ticket, step, walked: this.replica.walk(step.walk) }
+      if (requested.do === 'walk') this.#waiting = { ticket, step, walked: this.replica.walk(step.walk) }
       else if (walked !== null && ticket.owner === this.replica.state)
         this.#take(this.replica.state.completeScan(ticket, walked), ticket.section, ticket.t)
     }
@@ -277,17 +277,17 @@ test.each([
   ['', allSteps],
   [', also while slots come and go', withMoves(allSteps, [...allKeys, strangeKey])],
 ])('every page shows exactly the entries of its part as they are at its moment (rule 27)%s', (_, history) => {
-  const asked = fc.oneof(
+  const requested = fc.oneof(
     { weight: 2, arbitrary: scan },
-    fc.constantFrom<Asked>({ do: 'walk' }, { do: 'arrive' }),
+    fc.constantFrom<ScanAction>({ do: 'walk' }, { do: 'arrive' }),
   )
   let pages = 0
   fc.assert(
-    fc.property(history, fc.infiniteStream(fc.array(asked, { maxLength: 1 })), (steps, between) => {
+    fc.property(history, fc.infiniteStream(fc.array(requested, { maxLength: 1 })), (steps, between) => {
       const run = new ScanRun(400)
       for (const step of steps) {
         run.step(step)
-        for (const each of between.next().value ?? []) run.ask(each)
+        for (const each of between.next().value ?? []) run.request(each)
       }
       pages += run.pages
     }),

@@ -15,7 +15,7 @@ interface World {
   readonly space: Space
   /** Returns whether space is low with that many bytes free, asked after the pause between two checks. */
   readonly isLowWith: (freeBytes: number) => boolean
-  readonly askAtOnce: (freeBytes: number) => boolean
+  readonly checkNow: (freeBytes: number) => boolean
 }
 
 function worldOf(capacityBytes: number): World {
@@ -31,15 +31,15 @@ function worldOf(capacityBytes: number): World {
     ballastBytes: SEGMENT_BYTES,
     lowBytes,
   })
-  const askAtOnce = (freeBytes: number): boolean => {
+  const checkNow = (freeBytes: number): boolean => {
     disk.capacityBytes = disk.usedBytes + freeBytes
     return space.isLow
   }
   const isLowWith = (freeBytes: number): boolean => {
     now += SPACE_CHECK_MS
-    return askAtOnce(freeBytes)
+    return checkNow(freeBytes)
   }
-  return { disk, space, isLowWith, askAtOnce }
+  return { disk, space, isLowWith, checkNow }
 }
 
 test('G10: a disk is full below 1 GiB, and not any more when there is room again', () => {
@@ -82,9 +82,9 @@ test('G10: what takes space may have a third of it', () => {
 })
 
 test('the file system is asked once a second', () => {
-  const { isLowWith, askAtOnce } = worldOf(20 * SEGMENT_BYTES)
+  const { isLowWith, checkNow } = worldOf(20 * SEGMENT_BYTES)
   expect(isLowWith(8 * SEGMENT_BYTES)).toBe(false)
-  expect(askAtOnce(SEGMENT_BYTES)).toBe(false)
+  expect(checkNow(SEGMENT_BYTES)).toBe(false)
   expect(isLowWith(SEGMENT_BYTES)).toBe(true)
 })
 

@@ -45,21 +45,21 @@ export async function startCluster({
   return cluster
 }
 
-export async function askProbe<Question extends keyof ProbeAnswers>(
+export async function queryProbe<Route extends keyof ProbeAnswers>(
   machine: Machine,
-  question: Question,
-): Promise<ProbeAnswers[Question]> {
+  route: Route,
+): Promise<ProbeAnswers[Route]> {
   try {
-    const url = `http://${machine.address('probe').listen}/${question}`
+    const url = `http://${machine.address('probe').listen}/${route}`
     const response = await fetch(url, { signal: AbortSignal.timeout(PROBE_MS_MAX) })
-    return (await response.json()) as ProbeAnswers[Question]
+    return (await response.json()) as ProbeAnswers[Route]
   } catch (cause) {
     throw new Error(`the probe of ${machine.name} did not respond:\n${machine.lastLog()}`, { cause })
   }
 }
 
 export function sampleAll({ machines }: QuorateCluster): Promise<ProbeAnswers['sample'][]> {
-  return Promise.all(machines.map((machine) => askProbe(machine, 'sample')))
+  return Promise.all(machines.map((machine) => queryProbe(machine, 'sample')))
 }
 
 /** Returns the resident memory of the node that has the most. */

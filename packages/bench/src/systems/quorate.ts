@@ -11,7 +11,7 @@ import { RedisBenchmark } from '../load/redis-benchmark.ts'
 import type { LoadKind, LoadTask } from '../measurement.ts'
 import { PROFILE_ENDING } from '../profile/recorder.ts'
 import { thisBuild } from '../quorate/build.ts'
-import { askProbe, sampleAll, shardsLed, startCluster } from '../quorate/cluster.ts'
+import { queryProbe, sampleAll, shardsLed, startCluster } from '../quorate/cluster.ts'
 import { Secured } from '../quorate/secured.ts'
 import { busyBetween, nothingWritten, readLedger, writtenBetween } from '../quorate/server-figures.ts'
 import type { Loaded, System } from '../system.ts'
@@ -103,12 +103,12 @@ export class QuorateSystem implements System {
     })
     const before = await readLedger(cluster)
     await steps.warm(task, usesRedisProtocol(task) ? await redisAddressOf(cluster) : null)
-    for (const { machine } of profiled) await askProbe(machine, 'beginProfile')
+    for (const { machine } of profiled) await queryProbe(machine, 'beginProfile')
     const begun = await sampleAll(cluster)
     const { result, cpu, loopUtilization } = await steps.measure(task, this.#profileOf(task, 'client'))
     const ended = await sampleAll(cluster)
     for (const { machine, file } of profiled)
-      writeFileSync(file, JSON.stringify(await askProbe(machine, 'endProfile')))
+      writeFileSync(file, JSON.stringify(await queryProbe(machine, 'endProfile')))
     const operations = await steps.drain()
     const after = await readLedger(cluster)
     const keyBytes = writtenKeyBytes[task.kind]

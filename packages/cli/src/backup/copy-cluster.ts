@@ -1,7 +1,7 @@
 // Copies every slot of a cluster once, shard by shard, whatever moves meanwhile (docs/operations/backup.md, "What is in it").
 import type { BegunCopy, CopiedEntry, GroupId, ShardMap } from '@quorate/protocol'
 import type { BackupPart } from './format.ts'
-import { type AskedCluster, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
+import { type ClusterRpc, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
 import { hasSlot, isEmpty, noSlots, without } from './slot-bits.ts'
 
 export type CopyStep =
@@ -16,7 +16,7 @@ export type CopyStep =
 const ABANDONED_MAX = 5
 
 /** Ends with an error once no node has had anything to copy for `patienceMs`. */
-export async function* copyCluster(cluster: AskedCluster, patienceMs: number): AsyncGenerator<CopyStep> {
+export async function* copyCluster(cluster: ClusterRpc, patienceMs: number): AsyncGenerator<CopyStep> {
   const copier = new Copier(cluster)
   let missing = noSlots().fill(0xff)
   while (!isEmpty(missing)) {
@@ -46,10 +46,10 @@ class Copier {
   readonly leaders: ShardLeaders
   /** When a copy last ended, whole or not. One may take hours, and if its leader is lost then, the next one needs a moment. */
   endedAt: number
-  readonly #cluster: AskedCluster
+  readonly #cluster: ClusterRpc
   readonly #abandoned = new Map<GroupId, number>()
 
-  constructor(cluster: AskedCluster) {
+  constructor(cluster: ClusterRpc) {
     this.#cluster = cluster
     this.leaders = new ShardLeaders(cluster)
     this.endedAt = cluster.now()
@@ -60,13 +60,13 @@ class Copier {
     const { leaders } = this
     const address = leaders.addressOf(group)
     if (address === null) return null
-    const begun = await leaders.ask(group, address, { type: 'begin', group, slots: missing })
+    const begun = await leaders.request(group, address, { type: 'begin', group, slots: missing })
     if (begun?.type !== 'begun') return null
     const { copy, slots } = begun
     if (!isEmpty(slots)) {
       yield partOf(group, begun)
       for (let isLast = false; !isLast;) {
-        const page = await leaders.ask(group, address, { type: 'next', copy })
+        const page = await leaders.request(group, address, { type: 'next', copy })
         if (page?.type !== 'entries') {
           yield { type: 'abandoned', why: leaders.reason }
           this.#countAbandoned(group)
@@ -78,7 +78,7 @@ class Copier {
       yield { type: 'partEnd' }
     }
     // What is whole stays so, whether the node hears of this or not.
-    await leaders.ask(group, address, { type: 'end', copy })
+    await leaders.request(group, address, { type: 'end', copy })
     return isEmpty(slots) ? null : slots
   }
 

@@ -107,10 +107,10 @@ const isCleared = (present: KeyvValue | null, saved: KeyvValue, generation: numb
   (present.generation < generation || present.generation === saved.generation)
 
 /** Asks once for each key, and again after a failure. */
-function remembered<T>(known: Map<string, Promise<T>>, key: string, ask: () => Promise<T>): Promise<T> {
+function remembered<T>(known: Map<string, Promise<T>>, key: string, load: () => Promise<T>): Promise<T> {
   const found = known.get(key)
   if (found !== undefined) return found
-  const answer = ask()
+  const answer = load()
   if (known.size >= REMEMBERED_MAX) known.clear()
   known.set(key, answer)
   answer.catch(() => known.delete(key))

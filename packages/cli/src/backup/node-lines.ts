@@ -3,7 +3,7 @@ import {
   agreeProtocol,
   type ClusterId,
   type CopyAnswer,
-  type CopyQuestion,
+  type ShardCopyRequest,
   decodeServerFrame,
   encodeClientFrame,
   type ErrorCode,
@@ -57,7 +57,7 @@ export class NodeLines {
   }
 
   /** Never rejects: what kept the node from answering is a refusal, too. */
-  readonly ask = async (address: string, question: CopyQuestion): Promise<CopyAnswer> => {
+  readonly request = async (address: string, query: ShardCopyRequest): Promise<CopyAnswer> => {
     if (this.#signal.aborted) return refusal('ABORTED', 'interrupted')
     let line = this.#lines.get(address)
     if (line === undefined || line.isClosed) {
@@ -66,7 +66,7 @@ export class NodeLines {
       })
       this.#lines.set(address, line)
     }
-    const answer = await line.ask(question)
+    const answer = await line.request(query)
     return this.#signal.aborted ? refusal('ABORTED', 'interrupted') : answer
   }
 
@@ -81,7 +81,7 @@ class NodeLine {
   readonly #address: string
   readonly #connection: Connection
   readonly #mapped: (map: ShardMap) => void
-  readonly #asked = new Map<number, { question: CopyQuestion; answered: (answer: CopyAnswer) => void }>()
+  readonly #pending = new Map<number, { query: ShardCopyRequest; answered: (answer: CopyAnswer) => void }>()
   #ids = 0
   #isWelcome = false
 
@@ -105,14 +105,14 @@ class NodeLine {
     })
   }
 
-  async ask(question: CopyQuestion): Promise<CopyAnswer> {
+  async request(query: ShardCopyRequest): Promise<CopyAnswer> {
     this.#ids += 1
     const id = this.#ids
     let timer: NodeJS.Timeout | undefined
     const answer = await new Promise<CopyAnswer>((resolve) => {
-      this.#asked.set(id, { question, answered: resolve })
+      this.#pending.set(id, { query, answered: resolve })
       timer = setTimeout(() => this.close('TIMEOUT', `no answer within ${ANSWER_MS / 1_000} s`), ANSWER_MS)
-      if (this.#isWelcome) this.#send(id, question)
+      if (this.#isWelcome) this.#send(id, query)
     })
     clearTimeout(timer)
     return answer
@@ -122,9 +122,9 @@ class NodeLine {
     if (this.isClosed) return
     this.isClosed = true
     this.#connection.close()
-    const asked = [...this.#asked.values()]
-    this.#asked.clear()
-    for (const { answered } of asked) answered(refusal(code, `${this.#address}: ${reason}`))
+    const pending = [...this.#pending.values()]
+    this.#pending.clear()
+    for (const { answered } of pending) answered(refusal(code, `${this.#address}: ${reason}`))
   }
 
   #take(frame: ServerFrame): void {
@@ -132,9 +132,9 @@ class NodeLine {
     if (frame.type === 'unwelcome') return this.close(frame.code, frame.message)
     if (frame.type === 'map') return this.#mapped(frame.map)
     if (frame.type !== 'copied') return
-    const asked = this.#asked.get(frame.requestId)
-    this.#asked.delete(frame.requestId)
-    asked?.answered(frame.answer)
+    const pending = this.#pending.get(frame.requestId)
+    this.#pending.delete(frame.requestId)
+    pending?.answered(frame.answer)
   }
 
   #welcomed({ features, map, node, protocol }: Extract<ServerFrame, { type: 'welcome' }>): void {
@@ -147,11 +147,11 @@ class NodeLine {
       )
     this.#isWelcome = true
     this.#mapped(map)
-    for (const [id, { question }] of this.#asked) this.#send(id, question)
+    for (const [id, { query }] of this.#pending) this.#send(id, query)
   }
 
-  #send(requestId: number, question: CopyQuestion): void {
-    this.#connection.send(encodeClientFrame({ type: 'copy', requestId, question }))
+  #send(requestId: number, query: ShardCopyRequest): void {
+    this.#connection.send(encodeClientFrame({ type: 'copy', requestId, request: query }))
   }
 }
 

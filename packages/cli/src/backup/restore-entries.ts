@@ -15,7 +15,7 @@ import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
 import type { Pace } from './pace.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
 import { isSavedLock, type LeftOut, type Selection } from './selection.ts'
-import { type AskedCluster, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
+import { type ClusterRpc, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
 import type { Source } from './source.ts'
 
 /** What the whole file says. */
@@ -112,7 +112,7 @@ function savedOf({ key, value: tagged, version, expiresAt }: CopiedEntry): Saved
  * valid again. Returns the log clock, as a function of now.
  */
 export async function raiseVersions(
-  cluster: AskedCluster,
+  cluster: ClusterRpc,
   { ahead, clock }: Pick<CheckedBackup, 'ahead' | 'clock'>,
   patienceMs: number,
 ): Promise<() => number> {
@@ -153,17 +153,17 @@ async function raise(
   group: GroupId,
   { ahead, lowest }: { readonly ahead: number; readonly lowest: number },
 ): Promise<Raised | null> {
-  const ask = async (by: number): Promise<Raised | null> => {
+  const requestRaise = async (by: number): Promise<Raised | null> => {
     const address = leaders.addressOf(group)
     const answer =
-      address === null ? null : await leaders.ask(group, address, { type: 'raise', group, ahead: by })
+      address === null ? null : await leaders.request(group, address, { type: 'raise', group, ahead: by })
     return answer?.type === 'raised' ? answer : null
   }
-  const answer = await ask(ahead)
+  const answer = await requestRaise(ahead)
   // The clock of this cluster may be behind that of the old one.
   return answer === null || answer.lastVersion >= lowest
     ? answer
-    : ask(lowest - answer.clock * VERSIONS_PER_MS)
+    : requestRaise(lowest - answer.clock * VERSIONS_PER_MS)
 }
 
 export interface RestoreWork {

@@ -1,18 +1,18 @@
 // Finds the nodes that lead shards, and asks them.
 import {
   type CopyAnswer,
-  type CopyQuestion,
+  type ShardCopyRequest,
   type ErrorCode,
   type GroupId,
   QuorateError,
   type ShardMap,
 } from '@quorate/protocol'
 
-export interface AskedCluster {
+export interface ClusterRpc {
   /** Returns the newest shard map. */
   readonly map: () => ShardMap
   /** Asks a node at its address. If no answer comes, that is a refusal, too. */
-  readonly ask: (address: string, question: CopyQuestion) => Promise<CopyAnswer>
+  readonly request: (address: string, query: ShardCopyRequest) => Promise<CopyAnswer>
   readonly sleep: (ms: number) => Promise<void>
   /** Monotonic ms. */
   readonly now: () => number
@@ -33,14 +33,14 @@ const final: ReadonlySet<ErrorCode> = new Set([
 const busy: ReadonlySet<ErrorCode> = new Set(['OVERLOADED', 'DISK_FULL'])
 
 export class ShardLeaders {
-  readonly #cluster: AskedCluster
+  readonly #cluster: ClusterRpc
   /** Where each shard was led when somebody last said so. */
   readonly #addresses = new Map<GroupId, string>()
   #turn = 0
   /** The last reason that says more than that another node leads. */
   #last: QuorateError | null = null
 
-  constructor(cluster: AskedCluster) {
+  constructor(cluster: ClusterRpc) {
     this.#cluster = cluster
   }
 
@@ -68,8 +68,8 @@ export class ShardLeaders {
   }
 
   /** Returns null if the node could not do it now. @throws QuorateError if no node will. */
-  async ask(group: GroupId, address: string, question: CopyQuestion): Promise<CopyAnswer | null> {
-    const answer = await this.#cluster.ask(address, question)
+  async request(group: GroupId, address: string, query: ShardCopyRequest): Promise<CopyAnswer | null> {
+    const answer = await this.#cluster.request(address, query)
     if (answer.type !== 'refused') {
       this.#addresses.set(group, address)
       this.#last = null

@@ -4,7 +4,7 @@ import { accessOf } from '../access.ts'
 import type { ClientOptions } from '../client-options.ts'
 import type { Cache, CliContext } from '../context.ts'
 import { networkOf, NodeLines } from './node-lines.ts'
-import type { AskedCluster } from './shard-leaders.ts'
+import type { ClusterRpc } from './shard-leaders.ts'
 
 /** A shard that nobody serves for so long ends a backup or a restore. */
 const PATIENCE_MS = 30_000
@@ -14,14 +14,14 @@ export async function withNodes<Result>(
   { signal }: Pick<CliContext, 'signal'>,
   options: ClientOptions,
   cache: Pick<Cache, 'shardMap'>,
-  work: (cluster: AskedCluster, patienceMs: number) => Promise<Result>,
+  work: (cluster: ClusterRpc, patienceMs: number) => Promise<Result>,
 ): Promise<Result> {
   const { endpoints, timeout } = options
   const network = networkOf(accessOf(options, endpoints), endpoints)
   const lines = new NodeLines(network, () => cache.shardMap(), signal)
-  const cluster: AskedCluster = {
+  const cluster: ClusterRpc = {
     map: lines.map,
-    ask: askAsTyped(lines.ask, endpoints),
+    request: withEndpointFallback(lines.request, endpoints),
     sleep: async (ms) => {
       await wait(ms, undefined, { signal })
     },
@@ -38,13 +38,13 @@ export async function withNodes<Result>(
  * Asks once more at the endpoints that somebody typed if a node may not raise versions for this program. A node that listens at all addresses
  * knows programs on its own machine only by 127.0.0.1, and the shard map has its public address.
  */
-export const askAsTyped =
-  (ask: AskedCluster['ask'], endpoints: readonly string[]): AskedCluster['ask'] =>
-  async (address, question) => {
-    const answer = await ask(address, question)
-    if (question.type !== 'raise' || answer.type !== 'refused' || answer.code !== 'NOT_ALLOWED') return answer
+export const withEndpointFallback =
+  (request: ClusterRpc['request'], endpoints: readonly string[]): ClusterRpc['request'] =>
+  async (address, query) => {
+    const answer = await request(address, query)
+    if (query.type !== 'raise' || answer.type !== 'refused' || answer.code !== 'NOT_ALLOWED') return answer
     for (const endpoint of endpoints) {
-      const other = await ask(endpoint.replace(/^quorates:\/\//i, ''), question)
+      const other = await request(endpoint.replace(/^quorates:\/\//i, ''), query)
       if (other.type === 'raised') return other
     }
     return answer

@@ -6,7 +6,7 @@ import type { Destination } from './destination.ts'
 import type { BackupHeader } from './format.ts'
 import type { Pace } from './pace.ts'
 import type { Selection } from './selection.ts'
-import type { AskedCluster } from './shard-leaders.ts'
+import type { ClusterRpc } from './shard-leaders.ts'
 
 export interface BackupCounts {
   /** Shards that were frozen, one more time for each that gave slots to another one meanwhile. */
@@ -20,7 +20,7 @@ export interface BackupCounts {
 }
 
 export interface BackupWork {
-  readonly cluster: AskedCluster
+  readonly cluster: ClusterRpc
   readonly patienceMs: number
   readonly header: BackupHeader
   readonly select: Selection

@@ -4,7 +4,7 @@ import { paintsOut, reportFailure } from '../client-options.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { addReportOptions, askReports, type ReportOptions } from '../one-node/ask-report.ts'
+import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { readableTime } from '../operator/sizes.ts'
 import { printList } from '../output.ts'
 import { formatTable } from '../table.ts'
@@ -34,7 +34,7 @@ export const addClients: AddCommand = (program, context, finish) => {
     .action(async (options: ReportOptions) => {
       finish(
         await reportFailure(context, options, async () => {
-          const reports = (await askReports(context, options, '/clients')) as ConnectedClients[]
+          const reports = (await fetchReports(context, options, '/clients')) as ConnectedClients[]
           const all = reports.flatMap(({ node, clients }) => clients.map((client) => ({ node, ...client })))
           await printList(context, options, {
             records: all,

@@ -3,7 +3,7 @@ import type { Command } from 'commander'
 import { examples } from '../help.ts'
 
 /** The scripts call `quorate complete` for suggestions. */
-const asking = 'complete'
+const completeCommand = 'complete'
 const name = 'completion'
 
 /**
@@ -11,7 +11,7 @@ const name = 'completion'
  * have been added before.
  */
 export async function addCompletion(program: Command, args: readonly string[]): Promise<void> {
-  if (args[0] === name || args[0] === asking) {
+  if (args[0] === name || args[0] === completeCommand) {
     const { default: tab } = await import('@bomb.sh/tab/commander')
     tab(program, { completionCommandName: name })
     const added = program.commands.find((command) => command.name() === name)

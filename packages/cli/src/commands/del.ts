@@ -54,11 +54,11 @@ async function refusalOfAll(
   prefix: string,
 ): Promise<ExitCode | null> {
   const { inIsTerminal, errIsTerminal } = context.screen
-  const isAsked = inIsTerminal && errIsTerminal
+  const canPrompt = inIsTerminal && errIsTerminal
   const what =
     prefix === '' ? 'every key in the cluster' : `every key that begins with ${visibleLine(prefix)}`
-  if (options.yes || (!isAsked && prefix !== '')) return null
-  if (!isAsked) throw new UsageError(`this would delete ${what}: nothing was done`, 'add --yes to confirm')
+  if (options.yes || (!canPrompt && prefix !== '')) return null
+  if (!canPrompt) throw new UsageError(`this would delete ${what}: nothing was done`, 'add --yes to confirm')
   context.err(`this deletes ${what}\n`)
   return refusalOf(context, options)
 }

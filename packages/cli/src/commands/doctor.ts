@@ -2,7 +2,7 @@
 import { addClientOptions, type ClientOptions, paintsOut, withCache } from '../client-options.ts'
 import { paint } from '../color.ts'
 import type { AddCommand } from '../context.ts'
-import { askFacts } from '../doctor/ask-facts.ts'
+import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
 import { checks, type Diagnosis, examine } from '../doctor/examine.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
@@ -22,7 +22,7 @@ export const addDoctor: AddCommand = (program, context, finish) => {
     .action(async (options: ClientOptions) => {
       finish(
         await withCache(context, options, async (cache, call) => {
-          const findings = examine(await askFacts(cache, call))
+          const findings = examine(await fetchClusterInfo(cache, call))
           const wrong = findings.filter(({ level }) => level === 'wrong').length
           await printOne(context, options, {
             record: { ok: wrong === 0, findings },

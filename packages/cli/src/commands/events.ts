@@ -7,7 +7,7 @@ import type { Style } from '../color.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { addReportOptions, askReports, type ReportOptions } from '../one-node/ask-report.ts'
+import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { printList } from '../output.ts'
 import { type LogLevel, logLevels } from '../serve/log-options.ts'
 import { type Cell, fitLast, formatTable } from '../table.ts'
@@ -40,7 +40,7 @@ export const addEvents: AddCommand = (program, context, finish) => {
         await reportFailure(context, options, async () => {
           const { since, level } = options
           const after = since === undefined ? '' : `&since=${new Date(Date.now() - since).toISOString()}`
-          const reports = await askReports(context, options, `/events?level=${level}${after}`)
+          const reports = await fetchReports(context, options, `/events?level=${level}${after}`)
           const events = (reports as EventsReport[])
             .flatMap((report) => report.events)
             .toSorted((one, other) => (one.time < other.time ? -1 : one.time > other.time ? 1 : 0))

@@ -6,7 +6,7 @@ import { paintsOut, reportFailure } from '../client-options.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { addReportOptions, askReports, type ReportOptions } from '../one-node/ask-report.ts'
+import { addReportOptions, fetchReports, type ReportOptions } from '../one-node/fetch-reports.ts'
 import { counted, readableBytes } from '../operator/sizes.ts'
 import { printList } from '../output.ts'
 import { showProgress } from '../progress.ts'
@@ -54,7 +54,7 @@ async function countAll(context: CliContext, options: HotOptions): Promise<HotRe
   const { seconds, timeout } = options
   const progress = showProgress(context, () => `sampling for ${seconds} s`)
   try {
-    return (await askReports(
+    return (await fetchReports(
       context,
       options,
       `/hot?seconds=${seconds}`,

@@ -5,7 +5,7 @@ import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { counted } from '../operator/sizes.ts'
 import { formatError } from '../output.ts'
 import { onStopSignals } from '../stop-signals.ts'
-import { askReports } from '../one-node/ask-report.ts'
+import { fetchReports } from '../one-node/fetch-reports.ts'
 import type { HttpPort } from '../serve/http-port.ts'
 import { lastLogLine, type NodeProcess } from './child.ts'
 import { DevNodes } from './nodes.ts'
@@ -115,7 +115,7 @@ async function openPage(
       allowHosts,
       nodes,
       token,
-      askNodes: (path) => askReports({ ...context, err: () => undefined }, reports, path),
+      queryNodes: (path) => fetchReports({ ...context, err: () => undefined }, reports, path),
       connect: () => context.connect(addresses, { timeout: CONNECT_MS, signal: context.signal, ...access }),
     })
     context.err(`page http://${page.address}/\n`)

@@ -21,7 +21,7 @@ export interface DevPageParts {
   readonly nodes: Pick<DevNodes, 'pictures' | 'kills' | 'kill' | 'start'>
   readonly connect: () => Promise<Cache>
   /** Resolves with what the nodes that answer tell at this path of their ports for operators. */
-  readonly askNodes: (path: string) => Promise<readonly unknown[]>
+  readonly queryNodes: (path: string) => Promise<readonly unknown[]>
   /** Where the cluster has tokens, the one that lets people in; else null. */
   readonly token: string | null
 }
@@ -67,7 +67,7 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
   if (!isOrder) {
     if (path === '/page/picture') return picture(known)
     if (path === '/page/events') return events(query, known)
-    if (path === '/page/hot') return json(await known.askNodes(`/hot?${query}`))
+    if (path === '/page/hot') return json(await known.queryNodes(`/hot?${query}`))
     const keys = await keyAnswer(path, new URLSearchParams(query), known.watch)
     return keys ?? line(404, 'not found; the status page is at /')
   }
@@ -88,8 +88,8 @@ async function picture({ watch, nodes, load }: Known): Promise<Reply> {
 }
 
 /** A node cannot log that it was killed, so `dev` adds its own events. They are all that there is while no node answers. */
-async function events(query: string, { askNodes, nodes }: Known): Promise<Reply> {
-  const reports = await askNodes(`/events?${query}`).catch(() => [])
+async function events(query: string, { queryNodes, nodes }: Known): Promise<Reply> {
+  const reports = await queryNodes(`/events?${query}`).catch(() => [])
   return json([...reports, { node: 'dev', events: nodes.kills }])
 }
 

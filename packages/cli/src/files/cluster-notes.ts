@@ -3,12 +3,12 @@ import { FEATURE_PINNED_IN_PAGES } from '@quorate/protocol'
 import { listNodes } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
 
-type Asked = Pick<Cache, 'status'>
+type StatusSource = Pick<Cache, 'status'>
 
 /** A dead node delays a command by so many ms at most. */
 const STATUS_MS = 2_000
 
-async function nodesOf(cache: Asked, { signal }: CallOptions): Promise<ReturnType<typeof listNodes>> {
+async function nodesOf(cache: StatusSource, { signal }: CallOptions): Promise<ReturnType<typeof listNodes>> {
   return listNodes(await cache.status({ signal, timeout: STATUS_MS }).catch(() => []))
 }
 
@@ -20,7 +20,7 @@ export interface PinnedEntries {
   readonly unmarkedBytes: number
 }
 
-export async function pinnedEntriesOf(cache: Asked, call: CallOptions): Promise<PinnedEntries> {
+export async function pinnedEntriesOf(cache: StatusSource, call: CallOptions): Promise<PinnedEntries> {
   const nodes = await nodesOf(cache, call)
   let mayExist = nodes.length === 0
   const unmarked = new Map<number, number>()
@@ -38,7 +38,7 @@ export async function pinnedEntriesOf(cache: Asked, call: CallOptions): Promise<
 }
 
 /** Resolves with a function that tells how many entries were evicted since. */
-export async function countEvictions(cache: Asked, call: CallOptions): Promise<() => Promise<number>> {
+export async function countEvictions(cache: StatusSource, call: CallOptions): Promise<() => Promise<number>> {
   const read = async () =>
     (await nodesOf(cache, call)).flatMap(({ id, shards }) =>
       shards.map(({ group, evictions }) => ({ id, group, evictions })),

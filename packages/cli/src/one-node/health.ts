@@ -5,7 +5,7 @@ import { createWebSocketNetwork, Credentials, isLoopback, isWildcard } from '@qu
 import type { Access } from '../access.ts'
 import { parseAddress } from '../arguments.ts'
 import type { Health } from '../health.ts'
-import { askHttp } from './ask-http.ts'
+import { probeHttp } from './probe-http.ts'
 import type { OneNode } from './judge.ts'
 
 /** Resolves with `degraded` if the node lives but is not ready. */
@@ -22,7 +22,7 @@ export async function healthOfNode(
   aborted.addEventListener('abort', abort)
   if (aborted.aborted) abort()
   try {
-    const { alive, ready } = await ask(address, end.signal, access)
+    const { alive, ready } = await probe(address, end.signal, access)
     const checks = [alive, ...ready]
     return { verdict: !alive.ok ? 'unhealthy' : ready.every(({ ok }) => ok) ? 'healthy' : 'degraded', checks }
   } catch (error) {
@@ -36,12 +36,12 @@ export async function healthOfNode(
   }
 }
 
-async function ask(address: string, signal: AbortSignal, { tls, token }: Access): Promise<OneNode> {
+async function probe(address: string, signal: AbortSignal, { tls, token }: Access): Promise<OneNode> {
   const credentials = tls === undefined || tls === false ? null : new Credentials(tls)
-  const answer = await askHttp(address, signal, credentials?.context ?? null)
+  const answer = await probeHttp(address, signal, credentials?.context ?? null)
   if (typeof answer === 'object') return answer
   // Most probes ask the port for operators, so the protocol of clients is loaded only here.
-  const { askClientPort } = await import('./ask-client-port.ts')
+  const { probeClientPort } = await import('./probe-client-port.ts')
   // A probe on the node's own machine names no authority. It believes whoever listens there, and tells him no token.
   const isBelieved = answer === 'tls' && credentials === null
   const secure = {
@@ -54,7 +54,7 @@ async function ask(address: string, signal: AbortSignal, { tls, token }: Access)
     tls: answer === 'tls' ? secure : null,
     token: () => (isSafe ? (token ?? null) : null),
   })
-  return askClientPort(address, signal, network).catch((error: unknown) => {
+  return probeClientPort(address, signal, network).catch((error: unknown) => {
     if (!(error instanceof BadFrameError)) throw error
     throw new Error(`${error.message}; is this the peer port?`, { cause: error })
   })

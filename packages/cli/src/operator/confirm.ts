@@ -25,7 +25,7 @@ export function refuseLooker({ onlyLooks }: Pick<ClusterView, 'onlyLooks'>): voi
  * @throws UsageError without a terminal: a script has to say that it means it.
  */
 export async function refusalOf(
-  { screen, ask, err, signal }: Pick<CliContext, 'screen' | 'ask' | 'err' | 'signal'>,
+  { screen, prompt, err, signal }: Pick<CliContext, 'screen' | 'prompt' | 'err' | 'signal'>,
   { yes }: ConfirmOptions,
 ): Promise<ExitCode | null> {
   if (yes) return null
@@ -34,7 +34,7 @@ export async function refusalOf(
       'this change needs confirmation, but there is no terminal: nothing was done',
       'add --yes; --dry-run shows what would happen',
     )
-  const answer = await ask('Continue? [y/N] ')
+  const answer = await prompt('Continue? [y/N] ')
   if (/^\s*y(?:es)?\s*$/i.test(answer ?? '')) return null
   // Nobody has ended the line of the question.
   err(`${answer === null ? '\n' : ''}nothing was changed\n`)

@@ -13,7 +13,7 @@ const searched = new WeakSet<Watch>()
 export async function keyAnswer(path: string, query: URLSearchParams, watch: Watch): Promise<Reply | null> {
   switch (path) {
     case '/page/key':
-      return told(watch.ask((cache, call) => lookAtKey(cache, call, query.get('key') ?? '')))
+      return told(watch.withClient((cache, call) => lookAtKey(cache, call, query.get('key') ?? '')))
     case '/page/keys':
       return search(query, watch)
     default:
@@ -27,7 +27,7 @@ async function search(query: URLSearchParams, watch: Watch): Promise<Reply> {
   if (!Number.isInteger(slot) || slot < 0 || slot >= limits.slots) return line(400, 'there is no such slot')
   if (searched.has(watch)) return line(503, 'another search is in progress; try again in a second')
   searched.add(watch)
-  const found = watch.ask((cache, call) => searchKeys(cache, call, { prefix, slot }))
+  const found = watch.withClient((cache, call) => searchKeys(cache, call, { prefix, slot }))
   return told(found.finally(() => searched.delete(watch)))
 }
 

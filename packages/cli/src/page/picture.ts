@@ -6,9 +6,9 @@ import { checks, examine } from '../doctor/examine.ts'
 import type { Facts } from '../doctor/finding.ts'
 import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
 
-const ASK_AGAIN_MS = 1000
+const POLL_INTERVAL_MS = 1000
 /** Each look asks every node, so that the page of a large cluster looks less often. */
-const ASK_AGAIN_MS_PER_NODE = 10
+const POLL_INTERVAL_MS_PER_NODE = 10
 
 /** What is the same for all who look. */
 export type ClusterPicture = Omit<Picture, 'showsKeys' | 'servedBy' | 'demo'>
@@ -30,7 +30,7 @@ export function pictureOf(
   const rates = new Map(ratesBetween(before, now).nodes.map((node) => [node.id, node]))
   const shards = facts.shards.filter(({ group }) => group !== META_GROUP)
   return {
-    askAgainMs: Math.max(ASK_AGAIN_MS, facts.nodes.length * ASK_AGAIN_MS_PER_NODE),
+    askAgainMs: Math.max(POLL_INTERVAL_MS, facts.nodes.length * POLL_INTERVAL_MS_PER_NODE),
     findings: found.map(({ check: _check, ...finding }) => finding),
     checks: Object.keys(checks).length,
     shards: shards.length,
@@ -99,7 +99,7 @@ export function pictureOfSilence(names: readonly string[], reason: string): Clus
     do: 'start the nodes; all acknowledged writes are on their disks',
   }
   const nodes = names.map(unreachableNode)
-  return { askAgainMs: ASK_AGAIN_MS, findings: [finding], checks: 0, shards: 0, servedShards: 0, nodes }
+  return { askAgainMs: POLL_INTERVAL_MS, findings: [finding], checks: 0, shards: 0, servedShards: 0, nodes }
 }
 
 export const unreachableNode = (name: string): NodePicture => ({

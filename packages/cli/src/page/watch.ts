@@ -1,6 +1,6 @@
 // Looks at a cluster for all who have the page open: one look serves them all, and nobody looks when nobody asks.
 import type { Cache, CallOptions } from '../context.ts'
-import { askFacts } from '../doctor/ask-facts.ts'
+import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
 import type { Sample } from '../top/sample.ts'
 import { type ClusterPicture, pictureOf } from './picture.ts'
 
@@ -32,7 +32,7 @@ export class Watch {
   }
 
   /** Does something else for a viewer, with the same connection. */
-  async ask<T>(work: (cache: Cache, call: CallOptions) => Promise<T>): Promise<T> {
+  async withClient<T>(work: (cache: Cache, call: CallOptions) => Promise<T>): Promise<T> {
     this.#stayAwake()
     return work(await this.#connected(), { timeout: LOOK_TIMEOUT_MS, signal: this.#closed.signal })
   }
@@ -75,7 +75,7 @@ export class Watch {
   async #look(): Promise<ClusterPicture> {
     const { signal } = this.#closed
     const cache = await this.#connected()
-    const facts = await askFacts(cache, { timeout: LOOK_TIMEOUT_MS, signal })
+    const facts = await fetchClusterInfo(cache, { timeout: LOOK_TIMEOUT_MS, signal })
     const sample = { atMs: performance.now(), nodes: facts.nodes }
     if (typeof facts.view !== 'string') this.#planSeenAt = sample.atMs
     const tellsOfPlan = sample.atMs - this.#planSeenAt > PLAN_MS

@@ -13,7 +13,7 @@ import type { Reply } from './http-port.ts'
 /** Those who look with the same token share a connection to the cluster. More tokens than this are asked to wait. */
 const TOKENS_MAX = 8
 
-const questions: ReadonlySet<string> = new Set(['/page/picture', '/page/keys', '/page/key'])
+const apiPaths: ReadonlySet<string> = new Set(['/page/picture', '/page/keys', '/page/key'])
 
 export class NodePage {
   readonly #name: string
@@ -38,7 +38,7 @@ export class NodePage {
     if (path === '/' && !wantsPage(headers)) return null
     if (path === '/' && this.#node.admits(undefined)) this.#watchOf(null)?.lookAhead()
     const file = await pageFile(path)
-    if (file !== null || !questions.has(path)) return file
+    if (file !== null || !apiPaths.has(path)) return file
     const token = bearerOf(headers)
     if (!this.#node.admits(token)) return line(401, 'a token is required')
     const watch = this.#watchOf(token ?? null)

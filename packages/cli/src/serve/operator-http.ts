@@ -11,7 +11,7 @@ import { HotReports } from './hot-reports.ts'
 import { type HttpPort, openHttpPort, type Reply } from './http-port.ts'
 import { createMetrics, type Metrics } from './metrics.ts'
 import { NodePage } from './node-page.ts'
-import { needsToken, type Question, reportAt, reportPaths, type ReportParts } from './reports.ts'
+import { needsToken, type ReportRequest, reportAt, reportPaths, type ReportParts } from './reports.ts'
 
 export interface OperatorParts {
   /** `host:port`. */
@@ -91,9 +91,9 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
 }
 
 /** Answers the page with the same reports as others, in an array: that of `quorate dev` gets those of all nodes. */
-async function reportOfPage(path: string, question: Question, parts: ReportParts): Promise<Reply | null> {
+async function reportOfPage(path: string, request: ReportRequest, parts: ReportParts): Promise<Reply | null> {
   if (path !== '/page/events' && path !== '/page/hot') return null
-  const report = await reportAt(path.slice('/page'.length), question, parts)
+  const report = await reportAt(path.slice('/page'.length), request, parts)
   if (report === null) return null
   return { ...report, body: report.status === 200 ? `[${report.body}]` : report.body, headers: pageHeaders }
 }

@@ -11,7 +11,7 @@ export interface ReportParts {
   readonly events: Pick<RecentEvents, 'answer'>
   /** Returns the clients of the ports for Redis clients. */
   readonly redisClients: () => readonly RedisClient[]
-  readonly hot: { answer(question: Question, parts: ReportParts): Promise<Report> }
+  readonly hot: { answer(request: ReportRequest, parts: ReportParts): Promise<Report> }
 }
 
 type RedisClient = ReturnType<RedisDoor['clients']>[number]
@@ -20,7 +20,7 @@ type RedisClient = ReturnType<RedisDoor['clients']>[number]
 const clientsMax = 1000
 
 /** What somebody asked for, and the token that he has. */
-export interface Question {
+export interface ReportRequest {
   readonly query: URLSearchParams
   readonly token: string | undefined
   /** It comes from this machine. */
@@ -33,28 +33,32 @@ export interface Report {
   readonly type?: string
 }
 
-type Answering = (question: Question, parts: ReportParts) => Report | Promise<Report>
+type Answering = (request: ReportRequest, parts: ReportParts) => Report | Promise<Report>
 
 const answers: Readonly<Record<string, Answering>> = {
   '/events': eventsReport,
   '/clients': clientsReport,
-  '/hot': (question, parts) => parts.hot.answer(question, parts),
+  '/hot': (request, parts) => parts.hot.answer(request, parts),
 }
 
 export const reportPaths: readonly string[] = Object.keys(answers)
 
 /** Returns null for a path that is no report. */
-export function reportAt(path: string, question: Question, parts: ReportParts): ReturnType<Answering> | null {
+export function reportAt(
+  path: string,
+  request: ReportRequest,
+  parts: ReportParts,
+): ReturnType<Answering> | null {
   const answering = Object.hasOwn(answers, path) ? answers[path] : undefined
   if (answering === undefined) return null
-  if (!parts.node.admits(question.token)) return needsToken
-  return onlyHere.has(path) && !mayTellMore(question, parts) ? notHere : answering(question, parts)
+  if (!parts.node.admits(request.token)) return needsToken
+  return onlyHere.has(path) && !mayTellMore(request, parts) ? notHere : answering(request, parts)
 }
 
 /** Where nobody needs a token, keys and addresses of clients are for programs of this machine. */
 const onlyHere: ReadonlySet<string> = new Set(['/clients', '/hot'])
 
-const mayTellMore = ({ isFromHere }: Question, { node }: ReportParts): boolean =>
+const mayTellMore = ({ isFromHere }: ReportRequest, { node }: ReportParts): boolean =>
   isFromHere || !node.admits(undefined)
 
 const notHere: Report = {
@@ -70,8 +74,8 @@ export const json = (body: string): Report => ({
   type: 'application/json; charset=utf-8',
 })
 
-function eventsReport(question: Question, parts: ReportParts): Report {
-  const { query, token } = question
+function eventsReport(request: ReportRequest, parts: ReportParts): Report {
+  const { query, token } = request
   const { node, events } = parts
   const after = momentOf(query.get('since') ?? '')
   const level = logLevels.find((one) => one === (query.get('level') ?? 'debug'))
@@ -82,12 +86,12 @@ function eventsReport(question: Question, parts: ReportParts): Report {
     }
   if (level === undefined) return { status: 400, body: `level must be one of ${logLevels.join(', ')}\n` }
   return json(
-    events.answer({ after, level, withCallers: mayTellMore(question, parts) && node.admits(token, 'admin') }),
+    events.answer({ after, level, withCallers: mayTellMore(request, parts) && node.admits(token, 'admin') }),
   )
 }
 
 /** @json GET /clients */
-function clientsReport({ token }: Question, { name, node, redisClients }: ReportParts): Report {
+function clientsReport({ token }: ReportRequest, { name, node, redisClients }: ReportParts): Report {
   if (!node.admits(token, 'admin')) return { status: 403, body: 'a token with the admin right is required\n' }
   const now = Date.now()
   const clients = [

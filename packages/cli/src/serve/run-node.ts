@@ -63,7 +63,7 @@ export async function runNode(
 
 interface Signals {
   /** Resolves with the reason when the node is to stop. */
-  readonly asked: Promise<string>
+  readonly stopRequested: Promise<string>
   /** Resolves when it is to stop without waiting for others. */
   readonly hurried: Promise<void>
 }
@@ -71,7 +71,7 @@ interface Signals {
 function signalsTo(process: Process): Signals {
   const hurry = new AbortController()
   return {
-    asked: new Promise((resolve) => process.onStop(resolve, () => hurry.abort())),
+    stopRequested: new Promise((resolve) => process.onStop(resolve, () => hurry.abort())),
     hurried: new Promise((resolve) => hurry.signal.addEventListener('abort', () => resolve())),
   }
 }
@@ -92,7 +92,7 @@ async function openAll(
 async function live(
   node: QuorateNode,
   process: Process,
-  { asked, hurried }: Signals,
+  { stopRequested, hurried }: Signals,
   closeFirst: () => Promise<void>,
 ): Promise<ExitCode> {
   const failure = await Promise.race([
@@ -100,7 +100,7 @@ async function live(
       () => null,
       (error: unknown) => ({ error }),
     ),
-    asked
+    stopRequested
       .then(() => process.delay(stopDeadlineMs))
       .then(() => ({ error: new Error('shutdown was requested, and startup did not finish in time') })),
   ])
@@ -108,7 +108,7 @@ async function live(
   process.started?.()
   process.log({ code: 'listening', clientAddress: node.clientAddress, peerAddress: node.peerAddress })
   const end = await Promise.race([
-    asked.then((reason) => ({ reason })),
+    stopRequested.then((reason) => ({ reason })),
     node.halted.then((error) => ({ error })),
   ])
   if ('error' in end) {

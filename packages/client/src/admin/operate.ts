@@ -39,7 +39,7 @@ const heavier = (one: Refusal, other: Refusal): Refusal =>
 
 const timedOut: Refusal = { code: 'TIMEOUT', outcome: 'not-done', message: 'no node answered in time' }
 
-const neverAsked = (): boolean => false
+const neverSent = (): boolean => false
 
 /** What came of an attempt: the view, null after an operation that has none, or why there is no answer. */
 type Answered = { readonly view: ClusterView | null; readonly address: string } | Refusal
@@ -67,7 +67,7 @@ export class Operator {
         const { replaced } = this.#context.links
         if (replaced !== null) throw errorOf({ ...replaced, outcome: 'not-done' })
         let end = await this.#look(span, isHarmless ? json : textOf({ do: 'view' }))
-        if (!isHarmless && 'view' in end) end = await this.#ask(span, end.address, json, false)
+        if (!isHarmless && 'view' in end) end = await this.#request(span, end.address, json, false)
         if ('view' in end) return end.view
         failure = heavier(failure, end)
         await span.pause(BACKOFF_MS_MIN, BACKOFF_MS_MAX).catch(unlessLate)
@@ -87,7 +87,7 @@ export class Operator {
     for (const address of new Set([...links.connected, ...topology.everyAddress()])) {
       if (span.remainingMs <= 0) break
       // The others are asked only if this one has no view: the first node mostly has.
-      const answer = await this.#ask(span, address, json, true)
+      const answer = await this.#request(span, address, json, true)
       if (!('view' in answer)) failures.push(answer)
       else if (answer.view?.onlyLooks === undefined || this.#onlyLooks) return answer
       else shown ??= answer
@@ -104,7 +104,7 @@ export class Operator {
   }
 
   /** Asks one node. Returns a failure after which it makes sense to go on, and throws any other. */
-  async #ask(span: Span, address: string, json: string, isHarmless: boolean): Promise<Answered> {
+  async #request(span: Span, address: string, json: string, isHarmless: boolean): Promise<Answered> {
     span.check()
     const answer = await this.#answerOf(span, address, json, isHarmless)
     const read = 'failure' in answer ? answer.failure : readAnswer(answer.json)
@@ -123,11 +123,11 @@ export class Operator {
     const { runtime, links, timeoutMs } = this.#context
     const link = links.to(address)
     const timers: Timer[] = []
-    let withdraw = neverAsked
+    let withdraw = neverSent
     const answer = new Promise<NodeAnswer>((resolve) => {
       const fail = (code: ErrorCode, message: string): void =>
         resolve({ failure: new QuorateError(code, 'not-done', `${address} ${message}`) })
-      withdraw = link.ask({ type: 'operate', json }, resolve)
+      withdraw = link.requestAdmin({ type: 'operate', json }, resolve)
       const connectTimer = runtime.timers.after(CONNECT_STAGGER_MS, () => {
         if (!link.isReady) fail('CANNOT_CONNECT', 'did not connect in time')
       })

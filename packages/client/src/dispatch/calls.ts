@@ -114,7 +114,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     const outage =
       call.unrefused > 0 ? null : (this.links.replaced ?? this.#outages.against(call, wanted, now))
     if (outage !== null) return this.#failForOutage(call, wanted, outage, now)
-    const group = this.#groupToAsk(call, wanted)
+    const group = this.#targetGroup(call, wanted)
     const address = group === 0 ? null : this.#addressFor(call, group, now)
     if (address === null) return this.#waitForMap(call)
     if (call.kind === 'write' && call.session === null && !this.#name(call, group)) return
@@ -131,7 +131,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
    * session has named the call, wherever the key has gone: no other one knows the name. Else the call gets a new name from the shard that
    * has the key.
    */
-  #groupToAsk(call: Call, wanted: GroupId): GroupId {
+  #targetGroup(call: Call, wanted: GroupId): GroupId {
     const { session } = call
     if (session === null || session.id.group === wanted) return wanted
     if (call.unrefused > 0) return session.id.group

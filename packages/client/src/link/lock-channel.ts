@@ -7,7 +7,7 @@ import {
   limits,
   type LockAnswer,
   type LockOutcome,
-  type LockQuestion,
+  type LockRequest,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { LOCK_PING_MS, LOCK_SILENCE_MS, WELCOME_TIMEOUT_MS } from '../limits.ts'
@@ -15,7 +15,7 @@ import type { ClientRuntime } from '../runtime.ts'
 
 export interface LockWire {
   /** Sends a frame that the node has to answer. */
-  sendQuestion(frame: Uint8Array): void
+  sendRequest(frame: Uint8Array): void
   /** Gives the node up if it has been silent since `sentAt`, monotonic ms. */
   suspect(sentAt: number): void
 }
@@ -34,7 +34,7 @@ export class LockChannel {
   readonly #wire: LockWire
   /** By number: the questions whose answer is wanted, and those of them that have not left yet. */
   readonly #open = new Map<number, Open>()
-  readonly #unsent = new Map<number, LockQuestion>()
+  readonly #unsent = new Map<number, LockRequest>()
   /** The features that the node told; null while it takes no questions. */
   #features: number | null = null
   #isFlushDue = false
@@ -48,9 +48,9 @@ export class LockChannel {
   }
 
   /** Sends the question at the end of the turn, together with all others. `answered` is never called before this returns. */
-  ask(question: LockQuestion, answered: Open['answered']): void {
-    this.#open.set(question.number, { group: question.group, answered, isQueued: false })
-    this.#unsent.set(question.number, question)
+  submit(request: LockRequest, answered: Open['answered']): void {
+    this.#open.set(request.number, { group: request.group, answered, isQueued: false })
+    this.#unsent.set(request.number, request)
     this.#flushSoon()
   }
 
@@ -109,11 +109,11 @@ export class LockChannel {
       return
     }
     this.#watchLater()
-    while (questions.length > 0) this.#send(questions.splice(0, limits.lockQuestions))
+    while (questions.length > 0) this.#send(questions.splice(0, limits.lockRequests))
   }
 
-  #send(questions: readonly LockQuestion[]): void {
-    this.#wire.sendQuestion(encodeClientFrame({ type: 'locks', questions }))
+  #send(requests: readonly LockRequest[]): void {
+    this.#wire.sendRequest(encodeClientFrame({ type: 'locks', requests }))
   }
 
   #watchLater(): void {
@@ -135,10 +135,10 @@ export class LockChannel {
     }
     if (now - this.#pingedAt >= WELCOME_TIMEOUT_MS) this.#wire.suspect(this.#pingedAt)
     // One waiter of each shard looks for a new leader, and the others follow it. Thousands of questions would only slow a busy node further.
-    const asked = new Set<GroupId>()
+    const probedGroups = new Set<GroupId>()
     for (const [number, { group }] of this.#queued()) {
-      if (asked.has(group)) continue
-      asked.add(group)
+      if (probedGroups.has(group)) continue
+      probedGroups.add(group)
       this.#answer(number, { type: 'refused', code: 'TIMEOUT', leader: null })
     }
   }

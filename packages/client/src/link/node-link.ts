@@ -38,7 +38,7 @@ import { claimFrames, Grants } from './grants.ts'
 import { LockChannel } from './lock-channel.ts'
 import { Outbox } from './outbox.ts'
 import { frameOf, packFrames } from './pack.ts'
-import { type Question, Questions } from './questions.ts'
+import { type JsonRequest, Questions } from './admin-requests.ts'
 import { faultOf } from './reply-fault.ts'
 import { WatchLink } from './watch-link.ts'
 
@@ -104,7 +104,7 @@ export class NodeLink implements Destination {
   #welcomeTimer: Timer
   /** Requests that were sent and not answered, by id. */
   readonly #pending = new Map<number, Request>()
-  readonly #questions = new Questions((frame) => this.#connection.send(frame))
+  readonly #adminRequests = new Questions((frame) => this.#connection.send(frame))
   /** Callbacks of sessions that are being closed, by request id. */
   readonly #closingSessions = new Map<number, () => void>()
   readonly #outbox = new Outbox(this)
@@ -176,16 +176,16 @@ export class NodeLink implements Destination {
   }
 
   /** Asks the node. Returns a function after which the answer is no longer wanted; it returns whether the question had left. */
-  ask(question: Question, answered: (answer: NodeAnswer) => void): () => boolean {
+  requestAdmin(request: JsonRequest, answered: (answer: NodeAnswer) => void): () => boolean {
     if (this.isSilent && this.#state === 'opening') {
       answered({ failure: new QuorateError('CANNOT_CONNECT', 'not-done', `${this.address}: ${UNANSWERED}`) })
       return () => false
     }
     this.#lastRequestId += 1
-    return this.#questions.ask(this.#lastRequestId, question, answered)
+    return this.#adminRequests.submit(this.#lastRequestId, request, answered)
   }
 
-  sendQuestion(frame: Uint8Array): void {
+  sendRequest(frame: Uint8Array): void {
     if (!this.isReady) return
     this.#waitingSince ??= this.#runtime.clock.monotonicMs()
     this.#connection.send(frame)
@@ -260,7 +260,7 @@ export class NodeLink implements Destination {
     this.#welcomeTimer = this.#runtime.timers.after(leftMs, () => this.#late())
     const message = `${this.address}: ${UNANSWERED}`
     this.#links.late(this, { code: 'CANNOT_CONNECT', message })
-    this.#questions.closed('CANNOT_CONNECT', message)
+    this.#adminRequests.closed('CANNOT_CONNECT', message)
     this.#reportUnsent(this.#endQueued(), 'CANNOT_CONNECT', UNANSWERED)
   }
 
@@ -313,7 +313,7 @@ export class NodeLink implements Destination {
         return this.locks.receive(frame.answers)
       case 'status':
       case 'operated':
-        return this.#questions.answered(frame.requestId, frame.json)
+        return this.#adminRequests.answered(frame.requestId, frame.json)
       case 'begun':
       case 'changes':
       case 'ended':
@@ -336,7 +336,7 @@ export class NodeLink implements Destination {
     this.#welcomeTimer.cancel()
     this.#state = 'ready'
     this.isSilent = false
-    this.#questions.welcomed(features)
+    this.#adminRequests.welcomed(features)
     this.locks.welcomed(features)
     this.watches.welcomed(features)
     this.#links.welcomed(this)
@@ -475,7 +475,7 @@ export class NodeLink implements Destination {
       for (const call of calls)
         if (call.awaits(request)) this.#calls.leftOpen(call, request, this.#closeCode, null)
     this.#reportUnsent(queued, this.#closeCode, this.#closeReason)
-    this.#questions.closed(this.#closeCode, `${this.address}: ${this.#closeReason}`)
+    this.#adminRequests.closed(this.#closeCode, `${this.address}: ${this.#closeReason}`)
     this.locks.closed(this.#closeCode)
     this.watches.closed(this.#closeCode)
     for (const answered of this.#closingSessions.values()) answered()

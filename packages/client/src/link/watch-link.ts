@@ -58,7 +58,7 @@ export class WatchLink {
     this.#lastStream += 1
     const stream = this.#lastStream
     this.#streams.set(stream, { wish, listener, hasBegun: false })
-    if (this.#knowsWatches !== null) this.#ask(stream, wish)
+    if (this.#knowsWatches !== null) this.#sendWatch(stream, wish)
     this.#arm()
     return () => {
       if (this.#take(stream) !== undefined && this.#knowsWatches === true)
@@ -68,7 +68,7 @@ export class WatchLink {
 
   welcomed(features: number): void {
     this.#knowsWatches = (features & FEATURE_WATCHES) !== 0
-    for (const [stream, { wish }] of this.#streams) this.#ask(stream, wish)
+    for (const [stream, { wish }] of this.#streams) this.#sendWatch(stream, wish)
   }
 
   notice(notice: WatchNotice): void {
@@ -89,7 +89,7 @@ export class WatchLink {
       this.#take(stream)?.listener.ended(code === 'NOT_ALLOWED' ? code : 'CANNOT_CONNECT', null)
   }
 
-  #ask(stream: number, wish: StreamWish): void {
+  #sendWatch(stream: number, wish: StreamWish): void {
     if (this.#knowsWatches === false) {
       // Never before `open` has returned.
       this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))

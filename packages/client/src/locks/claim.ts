@@ -7,7 +7,7 @@ import type { Failure } from '../calls/outcome.ts'
 import { ATTEMPTS_PER_DEADLINE, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
 import { onAbort } from '../time/abort-listeners.ts'
-import { type Inquirer, Inquiry, type Verdict } from './inquiry.ts'
+import { type LockRequestOwner, LockRequester, type Verdict } from './lock-requester.ts'
 import { Tenure, type TenureParts } from './tenure.ts'
 import { ageOf, trustMsOf } from './trust.ts'
 
@@ -27,14 +27,14 @@ export interface ClaimParts extends TenureParts {
   readonly isClosed: boolean
 }
 
-export class Claim implements Inquirer {
+export class Claim implements LockRequestOwner {
   readonly key: Uint8Array
   /** Rejects with a `QuorateError`, `not-done`. */
   readonly granted: Promise<Tenure>
   readonly #parts: ClaimParts
   readonly #settings: LockSettings
   readonly #id: string
-  readonly #inquiry: Inquiry
+  readonly #requester: LockRequester
   readonly #deadline: Timer | null
   readonly #stopListening: (() => void) | null
   #resolve: (tenure: Tenure) => void = () => {}
@@ -57,7 +57,7 @@ export class Claim implements Inquirer {
       this.#resolve = resolve
       this.#reject = reject
     })
-    this.#inquiry = new Inquiry(parts, this)
+    this.#requester = new LockRequester(parts, this)
     this.#deadline =
       timeout === Infinity ? null : timers.after(timeout || parts.timeoutMs, () => this.#timeOut())
     this.#stopListening =
@@ -65,7 +65,7 @@ export class Claim implements Inquirer {
         ? null
         : onAbort(signal, () => this.#giveUp({ ...waitAborted, cause: signal.reason }))
     parts.claims.add(this)
-    this.#inquiry.ask()
+    this.#requester.send()
   }
 
   /** A waiter has to find a new leader before that leader hands the lock over. A first question can wait, and a busy node needs no repeats. */
@@ -98,12 +98,12 @@ export class Claim implements Inquirer {
       const { runtime, claims, timeoutMs } = this.#parts
       const end = (): void => {
         timer.cancel()
-        inquiry.stop()
+        requester.stop()
         claims.delete(this)
         resolve()
       }
       const wish = (): LockWish => ({ type: 'release', id: this.#id })
-      const inquiry = new Inquiry(this.#parts, {
+      const requester = new LockRequester(this.#parts, {
         key: this.key,
         patienceMs: this.patienceMs,
         wish,
@@ -112,7 +112,7 @@ export class Claim implements Inquirer {
       const timer = runtime.timers.after(timeoutMs, end)
       this.#abandonRelease = end
       claims.add(this)
-      inquiry.ask()
+      requester.send()
     })
     return this.#released
   }
@@ -140,7 +140,7 @@ export class Claim implements Inquirer {
     // The program gets the lock only with enough time left for the first renewal. Asking again renews.
     if (ageOf(sent, this.#parts.runtime.clock) > trustMsOf(ttl) / 2) {
       this.#lateGrants += 1
-      if (this.#lateGrants < LATE_GRANTS_MAX) return this.#inquiry.ask()
+      if (this.#lateGrants < LATE_GRANTS_MAX) return this.#requester.send()
       return this.#giveUp({
         code: 'TIMEOUT',
         message: `the cluster answers too slowly for a lock with a ttl of ${ttl} ms`,
@@ -154,7 +154,7 @@ export class Claim implements Inquirer {
   }
 
   #timeOut(): void {
-    const { lastFailure } = this.#inquiry
+    const { lastFailure } = this.#requester
     this.#giveUp(
       this.#place > 0 && lastFailure === null ? heldByAnother : explain(timedOut, lastFailure, 'not-done'),
     )
@@ -171,7 +171,7 @@ export class Claim implements Inquirer {
   }
 
   #stopWaiting(): void {
-    this.#inquiry.stop()
+    this.#requester.stop()
     this.#deadline?.cancel()
     this.#stopListening?.()
   }

@@ -5,7 +5,7 @@ import { LOCK_RENEWALS, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { checkedSignal } from './checked-signal.ts'
-import { type Inquirer, Inquiry, type InquiryParts, type Verdict } from './inquiry.ts'
+import { type LockRequestOwner, LockRequester, type InquiryParts, type Verdict } from './lock-requester.ts'
 import type { Renewals } from './renewals.ts'
 import { ageOf, trustMsOf } from './trust.ts'
 
@@ -24,7 +24,7 @@ export interface Granted {
   readonly sent: Sent
 }
 
-export class Tenure implements Inquirer {
+export class Tenure implements LockRequestOwner {
   readonly key: Uint8Array
   readonly token: number
   readonly signal: AbortSignal
@@ -33,7 +33,7 @@ export class Tenure implements Inquirer {
   readonly ended: Promise<void>
   readonly #parts: TenureParts
   readonly #controller = new AbortController()
-  readonly #inquiry: Inquiry
+  readonly #requester: LockRequester
   readonly #trustMs: number
   readonly #stopRenewing: () => void
   /** The newest question that a leader has confirmed. The time counts from its sending, as the answer may have travelled for any time. */
@@ -57,10 +57,10 @@ export class Tenure implements Inquirer {
       this.#checkOuter()
     })
     this.patienceMs = Math.min(LOCK_SILENCE_MS, this.#trustMs * PATIENCE_PART)
-    this.#inquiry = new Inquiry(parts, this)
+    this.#requester = new LockRequester(parts, this)
     this.#stopRenewing = parts.renewals.add(this.#trustMs / LOCK_RENEWALS, () => {
       this.#check()
-      if (!this.#isOver && !this.#inquiry.isAsking) this.#inquiry.ask()
+      if (!this.#isOver && !this.#requester.isPending) this.#requester.send()
     })
     this.#watch()
     this.#renewIfLate()
@@ -112,14 +112,14 @@ export class Tenure implements Inquirer {
     this.#isOver = true
     this.#timer?.cancel()
     this.#stopRenewing()
-    this.#inquiry.stop()
+    this.#requester.stop()
     this.#tellEnded()
     this.#controller.abort(reason)
   }
 
   /** A slow answer has used up much of its time, and the next regular renewal may be almost a whole interval away. */
   #renewIfLate(): void {
-    if (this.#trustMs - this.#leftMs > this.#trustMs / LOCK_RENEWALS / 2) this.#inquiry.ask()
+    if (this.#trustMs - this.#leftMs > this.#trustMs / LOCK_RENEWALS / 2) this.#requester.send()
   }
 
   get #leftMs(): number {
@@ -128,7 +128,7 @@ export class Tenure implements Inquirer {
 
   #check(): void {
     if (this.#isOver || this.#leftMs > 0) return
-    const why = this.#inquiry.lastFailure?.message ?? 'this process or the cluster stalled'
+    const why = this.#requester.lastFailure?.message ?? 'this process or the cluster stalled'
     this.lose(`no renewal was confirmed for ${Math.round(this.#trustMs)} ms (${why})`)
   }
 

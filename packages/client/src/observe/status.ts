@@ -12,17 +12,17 @@ export type NodeAnswer =
   | { readonly failure: QuorateError }
 
 /** Asks one node. Returns a function after which the answer is no longer wanted. */
-export type AskStatus = (address: string, answered: (answer: NodeAnswer) => void) => () => void
+export type RequestStatus = (address: string, answered: (answer: NodeAnswer) => void) => () => void
 
 export interface StatusContext {
   readonly runtime: Pick<ClientRuntime, 'timers'>
-  readonly ask: AskStatus
+  readonly requestStatus: RequestStatus
   readonly topology: Topology
   readonly timeoutMs: number
 }
 
 /** Resolves with one report for each node, in the map's order. The report of a node that is silent until the deadline says so. */
-export async function askEveryNode(
+export async function queryAllNodes(
   context: StatusContext,
   options: OperationOptions,
 ): Promise<readonly NodeReport[]> {
@@ -30,13 +30,13 @@ export async function askEveryNode(
   const nodes = context.topology.map?.nodes ?? []
   return Promise.all(
     nodes.map(async ({ name, clientAddress }) => {
-      const answer = await askNode(context, clientAddress, timeoutMs, options.signal)
+      const answer = await queryNode(context, clientAddress, timeoutMs, options.signal)
       return reportOf(name, clientAddress, answer)
     }),
   )
 }
 
-function askNode(
+function queryNode(
   context: StatusContext,
   address: string,
   timeoutMs: number,
@@ -56,7 +56,7 @@ function askNode(
     const timer = context.runtime.timers.after(timeoutMs, () =>
       fail('TIMEOUT', `${address} did not answer in time`),
     )
-    ended.push(() => timer.cancel(), context.ask(address, finish))
+    ended.push(() => timer.cancel(), context.requestStatus(address, finish))
   })
 }
 

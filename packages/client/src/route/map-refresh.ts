@@ -22,7 +22,7 @@ export class MapRefresh {
   readonly #runtime: ClientRuntime
   readonly #topology: Topology
   readonly #owner: MapRefreshOwner
-  readonly #asked = new Set<Connection>()
+  readonly #connections = new Set<Connection>()
   /** The addresses at which this refresh has met another cluster. */
   readonly #foreign = new Set<string>()
   /** How many nodes this refresh may still ask. */
@@ -53,7 +53,7 @@ export class MapRefresh {
   }
 
   request(): void {
-    if (this.#asked.size + this.#left > 0 || this.#stopped) return
+    if (this.#connections.size + this.#left > 0 || this.#stopped) return
     const now = this.#runtime.clock.monotonicMs()
     if (now < this.#lastStart + this.#pauseMs) return
     this.#start(now)
@@ -64,7 +64,7 @@ export class MapRefresh {
     this.#lastStart = now
     this.#pauseMs = Math.min(2 * this.#pauseMs, MAP_REFRESH_MS_MAX)
     this.#left = this.#topology.everyAddress().length
-    this.#ask()
+    this.#queryNextNode()
   }
 
   stop(): void {
@@ -72,7 +72,7 @@ export class MapRefresh {
     this.#finish()
   }
 
-  #ask(): void {
+  #queryNextNode(): void {
     const addresses = this.#topology.everyAddress()
     const address = addresses[this.#next % addresses.length]
     this.#next += 1
@@ -81,17 +81,19 @@ export class MapRefresh {
     const connection = this.#runtime.network.dial(address, {
       opened: () => connection.send(encodeHello(this.#topology.clusterId)),
       frame: (bytes) => {
-        if (this.#asked.has(connection)) this.#receive(address, connection, bytes)
+        if (this.#connections.has(connection)) this.#receive(address, connection, bytes)
       },
       closed: () => this.#failed(connection),
     })
-    this.#asked.add(connection)
+    this.#connections.add(connection)
     this.#arm(this.#left > 0 ? CONNECT_STAGGER_MS : WELCOME_TIMEOUT_MS)
   }
 
   #arm(delayMs: number): void {
     this.#timer?.cancel()
-    this.#timer = this.#runtime.timers.after(delayMs, () => (this.#left > 0 ? this.#ask() : this.#fail()))
+    this.#timer = this.#runtime.timers.after(delayMs, () =>
+      this.#left > 0 ? this.#queryNextNode() : this.#fail(),
+    )
   }
 
   #receive(address: string, connection: Connection, bytes: Uint8Array): void {
@@ -112,9 +114,9 @@ export class MapRefresh {
   }
 
   #failed(connection: Connection): void {
-    if (!this.#asked.delete(connection)) return
+    if (!this.#connections.delete(connection)) return
     if (this.#left > 0) this.#arm(MAP_REFRESH_MS_MIN)
-    else if (this.#asked.size === 0) this.#fail()
+    else if (this.#connections.size === 0) this.#fail()
   }
 
   /** Ends a refresh that no node has answered. */
@@ -122,15 +124,15 @@ export class MapRefresh {
     const { timers, clock } = this.#runtime
     this.#inVainSince ??= this.#lastStart
     this.#finish()
-    if (this.#owner.refreshFailed(this.#foreign) && !this.#stopped && this.#asked.size === 0)
+    if (this.#owner.refreshFailed(this.#foreign) && !this.#stopped && this.#connections.size === 0)
       this.#timer = timers.after(this.#pauseMs, () => this.#start(clock.monotonicMs()))
   }
 
   #finish(): void {
     this.#left = 0
     this.#timer?.cancel()
-    const asked = [...this.#asked]
-    this.#asked.clear()
-    for (const connection of asked) connection.close()
+    const connections = [...this.#connections]
+    this.#connections.clear()
+    for (const connection of connections) connection.close()
   }
 }

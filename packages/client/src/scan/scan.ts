@@ -21,7 +21,7 @@ export interface ScanWalk<Shown> {
   /** How many entries to show at most. */
   readonly limit: number
   readonly topology: Topology
-  readonly ask: (wish: PageWish) => Promise<ShownPage>
+  readonly fetchPage: (wish: PageWish) => Promise<ShownPage>
   /** Returns what the user sees of an entry that was read at `t`; undefined if it is not one of the user's entries. */
   readonly show: (entry: ScannedEntry, t: number) => Shown | undefined
 }
@@ -32,7 +32,7 @@ export async function* scanEntries<Shown>({
   slots,
   limit: entriesMax,
   topology,
-  ask,
+  fetchPage,
   show,
 }: ScanWalk<Shown>): AsyncGenerator<Shown, void, undefined> {
   const left = new SlotsLeft(prefix, slots)
@@ -43,7 +43,7 @@ export async function* scanEntries<Shown>({
     const sectionFor = (group: number): ScanSection => {
       return { group, slots: left.of(group, topology), after, prefix, limit }
     }
-    const { page, section, t } = await ask({ prefix, slot, sectionFor })
+    const { page, section, t } = await fetchPage({ prefix, slot, sectionFor })
     left.shown(section.slots, page.next)
     for (const entry of page.entries) {
       const shown = show(entry, t)

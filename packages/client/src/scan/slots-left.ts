@@ -43,8 +43,8 @@ export class SlotsLeft {
    * Marks the slots that a page asked for as shown, up to `next`; null marks all of them.
    * @throws QuorateError `BAD_FRAME` if the page leads back: the scan could show entries twice, or never end.
    */
-  shown(asked: Uint8Array, next: ScanPlace | null): void {
-    if (next !== null && !this.#isAhead(asked, next))
+  shown(requested: Uint8Array, next: ScanPlace | null): void {
+    if (next !== null && !this.#isAhead(requested, next))
       throw new QuorateError(
         'BAD_FRAME',
         'not-done',
@@ -52,14 +52,15 @@ export class SlotsLeft {
       )
     const end = next?.slot ?? limits.slots
     for (let slot = 0; slot < end; slot += 1)
-      if (hasSlot(asked, slot)) this.#slots[slot >> 3] = (this.#slots[slot >> 3] ?? 0) & ~(1 << (slot & 7))
+      if (hasSlot(requested, slot))
+        this.#slots[slot >> 3] = (this.#slots[slot >> 3] ?? 0) & ~(1 << (slot & 7))
     this.#place = next ?? this.#first()
   }
 
   /** Whether `next` lies in the slots asked for, and behind the present place. */
-  #isAhead(asked: Uint8Array, { slot, after }: ScanPlace): boolean {
+  #isAhead(requested: Uint8Array, { slot, after }: ScanPlace): boolean {
     const place = this.#place
-    if (place === null || !hasSlot(asked, slot)) return false
+    if (place === null || !hasSlot(requested, slot)) return false
     return slot === place.slot ? Buffer.compare(after, place.after) > 0 : slot > place.slot
   }
 

@@ -87,7 +87,7 @@ export class ShardStream implements StreamListener {
     this.#received = origin
     this.#parts = parts
     this.#owner = owner
-    this.#ask()
+    this.#subscribe()
   }
 
   get cursor(): ShardCursor {
@@ -133,14 +133,14 @@ export class ShardStream implements StreamListener {
     this.#queue.shift()
     this.#at = 0
     this.#queuedBytes -= batch.bytes
-    if (this.#isPaused) this.#ask()
+    if (this.#isPaused) this.#subscribe()
   }
 
   /** Asks the leader for a new `head`. */
   confirm(): void {
     this.head = null
     this.stop()
-    this.#ask()
+    this.#subscribe()
   }
 
   stop(): void {
@@ -187,18 +187,19 @@ export class ShardStream implements StreamListener {
   ended(why: StreamEnd, leader: string | null): void {
     const { topology, links } = this.#parts
     this.#cancel = null
-    if (why === 'more') return this.#ask()
+    if (why === 'more') return this.#subscribe()
     if (why === 'gap' || why === 'MOVED') return this.#owner.lost()
-    if (why === 'full') return this.#owner.isNew ? this.#owner.failed(full(this.#address)) : this.#askLater()
-    if (why === 'NOT_ALLOWED' && !this.#isDeniedForGood()) return this.#askLater()
+    if (why === 'full')
+      return this.#owner.isNew ? this.#owner.failed(full(this.#address)) : this.#subscribeLater()
+    if (why === 'NOT_ALLOWED' && !this.#isDeniedForGood()) return this.#subscribeLater()
     const reaction = reactionTo(why)
     if (reaction === 'end') return this.#owner.failed(refused(why, this.#address, this.#owner.filter))
     if (reaction !== 'later') topology.doesNotLead(this.group, this.#address, leader)
     this.#promptRetries += 1
     const isPrompt = this.#promptRetries <= PROMPT_RETRIES_MAX && links.failedRounds === 0
     if (reaction === 'remap' || (reaction === 'elsewhere' && !isPrompt)) links.refresh.request()
-    if (reaction === 'elsewhere' && isPrompt) this.#ask()
-    else this.#askLater()
+    if (reaction === 'elsewhere' && isPrompt) this.#subscribe()
+    else this.#subscribeLater()
   }
 
   /** A node that has not heard of a new token yet changes its mind a moment later. */
@@ -208,7 +209,7 @@ export class ShardStream implements StreamListener {
     return now - this.#deniedAt >= TOKEN_MS
   }
 
-  #ask(): void {
+  #subscribe(): void {
     const { topology, links } = this.#parts
     const shards = topology.map?.groups.length ?? 1
     const credit = Math.max(STREAM_CREDIT_BYTES_MIN, Math.floor(WATCH_CREDIT_BYTES / shards))
@@ -217,17 +218,17 @@ export class ShardStream implements StreamListener {
     const address = topology.addressFor(this.group)
     if (address === null) {
       links.refresh.request()
-      return this.#askLater()
+      return this.#subscribeLater()
     }
     this.#address = address
     const wish = { group: this.group, filter: this.#owner.filter, origin: this.#received, credit }
     this.#cancel = links.to(address).watches.open(wish, this)
   }
 
-  #askLater(): void {
+  #subscribeLater(): void {
     const { runtime, links } = this.#parts
     const pauseMs = backoffMs({ crowded: 0 }, links.failedRounds, runtime.random.next())
-    this.#timer = runtime.timers.after(pauseMs, () => this.#ask())
+    this.#timer = runtime.timers.after(pauseMs, () => this.#subscribe())
   }
 }
 

@@ -53,7 +53,7 @@ type Settlers<T> = { readonly resolve: (value: T) => void; readonly reject: (err
 interface Scan {
   readonly entries: CurrentEntries
   readonly abort: AbortController
-  isAsking: boolean
+  isFetching: boolean
   /** Records taken since the last page. */
   passed: number
   /** All pages have come, and the streams were asked to catch up with them. */
@@ -214,7 +214,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
         this.#scan = {
           entries,
           abort: new AbortController(),
-          isAsking: false,
+          isFetching: false,
           passed: 0,
           isCatchingUp: false,
         }
@@ -251,7 +251,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #nextEvent(): Told | null {
     const streams = this.#streams
     const scan = this.#scan
-    if (streams === null || this.#start !== null || scan?.isAsking === true) return null
+    if (streams === null || this.#start !== null || scan?.isFetching === true) return null
     if (this.#hasGap) {
       this.#hasGap = false
       return { type: 'gap' }
@@ -268,7 +268,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       if (taken === 'gap' || (taken === null && scan === null)) return null
       if (taken === null) {
         const event = scan === null ? null : this.#goOn(scan, streams)
-        if (event !== null || !isScanDue || scan.isAsking) return event
+        if (event !== null || !isScanDue || scan.isFetching) return event
         continue
       }
       const { record, t } = taken
@@ -284,7 +284,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     scan.passed = 0
     const wish = scan.entries.wish(this.#parts.topology)
     if (wish !== null) {
-      void this.#ask(scan, wish)
+      void this.#fetchPage(scan, wish)
       return null
     }
     const { all } = streams
@@ -296,18 +296,18 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     return { type: 'current' }
   }
 
-  async #ask(scan: Scan, wish: PageWish): Promise<void> {
-    scan.isAsking = true
+  async #fetchPage(scan: Scan, wish: PageWish): Promise<void> {
+    scan.isFetching = true
     try {
       scan.entries.shown(await this.#parts.page(wish, scan.abort.signal))
     } catch (error) {
       if (this.#scan !== scan) return
       if (!(error instanceof QuorateError) || isFinal(error.code)) return this.failed(error)
       // The next look asks again. At once, a call that fails without an attempt would never let the event loop turn.
-      scan.isAsking = false
+      scan.isFetching = false
       return
     }
-    scan.isAsking = false
+    scan.isFetching = false
     this.#serve()
   }
 

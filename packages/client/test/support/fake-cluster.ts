@@ -32,7 +32,7 @@ import { pageOf } from './fake-scan.ts'
 export const CLUSTER_ID = 'c0ffee00c0ffee00c0ffee00c0ffee00'
 
 /** A request as a node received it. */
-export type Asked =
+export type ReceivedRequest =
   | { readonly type: 'write'; readonly requestId: number; readonly group: number; readonly section: Section }
   | {
       readonly type: 'read'
@@ -62,7 +62,7 @@ export type Said =
   | readonly Answer[]
 
 /** Decides what a node does with a request that came on `connection`. */
-export type Script = (asked: Asked, node: FakeNode, connection: Connection) => Said
+export type Script = (received: ReceivedRequest, node: FakeNode, connection: Connection) => Said
 
 interface Entry {
   readonly version: number
@@ -110,7 +110,7 @@ export interface FakeCluster {
   readonly groups: ReadonlyMap<number, FakeGroup>
   readonly addresses: readonly string[]
   /** The requests to all nodes, in order. */
-  readonly asked: { readonly node: string; readonly at: number; readonly request: Asked }[]
+  readonly received: { readonly node: string; readonly at: number; readonly request: ReceivedRequest }[]
   script: Script
   /** The features that nodes report in their welcome. */
   features: number
@@ -159,7 +159,7 @@ export async function createFakeCluster(options: FakeClusterOptions = {}): Promi
     nodes,
     groups,
     addresses: nodes.map((node) => node.address),
-    asked: [],
+    received: [],
     script: () => 'serve',
     features: FEATURE_RELAXED_READS | FEATURE_SCANS | FEATURE_CLUSTER_PLAN,
     featuresOf: new Map(),
@@ -275,10 +275,10 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, b
   const replies: ClientReply[] = []
   for (const request of frame.requests) {
     if ('near' in request) throw new Error('this node knows no near caches')
-    const asked = describe(request)
-    cluster.asked.push({ node: node.name, at: cluster.time.nowMs, request: asked })
-    const said = cluster.script(asked, node, connection)
-    const reply = react(cluster, node, asked, said)
+    const received = describe(request)
+    cluster.received.push({ node: node.name, at: cluster.time.nowMs, request: received })
+    const said = cluster.script(received, node, connection)
+    const reply = react(cluster, node, received, said)
     if (said === 'cut' || said === 'applyAndCut') return connection.close()
     if (reply !== null) replies.push(reply)
   }
@@ -292,7 +292,7 @@ function describe(
       ? R
       : never
     : never,
-): Asked {
+): ReceivedRequest {
   const { requestId } = request
   if (request.type === 'read') {
     return {
@@ -313,43 +313,52 @@ function describe(
   return { type: 'write', requestId, group: request.group, section }
 }
 
-function react(cluster: FakeCluster, node: FakeNode, asked: Asked, said: Said): ClientReply | null {
-  const { requestId } = asked
+function react(
+  cluster: FakeCluster,
+  node: FakeNode,
+  received: ReceivedRequest,
+  said: Said,
+): ClientReply | null {
+  const { requestId } = received
   if (said === 'silent' || said === 'cut') return null
   if (typeof said === 'object') {
     if ('type' in said) return { ...said, requestId }
     return { type: 'answers', requestId, leaderTime: cluster.logTime(), answers: said }
   }
-  const group = cluster.groups.get(asked.group)
+  const group = cluster.groups.get(received.group)
   if (group === undefined) return { type: 'refused', requestId, code: 'WRONG_SHARD', leader: null }
-  if (asked.type === 'read' && asked.how?.consistency === 'stale') {
+  if (received.type === 'read' && received.how?.consistency === 'stale') {
     const age = cluster.ageAt(node)
-    const { maxAge } = asked.how
+    const { maxAge } = received.how
     if (maxAge !== null && (age === null || age > maxAge))
       return { type: 'refused', requestId, code: 'TOO_OLD', leader: group.leader }
     // A follower's log clock lags behind. A client that took it for the leader's would send commands that are late at once.
-    return { type: 'answers', requestId, leaderTime: 1, answers: readAll(cluster, group, asked.keys), age }
+    return { type: 'answers', requestId, leaderTime: 1, answers: readAll(cluster, group, received.keys), age }
   }
   if (group.leader !== node.address)
     return { type: 'refused', requestId, code: 'NOT_LEADER', leader: group.leader }
   const leaderTime = cluster.logTime()
-  if (asked.type === 'write' && asked.section.kind === 'openSession' && asked.section.notAfter < leaderTime)
+  if (
+    received.type === 'write' &&
+    received.section.kind === 'openSession' &&
+    received.section.notAfter < leaderTime
+  )
     return { type: 'refused', requestId, code: 'LATE', leader: null, leaderTime }
-  const answers = answersTo(cluster, group, asked)
+  const answers = answersTo(cluster, group, received)
   if (said !== 'serve') return null
   return { type: 'answers', requestId, leaderTime: cluster.logTime(), answers }
 }
 
-function answersTo(cluster: FakeCluster, group: FakeGroup, asked: Asked): Answer[] {
-  if (asked.type === 'scan') {
+function answersTo(cluster: FakeCluster, group: FakeGroup, received: ReceivedRequest): Answer[] {
+  if (received.type === 'scan') {
     const now = cluster.logTime()
     const live = [...group.entries].filter(([name]) => liveEntry(group, name, now) !== undefined)
     const isServed = (slot: number): boolean => cluster.serves(group.group, slot)
     const { pageEntries } = cluster
-    return [pageOf(asked.section, { position: positionOf(cluster, group), pageEntries, isServed, live })]
+    return [pageOf(received.section, { position: positionOf(cluster, group), pageEntries, isServed, live })]
   }
-  if (asked.type === 'read') return readAll(cluster, group, asked.keys)
-  return applySection(cluster, group, asked.section)
+  if (received.type === 'read') return readAll(cluster, group, received.keys)
+  return applySection(cluster, group, received.section)
 }
 
 export function positionOf(

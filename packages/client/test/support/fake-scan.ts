@@ -25,15 +25,15 @@ const has = (slots: Uint8Array, slot: number): boolean => ((slots[slot >> 3] ?? 
 
 export function pageOf(section: ScanSection, { position, pageEntries, isServed, live }: Scannable): Answer {
   const { slots, after, prefix, limit } = section
-  const asked = Array.from({ length: limits.slots }, (_, slot) => slot).filter((slot) => has(slots, slot))
-  const strange = asked.find((slot) => !isServed(slot))
-  if (strange === asked[0]) return { type: 'refused', code: 'MOVED', position }
+  const received = Array.from({ length: limits.slots }, (_, slot) => slot).filter((slot) => has(slots, slot))
+  const strange = received.find((slot) => !isServed(slot))
+  if (strange === received[0]) return { type: 'refused', code: 'MOVED', position }
   const end = strange ?? limits.slots
   const found = [...live]
     .map(([name, entry]) => ({ key: new Uint8Array(Buffer.from(name, 'latin1')), entry }))
     .map(({ key, entry }) => ({ key, slot: slotOf(key), entry }))
     .filter(({ key, slot }) => has(slots, slot) && slot < end && startsWith(key, prefix))
-    .filter(({ key, slot }) => slot !== asked[0] || Buffer.compare(key, after) > 0)
+    .filter(({ key, slot }) => slot !== received[0] || Buffer.compare(key, after) > 0)
     .toSorted((left, right) => left.slot - right.slot || Buffer.compare(left.key, right.key))
   const page = found.slice(0, Math.min(limit, pageEntries))
   const last = page.length < found.length ? page.at(-1) : undefined

@@ -1,7 +1,7 @@
 // Lets slots of a fake cluster move from shard to shard and back while a client uses it (docs/internals/shards.md, "Moving slots").
 import { type Answer, encodeServerFrame, type GroupId, type SlotHint, slotOf } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
-import type { Asked, FakeCluster, FakeGroup, FakeNode, Said } from './fake-cluster.ts'
+import type { ReceivedRequest, FakeCluster, FakeGroup, FakeNode, Said } from './fake-cluster.ts'
 
 /** A slot is served by one group, or by none while it is on its way from `from` to `to`. */
 type Place = { readonly owner: GroupId } | { readonly from: GroupId; readonly to: GroupId }
@@ -69,27 +69,27 @@ export class MovingSlots {
   }
 
   /** Answers as the leader of the group does; null if a correct node would say it. */
-  said(asked: Asked, node: FakeNode): Said | null {
-    const wanted = slotsIn(asked)
+  said(received: ReceivedRequest, node: FakeNode): Said | null {
+    const wanted = slotsIn(received)
     const places = wanted.map((slot) => this.#places.get(slot))
-    if (this.#cluster.group(asked.group).leader !== node.address) return null
+    if (this.#cluster.group(received.group).leader !== node.address) return null
     // What is arriving is served soon. Its log says `MOVED`.
     const isArriving = places.some(
-      (place) => place !== undefined && 'to' in place && place.to === asked.group,
+      (place) => place !== undefined && 'to' in place && place.to === received.group,
     )
     if (isArriving && this.#random.next() < this.#trouble.refusedEarly)
       return { type: 'refused', code: 'OVERLOADED', leader: null }
-    const isGone = wanted.length > 0 && wanted.every((slot) => !this.#cluster.serves(asked.group, slot))
-    if (isGone && !isMarked(asked) && this.#random.next() < this.#trouble.refusedEarly)
+    const isGone = wanted.length > 0 && wanted.every((slot) => !this.#cluster.serves(received.group, slot))
+    if (isGone && !isMarked(received) && this.#random.next() < this.#trouble.refusedEarly)
       return { type: 'refused', code: 'MOVED', leader: null }
     return null
   }
 
   /** Returns where the slots of a request went, as a node says ahead of its refusal. */
-  hintsFor(asked: Asked): SlotHint[] {
-    const { group: from } = asked
+  hintsFor(received: ReceivedRequest): SlotHint[] {
+    const { group: from } = received
     if (this.#random.next() >= this.#trouble.hinted) return []
-    return [...new Set(slotsIn(asked))].flatMap((slot) => {
+    return [...new Set(slotsIn(received))].flatMap((slot) => {
       const place = this.#places.get(slot)
       if (place === undefined || this.#cluster.serves(from, slot)) return []
       if ('to' in place && place.to === from) return []
@@ -117,20 +117,20 @@ export class MovingSlots {
 }
 
 /** Returns the slots of the request's commands or keys; of a scan the one where the page would begin. */
-function slotsIn(asked: Asked): readonly number[] {
-  if (asked.type === 'read') return asked.keys.map(slotOf)
-  if (asked.type === 'write')
-    return asked.section.kind === 'commands' ? asked.section.commands.map(({ key }) => slotOf(key)) : []
-  const { slots } = asked.section
+function slotsIn(received: ReceivedRequest): readonly number[] {
+  if (received.type === 'read') return received.keys.map(slotOf)
+  if (received.type === 'write')
+    return received.section.kind === 'commands' ? received.section.commands.map(({ key }) => slotOf(key)) : []
+  const { slots } = received.section
   return [
     Array.from(slots).flatMap((byte, at) => (byte === 0 ? [] : at * 8 + Math.log2(byte & -byte)))[0] ?? 0,
   ]
 }
 
-const isMarked = (asked: Asked): boolean =>
-  asked.type === 'write' &&
-  asked.section.kind === 'commands' &&
-  asked.section.commands.some(({ settles }) => settles === true)
+const isMarked = (received: ReceivedRequest): boolean =>
+  received.type === 'write' &&
+  received.section.kind === 'commands' &&
+  received.section.commands.some(({ settles }) => settles === true)
 
 /** What happens to a request with commands on its way to the log and back. */
 export interface Fates {
@@ -156,14 +156,14 @@ export function fateful(
   fates: Fates,
 ): FakeCluster['script'] {
   const laterMs = (): number => 1 + Math.floor(random.next() * random.next() * 1_500)
-  return (asked, node, connection) => {
-    if (asked.type !== 'write' || asked.section.kind !== 'commands') {
-      const hints = moving.hintsFor(asked)
+  return (received, node, connection) => {
+    if (received.type !== 'write' || received.section.kind !== 'commands') {
+      const hints = moving.hintsFor(received)
       if (hints.length > 0) connection.send(encodeServerFrame({ type: 'hints', hints }))
-      return moving.said(asked, node) ?? 'serve'
+      return moving.said(received, node) ?? 'serve'
     }
-    const { section, requestId } = asked
-    const group: FakeGroup = cluster.group(asked.group)
+    const { section, requestId } = received
+    const group: FakeGroup = cluster.group(received.group)
     let left = random.next()
     const is = (share: number): boolean => {
       left -= share
@@ -174,9 +174,9 @@ export function fateful(
     if (is(fates.sessionsLost)) group.sessions.clear()
     if (is(fates.lost)) return 'silent'
     if (is(fates.cut)) return random.next() < 0.5 ? 'cut' : 'applyAndCut'
-    const early = moving.said(asked, node)
+    const early = moving.said(received, node)
     const tell = (answers: readonly Answer[] | null): void => {
-      const hints = moving.hintsFor(asked)
+      const hints = moving.hintsFor(received)
       if (hints.length > 0) connection.send(encodeServerFrame({ type: 'hints', hints }))
       if (answers === null) return
       const reply = { type: 'answers', requestId, leaderTime: cluster.logTime(), answers } as const

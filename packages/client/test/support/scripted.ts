@@ -8,7 +8,7 @@ import {
   connect,
 } from '../../src/index.ts'
 import {
-  type Asked,
+  type ReceivedRequest,
   type FakeCluster,
   type FakeClusterOptions,
   type FakeNode,
@@ -21,12 +21,12 @@ export interface Scripted {
   readonly cache: Cache
   readonly events: OperationEvent[]
   /** Sets what the nodes do with the next attempts of commands, in order. Later attempts are served. */
-  readonly say: (...said: readonly (Said | ((asked: Asked, node: FakeNode) => Said))[]) => void
+  readonly say: (...said: readonly (Said | ((received: ReceivedRequest, node: FakeNode) => Said))[]) => void
   /** Returns the requests with commands so far. */
   readonly commands: () => readonly {
     readonly node: string
     readonly at: number
-    readonly request: Asked
+    readonly request: ReceivedRequest
   }[]
   /** Returns `session/sequence` of each attempt so far. */
   readonly names: () => readonly string[]
@@ -45,16 +45,16 @@ export async function createScripted(options: FakeClusterOptions & ConnectOption
   )
   // From here on the leader is known and a session is open, so only what the test says happens.
   await time.until(cache.set('warm up', 0))
-  cluster.asked.length = 0
+  cluster.received.length = 0
   events.length = 0
-  const queue: (Said | ((asked: Asked, node: FakeNode) => Said))[] = []
-  cluster.script = (asked, node) => {
-    if (asked.type !== 'write' || asked.section.kind !== 'commands') return 'serve'
+  const queue: (Said | ((received: ReceivedRequest, node: FakeNode) => Said))[] = []
+  cluster.script = (received, node) => {
+    if (received.type !== 'write' || received.section.kind !== 'commands') return 'serve'
     const said = queue.shift() ?? 'serve'
-    return typeof said === 'function' ? said(asked, node) : said
+    return typeof said === 'function' ? said(received, node) : said
   }
   const commands: Scripted['commands'] = () =>
-    cluster.asked.filter(({ request }) => request.type === 'write' && request.section.kind === 'commands')
+    cluster.received.filter(({ request }) => request.type === 'write' && request.section.kind === 'commands')
   return {
     cluster,
     cache,

@@ -79,7 +79,7 @@ export class RespClient {
   }
 
   /** Sends one command and resolves with its answer, as `readAnswer` shows it. Only one may be under way. */
-  async ask(words: readonly Buffer[], isRough: boolean = false): Promise<string> {
+  async request(words: readonly Buffer[], isRough: boolean = false): Promise<string> {
     const parts = words.map((word) =>
       Buffer.concat([Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]),
     )

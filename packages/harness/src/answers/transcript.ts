@@ -34,13 +34,15 @@ export async function replay(table: string, port: number, side: Side): Promise<s
       if (line.startsWith('## ')) {
         closeAll()
         const first = await clientOf('')
-        await first.ask([Buffer.from('FLUSHALL')])
-        if (line.endsWith('(RESP3)')) await first.ask(wordsOf('HELLO 3'))
+        await first.request([Buffer.from('FLUSHALL')])
+        if (line.endsWith('(RESP3)')) await first.request(wordsOf('HELLO 3'))
       }
       const { rough, client = '', command } = COMMAND.exec(line)?.groups ?? {}
       if (command === undefined) continue
-      const asker = await clientOf(client)
-      const answer = await (command === NEXT ? asker.next() : asker.ask(wordsOf(command), rough === '~'))
+      const connection = await clientOf(client)
+      const answer = await (command === NEXT
+        ? connection.next()
+        : connection.request(wordsOf(command), rough === '~'))
       const isOther = side === 'port' && lines[at + 2]?.startsWith(PORT_MARK)
       if (isOther) lines[at + 2] = PORT_MARK + answer
       else lines[at + 1] = answer

@@ -7,7 +7,7 @@ import {
   type Condition,
   encodeSection,
   limits,
-  type LockQuestion,
+  type LockRequest,
   type SessionId,
   type Value,
 } from '@quorate/protocol'
@@ -40,15 +40,15 @@ export class FrameGenerator {
       () => this.#requests(() => this.#write()),
       () => this.#requests(() => this.#read()),
       () => this.#requests(() => this.#scan()),
-      () => ({ type: 'locks', questions: this.#some(limits.lockQuestions, 100, () => this.#lock()) }),
+      () => ({ type: 'locks', requests: this.#some(limits.lockRequests, 100, () => this.#lock()) }),
       () => ({ type: 'operate', requestId, json: this.#operation() }),
       () => ({ type: 'admin', requestId, request: { action: 'cancel', group, change: this.#positive() } }),
       () => ({ type: 'claims', grants: this.#some(1_000, 30, () => ({ session: this.#session, seal: ID })) }),
-      () => ({ type: 'copy', requestId, question: { type: 'begin', group, slots: this.#slots() } }),
+      () => ({ type: 'copy', requestId, request: { type: 'begin', group, slots: this.#slots() } }),
       () => ({
         type: 'copy',
         requestId,
-        question: { type: chooser.pick(['next', 'end']), copy: this.#positive() },
+        request: { type: chooser.pick(['next', 'end']), copy: this.#positive() },
       }),
       () => ({ type: 'renew', renewal: this.#positive(), reads: this.#positive() }),
       () => ({ type: 'forgotten', upTo: this.#positive() }),
@@ -157,13 +157,13 @@ export class FrameGenerator {
     return { type: 'scan', requestId: 0, section }
   }
 
-  #lock(): LockQuestion {
+  #lock(): LockRequest {
     const chooser = this.#chooser
-    const asked = { number: (this.#requestId += 1), group: this.#group(), key: this.#key() }
+    const common = { number: (this.#requestId += 1), group: this.#group(), key: this.#key() }
     const id = Buffer.from(chooser.bytes(16)).toString('hex')
-    return chooser.pick<LockQuestion>([
+    return chooser.pick<LockRequest>([
       {
-        ...asked,
+        ...common,
         type: 'acquire',
         id,
         ttl: limits.lockTtlMsMin,
@@ -171,8 +171,8 @@ export class FrameGenerator {
         place: 0,
         waits: chooser.chance(0.5),
       },
-      { ...asked, type: 'renew', token: this.#positive() },
-      { ...asked, type: 'release', id },
+      { ...common, type: 'renew', token: this.#positive() },
+      { ...common, type: 'release', id },
     ])
   }
 

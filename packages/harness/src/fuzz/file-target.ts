@@ -63,7 +63,7 @@ const unused = (): never => assert.fail('--check must not use a cluster or stand
 
 const unusedContext: Omit<CliContext, 'out' | 'err'> = {
   outBytes: unused,
-  ask: unused,
+  prompt: unused,
   input: unused,
   inputChunks: unused,
   connect: unused,

@@ -5,7 +5,7 @@ import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts
 import { CARRIED_OUT_MS_MAX, insist, order } from './orders.ts'
 import { claimAll, names } from './victims.ts'
 
-const ASK_AGAIN_MS = 200
+const RETRY_MS = 200
 /** The copies of a group that changes. There are never fewer, so that with one damaged machine a majority stays whole. */
 const MEMBERS = 3
 const MEMBERS_MAX = 5
@@ -64,7 +64,7 @@ export const members: Fault = virtualFault({
     if (nodes.length < MEMBERS || !nodes.every((name) => cluster.machine(name).sound)) return null
     let change: number | null = null
     let healed = false
-    const ask = (): void => {
+    const request = (): void => {
       if (change !== null || healed) return
       cluster.metaLeader()?.changeMembership(group, nodes, (id) => {
         change ??= id
@@ -73,9 +73,9 @@ export const members: Fault = virtualFault({
             cluster.metaLeader()?.cancelMembershipChange(group, id)
           })
       })
-      world.process.schedule(ASK_AGAIN_MS, 'ask', ask)
+      world.process.schedule(RETRY_MS, 'ask', request)
     }
-    ask()
+    request()
     return {
       // It is decided one way or the other by now, or still under way.
       proof: () => (change === null ? null : `change ${change} was accepted`),

@@ -4,7 +4,7 @@ import { ofNode, operation as anOperation } from '../schedule/argument.ts'
 import { type Effect, type Fault, type VirtualContext, virtualFault } from './fault.ts'
 import { claimOne, names } from './victims.ts'
 
-const ASK_AGAIN_MS = 500
+const RETRY_MS = 500
 /** An ordered move leaves a group never fewer copies, so that with one damaged machine a majority stays whole. */
 const ORDERED_MIN = 3
 const ORDERED_MAX = 5
@@ -27,11 +27,11 @@ export const plan: Fault = virtualFault({
         : { do: 'change', change: random.pick(weighted)(context) }
     return { node, operation, for: random.wholeBetween(500, 4_000) }
   },
-  strike: (context, { node, operation }) => keepAsking(context, node, operation),
+  strike: (context, { node, operation }) => retryOperation(context, node, operation),
 })
 
 /** Asks the node again and again, until the operation is done or refused for good. */
-export function keepAsking(
+export function retryOperation(
   { world, cluster }: VirtualContext,
   node: string,
   operation: Operation,
@@ -39,16 +39,16 @@ export function keepAsking(
   if (!isSafe(operation)) return null
   let isDone = false
   let isOver = false
-  const ask = (): void => {
+  const request = (): void => {
     if (isOver) return
     cluster.machine(node).operate(operation, (answer) => {
       isDone ||= answer.ok
       if (!answer.ok) world.note('world', `operator at ${node}: ${answer.code} ${answer.message}`)
       isOver ||= answer.ok || !passing.has(answer.code)
     })
-    world.process.schedule(ASK_AGAIN_MS, 'ask', ask)
+    world.process.schedule(RETRY_MS, 'ask', request)
   }
-  ask()
+  request()
   return {
     proof: () => (isDone ? 'the operation is done' : null),
     heal: () => {

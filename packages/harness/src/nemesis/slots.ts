@@ -5,7 +5,7 @@ import { slotsOf } from '../workload/key-slots.ts'
 import { keysOf, registerShape } from '../workload/plan.ts'
 import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
 import { CARRIED_OUT_MS_MAX, insist, order } from './orders.ts'
-import { keepAsking } from './plan.ts'
+import { retryOperation } from './plan.ts'
 import { claimOne } from './victims.ts'
 
 /** With the default, a second, a busy machine would undo each move, and the next one waits ever longer. */
@@ -70,7 +70,7 @@ export const slots: Fault = virtualFault({
     const change = { ...changeOf(context), maxPauseMs: random.pick(PAUSES_MS) }
     return { node, operation: { do: 'change' as const, change }, for: random.wholeBetween(500, 4_000) }
   },
-  strike: (context, given) => keepAsking(context, given.node, given.operation),
+  strike: (context, given) => retryOperation(context, given.node, given.operation),
 })
 
 function changeOf({ random, cluster }: VirtualContext): PlanChange {

@@ -67,15 +67,15 @@ function eventsOf({ lines, messages, violations }: WatchedSeed): TraceLine[] {
       process: from,
       text: `→ ${to}: g${group} ${text}`,
     }))
-  const asked = operations.flatMap((operation) => {
+  const clientEvents = operations.flatMap((operation) => {
     const { process, f, key, callMs, returnMs } = operation
     const call = { timeMs: callMs, process, text: `calls ${f} ${key}` }
     return returnMs === null ? [call] : [call, { timeMs: returnMs, process, text: inWords(operation) }]
   })
   const found = lines.find(({ text }) => text.startsWith('VIOLATION')) ?? lines.at(-1)
-  const focus = asked.length > 0 ? asked.map(({ timeMs }) => timeMs) : [found?.timeMs ?? 0]
+  const focus = clientEvents.length > 0 ? clientEvents.map(({ timeMs }) => timeMs) : [found?.timeMs ?? 0]
   const [fromMs, toMs] = [Math.min(...focus) - BEFORE_MS, Math.max(...focus) + AFTER_MS]
-  return [...lines, ...sent, ...asked]
+  return [...lines, ...sent, ...clientEvents]
     .filter(({ timeMs }) => timeMs >= fromMs && timeMs <= toMs)
     .toSorted((left, right) => left.timeMs - right.timeMs)
     .slice(-EVENTS_MAX)

@@ -36,7 +36,7 @@ interface Message {
 export class DevTools {
   readonly #socket: WebSocket
   readonly #end: () => Promise<void>
-  readonly #asked = new Map<number, (message: Message) => void>()
+  readonly #pending = new Map<number, (message: Message) => void>()
   /** What the pages have complained about, as of something that their own policy forbids. */
   readonly complaints: string[] = []
 
@@ -92,9 +92,9 @@ export class DevTools {
   }
 
   send(method: string, params: object, sessionId?: string): Promise<Record<string, unknown>> {
-    const id = this.#asked.size + 1
+    const id = this.#pending.size + 1
     return new Promise((resolve, reject) => {
-      this.#asked.set(id, ({ result, error }) =>
+      this.#pending.set(id, ({ result, error }) =>
         error === undefined ? resolve(result ?? {}) : reject(new Error(`${method}: ${error.message}`)),
       )
       this.#socket.send(JSON.stringify({ id, method, params, sessionId }))
@@ -102,7 +102,7 @@ export class DevTools {
   }
 
   #take(message: Message): void {
-    if (message.id !== undefined) this.#asked.get(message.id)?.(message)
+    if (message.id !== undefined) this.#pending.get(message.id)?.(message)
     const text = JSON.stringify(message.params)
     const isComplaint =
       message.method === 'Runtime.exceptionThrown' ||

@@ -15,7 +15,7 @@ export class OrderedProcess<Order extends { readonly do: string }, Answer> {
   }
 
   /** Resolves when the order is carried out. */
-  async ask(order: Order): Promise<Answer> {
+  async request(order: Order): Promise<Answer> {
     this.#child.send(order)
     const answer = await Promise.race([once(this.#child, 'message'), this.#exit.then(() => null)])
     if (answer === null) throw new Error(`a child process exited during "${order.do}"`)

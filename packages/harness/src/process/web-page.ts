@@ -1,5 +1,5 @@
 // A page that tries to reach a node from inside a browser, and the server of that page.
-import { createServer, type IncomingMessage, request as askFor, type ServerResponse } from 'node:http'
+import { createServer, type IncomingMessage, request as httpRequest, type ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'
 
 export interface NodeAddresses {
@@ -79,7 +79,7 @@ function passOn(
   const headers = Object.fromEntries(
     rawHeaders.flatMap((name, index) => (index % 2 === 0 ? [[name, rawHeaders[index + 1] ?? '']] : [])),
   )
-  askFor(`http://${address}${url}`, { method, headers }, (answer) => {
+  httpRequest(`http://${address}${url}`, { method, headers }, (answer) => {
     response.writeHead(answer.statusCode ?? 502, answer.headers)
     answer.pipe(response)
   })

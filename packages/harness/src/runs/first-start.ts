@@ -93,7 +93,7 @@ async function expectKept(
   place: readonly number[],
 ): Promise<string[]> {
   const { data } = round
-  const written = await asked(stayed, place, (cache) => cache.set(KEY, data))
+  const written = await queryNode(stayed, place, (cache) => cache.set(KEY, data))
   if (written instanceof Error) return [`the surviving node is not serving: ${written.message}`]
   const deleted = stayed.deletedFiles(data)
   const faults =
@@ -102,7 +102,7 @@ async function expectKept(
   if (code !== 0) faults.push(`the surviving node exited with ${code}: ${lastLine(output)}`)
   const restarted = startNode(round, place)
   try {
-    const found = await asked(restarted, place, (cache) => cache.get(KEY))
+    const found = await queryNode(restarted, place, (cache) => cache.get(KEY))
     if (found instanceof Error) faults.push(`the surviving node failed to restart: ${found.message}`)
     else if (found !== data) faults.push('THE ACKNOWLEDGED WRITE IS LOST')
   } finally {
@@ -112,16 +112,16 @@ async function expectKept(
 }
 
 /** Asks one node alone; returns its answer, or the error if the node ends or the client gives up. */
-async function asked<Result>(
+async function queryNode<Result>(
   node: NamespacedProcess,
   [port]: readonly number[],
-  ask: (cache: Cache) => Promise<Result>,
+  request: (cache: Cache) => Promise<Result>,
 ): Promise<Result | Error> {
   const answer = async (): Promise<Result | Error> => {
     try {
       const cache = await connect(`127.0.0.1:${port}`, { timeout: DECIDED_WITHIN_MS })
       try {
-        return await ask(cache)
+        return await request(cache)
       } finally {
         await cache.close()
       }

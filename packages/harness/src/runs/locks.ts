@@ -109,7 +109,7 @@ class Crowd {
 
   /** Resolves when the leader has got the calls. */
   async join(cache: Cache, callers: number): Promise<void> {
-    const turns = { asked: 0, granted: 0 }
+    const turns = { requested: 0, granted: 0 }
     for (let caller = 0; caller < callers; caller += 1) this.#callers.push(this.#repeat(cache, turns))
     await cache.get(`${this.#name}-behind-the-calls`, { timeout: START_MS })
   }
@@ -121,12 +121,12 @@ class Crowd {
     if (this.#errors.length > 0) throw this.#errors[0]
   }
 
-  async #repeat(cache: Cache, turns: { asked: number; granted: number }): Promise<void> {
+  async #repeat(cache: Cache, turns: { requested: number; granted: number }): Promise<void> {
     const { signal } = this.#leaving
     try {
       while (!signal.aborted) {
-        turns.asked += 1
-        const turn = turns.asked
+        turns.requested += 1
+        const turn = turns.requested
         const lock = await cache.lock(this.#name, { signal })
         this.holds += 1
         if (turn < turns.granted || lock.token <= this.#token) this.wrong += 1

@@ -45,7 +45,7 @@ export const openRace: NamedRun = checkRun({
 /** Lets both open one directory; returns what went wrong. */
 async function race(data: string, openers: readonly Opener[]): Promise<string[]> {
   const moment = Date.now() + AHEAD_MS
-  const answers = await Promise.all(openers.map((opener) => opener.ask(`open ${moment} ${data}`)))
+  const answers = await Promise.all(openers.map((opener) => opener.request(`open ${moment} ${data}`)))
   const winner = openers[answers.indexOf('open 0')]
   const loser = openers[answers.indexOf('IN_USE')]
   const faults: string[] = []
@@ -54,19 +54,19 @@ async function race(data: string, openers: readonly Opener[]): Promise<string[]>
   else {
     const deleted = winner.process.deletedFiles(data)
     if (deleted.length > 0) faults.push(`open files were deleted: ${deleted.join(', ')}`)
-    const written = await winner.ask('write')
+    const written = await winner.request('write')
     const before = contentOf(data)
-    const refused = await loser.ask(`open 0 ${data}`)
+    const refused = await loser.request(`open 0 ${data}`)
     const after = contentOf(data)
     const changed = [...before, ...after].filter((file) => !(before.includes(file) && after.includes(file)))
     if (refused !== 'IN_USE') faults.push(`a later start returned ${refused}, expected IN_USE`)
     if (changed.length > 0) faults.push(`a refused start changed ${changed.join(', ')}`)
-    await winner.ask('close')
-    const found = await loser.ask(`open 0 ${data}`)
+    await winner.request('close')
+    const found = await loser.request(`open 0 ${data}`)
     if (written !== 'written' || found !== 'open 7')
       faults.push(`expected "written" and then "open 7", got "${written}" and "${found}"`)
   }
-  await Promise.all(openers.map((opener) => opener.ask('close')))
+  await Promise.all(openers.map((opener) => opener.request('close')))
   return faults
 }
 
@@ -92,7 +92,7 @@ class Opener {
   }
 
   /** Sends a line and returns the line that answers it. */
-  async ask(line: string): Promise<string> {
+  async request(line: string): Promise<string> {
     this.process.write(line)
     for (;;) {
       const lines = this.process.output.split('\n')

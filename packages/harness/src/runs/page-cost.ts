@@ -132,19 +132,21 @@ async function load(cache: Cache, end: AbortSignal): Promise<number> {
 /** Asks what the page asks, from `phase` seconds on. Browsers would take the cores from the nodes, and change what an operation costs. */
 async function view(url: string, phase: number, end: AbortSignal): Promise<void> {
   const pause = (ms: number) => sleep(ms, undefined, { signal: end }).catch(() => undefined)
-  let eventsAskedAt = 0
+  let eventsFetchedAt = 0
   await pause(phase * 1000)
   while (!end.aborted) {
-    if (Date.now() - eventsAskedAt > EVENTS_MS) {
-      eventsAskedAt = Date.now()
-      await ask(`${url}page/events?level=info&since=${new Date(eventsAskedAt - EVENTS_MS).toISOString()}`)
+    if (Date.now() - eventsFetchedAt > EVENTS_MS) {
+      eventsFetchedAt = Date.now()
+      await httpGet(
+        `${url}page/events?level=info&since=${new Date(eventsFetchedAt - EVENTS_MS).toISOString()}`,
+      )
     }
-    await pause((JSON.parse(await ask(`${url}page/picture`)) as Picture).askAgainMs)
+    await pause((JSON.parse(await httpGet(`${url}page/picture`)) as Picture).askAgainMs)
   }
 }
 
 /** Asks over a new connection, as a probe does. Rejects unless the answer is 200. */
-function ask(url: string, signal?: AbortSignal): Promise<string> {
+function httpGet(url: string, signal?: AbortSignal): Promise<string> {
   return new Promise((resolve, reject) => {
     get(url, { agent: false, ...(signal === undefined ? {} : { signal }) }, (response) => {
       const chunks: Buffer[] = []
@@ -165,7 +167,7 @@ async function probeBesideViewers(browser: DevTools): Promise<boolean> {
   const probes = ['healthz', 'readyz', 'metrics'].map(async (route) => {
     while (!end.signal.aborted) {
       const start = performance.now()
-      await ask(`${nodeUrl}${route}`, AbortSignal.timeout(PROBE_TIMEOUT_MS)).catch((error) =>
+      await httpGet(`${nodeUrl}${route}`, AbortSignal.timeout(PROBE_TIMEOUT_MS)).catch((error) =>
         failures.push(error),
       )
       times.push(performance.now() - start)

@@ -71,10 +71,11 @@ export class Drain {
     const startedMs = this.world.time.nowMs
     for (let group = 1; group <= this.#shards; group += 1) {
       let change = 0
-      const ask = (): void => this.cluster.metaLeader()?.changeMembership(group, nodes, (id) => (change = id))
-      ask()
+      const request = (): void =>
+        this.cluster.metaLeader()?.changeMembership(group, nodes, (id) => (change = id))
+      request()
       await this.#until(`shard ${group} has moved`, () => {
-        if (change === 0) ask()
+        if (change === 0) request()
         const status = this.cluster.machine('n4').status()
         return change > 0 && status !== null && status.mapEpoch > change && status.changes.length === 0
       })

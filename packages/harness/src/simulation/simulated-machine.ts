@@ -169,11 +169,11 @@ export class SimulatedMachine {
 
   /** Asks the node to move the group to these nodes. `accepted` gets the change's id; refusals are silent. */
   changeMembership(group: number, nodes: readonly string[], accepted: (id: number) => void): void {
-    this.#ask((node) => node.changeMembership(group, nodes), accepted)
+    this.#callNode((node) => node.changeMembership(group, nodes), accepted)
   }
 
   cancelMembershipChange(group: number, change: number): void {
-    this.#ask(
+    this.#callNode(
       (node) => node.cancelMembershipChange(group, change),
       () => {},
     )
@@ -181,7 +181,7 @@ export class SimulatedMachine {
 
   /** Asks the node as an operator would. Nothing is answered if it dies, or does not run. */
   operate(operation: Operation, answered: (answer: OperationAnswer) => void): void {
-    this.#ask((node) => node.operate(operation), answered)
+    this.#callNode((node) => node.operate(operation), answered)
   }
 
   /** Returns whether this node runs and has lately heard of the other. */
@@ -267,34 +267,37 @@ export class SimulatedMachine {
 
   /** Returns null while the node does not run, is paused, or has not recovered. */
   status(): NodeStatus | null {
-    return this.#asked?.status() ?? null
+    return this.#responsiveNode?.status() ?? null
   }
 
   measures(): NodeMeasures | null {
-    return this.#asked?.measures() ?? null
+    return this.#responsiveNode?.measures() ?? null
   }
 
   /** Returns who owns the slot as the group's replica here has it; null if that cannot be asked. */
   slotOwner(group: number, slot: number): SlotOwner | null {
-    return this.#asked?.slotOwner(group, slot) ?? null
+    return this.#responsiveNode?.slotOwner(group, slot) ?? null
   }
 
   /** Returns the open moves of slots, as far as this node has heard of them. */
   slotMoves(): readonly SlotMove[] {
-    return this.#asked?.slotMoves() ?? []
+    return this.#responsiveNode?.slotMoves() ?? []
   }
 
   /** Opens pub/sub as a port for Redis clients does; null if the node cannot be asked. */
   openMessages(listener: MessageListener): MessageClient | null {
-    return this.#asked?.openMessages(undefined, listener) ?? null
+    return this.#responsiveNode?.openMessages(undefined, listener) ?? null
   }
 
   /** The node, if it can be asked. */
-  get #asked(): QuorateNode | null {
+  get #responsiveNode(): QuorateNode | null {
     return this.#process.alive && !this.#process.paused ? this.#started : null
   }
 
-  #ask<Answer>(request: (node: QuorateNode) => Promise<Answer>, accepted: (answer: Answer) => void): void {
+  #callNode<Answer>(
+    request: (node: QuorateNode) => Promise<Answer>,
+    accepted: (answer: Answer) => void,
+  ): void {
     this.#process.receive('operator', 0, () => {
       if (this.#started !== null) request(this.#started).then(accepted, () => {})
     })

@@ -34,17 +34,17 @@ export class VirtualOperator implements Operator {
   }
 
   async view(): Promise<ClusterView | null> {
-    const answer = await this.#ask({ do: 'view' })
+    const answer = await this.#request({ do: 'view' })
     return answer.ok ? answer.view : null
   }
 
   async change(change: PlanChange): Promise<'done' | 'not-done' | 'unknown'> {
-    const answer = await this.#ask({ do: 'change', change })
+    const answer = await this.#request({ do: 'change', change })
     if (answer.ok) return 'done'
     return answer.code === 'UNKNOWN' ? 'unknown' : 'not-done'
   }
 
-  #ask(operation: Operation): Promise<OperationAnswer> {
+  #request(operation: Operation): Promise<OperationAnswer> {
     return new Promise((resolve) => {
       const leader = this.#cluster.metaLeader()
       if (leader === null)

@@ -28,7 +28,7 @@ export class LockTurn {
   readonly #worker: Worker
   readonly #history: LockHistory
   readonly #call = new AbortController()
-  #askedMs: number
+  #requestedMs: number
   #termsLeft = TERMS
   #isHurried = false
 
@@ -37,7 +37,7 @@ export class LockTurn {
     this.claim = { lock: plan.lock, client: worker.name, host, hasRun: host.watchPauses() }
     this.#worker = worker
     this.#history = history
-    this.#askedMs = worker.clock.nowMs()
+    this.#requestedMs = worker.clock.nowMs()
   }
 
   async run(): Promise<void> {
@@ -45,7 +45,7 @@ export class LockTurn {
     const { signal } = this.#call
     if (abortAfterMs !== undefined) void this.#worker.clock.sleep(abortAfterMs).then(() => this.abort())
     try {
-      await unlessFailed(this.#ask(signal))
+      await unlessFailed(this.#acquire(signal))
     } catch (error) {
       if (!signal.aborted || error !== signal.reason) throw error
     }
@@ -60,7 +60,7 @@ export class LockTurn {
     this.#call.abort(new Error('the client aborted the call'))
   }
 
-  async #ask(signal: AbortSignal): Promise<void> {
+  async #acquire(signal: AbortSignal): Promise<void> {
     const { lock, form, ttl, timeout } = this.plan
     const cache = cacheOf(this.#worker.client)
     if (form === 'lead') return cache.lead(lock, (grant) => this.#lead(grant), { ttl, signal })
@@ -93,7 +93,7 @@ export class LockTurn {
     }
     history.isAborted(hold)
     history.leave(hold)
-    this.#askedMs = clock.nowMs()
+    this.#requestedMs = clock.nowMs()
   }
 
   async #write(hold: Hold): Promise<void> {
@@ -121,7 +121,7 @@ export class LockTurn {
       key: lock,
       argument: name,
       expectedVersion: 0,
-      callMs: this.#askedMs,
+      callMs: this.#requestedMs,
     } as const
     const seen = { value: name, version: token }
     record({

@@ -88,7 +88,7 @@ function carryOut(
   const told = operation.type === 'ok'
   const positions = told && shape.positions
   return {
-    ...asked(request, `k${key}`),
+    ...requestFields(request, `k${key}`),
     process,
     type: operation.type,
     call,
@@ -100,6 +100,9 @@ function carryOut(
   }
 }
 
-function asked({ f, value, ttl }: Request, key: string): Pick<HistoryRecord, 'f' | 'key' | 'value' | 'ttl'> {
+function requestFields(
+  { f, value, ttl }: Request,
+  key: string,
+): Pick<HistoryRecord, 'f' | 'key' | 'value' | 'ttl'> {
   return { f, key, value, ttl }
 }

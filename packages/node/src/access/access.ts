@@ -21,7 +21,7 @@ export interface Denial {
   readonly message: string
 }
 
-type Asking = Pick<Connection, 'remote' | 'listensAt' | 'token'>
+type ConnectionCredentials = Pick<Connection, 'remote' | 'listensAt' | 'token'>
 
 /** Somebody without a token, where none is needed. */
 const anybody: Caller = { name: null, sealKey: null, rights: new Set(['read', 'write']), prefixes: null }
@@ -50,7 +50,7 @@ export class Access {
   }
 
   /** Returns who asks, or why he is not let in. The answer changes with the plan: a token may be revoked at any time. */
-  callerOf({ token, ...from }: Asking): Caller | Denial {
+  callerOf({ token, ...from }: ConnectionCredentials): Caller | Denial {
     const { isRequired, allowAdmin } = this.#options
     const known = token === undefined ? undefined : this.#holderOf(token)
     if (known !== undefined) return known

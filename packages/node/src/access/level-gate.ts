@@ -15,7 +15,7 @@ const AGAIN_MS = 1_000
 export class LevelGate {
   readonly #parts: LevelGateParts
   /** The levels that are being asked for. */
-  readonly #asking = new Set<number>()
+  readonly #raising = new Set<number>()
   /** By level: an older node may know one level and not the next. */
   readonly #refusedUntil = new Map<number, number>()
 
@@ -28,18 +28,18 @@ export class LevelGate {
     const { plan, now } = this.#parts
     if (plan.record.plan.level >= level) return null
     if (now() < (this.#refusedUntil.get(level) ?? -Infinity)) return 'MIXED_VERSIONS'
-    if (!this.#asking.has(level)) void this.#raise(level)
+    if (!this.#raising.has(level)) void this.#raise(level)
     return 'not_ready'
   }
 
   /** Asks the node that decides to raise the level, which keeps older versions out from then on. */
   async #raise(level: number): Promise<void> {
     const { router, now } = this.#parts
-    this.#asking.add(level)
+    this.#raising.add(level)
     // Nodes of 02fa112, of which one may decide, know no other name for this level.
     const change = level === levels.transactions ? { transactions: true as const } : { level }
     const answer = await router.operate({ do: 'change', change })
-    this.#asking.delete(level)
+    this.#raising.delete(level)
     // An older version that leads the meta group does not know the level.
     const isOlder = !answer.ok && (answer.code === 'MIXED_VERSIONS' || answer.code === 'BAD_REQUEST')
     if (isOlder) this.#refusedUntil.set(level, now() + AGAIN_MS)

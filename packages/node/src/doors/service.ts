@@ -2,7 +2,7 @@
 // all.
 import type { BegunCopy, CopiedEntry, GroupId, RelaxedRead, SectionHeader, ShardMap } from '@quorate/protocol'
 import type { ShardLocks } from '../locks/shard-locks.ts'
-import type { NearAsker } from '../near/gate.ts'
+import type { NearCaller } from '../near/gate.ts'
 import type { NearClient } from '../near/near-client.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
 import type { ShardWatch } from '../watch/shard-watch.ts'
@@ -36,7 +36,7 @@ export interface Service {
    * a `code`, as everything about the copy does.
    */
   copyShard(group: GroupId, slots: Uint8Array): Promise<ShardCopy>
-  /** Makes versions of the shard begin above all that exist. `ahead` is as in `CopyQuestion`. Resolves with a code if this node could not. */
+  /** Makes versions of the shard begin above all that exist. `ahead` is as in `ShardCopyRequest`. Resolves with a code if this node could not. */
   raiseVersions(group: GroupId, ahead: number): Promise<RaisedVersions | Rejection>
   /** Monotonic ms. */
   now(): number
@@ -68,6 +68,6 @@ export interface ServedShard {
   /** Proposes a section that was validated, with the header that the validation returned. The shard keeps the bytes. */
   write(section: Uint8Array, header: SectionHeader, requester: Requester, client: NearClient | null): void
   /** Answers a linearizable read. */
-  read(read: ReadRequest, asker: NearAsker | null): void
-  relaxedRead(read: ReadRequest, how: RelaxedRead, asker: NearAsker | null): void
+  read(read: ReadRequest, nearCaller: NearCaller | null): void
+  relaxedRead(read: ReadRequest, how: RelaxedRead, nearCaller: NearCaller | null): void
 }

@@ -6,7 +6,7 @@ import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 /** Longest wait for the transfers. Groups that are not handed over by then elect a new leader. */
 const HAND_OVER_MS = 400
 /** A replica that does not lead after so long has refused, is away or is slow: the next one is asked. */
-const ASK_NEXT_MS = 125
+const NEXT_TARGET_MS = 125
 const LOOK_AGAIN_MS = 10
 
 /**
@@ -20,12 +20,12 @@ export async function handOver(
   const deadline = clock.monotonicMs() + HAND_OVER_MS
   const leaving = new Map<NodeReplica, Set<number>>()
   for (const { replica } of hosted) if (replica.isLeader) leaving.set(replica, new Set())
-  let askAt = clock.monotonicMs()
+  let nextAttemptAt = clock.monotonicMs()
   while (clock.monotonicMs() < deadline) {
-    const asks = clock.monotonicMs() >= askAt
-    if (asks) askAt = clock.monotonicMs() + ASK_NEXT_MS
-    for (const [replica, asked] of leaving)
-      if (replica.isLeader ? asks && !askNext(replica, asked) : replica.raft.leader !== null)
+    const isDue = clock.monotonicMs() >= nextAttemptAt
+    if (isDue) nextAttemptAt = clock.monotonicMs() + NEXT_TARGET_MS
+    for (const [replica, tried] of leaving)
+      if (replica.isLeader ? isDue && !tryNextTarget(replica, tried) : replica.raft.leader !== null)
         leaving.delete(replica)
     if (leaving.size === 0) return
     await new Promise<void>((resolve) => {
@@ -35,10 +35,10 @@ export async function handOver(
 }
 
 /** Asks the best voter not asked yet, then starts over. Returns false if there is no other. */
-function askNext(replica: NodeReplica, asked: Set<number>): boolean {
-  const next = heirOf(replica, (voter) => !asked.has(voter)) ?? heirOf(replica, () => true)
+function tryNextTarget(replica: NodeReplica, tried: Set<number>): boolean {
+  const next = heirOf(replica, (voter) => !tried.has(voter)) ?? heirOf(replica, () => true)
   if (next === null) return false
-  asked.add(next)
+  tried.add(next)
   replica.transferTo(next)
   return true
 }

@@ -30,18 +30,18 @@ export function baseBytes(isShared: boolean): number {
   return isShared ? BASE_BYTES : BASE_BYTES + THREADS_BYTES
 }
 
-/** Returns what entries need at least beside that. `askedBytes` are what the settings want in memory; undefined if they say nothing. */
-export function neededBytes(askedBytes: number = ENTRY_BYTES_LEAST): number {
-  return Math.ceil(CHANGED_COST * CHANGED_BYTES.least + ENTRY_COST * askedBytes)
+/** Returns what entries need at least beside that. `requestedBytes` are what the settings want in memory; undefined if they say nothing. */
+export function neededBytes(requestedBytes: number = ENTRY_BYTES_LEAST): number {
+  return Math.ceil(CHANGED_COST * CHANGED_BYTES.least + ENTRY_COST * requestedBytes)
 }
 
 /** Divides `roomBytes`. If entries need more, every part is as small as it gets. */
-export function memorySizes(roomBytes: number, askedBytes?: number): MemorySizes {
+export function memorySizes(roomBytes: number, requestedBytes?: number): MemorySizes {
   const { least, most } = CHANGED_BYTES
-  const besideEntries = (roomBytes - ENTRY_COST * (askedBytes ?? ENTRY_BYTES_LEAST)) / CHANGED_COST
+  const besideEntries = (roomBytes - ENTRY_COST * (requestedBytes ?? ENTRY_BYTES_LEAST)) / CHANGED_COST
   const changedBytesMax = Math.floor(Math.max(least, Math.min(most, roomBytes * CHANGED_PART, besideEntries)))
-  if (askedBytes !== undefined)
-    return { entryBytesMax: askedBytes, shardEntryBytesMax: askedBytes, changedBytesMax }
+  if (requestedBytes !== undefined)
+    return { entryBytesMax: requestedBytes, shardEntryBytesMax: requestedBytes, changedBytesMax }
   const left = (roomBytes - CHANGED_COST * changedBytesMax) / ENTRY_COST
   return {
     entryBytesMax: Math.floor(Math.max(ENTRY_BYTES_LEAST, left)),

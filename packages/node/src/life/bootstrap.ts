@@ -22,7 +22,7 @@ export interface BootstrapParts extends Pick<
 /** Called if all named nodes are blank and this one is the first of them. Forms the cluster of the founders, in the order of the flag. */
 type Form = (nodes: readonly MapNode[]) => void
 
-interface Asked {
+interface Seed {
   readonly address: string
   readonly name: string | null
   readonly link: PeerLink
@@ -42,7 +42,7 @@ export class Bootstrap {
   readonly #form: Form
   /** The names of the nodes that form the cluster. Any other node joins it. */
   readonly #founders: ReadonlySet<string>
-  readonly #asked: Asked[] = []
+  readonly #seeds: Seed[] = []
   readonly #callers = new Map<DirId, PeerHello>()
   #timer: Timer | null = null
   #waits: Timer | null = null
@@ -54,8 +54,8 @@ export class Bootstrap {
     this.#form = form
     const { bootstrap, join } = parts.options
     this.#founders = new Set(foundersAmong(bootstrap, REPLICAS).map(({ name }) => name))
-    for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#ask(address, name)
-    for (const address of join) this.#ask(address, null)
+    for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#dialSeed(address, name)
+    for (const address of join) this.#dialSeed(address, null)
     parts.turn.at('propose', () => this.#judge())
     if (bootstrap.length + join.length === 0) this.#tellWaits()
     else this.#armWaits()
@@ -79,14 +79,14 @@ export class Bootstrap {
 
   /** Called at every tick of the node; `now` in monotonic ms. */
   tick(now: number): void {
-    for (const { link } of this.#asked) link.tick(now)
+    for (const { link } of this.#seeds) link.tick(now)
   }
 
   close(): void {
     this.#ended = true
     this.#timer?.cancel()
     this.#waits?.cancel()
-    for (const { link } of this.#asked) link.close()
+    for (const { link } of this.#seeds) link.close()
   }
 
   #armWaits(): void {
@@ -95,7 +95,7 @@ export class Bootstrap {
 
   #tellWaits(): void {
     const { bootstrap, join } = this.#parts.options
-    const silent = this.#asked.filter(({ welcome }) => welcome === null)
+    const silent = this.#seeds.filter(({ welcome }) => welcome === null)
     const nodes = silent.map(({ name, address }) => (name === null ? address : `${name} at ${address}`))
     const isTold = bootstrap.length + join.length > 0
     const reason = !isTold
@@ -107,9 +107,9 @@ export class Bootstrap {
     if (isTold) this.#armWaits()
   }
 
-  #ask(address: string, name: string | null): void {
+  #dialSeed(address: string, name: string | null): void {
     const { peerNetwork, timers, random, turn, greeting, event, halt } = this.#parts
-    const asked: Asked = {
+    const seed: Seed = {
       address,
       name,
       welcome: null,
@@ -121,7 +121,7 @@ export class Bootstrap {
         turn,
         hello: () => greeting.hello(null),
         welcomed: (welcome) => {
-          asked.welcome = welcome
+          seed.welcome = welcome
           this.#judge()
         },
         refused: (code, message) => {
@@ -130,22 +130,22 @@ export class Bootstrap {
           haltIfForGood(halt, code, message)
         },
         lost: () => {
-          asked.welcome = null
+          seed.welcome = null
         },
       }),
     }
-    this.#asked.push(asked)
+    this.#seeds.push(seed)
   }
 
   #judge(): void {
     if (this.#ended) return
-    if (this.#asked.some((asked) => this.#mayBeMember(asked))) return this.#join()
+    if (this.#seeds.some((seed) => this.#mayBeMember(seed))) return this.#join()
     const [first] = this.#parts.options.bootstrap
     if (first?.name !== this.#self.name) return
     const nodes: MapNode[] = [this.#self]
     for (const { address, name } of this.#parts.options.bootstrap.slice(1)) {
-      const asked = this.#asked.find((one) => one.address === address)
-      const dirId = asked?.welcome?.dirId
+      const seed = this.#seeds.find((one) => one.address === address)
+      const dirId = seed?.welcome?.dirId
       const caller = dirId === undefined ? undefined : this.#callers.get(dirId)
       // The node must have answered that it is blank, and must have called itself, as only its own hello has its address for clients.
       if (dirId === undefined || caller === undefined) return
@@ -165,15 +165,15 @@ export class Bootstrap {
    * A node says whether it is blank only when a link opens. If this one is none of the founders, they may have formed their cluster since,
    * and ignore the request if they have not.
    */
-  #mayBeMember({ welcome }: Asked): boolean {
+  #mayBeMember({ welcome }: Seed): boolean {
     return welcome !== null && (welcome.clusterId !== null || !this.#founders.has(this.#self.name))
   }
 
   /** Asks every member that is reachable. The leader of the meta group adds this node, and then the map comes by itself. */
   #join(): void {
     const { dirId, name, peerAddress, clientAddress } = this.#self
-    for (const asked of this.#asked)
-      if (this.#mayBeMember(asked)) asked.link.send({ type: 'join', name, dirId, peerAddress, clientAddress })
+    for (const seed of this.#seeds)
+      if (this.#mayBeMember(seed)) seed.link.send({ type: 'join', name, dirId, peerAddress, clientAddress })
     if (this.#timer !== null) return
     this.#timer = this.#parts.timers.after(JOIN_AGAIN_MS, () => {
       this.#timer = null

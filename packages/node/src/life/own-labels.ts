@@ -42,7 +42,7 @@ export class OwnLabels {
   }
 
   async #tell(): Promise<void> {
-    const answer = await this.#ask()
+    const answer = await this.#requestChange()
     if (this.#isClosed || answer === null) return
     if (PASSING.has(answer.code)) return this.#tellIn(AGAIN_MS)
     if (answer.message !== this.#obstacle)
@@ -52,7 +52,7 @@ export class OwnLabels {
   }
 
   /** Resolves with null once the cluster has the labels, else with why not. */
-  async #ask(): Promise<Extract<OperationAnswer, { ok: false }> | null> {
+  async #requestChange(): Promise<Extract<OperationAnswer, { ok: false }> | null> {
     const { self, router } = this.#parts
     const seen = await router.operate({ do: 'view' })
     if (!seen.ok) return seen

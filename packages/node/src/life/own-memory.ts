@@ -6,17 +6,17 @@ import { baseBytes, type MemorySizes, memorySizes, neededBytes } from '../group/
 const MIB = 1_048_576
 
 /** Throws a RangeError if there is too little for the entries that the settings want in memory. Without `memory` there is no limit. */
-export function ownMemorySizes(memory: ProcessMemory | undefined, askedBytes?: number): MemorySizes {
-  if (askedBytes !== undefined && !(Number.isSafeInteger(askedBytes) && askedBytes > 0))
-    throw new RangeError(`memory must be a positive integer (bytes), got ${askedBytes}`)
-  if (memory === undefined) return memorySizes(Infinity, askedBytes)
+export function ownMemorySizes(memory: ProcessMemory | undefined, requestedBytes?: number): MemorySizes {
+  if (requestedBytes !== undefined && !(Number.isSafeInteger(requestedBytes) && requestedBytes > 0))
+    throw new RangeError(`memory must be a positive integer (bytes), got ${requestedBytes}`)
+  if (memory === undefined) return memorySizes(Infinity, requestedBytes)
   const available = availableBytes(memory)
-  const needed = baseBytes(memory.isShared) + neededBytes(askedBytes)
-  if (askedBytes !== undefined && needed > available)
+  const needed = baseBytes(memory.isShared) + neededBytes(requestedBytes)
+  if (requestedBytes !== undefined && needed > available)
     throw new RangeError(
-      `keeping ${inMebibytes(askedBytes)} of entries in memory needs ${inMebibytes(needed)} in total, but ${memory.containerBytes === null ? 'this machine' : 'the container'} has ${inMebibytes(available)}`,
+      `keeping ${inMebibytes(requestedBytes)} of entries in memory needs ${inMebibytes(needed)} in total, but ${memory.containerBytes === null ? 'this machine' : 'the container'} has ${inMebibytes(available)}`,
     )
-  return memorySizes(available - baseBytes(memory.isShared), askedBytes)
+  return memorySizes(available - baseBytes(memory.isShared), requestedBytes)
 }
 
 /** Returns a warning if there is less memory than any node needs; else null. */

@@ -120,9 +120,9 @@ export class OutboundChannel {
     if (this.#silentTicks * PROBE_MS >= patienceMs) return false
     const flows = this.#sent > this.#sentAtTick
     const awaitsBeat = this.#beats.at(-1)?.sent === this.#sent && this.#silentTicks < RESTING_TICKS
-    const asks = !flows && ((waiting > 0 && !awaitsBeat) || now - this.#spokeAt >= IDLE_PROBE_MS)
-    if (asks) this.send({ type: 'probe', sent: this.#sent })
-    if (flows || asks) this.#spokeAt = now
+    const shouldProbe = !flows && ((waiting > 0 && !awaitsBeat) || now - this.#spokeAt >= IDLE_PROBE_MS)
+    if (shouldProbe) this.send({ type: 'probe', sent: this.#sent })
+    if (flows || shouldProbe) this.#spokeAt = now
     this.#sentAtTick = this.#sent
     return true
   }

@@ -167,7 +167,8 @@ export class Pairs {
       isCalm && !forReads && [...this.#peers.values()].every(({ link, mayRest }) => mayRest && link.ready)
     let isTold = resting
     for (const [dirId, peer] of this.#peers) {
-      if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.asks(dirId)) continue
+      if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(dirId))
+        continue
       const { answers, answersBoot } = receiver.newest(dirId)
       const { owed } = peer
       peer.owed = null
@@ -281,7 +282,7 @@ export class Pairs {
     const { awaited } = rounds
     if (awaited === null) return
     for (const [dirId, { link }] of this.#peers)
-      if (link.ready && this.#readQuorum.asks(dirId) && quiet.heartbeats.answeredRound(dirId) < awaited)
+      if (link.ready && this.#readQuorum.includes(dirId) && quiet.heartbeats.answeredRound(dirId) < awaited)
         return
     rounds.landed()
     // Somebody who was asked does not confirm a group, so the others may have to.

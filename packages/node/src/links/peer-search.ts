@@ -21,7 +21,7 @@ export interface PeerSearchParts {
 
 export class PeerSearch {
   readonly #parts: PeerSearchParts
-  #question: { readonly address: string; readonly channel: OutboundChannel } | null = null
+  #attempt: { readonly address: string; readonly channel: OutboundChannel } | null = null
   /** Ticks since the last question was sent. */
   #ticks = 0
 
@@ -32,20 +32,20 @@ export class PeerSearch {
   /** Called at every tick of the node. There is one question at a time, and a pause between two. */
   tick(): void {
     this.#ticks += 1
-    const question = this.#question
-    if (question !== null && this.#ticks >= SILENT_TICKS) {
+    const attempt = this.#attempt
+    if (attempt !== null && this.#ticks >= SILENT_TICKS) {
       this.close()
-      this.#parts.failed(question.address, 'no answer')
+      this.#parts.failed(attempt.address, 'no answer')
     }
-    if (this.#question === null && this.#ticks >= PAUSE_TICKS) this.#ask()
+    if (this.#attempt === null && this.#ticks >= PAUSE_TICKS) this.#dialNext()
   }
 
   close(): void {
-    this.#question?.channel.close()
-    this.#question = null
+    this.#attempt?.channel.close()
+    this.#attempt = null
   }
 
-  #ask(): void {
+  #dialNext(): void {
     const { network, hello, next, welcomed, failed, refused } = this.#parts
     const address = next()
     if (address === null) return
@@ -62,10 +62,10 @@ export class PeerSearch {
       refused,
       progressed: () => {},
       broken: (reason) => {
-        this.#question = null
+        this.#attempt = null
         failed(address, reason)
       },
     })
-    this.#question = { address, channel }
+    this.#attempt = { address, channel }
   }
 }

@@ -23,7 +23,7 @@ export interface ReadQuorumParts extends Pick<NodeContext, 'self' | 'now' | 'tim
 export class ReadQuorum {
   readonly #parts: ReadQuorumParts
   readonly #peers: ReadonlyMap<DirId, Peer>
-  readonly #askAll: () => void
+  readonly #sendToAll: () => void
   #chosen: ReadonlySet<DirId> = new Set()
   #seats: readonly Seat[] | null = null
   #patienceMs = 0
@@ -32,10 +32,10 @@ export class ReadQuorum {
   #begunAt = 0
   #timer: Timer | null = null
 
-  constructor(parts: ReadQuorumParts, peers: ReadonlyMap<DirId, Peer>, askAll: () => void) {
+  constructor(parts: ReadQuorumParts, peers: ReadonlyMap<DirId, Peer>, sendToAll: () => void) {
     this.#parts = parts
     this.#peers = peers
-    this.#askAll = askAll
+    this.#sendToAll = sendToAll
   }
 
   get isPartial(): boolean {
@@ -43,7 +43,7 @@ export class ReadQuorum {
   }
 
   /** True if the newest round asks the peer. */
-  asks(peer: DirId): boolean {
+  includes(peer: DirId): boolean {
     return !this.#isPartial || this.#chosen.has(peer)
   }
 
@@ -56,7 +56,8 @@ export class ReadQuorum {
   /** Begins a round for reads. */
   begin(): void {
     const { quiet, now } = this.#parts
-    if (this.#seats !== quiet.seats || ![...this.#chosen].every((peer) => this.#canAsk(peer))) this.#choose()
+    if (this.#seats !== quiet.seats || ![...this.#chosen].every((peer) => this.#isAvailable(peer)))
+      this.#choose()
     this.#begunAt = now()
     if (this.#isPartial) this.#hurryIn(this.#patienceMs)
   }
@@ -66,13 +67,13 @@ export class ReadQuorum {
     this.#timer = null
   }
 
-  #canAsk(peer: DirId): boolean {
+  #isAvailable(peer: DirId): boolean {
     return this.#peers.get(peer)?.link.ready === true && !this.#parts.quiet.heartbeats.lags(peer)
   }
 
   #choose(): void {
     const { quiet, self } = this.#parts
-    const peers = [...this.#peers.keys()].filter((peer) => this.#canAsk(peer))
+    const peers = [...this.#peers.keys()].filter((peer) => this.#isAvailable(peer))
     const delays = new Map(peers.map((peer) => [peer, quiet.heartbeats.delayOf(peer)]))
     const ranked = [...delays.keys()].toSorted(
       (one, other) => (delays.get(one) ?? 0) - (delays.get(other) ?? 0),
@@ -92,7 +93,7 @@ export class ReadQuorum {
       if (!this.#isPartial || this.#parts.rounds.awaited === null) return
       const left = this.#begunAt + this.#patienceMs - this.#parts.now()
       if (left > 0) this.#hurryIn(left)
-      else this.#askAll()
+      else this.#sendToAll()
     })
   }
 }

@@ -118,10 +118,10 @@ export class LockKeeper {
       leave: () => this.#remove(waiter),
     }
     if (known === undefined) this.#line.add(waiter)
-    waiter.reply.asker.delete(waiter)
+    waiter.reply.connection.delete(waiter)
     waiter.reply = reply
     this.#unanswered.delete(waiter)
-    if (reply.asker.add(waiter)) this.#confirm(waiter)
+    if (reply.connection.add(waiter)) this.#confirm(waiter)
     else this.#fail(waiter, 'lock_limit', 'too many lock requests are waiting on this connection or node')
   }
 
@@ -174,7 +174,7 @@ export class LockKeeper {
     if (waiter.isGone) return
     this.#line.delete(waiter)
     this.#unanswered.delete(waiter)
-    waiter.reply.asker.delete(waiter)
+    waiter.reply.connection.delete(waiter)
     if (this.#held?.offeredTo === waiter) this.#held.end ??= 'released'
     this.#table.advanceSoon(this)
   }
@@ -289,7 +289,7 @@ export class LockKeeper {
     this.#remove(held.offeredTo)
     // Other programs may stand still as well. They are all called now, so that they miss their turns together and not one after another.
     for (const waiter of this.#line.all())
-      if (!waiter.reply.asker.isCalled) waiter.reply.asker.call(waiter, now)
+      if (!waiter.reply.connection.isCalled) waiter.reply.connection.call(waiter, now)
   }
 
   #nextHolder(now: number): Waiter | null {
@@ -300,11 +300,11 @@ export class LockKeeper {
         return null
       }
       if (waiter === undefined) return null
-      const { asker } = waiter.reply
-      if (asker.isSilent(now)) {
+      const { connection } = waiter.reply
+      if (connection.isSilent(now)) {
         // When its program runs again, the waiter asks for the place that it had.
         this.#remove(waiter)
-        asker.call(waiter, now)
+        connection.call(waiter, now)
         continue
       }
       const limit = this.#held === null ? this.#table.limitAgainst(this.key, waiter.claim) : null
@@ -357,7 +357,7 @@ export class LockKeeper {
     held.offeredTo = waiter
     held.expiresAt = now + TURN_MS
     if (waiter.isGone) held.end = 'released'
-    else if (!this.#unanswered.has(waiter)) waiter.reply.asker.call(waiter, now)
+    else if (!this.#unanswered.has(waiter)) waiter.reply.connection.call(waiter, now)
   }
 
   #answer(waiter: Waiter): void {

@@ -3,7 +3,7 @@ import {
   encodeLockValue,
   encodeSection,
   type LockClaim,
-  type LockQuestion,
+  type LockRequest,
   type LockSection,
   type RelaxedRead,
   type SectionHeader,
@@ -48,7 +48,7 @@ export interface LockTableParts {
 }
 
 export interface Renewal {
-  readonly question: Extract<LockQuestion, { type: 'renew' }>
+  readonly request: Extract<LockRequest, { type: 'renew' }>
   readonly reply: LockReply
 }
 
@@ -89,11 +89,11 @@ export class LockTable implements KeeperTable {
 
   // Questions of clients.
 
-  ask(question: Exclude<LockQuestion, { type: 'renew' }>, reply: LockReply): void {
-    const keeper = this.#keeperOf(question.key, question.type === 'acquire' && question.place > 0)
+  handle(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
+    const keeper = this.#keeperOf(request.key, request.type === 'acquire' && request.place > 0)
     if (keeper === null) reply.refuse('MOVED')
-    else if (question.type === 'release') keeper.release(question.id, reply)
-    else keeper.acquire({ ...question, place: question.place || this.#nextPlace() }, reply)
+    else if (request.type === 'release') keeper.release(request.id, reply)
+    else keeper.acquire({ ...request, place: request.place || this.#nextPlace() }, reply)
   }
 
   /**
@@ -109,8 +109,8 @@ export class LockTable implements KeeperTable {
       if (this.#hasEnded) return refused('NOT_LEADER')
       ended()
       this.counts.renewals += renewals.length
-      for (const { question, reply } of renewals) {
-        const { key, token } = question
+      for (const { request, reply } of renewals) {
+        const { key, token } = request
         const keeper = this.#keeperOf(key, false)
         if (keeper === null) reply.refuse('MOVED')
         else if (keeper.renew(token)) reply.answer({ type: 'held', token })

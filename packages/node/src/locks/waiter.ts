@@ -9,7 +9,7 @@ export const TURN_MS = 1_000
 export interface LockReply {
   /** The number of the question. */
   readonly number: number
-  readonly asker: LockAsker
+  readonly connection: LockConnection
   readonly answer: (outcome: Exclude<LockOutcome, { type: 'refused' | 'failed' }>) => void
   /** The client asks again. */
   readonly refuse: (code: Rejection) => void
@@ -39,7 +39,7 @@ export interface Waiter {
 }
 
 /** One client's connection, as all queues of this node see it. */
-export class LockAsker {
+export class LockConnection {
   readonly #budget: WaiterBudget
   readonly #waiters = new Set<Waiter>()
   /** When the client was first told to ask again since it was last heard, monotonic ms; null if it was not. */

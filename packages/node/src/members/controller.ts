@@ -194,8 +194,8 @@ export class MetaController implements ReplicaBehaviour {
     if (map.groups[0]?.change === null) this.#propose({ type: 'open' })
   }
 
-  #carryOut({ command: asked, accepted, refused }: MembershipRequest): void {
-    const command = asked.type === 'plan' ? this.#planCommand(asked) : asked
+  #carryOut({ command: requested, accepted, refused }: MembershipRequest): void {
+    const command = requested.type === 'plan' ? this.#planCommand(requested) : requested
     if (command === null) {
       this.#parts.turn.at('propose', this.#next)
       return accepted(this.#state.number)

@@ -9,7 +9,7 @@ import {
   type PeerFrame,
 } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
-import { Asker } from '../asker.ts'
+import { RpcClient } from '../rpc-client.ts'
 import type { NodeContext } from '../context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { Pairs } from '../links/pairs.ts'
@@ -19,7 +19,7 @@ import { type OperationExecutor, refusal } from './operation-executor.ts'
 import type { OverloadCounts } from '../overloads.ts'
 
 /** What nodes ask each other. `who`: only the node that leads the group answers. */
-type Question = Operation | { readonly do: 'who'; readonly group: GroupId }
+type RouterRequest = Operation | { readonly do: 'who'; readonly group: GroupId }
 
 type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
 
@@ -47,13 +47,13 @@ export class OperationRouter {
   readonly #parts: OperationRouterParts
   readonly #waits: Waits
   /** Answers are JSON texts. */
-  readonly #asker: Asker<string>
+  readonly #rpc: RpcClient<string>
   #underWay = 0
 
   constructor(parts: OperationRouterParts) {
     this.#parts = parts
     this.#waits = new Waits(parts.timers)
-    this.#asker = new Asker(parts.pairs, this.#waits, parts.boot)
+    this.#rpc = new RpcClient(parts.pairs, this.#waits, parts.boot)
   }
 
   /** The same as `operate`, for a text from outside of the node. */
@@ -72,22 +72,22 @@ export class OperationRouter {
   }
 
   received(from: DirId, { type, requestId, json }: OperationFrame): void {
-    if (type === 'operated') return this.#asker.answered(from, requestId, json)
-    const question = parsed(json)
-    if (!isQuestion(question)) return
+    if (type === 'operated') return this.#rpc.answered(from, requestId, json)
+    const request = parsed(json)
+    if (!isRouterRequest(request)) return
     const { pairs, executor, halt } = this.#parts
     const answer = (given: OperationAnswer): void =>
       pairs.send(from, { type: 'operated', requestId, json: JSON.stringify(given) })
-    if (question.do === 'who') {
-      if (this.#leads(question.group)) answer({ ok: true, view: null })
+    if (request.do === 'who') {
+      if (this.#leads(request.group)) answer({ ok: true, view: null })
       return
     }
-    if (!this.#leads(groupOf(question))) return answer(refusal('NO_LEADER', 'another node is the leader now'))
-    executor.carryOut(question).then(answer, (error: unknown) => halt(asError(error)))
+    if (!this.#leads(groupOf(request))) return answer(refusal('NO_LEADER', 'another node is the leader now'))
+    executor.carryOut(request).then(answer, (error: unknown) => halt(asError(error)))
   }
 
   async #operate(operation: unknown): Promise<OperationAnswer> {
-    if (!isQuestion(operation)) return refusal('BAD_REQUEST', 'unknown or malformed operation')
+    if (!isRouterRequest(operation)) return refusal('BAD_REQUEST', 'unknown or malformed operation')
     if (this.#underWay >= UNDER_WAY_MAX) return this.#overloaded('too many operations are in progress')
     this.#underWay += 1
     try {
@@ -107,7 +107,7 @@ export class OperationRouter {
     return refusal('OVERLOADED', describeOverload('admin_limit', cause))
   }
 
-  async #passOn(operation: Question): Promise<OperationAnswer> {
+  async #passOn(operation: RouterRequest): Promise<OperationAnswer> {
     if (operation.do === 'who') return refusal('BAD_REQUEST', 'unknown or malformed operation')
     const group = groupOf(operation)
     const { executor } = this.#parts
@@ -117,7 +117,7 @@ export class OperationRouter {
       const leader = this.#leads(group) ? null : await this.#find(group)
       if (leader === undefined) continue
       const answer =
-        leader === null ? await executor.carryOut(operation) : await this.#askLeader(leader, operation)
+        leader === null ? await executor.carryOut(operation) : await this.#forwardToLeader(leader, operation)
       // It did not lead any more, and did nothing.
       if (answer.ok || answer.code !== 'NO_LEADER') return answer
       await this.#waits.pause(LOOK_MS)
@@ -143,13 +143,13 @@ export class OperationRouter {
     const { self, map } = this.#parts
     // There may be none for a moment, after a start.
     const others = map.hostsOf(group).filter((node) => node !== self)
-    const reply = await this.#asker.ask(others, LOOK_MS, frameOf({ do: 'who', group }))
+    const reply = await this.#rpc.request(others, LOOK_MS, frameOf({ do: 'who', group }))
     return reply?.from
   }
 
-  async #askLeader(leader: DirId, operation: Operation): Promise<OperationAnswer> {
+  async #forwardToLeader(leader: DirId, operation: Operation): Promise<OperationAnswer> {
     const patienceMs = operation.do === 'view' ? VIEW_MS : ANSWER_MS
-    const reply = await this.#asker.ask([leader], patienceMs, frameOf(operation))
+    const reply = await this.#rpc.request([leader], patienceMs, frameOf(operation))
     const answer = reply === null ? null : answerIn(reply.answer)
     if (answer !== null) return answer
     if (operation.do === 'view') return refusal('NO_LEADER', 'the leader did not answer')
@@ -161,8 +161,8 @@ export class OperationRouter {
 }
 
 const frameOf =
-  (question: Question) =>
-  (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: JSON.stringify(question) })
+  (request: RouterRequest) =>
+  (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: JSON.stringify(request) })
 
 const groupOf = (operation: Operation): GroupId =>
   operation.do === 'transfer' || operation.do === 'forecast' ? operation.group : META_GROUP
@@ -184,7 +184,7 @@ function answerIn(json: string): OperationAnswer | null {
 }
 
 /** The fields of a change are checked by the node that decides. */
-function isQuestion(value: unknown): value is Question {
+function isRouterRequest(value: unknown): value is RouterRequest {
   if (typeof value !== 'object' || value === null || !('do' in value)) return false
   const { do: what, change, basis, node, group, to, maxBytes } = value as Record<string, unknown>
   const isChange = typeof change === 'object' && change !== null && !Array.isArray(change)

@@ -27,15 +27,15 @@ export function doubtOf({ state }: Pick<MovingShard, 'state'>): number {
 
 export async function answerCensus(
   shard: MovingShard,
-  question: CensusQuestion,
+  request: CensusQuestion,
   event: (event: NodeEvent) => void,
 ): Promise<SlotAnswer> {
   if (!shard.leads) return refused('NOT_LEADER')
-  if (question.type === 'own') return (await own(shard, question, event)) ?? refused('OVERLOADED')
+  if (request.type === 'own') return (await own(shard, request, event)) ?? refused('OVERLOADED')
   const doubt = doubtOf(shard)
   // This may be a census from before the newest recovery, as the one who asks does not know that.
-  if (doubt !== 0 && doubt !== question.doubt) return refused('NOT_HERE')
-  const { move } = question
+  if (doubt !== 0 && doubt !== request.doubt) return refused('NOT_HERE')
+  const { move } = request
   if (!(await propose(shard, 'fence', move, allSlots))) return refused('NOT_LEADER')
   return { type: 'told', told: slotsHere(shard) }
 }

@@ -9,7 +9,7 @@ import {
 } from '@quorate/cluster'
 import type { GroupId, ToldSlots } from '@quorate/protocol'
 import type { Waits } from '../waits.ts'
-import type { Questions } from './questions.ts'
+import type { SlotRpcClient } from './slot-rpc-client.ts'
 
 /** Pause between two rounds. */
 const AGAIN_MS = 50
@@ -28,14 +28,14 @@ export interface MetaAccess {
 
 export class CensusRun {
   readonly #meta: MetaAccess
-  readonly #questions: Questions
+  readonly #rpc: SlotRpcClient
   readonly #waits: Waits
   /** What shards have said. Nothing of it changes before they are told what is their own. */
   readonly #told = new Map<GroupId, { readonly doubt: number; readonly slots: readonly ToldSlots[] }>()
 
-  constructor(meta: MetaAccess, questions: Questions, waits: Waits) {
+  constructor(meta: MetaAccess, rpc: SlotRpcClient, waits: Waits) {
     this.#meta = meta
-    this.#questions = questions
+    this.#rpc = rpc
     this.#waits = waits
   }
 
@@ -72,8 +72,8 @@ export class CensusRun {
     for (const [slot, group] of map.slots.entries()) if (!open.has(slot)) owned.get(group)?.push(slot)
     const isAll = slots.length === 0
     const tell = async (shard: CountedShard): Promise<void> => {
-      const question = { type: 'own', move, slots: owned.get(shard.group) ?? [], isAll } as const
-      const answer = await this.#questions.ask(shard.group, question, PATIENCE_MS, 0)
+      const request = { type: 'own', move, slots: owned.get(shard.group) ?? [], isAll } as const
+      const answer = await this.#rpc.request(shard.group, request, PATIENCE_MS, 0)
       if (answer?.type === 'holds' && isAll) this.#meta.report({ type: 'shardCounted', move, ...shard })
     }
     await Promise.all(shards.filter(({ group }) => told.has(group)).map(tell))
@@ -81,7 +81,7 @@ export class CensusRun {
 
   async #fence({ group, doubt }: CountedShard, move: number): Promise<void> {
     if (this.#told.get(group)?.doubt === doubt) return
-    const answer = await this.#questions.ask(group, { type: 'fence', move, doubt }, PATIENCE_MS, 0)
+    const answer = await this.#rpc.request(group, { type: 'fence', move, doubt }, PATIENCE_MS, 0)
     if (answer?.type === 'told') this.#told.set(group, { doubt, slots: answer.told })
   }
 }

@@ -6,7 +6,7 @@ import {
   type SlotAnswer,
   type SlotMove,
   slotOf,
-  type SlotQuestion,
+  type SlotRequest,
   type StagedEntry,
   stagedEntryBytes,
 } from '@quorate/protocol'
@@ -16,7 +16,7 @@ import type { Waits } from '../waits.ts'
 import { type CopyParts, copySlots } from './copy-slots.ts'
 import { deleteRows } from './delete-rows.ts'
 import { decidedSlots, type MoveTask, type MoveView, nextTask, Progress } from './next-task.ts'
-import type { Questions } from './questions.ts'
+import type { SlotRpcClient } from './slot-rpc-client.ts'
 
 /** Pause before a step is tried again, or the record is looked at again. */
 const AGAIN_MS = 25
@@ -35,7 +35,7 @@ export interface MoveRunParts extends Pick<NodeContext, 'now' | 'event'> {
 interface MoveStart {
   readonly move: SlotMove
   readonly target: MovingShard
-  readonly questions: Questions
+  readonly rpc: SlotRpcClient
   readonly waits: Waits
 }
 
@@ -49,7 +49,7 @@ export class MoveRun {
   readonly #target: MovingShard
   /** The term in which this node leads the target. The run ends with it. */
   readonly #term: number
-  readonly #questions: Questions
+  readonly #rpc: SlotRpcClient
   readonly #waits: Waits
   readonly #progress = new Progress()
   /** The version counter and log clock of the source, as its last freeze answered. */
@@ -65,13 +65,13 @@ export class MoveRun {
   /** Whether the last rows that were staged while slots stand still have arrived. */
   #lastStaged: Promise<boolean> = Promise.resolve(true)
 
-  constructor(parts: MoveRunParts, { move, target, questions, waits }: MoveStart) {
+  constructor(parts: MoveRunParts, { move, target, rpc, waits }: MoveStart) {
     this.#parts = parts
     this.#id = move.id
     this.#from = move.from
     this.#target = target
     this.#term = target.term
-    this.#questions = questions
+    this.#rpc = rpc
     this.#waits = waits
   }
 
@@ -98,7 +98,7 @@ export class MoveRun {
     if (only === undefined) return
     this.#progress.frozenAt = view.now
     if (arriving.length > 1) return
-    const size = await this.#ask({ type: 'sizes', move, slots: arriving })
+    const size = await this.#querySource({ type: 'sizes', move, slots: arriving })
     if (size?.type !== 'sizes' || (await this.#isServed(move, only)) !== true) return
     this.#progress.frozenAt = null
     this.#progress.bytes.set(only, size.bytes[0] ?? 0)
@@ -106,7 +106,7 @@ export class MoveRun {
 
   /** Asks the source whether it serves the slot still. Resolves with null if it does not say. */
   async #isServed(move: number, slot: number): Promise<boolean | null> {
-    const question = {
+    const request = {
       type: 'versions',
       move,
       isFrozen: false,
@@ -114,7 +114,7 @@ export class MoveRun {
       after: noKey,
       limit: 1,
     } as const
-    const answer = await this.#ask(question)
+    const answer = await this.#querySource(request)
     if (answer?.type === 'refused' && answer.code === 'NOT_HERE') return false
     return answer?.type === 'versions' ? true : null
   }
@@ -194,7 +194,7 @@ export class MoveRun {
         return this.#drop(view, task.slots)
       case 'thaw':
       case 'purge':
-        return this.#askFor(task.do, move, task.slots)
+        return this.#requestStep(task.do, move, task.slots)
       case 'clean': {
         const left = await this.#inTime(deleteRows(this.#target, task.move, task.slots))
         return left === null ? 'again' : 'done'
@@ -221,10 +221,10 @@ export class MoveRun {
   }
 
   async #look({ id: move }: SlotMove, slots: readonly number[]): Promise<TaskResult> {
-    const askedAt = this.#target.leaderTime()
-    const answer = await this.#ask({ type: 'sizes', move, slots })
+    const requestedAt = this.#target.leaderTime()
+    const answer = await this.#querySource({ type: 'sizes', move, slots })
     if (answer?.type !== 'sizes' || answer.bytes.length !== slots.length) return 'again'
-    if (!this.#clocksAgree(answer.clock, askedAt)) {
+    if (!this.#clocksAgree(answer.clock, requestedAt)) {
       this.#tellOfClocks(answer.clock)
       await this.#waits.pause(CLOCKS_AGAIN_MS)
       return 'again'
@@ -242,10 +242,10 @@ export class MoveRun {
     const { now } = this.#parts
     const target = this.#target
     this.#progress.frozenAt ??= now()
-    const askedAt = target.leaderTime()
-    const answer = await this.#ask({ type: 'freeze', move, slots })
+    const requestedAt = target.leaderTime()
+    const answer = await this.#querySource({ type: 'freeze', move, slots })
     if (answer?.type !== 'holds' || answer.seals.length !== answer.slots.length) return 'again'
-    if (!this.#clocksAgree(answer.clock, askedAt)) {
+    if (!this.#clocksAgree(answer.clock, requestedAt)) {
       this.#tellOfClocks(answer.clock)
       this.#progress.givesBack = 'clocks differ'
     }
@@ -255,11 +255,11 @@ export class MoveRun {
 
   /**
    * Returns true if the log clock of the source is close enough to that of the target: entries would else expire early here, or this clock
-   * be carried ahead. The source read its clock between `askedAt` and now.
+   * be carried ahead. The source read its clock between `requestedAt` and now.
    */
-  #clocksAgree(clock: number, askedAt: number): boolean {
+  #clocksAgree(clock: number, requestedAt: number): boolean {
     const now = this.#target.leaderTime()
-    return clock >= askedAt - limits.clockSkewMs && clock <= now + limits.clockSkewMs
+    return clock >= requestedAt - limits.clockSkewMs && clock <= now + limits.clockSkewMs
   }
 
   /** Tells once that the move waits because the clocks differ. */
@@ -294,19 +294,19 @@ export class MoveRun {
 
   #copyParts(move: number, isFrozen: boolean): CopyParts {
     const target = this.#target
-    const ask = async <Type extends SlotAnswer['type']>(
-      question: SlotQuestion,
+    const querySource = async <Type extends SlotAnswer['type']>(
+      request: SlotRequest,
       type: Type,
     ): Promise<Extract<SlotAnswer, { type: Type }> | null> => {
-      const answer = await this.#ask(question)
+      const answer = await this.#querySource(request)
       this.#isElsewhere = answer?.type === 'refused' && answer.code === 'NOT_HERE'
       return answer?.type === type ? (answer as Extract<SlotAnswer, { type: Type }>) : null
     }
     return {
       target,
-      versions: (range) => ask({ type: 'versions', move, isFrozen, ...range }, 'versions'),
-      entries: (range) => ask({ type: 'entries', move, isFrozen, ...range }, 'entries'),
-      picked: (places) => ask({ type: 'pick', move, isFrozen, places }, 'picked'),
+      versions: (range) => querySource({ type: 'versions', move, isFrozen, ...range }, 'versions'),
+      entries: (range) => querySource({ type: 'entries', move, isFrozen, ...range }, 'entries'),
+      picked: (places) => querySource({ type: 'pick', move, isFrozen, places }, 'picked'),
       stage: async (entries, absent) => {
         const isServed = async (): Promise<boolean> => {
           const key = entries[0]?.key ?? absent[0]
@@ -420,12 +420,12 @@ export class MoveRun {
     this.#progress.misfits = 0
   }
 
-  async #askFor(
+  async #requestStep(
     type: 'thaw' | 'purge',
     { id: move }: SlotMove,
     slots: readonly number[],
   ): Promise<TaskResult> {
-    const answer = await this.#ask({ type, move, slots })
+    const answer = await this.#querySource({ type, move, slots })
     if (answer?.type !== 'holds') return 'again'
     const { thawed, purged } = this.#progress
     for (const slot of answer.slots) (type === 'thaw' ? thawed : purged).add(slot)
@@ -441,8 +441,8 @@ export class MoveRun {
   }
 
   /** Asks the source. Resolves with null if no answer comes in time. After a copy that did not fit, rows come from another replica. */
-  async #ask(question: SlotQuestion): Promise<SlotAnswer | null> {
-    return this.#questions.ask(this.#from, question, Math.max(1, this.#leftMs()), this.#progress.misfits)
+  async #querySource(request: SlotRequest): Promise<SlotAnswer | null> {
+    return this.#rpc.request(this.#from, request, Math.max(1, this.#leftMs()), this.#progress.misfits)
   }
 
   /** Returns how long a step may take: not beyond the time for which slots may stand still, as they then have to be given back. */

@@ -7,7 +7,7 @@ import {
   type PeerFrame,
   type SlotAnswer,
   type SlotMove,
-  type SlotQuestion,
+  type SlotRequest,
 } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
@@ -16,7 +16,7 @@ import { Waits } from '../waits.ts'
 import { answerCensus, doubtOf } from './answer-census.ts'
 import { CensusRun, type MetaAccess } from './census-run.ts'
 import { MoveRun, type MoveRunParts } from './move-run.ts'
-import { Questions, type QuestionsParts } from './questions.ts'
+import { SlotRpcClient, type QuestionsParts } from './slot-rpc-client.ts'
 import { answerTarget, refused } from './source.ts'
 
 /** Questions of other nodes that are answered at a time. Each may hold a page with a large value. */
@@ -52,7 +52,7 @@ interface Running {
 export class SlotMover {
   readonly #parts: SlotMoverParts
   readonly #waits: Waits
-  readonly #questions: Questions
+  readonly #rpc: SlotRpcClient
   readonly #running = new Map<number, Running>()
   #census: CensusRun | null = null
   #toldAt = -Infinity
@@ -61,7 +61,7 @@ export class SlotMover {
   constructor(parts: SlotMoverParts) {
     this.#parts = parts
     this.#waits = new Waits(parts.timers)
-    this.#questions = new Questions(parts, this.#waits, (group, question) => this.#answer(group, question))
+    this.#rpc = new SlotRpcClient(parts, this.#waits, (group, request) => this.#answer(group, request))
   }
 
   /** Called at every tick of the node: begins what this node has to carry out, and reports what became of it. */
@@ -73,19 +73,19 @@ export class SlotMover {
     }
     const meta = this.#parts.meta.leaderState
     // Older nodes take the questions for damage.
-    const mayAsk = meta !== null && meta.plan.plan.level >= levels.slotMoves
-    if (this.#census === null && mayAsk && meta.slots.census !== null) this.#beginCensus()
+    const mayQuery = meta !== null && meta.plan.plan.level >= levels.slotMoves
+    if (this.#census === null && mayQuery && meta.slots.census !== null) this.#beginCensus()
     this.#tellOfRecoveries()
   }
 
   received(from: DirId, frame: Extract<PeerFrame, { type: 'slotRequest' | 'slotAnswer' }>): void {
-    if (frame.type === 'slotAnswer') return this.#questions.answered(from, frame)
-    const { requestId, group, question } = frame
+    if (frame.type === 'slotAnswer') return this.#rpc.answered(from, frame)
+    const { requestId, group, request } = frame
     const answer = (given: SlotAnswer): void =>
       this.#parts.pairs.send(from, { type: 'slotAnswer', requestId, answer: given })
     if (this.#answering >= ANSWERING_MAX) return answer(refused('OVERLOADED'))
     this.#answering += 1
-    this.#answer(group, question)
+    this.#answer(group, request)
       .then(answer)
       .finally(() => {
         this.#answering -= 1
@@ -97,14 +97,14 @@ export class SlotMover {
     this.#waits.close()
   }
 
-  async #answer(group: GroupId, question: SlotQuestion): Promise<SlotAnswer> {
+  async #answer(group: GroupId, request: SlotRequest): Promise<SlotAnswer> {
     const shard = this.#shard(group)
     const answer: SlotAnswer =
       shard === null
         ? refused('NOT_LEADER')
-        : question.type === 'fence' || question.type === 'own'
-          ? await answerCensus(shard, question, this.#parts.event)
-          : await answerTarget(shard, question)
+        : request.type === 'fence' || request.type === 'own'
+          ? await answerCensus(shard, request, this.#parts.event)
+          : await answerTarget(shard, request)
     const isElsewhere = answer.type === 'refused' && answer.code === 'NOT_LEADER'
     return isElsewhere ? { ...answer, leader: this.#parts.replicas.leaderOf(group) } : answer
   }
@@ -118,7 +118,7 @@ export class SlotMover {
     if (target?.leads !== true || this.#waits.isClosed) return
     // A recovered shard does not know what it has accepted. It would say that the move has ended, and its source would keep the rows.
     if (doubtOf(target) !== 0) return
-    const run = new MoveRun(this.#parts, { move, target, questions: this.#questions, waits: this.#waits })
+    const run = new MoveRun(this.#parts, { move, target, rpc: this.#rpc, waits: this.#waits })
     this.#running.set(move.id, { run, reportedAt: -Infinity, saidEnded: false })
     run
       .run()
@@ -128,7 +128,7 @@ export class SlotMover {
 
   #beginCensus(): void {
     const { meta, halt } = this.#parts
-    this.#census = new CensusRun(meta, this.#questions, this.#waits)
+    this.#census = new CensusRun(meta, this.#rpc, this.#waits)
     this.#census
       .run()
       .finally(() => {

@@ -3,35 +3,35 @@ import {
   type CensusQuestion,
   type MoveStep,
   type SlotAnswer,
-  type SlotQuestion,
+  type SlotRequest,
   type StagedEntry,
   stagedEntryBytes,
 } from '@quorate/protocol'
 import { moveSection, type MovingShard, PAGE_BYTES } from '../shard/moving-shard.ts'
 import { deleteRows } from './delete-rows.ts'
 
-type Rows = Extract<SlotQuestion, { readonly isFrozen: boolean }>
+type Rows = Extract<SlotRequest, { readonly isFrozen: boolean }>
 
 export async function answerTarget(
   shard: MovingShard,
-  question: Exclude<SlotQuestion, CensusQuestion>,
+  request: Exclude<SlotRequest, CensusQuestion>,
 ): Promise<SlotAnswer> {
-  switch (question.type) {
+  switch (request.type) {
     case 'versions':
     case 'entries':
     case 'pick':
-      return isAt(shard, question) ? answerRows(shard, question) : refused('NOT_HERE')
+      return isAt(shard, request) ? answerRows(shard, request) : refused('NOT_HERE')
     case 'sizes': {
       if (!shard.leads) return refused('NOT_LEADER')
-      const bytes = question.slots.map((slot) => shard.state.slotContent(slot).bytes)
+      const bytes = request.slots.map((slot) => shard.state.slotContent(slot).bytes)
       return { type: 'sizes', clock: shard.leaderTime(), bytes }
     }
     case 'freeze':
     case 'thaw':
-      return step(shard, question.type, question.move, question.slots)
+      return step(shard, request.type, request.move, request.slots)
     case 'purge': {
       if (!shard.leads) return refused('NOT_LEADER')
-      const slots = await deleteRows(shard, question.move, question.slots)
+      const slots = await deleteRows(shard, request.move, request.slots)
       if (slots === null) return refused(shard.leads ? 'OVERLOADED' : 'NOT_LEADER')
       return { type: 'holds', slots, seals: [], lastVersion: 0, clock: 0 }
     }
@@ -39,18 +39,18 @@ export async function answerTarget(
 }
 
 /** Returns true if this replica has the rows that are asked for. A follower may not have applied the freeze yet. */
-function isAt({ state }: MovingShard, question: Rows): boolean {
-  const slots = question.type === 'pick' ? question.places.map(({ slot }) => slot) : question.slots
+function isAt({ state }: MovingShard, request: Rows): boolean {
+  const slots = request.type === 'pick' ? request.places.map(({ slot }) => slot) : request.slots
   return slots.every((slot) => {
     const { state: now, move } = state.slotOwner(slot)
-    return question.isFrozen ? now === 'gone' && move === question.move : now === 'owned'
+    return request.isFrozen ? now === 'gone' && move === request.move : now === 'owned'
   })
 }
 
-async function answerRows(shard: MovingShard, question: Rows): Promise<SlotAnswer> {
-  if (question.type === 'pick') return pick(shard, question.places)
-  const page = question.type === 'versions' ? await shard.versions(question) : await shard.entries(question)
-  return page === null ? refused('NOT_HERE') : ({ type: question.type, ...page } as SlotAnswer)
+async function answerRows(shard: MovingShard, request: Rows): Promise<SlotAnswer> {
+  if (request.type === 'pick') return pick(shard, request.places)
+  const page = request.type === 'versions' ? await shard.versions(request) : await shard.entries(request)
+  return page === null ? refused('NOT_HERE') : ({ type: request.type, ...page } as SlotAnswer)
 }
 
 async function pick(

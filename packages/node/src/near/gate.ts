@@ -42,7 +42,7 @@ export interface GateParts {
 }
 
 /** The client that asks, if it has a near cache. */
-export interface NearAsker {
+export interface NearCaller {
   readonly client: NearClient
   /** The read asks to remember its answers, and all nodes know near caches. */
   readonly remembers: boolean
@@ -178,31 +178,31 @@ export class Gate {
   // Reads.
 
   /** Returns the read that the shard carries out in the place of this one. */
-  read(read: ReadRequest, asker: NearAsker | null): ReadRequest {
+  read(read: ReadRequest, caller: NearCaller | null): ReadRequest {
     const { keys, scan, refused } = read
-    if (asker === null)
+    if (caller === null)
       return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, null) }
-    const { client } = asker
+    const { client } = caller
     const { endings } = client
     // The read was allowed by the rights that the client has now. It may lose them while the read waits for a round or for rows.
-    const current = (): NearAsker => (client.endings === endings ? asker : { client, remembers: false })
+    const current = (): NearCaller => (client.endings === endings ? caller : { client, remembers: false })
     return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
   }
 
   /** Called at the moment that the answers show: no log entry is applied between the evaluation and this call. */
-  #evaluated(read: ReadRequest, answers: readonly Answer[], asker: NearAsker | null): void {
+  #evaluated(read: ReadRequest, answers: readonly Answer[], caller: NearCaller | null): void {
     // The read has waited for rows meanwhile, and may show changes of a later leader, whose holders nobody here knows.
     if (this.#hasEnded)
       return this.#parts.replica.state.isRemembered ? read.refused('NOT_LEADER') : read.answers(answers)
-    if (this.#mark.phase === 'clear' && asker === null) return read.answers(answers)
+    if (this.#mark.phase === 'clear' && caller === null) return read.answers(answers)
     const inherited = this.#inherited.length > 0 && answers.some(this.#isYoung) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
     // A page ties its slots, and a slot that is leaving would not take the tie to its next shard.
     if (read.scan !== undefined && awaited.length > 0 && this.#closings > 0) return read.refused('not_ready')
-    const recalls = ofOthers([...awaited, ...inherited], asker?.client ?? null)
+    const recalls = ofOthers([...awaited, ...inherited], caller?.client ?? null)
     if (recalls.length > 0) return this.#holdRead(read, answers, recalls)
-    if (asker?.remembers !== true) return read.answers(answers)
-    read.answers(answers, undefined, this.#grant(read.keys, answers, asker.client))
+    if (caller?.remembers !== true) return read.answers(answers)
+    read.answers(answers, undefined, this.#grant(read.keys, answers, caller.client))
     // Only now, so that the recall of a key that was just granted travels after its grant.
     this.#keys.trim(this.#tableBytesMax)
   }

@@ -217,13 +217,16 @@ const doubtSlots = (group: GroupId, move: number): Uint8Array =>
     clock: 0,
   })
 
-async function newestMap(found: InspectedStorage, ask: RecoveryOptions['askOthers']): Promise<ShardMap> {
+async function newestMap(
+  found: InspectedStorage,
+  fetchMaps: RecoveryOptions['askOthers'],
+): Promise<ShardMap> {
   const bytes = found.readFile(MAP_FILE)
   if (bytes === null) throw new RecoveryRefusedError('this directory does not belong to a cluster yet')
   const own = decodeShardMap(bytes)
   const { replicas, identity } = found
   const hasMeta = replicas.some(({ group, state }) => group === META_GROUP && state !== 'removed')
-  const others = hasMeta && ask !== undefined ? await ask(own) : []
+  const others = hasMeta && fetchMaps !== undefined ? await fetchMaps(own) : []
   const newest = others
     .filter(({ clusterId }) => clusterId === own.clusterId)
     .reduce((one, other) => (other.epoch > one.epoch ? other : one), own)

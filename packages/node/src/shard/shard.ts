@@ -18,7 +18,7 @@ import { followRead, type ReadEnd } from './follow-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../group/host.ts'
 import { ShardLocks } from '../locks/shard-locks.ts'
-import type { NearAsker } from '../near/gate.ts'
+import type { NearCaller } from '../near/gate.ts'
 import { Gates } from '../near/gates.ts'
 import type { NearClient } from '../near/near-client.ts'
 import type { NearClients } from '../near/near-clients.ts'
@@ -162,8 +162,8 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /** Answers a linearizable read, once, after a round that began after this call has confirmed the leader. */
-  read(read: ReadRequest, asker: NearAsker | null = null): void {
-    const admitted = this.#admit(read, asker)
+  read(read: ReadRequest, nearRequester: NearCaller | null = null): void {
+    const admitted = this.#admit(read, nearRequester)
     if (admitted !== null) this.#waitForRound(admitted)
   }
 
@@ -173,8 +173,8 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /** Answers a lease read or a stale read, which need no round. If this leader cannot, it treats the read as linearizable. */
-  relaxedRead(read: ReadRequest, how: RelaxedRead, asker: NearAsker | null = null): void {
-    if (how.consistency === 'lease') return this.#leaseRead(read, asker)
+  relaxedRead(read: ReadRequest, how: RelaxedRead, nearRequester: NearCaller | null = null): void {
+    if (how.consistency === 'lease') return this.#leaseRead(read, nearRequester)
     const { replica } = this
     if (replica.condition !== 'live') return read.refused('REPLICA_STOPPED')
     readStale(this.#host, replica, { read, maxAge: how.maxAge }, () => {
@@ -187,11 +187,11 @@ export class Shard implements ReplicaBehaviour {
    * Answers a read by the lease. Such a read is linearizable, too: the lease proves that this leader knows all that was acknowledged before
    * the read arrived, and the read is evaluated at that point or later.
    */
-  #leaseRead(given: ReadRequest, asker: NearAsker | null): void {
+  #leaseRead(given: ReadRequest, nearRequester: NearCaller | null): void {
     const { replica } = this
     // First, as this may show that the replica leads no more.
     const hasLease = replica.isLeader && holdsLease(this.#host, replica)
-    const read = this.#admit(given, asker)
+    const read = this.#admit(given, nearRequester)
     if (read === null) return
     if (!hasLease) return this.#waitForRound(read)
     const { commitIndex } = replica.raft
@@ -202,7 +202,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /** Returns the read with its way through the gate. Refuses it and returns null if this replica cannot take it. */
-  #admit(read: ReadRequest, asker: NearAsker | null): ReadRequest | null {
+  #admit(read: ReadRequest, nearRequester: NearCaller | null): ReadRequest | null {
     const { replica } = this
     const gate = this.#gates.current
     const waiting = this.#reads.count + this.#ticks.count + this.#leases.count + this.#scans.count
@@ -210,7 +210,7 @@ export class Shard implements ReplicaBehaviour {
     else if (gate === null) read.refused('NOT_LEADER')
     else if (waiting >= READS_WAITING_MAX) read.refused('node_requests')
     else if (this.state.goneSlots > 0 && this.#haveGone(read.keys)) read.refused('MOVED')
-    else return gate.read(read, asker)
+    else return gate.read(read, nearRequester)
     return null
   }
 

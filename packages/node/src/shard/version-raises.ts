@@ -16,7 +16,7 @@ export interface Raised {
 }
 
 interface Wanted {
-  /** As in `CopyQuestion`. */
+  /** As in `ShardCopyRequest`. */
   readonly ahead: number
   /** The shard of each slot, by the newest map of this node. */
   readonly slots: Uint32Array

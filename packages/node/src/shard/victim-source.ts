@@ -15,14 +15,14 @@ const EVICT_SCANS = 16
 /** The store is asked first if at least this part of the rows read last were victims. */
 const YIELD_MIN = 0.25
 /** If it is not, every 64th choice asks it all the same, since entries leave memory meanwhile. */
-const ASK_AGAIN = 64
+const STORE_RETRY_INTERVAL = 64
 
 export class VictimSource {
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
   /** Victims per row read last. Starts at 1, so that a new leader begins with the store. */
   #yield = 1
-  #asked = 0
+  #calls = 0
   #memoryIsDry = false
 
   constructor(host: ReplicaHost, replica: Replica<ShardState>) {
@@ -35,8 +35,9 @@ export class VictimSource {
    * means that there is more to look at, null that nothing can be evicted at present.
    */
   choose(bytes: number, count: number, then: (victims: readonly Victim[] | null) => void): void {
-    this.#asked += 1
-    const fromStore = this.#yield >= YIELD_MIN || this.#memoryIsDry || this.#asked % ASK_AGAIN === 0
+    this.#calls += 1
+    const fromStore =
+      this.#yield >= YIELD_MIN || this.#memoryIsDry || this.#calls % STORE_RETRY_INTERVAL === 0
     if (fromStore) {
       this.#fromStore(count)
         .then(then)

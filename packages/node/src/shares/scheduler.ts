@@ -19,7 +19,7 @@ export class Client {
   current = 0
   previous = 0
   /** The last period in which it asked; null while it is not active. */
-  askedIn: number | null = null
+  lastActivePeriod: number | null = null
   /** The cost that it may begin ahead of the connections that wait. Its last request may overdraw it. */
   credit = 0
   isWaiting = false
@@ -123,8 +123,8 @@ export class Scheduler {
         this.#underWay -= client.previous
         client.previous = client.current
         client.current = 0
-        if (client.askedIn === this.#period || client.isWaiting) continue
-        client.askedIn = null
+        if (client.lastActivePeriod === this.#period || client.isWaiting) continue
+        client.lastActivePeriod = null
         this.#activeClients -= 1
         remove(this.#active, client)
       }
@@ -136,11 +136,11 @@ export class Scheduler {
   }
 
   #activate(client: Client): void {
-    if (client.askedIn === null) {
+    if (client.lastActivePeriod === null) {
       this.#activeClients += 1
       add(this.#active, client)
     }
-    client.askedIn = this.#period
+    client.lastActivePeriod = this.#period
   }
 }
 

@@ -206,9 +206,9 @@ export class GateWorld {
   /** Admits a read, which asks to remember if it comes from a near cache. Returns the function that evaluates it. */
   admit(key: string, from: TestNear | null = null): () => Outcome {
     const outcome = new Outcome(from)
-    const asker = from === null ? null : { client: from.client, remembers: true }
+    const caller = from === null ? null : { client: from.client, remembers: true }
     const { answers, refused } = outcome
-    const read = this.gate.read({ keys: [bytesOf(key)], answers, refused }, asker)
+    const read = this.gate.read({ keys: [bytesOf(key)], answers, refused }, caller)
     return () => (read.answers([this.#answer(key)]), outcome)
   }
 

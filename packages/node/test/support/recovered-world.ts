@@ -231,7 +231,7 @@ export class RecoveredWorld {
       const owner = slots[slot] ?? untouched
       const phase = phaseOf(owner, move)
       const nameOf = (step: SlotStep): string => `${to}.${life} ${step} ${move} ${slot}`
-      const ask = (step: SlotStep): Action => {
+      const sendRequest = (step: SlotStep): Action => {
         return () => void this.#sent.push({ to: from, step, move, slot, name: nameOf(step) })
       }
       const here = (step: SlotStep): void => {
@@ -241,7 +241,7 @@ export class RecoveredWorld {
       const isOpen = open.includes(slot)
       if (phase === 'accepted') {
         if (!this.#held.has(nameOf('purge'))) isOver = false
-        actions.push(ask('purge'))
+        actions.push(sendRequest('purge'))
         if (isOpen)
           actions.push(
             () => void this.#reports.push({ type: 'slotsMoved', move, accepted: [slot], returned: [] }),
@@ -249,10 +249,10 @@ export class RecoveredWorld {
       } else if (phase === 'arriving') {
         isOver = false
         if (this.#held.has(nameOf('freeze'))) here('accept')
-        else actions.push(ask('freeze'))
+        else actions.push(sendRequest('freeze'))
         if (mayFail) here('drop')
       } else if (phase === 'dropped' || phase === 'clean') {
-        if (isOpen && !this.#held.has(nameOf('thaw'))) actions.push(ask('thaw'))
+        if (isOpen && !this.#held.has(nameOf('thaw'))) actions.push(sendRequest('thaw'))
         else if (isOpen)
           actions.push(
             () => void this.#reports.push({ type: 'slotsMoved', move, accepted: [], returned: [slot] }),

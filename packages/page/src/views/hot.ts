@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { hotPicture, type HotPicture, type Row } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
-import { askHot } from '../server.ts'
+import { fetchHot } from '../server.ts'
 import { bytes, counted, short } from '../words.ts'
 
 const SECONDS = 5
@@ -15,7 +15,7 @@ export function Hot(): Markup {
     setIsCounting(true)
     setFault(null)
     try {
-      setSeen(hotPicture(await askHot(SECONDS)))
+      setSeen(hotPicture(await fetchHot(SECONDS)))
     } catch (error) {
       setFault(error instanceof Error ? error.message : String(error))
     }

@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { html, type Markup } from '../html.ts'
 import type { FoundKeys, KeyPicture } from '../picture.ts'
-import { askKey, searchKeys } from '../server.ts'
+import { fetchKey, searchKeys } from '../server.ts'
 import { span } from '../words.ts'
 
 const SLOTS = 16_384
@@ -17,9 +17,11 @@ export function Keys(): Markup {
   const [search, setSearch] = useState<Search | null>(null)
   const [key, setKey] = useState<KeyPicture | null>(null)
   const [fault, setFault] = useState<string | null>(null)
-  const attempt = async (ask: () => Promise<void>): Promise<void> => {
+  const attempt = async (request: () => Promise<void>): Promise<void> => {
     setFault(null)
-    await ask().catch((error: unknown) => setFault(error instanceof Error ? error.message : String(error)))
+    await request().catch((error: unknown) =>
+      setFault(error instanceof Error ? error.message : String(error)),
+    )
   }
   const begin = (event: Event): void => {
     event.preventDefault()
@@ -33,7 +35,7 @@ export function Keys(): Markup {
     })
   const open = (name: string): void =>
     void attempt(async () => {
-      const seen = await askKey(name)
+      const seen = await fetchKey(name)
       if (seen === null) throw new Error(`${name} no longer exists`)
       setKey(seen)
     })

@@ -14,7 +14,7 @@ import { readScanSection, scanSectionBytes, writeScanSection } from '../scan-cod
 import { decodeAdmin, encodeAdmin } from './admin-codec.ts'
 import { decodeCopy, encodeCopy } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
-import { decodeLockQuestions, encodeLockQuestions } from './lock-codec.ts'
+import { decodeLockRequests, encodeLockRequests } from './lock-codec.ts'
 import { decodeNearFrame, encodeNearFrame } from './near-codec.ts'
 import { unreachable } from '../unreachable.ts'
 import { decodeWatchRequest, encodeWatchRequest } from './watch-codec.ts'
@@ -54,7 +54,7 @@ export function encodeClientFrame(frame: ClientFrame): Uint8Array {
     case 'claims':
       return encodeGrants(clientFrameTypes.claims, frame.grants)
     case 'locks':
-      return encodeLockQuestions(frame)
+      return encodeLockRequests(frame)
     case 'copy':
       return decodableFrame(encodeCopy(frame), decodeClientFrame)
     case 'operate':
@@ -98,7 +98,7 @@ export function decodeClientFrame(bytes: Uint8Array): ClientFrame {
       return { type: 'operate', requestId: fields.natural(), json: fields.text(0, limits.operationBytes) }
     }
     case clientFrameTypes.locks:
-      return decodeLockQuestions(bytes)
+      return decodeLockRequests(bytes)
     case clientFrameTypes.copy:
       return decodeCopy(bytes)
     case clientFrameTypes.renew:

@@ -6,14 +6,14 @@ import { ByteWriter } from '../bytes/byte-writer.ts'
 import { FieldReader } from '../bytes/field-reader.ts'
 import { type Plain, packFrame, unpackFrame } from '../bytes/plain-pack.ts'
 import type { CopiedFrame, CopyFrame } from '../client-frame.ts'
-import type { CopiedEntry, CopyAnswer, CopyQuestion } from '../copy.ts'
+import type { CopiedEntry, CopyAnswer, ShardCopyRequest } from '../copy.ts'
 import { errorCodes } from '../errors.ts'
 import { checkedFrame } from '../frame-length.ts'
 import { clientFrameTypes, serverFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import { skipValue } from '../value.ts'
 
-const questions = ['begin', 'next', 'end', 'raise'] as const
+const requestTypes = ['begin', 'next', 'end', 'raise'] as const
 const answers = ['begun', 'entries', 'ended', 'raised', 'refused'] as const
 
 const SLOT_BITS_BYTES = limits.slots / 8
@@ -24,14 +24,14 @@ const ENTRY_BYTES = 23
 export const copiedEntryBytes = ({ key, value }: Pick<CopiedEntry, 'key' | 'value'>): number =>
   ENTRY_BYTES + key.length + value.length
 
-export function encodeCopy({ requestId, question }: CopyFrame): Uint8Array {
-  return packFrame(clientFrameTypes.copy, [requestId, question.type, questionFields(question)])
+export function encodeCopy({ requestId, request }: CopyFrame): Uint8Array {
+  return packFrame(clientFrameTypes.copy, [requestId, request.type, requestFields(request)])
 }
 
 export function decodeCopy(bytes: Uint8Array): CopyFrame {
   const fields = new FieldReader(unpackFrame(bytes), 3)
   const requestId = fields.natural()
-  return { type: 'copy', requestId, question: readQuestion(fields.word(questions), fields.array()) }
+  return { type: 'copy', requestId, request: readRequest(fields.word(requestTypes), fields.array()) }
 }
 
 /** Its decoder does not check the frame once more, as pages are many. */
@@ -45,19 +45,19 @@ export function decodeCopied(bytes: Uint8Array): CopiedFrame {
   return { type: 'copied', requestId, answer: readAnswer(fields.word(answers), fields.array()) }
 }
 
-function questionFields(question: CopyQuestion): Plain[] {
-  switch (question.type) {
+function requestFields(request: ShardCopyRequest): Plain[] {
+  switch (request.type) {
     case 'begin':
-      return [question.group, question.slots]
+      return [request.group, request.slots]
     case 'next':
     case 'end':
-      return [question.copy]
+      return [request.copy]
     case 'raise':
-      return [question.group, question.ahead]
+      return [request.group, request.ahead]
   }
 }
 
-function readQuestion(type: CopyQuestion['type'], array: readonly unknown[]): CopyQuestion {
+function readRequest(type: ShardCopyRequest['type'], array: readonly unknown[]): ShardCopyRequest {
   const fields = new FieldReader(array, type === 'begin' || type === 'raise' ? 2 : 1)
   switch (type) {
     case 'begin':

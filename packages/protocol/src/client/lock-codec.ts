@@ -10,47 +10,47 @@ import {
   type LockAnswer,
   type LockAnswersFrame,
   type LockOutcome,
-  type LockQuestion,
-  type LockQuestionsFrame,
+  type LockRequest,
+  type LockRequestsFrame,
   type LockWish,
 } from '../lock.ts'
 import { readLockKey, writeLockKey } from '../section/lock-section.ts'
 import { readCode, writeCode } from '../overload.ts'
 
 // On the wire a type is its position in these lists, from 1. Stable.
-const questionTypes = ['acquire', 'renew', 'release'] as const
+const requestTypes = ['acquire', 'renew', 'release'] as const
 const answerTypes = ['held', 'queued', 'turn', 'ended', 'refused', 'failed'] as const
 const MESSAGE_BYTES = 1_024
 /** A guess of the length of a question or an answer. The writer grows if it is too low. */
 const USUAL_BYTES = 96
 
-export function encodeLockQuestions({ questions }: LockQuestionsFrame): Uint8Array {
-  const writer = begin(clientFrameTypes.locks, questions.length)
-  for (const question of questions) {
-    writer.u8(questionTypes.indexOf(question.type) + 1, 'request type')
-    writer.positive(question.number, 'number')
-    writer.u32(question.group, 'group')
-    writeLockKey(writer, question.key)
-    if (question.type === 'renew') writer.positive(question.token, 'token')
-    else writer.identity(question.id, 'claim')
-    if (question.type !== 'acquire') continue
-    assert.ok(isLockTtl(question.ttl), `lock ttl out of range: ${question.ttl} ms`)
-    writer.u32(question.ttl, 'ttl')
-    writer.text(question.holder, limits.lockHolderBytes, 'holder')
-    writer.natural(question.place, 'place')
-    writer.flag(question.waits)
+export function encodeLockRequests({ requests }: LockRequestsFrame): Uint8Array {
+  const writer = begin(clientFrameTypes.locks, requests.length)
+  for (const request of requests) {
+    writer.u8(requestTypes.indexOf(request.type) + 1, 'request type')
+    writer.positive(request.number, 'number')
+    writer.u32(request.group, 'group')
+    writeLockKey(writer, request.key)
+    if (request.type === 'renew') writer.positive(request.token, 'token')
+    else writer.identity(request.id, 'claim')
+    if (request.type !== 'acquire') continue
+    assert.ok(isLockTtl(request.ttl), `lock ttl out of range: ${request.ttl} ms`)
+    writer.u32(request.ttl, 'ttl')
+    writer.text(request.holder, limits.lockHolderBytes, 'holder')
+    writer.natural(request.place, 'place')
+    writer.flag(request.waits)
   }
   return checkedFrame(writer.finish())
 }
 
 /** The keys are copies. */
-export function decodeLockQuestions(bytes: Uint8Array): LockQuestionsFrame {
-  const questions = readList(bytes, (reader): LockQuestion => {
-    const type = questionTypes[reader.u8() - 1] ?? reader.fail('unknown lock request type')
+export function decodeLockRequests(bytes: Uint8Array): LockRequestsFrame {
+  const requests = readList(bytes, (reader): LockRequest => {
+    const type = requestTypes[reader.u8() - 1] ?? reader.fail('unknown lock request type')
     const head = { number: reader.positive(), group: reader.u32(), key: new Uint8Array(readLockKey(reader)) }
     return { ...head, ...readWish(reader, type) }
   })
-  return { type: 'locks', questions }
+  return { type: 'locks', requests }
 }
 
 function readWish(reader: ByteReader, type: LockWish['type']): LockWish {
@@ -108,7 +108,7 @@ function readOutcome(reader: ByteReader, type: LockOutcome['type']): LockOutcome
 }
 
 function begin(frameType: number, count: number): ByteWriter {
-  assert.ok(count <= limits.lockQuestions, `too many locks in one frame: ${count}`)
+  assert.ok(count <= limits.lockRequests, `too many locks in one frame: ${count}`)
   const writer = new ByteWriter(USUAL_BYTES * (count + 1))
   writer.u8(frameType, 'frame type')
   writer.u16(count, 'count')
@@ -118,7 +118,7 @@ function begin(frameType: number, count: number): ByteWriter {
 function readList<Item>(bytes: Uint8Array, read: (reader: ByteReader) => Item): Item[] {
   const reader = new ByteReader(bytes, 1)
   const length = reader.u16()
-  if (length > limits.lockQuestions) reader.fail('number of locks out of range')
+  if (length > limits.lockRequests) reader.fail('number of locks out of range')
   const items = Array.from({ length }, () => read(reader))
   reader.end()
   return items

@@ -33,7 +33,7 @@ import {
   decodeSlotRequest,
   encodeSlotAnswer,
   encodeSlotRequest,
-} from './slot-question-codec.ts'
+} from './slot-request-codec.ts'
 import { decodePosted, decodePosts, encodePostFrame } from './post-codec.ts'
 import { decodeProbe, decodeProgress, encodeProbe, encodeProgress } from './progress-codec.ts'
 import {

@@ -12,12 +12,12 @@ const lowerOf = (word: Buffer | undefined): string => wordOf(word).toLowerCase()
 async function config([part, ...given]: readonly Buffer[], { subscriber, client }: Context): Promise<Reply> {
   const wanted = wordOf(part)
   if (wanted === 'GET') {
-    let isAsked = false
+    let isRequested = false
     for (const pattern of given) {
       await client.slice.yieldIfOver()
-      isAsked ||= matcherOf(Buffer.from(lowerOf(pattern)))(Buffer.from(EVENTS))
+      isRequested ||= matcherOf(Buffer.from(lowerOf(pattern)))(Buffer.from(EVENTS))
     }
-    return new Pairs(isAsked ? [[EVENTS, formatKeyspaceEvents(await subscriber.client.events())]] : [])
+    return new Pairs(isRequested ? [[EVENTS, formatKeyspaceEvents(await subscriber.client.events())]] : [])
   }
   const [name, value] = given
   if (wanted !== 'SET' || lowerOf(name) !== EVENTS || given.length > 2)

@@ -144,16 +144,16 @@ export class VirtualTime {
    */
   async run(budgetMs: number, done: () => boolean = never, everyMs: number = 0): Promise<boolean> {
     if (done()) return true
-    let askAtMs = this.#nowMs + everyMs
+    let nextCheckAtMs = this.#nowMs + everyMs
     let reached = false
-    const ask = (): boolean => {
-      if (this.#nowMs < askAtMs) return false
-      askAtMs = this.#nowMs + everyMs
+    const check = (): boolean => {
+      if (this.#nowMs < nextCheckAtMs) return false
+      nextCheckAtMs = this.#nowMs + everyMs
       reached = done()
       return reached
     }
     await new Promise<void>((resolve, reject) => {
-      this.#runs.add({ untilMs: this.#nowMs + budgetMs, done: ask, resolve, reject })
+      this.#runs.add({ untilMs: this.#nowMs + budgetMs, done: check, resolve, reject })
       this.#arm()
     })
     // The last event of all may have made it true, and no event has followed that would have asked.

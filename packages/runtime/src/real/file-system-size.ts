@@ -5,10 +5,10 @@ import path from 'node:path'
 
 /** Local file systems have blocks of at most this size; a larger one may be the size of a transfer (1 MiB on virtiofs). */
 const LOCAL_BLOCK_BYTES = 4096
-const ASKED_WITHIN_MS = 5_000
+const STAT_TIMEOUT_MS = 5_000
 
 /** Block sizes that the system told, by directory: they do not change while a file system is mounted. */
-const asked = new Map<string, number>()
+const blockSizes = new Map<string, number>()
 
 /** Returns the bytes that an unprivileged process may still write. */
 export function freeBytesOf(directory: string): number {
@@ -24,18 +24,18 @@ export function totalBytesOf(directory: string): number {
 function blockBytesOf(directory: string, stats: fs.StatsFs): number {
   if ('frsize' in stats && typeof stats.frsize === 'number' && stats.frsize > 0) return stats.frsize
   if (stats.bsize <= LOCAL_BLOCK_BYTES) return stats.bsize
-  const known = asked.get(directory) ?? askSystem(directory) ?? stats.bsize
-  asked.set(directory, known)
+  const known = blockSizes.get(directory) ?? queryBlockSize(directory) ?? stats.bsize
+  blockSizes.set(directory, known)
   return known
 }
 
 /** Asks the program `stat` of GNU or BusyBox; null if there is none that knows. */
-function askSystem(directory: string): number | null {
+function queryBlockSize(directory: string): number | null {
   try {
     const told = execFileSync('stat', ['-f', '-c', '%S', path.resolve(directory)], {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
-      timeout: ASKED_WITHIN_MS,
+      timeout: STAT_TIMEOUT_MS,
     })
     const bytes = Number(told)
     return Number.isSafeInteger(bytes) && bytes > 0 ? bytes : null

@@ -84,7 +84,7 @@ export class OpenSockets {
   }
 
   /** Closes the oldest silent connection of those ports. The newest is one of them, so there is one. */
-  #close(asked: Port, isMeant: (port: Port) => boolean): void {
+  #close(acceptingPort: Port, isMeant: (port: Port) => boolean): void {
     for (const [socket, { port, ended }] of this.#silent) {
       if (socket.bytesRead > 0) this.#silent.delete(socket)
       else if (isMeant(port)) {
@@ -95,8 +95,8 @@ export class OpenSockets {
         break
       }
     }
-    if (!asked.isTold) asked.full()
-    asked.isTold = true
+    if (!acceptingPort.isTold) acceptingPort.full()
+    acceptingPort.isTold = true
   }
 }
 

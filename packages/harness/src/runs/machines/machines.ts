@@ -32,12 +32,12 @@ export const sharedMachines: NamedRun = checkRun({
 async function faultsOfRedisPorts(site: Site): Promise<string[]> {
   const faults: string[] = []
   for (const address of site.addresses('redis')) {
-    const answer = await ask(address, `SET ${address} 1`)
+    const answer = await request(address, `SET ${address} 1`)
     if (answer !== '+OK') faults.push(`${address} answers SET with ${answer}`)
   }
   const known = site.addresses('redisCluster')
   for (const address of known) {
-    const answer = await ask(address, 'CLUSTER SLOTS')
+    const answer = await request(address, 'CLUSTER SLOTS')
     const told = [...answer.matchAll(/"([\d.]+)", :(\d+)/g)].map(([, host, port]) => `${host}:${port}`)
     if (told.length === 0 || told.some((one) => !known.includes(one)))
       faults.push(`${address} directs clients to ${[...new Set(told)].join(', ') || 'no address'}`)
@@ -45,11 +45,11 @@ async function faultsOfRedisPorts(site: Site): Promise<string[]> {
   return faults
 }
 
-async function ask(address: string, command: string): Promise<string> {
+async function request(address: string, command: string): Promise<string> {
   const { hostname, port } = new URL(`redis://${address}`)
   const client = await RespClient.open(Number(port), hostname)
   try {
-    return await client.ask(wordsOf(command))
+    return await client.request(wordsOf(command))
   } finally {
     client.close()
   }

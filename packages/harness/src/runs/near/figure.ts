@@ -5,7 +5,7 @@ export interface Figure {
   readonly what: string
   readonly seen: string
   /** Absent for a figure that is only shown. */
-  readonly target?: { readonly asked: string; readonly isMet: boolean }
+  readonly target?: { readonly expected: string; readonly isMet: boolean }
   /** A figure of speed depends on the machine, so a run prints its miss but does not fail for it. */
   readonly isSpeed?: boolean
 }
@@ -23,12 +23,12 @@ export const shown = (what: string, value: number, unit: string): Figure => ({
 
 export const atLeast = (what: string, value: number, least: number, unit: string): Figure => ({
   ...shown(what, value, unit),
-  target: { asked: `at least ${written(least, unit)}`, isMet: value >= least },
+  target: { expected: `at least ${written(least, unit)}`, isMet: value >= least },
 })
 
 export const atMost = (what: string, value: number, most: number, unit: string): Figure => ({
   ...shown(what, value, unit),
-  target: { asked: `at most ${written(most, unit)}`, isMet: value <= most },
+  target: { expected: `at most ${written(most, unit)}`, isMet: value <= most },
 })
 
 export const speed = (figure: Figure): Figure => ({ ...figure, isSpeed: true })
@@ -37,7 +37,7 @@ export function formatFigures(title: string, figures: readonly Figure[]): string
   const rows = figures.map(({ what, seen, target, isSpeed }) => [
     what,
     seen,
-    target?.asked ?? '',
+    target?.expected ?? '',
     target?.isMet === false ? (isSpeed === true ? 'missed (not enforced)' : 'MISSED') : '',
   ])
   return formatTable([title, 'seen', 'asked', ''], rows)
@@ -46,5 +46,5 @@ export function formatFigures(title: string, figures: readonly Figure[]): string
 /** Returns a sentence for each figure that misses its target and fails the run. */
 export const missesOf = (figures: readonly Figure[]): string[] =>
   figures.flatMap(({ what, seen, target, isSpeed }) =>
-    target?.isMet === false && isSpeed !== true ? [`${what}: ${seen}, expected ${target.asked}`] : [],
+    target?.isMet === false && isSpeed !== true ? [`${what}: ${seen}, expected ${target.expected}`] : [],
   )

@@ -34,7 +34,12 @@ export class Program extends OrderedProcess<Order, number> {
     return Promise.all(
       Array.from({ length: count }, async (_, index) => {
         const program = new Program(new URL('../../main-near-program.js', import.meta.url))
-        await program.ask({ do: 'connect', endpoints, clients: Math.ceil((clients - index) / count), isNear })
+        await program.request({
+          do: 'connect',
+          endpoints,
+          clients: Math.ceil((clients - index) / count),
+          isNear,
+        })
         return program
       }),
     )
@@ -42,7 +47,7 @@ export class Program extends OrderedProcess<Order, number> {
 
   /** Closes the clients first, so that no later write waits for them. */
   async close(): Promise<void> {
-    await this.ask({ do: 'close' })
+    await this.request({ do: 'close' })
     await this.kill()
   }
 }

@@ -30,7 +30,7 @@ export async function measureStalls(stage: Stage): Promise<Figure[]> {
     await writer.set(what, 'old')
     const programs = await Program.start(endpoints, {})
     for (const program of programs) {
-      await program.ask({ do: 'remember', key: what })
+      await program.request({ do: 'remember', key: what })
       program.signal(signal)
     }
     const [remembered, others] = await watch(what)
@@ -40,7 +40,7 @@ export async function measureStalls(stage: Stage): Promise<Figure[]> {
       atMost(`${what}: longest write of its key`, Math.max(...remembered), WAIT_MS_MAX, 'ms'),
       {
         ...shown(`${what}: writes of its key that waited`, delayed, ''),
-        target: { asked: 'exactly 1', isMet: delayed === 1 },
+        target: { expected: 'exactly 1', isMet: delayed === 1 },
       },
       atMost(
         `${what}: longest write of another key`,

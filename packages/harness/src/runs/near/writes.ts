@@ -31,7 +31,7 @@ async function writeRemembered(
 ): Promise<Figure[]> {
   const writer = await leaseClient(cluster.endpoints, false)
   const programs = await Program.start(cluster.endpoints, { clients, processes: PROCESSES })
-  await Promise.all(programs.map((program) => program.ask({ do: 'remember', key: 'first' })))
+  await Promise.all(programs.map((program) => program.request({ do: 'remember', key: 'first' })))
   const recalls = () => countOf(cluster, ({ near }) => near?.recalls)
   const waits = () =>
     countOf(cluster, ({ near }) => near?.waits.counts.reduce((sum, count) => sum + count, 0))
@@ -43,7 +43,7 @@ async function writeRemembered(
     const length = Math.min(BLOCK_KEYS, keys - remembered.length)
     const block = Array.from({ length }, (_, index) => `${clients}:${remembered.length + index}`)
     await Promise.all(block.flatMap((key) => [writer.set(key, VALUE), writer.set(`plain:${key}`, VALUE)]))
-    await Promise.all(programs.map((program) => program.ask({ do: 'read', keys: block })))
+    await Promise.all(programs.map((program) => program.request({ do: 'read', keys: block })))
     for (const key of block) {
       remembered.push(await timed(() => writer.set(key, VALUE)))
       plain.push(await timed(() => writer.set(`plain:${key}`, VALUE)))
@@ -84,7 +84,8 @@ export async function measureCounter(stage: Stage, { rounds, seconds }: Sizes): 
       isNear,
     })
     // Without a remembered key the shard would have no mark, and its writes would not pass the gate.
-    if (isNear) await Promise.all(programs.map((program) => program.ask({ do: 'remember', key: 'first' })))
+    if (isNear)
+      await Promise.all(programs.map((program) => program.request({ do: 'remember', key: 'first' })))
     return { programs, rates: [] as number[] }
   }
   const [near, plain] = [await start(true), await start(false)]
@@ -92,7 +93,7 @@ export async function measureCounter(stage: Stage, { rounds, seconds }: Sizes): 
   for (let round = 0; round <= 2 * rounds; round += 1)
     for (const { programs, rates } of round % 2 === 0 ? [near, plain] : [plain, near]) {
       const counts = await Promise.all(
-        programs.map((program) => program.ask({ do: 'count', key: 'counter', seconds })),
+        programs.map((program) => program.request({ do: 'count', key: 'counter', seconds })),
       )
       if (round > 0) rates.push(counts.reduce((sum, count) => sum + count, 0) / seconds)
     }

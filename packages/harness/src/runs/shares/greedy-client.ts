@@ -8,7 +8,7 @@ export type GreedyOrder =
   /** Begins operations for so long, and waits for the last answer. */
   | { readonly do: 'ask'; readonly seconds: number }
 
-export interface Asked {
+export interface GreedyResult {
   readonly operations: number
   readonly failures: number
   readonly seconds: number
@@ -17,16 +17,16 @@ export interface Asked {
 export class GreedyClient {
   #joined: { connections: readonly KeyValues[]; keys: readonly string[]; load: Load } | null = null
 
-  async carryOut(order: GreedyOrder): Promise<Asked> {
-    if (order.do === 'ask') return this.#ask(order.seconds)
+  async carryOut(order: GreedyOrder): Promise<GreedyResult> {
+    if (order.do === 'ask') return this.#flood(order.seconds)
     const { target, load, nice } = order
     setPriority(nice)
     this.#joined = { connections: await openConnections(target, load.connections), keys: target.keys, load }
     // Reads need keys that exist.
-    return this.#ask(0, 'set')
+    return this.#flood(0, 'set')
   }
 
-  async #ask(seconds: number, instead?: Load['operation']): Promise<Asked> {
+  async #flood(seconds: number, instead?: Load['operation']): Promise<GreedyResult> {
     if (this.#joined === null) throw new Error('the greedy client is not connected')
     const { connections, keys, load } = this.#joined
     const isRead = (instead ?? load.operation) === 'get'

@@ -23,7 +23,7 @@ export interface SteadyLoad {
 }
 
 /** Reads and writes in turns. An operation begins at its time even if earlier ones have not ended, so that a stall counts for all that it hits. */
-export async function askSteadily(clients: readonly KeyValues[], load: SteadyLoad): Promise<Served> {
+export async function runSteadyLoad(clients: readonly KeyValues[], load: SteadyLoad): Promise<Served> {
   const { keys, rate, seconds } = load
   const startMs = performance.now()
   const operations: Promise<number>[] = []

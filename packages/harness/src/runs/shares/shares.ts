@@ -17,9 +17,9 @@ import { printLine } from '../../process/report.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { atLeast, atMost, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
 import { type KeyValues, openConnections } from './connections.ts'
-import type { Asked, GreedyOrder } from './greedy-client.ts'
+import type { GreedyResult, GreedyOrder } from './greedy-client.ts'
 import { type Load, loads } from './loads.ts'
-import { askSteadily, ORDINARY_CLIENTS, type Served } from './ordinary-clients.ts'
+import { runSteadyLoad, ORDINARY_CLIENTS, type Served } from './ordinary-clients.ts'
 import { type Site, startSite } from './site.ts'
 
 const RATE_SHARE_MIN = 0.95
@@ -41,7 +41,7 @@ interface Sizes {
 /** One build under one load. */
 interface Side {
   readonly site: Site
-  readonly greedy: OrderedProcess<GreedyOrder, Asked>
+  readonly greedy: OrderedProcess<GreedyOrder, GreedyResult>
   /** The rounds of the greedy client alone: operations a second, and the nodes' CPU for each operation in µs. */
   readonly alone: { readonly rate: number; readonly cpuUs: number }[]
 }
@@ -104,8 +104,8 @@ async function measure(sites: readonly Site[], load: Load, sizes: Sizes): Promis
   try {
     const rested = sleep(sizes.rounds > 0 ? ALONE_AFTER_MS : 0)
     for (const { site, greedy } of sides) {
-      await greedy.ask({ do: 'join', target: site.targetOf('greedy', load), load, nice: sizes.nice })
-      await greedy.ask({ do: 'ask', seconds: WARM_SECONDS })
+      await greedy.request({ do: 'join', target: site.targetOf('greedy', load), load, nice: sizes.nice })
+      await greedy.request({ do: 'ask', seconds: WARM_SECONDS })
     }
     await rested
     // The order changes each round, so that a drift of the machine hits both builds.
@@ -119,7 +119,7 @@ async function measure(sites: readonly Site[], load: Load, sizes: Sizes): Promis
 
 async function measureAlone({ site, greedy, alone }: Side): Promise<void> {
   const beforeMs = site.cpuMs()
-  const { operations, seconds } = await greedy.ask({ do: 'ask', seconds: ALONE_SECONDS })
+  const { operations, seconds } = await greedy.request({ do: 'ask', seconds: ALONE_SECONDS })
   alone.push({ rate: operations / seconds, cpuUs: (1_000 * (site.cpuMs() - beforeMs)) / operations })
 }
 
@@ -158,18 +158,21 @@ async function measureTogether(
       const clients = await openConnections(target, ORDINARY_CLIENTS)
       opened.push(...clients)
       const run = (time: number): Promise<Served> =>
-        askSteadily(clients, { keys: target.keys, rate, seconds: time })
+        runSteadyLoad(clients, { keys: target.keys, rate, seconds: time })
       await side.site.untilIdle()
       await run(ORDINARY_WARM_SECONDS)
       all.push({ side, run, before: await run(seconds), during: [] })
     }
     for (let round = 0; round < repeats; round += 1)
       for (const { side, run, during } of round % 2 === 0 ? all : all.toReversed()) {
-        const [phase, asked] = await Promise.all([run(seconds), side.greedy.ask({ do: 'ask', seconds })])
+        const [phase, greedyResult] = await Promise.all([
+          run(seconds),
+          side.greedy.request({ do: 'ask', seconds }),
+        ])
         during.push({
           ...phase,
-          greedyRate: asked.operations / asked.seconds,
-          greedyFailures: asked.failures,
+          greedyRate: greedyResult.operations / greedyResult.seconds,
+          greedyFailures: greedyResult.failures,
         })
       }
     const figures: Figure[][] = []

@@ -23,7 +23,7 @@ export class Audience {
   #failure: unknown = null
 
   /** Resolves with the delays in ms for `collect`, otherwise with none. Rejects if a watch has ended, or has had a gap. */
-  async ask(order: AudienceOrder): Promise<number[]> {
+  async execute(order: AudienceOrder): Promise<number[]> {
     if (order.do === 'join') {
       await Promise.all(Array.from({ length: order.clients }, () => this.#join(order.endpoints)))
       return []

@@ -84,8 +84,8 @@ export const watchFigures: NamedRun = checkRun({
 async function join({ watched, crowd, probes }: Stage, watchers: number): Promise<void> {
   const { endpoints } = watched.cluster
   for (let probe = 0; probe < PROBES; probe += 1) {
-    await crowd.ask({ do: 'join', endpoints, clients: Math.ceil((watchers - probe) / PROBES) - 1 })
-    await probes.ask({ do: 'join', endpoints, clients: 1 })
+    await crowd.request({ do: 'join', endpoints, clients: Math.ceil((watchers - probe) / PROBES) - 1 })
+    await probes.execute({ do: 'join', endpoints, clients: 1 })
   }
 }
 
@@ -98,9 +98,9 @@ async function round<Beside>(
   if (isCrowdStopped) crowd.signal('SIGSTOP')
   const [writeMs, result] = await Promise.all([watched.change(rate, seconds), beside?.()])
   const order = { do: 'collect', changes: writeMs.length } as const
-  const probeDelays = await probes.ask(order)
+  const probeDelays = await probes.execute(order)
   crowd.signal('SIGCONT')
-  return { writeMs, result, probeDelays, crowdDelays: await crowd.ask(order) }
+  return { writeMs, result, probeDelays, crowdDelays: await crowd.request(order) }
 }
 
 async function measureDelivery(stage: Stage, rate: number, { rounds, seconds }: Sizes): Promise<Figure[]> {

@@ -10,7 +10,7 @@ import {
   type CopyFrame,
   decodeClientFrame,
   FEATURE_OVERLOAD_REASONS,
-  type LockQuestion,
+  type LockRequest,
   FEATURE_PACKED_MAPS,
   FEATURE_PINNED_IN_PAGES,
   FEATURE_SLOT_MOVES,
@@ -168,7 +168,7 @@ export class ClientConnection {
       })
     if (frame.type === 'admin') return this.#operator.admin(frame, caller)
     if (frame.type === 'operate') return this.#operator.operate(frame, caller)
-    if (frame.type === 'locks') return this.#lock(frame.questions, caller)
+    if (frame.type === 'locks') return this.#lock(frame.requests, caller)
     if (frame.type === 'claims') return this.#sessions.claim(frame.grants)
     if (frame.type === 'copy') return this.#copy(frame, caller)
     if (frame.type === 'watch' || frame.type === 'unwatch') return this.#watches.receive(frame, caller)
@@ -268,12 +268,12 @@ export class ClientConnection {
     this.#parts.audit.tell({ code: 'right_refused', by: name, from: this.#connection.remote, right })
   }
 
-  #lock(questions: readonly LockQuestion[], caller: Caller): void {
+  #lock(requests: readonly LockRequest[], caller: Caller): void {
     this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#parts)
-    if (!this.#locks.receive(questions, caller)) this.#denied(caller, 'write')
+    if (!this.#locks.receive(requests, caller)) this.#denied(caller, 'write')
   }
 
-  #copy({ requestId, question }: CopyFrame, caller: Caller): void {
+  #copy({ requestId, request }: CopyFrame, caller: Caller): void {
     const { service, audit, overloads } = this.#parts
     const { remote, listensAt } = this.#connection
     this.#copies ??= new CopyRequests({
@@ -289,7 +289,7 @@ export class ClientConnection {
       onlyHere: () => onlyHere(listensAt),
     })
     void this.#copies
-      .answer(question, caller)
+      .answer(request, caller)
       .then((answer) => this.#outbox.send({ type: 'copied', requestId, answer }))
   }
 
@@ -321,8 +321,10 @@ export class ClientConnection {
       end.refused(code)
     }
     const near = request.type === 'read' ? request.near : undefined
-    const asker = (near === undefined ? this.#near : this.#nearOf(caller))?.asker(near?.remembers === true)
-    beginRead(shard, own, asker ?? null, {
+    const nearCaller = (near === undefined ? this.#near : this.#nearOf(caller))?.caller(
+      near?.remembers === true,
+    )
+    beginRead(shard, own, nearCaller ?? null, {
       reply: end.reply,
       refused,
       reserve,

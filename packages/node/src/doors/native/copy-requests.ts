@@ -1,7 +1,7 @@
 // Answers what one client asks about copies of shards: who may have one, which are his, and when they end.
 import {
   type CopyAnswer,
-  type CopyQuestion,
+  type ShardCopyRequest,
   describeOverload,
   errorCodes,
   type GroupId,
@@ -15,15 +15,15 @@ import type { Caller } from '../../access/caller.ts'
 import type { ServedShard, Service, ShardCopy } from '../service.ts'
 import type { OverloadCounts, PlainErrorCode, Rejection } from '../../overloads.ts'
 
-type Begin = Extract<CopyQuestion, { type: 'begin' }>
-type Raise = Extract<CopyQuestion, { type: 'raise' }>
+type Begin = Extract<ShardCopyRequest, { type: 'begin' }>
+type Raise = Extract<ShardCopyRequest, { type: 'raise' }>
 
 export interface CopyRequestsParts {
   readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'copyShard' | 'raiseVersions'>
   /** Notes that somebody wanted what his token does not allow. */
   readonly denied: (caller: Caller, right: Right) => void
   /** Notes that somebody reads a whole shard, or raises its versions. */
-  readonly audit: (caller: Caller, question: Begin | Raise) => void
+  readonly audit: (caller: Caller, request: Begin | Raise) => void
   /** Sends the newest shard map, unless the client has it. */
   readonly showMap: () => void
   readonly overloads: OverloadCounts
@@ -45,17 +45,17 @@ export class CopyRequests {
   }
 
   /** Never rejects: what went wrong is in the answer. */
-  async answer(question: CopyQuestion, caller: Caller): Promise<CopyAnswer> {
+  async answer(request: ShardCopyRequest, caller: Caller): Promise<CopyAnswer> {
     try {
-      if (question.type === 'begin') return await this.#begin(question, caller)
-      if (question.type === 'raise') return await this.#raise(question, caller)
-      const copy = this.#copies.get(question.copy)
+      if (request.type === 'begin') return await this.#begin(request, caller)
+      if (request.type === 'raise') return await this.#raise(request, caller)
+      const copy = this.#copies.get(request.copy)
       if (copy === undefined)
         return refusal('ARGUMENT_INVALID', 'no such shard copy is open on this connection')
-      if (question.type === 'next' && mayCopy(caller)) return { type: 'entries', ...(await copy.next()) }
-      this.#end(question.copy, copy)
+      if (request.type === 'next' && mayCopy(caller)) return { type: 'entries', ...(await copy.next()) }
+      this.#end(request.copy, copy)
       // The rights of a token may change while a copy is read.
-      return question.type === 'next' ? this.#deny(caller) : { type: 'ended' }
+      return request.type === 'next' ? this.#deny(caller) : { type: 'ended' }
     } catch (error) {
       const code = codeIn(error)
       return isOverloadReason(code)
@@ -79,16 +79,16 @@ export class CopyRequests {
     return refusal('NOT_ALLOWED', 'copying a shard requires a token that can read all keys')
   }
 
-  async #begin(question: Begin, caller: Caller): Promise<CopyAnswer> {
-    const { group } = question
+  async #begin(request: Begin, caller: Caller): Promise<CopyAnswer> {
+    const { group } = request
     if (!mayCopy(caller)) return this.#deny(caller)
     const { service } = this.#parts
     const shard = service.shard(group)
     if (shard === null) return this.#elsewhere(group, service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
     const code = await confirmed(shard)
     if (code !== null) return this.#elsewhere(group, code)
-    this.#parts.audit(caller, question)
-    const copy = await service.copyShard(group, question.slots)
+    this.#parts.audit(caller, request)
+    const copy = await service.copyShard(group, request.slots)
     this.#begun += 1
     const id = this.#begun
     this.#copies.set(id, copy)
@@ -98,7 +98,7 @@ export class CopyRequests {
     return { type: 'begun', copy: id, index: copy.index, clock, lastVersion, slots, count, bytes }
   }
 
-  async #raise(question: Raise, caller: Caller): Promise<CopyAnswer> {
+  async #raise(request: Raise, caller: Caller): Promise<CopyAnswer> {
     const { rights, prefixes, name } = caller
     const missing = (['admin', 'write'] as const).find((right) => !rights.has(right))
     if (missing !== undefined || prefixes !== null) {
@@ -109,9 +109,9 @@ export class CopyRequests {
           : 'a restore requires a token with the admin and write rights for all keys'
       return refusal('NOT_ALLOWED', message)
     }
-    this.#parts.audit(caller, question)
-    const raised = await this.#parts.service.raiseVersions(question.group, question.ahead)
-    if (typeof raised === 'string') return this.#elsewhere(question.group, raised)
+    this.#parts.audit(caller, request)
+    const raised = await this.#parts.service.raiseVersions(request.group, request.ahead)
+    if (typeof raised === 'string') return this.#elsewhere(request.group, raised)
     // Slots that left this shard before its versions rose are at shards that have to follow.
     this.#parts.showMap()
     return { type: 'raised', lastVersion: raised.lastVersion, clock: raised.clock }

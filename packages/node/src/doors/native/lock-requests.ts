@@ -6,13 +6,13 @@ import {
   levels,
   limits,
   type LockAnswer,
-  type LockQuestion,
+  type LockRequest,
   quotedKey,
   slotOf,
 } from '@quorate/protocol'
 import { type Caller, mayWrite } from '../../access/caller.ts'
 import type { LockTable, Renewal } from '../../locks/lock-table.ts'
-import { LockAsker, type LockReply } from '../../locks/waiter.ts'
+import { LockConnection, type LockReply } from '../../locks/waiter.ts'
 import type { Turn } from '../../turn.ts'
 import type { Service } from '../service.ts'
 import type { Outbox } from './outbox.ts'
@@ -41,7 +41,7 @@ export class LockRequests {
   /** The connection's budget of requests. */
   readonly #budget: RequestBudget
   readonly #refusals: Refusals
-  readonly #asker: LockAsker
+  readonly #connection: LockConnection
   readonly #hints: SlotHints
   readonly #answers: LockAnswer[] = []
 
@@ -55,24 +55,24 @@ export class LockRequests {
     this.#outbox = outbox
     this.#budget = budget
     this.#refusals = refusals
-    this.#asker = new LockAsker(new RequestBudget(CONNECTION_WAITERS, parts.waiterBudget))
+    this.#connection = new LockConnection(new RequestBudget(CONNECTION_WAITERS, parts.waiterBudget))
     this.#hints = new SlotHints(parts.service)
   }
 
   /** Returns false if the caller lacked the right for a question. */
-  receive(questions: readonly LockQuestion[], caller: Caller): boolean {
-    this.#asker.heard()
-    if (questions.length === 0) this.#outbox.send({ type: 'locks', answers: [] })
+  receive(requests: readonly LockRequest[], caller: Caller): boolean {
+    this.#connection.heard()
+    if (requests.length === 0) this.#outbox.send({ type: 'locks', answers: [] })
     const renewals = new Map<GroupId, Renewal[]>()
     let isAllowed = true
-    for (const question of questions) {
-      const reply = this.#replyTo(question)
-      if (!mayWrite(caller, question.key)) {
+    for (const request of requests) {
+      const reply = this.#replyTo(request)
+      if (!mayWrite(caller, request.key)) {
         isAllowed = false
-        reply.fail('NOT_ALLOWED', notAllowed(question.key))
-      } else if (question.type !== 'renew') this.#ask(question, reply)
-      else if (renewals.get(question.group)?.push({ question, reply }) === undefined)
-        renewals.set(question.group, [{ question, reply }])
+        reply.fail('NOT_ALLOWED', notAllowed(request.key))
+      } else if (request.type !== 'renew') this.#dispatch(request, reply)
+      else if (renewals.get(request.group)?.push({ request, reply }) === undefined)
+        renewals.set(request.group, [{ request, reply }])
     }
     for (const [group, ofGroup] of renewals) this.#renew(group, ofGroup)
     return isAllowed
@@ -80,7 +80,7 @@ export class LockRequests {
 
   /** Sends away the waiters whose keys the caller may not write any more. A holder hears of it at its next renewal. */
   checkAccess(caller: Caller): void {
-    for (const waiter of this.#asker.waiters) {
+    for (const waiter of this.#connection.waiters) {
       if (mayWrite(caller, waiter.key)) continue
       waiter.leave()
       waiter.reply.fail('NOT_ALLOWED', notAllowed(waiter.key))
@@ -89,21 +89,21 @@ export class LockRequests {
 
   /** Locks that the client holds stay: it may still be working, and renew them over another connection. */
   closed(): void {
-    for (const waiter of this.#asker.waiters) waiter.leave()
+    for (const waiter of this.#connection.waiters) waiter.leave()
   }
 
-  #ask(question: Exclude<LockQuestion, { type: 'renew' }>, reply: LockReply): void {
-    const notYet = question.type === 'acquire' ? this.#parts.service.levelRefusal(levels.locks) : null
+  #dispatch(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
+    const notYet = request.type === 'acquire' ? this.#parts.service.levelRefusal(levels.locks) : null
     if (notYet === 'MIXED_VERSIONS')
       return reply.fail(notYet, 'a node runs a release that does not support locks')
-    const table = notYet ?? this.#tableOf(question.group)
+    const table = notYet ?? this.#tableOf(request.group)
     if (typeof table === 'string') reply.refuse(table)
-    else table.ask(question, reply)
+    else table.handle(request, reply)
   }
 
   #renew(group: GroupId, renewals: readonly Renewal[]): void {
     const table = this.#tableOf(group)
-    const bytes = renewals.reduce((sum, { question }) => sum + RENEWAL_BYTES + question.key.length, 0)
+    const bytes = renewals.reduce((sum, { request }) => sum + RENEWAL_BYTES + request.key.length, 0)
     if (typeof table !== 'string' && this.#budget.take(bytes))
       return table.renew(renewals, () => this.#budget.giveBack(bytes))
     for (const { reply } of renewals)
@@ -115,10 +115,10 @@ export class LockRequests {
     return service.shard(group)?.locks.table ?? (service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
   }
 
-  #replyTo({ number, group, key }: LockQuestion): LockReply {
+  #replyTo({ number, group, key }: LockRequest): LockReply {
     return {
       number,
-      asker: this.#asker,
+      connection: this.#connection,
       answer: (outcome) => this.#queue({ number, ...outcome }),
       refuse: (code) => {
         if (code === 'MOVED' || code === 'WRONG_SHARD') this.#hints.refusedSlot(group, slotOf(key))
@@ -141,6 +141,6 @@ export class LockRequests {
     const hints = this.#hints.take()
     if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })
     while (this.#answers.length > 0)
-      this.#outbox.send({ type: 'locks', answers: this.#answers.splice(0, limits.lockQuestions) })
+      this.#outbox.send({ type: 'locks', answers: this.#answers.splice(0, limits.lockRequests) })
   }
 }

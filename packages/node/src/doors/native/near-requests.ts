@@ -1,6 +1,6 @@
 // What the near cache of one client asks of this node beside its reads: renewals, confirmations of recalls, and releases.
 import { levels, type NearFrame } from '@quorate/protocol'
-import type { NearAsker } from '../../near/gate.ts'
+import type { NearCaller } from '../../near/gate.ts'
 import type { Holder } from '../../near/holder.ts'
 import { NearClient, type NearConnection } from '../../near/near-client.ts'
 import type { NearClients } from '../../near/near-clients.ts'
@@ -24,7 +24,7 @@ export class NearRequests {
   }
 
   /** Nothing is remembered while a node of the cluster is too old: as the next leader it would not wait for near caches. */
-  asker(remembers: boolean): NearAsker {
+  caller(remembers: boolean): NearCaller {
     return {
       client: this.client,
       remembers: remembers && this.#parts.service.levelRefusal(levels.nearCaches) === null,

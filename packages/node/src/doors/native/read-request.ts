@@ -1,6 +1,6 @@
 // Hands the reads of clients to their shards.
 import type { Answer, ClientReply, ClientRequest, NearGrant, OverloadReason } from '@quorate/protocol'
-import type { NearAsker } from '../../near/gate.ts'
+import type { NearCaller } from '../../near/gate.ts'
 import type { ServedShard } from '../service.ts'
 import type { Rejection } from '../../overloads.ts'
 
@@ -20,7 +20,7 @@ export function ownCopyOf(request: ClientRead): ClientRead {
 export function beginRead(
   shard: ServedShard,
   request: ClientRead,
-  asker: NearAsker | null,
+  nearCaller: NearCaller | null,
   end: {
     readonly reply: (reply: ClientReply) => void
     readonly refused: (code: Rejection) => void
@@ -48,12 +48,12 @@ export function beginRead(
     const page: typeof answers = end.readsPinned
       ? answers
       : (whole, age, grant) => answers(whole.map(withoutPinned), age, grant)
-    return shard.read({ keys: [], scan: request.section, answers: page, refused }, asker)
+    return shard.read({ keys: [], scan: request.section, answers: page, refused }, nearCaller)
   }
   const { section, how } = request
   const { keys } = section
-  if (how === undefined) shard.read({ keys, answers, refused }, asker)
-  else shard.relaxedRead({ keys, answers, refused }, how, asker)
+  if (how === undefined) shard.read({ keys, answers, refused }, nearCaller)
+  else shard.relaxedRead({ keys, answers, refused }, how, nearCaller)
 }
 
 /** Leaves the value out of a hit whose version the client has. A version of a key never stands for two values. */

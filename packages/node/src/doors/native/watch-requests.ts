@@ -31,7 +31,7 @@ export interface WatchRequestsParts {
   readonly watches: Pick<Watches, 'counts' | 'serves'>
 }
 
-type Asked = Extract<WatchRequest, { type: 'watch' }>
+type OpenWatchRequest = Extract<WatchRequest, { type: 'watch' }>
 
 class Stream implements Watcher {
   readonly id: number
@@ -43,7 +43,11 @@ class Stream implements Watcher {
   credit: number
   hasEnded = false
 
-  constructor({ stream, group, filter, origin, credit }: Asked, shard: ServedShard, owner: WatchRequests) {
+  constructor(
+    { stream, group, filter, origin, credit }: OpenWatchRequest,
+    shard: ServedShard,
+    owner: WatchRequests,
+  ) {
     this.id = stream
     this.group = group
     this.filter = filter

@@ -2,7 +2,7 @@
 import type { DirId, PeerFrame } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { Asker } from '../src/asker.ts'
+import { RpcClient } from '../src/rpc-client.ts'
 import { Waits } from '../src/waits.ts'
 
 const PATIENCE_MS = 100
@@ -13,43 +13,43 @@ function start(boot = 0) {
   const time = new VirtualTime()
   const waits = new Waits(time.timers)
   const sent: [DirId, PeerFrame][] = []
-  const asker = new Asker<string>({ send: (node, frame) => void sent.push([node, frame]) }, waits, boot)
-  return { time, waits, sent, asker }
+  const rpc = new RpcClient<string>({ send: (node, frame) => void sent.push([node, frame]) }, waits, boot)
+  return { time, waits, sent, rpc }
 }
 
 it('takes the first answer of a node that was asked this question', async () => {
-  const { asker, sent } = start()
-  const reply = asker.ask(['a', 'b'], PATIENCE_MS, frameOf)
+  const { rpc, sent } = start()
+  const reply = rpc.request(['a', 'b'], PATIENCE_MS, frameOf)
   expect(sent).toEqual([
     ['a', frameOf(1)],
     ['b', frameOf(1)],
   ])
-  asker.answered('c', 1, 'not asked')
-  asker.answered('a', 2, 'to another question')
-  asker.answered('b', 1, 'first')
-  asker.answered('a', 1, 'second')
+  rpc.answered('c', 1, 'not asked')
+  rpc.answered('a', 2, 'to another question')
+  rpc.answered('b', 1, 'first')
+  rpc.answered('a', 1, 'second')
   expect(await reply).toEqual({ from: 'b', answer: 'first' })
 })
 
 it('ends a question in time, and does not take its late answer for that of the next one', async () => {
-  const { asker, time } = start()
-  expect(await time.until(asker.ask(['a'], PATIENCE_MS, frameOf))).toBe(null)
+  const { rpc, time } = start()
+  expect(await time.until(rpc.request(['a'], PATIENCE_MS, frameOf))).toBe(null)
   expect(time.nowMs).toBe(PATIENCE_MS)
-  const next = asker.ask(['a'], PATIENCE_MS, frameOf)
-  asker.answered('a', 1, 'late')
+  const next = rpc.request(['a'], PATIENCE_MS, frameOf)
+  rpc.answered('a', 1, 'late')
   expect(await time.until(next)).toBe(null)
 })
 
 it('does not take an answer to the process before for that of its own first question', async () => {
-  const { asker, time } = start(1)
-  const reply = asker.ask(['a'], PATIENCE_MS, frameOf)
-  asker.answered('a', 1, 'to the process before')
+  const { rpc, time } = start(1)
+  const reply = rpc.request(['a'], PATIENCE_MS, frameOf)
+  rpc.answered('a', 1, 'to the process before')
   expect(await time.until(reply)).toBe(null)
 })
 
 it('ends all questions at once when the node stops', async () => {
-  const { asker, waits } = start()
-  const replies = ['a', 'b'].map((node) => asker.ask([node], PATIENCE_MS, frameOf))
+  const { rpc, waits } = start()
+  const replies = ['a', 'b'].map((node) => rpc.request([node], PATIENCE_MS, frameOf))
   waits.close()
   expect(await Promise.all(replies)).toEqual([null, null])
 })

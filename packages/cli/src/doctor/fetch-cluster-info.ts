@@ -5,7 +5,7 @@ import { listNodes, summariseShards } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import type { Facts } from './finding.ts'
 
-export async function askFacts(cache: Cache, call: CallOptions): Promise<Facts> {
+export async function fetchClusterInfo(cache: Cache, call: CallOptions): Promise<Facts> {
   const [view, reports] = await Promise.all([viewOf(cache, call), cache.status(call)])
   const nodes = listNodes(reports)
   const map = cache.shardMap()

@@ -29,7 +29,7 @@ export type CensusQuestion =
     }
 
 /** All slots are ascending. */
-export type SlotQuestion =
+export type SlotRequest =
   | CensusQuestion
   /** How large are these slots, and what is the time? Its leader answers. */
   | { readonly type: 'sizes'; readonly move: number; readonly slots: readonly number[] }

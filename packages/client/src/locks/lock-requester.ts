@@ -30,7 +30,7 @@ export interface InquiryParts {
 
 export type Verdict = Exclude<LockOutcome, { type: 'refused' | 'turn' }>
 
-export interface Inquirer {
+export interface LockRequestOwner {
   readonly key: Uint8Array
   /** The question is repeated at another node if its node has been silent for this long, ms. */
   readonly patienceMs: number
@@ -46,11 +46,11 @@ interface Attempt extends Sent {
   readonly channel: LockChannel
 }
 
-export class Inquiry {
+export class LockRequester {
   /** Why the last attempt brought no verdict; null after a verdict. */
   lastFailure: Failure | null = null
   readonly #parts: InquiryParts
-  readonly #inquirer: Inquirer
+  readonly #owner: LockRequestOwner
   /** The newest is last. */
   readonly #attempts: Attempt[] = []
   /** The attempt whose end begins the next one; null during a backoff and at rest. */
@@ -59,19 +59,19 @@ export class Inquiry {
   #promptRetries = 0
   #backoffs = 0
 
-  constructor(parts: InquiryParts, inquirer: Inquirer) {
+  constructor(parts: InquiryParts, owner: LockRequestOwner) {
     this.#parts = parts
-    this.#inquirer = inquirer
+    this.#owner = owner
   }
 
-  get isAsking(): boolean {
+  get isPending(): boolean {
     return this.#timer !== null
   }
 
-  ask(): void {
+  send(): void {
     const { runtime, topology, links } = this.#parts
     if (links.replaced !== null) return this.#fail(links.replaced)
-    const { key } = this.#inquirer
+    const { key } = this.#owner
     const group = topology.groupOf(slotOf(key))
     const address = group === 0 ? null : topology.addressFor(group)
     if (address === null) {
@@ -85,7 +85,7 @@ export class Inquiry {
     this.#newest = attempt
     this.#attempts.push(attempt)
     this.#forgetAllBut(OPEN_ATTEMPTS_MAX)
-    channel.ask({ ...this.#inquirer.wish(), number, group, key }, (outcome) =>
+    channel.submit({ ...this.#owner.wish(), number, group, key }, (outcome) =>
       this.#answered(attempt, outcome),
     )
     this.#await(attempt, runtime.clock.monotonicMs(), PATIENCE_ROUNDS)
@@ -103,13 +103,13 @@ export class Inquiry {
   }
 
   #await(attempt: Attempt, since: number, rounds: number): void {
-    this.#after(this.#inquirer.patienceMs, () => {
+    this.#after(this.#owner.patienceMs, () => {
       const { runtime, topology } = this.#parts
       if (attempt.channel.heardAt > since && rounds > 1)
         return this.#await(attempt, runtime.clock.monotonicMs(), rounds - 1)
       this.lastFailure = { code: 'TIMEOUT', message: `${attempt.address} did not answer in time` }
       topology.avoid(attempt.group, attempt.address)
-      this.ask()
+      this.send()
     })
   }
 
@@ -122,13 +122,13 @@ export class Inquiry {
     this.lastFailure = null
     this.#promptRetries = 0
     this.#backoffs = 0
-    if (outcome.type === 'turn') return this.ask()
+    if (outcome.type === 'turn') return this.send()
     if (outcome.type === 'queued') {
       this.#forgetAllBut(1)
       this.#rest()
     } else this.stop()
     const isNews = outcome.type !== 'failed' && topology.leads(group, address)
-    this.#inquirer.answered(outcome, attempt)
+    this.#owner.answered(outcome, attempt)
     // Last, as a listener may do anything.
     if (isNews) events.emit('leader', { shard: group, address })
   }
@@ -139,14 +139,14 @@ export class Inquiry {
     if (code === 'NOT_ALLOWED' && links.isUnwanted) return this.#unwanted()
     if (code === 'DISK_FULL') return this.#fail({ code, message: `${address} answered ${code}` })
     const reaction = reactionTo(code)
-    const hasMoved = topology.groupOf(slotOf(this.#inquirer.key)) !== group
+    const hasMoved = topology.groupOf(slotOf(this.#owner.key)) !== group
     if ((reaction === 'remap' && !hasMoved) || links.connected.length === 0) links.refresh.request()
     if (code !== 'MOVED' && (reaction !== 'later' || (leader !== null && leader !== address)))
       topology.doesNotLead(group, address, leader)
     const isPrompt = hasMoved || (reaction === 'elsewhere' && links.failedRounds === 0)
     if (!isPrompt || this.#promptRetries >= PROMPT_RETRIES_MAX) return this.#backOff()
     this.#promptRetries += 1
-    this.ask()
+    this.send()
   }
 
   #unwanted(): void {
@@ -160,7 +160,7 @@ export class Inquiry {
 
   #fail({ code, message }: Failure): void {
     this.stop()
-    this.#inquirer.answered({ type: 'failed', code, message }, this.#now())
+    this.#owner.answered({ type: 'failed', code, message }, this.#now())
   }
 
   #backOff(): void {
@@ -169,9 +169,8 @@ export class Inquiry {
     this.#promptRetries = 0
     this.#backoffs += 1
     // A holder has no time to lose.
-    const crowded =
-      this.#inquirer.wish().type === 'renew' ? 0 : Math.ceil(this.#backoffs / BACKOFFS_PER_ROUND)
-    this.#after(backoffMs({ crowded }, links.failedRounds, runtime.random.next()), () => this.ask())
+    const crowded = this.#owner.wish().type === 'renew' ? 0 : Math.ceil(this.#backoffs / BACKOFFS_PER_ROUND)
+    this.#after(backoffMs({ crowded }, links.failedRounds, runtime.random.next()), () => this.send())
   }
 
   #after(delayMs: number, then: () => void): void {

@@ -1,6 +1,6 @@
 // Random questions about slots between nodes, and their answers.
 import fc from 'fast-check'
-import { limits, type PeerFrame, type SlotAnswer, type SlotQuestion } from '../src/index.ts'
+import { limits, type PeerFrame, type SlotAnswer, type SlotRequest } from '../src/index.ts'
 import {
   ascendingSlots,
   bytes,
@@ -17,7 +17,7 @@ const clock = natural.map((time) => Math.min(time, limits.logTimeMsMax))
 const place = fc.record({ slot: fc.nat(limits.slots - 1), after: bytes(9) })
 const some = fc.integer({ min: 1, max: limits.movedRows })
 
-const question: fc.Arbitrary<SlotQuestion> = fc.oneof(
+const request: fc.Arbitrary<SlotRequest> = fc.oneof(
   fc.record({
     type: fc.constantFrom('sizes' as const, 'freeze' as const, 'thaw' as const, 'purge' as const),
     move: positive,
@@ -86,6 +86,6 @@ const answer: fc.Arbitrary<SlotAnswer> = fc.oneof(
 )
 
 export const slotFrame: fc.Arbitrary<PeerFrame> = fc.oneof(
-  fc.record({ type: fc.constant('slotRequest' as const), requestId: natural, group, question }),
+  fc.record({ type: fc.constant('slotRequest' as const), requestId: natural, group, request }),
   fc.record({ type: fc.constant('slotAnswer' as const), requestId: natural, answer }),
 )

@@ -14,15 +14,15 @@ interface Reply<Answer> {
   readonly answer: Answer
 }
 
-interface OpenQuestion<Answer> {
+interface PendingRpc<Answer> {
   readonly nodes: readonly DirId[]
   readonly resolve: (reply: Reply<Answer>) => void
 }
 
-export class Asker<Answer> {
+export class RpcClient<Answer> {
   readonly #sender: FrameSender
   readonly #waits: Waits
-  readonly #open = new Map<number, OpenQuestion<Answer>>()
+  readonly #open = new Map<number, PendingRpc<Answer>>()
   #lastId: number
 
   /** Each `boot` of a node has ids of its own, so that a late answer to an earlier process fits no question of this one. */
@@ -33,7 +33,7 @@ export class Asker<Answer> {
   }
 
   /** Sends one question to all of these nodes. Resolves with the first reply; with null if none comes in time, or the node stops. */
-  async ask(
+  async request(
     nodes: readonly DirId[],
     patienceMs: number,
     frameOf: (requestId: number) => PeerFrame,
@@ -51,7 +51,7 @@ export class Asker<Answer> {
 
   /** Handles an answer. It changes nothing if its question has ended, or if its sender was not asked. */
   answered(from: DirId, requestId: number, answer: Answer): void {
-    const question = this.#open.get(requestId)
-    if (question?.nodes.includes(from) === true) question.resolve({ from, answer })
+    const pending = this.#open.get(requestId)
+    if (pending?.nodes.includes(from) === true) pending.resolve({ from, answer })
   }
 }

@@ -19,7 +19,7 @@ export const upgradeRequired = 426
  * `credentials`: for a port that speaks TLS; null for those that Node has. On this machine any certificate will do: it need not name
  * loopback, and the question has no secret. If a port for clients or peers answers, resolves with what it speaks. Rejects with the error of the network.
  */
-export async function askHttp(
+export async function probeHttp(
   address: string,
   signal: AbortSignal,
   credentials: SecureContextOptions | null,
@@ -64,7 +64,7 @@ export function request(
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
     const options = { agent: false, signal, headers } as const
     const believes = isLoopback(address) && token === undefined
-    const asked =
+    const httpRequest =
       tls === null
         ? get(`http://${address}${path}`, options, take)
         : getSecurely(
@@ -72,6 +72,6 @@ export function request(
             { ...options, ...tls, ...(believes ? { rejectUnauthorized: false } : {}) },
             take,
           )
-    asked.on('error', reject)
+    httpRequest.on('error', reject)
   })
 }

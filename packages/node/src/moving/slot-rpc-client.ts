@@ -1,6 +1,6 @@
 // Asks the source of a move, wherever its leader is.
-import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotQuestion } from '@quorate/protocol'
-import { Asker, type FrameSender } from '../asker.ts'
+import type { DirId, GroupId, PeerFrame, SlotAnswer, SlotRequest } from '@quorate/protocol'
+import { RpcClient, type FrameSender } from '../rpc-client.ts'
 import type { NodeContext } from '../context.ts'
 import type { Waits } from '../waits.ts'
 
@@ -10,30 +10,30 @@ export interface QuestionsParts extends Pick<NodeContext, 'self' | 'boot' | 'now
 }
 
 /** Answers a question to this very node. */
-type AnswerHere = (group: GroupId, question: SlotQuestion) => Promise<SlotAnswer>
+type LocalHandler = (group: GroupId, request: SlotRequest) => Promise<SlotAnswer>
 
-export class Questions {
+export class SlotRpcClient {
   readonly #parts: QuestionsParts
   readonly #waits: Waits
-  readonly #answerHere: AnswerHere
-  readonly #asker: Asker<SlotAnswer>
+  readonly #handleLocally: LocalHandler
+  readonly #rpc: RpcClient<SlotAnswer>
   /** The node that led the group when it was last asked. */
   readonly #leaders = new Map<GroupId, DirId>()
 
-  constructor(parts: QuestionsParts, waits: Waits, answerHere: AnswerHere) {
+  constructor(parts: QuestionsParts, waits: Waits, handleLocally: LocalHandler) {
     this.#parts = parts
     this.#waits = waits
-    this.#answerHere = answerHere
-    this.#asker = new Asker(parts.pairs, waits, parts.boot)
+    this.#handleLocally = handleLocally
+    this.#rpc = new RpcClient(parts.pairs, waits, parts.boot)
   }
 
   /**
    * Resolves with the answer of the group's leader; with null if none comes in time. Rows are the same at each replica that has the freeze:
    * another `attempt` asks another one, and the leader if that one cannot tell.
    */
-  async ask(
+  async request(
     group: GroupId,
-    question: SlotQuestion,
+    request: SlotRequest,
     patienceMs: number,
     attempt: number,
   ): Promise<SlotAnswer | null> {
@@ -42,15 +42,15 @@ export class Questions {
     const hosts = map.hostsOf(group)
     const leader = this.#leaders.get(group)
     let at = Math.max(0, hosts.indexOf(leader ?? ''))
-    if ('isFrozen' in question && attempt > 0) {
+    if ('isFrozen' in request && attempt > 0) {
       const other = hosts[(at + attempt) % hosts.length]
-      const answer = other === undefined ? null : await this.#askNode(other, group, question, patienceMs / 2)
+      const answer = other === undefined ? null : await this.#queryNode(other, group, request, patienceMs / 2)
       if (answer !== null && answer.type !== 'refused') return answer
     }
     for (let left = hosts.length + 1; left > 0 && now() < until; left -= 1) {
       const node = hosts[at]
       if (node === undefined) return null
-      const answer = await this.#askNode(node, group, question, until - now())
+      const answer = await this.#queryNode(node, group, request, until - now())
       const isElsewhere = answer?.type === 'refused' && answer.code === 'NOT_LEADER'
       if (answer !== null && !isElsewhere) {
         this.#leaders.set(group, node)
@@ -65,21 +65,21 @@ export class Questions {
   }
 
   answered(from: DirId, { requestId, answer }: Extract<PeerFrame, { type: 'slotAnswer' }>): void {
-    this.#asker.answered(from, requestId, answer)
+    this.#rpc.answered(from, requestId, answer)
   }
 
-  async #askNode(
+  async #queryNode(
     node: DirId,
     group: GroupId,
-    question: SlotQuestion,
+    request: SlotRequest,
     patienceMs: number,
   ): Promise<SlotAnswer | null> {
-    if (node === this.#parts.self) return this.#waits.within(patienceMs, this.#answerHere(group, question))
-    const reply = await this.#asker.ask([node], patienceMs, (requestId) => ({
+    if (node === this.#parts.self) return this.#waits.within(patienceMs, this.#handleLocally(group, request))
+    const reply = await this.#rpc.request([node], patienceMs, (requestId) => ({
       type: 'slotRequest',
       requestId,
       group,
-      question,
+      request,
     }))
     return reply?.answer ?? null
   }

@@ -2,10 +2,10 @@
 import { type ErrorCode, FEATURE_CLUSTER_PLAN, QuorateError, encodeClientFrame } from '@quorate/protocol'
 import type { NodeAnswer } from '../observe/status.ts'
 
-export type Question = { readonly type: 'status' } | { readonly type: 'operate'; readonly json: string }
+export type JsonRequest = { readonly type: 'status' } | { readonly type: 'operate'; readonly json: string }
 
-interface Asked {
-  readonly question: Question
+interface PendingRequest {
+  readonly request: JsonRequest
   readonly answered: (answer: NodeAnswer) => void
   hasLeft: boolean
 }
@@ -13,7 +13,7 @@ interface Asked {
 /** The questions to one node that are not answered yet. They leave as soon as the node takes them. */
 export class Questions {
   readonly #send: (frame: Uint8Array) => void
-  readonly #asked = new Map<number, Asked>()
+  readonly #pending = new Map<number, PendingRequest>()
   /** The features that the node told; null while it takes no questions. */
   #features: number | null = null
 
@@ -22,45 +22,45 @@ export class Questions {
   }
 
   /** Returns a function after which the answer is no longer wanted. It returns whether the question had left. */
-  ask(requestId: number, question: Question, answered: Asked['answered']): () => boolean {
-    const asked = { question, answered, hasLeft: false }
-    this.#asked.set(requestId, asked)
-    if (this.#features !== null) this.#leave(requestId, asked, this.#features)
+  submit(requestId: number, request: JsonRequest, answered: PendingRequest['answered']): () => boolean {
+    const pending = { request, answered, hasLeft: false }
+    this.#pending.set(requestId, pending)
+    if (this.#features !== null) this.#leave(requestId, pending, this.#features)
     return () => {
-      this.#asked.delete(requestId)
-      return asked.hasLeft
+      this.#pending.delete(requestId)
+      return pending.hasLeft
     }
   }
 
   welcomed(features: number): void {
     this.#features = features
-    for (const [requestId, asked] of this.#asked) this.#leave(requestId, asked, features)
+    for (const [requestId, pending] of this.#pending) this.#leave(requestId, pending, features)
   }
 
   answered(requestId: number, json: string): void {
-    const asked = this.#asked.get(requestId)
-    this.#asked.delete(requestId)
-    asked?.answered({ json, features: this.#features ?? 0 })
+    const pending = this.#pending.get(requestId)
+    this.#pending.delete(requestId)
+    pending?.answered({ json, features: this.#features ?? 0 })
   }
 
   /** Ends all questions. An operation that has left may still be carried out. */
   closed(code: ErrorCode, message: string): void {
-    const ended = [...this.#asked.values()]
-    this.#asked.clear()
-    for (const { question, answered, hasLeft } of ended) {
-      const outcome = hasLeft && question.type === 'operate' ? 'unknown' : 'not-done'
+    const ended = [...this.#pending.values()]
+    this.#pending.clear()
+    for (const { request, answered, hasLeft } of ended) {
+      const outcome = hasLeft && request.type === 'operate' ? 'unknown' : 'not-done'
       answered({ failure: new QuorateError(code, outcome, message) })
     }
   }
 
-  #leave(requestId: number, asked: Asked, features: number): void {
-    const { question, answered } = asked
-    if (question.type === 'operate' && (features & FEATURE_CLUSTER_PLAN) === 0) {
-      this.#asked.delete(requestId)
+  #leave(requestId: number, pending: PendingRequest, features: number): void {
+    const { request, answered } = pending
+    if (request.type === 'operate' && (features & FEATURE_CLUSTER_PLAN) === 0) {
+      this.#pending.delete(requestId)
       const message = 'the node is too old for admin requests'
       return answered({ failure: new QuorateError('UNKNOWN_COMMAND', 'not-done', message) })
     }
-    asked.hasLeft = true
-    this.#send(encodeClientFrame({ ...question, requestId }))
+    pending.hasLeft = true
+    this.#send(encodeClientFrame({ ...request, requestId }))
   }
 }

@@ -13,7 +13,7 @@ import {
 import { judge, type OneNode } from './judge.ts'
 
 /** Rejects with the reason why no answer came: the network's error, or bytes that no node sends to clients. */
-export function askClientPort(address: string, signal: AbortSignal, network: Network): Promise<OneNode> {
+export function probeClientPort(address: string, signal: AbortSignal, network: Network): Promise<OneNode> {
   return new Promise((resolve, reject) => {
     let map: ShardMap | null = null
     const answer = (node: OneNode): void => {

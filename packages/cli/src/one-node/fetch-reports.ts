@@ -12,7 +12,7 @@ import type { CliContext } from '../context.ts'
 import { devDefaults, httpAddresses } from '../dev/plan.ts'
 import { UsageError } from '../exit-code.ts'
 import { visibleLine } from '../visible.ts'
-import { badRequest, request, upgradeRequired } from './ask-http.ts'
+import { badRequest, request, upgradeRequired } from './probe-http.ts'
 import { ownAddress } from './health.ts'
 import { findOperatorPorts } from './operator-ports.ts'
 
@@ -52,7 +52,7 @@ export function addReportOptions(command: Command): Command {
 }
 
 /** Resolves with the answers of the nodes that gave one, and tells of the others. Rejects if there is none. */
-export async function askReports(
+export async function fetchReports(
   context: CliContext,
   options: ReportOptions,
   path: string,
@@ -67,7 +67,7 @@ export async function askReports(
   try {
     const answers = await Promise.all(
       addresses.map((address) =>
-        ask(address, path, end.signal, access).then(
+        fetchReport(address, path, end.signal, access).then(
           (report) => ({ report }),
           (error: unknown) => ({ error, address }),
         ),
@@ -117,7 +117,12 @@ function endpointsIn(variable: string): readonly string[] {
   }
 }
 
-async function ask(address: string, path: string, signal: AbortSignal, access: Access): Promise<unknown> {
+async function fetchReport(
+  address: string,
+  path: string,
+  signal: AbortSignal,
+  access: Access,
+): Promise<unknown> {
   const { tls: given } = access
   // A port that speaks TLS answers this as a mistake. The token waits until that is known.
   const probe = await request(address, '/healthz', signal, null)

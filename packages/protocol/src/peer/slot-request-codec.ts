@@ -7,17 +7,27 @@ import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import { decodeSlots, encodeSlots } from '../operator/slot-move.ts'
 import type { PeerFrame } from '../peer-frame.ts'
-import type { SlotAnswer, SlotPlace, SlotQuestion, ToldSlots } from '../slot-question.ts'
+import type { SlotAnswer, SlotPlace, SlotRequest, ToldSlots } from '../slot-request.ts'
 import { decodeValue, encodeValue } from '../value.ts'
 
 type Frame<Type extends PeerFrame['type']> = Extract<PeerFrame, { type: Type }>
 
-const questions = ['sizes', 'freeze', 'thaw', 'purge', 'versions', 'entries', 'pick', 'fence', 'own'] as const
+const requestTypes = [
+  'sizes',
+  'freeze',
+  'thaw',
+  'purge',
+  'versions',
+  'entries',
+  'pick',
+  'fence',
+  'own',
+] as const
 const answers = ['refused', 'sizes', 'holds', 'versions', 'entries', 'picked', 'told'] as const
 const codes = ['NOT_LEADER', 'NOT_HERE', 'OVERLOADED'] as const
 
-export function encodeSlotRequest({ requestId, group, question }: Frame<'slotRequest'>): Uint8Array {
-  return packFrame(peerFrameTypes.slotRequest, [requestId, group, question.type, questionFields(question)])
+export function encodeSlotRequest({ requestId, group, request }: Frame<'slotRequest'>): Uint8Array {
+  return packFrame(peerFrameTypes.slotRequest, [requestId, group, request.type, requestFields(request)])
 }
 
 export function decodeSlotRequest(bytes: Uint8Array): Frame<'slotRequest'> {
@@ -28,7 +38,7 @@ export function decodeSlotRequest(bytes: Uint8Array): Frame<'slotRequest'> {
     type: 'slotRequest',
     requestId,
     group,
-    question: readQuestion(fields.word(questions), fields.array()),
+    request: readRequest(fields.word(requestTypes), fields.array()),
   }
 }
 
@@ -42,27 +52,27 @@ export function decodeSlotAnswer(bytes: Uint8Array): Frame<'slotAnswer'> {
   return { type: 'slotAnswer', requestId, answer: readAnswer(fields.word(answers), fields.array()) }
 }
 
-function questionFields(question: SlotQuestion): Plain[] {
-  const { move } = question
-  switch (question.type) {
+function requestFields(request: SlotRequest): Plain[] {
+  const { move } = request
+  switch (request.type) {
     case 'versions':
     case 'entries':
-      return [move, question.isFrozen, encodeSlots(question.slots), question.after, question.limit]
+      return [move, request.isFrozen, encodeSlots(request.slots), request.after, request.limit]
     case 'pick':
-      return [move, question.isFrozen, question.places.map(placeFields)]
+      return [move, request.isFrozen, request.places.map(placeFields)]
     case 'sizes':
     case 'freeze':
     case 'thaw':
     case 'purge':
-      return [move, encodeSlots(question.slots)]
+      return [move, encodeSlots(request.slots)]
     case 'fence':
-      return [move, question.doubt]
+      return [move, request.doubt]
     case 'own':
-      return [move, encodeSlots(question.slots), question.isAll]
+      return [move, encodeSlots(request.slots), request.isAll]
   }
 }
 
-function readQuestion(type: SlotQuestion['type'], array: readonly unknown[]): SlotQuestion {
+function readRequest(type: SlotRequest['type'], array: readonly unknown[]): SlotRequest {
   if (type === 'versions' || type === 'entries') {
     const fields = new FieldReader(array, 5)
     const move = fields.positive()

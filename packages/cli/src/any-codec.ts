@@ -28,11 +28,11 @@ export const anyCodec: Codec = {
 const DEPTH_MAX = 500
 
 /** Each part takes a byte at least. A value with more parts has references to itself, which an extension of MessagePack allows. */
-function isPrintable(value: unknown, partsMax: number): boolean {
-  let parts = 0
+function isPrintable(value: unknown, elementsMax: number): boolean {
+  let elementCount = 0
   const fits = (part: unknown, depth: number): boolean => {
-    parts += 1
-    if (parts > partsMax || depth > DEPTH_MAX) return false
+    elementCount += 1
+    if (elementCount > elementsMax || depth > DEPTH_MAX) return false
     if (typeof part !== 'object' || part === null || ArrayBuffer.isView(part)) return true
     return Object.values(part).every((inner) => fits(inner, depth + 1))
   }

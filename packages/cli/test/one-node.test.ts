@@ -16,7 +16,7 @@ import { judge } from '../src/one-node/judge.ts'
 import type { HttpPort } from '../src/serve/http-port.ts'
 import { openOperatorHttp } from '../src/serve/operator-http.ts'
 import { nodeStatus, openTerminal, shardMap, shardStatus } from './fake-cache.ts'
-import { operatorParts, quietNode } from './operator-parts.ts'
+import { operatorDeps, quietNode } from './operator-deps.ts'
 
 async function health(...args: string[]): Promise<Health & { code: number }> {
   const terminal = openTerminal()
@@ -34,7 +34,7 @@ describe('the port for operators', () => {
   beforeEach(async () => {
     checks = [{ name: 'running', ok: true, detail: 'running' }]
     const halted = new Promise<Error>((resolve) => (halt = resolve))
-    http = await openOperatorHttp(operatorParts({ node: { ...quietNode, readiness: () => checks, halted } }))
+    http = await openOperatorHttp(operatorDeps({ node: { ...quietNode, readiness: () => checks, halted } }))
   })
   afterEach(() => http.close())
 

@@ -8,8 +8,8 @@ import { afterEach, describe, expect, test, vi } from 'vitest'
 import { metricDescriptions } from '../src/serve/metrics.ts'
 import { parseHostNames } from '../src/serve/host-guard.ts'
 import type { HttpPort } from '../src/serve/http-port.ts'
-import { openOperatorHttp, type OperatorParts } from '../src/serve/operator-http.ts'
-import { operatorParts, quietNode } from './operator-parts.ts'
+import { openOperatorHttp, type OperatorHttpDeps } from '../src/serve/operator-http.ts'
+import { operatorDeps, quietNode } from './operator-deps.ts'
 
 const measures: NodeMeasures = {
   certificates: [{ between: 'nodes', daysLeft: 9, authorityDaysLeft: 99, objections: [] }],
@@ -102,14 +102,14 @@ let halt: (error: Error) => void = () => undefined
 const refusals: NodeEvent[] = []
 
 async function open(
-  web: Partial<Pick<OperatorParts, 'address' | 'allowHosts' | 'allowOrigins'>> = {},
+  web: Partial<Pick<OperatorHttpDeps, 'address' | 'allowHosts' | 'allowOrigins'>> = {},
 ): Promise<void> {
   refusals.length = 0
   callCount = 0
   told = measures
   checks = [{ name: 'running', ok: true, detail: 'running' }]
   http = await openOperatorHttp(
-    operatorParts({
+    operatorDeps({
       node: {
         ...quietNode,
         readiness: () => checks,
@@ -208,7 +208,7 @@ describe('/healthz and /readyz', () => {
 
   test('a port that is in use is the error of the network', async () => {
     await open()
-    const again = openOperatorHttp(operatorParts({ address: http.address, name: 'n2' }))
+    const again = openOperatorHttp(operatorDeps({ address: http.address, name: 'n2' }))
     await expect(again).rejects.toMatchObject({ code: 'EADDRINUSE' })
   })
 })

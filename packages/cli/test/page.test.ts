@@ -6,7 +6,7 @@ import { openDevPage } from '../src/dev/page-port.ts'
 import type { HttpPort } from '../src/serve/http-port.ts'
 import { openOperatorHttp } from '../src/serve/operator-http.ts'
 import { answered, FakeCache, nodeStatus, shardMap, shardStatus, unanswered } from './fake-cache.ts'
-import { operatorParts, quietNode } from './operator-parts.ts'
+import { operatorDeps, quietNode } from './operator-deps.ts'
 
 let port: HttpPort
 let cache: FakeCache
@@ -36,7 +36,7 @@ const look = async (init: RequestInit = {}) =>
 describe('at a node', () => {
   beforeEach(async () => {
     port = await openOperatorHttp(
-      operatorParts({
+      operatorDeps({
         node: { ...quietNode, admits: (token) => token?.startsWith('good') === true },
         connect: async (token) => {
           tokens.push(token)

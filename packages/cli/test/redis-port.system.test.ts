@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers'
 import { connect as dialSecure } from 'node:tls'
 import { afterEach, expect, test, vi } from 'vitest'
 import { claimPeriod } from '../src/lock/claim-period.ts'
-import { openRedisPort, type RedisPortParts } from '../src/serve/redis-port.ts'
+import { openRedisPort, type RedisPortDeps } from '../src/serve/redis-port.ts'
 import { freePort } from './shell.ts'
 
 const ends: (() => unknown)[] = []
@@ -26,7 +26,7 @@ interface Opened {
 
 async function open(
   options: Partial<NodeOptions>,
-  flags: RedisPortParts['flags'],
+  flags: RedisPortDeps['flags'],
   addressOf: (node: QuorateNode) => string = ({ clientAddress }) => clientAddress,
 ): Promise<Opened> {
   const root = mkdtempSync(path.join(tmpdir(), 'quorate-redis-port-'))

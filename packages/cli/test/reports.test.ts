@@ -5,14 +5,14 @@ import type { ClientReport, HotReport } from '@quorate/node'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { waitingMax } from '../src/serve/hot-reports.ts'
 import type { HttpPort } from '../src/serve/http-port.ts'
-import { openOperatorHttp, type OperatorParts } from '../src/serve/operator-http.ts'
+import { openOperatorHttp, type OperatorHttpDeps } from '../src/serve/operator-http.ts'
 import { RecentEvents } from '../src/serve/recent-events.ts'
 import { answered, nodeStatus, openTerminal, unanswered } from './fake-cache.ts'
-import { operatorParts, quietNode } from './operator-parts.ts'
+import { operatorDeps, quietNode } from './operator-deps.ts'
 
 let http: HttpPort
 let clients: readonly ClientReport[] = []
-let redisClients: ReturnType<OperatorParts['redisClients']> = []
+let redisClients: ReturnType<OperatorHttpDeps['redisClients']> = []
 let hotKeys = quietNode.hotKeys
 let time = Date.parse('2026-12-22T12:00:00Z')
 let events: RecentEvents
@@ -22,7 +22,7 @@ let rights: Readonly<Record<string, readonly string[]>> | null = null
 async function open(): Promise<void> {
   events = new RecentEvents('n1', () => time)
   rights = null
-  const node: OperatorParts['node'] = {
+  const node: OperatorHttpDeps['node'] = {
     ...quietNode,
     admits: (token = '', right) =>
       rights === null ||
@@ -31,7 +31,7 @@ async function open(): Promise<void> {
     hotKeys: (durationMs) => hotKeys(durationMs),
     tokenName: (secret) => (secret === 'secret' ? 'web' : null),
   }
-  http = await openOperatorHttp(operatorParts({ node, events, redisClients: () => redisClients }))
+  http = await openOperatorHttp(operatorDeps({ node, events, redisClients: () => redisClients }))
 }
 
 afterEach(async () => http.close())

@@ -14,7 +14,7 @@ import type { StreamListener, StreamWish } from '../src/link/watch-link.ts'
 import { Events } from '../src/observe/events.ts'
 import { Topology } from '../src/route/topology.ts'
 import type { PageWish } from '../src/scan/page-call.ts'
-import { Watches, type WatchesParts } from '../src/watch/watches.ts'
+import { Watches, type WatchRegistryDeps } from '../src/watch/watches.ts'
 
 const key = new TextEncoder().encode('k')
 const slot = slotOf(key)
@@ -72,7 +72,7 @@ class Scene {
       topology: this.#topology,
       events: this.#events,
       operations: { page: async (wish: PageWish) => this.#page(wish) },
-    } as unknown as WatchesParts)
+    } as unknown as WatchRegistryDeps)
     this.watch = watches.open(target, options, () => 'value') as Watch
     this.watch.ready.then(
       () => (this.isReady = true),

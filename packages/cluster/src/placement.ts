@@ -8,8 +8,8 @@ export const score = (left: number, right: number): number => mixed(leftPart(lef
 export const leftPart = (left: number): number => Math.imul(left + 0x9e3779b9, 0x85ebca6b)
 export const rightPart = (right: number): number => Math.imul(right + 0x7f4a7c15, 0xc2b2ae35)
 
-export function mixed(parts: number): number {
-  let hash = parts
+export function mixed(combined: number): number {
+  let hash = combined
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35)
   return (hash ^ (hash >>> 16)) >>> 0

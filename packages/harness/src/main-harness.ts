@@ -37,9 +37,9 @@ program
   .command('list')
   .description('list named runs, workloads, nemeses and systems')
   .action(() => {
-    for (const [title, parts] of Object.entries({ runs, workloads, nemeses, systems: stores })) {
+    for (const [title, items] of Object.entries({ runs, workloads, nemeses, systems: stores })) {
       printLine(`${title}:`)
-      for (const { name, about } of parts) printLine(`  ${name.padEnd(14)} ${about}`)
+      for (const { name, about } of items) printLine(`  ${name.padEnd(14)} ${about}`)
     }
   })
 

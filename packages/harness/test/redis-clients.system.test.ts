@@ -106,7 +106,7 @@ describe('the Redis driver of Bentocache', () => {
     tap: () => undefined,
     each: { teardown: (run: () => Promise<void>) => vitest.afterEach(run) },
   }
-  type Run = (parts: {
+  type Run = (deps: {
     readonly assert: typeof assert
     readonly cleanup: (end: () => Promise<void>) => void
   }) => Promise<void>

@@ -16,7 +16,7 @@ const checkout = process.env['QUORATE_CHECKOUT'] ?? path.resolve(import.meta.dir
 const modules = path.join(checkout, 'node_modules')
 const released = path.join(import.meta.dirname, 'released')
 /** Files that are no programs of their own: modules that the others import, and the cluster that they use. */
-const parts = new Set(['shape.mjs', 'quorate.mjs', 'ports.mjs', 'cluster.mjs'])
+const supportFiles = new Set(['shape.mjs', 'quorate.mjs', 'ports.mjs', 'cluster.mjs'])
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-released-'))
 const project = path.join(directory, 'project')
@@ -38,7 +38,7 @@ const environment = {
 const releases = readdirSync(released, { withFileTypes: true }).filter((entry) => entry.isDirectory())
 describe.each(releases.map(({ name }) => name))('%s', (release) => {
   const folder = path.join(project, release)
-  const programs = readdirSync(folder).filter((name) => name.endsWith('.mjs') && !parts.has(name))
+  const programs = readdirSync(folder).filter((name) => name.endsWith('.mjs') && !supportFiles.has(name))
   let stop: () => Promise<void>
   let endpoints = ''
 

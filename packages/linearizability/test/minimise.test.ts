@@ -7,34 +7,37 @@ import { models } from '../src/index.ts'
 import { randomHistory } from '../src/proof/random-history.ts'
 import { bruteForce } from '../src/verdict/brute-force.ts'
 import { beginning, leaveOut } from '../src/verdict/minimise.ts'
-import { type Part, Parts } from '../src/verdict/parts.ts'
+import { type OperationRef, SubHistories } from '../src/verdict/sub-histories.ts'
 
 const names = models.map(({ name }) => name)
 
-function legalParts(name: string, seed: number): { parts: Parts; all: Part[] } | null {
+function legalSubHistories(
+  name: string,
+  seed: number,
+): { histories: SubHistories; all: OperationRef[] } | null {
   const model = models.find((known) => known.name === name)
   const made = model === undefined ? null : randomHistory(model, seed, 8)
   if (made === null) return null
   const [rows = new Int32Array()] = made.history.rowsByKey()
-  const parts = new Parts(subjectOf(made.history, rows))
-  const all = parts.all()
-  return bruteForce(parts.problem(all)) === 'ok' ? { parts, all } : null
+  const histories = new SubHistories(subjectOf(made.history, rows))
+  const all = histories.all()
+  return bruteForce(histories.problem(all)) === 'ok' ? { histories, all } : null
 }
 
 test.each(names)('what is left of a legal history of a %s is legal', (name) => {
   fc.assert(
     fc.property(fc.nat(), fc.nat(), fc.nat(255), fc.nat(255), (seed, end, chosen, loose) => {
-      const legal = legalParts(name, seed)
+      const legal = legalSubHistories(name, seed)
       if (legal === null) return
-      const { parts, all } = legal
+      const { histories, all } = legal
       const isIn = (bits: number, at: number) => ((bits >> at) & 1) === 1
       const looser = all.map((part, at) => {
-        const effect = parts.effect(part)
+        const effect = histories.effect(part)
         return effect !== null && effect.leadsTo >= 0 && isIn(loose, at) ? { ...part, loose: true } : part
       })
-      const begun = beginning(parts, looser, end % (2 * all.length))
-      const left = leaveOut(parts, begun, new Set(begun.filter((_, at) => isIn(chosen, at))))
-      expect(bruteForce(parts.problem(left))).toBe('ok')
+      const begun = beginning(histories, looser, end % (2 * all.length))
+      const left = leaveOut(histories, begun, new Set(begun.filter((_, at) => isIn(chosen, at))))
+      expect(bruteForce(histories.problem(left))).toBe('ok')
     }),
     { numRuns: runsOf(4_000) },
   )

@@ -30,7 +30,7 @@ import { HotWatch } from './report/hot/hot-watch.ts'
 import type { NodeEvent } from './event.ts'
 import type { NodeOptions, QuorateNode } from './node.ts'
 import type { MemorySizes } from './group/memory-sizes.ts'
-import { NodeParts } from './life/node-parts.ts'
+import { NodeDeps } from './life/node-deps.ts'
 import { OwnAddresses } from './life/own-address.ts'
 import { memoryShortage, ownMemorySizes } from './life/own-memory.ts'
 import { BrokerClient } from './pubsub/broker-client.ts'
@@ -65,7 +65,7 @@ class Node implements QuorateNode {
   /** Size of the cluster that this node may form. */
   readonly #size: Pick<Founding, 'shards' | 'bytesMax'>
   #resolveHalted: (error: Error) => void = () => {}
-  #parts: NodeParts | null = null
+  #deps: NodeDeps | null = null
   #clients: ClientAcceptor | null = null
   #hot: HotWatch | null = null
   #certificates: CertificateWatch | null = null
@@ -93,8 +93,8 @@ class Node implements QuorateNode {
     const { tokens, allowAdmin = false } = options
     this.#access = new Access(
       { isRequired: tokens !== undefined, adminToken: tokens?.admin ?? null, allowAdmin },
-      () => this.#parts?.plan.record ?? noPlan,
-      () => this.#parts?.plan.isFromDisk !== true,
+      () => this.#deps?.plan.record ?? noPlan,
+      () => this.#deps?.plan.isFromDisk !== true,
     )
     this.#tokenUses = new TokenUses(() => options.runtime.clock.monotonicMs())
     const { maxBytes = 0, shards = defaultShards(maxBytes) } = options
@@ -121,8 +121,8 @@ class Node implements QuorateNode {
     this.#turn = new Turn(this.#runtime.timers, this.#halt)
     this.#ticker = new Ticker({
       runtime: this.#runtime,
-      late: () => this.#parts?.late(),
-      tick: (now) => this.#parts?.tick(now),
+      late: () => this.#deps?.late(),
+      tick: (now) => this.#deps?.tick(now),
       failed: this.#halt,
     })
     this.halted = new Promise((resolve) => {
@@ -158,16 +158,16 @@ class Node implements QuorateNode {
 
   async leave(patienceMs: number): Promise<void> {
     await this.#starting?.catch(() => {})
-    const parts = this.#parts
-    if (parts === null || !this.#goesOn()) return
+    const deps = this.#deps
+    if (deps === null || !this.#goesOn()) return
     this.#isLeaving = true
-    parts.fitness.leave()
-    await handOver(parts.replicas.all(), this.#runtime)
-    await this.#stayForCopies(parts, patienceMs)
+    deps.fitness.leave()
+    await handOver(deps.replicas.all(), this.#runtime)
+    await this.#stayForCopies(deps, patienceMs)
   }
 
   /** Waits until copies have come that take the place of this node's own (docs/internals/shards.md, "Rolling replacement"). */
-  async #stayForCopies({ copies, now, timers }: NodeParts, patienceMs: number): Promise<void> {
+  async #stayForCopies({ copies, now, timers }: NodeDeps, patienceMs: number): Promise<void> {
     const awaited = (): readonly number[] => (this.#goesOn() ? copies.awaited() : [])
     const deadline = now() + patienceMs
     let hasTold = false
@@ -192,9 +192,9 @@ class Node implements QuorateNode {
   async #stop(): Promise<void> {
     // A node that is half open cannot be closed. The caller of `start` hears how the start went.
     await this.#starting?.catch(() => {})
-    if (this.#phase === 'running' && this.#parts !== null) {
-      this.#parts.fitness.leave()
-      await handOver(this.#parts.replicas.all(), this.#runtime)
+    if (this.#phase === 'running' && this.#deps !== null) {
+      this.#deps.fitness.leave()
+      await handOver(this.#deps.replicas.all(), this.#runtime)
     }
     if (this.#phase !== 'running') return this.#closing
     this.#clients?.maps.flush()
@@ -203,10 +203,10 @@ class Node implements QuorateNode {
   }
 
   status(): NodeStatus {
-    const parts = this.#running()
+    const deps = this.#running()
     const state =
-      this.#phase === 'halted' ? 'halted' : parts.storage.identity.clusterId === null ? 'blank' : 'serving'
-    return nodeStatus(parts, {
+      this.#phase === 'halted' ? 'halted' : deps.storage.identity.clusterId === null ? 'blank' : 'serving'
+    return nodeStatus(deps, {
       state,
       name: this.#options.name,
       clientAddress: this.clientAddress,
@@ -217,11 +217,11 @@ class Node implements QuorateNode {
   }
 
   slotOwner(group: number, slot: number): SlotOwner | null {
-    return this.#parts?.replicas.get(group)?.shard?.state.slotOwner(slot) ?? null
+    return this.#deps?.replicas.get(group)?.shard?.state.slotOwner(slot) ?? null
   }
 
   slotMoves(): readonly SlotMove[] {
-    return this.#parts?.slotMoves.moves ?? []
+    return this.#deps?.slotMoves.moves ?? []
   }
 
   admits(token: string | undefined, right?: Right): boolean {
@@ -239,7 +239,7 @@ class Node implements QuorateNode {
   }
 
   openShare(address: string, resume: () => void): CommandShare | null {
-    return this.#parts?.shares.openRedis(address, resume, (token) => this.tokenName(token)) ?? null
+    return this.#deps?.shares.openRedis(address, resume, (token) => this.tokenName(token)) ?? null
   }
 
   tokenName(token: string): string | null {
@@ -257,9 +257,9 @@ class Node implements QuorateNode {
   }
 
   measures(): NodeMeasures | null {
-    if (this.#parts === null) return null
+    if (this.#deps === null) return null
     const certificates = this.#certificates?.report() ?? []
-    return { ...nodeMeasures(this.#parts, this.#clients), certificates }
+    return { ...nodeMeasures(this.#deps, this.#clients), certificates }
   }
 
   readiness(): ReadinessCheck[] {
@@ -268,7 +268,7 @@ class Node implements QuorateNode {
     const phase = isEnding ? 'stopping' : this.#phase
     const detail = running || phase !== 'running' ? phase : 'starting'
     const first = { name: 'running', ok: running, detail }
-    return this.#parts === null || !running ? [first] : [first, ...readinessOf(factsOf(this.#parts))]
+    return this.#deps === null || !running ? [first] : [first, ...readinessOf(factsOf(this.#deps))]
   }
 
   transferLeadership(group: number): boolean {
@@ -294,10 +294,10 @@ class Node implements QuorateNode {
   }
 
   async operate(operation: Operation): Promise<OperationAnswer> {
-    const parts = this.#running()
+    const deps = this.#running()
     if (this.#phase !== 'running') throw new Error('the node has stopped')
     // The object is the host's, and may hold what JSON cannot, or change later. As a text it means the same here as at any other node.
-    return parts.router.operateJson(JSON.stringify(operation))
+    return deps.router.operateJson(JSON.stringify(operation))
   }
 
   async record(group?: number): Promise<readonly string[]> {
@@ -309,9 +309,9 @@ class Node implements QuorateNode {
     return paths
   }
 
-  #running(): NodeParts {
-    if (this.#parts === null) throw new Error('the node is not started')
-    return this.#parts
+  #running(): NodeDeps {
+    if (this.#deps === null) throw new Error('the node is not started')
+    return this.#deps
   }
 
   async #open(): Promise<void> {
@@ -336,7 +336,7 @@ class Node implements QuorateNode {
     this.#assertRunning()
     const founding = readFounding(storage)
     this.#addresses.check(storage.identity.clusterId === null && founding === null, this.#event)
-    const parts = new NodeParts({
+    const deps = new NodeDeps({
       options: this.#options,
       settings: this.#settings,
       memorySizes: this.#memorySizes,
@@ -351,34 +351,34 @@ class Node implements QuorateNode {
       event: this.#event,
       halt: this.#halt,
     })
-    this.#parts = parts
+    this.#deps = deps
     this.#closers.push(async () => {
-      await parts.shardCopies.close()
-      await parts.scrubber.stop()
-      await parts.checkpointer.stop()
+      await deps.shardCopies.close()
+      await deps.scrubber.stop()
+      await deps.checkpointer.stop()
     })
-    parts.map.load()
-    parts.plan.load()
-    parts.copies.load()
-    parts.map.onChange(() => this.#clients?.maps.changed())
-    parts.plan.onChange(() => this.#clients?.checkAccess())
-    await this.#listen(parts)
+    deps.map.load()
+    deps.plan.load()
+    deps.copies.load()
+    deps.map.onChange(() => this.#clients?.maps.changed())
+    deps.plan.onChange(() => this.#clients?.checkAccess())
+    await this.#listen(deps)
     this.#assertRunning()
-    await parts.replicas.recover()
+    await deps.replicas.recover()
     this.#assertRunning()
     // Comes last, since a start that fails must say nothing, and must not count among the lives that peers may have met.
-    await parts.greeting.begin()
+    await deps.greeting.begin()
     this.#assertRunning()
-    const forming = parts.joining.begin()
+    const forming = deps.joining.begin()
     if (forming !== null) await forming
     this.#assertRunning()
     this.#ticker.start()
-    parts.scrubber.start()
+    deps.scrubber.start()
     const { certificates } = this.#options
     const watch = new CertificateWatch(certificates, this.clientAddress, runtime.timers, this.#event)
     this.#certificates = watch
     this.#closers.push(async () => watch.close())
-    const labels = new OwnLabels(parts, this.#options.labels ?? {})
+    const labels = new OwnLabels(deps, this.#options.labels ?? {})
     this.#closers.push(async () => labels.close())
   }
 
@@ -387,29 +387,29 @@ class Node implements QuorateNode {
     if (this.#phase !== 'running') throw this.#haltReason ?? new Error('the node has stopped')
   }
 
-  async #listen(parts: NodeParts): Promise<void> {
+  async #listen(deps: NodeDeps): Promise<void> {
     const { clients: own, peers } = this.#addresses
-    const hot = new HotWatch(parts)
+    const hot = new HotWatch(deps)
     this.#hot = hot
     const clients = new ClientAcceptor({
       turn: this.#turn,
-      service: clientService(parts, {
+      service: clientService(deps, {
         status: () => this.status(),
-        tokenUses: () => clients.tokenReport(parts.plan.record.plan.tokens),
+        tokenUses: () => clients.tokenReport(deps.plan.record.plan.tokens),
       }),
       tokenUses: this.#tokenUses,
-      nearClients: parts.nearClients,
-      watches: parts.watches,
-      shares: parts.shares,
-      overloads: parts.overloads,
+      nearClients: deps.nearClients,
+      watches: deps.watches,
+      shares: deps.shares,
+      overloads: deps.overloads,
       hot,
       timers: this.#runtime.timers,
       admin: this.#options.allowTestAdmin === true ? (request) => this.#requestChange(request) : null,
       access: this.#access,
-      audit: new Audit(parts.now, this.#event),
+      audit: new Audit(deps.now, this.#event),
     })
     this.#clients = clients
-    peers.bound(this.#opened(await this.#peerNetwork.listen(peers.listens, parts.pairs.acceptor.accept)))
+    peers.bound(this.#opened(await this.#peerNetwork.listen(peers.listens, deps.pairs.acceptor.accept)))
     own.bound(this.#opened(await this.#runtime.network.listen(own.listens, clients.accept)))
   }
 
@@ -421,13 +421,13 @@ class Node implements QuorateNode {
 
   /** Returns this node as the map has it; null if it is not in the map. */
   #known(): MapNode | null {
-    return this.#parts?.map.node(this.#parts.self) ?? null
+    return this.#deps?.map.node(this.#deps.self) ?? null
   }
 
   #synced(ticket: number): void {
     if (this.#phase !== 'running') return
-    this.#parts?.journal.synced(ticket)
-    this.#parts?.replicas.synced(ticket)
+    this.#deps?.journal.synced(ticket)
+    this.#deps?.replicas.synced(ticket)
   }
 
   readonly #event = (event: NodeEvent): void => {
@@ -435,7 +435,7 @@ class Node implements QuorateNode {
     if (log === undefined) return
     // People know nodes by their names, and no peer by the identity of its directory.
     const { code, peer } = event
-    const name = typeof peer === 'string' ? this.#parts?.map.node(peer)?.name : undefined
+    const name = typeof peer === 'string' ? this.#deps?.map.node(peer)?.name : undefined
     log(name === undefined ? event : { ...event, code, name })
   }
 
@@ -454,22 +454,22 @@ class Node implements QuorateNode {
   /** Silences the node at once, then closes what is open, in the reverse order of opening. */
   #closeAll(reason: Error): Promise<void> {
     this.#ticker.stop()
-    this.#parts?.joining.close()
+    this.#deps?.joining.close()
     this.#hot?.close()
     this.#clients?.close()
-    this.#parts?.router.close()
-    this.#parts?.slotMover.close()
-    this.#parts?.broker.close()
-    this.#parts?.shares.stop()
-    this.#parts?.pairs.close()
-    this.#parts?.replicas.close()
+    this.#deps?.router.close()
+    this.#deps?.slotMover.close()
+    this.#deps?.broker.close()
+    this.#deps?.shares.stop()
+    this.#deps?.pairs.close()
+    this.#deps?.replicas.close()
     this.#turn.stop()
-    this.#parts?.journal.end(reason)
-    this.#closing = this.#closing.then(() => this.#closeParts())
+    this.#deps?.journal.end(reason)
+    this.#closing = this.#closing.then(() => this.#runClosers())
     return this.#closing
   }
 
-  async #closeParts(): Promise<void> {
+  async #runClosers(): Promise<void> {
     for (let close = this.#closers.pop(); close !== undefined; close = this.#closers.pop())
       try {
         await close()

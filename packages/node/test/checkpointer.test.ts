@@ -1,7 +1,7 @@
 // The checkpointer alone: what it leaves out, and what waits for it.
 import { VirtualTime } from '@quorate/runtime'
 import { describe, expect, it } from 'vitest'
-import { Checkpointer, type CheckpointerParts } from '../src/checkpoint/checkpointer.ts'
+import { Checkpointer, type CheckpointerDeps } from '../src/checkpoint/checkpointer.ts'
 import { Journal } from '../src/journal.ts'
 import type { Turn } from '../src/turn.ts'
 import type { WriteAheadLog } from '@quorate/storage'
@@ -81,7 +81,7 @@ function fake(): Fake {
     },
   }
   const log = { stats: { bytesWritten: 0 }, syncedPosition: 0, compactionWanted: () => wanted }
-  const parts: unknown = {
+  const deps: unknown = {
     storage: { store, log, sizes: { checkpointLogBytesMax: Infinity } },
     timers,
     settings: { checkpointMsMin: 100, checkpointMsMax: 10_000, checkpointLogBytes: 1_000 },
@@ -99,7 +99,7 @@ function fake(): Fake {
   }
   return {
     time,
-    checkpointer: new Checkpointer(parts as CheckpointerParts),
+    checkpointer: new Checkpointer(deps as CheckpointerDeps),
     written,
     replica,
     log: synced,

@@ -1,7 +1,7 @@
 // What the node's service shows to clients.
 import { expect, test } from 'vitest'
 import { clientService } from '../src/client-service.ts'
-import type { NodeParts } from '../src/life/node-parts.ts'
+import type { NodeDeps } from '../src/life/node-deps.ts'
 import type { NodeStatus } from '../src/status.ts'
 
 test('only an admin learns the token of a program that has delayed others', () => {
@@ -9,7 +9,7 @@ test('only an admin learns the token of a program that has delayed others', () =
     shards: [],
     near: { delays: [{ address: 'web:1', token: 'billing' }] },
   } as unknown as NodeStatus
-  const service = clientService({} as NodeParts, { status: () => status, tokenUses: () => undefined })
+  const service = clientService({} as NodeDeps, { status: () => status, tokenUses: () => undefined })
   const delays = (isAdmin: boolean): unknown =>
     (JSON.parse(service.statusJson(isAdmin)) as NodeStatus).near?.delays
   expect(delays(true)).toEqual([{ address: 'web:1', token: 'billing' }])
@@ -18,7 +18,7 @@ test('only an admin learns the token of a program that has delayed others', () =
 
 test('only an admin learns the token of a program that was held back', () => {
   const status = { shards: [], heldClients: [{ address: 'web:1', token: 'batch' }] } as unknown as NodeStatus
-  const service = clientService({} as NodeParts, { status: () => status, tokenUses: () => undefined })
+  const service = clientService({} as NodeDeps, { status: () => status, tokenUses: () => undefined })
   expect(service.statusJson(true)).toContain('batch')
   expect(JSON.parse(service.statusJson(false))).toMatchObject({
     heldClients: [{ address: 'web:1', token: null }],

@@ -2,7 +2,7 @@
 import { MetaState } from '@quorate/cluster'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { type ControllerParts, MetaController } from '../src/members/controller.ts'
+import { type ControllerDeps, MetaController } from '../src/members/controller.ts'
 import type { QueuedSection } from '../src/group/proposals.ts'
 import type { Replica } from '../src/group/replica.ts'
 import { Turn } from '../src/turn.ts'
@@ -28,8 +28,8 @@ it('what is refused is proposed again at the next tick, and not in the same mome
   const founding = { nodes: [], shards: 1, replicas: 3, bytesMax: 0 }
   const placement = { tick: () => {} }
   const holder = { offer: () => {} }
-  const parts = { turn, joining: { founding }, placement, map: holder, plan: holder, slotMoves: holder }
-  const controller = new MetaController(parts as unknown as ControllerParts, replica as unknown as Replica)
+  const deps = { turn, joining: { founding }, placement, map: holder, plan: holder, slotMoves: holder }
+  const controller = new MetaController(deps as unknown as ControllerDeps, replica as unknown as Replica)
   for (let tick = 1; tick <= 3; tick += 1) {
     controller.tick()
     await time.run(50)

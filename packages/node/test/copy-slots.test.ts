@@ -1,7 +1,7 @@
 // What a copy puts into one entry of the log.
 import { encodeSection, slotOf, type StagedEntry } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { type CopyParts, copySlots } from '../src/moving/copy-slots.ts'
+import { type CopyDeps, copySlots } from '../src/moving/copy-slots.ts'
 
 const keyOf = (name: string): Uint8Array => new TextEncoder().encode(`{a}${name}`)
 
@@ -23,7 +23,7 @@ it.each([
     value,
   }))
   const staged = { entries: 0, absent: 0 }
-  const parts = {
+  const deps = {
     target: {
       state: { slotContent: () => ({ count: here.length, bytes }) },
       versions: async () => ({ entries: here, next: null }),
@@ -40,7 +40,7 @@ it.each([
       staged.absent += absent.length
       return true
     },
-  } as unknown as CopyParts
-  expect(await copySlots(parts, [slot])).toBe(true)
+  } as unknown as CopyDeps
+  expect(await copySlots(deps, [slot])).toBe(true)
   expect(staged).toEqual({ entries: there.length, absent: here.length })
 })

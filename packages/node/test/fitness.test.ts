@@ -16,7 +16,7 @@ function isFull(
   const someAreFull = Object.values(said).includes('full')
   const heard = { isFit: () => true, fitnessOf: (node: string) => said[Number(node)] ?? null, someAreFull }
   const storage = { log: { durations: { counts: [], sumMs: 0 } } } as unknown as FitnessParts['storage']
-  const parts: Partial<FitnessParts> = {
+  const deps: Partial<FitnessParts> = {
     now: () => 0,
     storage,
     map: { nodeOf: (_, voter) => `${voter}` },
@@ -24,7 +24,7 @@ function isFull(
   }
   const raft = { configuration: { voters, outgoing, learners: [], learnersNext: [] } }
   const leader = { group: 1, incarnation: 1, raft }
-  return new Fitness(parts as FitnessParts).quorumIsFull(leader as unknown as Replica)
+  return new Fitness(deps as FitnessParts).quorumIsFull(leader as unknown as Replica)
 }
 
 describe('rule 15: space keeps a quorum from taking more', () => {

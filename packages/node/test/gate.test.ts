@@ -1,7 +1,7 @@
 // The gate of a leader lets an answer leave only when no near cache contradicts it (rule 28).
 import { limits, slotOf } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
-import { NearRequests, type NearRequestsParts } from '../src/doors/native/near-requests.ts'
+import { NearRequests, type NearRequestsDeps } from '../src/doors/native/near-requests.ts'
 import type { ReadRequest, Requester } from '../src/requests.ts'
 import { bytesOf, GateWorld, Outcome, type TestNear } from './support/gate-world.ts'
 
@@ -229,8 +229,8 @@ describe('holders', () => {
     const shard = { leaderTime: 7, relaxedRead: (read: ReadRequest) => reads.push(read) }
     const service = { shard: () => shard, levelRefusal: () => 'MIXED_VERSIONS' }
     const near = world.near()
-    const parts = { service, nearClients: world.clients } as unknown as NearRequestsParts
-    const requests = new NearRequests(near.client.connection, parts)
+    const deps = { service, nearClients: world.clients } as unknown as NearRequestsDeps
+    const requests = new NearRequests(near.client.connection, deps)
     expect(requests.caller(true).remembers).toBe(false)
     const { grant } = world.read('k', Object.assign(near, { client: requests.client }))
     requests.receive({ type: 'renew', renewal: 1, reads: 0 })

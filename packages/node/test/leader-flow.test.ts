@@ -6,7 +6,7 @@ import { expect, it } from 'vitest'
 import type { Replica } from '../src/group/replica.ts'
 import { Idleness } from '../src/heartbeat/idleness.ts'
 import type { Hosted } from '../src/hosting/host-replica.ts'
-import { type BalancerParts, LeaderBalancer } from '../src/members/leader-balancer.ts'
+import { type BalancerDeps, LeaderBalancer } from '../src/members/leader-balancer.ts'
 
 const LOOK_MS = 500
 const TICK_MS = 50
@@ -44,7 +44,7 @@ class World {
     this.leaders = Array.from({ length: shards }, (_, shard) => first(shard))
     this.moves = this.leaders.map(() => 0)
     this.#busyMs = Array.from({ length: nodes }, () => 0)
-    this.#balancers = this.#busyMs.map((_, node) => new LeaderBalancer(this.#partsOf(node)))
+    this.#balancers = this.#busyMs.map((_, node) => new LeaderBalancer(this.#depsOf(node)))
   }
 
   counts(): number[] {
@@ -68,7 +68,7 @@ class World {
     }
   }
 
-  #partsOf(node: number): BalancerParts {
+  #depsOf(node: number): BalancerDeps {
     const { rule, shards } = this.#options
     const hosted = Array.from(
       { length: shards },

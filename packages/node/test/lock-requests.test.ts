@@ -2,7 +2,7 @@
 import type { ErrorCode, LockAnswer, LockRequest } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import type { Caller } from '../src/access/caller.ts'
-import { LockRequests, type LockRequestsParts } from '../src/doors/native/lock-requests.ts'
+import { LockRequests, type LockRequestsDeps } from '../src/doors/native/lock-requests.ts'
 import { RequestBudget } from '../src/doors/native/request-budget.ts'
 import { type KeeperTable, LockKeeper } from '../src/locks/lock-keeper.ts'
 import type { LockTable } from '../src/locks/lock-table.ts'
@@ -44,18 +44,18 @@ function openDoor(levelRefusal: ErrorCode | null = null): {
   const table: Pick<LockTable, 'handle'> = {
     handle: (request, reply) => (request.type === 'acquire' ? keeper.acquire(request, reply) : undefined),
   }
-  const parts = {
+  const deps = {
     service: { levelRefusal: () => levelRefusal, shard: () => ({ locks: { table } }) },
     turn: { at: (_: string, work: () => void) => work() },
     waiterBudget: new RequestBudget({ requests: 2, bytes: 100_000 }),
-  } as unknown as LockRequestsParts
+  } as unknown as LockRequestsDeps
   const answers: LockAnswer[] = []
   const budget = new RequestBudget({ requests: 9, bytes: 100_000 })
   const door = new LockRequests(
     { send: (frame) => void (frame.type === 'locks' && answers.push(...frame.answers)) },
     budget,
     new Refusals(new OverloadCounts()),
-    parts,
+    deps,
   )
   return { door, keeper, answers }
 }

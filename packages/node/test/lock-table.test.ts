@@ -2,7 +2,7 @@
 import type { LockOutcome } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
-import { LockTable, type LockTableParts } from '../src/locks/lock-table.ts'
+import { LockTable, type LockTableDeps } from '../src/locks/lock-table.ts'
 import type { LockReply } from '../src/locks/waiter.ts'
 import type { ReadRequest } from '../src/requests.ts'
 
@@ -13,7 +13,7 @@ function renewing() {
   const time = new VirtualTime()
   const owner = { state: 'owned', epoch: 1 }
   const reads: ReadRequest[] = []
-  const parts = {
+  const deps = {
     host: { timers: time.timers, turn: { at: () => {} }, now: () => time.nowMs },
     shard: {
       replica: { raft: { currentTerm: 1 }, state: { slotOwner: () => owner } },
@@ -22,7 +22,7 @@ function renewing() {
     names: new Set(),
     counts: { renewals: 0 },
   }
-  const table = new LockTable(parts as unknown as LockTableParts, 0)
+  const table = new LockTable(deps as unknown as LockTableDeps, 0)
   table.changed({ key: KEY, lock: { version: 7, claim: { id: '0'.repeat(32), ttl: 1_000, holder: '' } } })
   const outcomes: (LockOutcome | string)[] = []
   const hear = (outcome: LockOutcome | string): void => void outcomes.push(outcome)

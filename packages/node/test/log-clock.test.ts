@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { limits } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
-import { LeaderClock, type LeaderClockParts } from '../src/group/leader-clock.ts'
+import { LeaderClock, type LeaderClockDeps } from '../src/group/leader-clock.ts'
 import { AgreedClock } from '../src/heartbeat/agreed-clock.ts'
 import { HeardPeers } from '../src/heartbeat/heard-peers.ts'
 import { agreedTime, type AgreedTime, LogClock } from '../src/heartbeat/log-clock.ts'
@@ -23,7 +23,7 @@ it('the clock of a leader carries on what its nodes agreed on, and they are look
   const configuration = { voters: [1], outgoing: [], learners: [], learnersNext: [] }
   const clock = new LeaderClock({
     group: 1,
-    host: host as unknown as LeaderClockParts['host'],
+    host: host as unknown as LeaderClockDeps['host'],
     configuration: () => configuration,
   })
   clock.begin(0, 0)
@@ -69,7 +69,7 @@ it('groups on the same nodes share their clock, and a leader follows its members
     nodeOf: (_group, one) => nodes[one] ?? null,
   }
   let configuration = members([0, 1])
-  const host = { now: () => 100, map, heard } as unknown as LeaderClockParts['host']
+  const host = { now: () => 100, map, heard } as unknown as LeaderClockDeps['host']
   const clock = new LeaderClock({ group: 1, host, configuration: () => configuration })
   clock.begin(0, 100)
   expect(clock.read()).toBe(1_000)

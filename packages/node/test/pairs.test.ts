@@ -16,7 +16,7 @@ import { describe, expect, it } from 'vitest'
 import { HeardPeers } from '../src/heartbeat/heard-peers.ts'
 import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
 import { PairHeartbeats } from '../src/heartbeat/pair-heartbeats.ts'
-import { Pairs, type PairsParts } from '../src/links/pairs.ts'
+import { Pairs, type PeerTransportDeps } from '../src/links/pairs.ts'
 import { ReadRounds } from '../src/heartbeat/read-rounds.ts'
 import { Turn } from '../src/turn.ts'
 import { VirtualProcess } from './support/virtual-process.ts'
@@ -78,7 +78,7 @@ class Side {
     })
   }
 
-  #quiet(receiver: HeartbeatReceiver): PairsParts['quiet'] {
+  #quiet(receiver: HeartbeatReceiver): PeerTransportDeps['quiet'] {
     const isCalm = (): boolean => this.rests
     return {
       receiver,

@@ -10,7 +10,7 @@ import {
 import type { EntryChange } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
 import { anyAdmin } from '../src/access/access.ts'
-import { Broker, type BrokerParts } from '../src/pubsub/broker.ts'
+import { Broker, type BrokerDeps } from '../src/pubsub/broker.ts'
 import { BrokerClient } from '../src/pubsub/broker-client.ts'
 import { mayList, mayReceive, maySubscribe } from '../src/pubsub/channel-rights.ts'
 import { PostStream } from '../src/pubsub/post-stream.ts'
@@ -39,7 +39,7 @@ function world(level = 6): World {
   const work = new Set<() => void>()
   const sent: unknown[] = []
   let now = 0
-  const parts = {
+  const deps = {
     self: 'self',
     overloads: new OverloadCounts(),
     now: () => (now += 1),
@@ -52,7 +52,7 @@ function world(level = 6): World {
       linkedBoot: (_: string, needed: number) => (level >= needed ? 1 : null),
     },
   }
-  const broker = new Broker(parts as unknown as BrokerParts, 0)
+  const broker = new Broker(deps as unknown as BrokerDeps, 0)
   const turn = (): boolean => {
     const due = [...work]
     work.clear()

@@ -1,6 +1,6 @@
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { Reclaimer, type ReclaimerParts } from '../src/checkpoint/reclaimer.ts'
+import { Reclaimer, type SpaceReclaimerDeps } from '../src/checkpoint/reclaimer.ts'
 
 /** Shards whose files hold 100 bytes each, of which so many are entries that live. Each merge frees the rest. */
 function worldOf(lives: readonly number[]) {
@@ -24,7 +24,7 @@ function worldOf(lives: readonly number[]) {
     },
   }
   const replicas = { storedByShard: () => lives.map((bytes, at) => ({ group: at + 1, bytes })) }
-  return { world, reclaimer: new Reclaimer({ storage, replicas } as unknown as ReclaimerParts) }
+  return { world, reclaimer: new Reclaimer({ storage, replicas } as unknown as SpaceReclaimerDeps) }
 }
 
 it('merges the files of shards of which much was deleted, once', async () => {

@@ -15,10 +15,10 @@ import { createShardState } from '@quorate/state-machine'
 import { expect, test, vi } from 'vitest'
 import type { Caller } from '../src/access/caller.ts'
 import { Outbox } from '../src/doors/native/outbox.ts'
-import { WatchRequests, type WatchRequestsParts } from '../src/doors/native/watch-requests.ts'
+import { WatchRequests, type WatchRequestsDeps } from '../src/doors/native/watch-requests.ts'
 import type { ReadRequest, Requester } from '../src/requests.ts'
 import { Turn } from '../src/turn.ts'
-import { ShardWatch, type ShardWatchParts } from '../src/watch/shard-watch.ts'
+import { ShardWatch, type ShardWatchDeps } from '../src/watch/shard-watch.ts'
 import { WINDOW_MS, WINDOWS_BYTES, Watches } from '../src/watch/watches.ts'
 import { OverloadCounts } from '../src/overloads.ts'
 
@@ -80,17 +80,17 @@ class Leader {
       replica,
       gates: this.gates,
       watches: this.watches,
-    } as unknown as ShardWatchParts)
+    } as unknown as ShardWatchDeps)
     const shard = { watch: this.watch, read: ({ answers }: ReadRequest) => answers([]) }
     const service = { shard: () => shard, leaderHint: () => null, levelRefusal: () => null }
     const outbox = new Outbox(this.wire, { map: { epoch: 1 }, close: this.wire.close }, { now })
-    const parts = {
+    const deps = {
       service,
       audit: { tell: () => {} },
       watches: this.watches,
       overloads: this.overloads,
     }
-    this.requests = new WatchRequests(this.wire, outbox, parts as unknown as WatchRequestsParts)
+    this.requests = new WatchRequests(this.wire, outbox, deps as unknown as WatchRequestsDeps)
     this.append({ kind: 'found', group, epoch: 1, slots: new Uint8Array(limits.slots / 8).fill(255) })
     this.append({ kind: 'openSession', group, notAfter: never })
   }

@@ -1,34 +1,34 @@
 // Redis's patterns for keys and channels: `*`, `?`, `[abc]`, `[^a-z]`, and `\` in front of one of these.
 
 /** A byte, a set with a bit for each byte, or null for any bytes, also none. */
-type Part = number | Uint8Array | null
+type GlobToken = number | Uint8Array | null
 
 const SET_BYTES = 32
 const anyByte = new Uint8Array(SET_BYTES).fill(0xff)
 
 export class Glob {
-  readonly #parts: Part[] = []
+  readonly #tokens: GlobToken[] = []
   /** Bytes of the shortest text that matches. */
   readonly #shortest: number
 
   constructor(pattern: Uint8Array) {
-    const parts = this.#parts
+    const tokens = this.#tokens
     const found = Buffer.from(pattern)
       .toString('latin1')
       .matchAll(/\\([^])|\[(\^?)((?:\\[^]|[^\]\\])*)\]?|([^])/g)
     for (const [, literal, not, set, one] of found) {
-      if (set !== undefined) parts.push(setOf(set, not === '^'))
-      else if (one !== '*') parts.push(one === '?' ? anyByte : byteOf(literal ?? one))
+      if (set !== undefined) tokens.push(setOf(set, not === '^'))
+      else if (one !== '*') tokens.push(one === '?' ? anyByte : byteOf(literal ?? one))
       // Several stars are one.
-      else if (parts.at(-1) !== null) parts.push(null)
+      else if (tokens.at(-1) !== null) tokens.push(null)
     }
-    this.#shortest = parts.filter((part) => part !== null).length
+    this.#shortest = tokens.filter((token) => token !== null).length
   }
 
   /** The bytes with which every matching text begins. */
   get head(): Uint8Array {
-    const end = this.#parts.findIndex((part) => typeof part !== 'number')
-    return Uint8Array.from(this.#parts.slice(0, end === -1 ? undefined : end), Number)
+    const end = this.#tokens.findIndex((token) => typeof token !== 'number')
+    return Uint8Array.from(this.#tokens.slice(0, end === -1 ? undefined : end), Number)
   }
 
   /**
@@ -37,15 +37,15 @@ export class Glob {
    */
   matches(text: Uint8Array): boolean {
     if (text.length < this.#shortest) return false
-    const parts = this.#parts
+    const tokens = this.#tokens
     let [at, next, star, taken] = [0, 0, -1, 0]
     while (at < text.length) {
-      const part = parts[next]
-      if (part === null) {
+      const token = tokens[next]
+      if (token === null) {
         star = next
         taken = at
         next += 1
-      } else if (part !== undefined && fits(part, text[at] ?? 0)) {
+      } else if (token !== undefined && fits(token, text[at] ?? 0)) {
         at += 1
         next += 1
       } else if (star === -1) return false
@@ -55,12 +55,12 @@ export class Glob {
         next = star + 1
       }
     }
-    return next === parts.length || (parts[next] === null && next + 1 === parts.length)
+    return next === tokens.length || (tokens[next] === null && next + 1 === tokens.length)
   }
 }
 
-const fits = (part: number | Uint8Array, byte: number): boolean =>
-  typeof part === 'number' ? part === byte : ((part[byte >> 3] ?? 0) & (1 << (byte & 7))) !== 0
+const fits = (token: number | Uint8Array, byte: number): boolean =>
+  typeof token === 'number' ? token === byte : ((token[byte >> 3] ?? 0) & (1 << (byte & 7))) !== 0
 
 const byteOf = (character = ''): number => character.charCodeAt(0)
 

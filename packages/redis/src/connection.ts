@@ -4,7 +4,7 @@ import { type CommandShare, limits, type OpenShare, redisCommandCost } from '@qu
 import { requestOf } from './carry-out.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
 import { type ClientState, newClient } from './context.ts'
-import { Dispatcher, type DispatcherOwner, type DispatcherParts } from './dispatcher.ts'
+import { Dispatcher, type DispatcherOwner, type DispatcherDeps } from './dispatcher.ts'
 import { FIRST_COMMAND_MS } from './front.ts'
 import type { ListedClient } from './node-facts.ts'
 import { Job, Pipeline, type PipelineOwner } from './pipeline.ts'
@@ -18,9 +18,9 @@ import {
 import { encodeReply, Failure, OK, type Reply } from './protocol/reply.ts'
 import { WEB_ANSWER } from './protocol/web-request.ts'
 import { ReplyWriter } from './reply-writer.ts'
-import { Subscriber, type SubscriberParts } from './subscriber.ts'
+import { Subscriber, type SubscriberDeps } from './subscriber.ts'
 
-export interface ConnectionParts extends DispatcherParts, SubscriberParts {
+export interface ConnectionDeps extends DispatcherDeps, SubscriberDeps {
   readonly openShare: OpenShare
   /** Calls `run` after so many ms. */
   readonly after: (ms: number, run: () => void) => void
@@ -58,7 +58,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   readonly client: ClientState
   readonly subscriber: Subscriber
   readonly #socket: Socket
-  readonly #parts: ConnectionParts
+  readonly #deps: ConnectionDeps
   readonly #reader = new CommandReader()
   readonly #pipeline = new Pipeline(this)
   readonly #dispatcher: Dispatcher
@@ -82,14 +82,14 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   #isClosing = false
   #hasQuit = false
 
-  constructor(socket: Socket, id: number, parts: ConnectionParts) {
+  constructor(socket: Socket, id: number, deps: ConnectionDeps) {
     this.#socket = socket
-    this.#parts = parts
+    this.#deps = deps
     const address = `${socket.remoteAddress}:${socket.remotePort}`
-    this.client = newClient(id, address, parts.now(), () => void socket.destroy())
+    this.client = newClient(id, address, deps.now(), () => void socket.destroy())
     this.#replies = new ReplyWriter(socket, () => this.proceed())
-    this.subscriber = new Subscriber(socket, this.client, parts, () => this.#replies.flush())
-    this.#dispatcher = new Dispatcher(parts, this)
+    this.subscriber = new Subscriber(socket, this.client, deps, () => this.#replies.flush())
+    this.#dispatcher = new Dispatcher(deps, this)
     socket.setNoDelay(true)
     const silence = setTimeout(() => {
       if (!this.#dispatcher.hasEntered) socket.destroy()
@@ -210,7 +210,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   /** Counts the job in the connection's share. Returns false if it has to wait for the share. */
   #takeShare(job: Job): boolean {
     if (this.#share === null) {
-      this.#share = this.#parts.openShare(this.client.address, this.#resume)
+      this.#share = this.#deps.openShare(this.client.address, this.#resume)
       if (this.#share === null) return true
       this.#share.useToken(this.token)
     }
@@ -253,7 +253,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     this.client.hasOpenWrite = false
     this.#pauses += 1
     this.#pipeline.isPaused = true
-    this.#parts.after(limits.clockSkewMs, () => {
+    this.#deps.after(limits.clockSkewMs, () => {
       this.#pauses -= 1
       this.#pipeline.isPaused = this.#pauses > 0
       this.proceed()
@@ -281,7 +281,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       return encodeReply(reply, this.client.version)
     } catch (error) {
       // Without this answer the client would take the next one for it.
-      this.#parts.failed(error)
+      this.#deps.failed(error)
       this.#socket.destroy()
       return Buffer.alloc(1)
     }

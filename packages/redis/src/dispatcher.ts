@@ -13,7 +13,7 @@ import type { Job } from './pipeline.ts'
 import { Failure, Missing, type Reply } from './protocol/reply.ts'
 import type { Subscriber } from './subscriber.ts'
 
-export interface DispatcherParts extends Pick<Context, 'turns' | 'cursors' | 'now'> {
+export interface DispatcherDeps extends Pick<Context, 'turns' | 'cursors' | 'now'> {
   readonly caches: Caches
   readonly layoutOf: (cache: Cache) => Layout
   readonly plainLayoutOf: (cache: Cache) => Layout
@@ -49,13 +49,13 @@ const NOTHING = Buffer.alloc(0)
 /** Bytes that are shown of the name of a command that is not there. */
 const SHOWN_BYTES = 64
 /** Other arguments than the name of a part may be secrets. */
-const HAS_PARTS =
+const HAS_SUBCOMMANDS =
   /^(?:client|cluster|command|config|function|memory|object|pubsub|script|sentinel|xgroup|xinfo)$/
 
 /** Returns the name in a form that is fit for a log, whatever was sent. */
 function missingName([name = NOTHING, part = NOTHING]: readonly Buffer[]): string {
   const command = shown(name)
-  return HAS_PARTS.test(command) ? `${command} ${shown(part)}` : command
+  return HAS_SUBCOMMANDS.test(command) ? `${command} ${shown(part)}` : command
 }
 
 const shown = (word: Buffer): string =>
@@ -65,7 +65,7 @@ const shown = (word: Buffer): string =>
     .replaceAll(/[^!-~]/g, '?')
 
 export class Dispatcher implements DirectOwner {
-  readonly #parts: DispatcherParts
+  readonly #deps: DispatcherDeps
   readonly #owner: DispatcherOwner
   #token: string | null = null
   #hasEntered = false
@@ -76,8 +76,8 @@ export class Dispatcher implements DirectOwner {
   /** Jobs that wait for the cache. While there are any, later jobs wait too, or they would overtake them. */
   #entering = 0
 
-  constructor(parts: DispatcherParts, owner: DispatcherOwner) {
-    this.#parts = parts
+  constructor(deps: DispatcherDeps, owner: DispatcherOwner) {
+    this.#deps = deps
     this.#owner = owner
   }
 
@@ -91,7 +91,7 @@ export class Dispatcher implements DirectOwner {
   }
 
   get isStranger(): boolean {
-    return this.#token === null && !this.#parts.admitsAnybody()
+    return this.#token === null && !this.#deps.admitsAnybody()
   }
 
   start(job: Job): void {
@@ -118,7 +118,7 @@ export class Dispatcher implements DirectOwner {
     const isPipelinedScript = job.key !== null && request.definition?.keys === 'counted'
     const earlierAnswered = (): Promise<void> => this.#owner.earlierAnswered(job)
     const end = (reply: Reply): void => {
-      if (reply instanceof Missing) this.#parts.missing(missingName(request.words))
+      if (reply instanceof Missing) this.#deps.missing(missingName(request.words))
       this.finish(job, reply)
       this.proceed()
     }
@@ -138,13 +138,13 @@ export class Dispatcher implements DirectOwner {
 
   fault(error: unknown): Reply {
     if (error instanceof QuorateError) return failureOf(error)
-    this.#parts.failed(error)
+    this.#deps.failed(error)
     return new Failure('ERR internal error; see the node log for details')
   }
 
   /** Gives the cache back. The next command enters with this token. */
   leave(next: string | null = this.#token): void {
-    if (this.#hasEntered) this.#parts.caches.leave(this.#token)
+    if (this.#hasEntered) this.#deps.caches.leave(this.#token)
     this.#hasEntered = false
     this.#isCurrent = false
     this.#token = next
@@ -155,9 +155,9 @@ export class Dispatcher implements DirectOwner {
   async #enter(job: Job, token: string | undefined, before: string | null): Promise<void> {
     this.#entering += 1
     try {
-      const connecting = this.#parts.caches.enter(this.#token)
+      const connecting = this.#deps.caches.enter(this.#token)
       // Entered once for the whole connection.
-      if (this.#hasEntered) this.#parts.caches.leave(this.#token)
+      if (this.#hasEntered) this.#deps.caches.leave(this.#token)
       this.#hasEntered = true
       const cache = (await connecting) as Entered['cache']
       if (token !== undefined) this.#owner.subscriber.changeToken(token)
@@ -181,7 +181,7 @@ export class Dispatcher implements DirectOwner {
   }
 
   #newContext(cache: Cache): Context {
-    const { turns, cursors, now, layoutOf, plainLayoutOf, factsFor } = this.#parts
+    const { turns, cursors, now, layoutOf, plainLayoutOf, factsFor } = this.#deps
     const { client, subscriber } = this.#owner
     const door = factsFor(this.#token)
     const layout = (): Layout => layoutOf(cache)

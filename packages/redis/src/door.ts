@@ -2,13 +2,13 @@
 import type { AddressInfo, Server } from 'node:net'
 import type { Cache } from '@quorate/client'
 import { Caches, type Connect } from './caches.ts'
-import { Connection, type ConnectionParts, type ConnectionReport } from './connection.ts'
+import { Connection, type ConnectionDeps, type ConnectionReport } from './connection.ts'
 import { OpenScans } from './cursors.ts'
 import { createFront, type FrontTls } from './front.ts'
-import { type LayoutParts, Layouts } from './layout.ts'
+import { type TopologyDeps, Layouts } from './layout.ts'
 import { type NodeNumbers, noNumbers } from './node-facts.ts'
 import { PushWriter } from './pushes.ts'
-import type { SubscriberParts } from './subscriber.ts'
+import type { SubscriberDeps } from './subscriber.ts'
 import { Turns } from './turns.ts'
 
 export interface RedisDoor {
@@ -20,18 +20,19 @@ export interface RedisDoor {
   close(): Promise<void>
 }
 
-export interface RedisDoorOptions extends Omit<LayoutParts, 'isAway'>, Partial<Pick<LayoutParts, 'isAway'>> {
+export interface RedisDoorOptions
+  extends Omit<TopologyDeps, 'isAway'>, Partial<Pick<TopologyDeps, 'isAway'>> {
   readonly host: string
   readonly port: number
   readonly connect: Connect
-  readonly openMessages: SubscriberParts['openMessages']
+  readonly openMessages: SubscriberDeps['openMessages']
   /** Opens the share of a connection from this address. */
-  readonly openShare: ConnectionParts['openShare']
-  readonly tooSlow?: SubscriberParts['tooSlow']
+  readonly openShare: ConnectionDeps['openShare']
+  readonly tooSlow?: SubscriberDeps['tooSlow']
   /** Returns false while clients need a token. Missing: they need none. */
   readonly admitsAnybody?: () => boolean
   /** Returns the address of a node for clients that are not in cluster mode. Default: `placeOf`. */
-  readonly plainPlaceOf?: LayoutParts['placeOf']
+  readonly plainPlaceOf?: TopologyDeps['placeOf']
   /** For clients in cluster mode, who ask each node for its own slots. Default false: each node answers for all. */
   readonly isCluster?: boolean
   readonly numbers?: () => NodeNumbers
@@ -56,7 +57,7 @@ export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoo
   const layouts = new Layouts({ ownAddress, placeOf, isAway })
   const plainLayouts = new Layouts({ ownAddress, placeOf: plainPlaceOf, isAway })
   const connections = new Set<Connection>()
-  const parts = {
+  const deps = {
     caches: new Caches(connect),
     admitsAnybody,
     layoutOf: (cache: Cache) => layouts.of(cache.shardMap()),
@@ -83,7 +84,7 @@ export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoo
   let lastId = 0
   const { server, close } = createFront(tls, (socket) => {
     lastId += 1
-    const connection = new Connection(socket, lastId, parts)
+    const connection = new Connection(socket, lastId, deps)
     connections.add(connection)
     socket.once('close', () => connections.delete(connection))
   })
@@ -102,7 +103,7 @@ export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoo
       close()
       await Promise.all([...connections].map((connection) => connection.stop()))
       await closed
-      await parts.caches.close()
+      await deps.caches.close()
     },
   }
 }

@@ -42,7 +42,7 @@ export interface Layout {
   readonly bytesMax: number
 }
 
-export interface LayoutParts {
+export interface TopologyDeps {
   /** Returns where Redis clients reach a node. */
   readonly placeOf: (node: Pick<MapNode, 'name' | 'clientAddress'>) => Pick<Place, 'host' | 'port'>
   /** Returns true for the name of a node that was not heard lately. */
@@ -53,18 +53,18 @@ export interface LayoutParts {
 
 /** Keeps the layout until the map changes, or a node goes or comes back. */
 export class Layouts {
-  readonly #parts: LayoutParts
+  readonly #deps: TopologyDeps
   #known: { readonly map: ShardMap; readonly away: string; readonly layout: Layout } | null = null
 
-  constructor(parts: LayoutParts) {
-    this.#parts = parts
+  constructor(deps: TopologyDeps) {
+    this.#deps = deps
   }
 
   of(map: ShardMap): Layout {
-    const away = map.nodes.filter(({ name }) => this.#parts.isAway(name))
+    const away = map.nodes.filter(({ name }) => this.#deps.isAway(name))
     const names = away.map(({ dirId }) => dirId).join()
     if (this.#known?.map !== map || this.#known.away !== names)
-      this.#known = { map, away: names, layout: layoutOf(map, new Set(away), this.#parts) }
+      this.#known = { map, away: names, layout: layoutOf(map, new Set(away), this.#deps) }
     return this.#known.layout
   }
 }
@@ -72,7 +72,7 @@ export class Layouts {
 function layoutOf(
   { nodes, groups, leaving, bytesMax }: ShardMap,
   away: ReadonlySet<MapNode>,
-  { placeOf, ownAddress }: LayoutParts,
+  { placeOf, ownAddress }: TopologyDeps,
 ): Layout {
   const hosts = new Set(
     groups.flatMap(({ group, replicas }) => (group === 0 ? [] : replicas.map(({ node }) => node))),
@@ -120,8 +120,8 @@ export function sharesOf(present: readonly boolean[]): readonly (readonly Run[])
 }
 
 /** Returns so many even parts of a run. */
-const split = ({ first, last }: Run, parts: number): Run[] =>
-  Array.from({ length: parts }, (_, at) => ({
-    first: first + Math.floor(((last - first + 1) * at) / parts),
-    last: first + Math.floor(((last - first + 1) * (at + 1)) / parts) - 1,
+const split = ({ first, last }: Run, count: number): Run[] =>
+  Array.from({ length: count }, (_, at) => ({
+    first: first + Math.floor(((last - first + 1) * at) / count),
+    last: first + Math.floor(((last - first + 1) * (at + 1)) / count) - 1,
   }))

@@ -12,7 +12,7 @@ import { hasSlot, type Run } from './layout.ts'
 import type { Version } from './protocol/reply.ts'
 import { PushQueue, type PushWriter } from './pushes.ts'
 
-export interface SubscriberParts {
+export interface SubscriberDeps {
   readonly openMessages: (token: string | undefined, listener: MessageListener) => MessageClient
   readonly pushWriter: PushWriter
   /** Called with the address of a subscriber that is disconnected because it does not read. */
@@ -24,7 +24,7 @@ export class Subscriber implements MessageListener {
   /** On the port for cluster mode, returns this node's slots. Programs subscribe at every node there, and expect each notification once. */
   ownRuns: (() => readonly Run[]) | null = null
   readonly #socket: Socket
-  readonly #parts: SubscriberParts
+  readonly #deps: SubscriberDeps
   readonly #state: { readonly version: Version; readonly address: string }
   #client: MessageClient | null = null
   #token: string | undefined
@@ -32,17 +32,17 @@ export class Subscriber implements MessageListener {
   constructor(
     socket: Socket,
     state: { readonly version: Version; readonly address: string },
-    parts: SubscriberParts,
+    deps: SubscriberDeps,
     flushReplies: () => void,
   ) {
     this.#socket = socket
     this.#state = state
-    this.#parts = parts
-    this.pushes = new PushQueue(socket, parts.pushWriter, () => this.#fellBehind(), flushReplies)
+    this.#deps = deps
+    this.pushes = new PushQueue(socket, deps.pushWriter, () => this.#fellBehind(), flushReplies)
   }
 
   get client(): MessageClient {
-    return (this.#client ??= this.#parts.openMessages(this.#token, this))
+    return (this.#client ??= this.#deps.openMessages(this.#token, this))
   }
 
   /** True while a client of RESP2 has subscriptions. Such a client cannot tell a reply from a message, so most commands are refused. */
@@ -82,7 +82,7 @@ export class Subscriber implements MessageListener {
   }
 
   #fellBehind(): void {
-    this.#parts.tooSlow(this.#state.address)
+    this.#deps.tooSlow(this.#state.address)
     this.#client?.fellBehind()
     this.#socket.destroy()
   }

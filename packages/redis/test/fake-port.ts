@@ -6,14 +6,14 @@ import { expect } from 'vitest'
 import type { FakeCluster } from '../../client/test/support/fake-cluster.ts'
 import { Caches } from '../src/caches.ts'
 import { redisCodec } from '../src/codec.ts'
-import { Connection, type ConnectionParts } from '../src/connection.ts'
+import { Connection, type ConnectionDeps } from '../src/connection.ts'
 import { PushWriter } from '../src/pushes.ts'
 import { Turns } from '../src/turns.ts'
 import { wholeShare } from './whole-share.ts'
 
 export const TIMEOUT_MS = 900
 
-export async function connectFake(cluster: FakeCluster, parts: Partial<ConnectionParts> = {}) {
+export async function connectFake(cluster: FakeCluster, deps: Partial<ConnectionDeps> = {}) {
   const { time, runtime, addresses } = cluster
   const cache = await time.until(connect(addresses, { runtime, codec: redisCodec, timeout: TIMEOUT_MS }))
   /** The first line of each reply, or its text if it has one. */
@@ -40,8 +40,8 @@ export async function connectFake(cluster: FakeCluster, parts: Partial<Connectio
       pushWriter: new PushWriter(),
       openShare: wholeShare,
       failed: (error: unknown) => expect.unreachable(String(error)),
-      ...parts,
-    } as unknown as ConnectionParts,
+      ...deps,
+    } as unknown as ConnectionDeps,
   )
   let sent = 0
   const send = (commands: readonly string[]): void => {

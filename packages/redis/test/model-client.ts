@@ -13,7 +13,7 @@ function shown(reply: Reply): unknown {
   return Buffer.isBuffer(reply) ? reply.toString('latin1') : reply === NO_LIST ? null : reply
 }
 
-export function modelClient(store: ModelStore, parts: Partial<Context> = {}) {
+export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
   const messages: string[] = []
   const prepare = async ({ payload }: { payload: Buffer }) => ({
     receivers: 0,
@@ -26,7 +26,7 @@ export function modelClient(store: ModelStore, parts: Partial<Context> = {}) {
     turns: new Turns(),
     door: { isCluster: false },
     now: () => 0,
-    ...parts,
+    ...deps,
   } as unknown as Context
   /** A command with too many words for a call comes as an array. */
   const send = async (...words: readonly (string | readonly string[])[]) =>

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
-import { Connection, type ConnectionParts } from '../src/connection.ts'
+import { Connection, type ConnectionDeps } from '../src/connection.ts'
 import { PushWriter } from '../src/pushes.ts'
 import { wholeShare } from './whole-share.ts'
 
@@ -35,7 +35,7 @@ test('is refused without a question to the node, as its library waits for an ans
     leave: () => {},
   }
   const pushWriter = new PushWriter()
-  const parts = {
+  const deps = {
     caches,
     pushWriter,
     openShare: wholeShare,
@@ -43,7 +43,7 @@ test('is refused without a question to the node, as its library waits for an ans
     now: () => 0,
     failed: () => {},
   }
-  const connection = new Connection(socket, 1, parts as unknown as ConnectionParts)
+  const connection = new Connection(socket, 1, deps as unknown as ConnectionDeps)
   expect(await answered).toBe('-NOAUTH Authentication required.\r\n')
   expect(requests).toBe(0)
   socket.destroy()

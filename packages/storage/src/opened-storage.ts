@@ -11,7 +11,7 @@ import type { Space } from './space.ts'
 import type { DirectoryLock, ReplicaHead, StateStore } from './state/state-store.ts'
 import type { DirectoryIdentity, Storage } from './storage.ts'
 
-export interface OpenedParts {
+export interface OpenedStorageDeps {
   readonly disk: Disk
   readonly directory: string
   readonly guard: DirectoryLock | null
@@ -25,8 +25,8 @@ export interface OpenedParts {
   readonly sizes: DiskSizes
 }
 
-export function openedStorage(parts: OpenedParts): Storage {
-  const { disk, directory, guard, lock, nodeFile, store, log, recovered, heads, space, sizes } = parts
+export function openedStorage(deps: OpenedStorageDeps): Storage {
+  const { disk, directory, guard, lock, nodeFile, store, log, recovered, heads, space, sizes } = deps
   const { dirId } = nodeFile.content
   let wantedFormat = nodeFile.content.format
   let formatWritten = Promise.resolve()

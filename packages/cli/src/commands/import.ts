@@ -18,7 +18,7 @@ import { addFileOptions, type FileFlags, formatOf } from '../files/format-option
 import {
   EntryWriter,
   type ImportCounts,
-  type ImportParts,
+  type ImportDeps,
   noCounts,
   surveyFile,
   wantedEntries,
@@ -124,7 +124,7 @@ function parseTimeZone(text: string): TimeZone {
   }
 }
 
-interface Surveyed extends ImportParts {
+interface Surveyed extends ImportDeps {
   readonly refusals: Refusals
   readonly last: LastLines
   readonly begunAt: number
@@ -144,17 +144,17 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
     if (file.bytes === 0)
       throw new UsageError(`${name === '-' ? 'standard input' : name} is empty: nothing was done`)
     const refusals = new Refusals(context, options.output)
-    const parts = {
+    const deps = {
       file,
       select: selectionOf(options),
       generations: new SavedGenerations(),
       counts: noCounts(),
       refusals,
     }
-    const progress = tellProgress(context, () => `checked ${counted(parts.counts.lines, 'line')}`)
-    const last = await surveyFile(parts).finally(() => progress.end())
+    const progress = tellProgress(context, () => `checked ${counted(deps.counts.lines, 'line')}`)
+    const last = await surveyFile(deps).finally(() => progress.end())
     for (const text of warnings.all) context.err(`warning: ${visibleLine(text)}\n`)
-    const surveyed = { ...parts, last, begunAt }
+    const surveyed = { ...deps, last, begunAt }
     if (options.check) return await check(context, options, surveyed)
     const work = (cache: Cache, call: CallOptions) => write(context, options, surveyed, cache, call)
     return await withCache(context, options, work, { codec: 'raw' })

@@ -24,7 +24,7 @@ const CONNECT_MS = 3000
 /** Counting hot keys takes a while. */
 const REPORT_MS = 9000
 
-export interface ClusterParts {
+export interface DevClusterDeps {
   readonly plan: readonly PlannedNode[]
   readonly secured: Secured | null
   /** Where the page is served, `127.0.0.1:port`; null if there is no port for it. */
@@ -34,8 +34,8 @@ export interface ClusterParts {
 }
 
 /** Resolves when every node has ended: 0 after a stop in order, 130 if it was forced, 1 if the nodes ended by themselves. */
-export async function runCluster(context: CliContext, parts: ClusterParts): Promise<ExitCode> {
-  const { plan, secured } = parts
+export async function runCluster(context: CliContext, deps: DevClusterDeps): Promise<ExitCode> {
+  const { plan, secured } = deps
   const ending = new AbortController()
   let code: ExitCode | null = null
   let ready = false
@@ -71,7 +71,7 @@ export async function runCluster(context: CliContext, parts: ClusterParts): Prom
     if (secured !== null) context.err(`${await secured.open(context, addresses)}\n`)
     const [first] = plan.flatMap(({ redisAddress }) => redisAddress ?? [])
     if (first !== undefined) context.err(`Redis clients: redis${secured === null ? '' : 's'}://${first}\n`)
-    page = await openPage(context, parts, nodes)
+    page = await openPage(context, deps, nodes)
     context.out(`ready quorate${secured === null ? '' : 's'}://${addresses.join(',')}\n`)
   }
   serve().catch((error: unknown) => {
@@ -94,7 +94,7 @@ export async function runCluster(context: CliContext, parts: ClusterParts): Prom
 /** Serves the page, and tells where. A cluster is of use without it, so a port that is taken is no failure. */
 async function openPage(
   context: CliContext,
-  { plan, secured, pageAddress, allowHosts }: ClusterParts,
+  { plan, secured, pageAddress, allowHosts }: DevClusterDeps,
   nodes: DevNodes,
 ): Promise<HttpPort | null> {
   if (pageAddress === null) return null

@@ -14,7 +14,7 @@ import { withProcesses } from './demo-picture.ts'
 import type { DevNodes } from './nodes.ts'
 import { SmallLoad } from './small-load.ts'
 
-export interface DevPageParts {
+export interface DevPageDeps {
   /** `127.0.0.1:port`. */
   readonly address: string
   readonly allowHosts: readonly string[]
@@ -27,17 +27,17 @@ export interface DevPageParts {
 }
 
 /** Rejects with the error of the network, `EADDRINUSE` for instance. */
-export async function openDevPage(parts: DevPageParts): Promise<HttpPort> {
-  const { address, connect } = parts
+export async function openDevPage(deps: DevPageDeps): Promise<HttpPort> {
+  const { address, connect } = deps
   const watch = new Watch(connect)
   const load = new SmallLoad(connect, () => watch.isWatched)
   const secret = randomBytes(24).toString('base64url')
   const server = await openHttpPort({
     address,
     pages: new PageGuard([], () => undefined),
-    hosts: new HostGuard([address], parts.allowHosts, () => undefined),
+    hosts: new HostGuard([address], deps.allowHosts, () => undefined),
     tls: null,
-    answer: (request) => answer(request, { ...parts, watch, load, secret }),
+    answer: (request) => answer(request, { ...deps, watch, load, secret }),
   })
   return {
     address: server.address,
@@ -48,7 +48,7 @@ export async function openDevPage(parts: DevPageParts): Promise<HttpPort> {
   }
 }
 
-interface Known extends DevPageParts {
+interface Known extends DevPageDeps {
   readonly watch: Watch
   readonly load: SmallLoad
   readonly secret: string

@@ -31,7 +31,7 @@ export interface ExportSource {
   readonly pace: Pace
 }
 
-export interface ExportParts extends ExportSource {
+export interface ExportDeps extends ExportSource {
   readonly format: Format
   readonly destination: Destination
   readonly counts: ExportCounts
@@ -42,8 +42,8 @@ export interface ExportParts extends ExportSource {
 const WRITE_CHARACTERS = 65_536
 
 /** Changes `counts` as it goes on. */
-export async function exportEntries(parts: ExportParts): Promise<void> {
-  const { destination, counts, format } = parts
+export async function exportEntries(deps: ExportDeps): Promise<void> {
+  const { destination, counts, format } = deps
   const write = async (text: string): Promise<void> => {
     const bytes = Buffer.from(text)
     counts.bytes += bytes.length
@@ -51,7 +51,7 @@ export async function exportEntries(parts: ExportParts): Promise<void> {
   }
   try {
     let text = format.head
-    for await (const line of linesOf(parts)) {
+    for await (const line of linesOf(deps)) {
       if (text.length < WRITE_CHARACTERS) text += line
       else {
         // A pipe cannot take back what it got. Each write but the last ends within a line, so that an import sees where one is missing.
@@ -75,10 +75,10 @@ export async function hasPinnedEntry(source: ExportSource): Promise<boolean> {
   return false
 }
 
-async function* linesOf(parts: ExportParts): AsyncGenerator<string> {
-  const { selection, format, counts, refusals } = parts
+async function* linesOf(deps: ExportDeps): AsyncGenerator<string> {
+  const { selection, format, counts, refusals } = deps
   const select = selectionOf(selection)
-  for await (const entry of entriesOf(parts)) {
+  for await (const entry of entriesOf(deps)) {
     if (select(entry) !== null) counts.leftOut += 1
     else if (isLock(entry.stored)) counts.locks += 1
     else {

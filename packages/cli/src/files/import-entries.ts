@@ -48,7 +48,7 @@ export const noCounts = (): ImportCounts => ({
   unknown: 0,
 })
 
-export interface ImportParts {
+export interface ImportDeps {
   readonly file: EntryFile
   readonly select: KeySelection
   /** `surveyFile` fills this. */
@@ -60,7 +60,7 @@ export interface ImportParts {
 type EntryLine = Extract<Line, { type: 'entry' }>
 
 /** Reads the whole file, and counts its lines. @throws HintedError for a fault that concerns more than one line. */
-export async function surveyFile({ file, select, generations, counts }: ImportParts): Promise<LastLines> {
+export async function surveyFile({ file, select, generations, counts }: ImportDeps): Promise<LastLines> {
   const last = new LastLines(file.bytes)
   for await (const lines of file.lines()) {
     counts.lines += lines.length
@@ -71,8 +71,8 @@ export async function surveyFile({ file, select, generations, counts }: ImportPa
 }
 
 /** Reads the file again, and yields the entries that are to be written. Counts all other lines. */
-export async function* wantedEntries(parts: ImportParts, last: LastLines): AsyncGenerator<EntryLine> {
-  const { file, select, counts, refusals } = parts
+export async function* wantedEntries(deps: ImportDeps, last: LastLines): AsyncGenerator<EntryLine> {
+  const { file, select, counts, refusals } = deps
   for await (const lines of file.lines()) {
     for (const line of lines) {
       const { key } = line
@@ -87,7 +87,7 @@ export async function* wantedEntries(parts: ImportParts, last: LastLines): Async
   }
 }
 
-export interface WriterParts extends Pick<ImportParts, 'generations' | 'counts' | 'refusals'> {
+export interface EntryWriterDeps extends Pick<ImportDeps, 'generations' | 'counts' | 'refusals'> {
   /** Its codec is `raw`. */
   readonly cache: Pick<Cache, 'set' | 'shardMap'>
   readonly call: CallOptions
@@ -108,7 +108,7 @@ const GRACE_MS = 2_000
 
 /** No two entries have the same key, so the order in which writes arrive does not matter, even after an unknown outcome. */
 export class EntryWriter {
-  readonly #parts: WriterParts
+  readonly #deps: EntryWriterDeps
   readonly #ending = new AbortController()
   readonly #call: CallOptions
   readonly #clocks: ShardClocks
@@ -120,18 +120,18 @@ export class EntryWriter {
   #failure: Error | null = null
   #wake: () => void = () => undefined
 
-  constructor(parts: WriterParts) {
-    this.#parts = parts
+  constructor(deps: EntryWriterDeps) {
+    this.#deps = deps
     // Every write listens to this signal.
     setMaxListeners(0, this.#ending.signal)
-    this.#call = { timeout: parts.call.timeout, signal: this.#ending.signal }
-    this.#clocks = new ShardClocks(parts.cache, this.#call)
-    this.#keyv = new KeyvWriter(parts.cache, parts.replace)
+    this.#call = { timeout: deps.call.timeout, signal: this.#ending.signal }
+    this.#clocks = new ShardClocks(deps.cache, this.#call)
+    this.#keyv = new KeyvWriter(deps.cache, deps.replace)
   }
 
   /** Settles only when no write is under way. Entries that were written stay if it rejects. */
   async writeAll(entries: AsyncIterable<EntryLine>): Promise<void> {
-    const { call, pace } = this.#parts
+    const { call, pace } = this.#deps
     let grace: NodeJS.Timeout | undefined
     const interrupt = (): void => {
       grace = setTimeout(() => this.#ending.abort(), GRACE_MS)
@@ -169,7 +169,7 @@ export class EntryWriter {
     this.#bytes += bytes
     try {
       const end = await this.#write(entry)
-      this.#parts.counts[end] += 1
+      this.#deps.counts[end] += 1
     } catch (error) {
       if (error instanceof QuorateError) this.#refuse(entry, error)
       else this.#failure ??= error as Error
@@ -180,14 +180,14 @@ export class EntryWriter {
   }
 
   async #write(entry: FileEntry): Promise<KeyvOutcome | 'expired'> {
-    const { cache, replace, evict } = this.#parts
+    const { cache, replace, evict } = this.#deps
     const { key, stored, expiresAt } = entry
-    const isDated = expiresAt !== undefined && this.#parts.ttl === undefined
-    const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#parts.ttl ?? entry.ttl)
+    const isDated = expiresAt !== undefined && this.#deps.ttl === undefined
+    const ttl = isDated ? await this.#timeLeft(key, expiresAt) : (this.#deps.ttl ?? entry.ttl)
     if (ttl !== undefined && ttl <= 0) return 'expired'
     const options = { ...this.#call, ttl, evict: entry.evict ?? evict }
     // A generation must not expire. Without a version the line may be any program's own, and gets the `--ttl` that was asked for.
-    const role = this.#parts.generations.roleOf(entry.version === undefined ? { ...entry, ttl } : entry)
+    const role = this.#deps.generations.roleOf(entry.version === undefined ? { ...entry, ttl } : entry)
     if (role !== null) return this.#keyv.write(entry, role, options)
     const result = await cache.set(key, stored, replace ? options : { ...options, ifAbsent: true })
     if (result.applied) return 'written'
@@ -206,7 +206,7 @@ export class EntryWriter {
   }
 
   #refuse({ line, key }: EntryLine, { code, outcome, message }: QuorateError): void {
-    const { counts, refusals } = this.#parts
+    const { counts, refusals } = this.#deps
     counts[outcome === 'unknown' ? 'unknown' : 'refused'] += 1
     refusals.add(line, key, `${code} (${outcome}): ${message}`, outcome)
     if (code === 'VALUE_INVALID') return

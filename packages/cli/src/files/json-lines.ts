@@ -197,9 +197,9 @@ function valueIn(
     if (typeof part !== 'object' || part === null || depth > DEPTH_MAX) return part
     const bytes = codec === 'json' ? null : bytesIn(part)
     if (bytes !== null) return bytes
-    const parts = part as Record<string, unknown>
-    for (const name of Array.isArray(part) ? part.keys() : Object.keys(parts))
-      parts[name] = revive(parts[name], depth + 1)
+    const container = part as Record<string, unknown>
+    for (const name of Array.isArray(part) ? part.keys() : Object.keys(container))
+      container[name] = revive(container[name], depth + 1)
     return part
   }
   const value = revive(parsed, 0)

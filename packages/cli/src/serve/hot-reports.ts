@@ -3,7 +3,7 @@ import type { HotReport } from '@quorate/node'
 import { messageOf } from '@quorate/runtime'
 import { keyName } from '../output.ts'
 import { visibleJson } from '../visible.ts'
-import { json, type ReportRequest, type Report, type ReportParts } from './reports.ts'
+import { json, type ReportRequest, type Report, type ReportDeps } from './reports.ts'
 
 const secondsDefault = 10
 export const secondsMax = 60
@@ -14,7 +14,7 @@ export class HotReports {
   #waiting = 0
 
   /** @json hot, GET /hot */
-  async answer({ query, token }: ReportRequest, { name, node }: ReportParts): Promise<Report> {
+  async answer({ query, token }: ReportRequest, { name, node }: ReportDeps): Promise<Report> {
     if (!node.admits(token, 'read'))
       return { status: 403, body: 'a token with the read right for all keys is required\n' }
     const text = query.get('seconds') ?? String(secondsDefault)

@@ -26,7 +26,7 @@ export interface Reply {
   readonly headers?: OutgoingHttpHeaders
 }
 
-export interface HttpPortParts {
+export interface HttpPortDeps {
   /** `host:port`. */
   readonly address: string
   readonly pages: PageGuard
@@ -37,8 +37,8 @@ export interface HttpPortParts {
 }
 
 /** Listens. Rejects with the error of the network, `EADDRINUSE` for instance. */
-export async function openHttpPort(parts: HttpPortParts): Promise<HttpPort> {
-  const { address, pages, hosts, tls } = parts
+export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
+  const { address, pages, hosts, tls } = deps
   const options = {
     headersTimeout: headersTimeoutMs,
     requestTimeout: requestTimeoutMs,
@@ -58,7 +58,7 @@ export async function openHttpPort(parts: HttpPortParts): Promise<HttpPort> {
       const reader = pages.allowedOrigin(headers)
       if (reader !== null)
         response.setHeader('access-control-allow-origin', reader).setHeader('vary', 'origin')
-      parts
+      deps
         .answer(request)
         .then((reply) => send(request, response, reply))
         .catch((error: unknown) => send(request, response, failed(error)))

@@ -11,13 +11,13 @@ import { HotReports } from './hot-reports.ts'
 import { type HttpPort, openHttpPort, type Reply } from './http-port.ts'
 import { createMetrics, type Metrics } from './metrics.ts'
 import { NodePage } from './node-page.ts'
-import { needsToken, type ReportRequest, reportAt, reportPaths, type ReportParts } from './reports.ts'
+import { needsToken, type ReportRequest, reportAt, reportPaths, type ReportDeps } from './reports.ts'
 
-export interface OperatorParts {
+export interface OperatorHttpDeps {
   /** `host:port`. */
   readonly address: string
   readonly name: string
-  readonly node: ReportParts['node'] & Pick<QuorateNode, 'measures' | 'readiness' | 'halted'>
+  readonly node: ReportDeps['node'] & Pick<QuorateNode, 'measures' | 'readiness' | 'halted'>
   /** Names and addresses under which this node is known, besides `address`. */
   readonly ownNames: readonly string[]
   /** Further names, as `parseHostNames` gives them. */
@@ -26,30 +26,30 @@ export interface OperatorParts {
   /** Null for answers that are not encrypted. */
   readonly tls: NetworkTls | null
   readonly log: (event: NodeEvent) => void
-  readonly events: ReportParts['events']
-  readonly redisClients: ReportParts['redisClients']
+  readonly events: ReportDeps['events']
+  readonly redisClients: ReportDeps['redisClients']
   /** Connects to the cluster with the token of somebody who looks at the page. */
   readonly connect: (token: string | null) => Promise<Cache>
 }
 
 /** Listens. Rejects with the error of the network, `EADDRINUSE` for instance. */
-export async function openOperatorHttp(parts: OperatorParts): Promise<HttpPort> {
-  const { address, name, node, log, tls } = parts
+export async function openOperatorHttp(deps: OperatorHttpDeps): Promise<HttpPort> {
+  const { address, name, node, log, tls } = deps
   const metrics = createMetrics(node, name)
   const hot = new HotReports()
-  const page = new NodePage(name, node, parts.connect)
+  const page = new NodePage(name, node, deps.connect)
   let halted = false
   void node.halted.then(() => {
     halted = true
   })
   const port = await openHttpPort({
     address,
-    pages: new PageGuard(parts.allowOrigins, (origin) => log({ code: 'origin_refused', origin, address })),
-    hosts: new HostGuard([address, ...parts.ownNames], parts.allowHosts, (host) =>
+    pages: new PageGuard(deps.allowOrigins, (origin) => log({ code: 'origin_refused', origin, address })),
+    hosts: new HostGuard([address, ...deps.ownNames], deps.allowHosts, (host) =>
       log({ code: 'host_refused', host, address }),
     ),
     tls,
-    answer: (request) => answer(request, { ...parts, hot, metrics, page, halted }),
+    answer: (request) => answer(request, { ...deps, hot, metrics, page, halted }),
   })
   return {
     address: port.address,
@@ -57,8 +57,8 @@ export async function openOperatorHttp(parts: OperatorParts): Promise<HttpPort> 
   }
 }
 
-interface Known extends ReportParts {
-  readonly node: OperatorParts['node']
+interface Known extends ReportDeps {
+  readonly node: OperatorHttpDeps['node']
   readonly metrics: Metrics
   readonly page: NodePage
   readonly halted: boolean
@@ -91,9 +91,9 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
 }
 
 /** Answers the page with the same reports as others, in an array: that of `quorate dev` gets those of all nodes. */
-async function reportOfPage(path: string, request: ReportRequest, parts: ReportParts): Promise<Reply | null> {
+async function reportOfPage(path: string, request: ReportRequest, deps: ReportDeps): Promise<Reply | null> {
   if (path !== '/page/events' && path !== '/page/hot') return null
-  const report = await reportAt(path.slice('/page'.length), request, parts)
+  const report = await reportAt(path.slice('/page'.length), request, deps)
   if (report === null) return null
   return { ...report, body: report.status === 200 ? `[${report.body}]` : report.body, headers: pageHeaders }
 }

@@ -13,7 +13,7 @@ import { Credentials, onceForEach } from '@quorate/transport'
 import { connectOwn } from './connect-own.ts'
 import type { ServeFlags } from './options.ts'
 
-export interface RedisPortParts {
+export interface RedisPortDeps {
   /** `host:port`. */
   readonly address: string
   /** True for the port of --redis-cluster. */
@@ -31,8 +31,8 @@ type PlaceOf = RedisDoorOptions['placeOf']
 /** Connections at one time, as Redis has it. The limit of open files may have room for less. */
 const CONNECTIONS_MAX = 10_000
 
-export function openRedisPort(parts: RedisPortParts): Promise<RedisDoor> {
-  const { address, isCluster = false, flags, node, log } = parts
+export function openRedisPort(deps: RedisPortDeps): Promise<RedisDoor> {
+  const { address, isCluster = false, flags, node, log } = deps
   const { clientAddress } = node
   const { redisCluster, redisAdvertise = [], redisSentinel: masters = [] } = flags
   const told = new Map(redisAdvertise.map((one) => [one.name, placeOf(one.address)]))

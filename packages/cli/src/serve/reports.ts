@@ -5,13 +5,13 @@ import { visibleJson } from '../visible.ts'
 import { logLevels } from './log-options.ts'
 import type { RecentEvents } from './recent-events.ts'
 
-export interface ReportParts {
+export interface ReportDeps {
   readonly name: string
   readonly node: Pick<QuorateNode, 'admits' | 'clients' | 'hotKeys' | 'tokenName'>
   readonly events: Pick<RecentEvents, 'answer'>
   /** Returns the clients of the ports for Redis clients. */
   readonly redisClients: () => readonly RedisClient[]
-  readonly hot: { answer(request: ReportRequest, parts: ReportParts): Promise<Report> }
+  readonly hot: { answer(request: ReportRequest, deps: ReportDeps): Promise<Report> }
 }
 
 type RedisClient = ReturnType<RedisDoor['clients']>[number]
@@ -33,12 +33,12 @@ export interface Report {
   readonly type?: string
 }
 
-type Answering = (request: ReportRequest, parts: ReportParts) => Report | Promise<Report>
+type Answering = (request: ReportRequest, deps: ReportDeps) => Report | Promise<Report>
 
 const answers: Readonly<Record<string, Answering>> = {
   '/events': eventsReport,
   '/clients': clientsReport,
-  '/hot': (request, parts) => parts.hot.answer(request, parts),
+  '/hot': (request, deps) => deps.hot.answer(request, deps),
 }
 
 export const reportPaths: readonly string[] = Object.keys(answers)
@@ -47,18 +47,18 @@ export const reportPaths: readonly string[] = Object.keys(answers)
 export function reportAt(
   path: string,
   request: ReportRequest,
-  parts: ReportParts,
+  deps: ReportDeps,
 ): ReturnType<Answering> | null {
   const answering = Object.hasOwn(answers, path) ? answers[path] : undefined
   if (answering === undefined) return null
-  if (!parts.node.admits(request.token)) return needsToken
-  return onlyHere.has(path) && !mayTellMore(request, parts) ? notHere : answering(request, parts)
+  if (!deps.node.admits(request.token)) return needsToken
+  return onlyHere.has(path) && !mayTellMore(request, deps) ? notHere : answering(request, deps)
 }
 
 /** Where nobody needs a token, keys and addresses of clients are for programs of this machine. */
 const onlyHere: ReadonlySet<string> = new Set(['/clients', '/hot'])
 
-const mayTellMore = ({ isFromHere }: ReportRequest, { node }: ReportParts): boolean =>
+const mayTellMore = ({ isFromHere }: ReportRequest, { node }: ReportDeps): boolean =>
   isFromHere || !node.admits(undefined)
 
 const notHere: Report = {
@@ -74,9 +74,9 @@ export const json = (body: string): Report => ({
   type: 'application/json; charset=utf-8',
 })
 
-function eventsReport(request: ReportRequest, parts: ReportParts): Report {
+function eventsReport(request: ReportRequest, deps: ReportDeps): Report {
   const { query, token } = request
-  const { node, events } = parts
+  const { node, events } = deps
   const after = momentOf(query.get('since') ?? '')
   const level = logLevels.find((one) => one === (query.get('level') ?? 'debug'))
   if (after === null)
@@ -86,12 +86,12 @@ function eventsReport(request: ReportRequest, parts: ReportParts): Report {
     }
   if (level === undefined) return { status: 400, body: `level must be one of ${logLevels.join(', ')}\n` }
   return json(
-    events.answer({ after, level, withCallers: mayTellMore(request, parts) && node.admits(token, 'admin') }),
+    events.answer({ after, level, withCallers: mayTellMore(request, deps) && node.admits(token, 'admin') }),
   )
 }
 
 /** @json GET /clients */
-function clientsReport({ token }: ReportRequest, { name, node, redisClients }: ReportParts): Report {
+function clientsReport({ token }: ReportRequest, { name, node, redisClients }: ReportDeps): Report {
   if (!node.admits(token, 'admin')) return { status: 403, body: 'a token with the admin right is required\n' }
   const now = Date.now()
   const clients = [

@@ -17,7 +17,7 @@ import { isPoolSmall, letHeapGrow } from '../process-tuning.ts'
 import { onStopSignals } from '../stop-signals.ts'
 import { createLog } from './log.ts'
 import { type ServeFlags, settingNames } from './options.ts'
-import type { OperatorParts } from './operator-http.ts'
+import type { OperatorHttpDeps } from './operator-http.ts'
 import { RecentEvents } from './recent-events.ts'
 import { type Port, type Process, runNode } from './run-node.ts'
 import { AdminToken } from './admin-token.ts'
@@ -95,7 +95,7 @@ const httpOf = (
   address: string,
   flags: ServeFlags,
   log: (event: NodeEvent) => void,
-  reports: Pick<OperatorParts, 'events' | 'redisClients'>,
+  reports: Pick<OperatorHttpDeps, 'events' | 'redisClients'>,
   opened: (address: string) => void,
 ): Port => ({
   code: 'http_listening',
@@ -109,8 +109,8 @@ const httpOf = (
     const { listen, peerListen, advertise = listen, peerAdvertise = peerListen } = flags
     const ownNames = [hostname(), listen, peerListen, advertise, peerAdvertise]
     const tls = networkTlsOf(flags)
-    const parts = { address, name, node, ownNames, allowHosts, allowOrigins, tls, log }
-    const port = await openOperatorHttp({ ...parts, ...reports, connect })
+    const deps = { address, name, node, ownNames, allowHosts, allowOrigins, tls, log }
+    const port = await openOperatorHttp({ ...deps, ...reports, connect })
     opened(port.address)
     return port
   },

@@ -9,21 +9,21 @@ export interface Busy {
 
 /** Resolves when all parts are idle at once, or after `longestMs`. An `update` is under way also between two of its operations. */
 export function quiet(
-  parts: readonly Busy[],
+  components: readonly Busy[],
   timers: ClientRuntime['timers'],
   longestMs: number,
 ): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       timer.cancel()
-      for (const part of parts) part.onIdle = null
+      for (const part of components) part.onIdle = null
       resolve()
     }
     const timer = timers.after(longestMs, finish)
     const look = (): void => {
-      if (parts.every(({ isIdle }) => isIdle)) finish()
+      if (components.every(({ isIdle }) => isIdle)) finish()
     }
-    for (const part of parts) part.onIdle = look
+    for (const part of components) part.onIdle = look
     look()
   })
 }

@@ -28,7 +28,7 @@ import type { Calls } from './calls.ts'
 import type { MemoryReads, Recollection } from './memory-reads.ts'
 import { type AnswerMap, type CallOwner, UserCall } from './user-call.ts'
 
-export interface UserOperationsParts {
+export interface UserOperationsDeps {
   readonly calls: Calls
   readonly topology: Topology
   readonly events: Events
@@ -69,7 +69,7 @@ export class UserOperations implements CallOwner {
   /** The batches that began in this turn. */
   #newBatches: Batch[] = []
 
-  constructor(options: UserOperationsParts) {
+  constructor(options: UserOperationsDeps) {
     this.#calls = options.calls
     this.#drafts = options.calls.drafts
     this.#topology = options.topology

@@ -14,7 +14,7 @@ import { loadsTooLong } from './too-long.ts'
 import { leaveNote, notKept } from './unkeepable.ts'
 import type { RunningLoad, Waiter, Waiters } from './waiters.ts'
 
-export interface LoadParts<V> {
+export interface LoadDeps<V> {
   readonly key: Uint8Array
   readonly events: Events
   readonly waiters: Waiters
@@ -31,15 +31,15 @@ export type LoadEnd<V> = { readonly value: V } | 'lost' | 'late'
 
 export class Load<V> implements RunningLoad {
   heldAt: number = Number.POSITIVE_INFINITY
-  readonly #parts: LoadParts<V>
+  readonly #deps: LoadDeps<V>
   readonly #controller = new AbortController()
   /** Its place among the loads of this client. */
   #number = 0
   /** Fires when the load, or the write behind it, may be taking too long. */
   #limit: Timer | null = null
 
-  constructor(parts: LoadParts<V>) {
-    this.#parts = parts
+  constructor(deps: LoadDeps<V>) {
+    this.#deps = deps
   }
 
   abort(reason: unknown): void {
@@ -51,7 +51,7 @@ export class Load<V> implements RunningLoad {
    * `seen`: the cluster does not answer, and the value will not be kept.
    */
   run(seen: Seen<V> | null, readAt: number, timeoutMs: number): Promise<LoadEnd<V>> {
-    const { waiters, waiter } = this.#parts
+    const { waiters, waiter } = this.#deps
     const work = async (): Promise<LoadEnd<V>> =>
       seen === null ? { value: await this.#load(null) } : this.#run(seen, readAt, timeoutMs)
     const end = waiters.held(waiter.during(this, work()))
@@ -61,7 +61,7 @@ export class Load<V> implements RunningLoad {
   }
 
   async #run(seen: Seen<V>, readAt: number, timeoutMs: number): Promise<LoadEnd<V>> {
-    const { waiters, access, times } = this.#parts
+    const { waiters, access, times } = this.#deps
     const { clock, timers, random } = waiters.runtime
     // Callers that waited for another client's load of such a value would have to load it themselves afterwards.
     if (isUnkept(seen)) return { value: await this.#load(new Note(access, seen.version)) }
@@ -88,7 +88,7 @@ export class Load<V> implements RunningLoad {
    * Loads, writes the value in the place of the fence, and takes that away if there is none to write. Without a fence nothing is written.
    */
   async #load(fence: Fence | null): Promise<V> {
-    const { waiters, waiter } = this.#parts
+    const { waiters, waiter } = this.#deps
     this.#number = waiters.begun()
     try {
       const value = await this.#called()
@@ -105,7 +105,7 @@ export class Load<V> implements RunningLoad {
 
   /** Writes the value, and returns it, or the newer one that is there. Never rejects: the value itself is good. */
   async #keep(fence: Fence, value: V): Promise<V> {
-    const { waiters, waiter, times } = this.#parts
+    const { waiters, waiter, times } = this.#deps
     // A renewal of the lease may have to end first. The write goes on behind, and its condition tells whether it still may.
     const patience = new Promise<null>((resolve) => {
       this.#limit = waiters.runtime.timers.after(times.patienceMs, () => resolve(null))
@@ -123,7 +123,7 @@ export class Load<V> implements RunningLoad {
    * none. Never rejects.
    */
   async #write(fence: Fence, value: V): Promise<{ readonly value: V } | null> {
-    const { access, times } = this.#parts
+    const { access, times } = this.#deps
     const { patienceMs, ttl } = times
     try {
       const kept = await access.replace(await fence.end(), value, { timeout: patienceMs, ttl })
@@ -138,14 +138,14 @@ export class Load<V> implements RunningLoad {
 
   /** Tells of a value that no cluster could keep, and leaves a note of it for the others. Never rejects. */
   async #refused(fence: Fence, error: QuorateError): Promise<void> {
-    const { key, access, events } = this.#parts
+    const { key, access, events } = this.#deps
     events.emit('error', { error: notKept(key, error) })
     await leaveNote(access, await fence.end())
   }
 
   /** Calls the loader, and gives it up if it takes longer than all who wait for it would: it may hang, and nobody else loads meanwhile. */
   async #called(): Promise<V> {
-    const { key, waiters, waiter, loader } = this.#parts
+    const { key, waiters, waiter, loader } = this.#deps
     const { clock, timers } = waiters.runtime
     const beganAt = clock.monotonicMs()
     const look = (): void => {
@@ -164,11 +164,11 @@ export class Load<V> implements RunningLoad {
 
   /** Whether the other callers end with this error, too. They still want a value if only this caller aborted, with whatever signal. */
   #isShared(error: unknown): boolean {
-    return !this.#controller.signal.aborted && !this.#parts.isAborted() && !isAbort(error)
+    return !this.#controller.signal.aborted && !this.#deps.isAborted() && !isAbort(error)
   }
 
   #wakeAfter(released: Promise<void> = Promise.resolve()): void {
-    const { waiters, waiter } = this.#parts
+    const { waiters, waiter } = this.#deps
     void waiters.held(released).then(() => waiter.wake())
   }
 }

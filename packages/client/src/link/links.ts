@@ -20,7 +20,7 @@ export interface LinksOwner extends AttemptEvents {
   remapped(map: ShardMap): void
 }
 
-export interface LinksParts {
+export interface LinksDeps {
   readonly runtime: ClientRuntime
   readonly topology: Topology
   readonly events: Events
@@ -34,7 +34,7 @@ export class Links implements LinkEvents {
   readonly refresh: MapRefresh
   /** Why the last connection that ended did so. */
   lastFailure: Failure | null = null
-  readonly #parts: LinksParts
+  readonly #deps: LinksDeps
   readonly #replacement: Replacement
   readonly #links = new Map<string, NodeLink>()
   /** Nodes that have not let this client in since one last did, and when each first refused, monotonic ms. */
@@ -44,10 +44,10 @@ export class Links implements LinkEvents {
   /** Connections that ended since a node was last ready. */
   #failures = 0
 
-  constructor(parts: LinksParts) {
-    this.#parts = parts
-    this.#replacement = new Replacement(parts.topology)
-    this.refresh = new MapRefresh(parts.runtime, parts.topology, this)
+  constructor(deps: LinksDeps) {
+    this.#deps = deps
+    this.#replacement = new Replacement(deps.topology)
+    this.refresh = new MapRefresh(deps.runtime, deps.topology, this)
   }
 
   /** Client addresses of the nodes that take requests now. */
@@ -59,7 +59,7 @@ export class Links implements LinkEvents {
   get failedRounds(): number {
     // The first to end may have been a good one.
     if (this.#failures < 2 || [...this.#links.values()].some(({ isReady }) => isReady)) return 0
-    const rounds = Math.floor((this.#failures - 1) / this.#parts.topology.everyAddress().length)
+    const rounds = Math.floor((this.#failures - 1) / this.#deps.topology.everyAddress().length)
     return Math.min(rounds, OUTAGE_ROUNDS_MAX)
   }
 
@@ -70,7 +70,7 @@ export class Links implements LinkEvents {
 
   /** Every known node refuses to let this client in. One that has not heard of a new token yet changes its mind a moment later. */
   get isUnwanted(): boolean {
-    const { topology, runtime } = this.#parts
+    const { topology, runtime } = this.#deps
     const since = topology.everyAddress().map((address) => this.#refusedBy.get(address) ?? Infinity)
     return runtime.clock.monotonicMs() - Math.max(...since) >= TOKEN_MS
   }
@@ -84,7 +84,7 @@ export class Links implements LinkEvents {
   to(address: string): NodeLink {
     const known = this.#links.get(address)
     if (known !== undefined) return known
-    const link = new NodeLink(address, this.#parts, this)
+    const link = new NodeLink(address, this.#deps, this)
     this.#links.set(address, link)
     return link
   }
@@ -114,7 +114,7 @@ export class Links implements LinkEvents {
         for (const link of this.#links.values()) link.close(clientClosed.code, clientClosed.message)
         resolve()
       }
-      const timer = this.#parts.runtime.timers.after(CLOSE_SESSIONS_MS, finish)
+      const timer = this.#deps.runtime.timers.after(CLOSE_SESSIONS_MS, finish)
       this.#closeSessions(finish)
     })
   }
@@ -126,8 +126,8 @@ export class Links implements LinkEvents {
       waiting -= 1
       if (waiting === 0) done()
     }
-    for (const { group, sessions } of this.#parts.sessions.pools) {
-      const address = this.#parts.topology.addressFor(group)
+    for (const { group, sessions } of this.#deps.sessions.pools) {
+      const address = this.#deps.topology.addressFor(group)
       const link = address === null ? undefined : this.#links.get(address)
       if (link?.isReady !== true) continue
       for (const session of sessions) {
@@ -139,7 +139,7 @@ export class Links implements LinkEvents {
   }
 
   refreshFailed(foreign: ReadonlySet<string>): boolean {
-    const { runtime, events } = this.#parts
+    const { runtime, events } = this.#deps
     const wasReplaced = this.replaced !== null
     if (this.connected.length > 0) this.#replacement.reset()
     else this.#replacement.roundFailed(foreign, runtime.clock.monotonicMs())
@@ -151,17 +151,17 @@ export class Links implements LinkEvents {
   // Reports of single links (`LinkEvents`).
 
   map(map: ShardMap): void {
-    const isNewer = this.#parts.topology.adopt(map)
+    const isNewer = this.#deps.topology.adopt(map)
     this.#replacement.reset()
-    if (isNewer) this.#parts.calls.remapped(map)
+    if (isNewer) this.#deps.calls.remapped(map)
   }
 
   mapEpoch(epoch: number): void {
-    if (epoch > this.#parts.topology.epoch && !this.#parts.calls.isClosed) this.refresh.request()
+    if (epoch > this.#deps.topology.epoch && !this.#deps.calls.isClosed) this.refresh.request()
   }
 
   granted(grant: SessionGrant): boolean {
-    const session = this.#parts.sessions.find(grant.session)
+    const session = this.#deps.sessions.find(grant.session)
     if (session === null) return false
     session.grant = grant
     this.claim([grant])
@@ -169,12 +169,12 @@ export class Links implements LinkEvents {
   }
 
   welcomed(link: NodeLink): void {
-    link.claim(this.#parts.sessions.grants)
+    link.claim(this.#deps.sessions.grants)
     link.release(this.#formerHolders.get(link.address) ?? [])
     this.#formerHolders.delete(link.address)
     this.#failures = 0
     this.#refusedBy.clear()
-    this.#parts.events.emit('ready', { address: link.address })
+    this.#deps.events.emit('ready', { address: link.address })
     this.refresh.answered()
   }
 
@@ -182,8 +182,8 @@ export class Links implements LinkEvents {
   late({ address }: NodeLink, failure: Failure): void {
     this.lastFailure = failure
     this.#failures += 1
-    this.#parts.topology.avoidEverywhere(address)
-    this.#parts.events.emit('reconnecting', { address, ...failure })
+    this.#deps.topology.avoidEverywhere(address)
+    this.#deps.events.emit('reconnecting', { address, ...failure })
   }
 
   /** Forgets a link that has ended. Once the client is closed nobody is told of it. */
@@ -191,12 +191,12 @@ export class Links implements LinkEvents {
     this.lastFailure = failure
     this.#failures += 1
     if (failure.code === 'NOT_ALLOWED' && !this.#refusedBy.has(link.address))
-      this.#refusedBy.set(link.address, this.#parts.runtime.clock.monotonicMs())
+      this.#refusedBy.set(link.address, this.#deps.runtime.clock.monotonicMs())
     if (this.#links.get(link.address) !== link) return
     this.#links.delete(link.address)
     if (link.formerHolders.length > 0) this.#formerHolders.set(link.address, link.formerHolders)
-    if (this.#parts.calls.isClosed) return
-    const { topology, events } = this.#parts
+    if (this.#deps.calls.isClosed) return
+    const { topology, events } = this.#deps
     const { code, message } = failure
     if (link.isSilent) topology.avoidEverywhere(link.address)
     events.emit('reconnecting', { address: link.address, code, message })

@@ -80,7 +80,7 @@ export interface LinkEvents {
   closed(link: NodeLink, failure: Failure): void
 }
 
-export interface NodeLinkParts {
+export interface NodeLinkDeps {
   readonly runtime: ClientRuntime
   readonly topology: Topology
   readonly deadlines: Deadlines
@@ -138,7 +138,7 @@ export class NodeLink implements Destination {
 
   constructor(
     address: string,
-    { runtime, topology, deadlines, calls, near }: NodeLinkParts,
+    { runtime, topology, deadlines, calls, near }: NodeLinkDeps,
     links: LinkEvents,
   ) {
     this.address = address

@@ -8,7 +8,7 @@ import { ATTEMPTS_PER_DEADLINE, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { type LockRequestOwner, LockRequester, type Verdict } from './lock-requester.ts'
-import { Tenure, type TenureParts } from './tenure.ts'
+import { Tenure, type HeldLockDeps } from './tenure.ts'
 import { ageOf, trustMsOf } from './trust.ts'
 
 const ID_BYTES = 16
@@ -18,7 +18,7 @@ const LATE_GRANTS_MAX = 5
 const heldByAnother: Failure = { code: 'LOCK_HELD', message: 'the lock is held by another caller' }
 export const waitAborted: Failure = { code: 'ABORTED', message: 'the wait for the lock was aborted' }
 
-export interface ClaimParts extends TenureParts {
+export interface LockAcquisitionDeps extends HeldLockDeps {
   /** The client's `timeout`: bounds a release, and an attempt that does not wait. */
   readonly timeoutMs: number
   /** The claims that `close` has to end, or to wait for. */
@@ -31,7 +31,7 @@ export class Claim implements LockRequestOwner {
   readonly key: Uint8Array
   /** Rejects with a `QuorateError`, `not-done`. */
   readonly granted: Promise<Tenure>
-  readonly #parts: ClaimParts
+  readonly #deps: LockAcquisitionDeps
   readonly #settings: LockSettings
   readonly #id: string
   readonly #requester: LockRequester
@@ -46,10 +46,10 @@ export class Claim implements LockRequestOwner {
   #released: Promise<void> | null = null
   #abandonRelease = (): void => {}
 
-  constructor(parts: ClaimParts, key: Uint8Array, settings: LockSettings) {
-    const { timers, random } = parts.runtime
+  constructor(deps: LockAcquisitionDeps, key: Uint8Array, settings: LockSettings) {
+    const { timers, random } = deps.runtime
     const { timeout, signal } = settings
-    this.#parts = parts
+    this.#deps = deps
     this.key = key
     this.#settings = settings
     this.#id = Buffer.from(random.bytes(ID_BYTES)).toString('hex')
@@ -57,20 +57,20 @@ export class Claim implements LockRequestOwner {
       this.#resolve = resolve
       this.#reject = reject
     })
-    this.#requester = new LockRequester(parts, this)
+    this.#requester = new LockRequester(deps, this)
     this.#deadline =
-      timeout === Infinity ? null : timers.after(timeout || parts.timeoutMs, () => this.#timeOut())
+      timeout === Infinity ? null : timers.after(timeout || deps.timeoutMs, () => this.#timeOut())
     this.#stopListening =
       signal === undefined
         ? null
         : onAbort(signal, () => this.#giveUp({ ...waitAborted, cause: signal.reason }))
-    parts.claims.add(this)
+    deps.claims.add(this)
     this.#requester.send()
   }
 
   /** A waiter has to find a new leader before that leader hands the lock over. A first question can wait, and a busy node needs no repeats. */
   get patienceMs(): number {
-    return this.#place > 0 ? LOCK_SILENCE_MS : this.#parts.timeoutMs / ATTEMPTS_PER_DEADLINE
+    return this.#place > 0 ? LOCK_SILENCE_MS : this.#deps.timeoutMs / ATTEMPTS_PER_DEADLINE
   }
 
   wish(): LockWish {
@@ -85,7 +85,7 @@ export class Claim implements LockRequestOwner {
     else {
       // The leader has said that the claim neither holds nor waits, so there is nothing to give back.
       this.#released = Promise.resolve()
-      this.#parts.claims.delete(this)
+      this.#deps.claims.delete(this)
       this.#giveUp(heldByAnother)
     }
   }
@@ -93,9 +93,9 @@ export class Claim implements LockRequestOwner {
   /** Gives the lock back, or leaves the queue. Resolves when the leader has confirmed it, or after the client's `timeout`. */
   release(): Promise<void> {
     this.#tenure?.release()
-    if (this.#parts.isClosed) return this.#released ?? Promise.resolve()
+    if (this.#deps.isClosed) return this.#released ?? Promise.resolve()
     this.#released ??= new Promise((resolve) => {
-      const { runtime, claims, timeoutMs } = this.#parts
+      const { runtime, claims, timeoutMs } = this.#deps
       const end = (): void => {
         timer.cancel()
         requester.stop()
@@ -103,7 +103,7 @@ export class Claim implements LockRequestOwner {
         resolve()
       }
       const wish = (): LockWish => ({ type: 'release', id: this.#id })
-      const requester = new LockRequester(this.#parts, {
+      const requester = new LockRequester(this.#deps, {
         key: this.key,
         patienceMs: this.patienceMs,
         wish,
@@ -138,7 +138,7 @@ export class Claim implements LockRequestOwner {
   #confirmed(token: number, sent: Sent): void {
     const { ttl } = this.#settings
     // The program gets the lock only with enough time left for the first renewal. Asking again renews.
-    if (ageOf(sent, this.#parts.runtime.clock) > trustMsOf(ttl) / 2) {
+    if (ageOf(sent, this.#deps.runtime.clock) > trustMsOf(ttl) / 2) {
       this.#lateGrants += 1
       if (this.#lateGrants < LATE_GRANTS_MAX) return this.#requester.send()
       return this.#giveUp({
@@ -147,9 +147,9 @@ export class Claim implements LockRequestOwner {
       })
     }
     this.#stopWaiting()
-    this.#tenure = new Tenure(this.#parts, { key: this.key, ttl, token, sent })
+    this.#tenure = new Tenure(this.#deps, { key: this.key, ttl, token, sent })
     // A lost lock is not given back before the program releases it: the time until it expires is the program's to stop its work.
-    void this.#tenure.ended.then(() => this.#released === null && this.#parts.claims.delete(this))
+    void this.#tenure.ended.then(() => this.#released === null && this.#deps.claims.delete(this))
     this.#resolve(this.#tenure)
   }
 

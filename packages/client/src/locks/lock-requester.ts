@@ -19,7 +19,7 @@ const PATIENCE_ROUNDS = 4
 /** The backoff of a waiter doubles after so many backoffs: thousands of waiters must not keep a cluster from electing a leader. */
 const BACKOFFS_PER_ROUND = 4
 
-export interface InquiryParts {
+export interface LockRequesterDeps {
   readonly runtime: ClientRuntime
   readonly topology: Topology
   readonly links: Links
@@ -49,7 +49,7 @@ interface Attempt extends Sent {
 export class LockRequester {
   /** Why the last attempt brought no verdict; null after a verdict. */
   lastFailure: Failure | null = null
-  readonly #parts: InquiryParts
+  readonly #deps: LockRequesterDeps
   readonly #owner: LockRequestOwner
   /** The newest is last. */
   readonly #attempts: Attempt[] = []
@@ -59,8 +59,8 @@ export class LockRequester {
   #promptRetries = 0
   #backoffs = 0
 
-  constructor(parts: InquiryParts, owner: LockRequestOwner) {
-    this.#parts = parts
+  constructor(deps: LockRequesterDeps, owner: LockRequestOwner) {
+    this.#deps = deps
     this.#owner = owner
   }
 
@@ -69,7 +69,7 @@ export class LockRequester {
   }
 
   send(): void {
-    const { runtime, topology, links } = this.#parts
+    const { runtime, topology, links } = this.#deps
     if (links.replaced !== null) return this.#fail(links.replaced)
     const { key } = this.#owner
     const group = topology.groupOf(slotOf(key))
@@ -79,7 +79,7 @@ export class LockRequester {
       this.lastFailure = links.lastFailure
       return links.isUnwanted ? this.#unwanted() : this.#backOff()
     }
-    const number = this.#parts.nextNumber()
+    const number = this.#deps.nextNumber()
     const channel = links.to(address).locks
     const attempt = { number, group, address, channel, ...this.#now() }
     this.#newest = attempt
@@ -98,13 +98,13 @@ export class LockRequester {
   }
 
   #now(): Sent {
-    const { clock } = this.#parts.runtime
+    const { clock } = this.#deps.runtime
     return { sentAt: clock.monotonicMs(), sentAtWall: clock.wallMs() }
   }
 
   #await(attempt: Attempt, since: number, rounds: number): void {
     this.#after(this.#owner.patienceMs, () => {
-      const { runtime, topology } = this.#parts
+      const { runtime, topology } = this.#deps
       if (attempt.channel.heardAt > since && rounds > 1)
         return this.#await(attempt, runtime.clock.monotonicMs(), rounds - 1)
       this.lastFailure = { code: 'TIMEOUT', message: `${attempt.address} did not answer in time` }
@@ -117,7 +117,7 @@ export class LockRequester {
     // A leader keeps only the newest question of a waiter. But a lock that it has confirmed is held, whichever question it answered.
     if (attempt !== this.#newest && outcome.type !== 'held') return
     if (outcome.type === 'refused') return this.#refused(attempt, outcome, outcome.leader)
-    const { topology, events } = this.#parts
+    const { topology, events } = this.#deps
     const { group, address } = attempt
     this.lastFailure = null
     this.#promptRetries = 0
@@ -134,7 +134,7 @@ export class LockRequester {
   }
 
   #refused({ group, address }: Attempt, { code, reason }: CodeWithReason, leader: string | null): void {
-    const { topology, links } = this.#parts
+    const { topology, links } = this.#deps
     this.lastFailure = { code, reason, message: `${address}: ${code}${overloadCause(reason)}` }
     if (code === 'NOT_ALLOWED' && links.isUnwanted) return this.#unwanted()
     if (code === 'DISK_FULL') return this.#fail({ code, message: `${address} answered ${code}` })
@@ -151,7 +151,7 @@ export class LockRequester {
 
   #unwanted(): void {
     this.#fail(
-      this.#parts.links.lastFailure ?? {
+      this.#deps.links.lastFailure ?? {
         code: 'NOT_ALLOWED',
         message: 'every node denied access to this client',
       },
@@ -164,7 +164,7 @@ export class LockRequester {
   }
 
   #backOff(): void {
-    const { links, runtime } = this.#parts
+    const { links, runtime } = this.#deps
     this.#newest = null
     this.#promptRetries = 0
     this.#backoffs += 1
@@ -175,7 +175,7 @@ export class LockRequester {
 
   #after(delayMs: number, then: () => void): void {
     this.#rest()
-    this.#timer = this.#parts.runtime.timers.after(delayMs, then)
+    this.#timer = this.#deps.runtime.timers.after(delayMs, then)
   }
 
   #rest(): void {

@@ -18,7 +18,7 @@ import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
-import { Claim, type ClaimParts, waitAborted } from './claim.ts'
+import { Claim, type LockAcquisitionDeps, waitAborted } from './claim.ts'
 import { Renewals } from './renewals.ts'
 import type { Tenure } from './tenure.ts'
 
@@ -27,15 +27,15 @@ const LEAD_PAUSE_MS = 1_000
 /** The cluster was too slow, its disks were full, or it had no room for another lock or waiter. */
 const TEMPORARY_CODES: ReadonlySet<ErrorCode> = new Set(['TIMEOUT', 'DISK_FULL', 'OVERLOADED'])
 
-export interface LocksParts extends Pick<
-  ClaimParts,
+export interface LocksDeps extends Pick<
+  LockAcquisitionDeps,
   'runtime' | 'topology' | 'links' | 'events' | 'timeoutMs'
 > {
   /** The name of this program, for locks whose caller gives none. */
   readonly holder: string
 }
 
-export class Locks implements ClaimParts {
+export class Locks implements LockAcquisitionDeps {
   readonly runtime: ClientRuntime
   readonly topology: Topology
   readonly links: Links
@@ -48,7 +48,7 @@ export class Locks implements ClaimParts {
   readonly #closing = new AbortController()
   #lastNumber = 0
 
-  constructor({ runtime, topology, links, events, timeoutMs, holder }: LocksParts) {
+  constructor({ runtime, topology, links, events, timeoutMs, holder }: LocksDeps) {
     this.runtime = runtime
     this.topology = topology
     this.links = links

@@ -5,14 +5,19 @@ import { LOCK_RENEWALS, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { checkedSignal } from './checked-signal.ts'
-import { type LockRequestOwner, LockRequester, type InquiryParts, type Verdict } from './lock-requester.ts'
+import {
+  type LockRequestOwner,
+  LockRequester,
+  type LockRequesterDeps,
+  type Verdict,
+} from './lock-requester.ts'
 import type { Renewals } from './renewals.ts'
 import { ageOf, trustMsOf } from './trust.ts'
 
 /** A renewal goes to another node after this part of the trusted time, so that a few attempts fit. */
 const PATIENCE_PART = 1 / 6
 
-export interface TenureParts extends InquiryParts {
+export interface HeldLockDeps extends LockRequesterDeps {
   readonly renewals: Renewals
 }
 
@@ -31,7 +36,7 @@ export class Tenure implements LockRequestOwner {
   readonly patienceMs: number
   /** Resolves when the lock is not renewed any more. */
   readonly ended: Promise<void>
-  readonly #parts: TenureParts
+  readonly #deps: HeldLockDeps
   readonly #controller = new AbortController()
   readonly #requester: LockRequester
   readonly #trustMs: number
@@ -45,8 +50,8 @@ export class Tenure implements LockRequestOwner {
   #loss: QuorateError | null = null
   #tellEnded = (): void => {}
 
-  constructor(parts: TenureParts, { key, ttl, token, sent }: Granted) {
-    this.#parts = parts
+  constructor(deps: HeldLockDeps, { key, ttl, token, sent }: Granted) {
+    this.#deps = deps
     this.key = key
     this.token = token
     this.#confirmed = sent
@@ -57,8 +62,8 @@ export class Tenure implements LockRequestOwner {
       this.#checkOuter()
     })
     this.patienceMs = Math.min(LOCK_SILENCE_MS, this.#trustMs * PATIENCE_PART)
-    this.#requester = new LockRequester(parts, this)
-    this.#stopRenewing = parts.renewals.add(this.#trustMs / LOCK_RENEWALS, () => {
+    this.#requester = new LockRequester(deps, this)
+    this.#stopRenewing = deps.renewals.add(this.#trustMs / LOCK_RENEWALS, () => {
       this.#check()
       if (!this.#isOver && !this.#requester.isPending) this.#requester.send()
     })
@@ -123,7 +128,7 @@ export class Tenure implements LockRequestOwner {
   }
 
   get #leftMs(): number {
-    return this.#trustMs - ageOf(this.#confirmed, this.#parts.runtime.clock)
+    return this.#trustMs - ageOf(this.#confirmed, this.#deps.runtime.clock)
   }
 
   #check(): void {
@@ -137,7 +142,7 @@ export class Tenure implements LockRequestOwner {
   }
 
   #watch(): void {
-    this.#timer = this.#parts.runtime.timers.after(Math.max(1, this.#leftMs), () => {
+    this.#timer = this.#deps.runtime.timers.after(Math.max(1, this.#leftMs), () => {
       this.#check()
       if (!this.#isOver) this.#watch()
     })

@@ -32,8 +32,8 @@ function buffersIn(value: unknown): unknown {
   if (isBytes(value)) return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   const prototype: unknown = Object.getPrototypeOf(value)
   if (!isArrayPrototype(prototype) && !isObjectPrototype(prototype)) return value
-  const parts = value as Record<string, unknown>
-  for (const [key, part] of Object.entries(parts))
-    if (typeof part === 'object' && part !== null) parts[key] = buffersIn(part)
+  const fields = value as Record<string, unknown>
+  for (const [key, part] of Object.entries(fields))
+    if (typeof part === 'object' && part !== null) fields[key] = buffersIn(part)
   return value
 }

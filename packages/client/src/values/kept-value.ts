@@ -73,10 +73,10 @@ function cloneOf(value: unknown): unknown {
     for (let at = 0; at < items.length; at += 1) if (isObject(items[at])) items[at] = cloneOf(items[at])
     return items
   }
-  const parts = value as Record<string, unknown>
-  const clone = { ...parts }
-  for (const name in parts)
-    if (isObject(parts[name]) && Object.hasOwn(parts, name)) clone[name] = cloneOf(parts[name])
+  const fields = value as Record<string, unknown>
+  const clone = { ...fields }
+  for (const name in fields)
+    if (isObject(fields[name]) && Object.hasOwn(fields, name)) clone[name] = cloneOf(fields[name])
   return clone
 }
 

@@ -32,7 +32,7 @@ class PlainDataCheck {
   /** The path to the part that is being checked. Only a refusal turns it into text. */
   readonly #path: (string | number)[] = []
   /** How many parts were checked. Each takes a byte at least, and an object that occurs several times is encoded as often. */
-  #parts = 0
+  #elementCount = 0
   /** Whether a part of the value belongs to another realm, or has no prototype. */
   isForeign = false
 
@@ -41,8 +41,8 @@ class PlainDataCheck {
   }
 
   check(value: unknown): void {
-    this.#parts += 1
-    if (this.#parts > limits.valueBytes) {
+    this.#elementCount += 1
+    if (this.#elementCount > limits.valueBytes) {
       throw new QuorateError(
         'VALUE_TOO_LARGE',
         'not-done',

@@ -8,7 +8,7 @@ import {
   type WatchedMove,
 } from '@quorate/protocol'
 import { CursorTrail, type ShardCursor } from './cursor.ts'
-import { ShardStream, type StreamOwner, type StreamParts } from './shard-stream.ts'
+import { ShardStream, type StreamOwner, type StreamDeps } from './shard-stream.ts'
 
 export interface Taken {
   readonly record: WatchedChange | WatchedMove
@@ -18,7 +18,7 @@ export interface Taken {
 
 export class MergedStreams {
   readonly trail: CursorTrail = new CursorTrail()
-  readonly #parts: StreamParts
+  readonly #deps: StreamDeps
   readonly #owner: StreamOwner
   /** A watch of one slot follows the slot; any other has a stream from every shard. */
   readonly #slot: number | null
@@ -34,8 +34,8 @@ export class MergedStreams {
   /** Streams have come or gone since the trail was last reset. */
   #isReshaped = true
 
-  constructor(shards: readonly ShardCursor[], parts: StreamParts, owner: StreamOwner) {
-    this.#parts = parts
+  constructor(shards: readonly ShardCursor[], deps: StreamDeps, owner: StreamOwner) {
+    this.#deps = deps
     this.#owner = owner
     this.#slot = slotOfFilter(owner.filter)
     for (const shard of shards) this.#add(shard)
@@ -135,7 +135,7 @@ export class MergedStreams {
 
   /** Returns `gap` if the source will never tell what the arrival waits for. */
   #waitFor({ other, move }: WatchedMove): 'gap' | null {
-    const { topology, links } = this.#parts
+    const { topology, links } = this.#deps
     if (other === 0) return 'gap'
     if (this.#streams.has(other) || topology.map?.groups.some(({ group }) => group === other) === true)
       return null
@@ -146,7 +146,7 @@ export class MergedStreams {
 
   #moved(stream: ShardStream, { type, other, move }: WatchedMove): void {
     if (this.#slot === null) {
-      if (!this.#streams.has(other)) this.#parts.links.refresh.request()
+      if (!this.#streams.has(other)) this.#deps.links.refresh.request()
     } else if (type === 'arrived') {
       for (const former of this.#streams.values()) if (former !== stream) this.#drop(former)
     } else {
@@ -158,7 +158,7 @@ export class MergedStreams {
   #add(shard: ShardCursor): void {
     const former = this.#streams.get(shard.group)
     if (former !== undefined) this.#drop(former)
-    this.#streams.set(shard.group, new ShardStream(shard, this.#parts, this.#owner))
+    this.#streams.set(shard.group, new ShardStream(shard, this.#deps, this.#owner))
     this.#followed = null
     this.#isReshaped = true
   }

@@ -28,7 +28,7 @@ const STREAM_CREDIT_BYTES_MIN = 65_536
 /** What a record counts beside its key and value. At least what it takes on the wire. */
 const RECORD_BYTES = 100
 
-export interface StreamParts {
+export interface StreamDeps {
   readonly runtime: ClientRuntime
   readonly topology: Topology
   readonly links: Pick<Links, 'to' | 'refresh' | 'failedRounds' | 'isUnwanted' | 'replaced' | 'lastFailure'>
@@ -61,7 +61,7 @@ export class ShardStream implements StreamListener {
   head: WatchProgress | null = null
   /** The highest number of a move that the shard had seen, as far as the watch has taken the stream. */
   move = 0
-  readonly #parts: StreamParts
+  readonly #deps: StreamDeps
   readonly #owner: StreamOwner
   /** Everything up to here has been taken, and below: has come. */
   #taken: WatchOrigin
@@ -80,12 +80,12 @@ export class ShardStream implements StreamListener {
   /** When a node first refused the token since the stream last began, monotonic ms. */
   #deniedAt: number | null = null
 
-  constructor({ group, knownAt, origin }: ShardCursor, parts: StreamParts, owner: StreamOwner) {
+  constructor({ group, knownAt, origin }: ShardCursor, deps: StreamDeps, owner: StreamOwner) {
     this.group = group
     this.knownAt = knownAt
     this.#taken = origin
     this.#received = origin
-    this.#parts = parts
+    this.#deps = deps
     this.#owner = owner
     this.#subscribe()
   }
@@ -185,7 +185,7 @@ export class ShardStream implements StreamListener {
   }
 
   ended(why: StreamEnd, leader: string | null): void {
-    const { topology, links } = this.#parts
+    const { topology, links } = this.#deps
     this.#cancel = null
     if (why === 'more') return this.#subscribe()
     if (why === 'gap' || why === 'MOVED') return this.#owner.lost()
@@ -204,13 +204,13 @@ export class ShardStream implements StreamListener {
 
   /** A node that has not heard of a new token yet changes its mind a moment later. */
   #isDeniedForGood(): boolean {
-    const now = this.#parts.runtime.clock.monotonicMs()
+    const now = this.#deps.runtime.clock.monotonicMs()
     this.#deniedAt ??= now
     return now - this.#deniedAt >= TOKEN_MS
   }
 
   #subscribe(): void {
-    const { topology, links } = this.#parts
+    const { topology, links } = this.#deps
     const shards = topology.map?.groups.length ?? 1
     const credit = Math.max(STREAM_CREDIT_BYTES_MIN, Math.floor(WATCH_CREDIT_BYTES / shards))
     this.#isPaused = this.#queuedBytes > credit
@@ -226,7 +226,7 @@ export class ShardStream implements StreamListener {
   }
 
   #subscribeLater(): void {
-    const { runtime, links } = this.#parts
+    const { runtime, links } = this.#deps
     const pauseMs = backoffMs({ crowded: 0 }, links.failedRounds, runtime.random.next())
     this.#timer = runtime.timers.after(pauseMs, () => this.#subscribe())
   }

@@ -19,7 +19,7 @@ import { decodedKey, type OnUnreadable, reportUnreadable } from '../api/unreadab
 import { CurrentEntries } from './current-entries.ts'
 import { clusterHash, type Cursor, cursorText, type ShardCursor } from './cursor.ts'
 import { MergedStreams, shardsIn } from './merged-streams.ts'
-import type { ShardStream, StreamOwner, StreamParts } from './shard-stream.ts'
+import type { ShardStream, StreamOwner, StreamDeps } from './shard-stream.ts'
 import { Start } from './start.ts'
 
 /** How often a watch looks at the map while nothing else happens. */
@@ -27,7 +27,7 @@ const LOOK_MS = 1_000
 /** Records that a scan lets pass between two pages at most, so that busy keys cannot keep it from its end. */
 const RECORDS_BETWEEN_PAGES = 4_000
 
-export interface WatchRunParts extends StreamParts {
+export interface WatchRunDeps extends StreamDeps {
   readonly page: (wish: PageWish, signal: AbortSignal) => Promise<ShownPage>
   /** Called once, when the watch has ended. */
   readonly ended: (run: WatchRun) => void
@@ -64,7 +64,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   readonly ready: Promise<void>
   readonly filter: WatchFilter
   readonly #wish: WatchWish
-  readonly #parts: WatchRunParts
+  readonly #deps: WatchRunDeps
   /** Null once `ready` is settled. */
   #readiness: Settlers<void> | null = null
   /** The cursor that the streams will go on from when there is a map. */
@@ -86,9 +86,9 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   /** The cursor at the end. */
   #lastCursor: string | null = null
 
-  constructor(wish: WatchWish, parts: WatchRunParts) {
+  constructor(wish: WatchWish, deps: WatchRunDeps) {
     this.#wish = wish
-    this.#parts = parts
+    this.#deps = deps
     this.filter = wish.filter
     this.#given = wish.cursor
     this.ready = new Promise((resolve, reject) => (this.#readiness = { resolve, reject }))
@@ -128,7 +128,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   /** Begins the streams if there are none, and lets them follow the map. */
   readonly look = (): void => {
     if (this.#end !== null) return
-    const { topology, links } = this.#parts
+    const { topology, links } = this.#deps
     if (links.replaced !== null) return this.failed(errorOf(links.replaced, 'not-done'))
     const { map } = topology
     this.#lookAfter(map === null ? BACKOFF_MS_MAX : LOOK_MS)
@@ -168,7 +168,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       return this.#begin()
     }
     // Nothing was promised yet. Most likely the map is behind a move.
-    this.#parts.links.refresh.request()
+    this.#deps.links.refresh.request()
     this.#lookAfter(BACKOFF_MS_MAX)
   }
 
@@ -177,23 +177,23 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   #begin(): void {
-    const { topology } = this.#parts
+    const { topology } = this.#deps
     const given = this.#given
     this.#given = null
     if (given !== null && given.shards.length > 0 && given.cluster === clusterHash(topology.clusterId)) {
-      this.#streams = new MergedStreams(given.shards, this.#parts, this)
+      this.#streams = new MergedStreams(given.shards, this.#deps, this)
       return this.look()
     }
     this.#hasGap ||= given !== null
     const now = (group: number): ShardCursor => ({ group, knownAt: topology.epoch, origin: { type: 'now' } })
     const shards = this.#shardsNow().map(now)
-    if (shards.length === 0) return this.#parts.links.refresh.request()
-    this.#streams = new MergedStreams(shards, this.#parts, this)
+    if (shards.length === 0) return this.#deps.links.refresh.request()
+    this.#streams = new MergedStreams(shards, this.#deps, this)
     this.#start = new Start(this.#streams)
   }
 
   #shardsNow(): number[] {
-    const { topology } = this.#parts
+    const { topology } = this.#deps
     const slot = slotOfFilter(this.filter)
     if (slot !== null) return [topology.groupOf(slot)].filter((group) => group !== 0)
     return topology.map === null ? [] : shardsIn(topology.map)
@@ -205,7 +205,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     if (streams === null) return
     const state = this.#start?.advance()
     if (state === 'gap') return this.lost()
-    if (state === 'uncovered') this.#parts.links.refresh.request()
+    if (state === 'uncovered') this.#deps.links.refresh.request()
     if (state === 'ready') {
       this.#start = null
       streams.trail.reset(streams.all.map(({ cursor }) => cursor))
@@ -282,7 +282,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   /** Asks for the next page. After the last one, returns `current` once every stream has passed its pages: from there a cursor needs no scan. */
   #goOn(scan: Scan, streams: MergedStreams): Told | null {
     scan.passed = 0
-    const wish = scan.entries.wish(this.#parts.topology)
+    const wish = scan.entries.wish(this.#deps.topology)
     if (wish !== null) {
       void this.#fetchPage(scan, wish)
       return null
@@ -299,7 +299,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   async #fetchPage(scan: Scan, wish: PageWish): Promise<void> {
     scan.isFetching = true
     try {
-      scan.entries.shown(await this.#parts.page(wish, scan.abort.signal))
+      scan.entries.shown(await this.#deps.page(wish, scan.abort.signal))
     } catch (error) {
       if (this.#scan !== scan) return
       if (!(error instanceof QuorateError) || isFinal(error.code)) return this.failed(error)
@@ -360,13 +360,13 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     if (given !== null) return () => cursorText(given, filter)
     const isWhole = this.#start === null && this.#scan === null && !this.#hasGap
     const shards = isWhole ? this.#streams?.trail.hold() : undefined
-    const { clusterId } = this.#parts.topology
+    const { clusterId } = this.#deps.topology
     return () => cursorText({ cluster: clusterHash(clusterId), shards: shards?.() ?? [] }, filter)
   }
 
   #lookAfter(ms: number): void {
     this.#timer?.cancel()
-    this.#timer = this.#parts.runtime.timers.after(ms, this.look)
+    this.#timer = this.#deps.runtime.timers.after(ms, this.look)
   }
 
   #stopStreams(): void {
@@ -386,7 +386,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#timer?.cancel()
     this.#readiness?.reject(reason)
     this.#readiness = null
-    this.#parts.ended(this)
+    this.#deps.ended(this)
     this.#serve()
   }
 }

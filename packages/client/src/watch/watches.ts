@@ -11,22 +11,22 @@ import { onAbort } from '../time/abort-listeners.ts'
 import { isBytes } from '../values/realm.ts'
 import { checkedOnUnreadable } from '../api/unreadable.ts'
 import { parseCursor } from './cursor.ts'
-import type { StreamParts } from './shard-stream.ts'
+import type { StreamDeps } from './shard-stream.ts'
 import { WatchRun, type WatchWish } from './watch-run.ts'
 
-export interface WatchesParts extends StreamParts {
+export interface WatchRegistryDeps extends StreamDeps {
   readonly operations: Pick<UserOperations, 'page'>
   readonly events: Pick<Events, 'on' | 'emit'>
 }
 
 export class Watches {
-  readonly #parts: WatchesParts
+  readonly #deps: WatchRegistryDeps
   /** Each watch that has not ended, with the function that takes its listeners off. */
   readonly #runs = new Map<WatchRun, () => void>()
   #isClosed = false
 
-  constructor(parts: WatchesParts) {
-    this.#parts = parts
+  constructor(deps: WatchRegistryDeps) {
+    this.#deps = deps
   }
 
   /** @throws QuorateError `ARGUMENT_INVALID` or `KEY_INVALID`, `not-done`. */
@@ -38,14 +38,14 @@ export class Watches {
     const filter = { key: isPrefix ? prefixBytes(name) : keyBytes(name), isPrefix, renewals }
     const cursor = options.cursor === undefined ? null : parseCursor(options.cursor, filter)
     const keyOf = isBytes(name) ? (key: Uint8Array): Key => key : keyText
-    const { operations, events } = this.#parts
+    const { operations, events } = this.#deps
     const onUnreadableChange = checkedOnUnreadable(options)
     // A cursor cannot skip a current entry, so one such entry would hide all others. A single key has no others, and must not seem missing.
     const emit = (error: QuorateError): void => events.emit('error', { error })
     const onUnreadableEntry = onUnreadableChange ?? (filter.isPrefix ? emit : undefined)
     const run = new WatchRun(
       { filter, current, cursor, keyOf, valueOf, onUnreadableEntry, onUnreadableChange },
-      { ...this.#parts, page: (wish, abort) => operations.page(wish, { signal: abort }), ended: this.#ended },
+      { ...this.#deps, page: (wish, abort) => operations.page(wish, { signal: abort }), ended: this.#ended },
     )
     const aborted = (): void =>
       run.stop(new QuorateError('ABORTED', 'not-done', 'the watch was aborted', { cause: signal?.reason }))

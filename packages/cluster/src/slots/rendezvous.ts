@@ -15,7 +15,7 @@ interface Class {
   /** Ascending. */
   readonly shards: readonly GroupId[]
   /** Their parts of the scores. */
-  readonly parts: Int32Array
+  readonly shardHashes: Int32Array
 }
 
 export interface Best {
@@ -54,16 +54,16 @@ function classesOf(weights: ReadonlyMap<GroupId, number>): Class[] {
   return [...classes].map(([weight, shards]) => ({
     weight,
     shards,
-    parts: Int32Array.from(shards, rightPart),
+    shardHashes: Int32Array.from(shards, rightPart),
   }))
 }
 
-function firstOf(slot: number, { shards, parts }: Class): GroupId {
+function firstOf(slot: number, { shards, shardHashes }: Class): GroupId {
   const own = leftPart(slot)
   let first = 0
   let highest = -1
-  for (let at = 0; at < parts.length; at += 1) {
-    const value = mixed(own ^ (parts[at] as number))
+  for (let at = 0; at < shardHashes.length; at += 1) {
+    const value = mixed(own ^ (shardHashes[at] as number))
     if (value <= highest) continue
     highest = value
     first = at

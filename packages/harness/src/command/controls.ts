@@ -64,14 +64,14 @@ async function runControls(request: Values<typeof flags>): Promise<number> {
 
 /** Repeats the run of a wrong store, with other faults, until it shows. A right one has one run, which must not fail. */
 async function runControl(
-  { expected, ...parts }: Control,
+  { expected, ...runFlags }: Control,
   { out, time }: Values<typeof flags>,
 ): Promise<{ readonly found: string; readonly runs: number; readonly page: string }> {
   const most = expected === 'ok' ? 1 : RUNS_MAX
   for (let seed = 1; ; seed += 1) {
-    const name = [...Object.values(parts), seed].join('+').replaceAll(',', '-')
+    const name = [...Object.values(runFlags), seed].join('+').replaceAll(',', '-')
     const directory = path.join(out, name)
-    const result = await childRun(directory, { ...parts, time, seed })
+    const result = await childRun(directory, { ...runFlags, time, seed })
     const found = result?.verdict ?? 'did not finish'
     if (found === expected || seed === most)
       return { found, runs: seed, page: path.join(directory, 'index.html') }

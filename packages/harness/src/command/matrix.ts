@@ -38,7 +38,7 @@ export const matrix: NamedRun = {
   },
 }
 
-const names = (parts: readonly { readonly name: string }[]): string[] => parts.map(({ name }) => name)
+const names = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name)
 
 /** Returns true if all cells are `ok`. Cells that were `ok` before are not run again. */
 async function runMatrix(cells: readonly Cell[], out: string, time: number): Promise<boolean> {

@@ -9,7 +9,7 @@ import { quorateStore } from '../store/quorate.ts'
 import type { Store } from '../store/store.ts'
 import { stores } from '../store/stores.ts'
 import type { Verdict } from '../trial/result.ts'
-import { findParts } from './find-part.ts'
+import { resolvePlugins } from './resolve-plugin.ts'
 import {
   count,
   type FlagTable,
@@ -66,7 +66,7 @@ export const anyTrial: NamedRun = {
   about: 'run one test; exit code 0: ok, 1: violation or invalid run, 3: undecided',
   flags,
   run: async (values: Values<typeof flags>) => {
-    const [store, ...others] = await findParts('system', values.system, stores)
+    const [store, ...others] = await resolvePlugins('system', values.system, stores)
     if (store === undefined || others.length > 0) throw new UsageError('--system takes one system')
     return runWithNemeses({ ...values, store }, values, repeatCommand(values))
   },
@@ -104,7 +104,7 @@ export function presetRun<Given extends FlagTable>(preset: Preset<Given>): Named
 async function runWithNemeses(trial: Trial, settings: Settings, repeat: string): Promise<number> {
   const { store, expected } = trial
   const { clients, seed, install } = settings
-  const loads = await findParts('workload', trial.workload, workloads)
+  const loads = await resolvePlugins('workload', trial.workload, workloads)
   const faults = await findNemeses(trial.nemesis)
   needPrograms([store, ...faults], install)
   const code = await runInside([], install)
@@ -132,5 +132,5 @@ async function runWithNemeses(trial: Trial, settings: Settings, repeat: string):
 
 async function findNemeses(list: string): Promise<readonly Nemesis[]> {
   if (list === 'none') return []
-  return list === 'all' ? nemeses : findParts('nemesis', list, nemesesAndFaults)
+  return list === 'all' ? nemeses : resolvePlugins('nemesis', list, nemesesAndFaults)
 }

@@ -6,7 +6,7 @@ import { Detour, DETOUR, DETOUR_MARK } from './namespaces-detour.ts'
 import { execute, type Namespaces } from './namespaces.ts'
 
 /** Random shares are counted in parts of this. */
-const PARTS = 100_000
+const RANDOM_MODULUS = 100_000
 /** A port on which nobody listens: its packets only have to be counted. */
 const DISCARD_PORT = 9
 const ANSWER_MS_MAX = 3_000
@@ -110,7 +110,9 @@ interface Rule {
 }
 
 const share = (part: number): string =>
-  part >= 1 ? '' : `numgen random mod ${PARTS} < ${Math.min(PARTS - 1, Math.ceil(part * PARTS))}`
+  part >= 1
+    ? ''
+    : `numgen random mod ${RANDOM_MODULUS} < ${Math.min(RANDOM_MODULUS - 1, Math.ceil(part * RANDOM_MODULUS))}`
 
 function rulesOf({ cut, loss = 0, resets = 0 }: Impairment): Rule[] {
   const reset = { verdict: 'reject with tcp reset', effect: 'packets reset' }

@@ -38,9 +38,9 @@ export function parseMutants(source: string, text: string): Mutant[] {
 }
 
 function parseMutant(where: string, block: string): Mutant {
-  const parts = /^(.*?)\n<<<\n(.*?)\n===(?:\n(.*))?$/s.exec(block)
-  if (parts === null) throw new Error(`${where}: expected a patch delimited by <<<, === and >>>`)
-  const [, head = '', original = '', replacement = ''] = parts
+  const match = /^(.*?)\n<<<\n(.*?)\n===(?:\n(.*))?$/s.exec(block)
+  if (match === null) throw new Error(`${where}: expected a patch delimited by <<<, === and >>>`)
+  const [, head = '', original = '', replacement = ''] = match
   const fields = new Map<string, string>()
   for (const line of linesOf(head)) {
     const [key = '', ...value] = line.split(': ')

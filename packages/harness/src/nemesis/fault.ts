@@ -130,15 +130,15 @@ export function effectOf(
   machines: readonly string[],
   ...impaired: (Impaired | null)[]
 ): Effect | null {
-  const parts = impaired.filter((part) => part !== null)
-  if (parts.length === 0) return null
+  const handles = impaired.filter((handle) => handle !== null)
+  if (handles.length === 0) return null
   return {
     what,
     machines,
     proof: async () => {
-      const met = await Promise.all(parts.map(async (part) => part.met()))
+      const met = await Promise.all(handles.map(async (handle) => handle.met()))
       return met.includes(null) ? null : met.join('; ')
     },
-    heal: async () => void (await Promise.all(parts.map(async (part) => part.end()))),
+    heal: async () => void (await Promise.all(handles.map(async (handle) => handle.end()))),
   }
 }

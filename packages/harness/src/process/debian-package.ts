@@ -13,13 +13,13 @@ interface Needing {
 }
 
 /** Installs what is missing if that is allowed; throws otherwise. Has to be called where the network of the system is. */
-export function needPrograms(parts: readonly Needing[], isAllowed: boolean): void {
-  const missing = missingPackages(parts)
+export function needPrograms(requirements: readonly Needing[], isAllowed: boolean): void {
+  const missing = missingPackages(requirements)
   if (missing.length === 0) return
   if (!isAllowed)
     throw new NotHereError(`not installed: ${missing.join(', ')} (pass --install, or install them yourself)`)
   installPackages(...missing)
-  const still = missingPackages(parts)
+  const still = missingPackages(requirements)
   if (still.length > 0) throw new Error(`installed, but not found: ${still.join(', ')}`)
 }
 
@@ -34,8 +34,8 @@ export function lackOf(packages: Readonly<Record<string, string>>): string | nul
   return missing.length === 0 ? null : `not installed: ${missing.join(', ')}`
 }
 
-export function missingPackages(parts: readonly Needing[]): string[] {
-  const needed = new Map(parts.flatMap(({ packages = {} }) => Object.entries(packages)))
+export function missingPackages(requirements: readonly Needing[]): string[] {
+  const needed = new Map(requirements.flatMap(({ packages = {} }) => Object.entries(packages)))
   return [...needed].filter(([, program]) => !isFound(program)).map(([name]) => name)
 }
 

@@ -9,7 +9,7 @@ import type { Steps } from '../trial/script.ts'
 export interface Victim {
   readonly node: string
   /** Its part in what goes on, as the count of kills names it. */
-  readonly part: string
+  readonly role: string
 }
 
 export interface Victims {
@@ -57,8 +57,8 @@ export class RandomKills {
     this.#isStopped = true
     await this.#ended
     const total = [...this.#killed.values()].reduce((sum, times) => sum + times, 0)
-    const parts = [...this.#killed].map(([part, times]) => `${part} ${times}`)
-    printLine(total === 0 ? '0 kills' : `${total} kills (${parts.join(', ')})`)
+    const counts = [...this.#killed].map(([role, times]) => `${role} ${times}`)
+    printLine(total === 0 ? '0 kills' : `${total} kills (${counts.join(', ')})`)
   }
 
   async #run(everyMs: number, victims: Victims | undefined): Promise<void> {
@@ -70,8 +70,8 @@ export class RandomKills {
         living.find(({ name }) => name === chosen?.node) ??
         living[Math.floor(this.#random.next() * living.length)]
       if (this.#isStopped || machine === undefined) continue
-      const part = chosen?.node === machine.name ? chosen.part : 'others'
-      this.#killed.set(part, (this.#killed.get(part) ?? 0) + 1)
+      const role = chosen?.node === machine.name ? chosen.role : 'others'
+      this.#killed.set(role, (this.#killed.get(role) ?? 0) + 1)
       this.#restarted = this.#steps.hurt('crash', `${machine.name} is killed`, machine, () =>
         restart(machine),
       )

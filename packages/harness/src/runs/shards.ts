@@ -69,7 +69,7 @@ function longestPauseMs({ machines }: QuorateCluster): number {
   return Math.max(0, ...[...logs.matchAll(/"slots_moved".*"pauseMs":(\d+)/g)].map(([, ms]) => Number(ms)))
 }
 
-const parts = ['source', 'target', 'meta'] as const
+const ROLES = ['source', 'target', 'meta'] as const
 
 /** The nodes that take part while slots move, each in its turn: those that lead the source, the target and the meta group. */
 class Movers implements Victims {
@@ -87,13 +87,13 @@ class Movers implements Victims {
     const view = await this.#admin.admin.view({ timeout: VIEW_TIMEOUT_MS }).catch(ifKilled)
     const [move] = view?.slots?.underWay ?? []
     if (move === undefined) return null
-    const part = parts[this.#turn % parts.length] ?? 'meta'
-    const group = { source: move.from, target: move.to, meta: META_GROUP }[part]
+    const role = ROLES[this.#turn % ROLES.length] ?? 'meta'
+    const group = { source: move.from, target: move.to, meta: META_GROUP }[role]
     const leader = (await this.#cluster.statuses()).find(({ shards }) =>
       shards.some((one) => one.group === group && one.role === 'leader'),
     )
     if (leader === undefined) return null
     this.#turn += 1
-    return { node: leader.id, part }
+    return { node: leader.id, role }
   }
 }

@@ -1,5 +1,5 @@
 // An order to run a seed, with options that replace some of what the seed draws.
-import { findParts } from '../command/find-part.ts'
+import { resolvePlugins } from '../command/resolve-plugin.ts'
 import { parseSchedule } from '../schedule/schedule.ts'
 import { runSeed, type RunOptions, type SeedResult } from '../simulation/run-seed.ts'
 import type { Workload } from '../workload/workload.ts'
@@ -33,7 +33,7 @@ export async function runOrder(
 
 /** Rejects if the list names something that is no workload, or one that cannot be simulated. */
 export async function findWorkloads(list = ''): Promise<Workload[]> {
-  const found = await findParts('workload', list, workloads)
+  const found = await resolvePlugins('workload', list, workloads)
   const overloading = found.find(({ overloads }) => overloads === true)
   if (overloading !== undefined)
     throw new Error(`${overloading.name} needs real processes: work takes no time on a simulated node`)

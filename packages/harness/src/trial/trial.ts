@@ -150,7 +150,7 @@ function unexcused(history: readonly Operation[], load: ScriptedLoad): Violation
   return [{ checker: 'outcome', message, operations: failed.slice(0, FAILED_SHOWN_MAX) }]
 }
 
-const names = (parts: readonly { readonly name: string }[]): string[] => parts.map(({ name }) => name)
+const names = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name)
 
 const calmOf = (lengthMs: number): number =>
   Math.min(CALM_MS_MAX, Math.max(CALM_MS_MIN, lengthMs * CALM_SHARE))

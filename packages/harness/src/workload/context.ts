@@ -13,7 +13,7 @@ import { realClock } from './real-clock.ts'
 import type { WorkerClock, WorkloadClient } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
 
-export interface ContextParts {
+export interface ContextDeps {
   readonly store: Pick<Store, 'leaders'>
   readonly machines: readonly Machine[]
   readonly clients: number
@@ -46,7 +46,7 @@ export function openContext({
   connect,
   record,
   near,
-}: ContextParts): OpenContext {
+}: ContextDeps): OpenContext {
   const seed = Math.floor(random.next() * CHANCE_MAX)
   const errors: unknown[] = []
   const world: ClientWorld = {

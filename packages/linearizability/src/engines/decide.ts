@@ -16,10 +16,10 @@ export type Engine = 'witness' | 'unique-values' | 'search'
 export type Decision = Finding & {
   readonly engine: Engine
   /** If the values show that there is no order: the operations that prove it, by their index in the subject. */
-  readonly conflict?: readonly ConflictPart[]
+  readonly conflict?: readonly ConflictOperation[]
 }
 
-export interface ConflictPart {
+export interface ConflictOperation {
   readonly index: number
   /** The conflict does not depend on what this operation needs. */
   readonly loose: boolean
@@ -62,20 +62,20 @@ function indexes(order: readonly ValueOperation[]): Int32Array {
 }
 
 /** Returns the conflict, together with the operations that show that one in it had to happen so early. */
-function explain(problem: ValueProblem, rest: ValueProblem, conflict: Conflict): ConflictPart[] {
+function explain(problem: ValueProblem, rest: ValueProblem, conflict: Conflict): ConflictOperation[] {
   const endedBy = new Map<number, number>()
   for (const operation of rest.operations)
     if (operation.endedBy !== undefined) endedBy.set(operation.index, operation.endedBy)
-  const parts = new Map<number, ConflictPart>()
-  const pending = conflict.operations.map(({ at, loose }): ConflictPart => {
+  const involved = new Map<number, ConflictOperation>()
+  const pending = conflict.operations.map(({ at, loose }): ConflictOperation => {
     const { index = -1, needs = -1 } = rest.operations[at] ?? {}
     return { index, loose: loose && needs >= 0 }
   })
   for (let part = pending.pop(); part !== undefined; part = pending.pop()) {
-    if (parts.has(part.index)) continue
-    parts.set(part.index, part)
+    if (involved.has(part.index)) continue
+    involved.set(part.index, part)
     const observer = endedBy.get(part.index)
     if (observer !== undefined) pending.push({ index: observer, loose: false })
   }
-  return problem.operations.flatMap(({ index }) => parts.get(index) ?? [])
+  return problem.operations.flatMap(({ index }) => involved.get(index) ?? [])
 }

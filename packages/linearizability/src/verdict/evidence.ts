@@ -7,25 +7,25 @@ import { CONFIRM_STEPS, SUSPECTS_TRIED_MAX } from '../limits.ts'
 import { UNKNOWN } from '../models/model.ts'
 import { bruteForce } from './brute-force.ts'
 import { Effort, shortestBeginning, shrink } from './minimise.ts'
-import { type Part, Parts } from './parts.ts'
+import { type OperationRef, SubHistories } from './sub-histories.ts'
 import type { Evidence } from './verdict.ts'
 
 export function gatherEvidence(subject: Subject, decision: Decision, now: () => number): Evidence {
-  const parts = new Parts(subject)
+  const histories = new SubHistories(subject)
   const effort = new Effort(now)
-  const conflict = decision.conflict?.map((part): Part => ({ ...part, cut: false }))
-  const start = conflict ?? shortestBeginning(parts, parts.all(), effort)
-  const minimised = shrink(parts, start, effort)
-  const confirmation = bruteForce(parts.problem(minimised), CONFIRM_STEPS)
+  const conflict = decision.conflict?.map((ref): OperationRef => ({ ...ref, cut: false }))
+  const start = conflict ?? shortestBeginning(histories, histories.all(), effort)
+  const minimised = shrink(histories, start, effort)
+  const confirmation = bruteForce(histories.problem(minimised), CONFIRM_STEPS)
   if (confirmation === 'ok')
     throw new Error('bug in the checker: brute force found an order where an engine found none')
   const blame = new Effort(now)
-  const suspects = findSuspects(parts, minimised, blame)
+  const suspects = findSuspects(histories, minimised, blame)
   return {
-    parts: minimised.map((part) => ({ row: parts.operation(part).row, loose: part.loose, cut: part.cut })),
+    parts: minimised.map((ref) => ({ row: histories.operation(ref).row, loose: ref.loose, cut: ref.cut })),
     confirmed: confirmation === 'illegal',
-    suspects: suspects.map((part) => parts.operation(part).row),
-    firstIllegal: suspects.length > 0 ? null : firstIllegal(parts, minimised, blame),
+    suspects: suspects.map((ref) => histories.operation(ref).row),
+    firstIllegal: suspects.length > 0 ? null : firstIllegal(histories, minimised, blame),
   }
 }
 
@@ -33,15 +33,19 @@ export function gatherEvidence(subject: Subject, decision: Decision, now: () => 
  * Returns the operations to blame: without any one of them the whole history is legal. Tries operations without effect first; if
  * none of them is to blame, writes whose acknowledgement may have been wrong.
  */
-function findSuspects(parts: Parts, minimised: readonly Part[], effort: Effort): Part[] {
+function findSuspects(
+  histories: SubHistories,
+  minimised: readonly OperationRef[],
+  effort: Effort,
+): OperationRef[] {
   const latestFirst = minimised
-    .filter((part) => !isOpen(parts.operation(part)))
-    .toSorted((a, b) => parts.operation(b).return - parts.operation(a).return)
+    .filter((ref) => !isOpen(histories.operation(ref)))
+    .toSorted((a, b) => histories.operation(b).return - histories.operation(a).return)
   for (const changes of [false, true]) {
     const suspects = latestFirst
-      .filter((part) => parts.operation(part).changes === changes)
+      .filter((ref) => histories.operation(ref).changes === changes)
       .slice(0, SUSPECTS_TRIED_MAX)
-      .filter(({ index }) => effort.seconds > 0 && isLegalWithout(parts.subject, index, effort.budget()))
+      .filter(({ index }) => effort.seconds > 0 && isLegalWithout(histories.subject, index, effort.budget()))
     if (suspects.length > 0) return suspects
   }
   return []
@@ -59,11 +63,15 @@ function isLegalWithout(subject: Subject, index: number, budget: Budget): boolea
  * Returns the operation at whose end the history first was illegal. That takes a check per doubling of the history, so it is looked
  * for only if no single operation is to blame.
  */
-function firstIllegal(parts: Parts, minimised: readonly Part[], effort: Effort): number | null {
+function firstIllegal(
+  histories: SubHistories,
+  minimised: readonly OperationRef[],
+  effort: Effort,
+): number | null {
   if (effort.seconds <= 0) return null
-  const last = shortestBeginning(parts, minimised, effort)
+  const last = shortestBeginning(histories, minimised, effort)
     .filter(({ cut }) => !cut)
-    .map((part) => parts.operation(part))
+    .map((ref) => histories.operation(ref))
     .toSorted((a, b) => b.return - a.return)[0]
   return last?.row ?? null
 }

@@ -4,7 +4,7 @@
 // registers, a compare-and-set or a removal counts as a plain write.
 import { Budget } from '../engines/budget.ts'
 import { SHRINK_CHECKS, SHRINK_SECONDS } from '../limits.ts'
-import type { Part, Parts } from './parts.ts'
+import type { OperationRef, SubHistories } from './sub-histories.ts'
 
 /** What is left of the effort to make one history smaller. */
 export class Effort {
@@ -27,86 +27,106 @@ export class Effort {
   }
 
   /** Returns false also if that is not known. */
-  isIllegal(parts: Parts, some: readonly Part[]): boolean {
+  isIllegal(histories: SubHistories, some: readonly OperationRef[]): boolean {
     if (this.seconds <= 0) return false
     const budget = this.budget()
     this.#checks -= 1
-    return parts.decide(some, budget).kind === 'illegal'
+    return histories.decide(some, budget).kind === 'illegal'
   }
 }
 
 /** Returns the shortest beginning that is illegal. `all` together must be illegal. */
-export function shortestBeginning(parts: Parts, all: readonly Part[], effort: Effort): Part[] {
-  const ends = all.map((part) => parts.operation(part).return).toSorted((a, b) => a - b)
+export function shortestBeginning(
+  histories: SubHistories,
+  all: readonly OperationRef[],
+  effort: Effort,
+): OperationRef[] {
+  const ends = all.map((ref) => histories.operation(ref).return).toSorted((a, b) => a - b)
   let [low, high] = [0, ends.length - 1]
   while (low < high && effort.seconds > 0) {
     const middle = (low + high) >>> 1
-    if (effort.isIllegal(parts, beginning(parts, all, ends[middle] ?? 0))) high = middle
+    if (effort.isIllegal(histories, beginning(histories, all, ends[middle] ?? 0))) high = middle
     else low = middle + 1
   }
-  return low === high ? beginning(parts, all, ends[high] ?? 0) : [...all]
+  return low === high ? beginning(histories, all, ends[high] ?? 0) : [...all]
 }
 
-export function beginning(parts: Parts, all: readonly Part[], end: number): Part[] {
-  return all.flatMap((part) => {
-    const operation = parts.operation(part)
+export function beginning(
+  histories: SubHistories,
+  all: readonly OperationRef[],
+  end: number,
+): OperationRef[] {
+  return all.flatMap((ref) => {
+    const operation = histories.operation(ref)
     if (operation.call > end) return []
-    if (operation.return <= end) return [part]
-    return operation.changes ? [{ ...part, cut: true }] : []
+    if (operation.return <= end) return [ref]
+    return operation.changes ? [{ ...ref, cut: true }] : []
   })
 }
 
-export function shrink(parts: Parts, illegal: readonly Part[], effort: Effort): Part[] {
+export function shrink(
+  histories: SubHistories,
+  illegal: readonly OperationRef[],
+  effort: Effort,
+): OperationRef[] {
   let kept = [...illegal]
   for (let size = Math.ceil(kept.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
     // Begins at the end: operations that are called last often only came after the failure.
     for (let from = kept.length - 1; from >= 0; from -= size) {
       const chunk = new Set(kept.slice(Math.max(0, from - size + 1), from + 1))
-      const smaller = leaveOut(parts, kept, chunk)
-      if (smaller.length < kept.length && effort.isIllegal(parts, smaller)) kept = smaller
+      const smaller = leaveOut(histories, kept, chunk)
+      if (smaller.length < kept.length && effort.isIllegal(histories, smaller)) kept = smaller
     }
   }
-  const looser = loosen(parts, kept, effort)
-  return looser === null ? kept : shrink(parts, looser, effort)
+  const looser = loosen(histories, kept, effort)
+  return looser === null ? kept : shrink(histories, looser, effort)
 }
 
 /** Returns the parts without the chunk, except for those of it that cannot be left out. */
-export function leaveOut(parts: Parts, kept: readonly Part[], chunk: ReadonlySet<Part>): Part[] {
-  const effects = new Map(kept.map((part) => [part, parts.effect(part)]))
-  const writersInChunk = new Map<number, Part[]>()
-  for (const part of chunk) {
-    const { leadsTo = -1 } = effects.get(part) ?? {}
-    if (leadsTo >= 0) writersInChunk.set(leadsTo, [...(writersInChunk.get(leadsTo) ?? []), part])
+export function leaveOut(
+  histories: SubHistories,
+  kept: readonly OperationRef[],
+  chunk: ReadonlySet<OperationRef>,
+): OperationRef[] {
+  const effects = new Map(kept.map((ref) => [ref, histories.effect(ref)]))
+  const writersInChunk = new Map<number, OperationRef[]>()
+  for (const ref of chunk) {
+    const { leadsTo = -1 } = effects.get(ref) ?? {}
+    if (leadsTo >= 0) writersInChunk.set(leadsTo, [...(writersInChunk.get(leadsTo) ?? []), ref])
   }
-  const stays = new Set<Part>()
+  const stays = new Set<OperationRef>()
   const pending = kept.filter(
-    (part) => !chunk.has(part) || (effects.get(part) === null && parts.operation(part).changes),
+    (ref) => !chunk.has(ref) || (effects.get(ref) === null && histories.operation(ref).changes),
   )
-  for (let part = pending.pop(); part !== undefined; part = pending.pop()) {
-    if (stays.has(part)) continue
-    stays.add(part)
-    const { needs = -1, rejects = -1 } = effects.get(part) ?? {}
+  for (let ref = pending.pop(); ref !== undefined; ref = pending.pop()) {
+    if (stays.has(ref)) continue
+    stays.add(ref)
+    const { needs = -1, rejects = -1 } = effects.get(ref) ?? {}
     // A part that needs a value keeps those that may have written it. A part that rejects one may have seen any write.
     if (rejects >= 0) pending.push(...[...writersInChunk.values()].flat())
     else pending.push(...(writersInChunk.get(needs) ?? []))
   }
-  return kept.filter((part) => stays.has(part))
+  return kept.filter((ref) => stays.has(ref))
 }
 
 /** Lets as many compare-and-sets and removals as possible count as plain writes. Returns null if none can. */
-function loosen(parts: Parts, kept: readonly Part[], effort: Effort): Part[] | null {
-  const canBeLoose = (part: Part) => {
-    const effect = parts.effect(part)
+function loosen(
+  histories: SubHistories,
+  kept: readonly OperationRef[],
+  effort: Effort,
+): OperationRef[] | null {
+  const canBeLoose = (ref: OperationRef) => {
+    const effect = histories.effect(ref)
     return effect !== null && effect.leadsTo >= 0 && (effect.needs >= 0 || effect.rejects >= 0)
   }
-  let looser = kept.map((part) => (canBeLoose(part) ? { ...part, loose: true } : part))
-  if (!looser.some((part, at) => part !== kept[at])) return null
-  if (effort.isIllegal(parts, looser)) return looser
+  let looser = kept.map((ref) => (canBeLoose(ref) ? { ...ref, loose: true } : ref))
+  if (!looser.some((ref, at) => ref !== kept[at])) return null
+  if (effort.isIllegal(histories, looser)) return looser
   looser = [...kept]
-  for (const [at, part] of kept.entries()) {
-    if (!canBeLoose(part)) continue
-    const more = looser.with(at, { ...part, loose: true })
-    if (effort.isIllegal(parts, more)) looser = more
+  for (const [at, ref] of kept.entries()) {
+    if (!canBeLoose(ref)) continue
+    const more = looser.with(at, { ...ref, loose: true })
+    if (effort.isIllegal(histories, more)) looser = more
   }
-  return looser.some((part, at) => part !== kept[at]) ? looser : null
+  return looser.some((ref, at) => ref !== kept[at]) ? looser : null
 }

@@ -13,19 +13,19 @@ export interface LevelGateParts extends Pick<NodeContext, 'now'> {
 const AGAIN_MS = 1_000
 
 export class LevelGate {
-  readonly #parts: LevelGateParts
+  readonly #deps: LevelGateParts
   /** The levels that are being asked for. */
   readonly #raising = new Set<number>()
   /** By level: an older node may know one level and not the next. */
   readonly #refusedUntil = new Map<number, number>()
 
-  constructor(parts: LevelGateParts) {
-    this.#parts = parts
+  constructor(deps: LevelGateParts) {
+    this.#deps = deps
   }
 
   /** Returns null if a command that needs this level may be proposed now. The first one in the life of a cluster has to wait for a moment. */
   refusal(level: number): Rejection | null {
-    const { plan, now } = this.#parts
+    const { plan, now } = this.#deps
     if (plan.record.plan.level >= level) return null
     if (now() < (this.#refusedUntil.get(level) ?? -Infinity)) return 'MIXED_VERSIONS'
     if (!this.#raising.has(level)) void this.#raise(level)
@@ -34,7 +34,7 @@ export class LevelGate {
 
   /** Asks the node that decides to raise the level, which keeps older versions out from then on. */
   async #raise(level: number): Promise<void> {
-    const { router, now } = this.#parts
+    const { router, now } = this.#deps
     this.#raising.add(level)
     // Nodes of 02fa112, of which one may decide, know no other name for this level.
     const change = level === levels.transactions ? { transactions: true as const } : { level }

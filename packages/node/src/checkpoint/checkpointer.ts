@@ -15,7 +15,7 @@ interface CheckpointedReplica {
   readonly sender: { readonly logMayGoUpTo: number }
 }
 
-export interface CheckpointerParts extends Pick<NodeContext, 'settings' | 'now' | 'timers' | 'halt'> {
+export interface CheckpointerDeps extends Pick<NodeContext, 'settings' | 'now' | 'timers' | 'halt'> {
   readonly storage: Pick<Storage, 'store' | 'log' | 'sizes'>
   readonly memorySizes: Pick<MemorySizes, 'changedBytesMax'>
   readonly journal: Pick<Journal, 'append' | 'whenSynced'>
@@ -37,7 +37,7 @@ const AGAIN_MS = 2
 
 /** At most one checkpoint, install or removal is under way at a time (`exclusively`). */
 export class Checkpointer {
-  readonly #parts: CheckpointerParts
+  readonly #deps: CheckpointerDeps
   /** Newest durable head of each group, and the checkpoint that wrote it. */
   readonly #durable = new Map<number, { readonly head: ReplicaHead; readonly checkpoint: number }>()
   #chain: Promise<void> = Promise.resolve()
@@ -50,9 +50,9 @@ export class Checkpointer {
   #againTimer: Timer | null = null
   #stopped = false
 
-  constructor(parts: CheckpointerParts) {
-    this.#parts = parts
-    this.#lastAt = parts.now()
+  constructor(deps: CheckpointerDeps) {
+    this.#deps = deps
+    this.#lastAt = deps.now()
     this.#arm()
   }
 
@@ -112,10 +112,10 @@ export class Checkpointer {
    * need a snapshot otherwise. Called after each checkpoint, and regularly in between, as the log may have begun a new file.
    */
   compact(): void {
-    for (const wanted of this.#parts.storage.log.compactionWanted()) {
+    for (const wanted of this.#deps.storage.log.compactionWanted()) {
       const { group } = wanted
       const durable = this.#durable.get(group)
-      const hosted = this.#parts.replicas.get(group)
+      const hosted = this.#deps.replicas.get(group)
       if (durable === undefined || hosted === undefined) continue
       const { replica, sender } = hosted
       if (replica.condition !== 'live' || replica.installing) continue
@@ -126,7 +126,7 @@ export class Checkpointer {
       const placed = replica.raft.configurationAt(index)
       // The core is told first, as it asserts that compaction passes neither the applied index nor the beginning of the log.
       replica.step({ type: 'compacted', index })
-      this.#parts.journal.append({
+      this.#deps.journal.append({
         kind: 'compacted',
         group,
         incarnation: replica.incarnation,
@@ -142,7 +142,7 @@ export class Checkpointer {
   /** Ends the checkpointer, after the checkpoint under way. */
   async stop(): Promise<void> {
     this.#stopped = true
-    this.#parts.reclaimer.close()
+    this.#deps.reclaimer.close()
     this.#timer?.cancel()
     this.#againTimer?.cancel()
     for (const wanted of this.#wanted.splice(0)) wanted.reject(new Error('the node is shutting down'))
@@ -160,15 +160,15 @@ export class Checkpointer {
       (this.#wanted.length === 0 && this.#onRelease.size === 0)
     )
       return
-    this.#againTimer = this.#parts.timers.after(AGAIN_MS, () => {
+    this.#againTimer = this.#deps.timers.after(AGAIN_MS, () => {
       this.#againTimer = null
       this.#start()
     })
   }
 
   #arm(): void {
-    const { checkpointMsMin } = this.#parts.settings
-    this.#timer = this.#parts.timers.after(checkpointMsMin / 2, () => {
+    const { checkpointMsMin } = this.#deps.settings
+    this.#timer = this.#deps.timers.after(checkpointMsMin / 2, () => {
       if (this.#stopped) return
       if (this.#due()) this.#start()
       else this.compact()
@@ -177,7 +177,7 @@ export class Checkpointer {
   }
 
   #due(): boolean {
-    const { settings, storage, memorySizes, now } = this.#parts
+    const { settings, storage, memorySizes, now } = this.#deps
     const elapsed = now() - this.#lastAt
     if (elapsed < settings.checkpointMsMin) return false
     // A small disk, or little memory, wants checkpoints more often than the settings.
@@ -194,16 +194,16 @@ export class Checkpointer {
   #start(): void {
     if (this.#busy || this.#stopped) return
     this.exclusively(() => this.#checkpoint()).catch((error: unknown) => {
-      this.#parts.halt(asError(error))
+      this.#deps.halt(asError(error))
     })
   }
 
   async #checkpoint(): Promise<void> {
     const wanted = this.#wanted
     this.#wanted = []
-    const { storage, journal, replicas } = this.#parts
+    const { storage, journal, replicas } = this.#deps
     const { store, log } = storage
-    this.#lastAt = this.#parts.now()
+    this.#lastAt = this.#deps.now()
     this.#lastBytes = log.stats.bytesWritten
     const chosen: { readonly replica: Replica; readonly checkpoint: ReplicaCheckpoint }[] = []
     for (const { replica } of replicas.all()) {
@@ -224,7 +224,7 @@ export class Checkpointer {
         this.adopt(checkpoint.head, number)
       }
     }
-    this.#parts.reclaimer.look()
+    this.#deps.reclaimer.look()
     for (const one of wanted) one.resolve(store.checkpointNumber)
     this.compact()
     const waiting = [...this.#onRelease]

@@ -4,7 +4,7 @@ import type { GroupId } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Checkpointer } from './checkpointer.ts'
 
-export interface PacedCheckpointsParts extends Pick<NodeContext, 'now' | 'timers'> {
+export interface ThrottledCheckpointsDeps extends Pick<NodeContext, 'now' | 'timers'> {
   readonly checkpointer: Pick<Checkpointer, 'now'>
 }
 
@@ -12,18 +12,18 @@ export interface PacedCheckpointsParts extends Pick<NodeContext, 'now' | 'timers
 const REST = 4
 
 export class PacedCheckpoints {
-  readonly #parts: PacedCheckpointsParts
+  readonly #deps: ThrottledCheckpointsDeps
   /** Resolves when the next one may begin. */
   #turn: Promise<void> = Promise.resolve()
   #timer: Timer | null = null
 
-  constructor(parts: PacedCheckpointsParts) {
-    this.#parts = parts
+  constructor(deps: ThrottledCheckpointsDeps) {
+    this.#deps = deps
   }
 
   /** Makes a checkpoint that includes everything the group has applied when this is called. */
   make(group: GroupId): Promise<number> {
-    const { checkpointer, now } = this.#parts
+    const { checkpointer, now } = this.#deps
     let beganAt = 0
     const made = this.#turn.then(() => {
       beganAt = now()
@@ -41,7 +41,7 @@ export class PacedCheckpoints {
   #rest(ms: number): Promise<void> {
     return new Promise((resolve) => {
       if (ms === 0) return resolve()
-      this.#timer = this.#parts.timers.after(ms, resolve)
+      this.#timer = this.#deps.timers.after(ms, resolve)
     })
   }
 }

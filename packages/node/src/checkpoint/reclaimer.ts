@@ -2,7 +2,7 @@
 // disk takes no writes.
 import type { Storage } from '@quorate/storage'
 
-export interface ReclaimerParts {
+export interface SpaceReclaimerDeps {
   readonly storage: Pick<Storage, 'lowOnSpace' | 'store'>
   /** `storedByShard` returns the shards here, each with the bytes of its entries. */
   readonly replicas: { storedByShard(): Iterable<{ readonly group: number; readonly bytes: number }> }
@@ -12,20 +12,20 @@ export interface ReclaimerParts {
 const DELETED_PART = 1 / 16
 
 export class Reclaimer {
-  readonly #parts: ReclaimerParts
+  readonly #deps: SpaceReclaimerDeps
   #isBusy = false
   /** More was written meanwhile, which may have been deletions. */
   #isDue = false
   #isClosed = false
 
-  constructor(parts: ReclaimerParts) {
-    this.#parts = parts
+  constructor(deps: SpaceReclaimerDeps) {
+    this.#deps = deps
   }
 
   /** Called after each checkpoint, as that brings deletions to the files. */
   look(): void {
     this.#isDue = true
-    if (this.#isBusy || !this.#parts.storage.lowOnSpace) return
+    if (this.#isBusy || !this.#deps.storage.lowOnSpace) return
     this.#isBusy = true
     // If the store has failed, the next checkpoint tells it.
     this.#run()
@@ -41,7 +41,7 @@ export class Reclaimer {
   }
 
   async #run(): Promise<void> {
-    const { storage, replicas } = this.#parts
+    const { storage, replicas } = this.#deps
     while (this.#isDue && storage.lowOnSpace) {
       this.#isDue = false
       // All shards have their turn, also once there is some space: writes would soon fill it, and be refused again.

@@ -18,7 +18,7 @@ import type { NodeSettings } from '../settings.ts'
 /** The part of a replica that the scrubber uses. */
 export type ScrubbedReplica = Pick<Replica, 'group' | 'generation' | 'condition' | 'condemn'>
 
-export interface ScrubberParts extends Pick<NodeContext, 'now' | 'timers' | 'event' | 'halt'> {
+export interface ScrubberDeps extends Pick<NodeContext, 'now' | 'timers' | 'event' | 'halt'> {
   readonly settings: Pick<NodeSettings, 'scrubMs'>
   readonly random: Pick<Random, 'next'>
   readonly storage: {
@@ -61,7 +61,7 @@ interface Walk {
  * If a replica ended or installed a snapshot during its walk, the walk proves nothing.
  */
 export class Scrubber {
-  readonly #parts: ScrubberParts
+  readonly #deps: ScrubberDeps
   #stopped = false
   #timer: Timer | null = null
   /** Ends the wait under way; there is at most one. */
@@ -69,8 +69,8 @@ export class Scrubber {
   #running: Promise<void> | null = null
   #rows = 0
 
-  constructor(parts: ScrubberParts) {
-    this.#parts = parts
+  constructor(deps: ScrubberDeps) {
+    this.#deps = deps
   }
 
   /** Starts the passes. Idempotent; without effect after `stop`. */
@@ -78,7 +78,7 @@ export class Scrubber {
     if (this.#stopped) return
     this.#running ??= this.#run().catch((error: unknown) => {
       // A store that is being closed refuses reads, which is no failure after `stop`.
-      if (!this.#stopped) this.#parts.halt(asError(error))
+      if (!this.#stopped) this.#deps.halt(asError(error))
     })
   }
 
@@ -91,7 +91,7 @@ export class Scrubber {
   }
 
   async #run(): Promise<void> {
-    const { now, settings } = this.#parts
+    const { now, settings } = this.#deps
     while (!this.#stopped) {
       const startedAt = now()
       await this.#pass()
@@ -100,7 +100,7 @@ export class Scrubber {
   }
 
   async #pass(): Promise<void> {
-    const { replicas, random, event } = this.#parts
+    const { replicas, random, event } = this.#deps
     this.#rows = 0
     const all = [...replicas.all()].map(({ replica }) => replica)
     // Begins at a random replica: a node that never runs for a whole pass would otherwise read the same replicas each time.
@@ -116,7 +116,7 @@ export class Scrubber {
   async #walk(replica: ScrubbedReplica): Promise<boolean> {
     let isSound: boolean | 'full'
     do {
-      while (!this.#stopped && this.#parts.storage.lowOnSpace) await this.#pause(FULL_MS)
+      while (!this.#stopped && this.#deps.storage.lowOnSpace) await this.#pause(FULL_MS)
       isSound = await this.#walkOnce(replica)
     } while (isSound === 'full')
     return isSound
@@ -125,7 +125,7 @@ export class Scrubber {
   async #walkOnce(replica: ScrubbedReplica): Promise<boolean | 'full'> {
     if (this.#stopped) return false
     const walk = await this.#unlessStopped(
-      this.#parts.checkpointer.exclusively(async () => this.#open(replica)),
+      this.#deps.checkpointer.exclusively(async () => this.#open(replica)),
     )
     if (walk === null) return false
     try {
@@ -142,11 +142,11 @@ export class Scrubber {
   /** Opens a view while nothing is written, so that it shows exactly the checkpoint of this head. */
   #open(replica: ScrubbedReplica): Walk | null {
     const { group, generation, condition } = replica
-    const head = this.#parts.checkpointer.durableHead(group)
+    const head = this.#deps.checkpointer.durableHead(group)
     // This may run after the stop, when nobody would close the view.
     if (this.#stopped || condition !== 'live' || head === null || head.generation !== generation) return null
     const scrub = group === META_GROUP ? createMetaScrub(head) : createScrub(group, head.machine)
-    return { replica, head, scrub, view: this.#parts.storage.store.openSnapshot(group, generation) }
+    return { replica, head, scrub, view: this.#deps.storage.store.openSnapshot(group, generation) }
   }
 
   async #read(walk: Walk): Promise<boolean | 'full'> {
@@ -154,7 +154,7 @@ export class Scrubber {
     for (;;) {
       await this.#pause(this.#pageMs())
       if (!this.#isCurrent(walk)) return false
-      if (this.#parts.storage.lowOnSpace) return 'full'
+      if (this.#deps.storage.lowOnSpace) return 'full'
       const page = await view.next(PAGE_BYTES)
       if (!this.#isCurrent(walk)) return false
       const difference = page.length === 0 ? scrub.finish() : scrub.rows(page)
@@ -169,12 +169,12 @@ export class Scrubber {
 
   #isCurrent({ replica, head }: Walk): boolean {
     if (this.#stopped || replica.condition !== 'live' || replica.generation !== head.generation) return false
-    for (const hosted of this.#parts.replicas.all()) if (hosted.replica === replica) return true
+    for (const hosted of this.#deps.replicas.all()) if (hosted.replica === replica) return true
     return false
   }
 
   #pageMs(): number {
-    const { storage, replicas, settings } = this.#parts
+    const { storage, replicas, settings } = this.#deps
     // A small disk has no room for what a view holds for minutes: it is read as fast as ever allowed.
     if (storage.sizes.isSmall) return PAGE_MS_MIN
     const pages = replicas.storedBytes / PAGE_BYTES + 1
@@ -184,9 +184,9 @@ export class Scrubber {
   /** Checks the store's files. A damaged one can hide a row or bring an older one back, of any replica. */
   async #verifyFiles(): Promise<void> {
     if (this.#stopped) return
-    const damage = await this.#unlessStopped(this.#parts.storage.store.verifyFiles())
+    const damage = await this.#unlessStopped(this.#deps.storage.store.verifyFiles())
     if (damage === null || this.#stopped) return
-    for (const { replica } of this.#parts.replicas.all())
+    for (const { replica } of this.#deps.replicas.all())
       replica.condemn(`scrubber: the state store: ${damage}`)
   }
 
@@ -194,7 +194,7 @@ export class Scrubber {
     if (this.#stopped) return
     await this.#unlessStopped(
       new Promise<void>((resolve) => {
-        this.#timer = this.#parts.timers.after(delayMs, resolve)
+        this.#timer = this.#deps.timers.after(delayMs, resolve)
       }),
     )
   }

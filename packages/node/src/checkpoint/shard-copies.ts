@@ -35,7 +35,7 @@ type CopiedReplica = Pick<Replica, 'generation' | 'condition' | 'failed'> & {
   readonly state: Pick<Replica['state'], 'appliedIndex'>
 }
 
-export interface ShardCopiesParts extends Pick<NodeContext, 'now' | 'timers' | 'event'> {
+export interface ShardCopiesDeps extends Pick<NodeContext, 'now' | 'timers' | 'event'> {
   readonly storage: {
     readonly store: Pick<StateStore, 'openSnapshot'>
     /** No copy is made while this is true, as a view would keep space from being freed. */
@@ -47,16 +47,16 @@ export interface ShardCopiesParts extends Pick<NodeContext, 'now' | 'timers' | '
 
 /** The copies that this node is making, for whichever client. */
 export class ShardCopies {
-  readonly #parts: ShardCopiesParts
+  readonly #deps: ShardCopiesDeps
   readonly #checkpoints: PacedCheckpoints
   readonly #open = new Set<ShardCopy>()
   #opening = 0
   #timer: Timer | null = null
   #isClosed = false
 
-  constructor(parts: ShardCopiesParts) {
-    this.#parts = parts
-    this.#checkpoints = new PacedCheckpoints(parts)
+  constructor(deps: ShardCopiesDeps) {
+    this.#deps = deps
+    this.#checkpoints = new PacedCheckpoints(deps)
   }
 
   /**
@@ -84,7 +84,7 @@ export class ShardCopies {
 
   #admit(): void {
     if (this.#isClosed) throw stopped()
-    if (this.#parts.storage.lowOnSpace) throw full()
+    if (this.#deps.storage.lowOnSpace) throw full()
     if (this.#open.size + this.#opening >= COPIES_MAX)
       throw new CopyRefusedError(
         'admin_limit',
@@ -93,7 +93,7 @@ export class ShardCopies {
   }
 
   async #freeze(group: GroupId, wanted: Uint8Array): Promise<ShardCopy> {
-    const { storage, checkpointer, replicas, now, event } = this.#parts
+    const { storage, checkpointer, replicas, now, event } = this.#deps
     const replica = replicas.get(group)?.replica
     if (replica === undefined) throw gone(group)
     const { appliedIndex } = replica.state
@@ -124,8 +124,8 @@ export class ShardCopies {
   /** Judges damage as the scrubber would: the rows of a replaced state say nothing about the present one. */
   #failed(group: GroupId, generation: number, error: unknown): CopyRefusedError {
     const reason = asError(error)
-    this.#parts.event({ code: 'copy_failed', group, reason: reason.message })
-    const replica = this.#parts.replicas.get(group)?.replica
+    this.#deps.event({ code: 'copy_failed', group, reason: reason.message })
+    const replica = this.#deps.replicas.get(group)?.replica
     const isOwn = replica?.condition === 'live' && replica.generation === generation
     if (error instanceof StoreFailedError || (error instanceof DamagedRowError && isOwn))
       replica?.failed(reason)
@@ -134,10 +134,10 @@ export class ShardCopies {
 
   /** Ends copies that nobody reads, or for which there is no space any more. */
   #look(): void {
-    this.#timer ??= this.#parts.timers.after(LOOK_MS, () => {
+    this.#timer ??= this.#deps.timers.after(LOOK_MS, () => {
       this.#timer = null
       for (const copy of this.#open) {
-        if (this.#parts.storage.lowOnSpace) void copy.end(full())
+        if (this.#deps.storage.lowOnSpace) void copy.end(full())
         else if (copy.idleMs > IDLE_MS)
           void copy.end(
             new CopyRefusedError(
@@ -151,7 +151,7 @@ export class ShardCopies {
   }
 }
 
-interface CopyParts extends Pick<ShardCopiesParts, 'now' | 'event'> {
+interface CopyDeps extends Pick<ShardCopiesDeps, 'now' | 'event'> {
   readonly view: StateSnapshot
   readonly ended: (copy: ShardCopy) => void
   /** Tells of an error. Returns what the client hears. */
@@ -163,7 +163,7 @@ export class ShardCopy {
   /** The log is in the copy up to this index. */
   readonly index: number
   readonly #frozen: FrozenEntries
-  readonly #parts: CopyParts
+  readonly #deps: CopyDeps
   /** Entries that were read and not returned yet. */
   #ready: CopiedEntry[] = []
   #usedAt: number
@@ -171,11 +171,11 @@ export class ShardCopy {
   /** Why there is nothing more to read; null while there is. */
   #end: CopyRefusedError | null = null
 
-  constructor(index: number, machine: Uint8Array, wanted: Uint8Array, parts: CopyParts) {
+  constructor(index: number, machine: Uint8Array, wanted: Uint8Array, deps: CopyDeps) {
     this.index = index
     this.#frozen = new FrozenEntries(machine, wanted)
-    this.#parts = parts
-    this.#usedAt = parts.now()
+    this.#deps = deps
+    this.#usedAt = deps.now()
   }
 
   /** What the copy will have, in whole. */
@@ -184,7 +184,7 @@ export class ShardCopy {
   }
 
   get idleMs(): number {
-    return this.#isReading ? 0 : this.#parts.now() - this.#usedAt
+    return this.#isReading ? 0 : this.#deps.now() - this.#usedAt
   }
 
   async begin(): Promise<void> {
@@ -217,10 +217,10 @@ export class ShardCopy {
     if (this.#end !== null) return
     this.#end = reason
     this.#ready = []
-    this.#parts.ended(this)
-    await this.#parts.view
+    this.#deps.ended(this)
+    await this.#deps.view
       .close()
-      .catch((error: unknown) => this.#parts.event({ code: 'copy_failed', reason: String(error) }))
+      .catch((error: unknown) => this.#deps.event({ code: 'copy_failed', reason: String(error) }))
   }
 
   /** Reads rows until `isEnough` says so, or until there are no more. */
@@ -231,19 +231,19 @@ export class ShardCopy {
     try {
       while (this.#end === null && !isEnough() && !this.#frozen.isEnded) await this.#step()
     } catch (error) {
-      const reason = this.#parts.failed(error)
+      const reason = this.#deps.failed(error)
       void this.end(reason)
       throw reason
     } finally {
       this.#isReading = false
-      this.#usedAt = this.#parts.now()
+      this.#usedAt = this.#deps.now()
     }
     // A view that was closed meanwhile returned no rows, which is not the end of the shard.
     if (this.#end !== null) throw this.#end
   }
 
   async #step(): Promise<void> {
-    const { view } = this.#parts
+    const { view } = this.#deps
     const rows = await view.next(STEP_BYTES)
     if (this.#end !== null) return
     this.#ready.push(...this.#frozen.take(rows))

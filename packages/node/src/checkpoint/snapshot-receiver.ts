@@ -34,7 +34,7 @@ interface IncomingSnapshot {
   installed: boolean
 }
 
-interface ReceiverParts {
+interface ReceiverDeps {
   readonly storage: Pick<Storage, 'lowOnSpace' | 'hasRoomBeside'>
   readonly checkpointer: Pick<Checkpointer, 'adopt'>
 }
@@ -49,16 +49,16 @@ const OVER_MAX = 16
 export class SnapshotReceiver {
   readonly #host: ReplicaHost
   readonly #replica: Replica
-  readonly #parts: ReceiverParts
+  readonly #deps: ReceiverDeps
   readonly #restoreState: Restore
   #incoming: IncomingSnapshot | null = null
   /** How the last snapshots ended, by id, oldest first. */
   readonly #over = new Map<string, 'installed' | 'refused'>()
 
-  constructor(host: ReplicaHost, replica: Replica, parts: ReceiverParts, restoreState: Restore) {
+  constructor(host: ReplicaHost, replica: Replica, deps: ReceiverDeps, restoreState: Restore) {
     this.#host = host
     this.#replica = replica
-    this.#parts = parts
+    this.#deps = deps
     this.#restoreState = restoreState
   }
 
@@ -146,7 +146,7 @@ export class SnapshotReceiver {
     for (const row of chunk.rows) if (rowChecksum(row) !== row.checksum) return 'refused'
     incoming.bytes += chunk.rows.reduce((sum, { key, value }) => sum + key.byteLength + value.byteLength, 0)
     // The new rows take space beside the old ones until they replace them. If they filled the disk, every replica of the node would suffer.
-    const { storage } = this.#parts
+    const { storage } = this.#deps
     if (storage.lowOnSpace && !storage.hasRoomBeside(incoming.bytes)) return 'refused'
     if (incoming.generation === 0) incoming.generation = await store.nextGeneration()
     if (chunk.rows.length > 0) await store.stage(this.#replica.group, incoming.generation, chunk.rows)
@@ -201,7 +201,7 @@ export class SnapshotReceiver {
         configuration: encodeConfiguration(identity.configuration),
         configurationIndex: identity.configurationIndex,
       })
-      this.#parts.checkpointer.adopt(head, checkpoint)
+      this.#deps.checkpointer.adopt(head, checkpoint)
       replica.installed(state, generation, identity)
       replica.step({
         type: 'snapshotInstalled',

@@ -52,7 +52,7 @@ interface OutgoingSnapshot {
   ended: boolean
 }
 
-interface SenderParts {
+interface SenderDeps {
   readonly storage: Pick<Storage, 'hasRoomBeside'>
   readonly checkpointer: Pick<Checkpointer, 'durableHead'>
 }
@@ -64,12 +64,12 @@ export class SnapshotSender {
   readonly #outgoing = new Map<number, OutgoingSnapshot>()
   readonly #hold: LogHold
   readonly #newId: () => string
-  readonly #checkpointer: SenderParts['checkpointer']
+  readonly #checkpointer: SenderDeps['checkpointer']
 
   constructor(
     host: ReplicaHost,
     replica: Replica,
-    { storage, checkpointer }: SenderParts,
+    { storage, checkpointer }: SenderDeps,
     newId: () => string,
   ) {
     this.#host = host

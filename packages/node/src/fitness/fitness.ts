@@ -23,7 +23,7 @@ export interface FitnessParts extends Pick<NodeContext, 'now' | 'event'> {
 }
 
 export class Fitness {
-  readonly #parts: FitnessParts
+  readonly #deps: FitnessParts
   readonly #progress = new ProgressWatch()
   readonly #resignations: Resignations
   readonly #pace: DiskPace
@@ -31,15 +31,15 @@ export class Fitness {
   #handOverAt = 0
   #isLeaving = false
 
-  constructor(parts: FitnessParts) {
-    this.#parts = parts
-    this.#pace = new DiskPace(() => parts.storage.log.durations, parts.now())
-    this.#resignations = new Resignations(parts)
+  constructor(deps: FitnessParts) {
+    this.#deps = deps
+    this.#pace = new DiskPace(() => deps.storage.log.durations, deps.now())
+    this.#resignations = new Resignations(deps)
   }
 
   /** How long a write of the log takes lately, ms; null if there was none. */
   get meanWriteMs(): number | null {
-    return this.#pace.meanWriteMs(this.#parts.now())
+    return this.#pace.meanWriteMs(this.#deps.now())
   }
 
   get mayLead(): boolean {
@@ -53,7 +53,7 @@ export class Fitness {
 
   /** The state of this node, as peers are told. */
   get said(): NodeFitness {
-    const { damage, store, lowOnSpace } = this.#parts.storage
+    const { damage, store, lowOnSpace } = this.#deps.storage
     if (!this.mayLead || (damage ?? store.damage) !== null) return 'unfit'
     if (this.#isLeaving) return 'stopping'
     return lowOnSpace ? 'full' : 'fit'
@@ -65,7 +65,7 @@ export class Fitness {
    * together.
    */
   quorumIsFull({ group, incarnation, raft }: NodeReplica): boolean {
-    const { map, heard } = this.#parts
+    const { map, heard } = this.#deps
     // Every write asks, and usually no disk is full.
     if (!heard.someAreFull) return false
     const says = (voter: number): NodeFitness | null => {
@@ -82,7 +82,7 @@ export class Fitness {
    * Returns true if the verdict changed: then each replica that leads, or waited to campaign, has to be looked at in this tick.
    */
   watchDisk(): boolean {
-    const { now, storage, event } = this.#parts
+    const { now, storage, event } = this.#deps
     this.#pace.tick(now())
     // Only writes and syncs of the log count, no checkpoints.
     const since = storage.log.stats.busySince
@@ -101,11 +101,11 @@ export class Fitness {
   /** Hands leaderships to other nodes while this one cannot write or apply, and tries again until it has none. Called at each tick. */
   leadElsewhere(): void {
     this.#resignations.tick()
-    const { now, storage, replicas } = this.#parts
+    const { now, storage, replicas } = this.#deps
     if (!storage.lowOnSpace && this.#disk !== 'handOver') return
     if (now() < this.#handOverAt) return
     this.#handOverAt = now() + HAND_OVER_EVERY_MS
-    for (const { replica } of replicas.all()) if (replica.isLeader) transferToFit(this.#parts, replica)
+    for (const { replica } of replicas.all()) if (replica.isLeader) transferToFit(this.#deps, replica)
   }
 
   /** Judges one replica; called at each tick for replicas that may wait for something. `skip` keeps the tick from its core. */
@@ -113,20 +113,20 @@ export class Fitness {
     if (!replica.isLeader && (this.#disk !== 'well' || replica.isBehind)) return 'skip'
     if (this.#disk === 'stepDown') return this.#stepDown(replica, 'disk')
     const takesSnapshot = (voter: number): boolean => sender?.isStored(voter) ?? false
-    switch (this.#progress.look(replica.group, replica.raft, this.#parts.now(), takesSnapshot)) {
+    switch (this.#progress.look(replica.group, replica.raft, this.#deps.now(), takesSnapshot)) {
       case 'wait':
         return 'tick'
       case 'stepDown':
         return this.#stepDown(replica, 'progress')
       case 'transfer':
-        transferToFit(this.#parts, replica)
-        this.#parts.event({ code: 'leader_stuck', group: replica.group })
+        transferToFit(this.#deps, replica)
+        this.#deps.event({ code: 'leader_stuck', group: replica.group })
         return 'tick'
     }
   }
 
   #stepDown(replica: NodeReplica, reason: 'disk' | 'progress'): 'skip' {
-    this.#parts.event({ code: 'stepped_down', group: replica.group, reason })
+    this.#deps.event({ code: 'stepped_down', group: replica.group, reason })
     replica.step({ type: 'stepDown' })
     return 'skip'
   }

@@ -51,13 +51,13 @@ export function transferLeadership(replica: NodeReplica, mayLead: (voter: number
   return true
 }
 
-export interface TransferParts {
+export interface TransferDeps {
   readonly map: Pick<Places, 'nodeOf'>
   readonly heard: Pick<HeardPeers, 'isFit'>
 }
 
 /** The same among the voters whose nodes answer and have a fit disk. */
-export function transferToFit({ map, heard }: TransferParts, replica: NodeReplica): boolean {
+export function transferToFit({ map, heard }: TransferDeps, replica: NodeReplica): boolean {
   return transferLeadership(replica, (voter) => {
     const node = map.nodeOf(replica.group, voter)
     return node !== null && heard.isFit(node)

@@ -5,24 +5,24 @@
  */
 import { limits } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import { type TransferParts, transferToFit } from './hand-over.ts'
+import { type TransferDeps, transferToFit } from './hand-over.ts'
 import type { NodeReplica } from '../group/host.ts'
 
 /** Longest time for that: five election timeouts, during which nobody else can be elected. */
 const RESIGN_MS = 5 * limits.electionTimeoutMsMax
 
-type ResignationParts = TransferParts & Pick<NodeContext, 'now'>
+type ResignationDeps = TransferDeps & Pick<NodeContext, 'now'>
 
 export class Resignations {
-  readonly #parts: ResignationParts
+  readonly #deps: ResignationDeps
   readonly #endsAt = new Map<NodeReplica, number>()
 
-  constructor(parts: ResignationParts) {
-    this.#parts = parts
+  constructor(deps: ResignationDeps) {
+    this.#deps = deps
   }
 
   begin(replica: NodeReplica): void {
-    this.#endsAt.set(replica, this.#parts.now() + RESIGN_MS)
+    this.#endsAt.set(replica, this.#deps.now() + RESIGN_MS)
     this.#look(replica, holdsWhatOthersLack(replica))
   }
 
@@ -30,7 +30,7 @@ export class Resignations {
   tick(): void {
     for (const [replica, endsAt] of this.#endsAt) {
       replica.step({ type: 'tick' })
-      this.#look(replica, this.#parts.now() < endsAt)
+      this.#look(replica, this.#deps.now() < endsAt)
     }
   }
 
@@ -40,7 +40,7 @@ export class Resignations {
       replica.raft.role === 'leader' &&
       replica.condition === 'stopped' &&
       mayGoOn &&
-      transferToFit(this.#parts, replica)
+      transferToFit(this.#deps, replica)
     if (goesOn) return
     this.#endsAt.delete(replica)
     replica.step({ type: 'stepDown' })

@@ -17,7 +17,7 @@ const ENTRY_BYTES_MAX = 67_108_864
 /** Most recordings of breaks: one that happens again and again shows nothing new. */
 const BREAKS_MAX = 4
 
-export interface FlightParts extends Pick<NodeContext, 'clock' | 'timers' | 'disk' | 'event'> {
+export interface RecordedInputsDeps extends Pick<NodeContext, 'clock' | 'timers' | 'disk' | 'event'> {
   readonly options: Pick<NodeOptions, 'name' | 'dataDirectory'>
   readonly storage: Pick<Storage, 'identity' | 'store' | 'lowOnSpace'>
   readonly journal: Pick<Journal, 'entries'>
@@ -28,15 +28,15 @@ export interface FlightParts extends Pick<NodeContext, 'clock' | 'timers' | 'dis
 type Recorded = Pick<NodeReplica, 'group' | 'incarnation' | 'raft' | 'state' | 'generation' | 'flight'>
 
 export class FlightRecorder {
-  readonly #parts: FlightParts
+  readonly #deps: RecordedInputsDeps
   readonly #files: FlightFiles
   readonly #deck: FlightDeck = new FlightDeck()
   #written = 0
   #breaks = 0
 
-  constructor(parts: FlightParts) {
-    this.#parts = parts
-    const { disk, options, storage } = parts
+  constructor(deps: RecordedInputsDeps) {
+    this.#deps = deps
+    const { disk, options, storage } = deps
     this.#files = new FlightFiles(disk, options.dataDirectory, () => storage.lowOnSpace)
   }
 
@@ -61,7 +61,7 @@ export class FlightRecorder {
     this.#breaks += 1
     if (this.#breaks > BREAKS_MAX) return
     write().catch((error: unknown) =>
-      this.#parts.event({ code: 'flight_recording_failed', group, reason: String(error) }),
+      this.#deps.event({ code: 'flight_recording_failed', group, reason: String(error) }),
     )
   }
 
@@ -79,7 +79,7 @@ export class FlightRecorder {
   }
 
   async #recordMachine({ group, generation, state }: Recorded): Promise<MachineRecording> {
-    const { journal, checkpointer, storage, joining } = this.#parts
+    const { journal, checkpointer, storage, joining } = this.#deps
     const from = (checkpointer.durableHead(group)?.appliedIndex ?? 0) + 1
     const to = state.appliedIndex
     const live = hashOf(state)
@@ -106,7 +106,7 @@ export class FlightRecorder {
     })
   }
 
-  readonly #breathe = (): Promise<void> => new Promise((resolve) => this.#parts.timers.endOfTurn(resolve))
+  readonly #breathe = (): Promise<void> => new Promise((resolve) => this.#deps.timers.endOfTurn(resolve))
 
   async #write(
     { group, incarnation }: Recorded,
@@ -115,7 +115,7 @@ export class FlightRecorder {
     machine: MachineRecording | null,
     machineMissing: string | null,
   ): Promise<string> {
-    const { options, storage, clock } = this.#parts
+    const { options, storage, clock } = this.#deps
     const node = options.name
     this.#written += 1
     const path = await this.#files.write(
@@ -131,7 +131,7 @@ export class FlightRecorder {
         machineMissing,
       }),
     )
-    this.#parts.event({ code: 'flight_recorded', group, path, reason })
+    this.#deps.event({ code: 'flight_recorded', group, path, reason })
     return path
   }
 }

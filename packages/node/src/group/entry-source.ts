@@ -5,7 +5,7 @@ import type { LogEntry } from '@quorate/storage'
 import type { LeaderClock } from './leader-clock.ts'
 import type { Proposals, QueuedSection } from './proposals.ts'
 
-export interface EntrySourceParts {
+export interface EntrySourceDeps {
   readonly group: number
   readonly clock: Pick<LeaderClock, 'stamp'>
   readonly proposals: Pick<Proposals, 'appended'>
@@ -17,16 +17,16 @@ export interface EntrySourceParts {
 export class EntrySource {
   /** The message that is handled now. */
   incoming: GroupMessage | null = null
-  readonly #parts: EntrySourceParts
+  readonly #deps: EntrySourceDeps
   /** Sections that the core was asked to append, and has neither appended nor dropped yet. */
   #proposed: readonly QueuedSection[] | null = null
   #lastStamp: number
   #stampedAt: number | null = null
   #latest: LogEntry | null = null
 
-  constructor(parts: EntrySourceParts) {
-    this.#parts = parts
-    this.#lastStamp = parts.lastStamp
+  constructor(deps: EntrySourceDeps) {
+    this.#deps = deps
+    this.#lastStamp = deps.lastStamp
   }
 
   /** The stamp of the newest entry of the log. */
@@ -67,7 +67,7 @@ export class EntrySource {
     if (persist === null) return []
     // Entries that a leader makes itself come last.
     const ownFrom = appended[0]?.index ?? Infinity
-    if (persist.entries.length > 0) this.#stampedAt = this.#parts.now()
+    if (persist.entries.length > 0) this.#stampedAt = this.#deps.now()
     return persist.entries.map((meta) => {
       const entry = meta.index >= ownFrom ? this.#makeEntry(meta) : this.#receivedEntry(meta)
       this.#lastStamp = entry.stamp
@@ -78,12 +78,12 @@ export class EntrySource {
 
   /** Written out field by field, as for every log entry: V8 gives each copy that a spread makes of a fraction a hidden class of its own. */
   #makeEntry({ index, term, bytes, configuration }: EntryMeta): LogEntry {
-    const stamp = this.#parts.clock.stamp()
+    const stamp = this.#deps.clock.stamp()
     if (configuration !== undefined)
       return { index, term, type: 'configuration', stamp, payload: encodeConfiguration(configuration) }
     const batch = bytes === 0 ? null : this.takeProposed()
     if (batch === null) return { index, term, type: 'noop', stamp, payload: new Uint8Array(0) }
-    this.#parts.proposals.appended(index, term, batch)
+    this.#deps.proposals.appended(index, term, batch)
     const [only] = batch
     const payload =
       batch.length === 1 && only !== undefined
@@ -94,7 +94,7 @@ export class EntrySource {
 
   #receivedEntry(meta: EntryMeta): LogEntry {
     const message = this.incoming
-    const { group } = this.#parts
+    const { group } = this.#deps
     if (message === null || message.message.type !== 'appendRequest')
       throw new Error(
         `entry ${meta.index} of group ${group} was neither proposed here nor received in an append`,

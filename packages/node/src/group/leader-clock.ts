@@ -5,7 +5,7 @@ import type { AgreedClock } from '../heartbeat/agreed-clock.ts'
 import { type AgreedTime, LogClock } from '../heartbeat/log-clock.ts'
 import type { ReplicaHost } from './host.ts'
 
-export interface LeaderClockParts {
+export interface LeaderClockDeps {
   readonly group: number
   readonly host: Pick<ReplicaHost, 'now' | 'map' | 'heard'>
   readonly configuration: () => Configuration
@@ -19,32 +19,32 @@ interface Members {
 }
 
 export class LeaderClock {
-  readonly #parts: LeaderClockParts
+  readonly #deps: LeaderClockDeps
   readonly #clock = new LogClock()
   #members: Members | null = null
 
-  constructor(parts: LeaderClockParts) {
-    this.#parts = parts
+  constructor(deps: LeaderClockDeps) {
+    this.#deps = deps
   }
 
   /** Begins a term; `lastStamp` is the stamp of the last entry in the log, and `stampedAt` when that came, if this process has seen it. */
   begin(lastStamp: number, stampedAt: number | null): void {
-    this.#clock.begin(lastStamp, stampedAt ?? this.#parts.host.now())
+    this.#clock.begin(lastStamp, stampedAt ?? this.#deps.host.now())
   }
 
   read(): number {
-    const now = this.#parts.host.now()
+    const now = this.#deps.host.now()
     return this.#clock.read(now, this.#agreed(now))
   }
 
   /** Returns the stamp of an entry appended now. */
   stamp(): number {
-    const now = this.#parts.host.now()
+    const now = this.#deps.host.now()
     return this.#clock.stamp(now, this.#agreed(now))
   }
 
   #agreed(now: number): AgreedTime | null {
-    const { host, configuration } = this.#parts
+    const { host, configuration } = this.#deps
     const [current, { map }] = [configuration(), host.map]
     if (this.#members?.configuration !== current || this.#members.map !== map)
       this.#members = { configuration: current, map, clock: this.#clockOf(current) }
@@ -52,7 +52,7 @@ export class LeaderClock {
   }
 
   #clockOf({ voters, outgoing }: Configuration): AgreedClock {
-    const { group, host } = this.#parts
+    const { group, host } = this.#deps
     const members = outgoing.length === 0 ? voters : [...new Set([...voters, ...outgoing])]
     return host.heard.clockOf(members.map((one) => host.map.nodeOf(group, one)))
   }

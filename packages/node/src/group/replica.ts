@@ -12,7 +12,7 @@ import type { FlightTape, NodeReplica, ReplicaHost } from './host.ts'
 import { LeaderClock } from './leader-clock.ts'
 import { Outgoing } from './outgoing.ts'
 import { Proposals } from './proposals.ts'
-import type { ReplicaBehaviour, ReplicaParts } from './replica-parts.ts'
+import type { ReplicaBehaviour, ReplicaDeps } from './replica-deps.ts'
 import { UnsyncedWrites } from './unsynced-writes.ts'
 
 /**
@@ -62,32 +62,32 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #closed = false
   #wasLeader = false
 
-  constructor(host: ReplicaHost, parts: ReplicaParts<State>) {
+  constructor(host: ReplicaHost, deps: ReplicaDeps<State>) {
     this.#host = host
     this.#outgoing = new Outgoing(host, this)
-    this.group = parts.group
-    this.incarnation = parts.incarnation
-    this.raft = parts.raft
-    this.state = parts.state
-    this.generation = parts.generation
-    this.appliedConfiguration = parts.configuration
-    this.appliedConfigurationIndex = parts.configurationIndex
-    this.firstIndex = parts.firstIndex
+    this.group = deps.group
+    this.incarnation = deps.incarnation
+    this.raft = deps.raft
+    this.state = deps.state
+    this.generation = deps.generation
+    this.appliedConfiguration = deps.configuration
+    this.appliedConfigurationIndex = deps.configurationIndex
+    this.firstIndex = deps.firstIndex
     this.#clock = new LeaderClock({
-      group: parts.group,
+      group: deps.group,
       host,
       configuration: () => this.raft.configuration,
     })
     this.#entries = new EntrySource({
-      group: parts.group,
+      group: deps.group,
       clock: this.#clock,
       proposals: this.proposals,
-      lastStamp: parts.lastStamp,
+      lastStamp: deps.lastStamp,
       now: () => host.now(),
     })
-    this.flight = host.flight.ring(parts.raft)
+    this.flight = host.flight.ring(deps.raft)
     this.apply = new ApplyLoop(host, {
-      group: parts.group,
+      group: deps.group,
       state: () => this.state,
       generation: () => this.generation,
       latest: () => this.#entries.latest,

@@ -49,7 +49,7 @@ interface HeardFrom {
   confirmedAge: number
 }
 
-export interface ReceiverParts {
+export interface ReceiverDeps {
   readonly replicaOf: (group: GroupId) => QuietReplica | undefined
   /** Monotonic ms. */
   readonly now: () => number
@@ -72,11 +72,11 @@ export interface ReceiverParts {
 export class HeartbeatReceiver {
   readonly #heard = new Map<DirId, HeardFrom>()
   readonly #quiet = new Map<GroupId, Following>()
-  readonly #parts: ReceiverParts
+  readonly #deps: ReceiverDeps
   readonly #firstCommits = new FirstCommits()
 
-  constructor(parts: ReceiverParts) {
-    this.#parts = parts
+  constructor(deps: ReceiverDeps) {
+    this.#deps = deps
   }
 
   /** Returns the newest sequence heard from the peer, and the boot of the peer that sent it. */
@@ -118,7 +118,7 @@ export class HeartbeatReceiver {
     // The heartbeat speaks of a set that was lost on the way. The answer names the set known here, so that the peer sends the new one
     // again.
     if (heard.setNumber !== heartbeat.setNumber) return answer(Math.max(heard.setNumber, 0), [])
-    heard.answeredSentAt = this.#parts.sentAt(peer, heartbeat.answersBoot, heartbeat.answers)
+    heard.answeredSentAt = this.#deps.sentAt(peer, heartbeat.answersBoot, heartbeat.answers)
     heard.confirmedAge = heartbeat.confirmedAge
     heard.restMs = heartbeat.resting ? REST_MS : 0
     return answer(heard.setNumber, this.#hear(heard, heartbeat.commits))
@@ -138,7 +138,7 @@ export class HeartbeatReceiver {
     const following = this.#quiet.get(group)
     if (following === undefined) return
     // An answer has confirmed the newest heartbeat to the leader, so the replica must know of it before anything else happens to it.
-    if (following.from.heardSequence > following.stepped) this.#parts.replicaOf(group)?.catchUp()
+    if (following.from.heardSequence > following.stepped) this.#deps.replicaOf(group)?.catchUp()
     this.#beginLoud(following)
   }
 
@@ -151,7 +151,7 @@ export class HeartbeatReceiver {
     // A new commit index steps the replica when it comes, so that none is missed.
     return {
       input: { type: 'heartbeat', from: led.leader, term: led.term, commitIndex: 0 },
-      at: Math.min(this.#parts.now(), from.heardAt + from.restMs),
+      at: Math.min(this.#deps.now(), from.heardAt + from.restMs),
     }
   }
 
@@ -166,7 +166,7 @@ export class HeartbeatReceiver {
    * last heard.
    */
   noticeSilence(): void {
-    const { now, replicaOf, attend } = this.#parts
+    const { now, replicaOf, attend } = this.#deps
     for (const heard of this.#heard.values()) {
       if (heard.silent || now() - heard.heardAt < limits.electionTimeoutMsMin + heard.restMs) continue
       heard.silent = true
@@ -189,7 +189,7 @@ export class HeartbeatReceiver {
     if (following === undefined || following.capped || appliedIndex < following.commitIndex) return null
     const { answeredSentAt, confirmedAge } = following.from
     if (answeredSentAt === null || confirmedAge === AGE_UNKNOWN) return null
-    return this.#parts.now() - answeredSentAt + confirmedAge
+    return this.#deps.now() - answeredSentAt + confirmedAge
   }
 
   /** True if the replica has applied all that was committed at some moment since this process started. */
@@ -200,7 +200,7 @@ export class HeartbeatReceiver {
   /** Steps the groups that are not quiet, and those with a new commit index. Returns the exceptions of the set. */
   #hear(heard: HeardFrom, commits: PairHeartbeat['commits']): GroupId[] {
     heard.heardSequence = heard.sequence
-    heard.heardAt = this.#parts.now()
+    heard.heardAt = this.#deps.now()
     heard.silent = false
     for (const { group, commitIndex, capped } of commits) {
       const following = heard.set.get(group)
@@ -209,7 +209,7 @@ export class HeartbeatReceiver {
       following.capped = capped
       if (this.#quiet.get(group) !== following) continue
       this.#noteCommit(following)
-      const replica = this.#parts.replicaOf(group)
+      const replica = this.#deps.replicaOf(group)
       if (replica === undefined || commitIndex <= replica.raft.commitIndex) continue
       // The step below is for this heartbeat, so that it is not missed.
       following.stepped = heard.heardSequence
@@ -230,9 +230,9 @@ export class HeartbeatReceiver {
   /** Steps a replica with the heartbeat. Returns true if this confirms the group: same incarnation, and the same term, durable here. */
   #step(following: Following): boolean {
     const { led, from, commitIndex } = following
-    const replica = this.#parts.replicaOf(led.group)
+    const replica = this.#deps.replicaOf(led.group)
     if (replica === undefined || replica.incarnation !== led.receiver || isSilent(replica)) return false
-    if (!this.#parts.hosts(from.peer, led.group, led.leader)) return false
+    if (!this.#deps.hosts(from.peer, led.group, led.leader)) return false
     const { installing, raft } = replica
     const fault = faultOfLed(raft, led.leader, led.term, commitIndex)
     if (fault !== null) throw new PeerFault(fault)
@@ -283,7 +283,7 @@ export class HeartbeatReceiver {
 
   #leaderLost(following: Following): void {
     const { led } = following
-    const replica = this.#parts.replicaOf(led.group)
+    const replica = this.#deps.replicaOf(led.group)
     if (replica?.incarnation === led.receiver) replica.step({ type: 'leaderLost', from: led.leader })
     this.#forget(following)
   }
@@ -292,7 +292,7 @@ export class HeartbeatReceiver {
   #forget(following: Following): void {
     const { group } = following.led
     if (this.#quiet.get(group) === following) {
-      this.#parts.replicaOf(group)?.catchUp()
+      this.#deps.replicaOf(group)?.catchUp()
       this.#quiet.delete(group)
     }
     following.from.loud.delete(following)

@@ -10,7 +10,7 @@ import type { QuietReplica } from './quiet-replica.ts'
 /** Stands for `confirmedAge` when a leader does not know it. */
 export const AGE_UNKNOWN: number = Number.MAX_SAFE_INTEGER
 
-export interface LedParts {
+export interface LedGroupsDeps {
   readonly heartbeats: PairHeartbeats
   readonly replicaOf: (group: GroupId) => QuietReplica | undefined
   readonly map: { nodeOf(group: GroupId, replica: number): DirId | null }
@@ -25,15 +25,15 @@ interface SharedSeat extends Seat {
 
 /** Notes each group in which something happened, so that a heartbeat looks at no others. */
 export class LedGroups {
-  readonly #parts: LedParts
+  readonly #deps: LedGroupsDeps
   readonly #dirty = new Set<GroupId>()
   readonly #seats = new Map<string, SharedSeat>()
   readonly #seatOf = new Map<GroupId, SharedSeat>()
   #seatList: readonly Seat[] | null = null
   readonly #firstCommits = new FirstCommits()
 
-  constructor(parts: LedParts) {
-    this.#parts = parts
+  constructor(deps: LedGroupsDeps) {
+    this.#deps = deps
   }
 
   /** Called when something happened in the group, or the map changed. */
@@ -55,10 +55,10 @@ export class LedGroups {
 
   /** True if all members of the group have confirmed it lately (`PairHeartbeats`). */
   hushed(group: GroupId): boolean {
-    const replica = this.#parts.replicaOf(group)
+    const replica = this.#deps.replicaOf(group)
     // A group that changed since the last heartbeat may not be in the led sets yet, so nobody has confirmed it.
     if (replica === undefined || this.#dirty.has(group)) return false
-    return this.#parts.heartbeats.hushed(group, membersOf(replica.raft.configuration).length - 1)
+    return this.#deps.heartbeats.hushed(group, membersOf(replica.raft.configuration).length - 1)
   }
 
   /** True if the replica has led since this process started, and has applied all that was committed then. */
@@ -73,27 +73,27 @@ export class LedGroups {
     let oldest = now
     for (const { voters, outgoing } of this.#seats.values())
       oldest = Math.min(oldest, this.#quorum(voters, now), this.#quorum(outgoing, now))
-    for (const group of this.#parts.heartbeats.unconfirmed())
+    for (const group of this.#deps.heartbeats.unconfirmed())
       oldest = Math.min(oldest, this.confirmedSentAt(group, now))
     return oldest === -Infinity ? AGE_UNKNOWN : now - oldest
   }
 
   /** Returns the send time of the newest heartbeat that a quorum of the group has confirmed; -Infinity if there is none. */
   confirmedSentAt(group: GroupId, now: number): number {
-    const replica = this.#parts.replicaOf(group)
+    const replica = this.#deps.replicaOf(group)
     // A leader that serves no reads yet tells its followers `capped`, so that they take the age as unknown, whatever is returned here.
     if (replica === undefined || !replica.raft.servesReads) return now
     const { voters, outgoing } = replica.raft.configuration
     const sentAt = (voter: number): number =>
-      voter === replica.incarnation ? now : this.#parts.heartbeats.confirmedSentAt(group, voter)
+      voter === replica.incarnation ? now : this.#deps.heartbeats.confirmedSentAt(group, voter)
     return Math.min(majorityOf(voters.map(sentAt)), majorityOf(outgoing.map(sentAt)))
   }
 
   #quorum(nodes: readonly (DirId | null)[], now: number): number {
-    const { self } = this.#parts
+    const { self } = this.#deps
     return majorityOf(
       nodes.map((node) =>
-        node === self ? now : node === null ? -Infinity : this.#parts.heartbeats.answeredSentAt(node),
+        node === self ? now : node === null ? -Infinity : this.#deps.heartbeats.answeredSentAt(node),
       ),
     )
   }
@@ -103,7 +103,7 @@ export class LedGroups {
    * that is told more than it holds has therefore lost entries.
    */
   #refresh(group: GroupId): void {
-    const { heartbeats, replicaOf, map } = this.#parts
+    const { heartbeats, replicaOf, map } = this.#deps
     const replica = replicaOf(group)
     if (replica === undefined || replica.raft.role !== 'leader' || replica.condition !== 'live') {
       heartbeats.lead(group, [])
@@ -116,7 +116,7 @@ export class LedGroups {
     const led: Led[] = []
     for (const receiver of membersOf(configuration)) {
       const peer = receiver === incarnation ? null : map.nodeOf(group, receiver)
-      if (peer === null || peer === this.#parts.self) continue
+      if (peer === null || peer === this.#deps.self) continue
       const match = raft.matchIndexOf(receiver) ?? 0
       led.push({
         peer,
@@ -133,7 +133,7 @@ export class LedGroups {
   }
 
   #seat(group: GroupId, { voters, outgoing }: Configuration): void {
-    const node = (replica: number): DirId | null => this.#parts.map.nodeOf(group, replica)
+    const node = (replica: number): DirId | null => this.#deps.map.nodeOf(group, replica)
     const isOf = (nodes: readonly (DirId | null)[], replicas: readonly number[]): boolean =>
       nodes.length === replicas.length && replicas.every((one, at) => nodes[at] === node(one))
     const known = this.#seatOf.get(group)

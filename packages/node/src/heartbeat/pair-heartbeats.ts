@@ -82,7 +82,7 @@ export const REST_MS: number = limits.restingHeartbeatMs - limits.heartbeatMs
 /** Heartbeats kept for their answers. Older ones are forgotten, and an answer to them confirms nothing. */
 const SENT_MAX = 256
 
-export interface HeartbeatParts {
+export interface HeartbeatSenderDeps {
   /** Monotonic ms. */
   readonly now: () => number
   /** Steps the group's replica with the confirmations that it missed, because they would be lost or something waits for them. */
@@ -101,10 +101,10 @@ export interface HeartbeatParts {
 export class PairHeartbeats {
   readonly #pairs = new Map<DirId, Pair>()
   readonly #records = new Map<GroupId, LedRecord[]>()
-  readonly #parts: HeartbeatParts
+  readonly #deps: HeartbeatSenderDeps
 
-  constructor(parts: HeartbeatParts) {
-    this.#parts = parts
+  constructor(deps: HeartbeatSenderDeps) {
+    this.#deps = deps
   }
 
   /** Called when the connection to the peer is new: the peer may have forgotten everything, so it is told again. Sequences go on. */
@@ -131,7 +131,7 @@ export class PairHeartbeats {
     about: Omit<PairHeartbeat, 'type' | 'setNumber' | 'sequence' | 'ledSet' | 'commits'>,
   ): PairHeartbeat {
     const pair = this.#pair(peer)
-    const now = this.#parts.now()
+    const now = this.#deps.now()
     if (pair.setChanged) {
       pair.setChanged = false
       pair.setNumber += 1
@@ -193,12 +193,12 @@ export class PairHeartbeats {
       for (const record of pair.byGroup.get(group) ?? []) if (record.since <= sequence) this.#unvouch(record)
     const excepted = new Set(answer.exceptions)
     const { round, sentAt, restMs } = sent
-    pair.answered = { sequence, round, sentAt, restMs, at: this.#parts.now() }
+    pair.answered = { sequence, round, sentAt, restMs, at: this.#deps.now() }
     for (const record of pair.loud) {
       if (record.since > sequence || excepted.has(record.led.group)) continue
       pair.loud.delete(record)
       record.vouched = true
-      this.#parts.catchUp(record.led.group)
+      this.#deps.catchUp(record.led.group)
     }
     return true
   }
@@ -217,7 +217,7 @@ export class PairHeartbeats {
       missed ??= []
       missed.push({
         input: { type: 'confirmed', from, term, round, sentAt },
-        at: Math.min(this.#parts.now(), at + restMs),
+        at: Math.min(this.#deps.now(), at + restMs),
       })
     }
     return missed === null ? none : missed.toSorted((left, right) => left.at - right.at)
@@ -234,7 +234,7 @@ export class PairHeartbeats {
    * have a quorum.
    */
   noticeSilence(): void {
-    const now = this.#parts.now()
+    const now = this.#deps.now()
     for (const pair of this.#pairs.values()) {
       const { at, restMs } = pair.answered
       if (now - at < limits.checkQuorumMs + restMs || pair.loud.size === pair.records.size) continue
@@ -270,7 +270,7 @@ export class PairHeartbeats {
     if (pair === undefined || pair.answered.sequence === 0 || pair.loud.size > 0) return Infinity
     const [waiting] = pair.sent.values()
     const { at, sentAt } = pair.answered
-    return Math.max(at - sentAt, waiting === undefined ? 0 : this.#parts.now() - waiting.sentAt)
+    return Math.max(at - sentAt, waiting === undefined ? 0 : this.#deps.now() - waiting.sentAt)
   }
 
   /** True if answers are due for more than half of the heartbeats that are kept. */
@@ -348,10 +348,10 @@ export class PairHeartbeats {
   #unvouch(record: LedRecord): void {
     if (!record.vouched) return
     const { group } = record.led
-    this.#parts.catchUp(group)
+    this.#deps.catchUp(group)
     record.vouched = false
     record.pair.loud.add(record)
-    this.#parts.attend(group)
+    this.#deps.attend(group)
   }
 
   #pair(peer: DirId): Pair {

@@ -12,7 +12,7 @@ import type { Missed, QuietReplica } from './quiet-replica.ts'
 
 type HeartbeatReplica = QuietReplica & Ticked
 
-export interface QuietParts<Replica extends HeartbeatReplica> extends Pick<
+export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
   NodeContext,
   'self' | 'boot' | 'now'
 > {
@@ -35,15 +35,15 @@ export interface QuietParts<Replica extends HeartbeatReplica> extends Pick<
 export class QuietGroups<Replica extends HeartbeatReplica> {
   readonly receiver: HeartbeatReceiver
   readonly heartbeats: PairHeartbeats
-  readonly #parts: QuietParts<Replica>
+  readonly #deps: QuiescenceDeps<Replica>
   readonly #led: LedGroups
   readonly #ticks: ReplicaTicks<Replica>
   /** Leaders in which reads wait for a confirmation. */
   readonly #reading = new Set<Replica>()
 
-  constructor(parts: QuietParts<Replica>) {
-    this.#parts = parts
-    const { now, map, self } = parts
+  constructor(deps: QuiescenceDeps<Replica>) {
+    this.#deps = deps
+    const { now, map, self } = deps
     const replicaOf = this.#replicaOf
     const attend = (group: GroupId): void => {
       const replica = replicaOf(group)
@@ -59,7 +59,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
       replicaOf,
       hosts: (peer, group, replica) => map.nodeOf(group, replica) === peer,
       attend: (replica) => attend(replica.group),
-      sentAt: (peer, boot, sequence) => (boot === parts.boot ? this.heartbeats.sentAt(peer, sequence) : null),
+      sentAt: (peer, boot, sequence) => (boot === deps.boot ? this.heartbeats.sentAt(peer, sequence) : null),
     })
     this.#led = new LedGroups({ heartbeats: this.heartbeats, replicaOf, map, self })
     this.#ticks = new ReplicaTicks({
@@ -68,7 +68,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
       hushed: ({ raft, group }) =>
         raft.role === 'leader' ? this.#led.hushed(group) : this.receiver.hushed(group),
       confirmedAt: (group, peer) => this.heartbeats.confirmedAt(group, peer),
-      look: (replica) => parts.look(replica),
+      look: (replica) => deps.look(replica),
     })
   }
 
@@ -83,7 +83,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   }
 
   stepped(replica: Replica): void {
-    this.#parts.idleness.disturb()
+    this.#deps.idleness.disturb()
     this.#ticks.attend(replica)
     // A replica that ceases to lead is noted by `changed`.
     if (replica.raft.role === 'leader') this.#led.note(replica.group)
@@ -92,14 +92,14 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
 
   /** Called when role, term, leader, condition or existence of the group's replica changed. */
   changed(group: GroupId): void {
-    this.#parts.idleness.disturb()
+    this.#deps.idleness.disturb()
     this.receiver.changed(group)
     this.#led.note(group)
   }
 
   /** Called when the shard map changed, or which replicas there are. */
   mapChanged(): void {
-    for (const { replica } of this.#parts.replicas.all()) {
+    for (const { replica } of this.#deps.replicas.all()) {
       this.#led.note(replica.group)
       this.#ticks.attend(replica)
     }
@@ -110,7 +110,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
    * nothing happens on this node, so that peers may answer with their own heartbeats.
    */
   beforeBeat(): { readonly confirmedAge: number; readonly isCalm: boolean } {
-    const { now, clocks } = this.#parts
+    const { now, clocks } = this.#deps
     this.#led.refresh()
     const confirmedAge = clocks.trustedAge(this.#led.confirmedAge(now())) ?? AGE_UNKNOWN
     return { confirmedAge, isCalm: this.isCalm }
@@ -123,7 +123,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
 
   /** True if nothing has happened on this node for a while. */
   get isCalm(): boolean {
-    return this.#parts.idleness.lasts(this.#parts.now())
+    return this.#deps.idleness.lasts(this.#deps.now())
   }
 
   /** Called when an answer came: steps the leaders in which reads wait for it. */
@@ -138,8 +138,8 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
 
   /** Returns a moment in monotonic ms: heartbeats that left up to then give no lease, as the process stalled or its clocks disagreed. */
   leaseVoidedAt(): number {
-    this.#parts.idleness.disturb()
-    return this.#parts.clocks.leaseVoidedAt()
+    this.#deps.idleness.disturb()
+    return this.#deps.clocks.leaseVoidedAt()
   }
 
   tick(): void {
@@ -163,18 +163,18 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
    * heartbeats, a leader from its confirmations (docs/internals/time.md, "The age of a stale read").
    */
   staleAge(replica: Replica, appliedIndex: number): number | null {
-    this.#parts.idleness.disturb()
+    this.#deps.idleness.disturb()
     const age = this.#ageOf(replica, appliedIndex)
-    return age === null ? null : this.#parts.clocks.trustedAge(age)
+    return age === null ? null : this.#deps.clocks.trustedAge(age)
   }
 
-  readonly #replicaOf = (group: GroupId): Replica | undefined => this.#parts.replicas.get(group)?.replica
+  readonly #replicaOf = (group: GroupId): Replica | undefined => this.#deps.replicas.get(group)?.replica
 
   #ageOf(replica: Replica, appliedIndex: number): number | null {
     const { raft, group, condition } = replica
     if (condition !== 'live' || this.#replicaOf(group) !== replica) return null
     if (raft.role !== 'leader') return this.receiver.staleAge(group, appliedIndex)
-    const now = this.#parts.now()
+    const now = this.#deps.now()
     const sentAt = this.#led.confirmedSentAt(group, now)
     return !raft.servesReads || appliedIndex < raft.commitIndex || sentAt === -Infinity ? null : now - sentAt
   }

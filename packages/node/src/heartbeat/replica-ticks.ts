@@ -7,7 +7,7 @@ export interface Ticked extends Pick<QuietReplica, 'group' | 'raft' | 'condition
   step(input: { readonly type: 'tick' }): void
 }
 
-export interface ReplicaTicksParts<Replica extends Ticked> {
+export interface ReplicaTicksDeps<Replica extends Ticked> {
   /** Monotonic ms. */
   readonly now: () => number
   /** True if this node still hosts the replica. */
@@ -22,11 +22,11 @@ export interface ReplicaTicksParts<Replica extends Ticked> {
 
 /** A replica is attended from each of its steps on, until a tick finds that it waits for nothing. */
 export class ReplicaTicks<Replica extends Ticked> {
-  readonly #parts: ReplicaTicksParts<Replica>
+  readonly #deps: ReplicaTicksDeps<Replica>
   readonly #attended = new Set<Replica>()
 
-  constructor(parts: ReplicaTicksParts<Replica>) {
-    this.#parts = parts
+  constructor(deps: ReplicaTicksDeps<Replica>) {
+    this.#deps = deps
   }
 
   get size(): number {
@@ -38,17 +38,17 @@ export class ReplicaTicks<Replica extends Ticked> {
   }
 
   tick(): void {
-    const now = this.#parts.now()
+    const now = this.#deps.now()
     for (const replica of this.#attended) {
-      if (!this.#parts.hosts(replica) || replica.condition !== 'live') this.#attended.delete(replica)
-      else if (this.#parts.look(replica) === 'tick' && !replica.installing) this.#tick(replica, now)
+      if (!this.#deps.hosts(replica) || replica.condition !== 'live') this.#attended.delete(replica)
+      else if (this.#deps.look(replica) === 'tick' && !replica.installing) this.#tick(replica, now)
     }
   }
 
   #tick(replica: Replica, now: number): void {
     const { raft, group } = replica
-    const tickAt = raft.nextTickAt((peer) => this.#parts.confirmedAt(group, peer))
-    const at = Math.min(tickAt, this.#parts.hushed(replica) ? Infinity : raft.silentAt)
+    const tickAt = raft.nextTickAt((peer) => this.#deps.confirmedAt(group, peer))
+    const at = Math.min(tickAt, this.#deps.hushed(replica) ? Infinity : raft.silentAt)
     if (at <= now) return replica.step({ type: 'tick' })
     // A leader with uncommitted entries stays attended, as their progress is watched (progress-watch.ts).
     const settled = raft.role !== 'leader' || raft.commitIndex === raft.lastIndex

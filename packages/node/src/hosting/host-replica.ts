@@ -23,7 +23,7 @@ export interface Hosted {
   readonly hashes: StateHashes
 }
 
-export interface HostReplicaParts {
+export interface HostReplicaDeps {
   readonly host: ReplicaHost
   readonly storage: Storage
   readonly checkpointer: Checkpointer
@@ -46,11 +46,11 @@ export interface ReplicaStart {
 }
 
 export async function hostReplica(
-  parts: HostReplicaParts,
+  deps: HostReplicaDeps,
   start: ReplicaStart,
   newSnapshotId: () => string,
 ): Promise<Hosted> {
-  const { host, storage, joining, startedAt } = parts
+  const { host, storage, joining, startedAt } = deps
   const { group, incarnation, head, recovered } = start
   const draw = host.draw()
   // The core gets the same random number. All that others can learn of it is the time at which this replica campaigns.
@@ -66,10 +66,10 @@ export async function hostReplica(
   const shard =
     group === META_GROUP
       ? null
-      : new Shard(host, replica as Replica<ShardState>, hashes, parts.nearClients, parts.watches)
+      : new Shard(host, replica as Replica<ShardState>, hashes, deps.nearClients, deps.watches)
   if (shard !== null) replica.behaviour = shard
-  const sender = new SnapshotSender(host, replica, parts, newSnapshotId)
-  const receiver = new SnapshotReceiver(host, replica, parts, (identity, fresh) =>
+  const sender = new SnapshotSender(host, replica, deps, newSnapshotId)
+  const receiver = new SnapshotReceiver(host, replica, deps, (identity, fresh) =>
     restore({ ...identity, appliedIndex: identity.index, appliedTerm: identity.term, generation: fresh }),
   )
   return { replica, shard, sender, receiver, hashes }

@@ -17,7 +17,7 @@ export function provesExclusion({ raft, appliedConfiguration }: Replica, incarna
   return !isMember(raft.configuration, incarnation) && !isMember(appliedConfiguration, incarnation)
 }
 
-interface RemovalParts {
+interface RemovalDeps {
   readonly host: ReplicaHost
   readonly storage: Storage
   readonly checkpointer: Checkpointer
@@ -35,8 +35,8 @@ interface Removed {
  * Deletes a replica. Runs without checkpoints or installs beside it, so that nothing of the group is written after the record. Rejects if a
  * store fails.
  */
-export async function removeReplica(parts: RemovalParts, removed: Removed): Promise<void> {
-  const { host, storage, checkpointer } = parts
+export async function removeReplica(deps: RemovalDeps, removed: Removed): Promise<void> {
+  const { host, storage, checkpointer } = deps
   const { group, incarnation } = removed
   let generation: number | null = null
   await checkpointer.exclusively(async () => {

@@ -16,19 +16,19 @@ import { BadStateError } from '@quorate/state-machine'
 import { DamagedRowError, DamageError, type RecoveredReplica, type ReplicaHead } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
 import { faultOfMessage, faultOfSnapshot, PeerFault } from '../heartbeat/peer-fault.ts'
-import { type ReplicaStart, type Hosted, hostReplica, type HostReplicaParts } from './host-replica.ts'
+import { type ReplicaStart, type Hosted, hostReplica, type HostReplicaDeps } from './host-replica.ts'
 import { recoverReplica } from './recover.ts'
 import { MemoryShares } from './memory-shares.ts'
 import { isMember, provesExclusion, removeReplica } from './removal.ts'
 import { Replica } from '../group/replica.ts'
 
-export interface ReplicasParts extends HostReplicaParts, Pick<NodeContext, 'self' | 'boot'> {
+export interface ReplicasDeps extends HostReplicaDeps, Pick<NodeContext, 'self' | 'boot'> {
   /** Hears when the meta group's replica comes to this node, and when it is removed. */
   readonly meta: { hosted(replica: Replica): void; left(): void }
 }
 
 export class Replicas {
-  readonly #parts: ReplicasParts
+  readonly #deps: ReplicasDeps
   readonly #hosted = new Map<GroupId, Hosted>()
   readonly #shares: MemoryShares
   /** Replicas that wait for a sync of the log. */
@@ -46,9 +46,9 @@ export class Replicas {
   #map: ShardMap | null = null
   #snapshots = 0
 
-  constructor(parts: ReplicasParts) {
-    this.#parts = parts
-    this.#shares = new MemoryShares(parts.host, this.#hosted)
+  constructor(deps: ReplicasDeps) {
+    this.#deps = deps
+    this.#shares = new MemoryShares(deps.host, this.#hosted)
   }
 
   get(group: GroupId): Hosted | undefined {
@@ -62,7 +62,7 @@ export class Replicas {
   /** Returns the node that leads the group, as far as the replica here knows; null if it does not know, or there is none. */
   leaderOf(group: GroupId): DirId | null {
     const leader = this.#hosted.get(group)?.replica.raft.leader ?? null
-    return leader === null ? null : this.#parts.host.map.nodeOf(group, leader)
+    return leader === null ? null : this.#deps.host.map.nodeOf(group, leader)
   }
 
   /** Bytes of all entries and stored answers of the shards here. */
@@ -115,7 +115,7 @@ export class Replicas {
 
   /** Recovers the replicas that storage found. Live ones go on, others are only remembered. */
   async recover(): Promise<void> {
-    const { storage } = this.#parts
+    const { storage } = this.#deps
     await this.#dropStrays()
     for (const { log, head } of storage.replicas) {
       this.#newest.set(log.group, log.incarnation)
@@ -135,7 +135,7 @@ export class Replicas {
   follow(map: ShardMap): void {
     this.#map = map
     // A damaged directory may have lost replicas, and none of them may be created again as if it were new.
-    const { damage, store } = this.#parts.storage
+    const { damage, store } = this.#deps.storage
     if (!this.#recovered || damage !== null || store.damage !== null) return
     const groups = new Map(map.groups.map((group) => [group.group, group]))
     for (const { replica } of this.#hosted.values())
@@ -143,7 +143,7 @@ export class Replicas {
     for (const { group, incarnation } of this.#condemned.values())
       if (isOver(map, groups.get(group), incarnation)) this.#remove(group)
     for (const { group, replicas, founders } of map.groups) {
-      const own = replicas.find((one) => one.node === this.#parts.self)
+      const own = replicas.find((one) => one.node === this.#deps.self)
       if (own === undefined || this.#hosted.has(group) || this.#busy.has(group)) continue
       if (this.knows(group, own.incarnation)) continue
       // The founders of a group all know its first members. Later members learn the configuration from its log.
@@ -156,7 +156,7 @@ export class Replicas {
 
   /** Creates a replica. The record of that is synced before the replica says anything. */
   async create(group: GroupId, incarnation: number, configuration: Configuration): Promise<void> {
-    const { host } = this.#parts
+    const { host } = this.#deps
     this.#busy.add(group)
     this.#newest.set(group, incarnation)
     this.#condemned.delete(group)
@@ -205,7 +205,7 @@ export class Replicas {
     peer: DirId,
     frame: Extract<PeerFrame, { type: 'messages' | 'snapshotChunk' | 'snapshotAnswer' | 'stateHash' }>,
   ): void {
-    const { map, peers } = this.#parts.host
+    const { map, peers } = this.#deps.host
     if (frame.type === 'messages') {
       for (const message of frame.messages) {
         const hosted = this.#hosted.get(message.group)
@@ -255,17 +255,17 @@ export class Replicas {
     this.#hosted.delete(group)
     this.#shares.changed()
     this.#condemned.delete(group)
-    if (group === META_GROUP) this.#parts.meta.left()
-    const { replicas } = this.#parts.storage
+    if (group === META_GROUP) this.#deps.meta.left()
+    const { replicas } = this.#deps.storage
     const found = replicas.find(({ log }) => log.group === group && log.incarnation === incarnation)
     this.#end(group, incarnation, () => hosted?.replica.generation ?? found?.head?.generation ?? null)
   }
 
   /** `incarnation` is null if the record of the removal is written already. */
   #end(group: GroupId, incarnation: number | null, generation: () => number | null): void {
-    const { host } = this.#parts
+    const { host } = this.#deps
     this.#busy.add(group)
-    removeReplica(this.#parts, { group, incarnation, generation }).then(() => {
+    removeReplica(this.#deps, { group, incarnation, generation }).then(() => {
       this.#busy.delete(group)
       host.event({ code: 'replica_removed', group, incarnation: this.#newest.get(group) })
       if (this.#map !== null) this.follow(this.#map)
@@ -274,15 +274,15 @@ export class Replicas {
 
   readonly #newSnapshotId = (): string => {
     this.#snapshots += 1
-    return `${this.#parts.self}.${this.#parts.boot}.${this.#snapshots}`
+    return `${this.#deps.self}.${this.#deps.boot}.${this.#snapshots}`
   }
 
   readonly #failed = (error: unknown): void => {
-    this.#parts.host.halt(asError(error))
+    this.#deps.host.halt(asError(error))
   }
 
   async #recoverOne(log: RecoveredReplica, head: ReplicaHead | null): Promise<void> {
-    const { host, storage } = this.#parts
+    const { host, storage } = this.#deps
     const { group, incarnation } = log
     const recovery = recoverReplica(log, head)
     if (recovery.type === 'damaged') return this.#condemn(log, recovery.reason)
@@ -299,7 +299,7 @@ export class Replicas {
           configurationIndex: head.configurationIndex,
         }),
       )
-    if (head !== null) this.#parts.checkpointer.adopt(head, storage.store.checkpointNumber)
+    if (head !== null) this.#deps.checkpointer.adopt(head, storage.store.checkpointNumber)
     const { recovered, configuration, configurationIndex } = recovery
     const { lastStamp } = log
     await this.#host({ group, incarnation, recovered, head, configuration, configurationIndex, lastStamp })
@@ -319,19 +319,19 @@ export class Replicas {
 
   /** Deletes rows that a crash left behind. A damaged store takes no writes. A damaged row condemned its replica when it was found. */
   async #dropStrays(): Promise<void> {
-    const { store } = this.#parts.storage
+    const { store } = this.#deps.storage
     if (store.damage !== null) return
     try {
       for (const { group, generation } of await store.strayGenerations())
         await store.dropGeneration(group, generation)
     } catch (error) {
       if (!(error instanceof DamagedRowError)) throw error
-      this.#parts.host.event({ code: 'stray_rows_damaged', group: error.group, reason: error.message })
+      this.#deps.host.event({ code: 'stray_rows_damaged', group: error.group, reason: error.message })
     }
   }
 
   async #condemn(log: RecoveredReplica, reason: string): Promise<void> {
-    const { host } = this.#parts
+    const { host } = this.#deps
     const { group, incarnation } = log
     this.#remember({ ...log, state: 'condemned', reason })
     await host.journal.whenSynced(host.journal.append({ kind: 'condemned', group, incarnation, reason }))
@@ -340,20 +340,20 @@ export class Replicas {
   /** Keeps a condemned replica for the status, and says so at every start: storage condemns what it finds damaged without a word. */
   #remember(log: RecoveredReplica): void {
     this.#condemned.set(log.group, log)
-    this.#parts.host.event({ code: 'replica_condemned', group: log.group, reason: log.reason ?? 'damaged' })
+    this.#deps.host.event({ code: 'replica_condemned', group: log.group, reason: log.reason ?? 'damaged' })
   }
 
   async #host(start: ReplicaStart): Promise<void> {
     const { group } = start
-    const hosted = await hostReplica(this.#parts, start, this.#newSnapshotId)
+    const hosted = await hostReplica(this.#deps, start, this.#newSnapshotId)
     const { replica } = hosted
     replica.waitsForDisk = () => this.#waiting.add(replica)
     this.#hosted.set(group, hosted)
     this.#shares.changed()
-    if (group === META_GROUP) this.#parts.meta.hosted(replica)
-    this.#parts.host.quiet.stepped(replica)
+    if (group === META_GROUP) this.#deps.meta.hosted(replica)
+    this.#deps.host.quiet.stepped(replica)
     replica.apply.advance(start.recovered.commitIndex)
-    this.#parts.host.leadershipChanged(group)
+    this.#deps.host.leadershipChanged(group)
   }
 }
 

@@ -10,7 +10,7 @@ const LOAD_BYTES = 33_554_432
 /** Under a load the garbage goes by itself, and a collection now would be one too many. */
 const REST_MS = 5_000
 
-export interface AfterLoadParts extends Pick<NodeContext, 'now'> {
+export interface IdleGcDeps extends Pick<NodeContext, 'now'> {
   /** Null if this process knows nothing of its memory. */
   readonly processMemory: Pick<ProcessMemory, 'collect'> | null
   readonly journal: Pick<Journal, 'bytesWritten'>
@@ -19,20 +19,20 @@ export interface AfterLoadParts extends Pick<NodeContext, 'now'> {
 }
 
 export class AfterLoad {
-  readonly #parts: AfterLoadParts
+  readonly #deps: IdleGcDeps
   /** Bytes written up to the last collection. */
   #collectedAt = 0
   #lastBytes = 0
   #restsSince: number
 
-  constructor(parts: AfterLoadParts) {
-    this.#parts = parts
-    this.#restsSince = parts.now()
+  constructor(deps: IdleGcDeps) {
+    this.#deps = deps
+    this.#restsSince = deps.now()
   }
 
   /** Called at every heartbeat. */
   tick(): void {
-    const { processMemory, memory, journal, now } = this.#parts
+    const { processMemory, memory, journal, now } = this.#deps
     if (processMemory === null) return
     const bytes = journal.bytesWritten
     // A resting cluster writes a little, too.

@@ -8,7 +8,7 @@ import type { MetaGroup } from '../members/meta-group.ts'
 /** How often a node at another address than the map says asks to be entered anew. */
 const ANNOUNCE_MS = 250
 
-export interface AnnouncerParts extends Pick<NodeContext, 'self' | 'now'> {
+export interface AddressAnnouncerDeps extends Pick<NodeContext, 'self' | 'now'> {
   readonly map: Pick<MapHolder, 'node'>
   readonly pairs: Pick<Pairs, 'broadcast'>
   readonly meta: Pick<MetaGroup, 'join'>
@@ -16,18 +16,18 @@ export interface AnnouncerParts extends Pick<NodeContext, 'self' | 'now'> {
 }
 
 export class Announcer {
-  readonly #parts: AnnouncerParts
+  readonly #deps: AddressAnnouncerDeps
   #nextAt = 0
 
-  constructor(parts: AnnouncerParts) {
-    this.#parts = parts
+  constructor(deps: AddressAnnouncerDeps) {
+    this.#deps = deps
   }
 
   tick(): void {
-    const { self, now, map, pairs, meta } = this.#parts
+    const { self, now, map, pairs, meta } = this.#deps
     const entered = map.node(self)
     if (entered === null) return
-    const own = this.#parts.ownNode()
+    const own = this.#deps.ownNode()
     if (entered.peerAddress === own.peerAddress && entered.clientAddress === own.clientAddress) return
     if (now() < this.#nextAt) return
     this.#nextAt = now() + ANNOUNCE_MS

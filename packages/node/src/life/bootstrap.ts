@@ -10,7 +10,7 @@ import type { Greeting } from '../links/greeting.ts'
 import type { Welcome } from '../links/outbound-channel.ts'
 import { PeerLink } from '../links/peer-link.ts'
 
-export interface BootstrapParts extends Pick<
+export interface BootstrapDeps extends Pick<
   NodeContext,
   'peerNetwork' | 'timers' | 'random' | 'turn' | 'event' | 'halt'
 > {
@@ -37,7 +37,7 @@ const JOIN_AGAIN_MS = 250
 const WAITS_MS = 5_000
 
 export class Bootstrap {
-  readonly #parts: BootstrapParts
+  readonly #deps: BootstrapDeps
   readonly #self: MapNode
   readonly #form: Form
   /** The names of the nodes that form the cluster. Any other node joins it. */
@@ -48,15 +48,15 @@ export class Bootstrap {
   #waits: Timer | null = null
   #ended = false
 
-  constructor(parts: BootstrapParts, form: Form) {
-    this.#parts = parts
-    this.#self = parts.ownNode()
+  constructor(deps: BootstrapDeps, form: Form) {
+    this.#deps = deps
+    this.#self = deps.ownNode()
     this.#form = form
-    const { bootstrap, join } = parts.options
+    const { bootstrap, join } = deps.options
     this.#founders = new Set(foundersAmong(bootstrap, REPLICAS).map(({ name }) => name))
     for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#dialSeed(address, name)
     for (const address of join) this.#dialSeed(address, null)
-    parts.turn.at('propose', () => this.#judge())
+    deps.turn.at('propose', () => this.#judge())
     if (bootstrap.length + join.length === 0) this.#tellWaits()
     else this.#armWaits()
   }
@@ -72,9 +72,7 @@ export class Bootstrap {
    * gives addresses, and then any name does.
    */
   trusts(name: string): boolean {
-    return (
-      this.#parts.options.join.length > 0 || this.#parts.options.bootstrap.some((one) => one.name === name)
-    )
+    return this.#deps.options.join.length > 0 || this.#deps.options.bootstrap.some((one) => one.name === name)
   }
 
   /** Called at every tick of the node; `now` in monotonic ms. */
@@ -90,11 +88,11 @@ export class Bootstrap {
   }
 
   #armWaits(): void {
-    this.#waits = this.#parts.timers.after(WAITS_MS, () => this.#tellWaits())
+    this.#waits = this.#deps.timers.after(WAITS_MS, () => this.#tellWaits())
   }
 
   #tellWaits(): void {
-    const { bootstrap, join } = this.#parts.options
+    const { bootstrap, join } = this.#deps.options
     const silent = this.#seeds.filter(({ welcome }) => welcome === null)
     const nodes = silent.map(({ name, address }) => (name === null ? address : `${name} at ${address}`))
     const isTold = bootstrap.length + join.length > 0
@@ -103,12 +101,12 @@ export class Bootstrap {
       : nodes.length === 0
         ? 'all nodes are reachable, but this node has not been added to the cluster yet'
         : null
-    this.#parts.event({ code: 'bootstrap_waits', nodes, reason })
+    this.#deps.event({ code: 'bootstrap_waits', nodes, reason })
     if (isTold) this.#armWaits()
   }
 
   #dialSeed(address: string, name: string | null): void {
-    const { peerNetwork, timers, random, turn, greeting, event, halt } = this.#parts
+    const { peerNetwork, timers, random, turn, greeting, event, halt } = this.#deps
     const seed: Seed = {
       address,
       name,
@@ -140,10 +138,10 @@ export class Bootstrap {
   #judge(): void {
     if (this.#ended) return
     if (this.#seeds.some((seed) => this.#mayBeMember(seed))) return this.#join()
-    const [first] = this.#parts.options.bootstrap
+    const [first] = this.#deps.options.bootstrap
     if (first?.name !== this.#self.name) return
     const nodes: MapNode[] = [this.#self]
-    for (const { address, name } of this.#parts.options.bootstrap.slice(1)) {
+    for (const { address, name } of this.#deps.options.bootstrap.slice(1)) {
       const seed = this.#seeds.find((one) => one.address === address)
       const dirId = seed?.welcome?.dirId
       const caller = dirId === undefined ? undefined : this.#callers.get(dirId)
@@ -175,7 +173,7 @@ export class Bootstrap {
     for (const seed of this.#seeds)
       if (this.#mayBeMember(seed)) seed.link.send({ type: 'join', name, dirId, peerAddress, clientAddress })
     if (this.#timer !== null) return
-    this.#timer = this.#parts.timers.after(JOIN_AGAIN_MS, () => {
+    this.#timer = this.#deps.timers.after(JOIN_AGAIN_MS, () => {
       this.#timer = null
       this.#judge()
     })

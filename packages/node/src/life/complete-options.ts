@@ -49,12 +49,12 @@ export function completeOptions(options: NodeOptions): CompleteOptions {
     ...(peerAdvertise === undefined ? {} : { peerAdvertise: written(peerAdvertise) }),
     bootstrap: first.map((one) => ({ ...one, address: written(one.address) })),
     join: (join ?? []).map(written),
-    ...(options.runtime === undefined ? realParts(options) : { runtime: options.runtime, certificates: [] }),
+    ...(options.runtime === undefined ? realDeps(options) : { runtime: options.runtime, certificates: [] }),
     openStateStore: options.openStateStore ?? openLevelStateStore,
   }
 }
 
-function realParts(options: NodeOptions): Pick<CompleteOptions, 'runtime' | 'peerNetwork' | 'certificates'> {
+function realDeps(options: NodeOptions): Pick<CompleteOptions, 'runtime' | 'peerNetwork' | 'certificates'> {
   const { clients, peers, certificates } = realNetworks(options)
   return {
     certificates,

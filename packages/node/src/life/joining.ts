@@ -8,10 +8,10 @@ import type { Pairs } from '../links/pairs.ts'
 import type { PeerCaller } from '../links/peer-acceptor.ts'
 import type { Founding } from '../members/controller.ts'
 import type { MapHolder } from '../members/map-holder.ts'
-import { Bootstrap, type BootstrapParts, REPLICAS } from './bootstrap.ts'
+import { Bootstrap, type BootstrapDeps, REPLICAS } from './bootstrap.ts'
 import { writeFounding } from './founding-file.ts'
 
-export interface JoiningParts extends BootstrapParts, Pick<NodeContext, 'storage'> {
+export interface ClusterJoinerDeps extends BootstrapDeps, Pick<NodeContext, 'storage'> {
   readonly map: Pick<MapHolder, 'map' | 'node' | 'offer'>
   readonly pairs: Pick<Pairs, 'acceptor'>
   readonly replicas: Pick<Replicas, 'knows' | 'create'>
@@ -28,7 +28,7 @@ export interface JoiningStart {
 }
 
 export class Joining {
-  readonly #parts: JoiningParts
+  readonly #deps: ClusterJoinerDeps
   readonly #start: JoiningStart
   #founding: Founding | null
   #bootstrap: Bootstrap | null = null
@@ -36,8 +36,8 @@ export class Joining {
   /** A map that came before this node was ready to join. It is kept, as a peer sends its map only once. */
   #early: { readonly caller: PeerCaller; readonly map: ShardMap } | null = null
 
-  constructor(parts: JoiningParts, start: JoiningStart) {
-    this.#parts = parts
+  constructor(deps: ClusterJoinerDeps, start: JoiningStart) {
+    this.#deps = deps
     this.#start = start
     this.#founding = start.founding
   }
@@ -49,12 +49,12 @@ export class Joining {
 
   /** The cluster to which this node belongs, or which it is about to form. */
   get clusterId(): string | null {
-    return this.#parts.storage.identity.clusterId ?? this.#founding?.clusterId ?? null
+    return this.#deps.storage.identity.clusterId ?? this.#founding?.clusterId ?? null
   }
 
   /** Called when the node has recovered, and may speak from now on. Returns null if that is done at once. */
   begin(): Promise<void> | null {
-    if (this.#parts.storage.identity.clusterId !== null) this.#goOn()
+    if (this.#deps.storage.identity.clusterId !== null) this.#goOn()
     else if (this.#founding !== null) return this.#finishForming(this.#founding)
     else this.#seek()
     return null
@@ -66,15 +66,15 @@ export class Joining {
 
   /** Handles a map from a peer. A blank node belongs to a cluster from the first map on that names its directory. */
   mapOffered(caller: PeerCaller, map: ShardMap): void {
-    const parts = this.#parts
-    const { storage, event, halt } = parts
+    const deps = this.#deps
+    const { storage, event, halt } = deps
     const { clusterId, dirId } = storage.identity
     if (clusterId !== null) {
       // A member that called while it was blank named no cluster; the map shows that it is one. What other callers send is ignored.
-      const isKnown = caller.hello.clusterId === clusterId || parts.map.node(caller.hello.dirId) !== null
-      return isKnown && map.clusterId === clusterId ? parts.map.offer(map) : undefined
+      const isKnown = caller.hello.clusterId === clusterId || deps.map.node(caller.hello.dirId) !== null
+      return isKnown && map.clusterId === clusterId ? deps.map.offer(map) : undefined
     }
-    if (!parts.greeting.hasBegun) this.#early = { caller, map }
+    if (!deps.greeting.hasBegun) this.#early = { caller, map }
     // A founder goes on with its own cluster, as peers may have heard of it.
     if (this.#founding !== null && this.#founding.clusterId !== map.clusterId) return
     if (this.#isAdopting || this.#bootstrap === null || !this.#bootstrap.trusts(caller.hello.name)) return
@@ -87,7 +87,7 @@ export class Joining {
         if (!this.#start.isRunning()) return
         event({ code: 'cluster_joined', clusterId: map.clusterId })
         this.close()
-        parts.map.offer(map)
+        deps.map.offer(map)
       })
       .catch((error: unknown) => halt(asError(error)))
   }
@@ -104,20 +104,20 @@ export class Joining {
 
   /** Goes on with the cluster to which the directory belongs. The map on disk is followed until peers have a newer one. */
   #goOn(): void {
-    const { map } = this.#parts.map
-    if (map !== null) this.#parts.followMap(map)
+    const { map } = this.#deps.map
+    if (map !== null) this.#deps.followMap(map)
   }
 
   /** Forms or finds a cluster for a blank node. */
   #seek(): void {
-    this.#bootstrap = new Bootstrap(this.#parts, (nodes) => this.#form(nodes))
+    this.#bootstrap = new Bootstrap(this.#deps, (nodes) => this.#form(nodes))
     // Some peers called before this node knew what it was looking for.
-    for (const caller of this.#parts.pairs.acceptor.callers()) this.#bootstrap.arrived(caller.hello)
+    for (const caller of this.#deps.pairs.acceptor.callers()) this.#bootstrap.arrived(caller.hello)
     if (this.#early !== null) this.mapOffered(this.#early.caller, this.#early.map)
   }
 
   #form(nodes: readonly MapNode[]): void {
-    const { storage, random, halt } = this.#parts
+    const { storage, random, halt } = this.#deps
     const { size, isRunning } = this.#start
     const clusterId = Buffer.from(random.bytes(16)).toString('hex')
     const founding = { clusterId, nodes, replicas: Math.min(REPLICAS, nodes.length), ...size }
@@ -133,7 +133,7 @@ export class Joining {
    * After a crash at any point the next start goes on here.
    */
   async #finishForming({ clusterId, shards, bytesMax }: Founding): Promise<void> {
-    const { storage, replicas, event } = this.#parts
+    const { storage, replicas, event } = this.#deps
     if (!replicas.knows(META_GROUP, FIRST_INCARNATION))
       await replicas.create(META_GROUP, FIRST_INCARNATION, {
         voters: [FIRST_INCARNATION],

@@ -4,7 +4,7 @@ import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { OperationRouter } from '../members/operation-router.ts'
 
-export interface OwnLabelsParts extends Pick<NodeContext, 'self' | 'timers' | 'event'> {
+export interface LabelPublisherDeps extends Pick<NodeContext, 'self' | 'timers' | 'event'> {
   readonly router: Pick<OperationRouter, 'operate'>
 }
 
@@ -20,14 +20,14 @@ const PASSING: ReadonlySet<string> = new Set(['NO_LEADER', 'UNKNOWN', 'OVERLOADE
  * as they are.
  */
 export class OwnLabels {
-  readonly #parts: OwnLabelsParts
+  readonly #deps: LabelPublisherDeps
   readonly #labels: Labels
   #timer: Timer | null = null
   #isClosed = false
   #obstacle: string | null = null
 
-  constructor(parts: OwnLabelsParts, labels: Labels) {
-    this.#parts = parts
+  constructor(deps: LabelPublisherDeps, labels: Labels) {
+    this.#deps = deps
     this.#labels = labels
     if (Object.keys(labels).length > 0) this.#tellIn(0)
   }
@@ -38,7 +38,7 @@ export class OwnLabels {
   }
 
   #tellIn(ms: number): void {
-    this.#timer = this.#parts.timers.after(ms, () => void this.#tell())
+    this.#timer = this.#deps.timers.after(ms, () => void this.#tell())
   }
 
   async #tell(): Promise<void> {
@@ -46,14 +46,14 @@ export class OwnLabels {
     if (this.#isClosed || answer === null) return
     if (PASSING.has(answer.code)) return this.#tellIn(AGAIN_MS)
     if (answer.message !== this.#obstacle)
-      this.#parts.event({ code: 'labels_refused', labels: this.#labels, reason: answer.message })
+      this.#deps.event({ code: 'labels_refused', labels: this.#labels, reason: answer.message })
     this.#obstacle = answer.message
     this.#tellIn(REFUSED_AGAIN_MS)
   }
 
   /** Resolves with null once the cluster has the labels, else with why not. */
   async #requestChange(): Promise<Extract<OperationAnswer, { ok: false }> | null> {
-    const { self, router } = this.#parts
+    const { self, router } = this.#deps
     const seen = await router.operate({ do: 'view' })
     if (!seen.ok) return seen
     const own = seen.view?.nodes.find((node) => node.dirId === self)

@@ -22,7 +22,7 @@ import type { Broker } from '../pubsub/broker.ts'
 import { haltIfForGood } from './directory-refused-error.ts'
 import type { Joining } from './joining.ts'
 
-export interface PeerListenerParts extends Pick<NodeContext, 'storage' | 'event' | 'halt'> {
+export interface PeerDispatcherDeps extends Pick<NodeContext, 'storage' | 'event' | 'halt'> {
   readonly map: MapHolder
   readonly plan: PlanHolder
   readonly slotMoves: SlotMovesHolder
@@ -39,28 +39,28 @@ export interface PeerListenerParts extends Pick<NodeContext, 'storage' | 'event'
 }
 
 export class PeerListener implements PairsListener {
-  readonly #parts: PeerListenerParts
+  readonly #deps: PeerDispatcherDeps
 
-  constructor(parts: PeerListenerParts) {
-    this.#parts = parts
+  constructor(deps: PeerDispatcherDeps) {
+    this.#deps = deps
   }
 
   /** Each case says who may send the frame. The frame of anybody else is ignored. */
   received(caller: PeerCaller, frame: PeerFrame): void {
-    const parts = this.#parts
-    const { map } = parts
+    const deps = this.#deps
+    const { map } = deps
     const peer = caller.hello.dirId
     switch (frame.type) {
       case 'messages':
       case 'snapshotChunk':
       case 'snapshotAnswer':
       case 'stateHash':
-        return parts.replicas.receive(peer, frame)
+        return deps.replicas.receive(peer, frame)
       case 'excluded':
-        if (map.hosts(peer, frame.group)) parts.replicas.excluded(frame)
+        if (map.hosts(peer, frame.group)) deps.replicas.excluded(frame)
         return
       case 'map':
-        return parts.joining.mapOffered(caller, frame.map)
+        return deps.joining.mapOffered(caller, frame.map)
       case 'join':
         // A node outside the map may ask only for itself. Members pass on the requests of others.
         if (frame.dirId !== peer && !this.#isMember(peer))
@@ -68,41 +68,41 @@ export class PeerListener implements PairsListener {
         // What it has proved is the name in its hello.
         if (frame.dirId === peer && frame.name !== caller.hello.name)
           throw new PeerFault('the node name in the join request differs from the one in the handshake')
-        return parts.meta.join(peer, frame)
+        return deps.meta.join(peer, frame)
       case 'metaReport':
-        return parts.meta.reported(peer, frame.command)
+        return deps.meta.reported(peer, frame.command)
       case 'plan':
-        if (this.#isMetaMember(peer)) parts.plan.offer(planRecord(frame.epoch, frame.text), true)
+        if (this.#isMetaMember(peer)) deps.plan.offer(planRecord(frame.epoch, frame.text), true)
         return
       case 'slotMoves':
-        if (this.#isMetaMember(peer)) parts.slotMoves.offer(frame)
+        if (this.#isMetaMember(peer)) deps.slotMoves.offer(frame)
         return
       case 'silences':
-        if (this.#isMetaLeader(peer)) parts.placement.toldSilences(frame.silences)
+        if (this.#isMetaLeader(peer)) deps.placement.toldSilences(frame.silences)
         return
       case 'findings':
-        if (this.#isMember(peer)) parts.placement.toldFindings(peer, frame)
+        if (this.#isMember(peer)) deps.placement.toldFindings(peer, frame)
         return
       case 'load':
-        if (this.#isMember(peer)) parts.balancer.heard(peer, frame)
+        if (this.#isMember(peer)) deps.balancer.heard(peer, frame)
         return
       case 'demand':
         // Nodes of 66dfe779 send this for their own scheduler.
         return
       case 'sighting':
-        if (this.#isMember(peer)) parts.pairs.sighted(frame.dirId, frame.peerAddress)
+        if (this.#isMember(peer)) deps.pairs.sighted(frame.dirId, frame.peerAddress)
         return
       case 'operate':
       case 'operated':
-        if (this.#isMember(peer)) parts.router.received(peer, frame)
+        if (this.#isMember(peer)) deps.router.received(peer, frame)
         return
       case 'slotRequest':
       case 'slotAnswer':
-        if (this.#isMember(peer)) parts.slotMover.received(peer, frame)
+        if (this.#isMember(peer)) deps.slotMover.received(peer, frame)
         return
       case 'posts':
       case 'posted':
-        if (this.#isMember(peer)) parts.broker.office.received(peer, caller.hello.boot, frame)
+        if (this.#isMember(peer)) deps.broker.office.received(peer, caller.hello.boot, frame)
         return
       case 'hello':
       case 'welcome':
@@ -111,40 +111,40 @@ export class PeerListener implements PairsListener {
       case 'heartbeatAnswer':
       case 'probe':
       case 'progress':
-        return parts.event({ code: 'peer_unexpected_frame', peer, type: frame.type })
+        return deps.event({ code: 'peer_unexpected_frame', peer, type: frame.type })
     }
   }
 
   arrived(caller: PeerCaller): void {
-    const { joining, planBroadcast } = this.#parts
-    raiseFormat(this.#parts, 2)
+    const { joining, planBroadcast } = this.#deps
+    raiseFormat(this.#deps, 2)
     joining.arrived(caller)
     planBroadcast.met(caller.hello.dirId)
-    this.#parts.broker.linksChanged()
+    this.#deps.broker.linksChanged()
   }
 
   linked(peer: DirId, mapEpoch: number): void {
-    const { pairs, planBroadcast } = this.#parts
-    const { map, epoch } = this.#parts.map
+    const { pairs, planBroadcast } = this.#deps
+    const { map, epoch } = this.#deps.map
     if (map !== null && mapEpoch < epoch) pairs.send(peer, { type: 'map', map })
     planBroadcast.met(peer)
-    this.#parts.broker.linksChanged()
+    this.#deps.broker.linksChanged()
   }
 
   refused(code: PeerRefusal, message: string): void {
-    haltIfForGood(this.#parts.halt, code, message)
+    haltIfForGood(this.#deps.halt, code, message)
   }
 
   #isMember(peer: DirId): boolean {
-    return this.#parts.map.node(peer) !== null
+    return this.#deps.map.node(peer) !== null
   }
 
   #isMetaMember(peer: DirId): boolean {
-    return this.#isMember(peer) && this.#parts.map.hosts(peer, META_GROUP)
+    return this.#isMember(peer) && this.#deps.map.hosts(peer, META_GROUP)
   }
 
   #isMetaLeader(peer: DirId): boolean {
-    return this.#isMember(peer) && this.#parts.replicas.leaderOf(META_GROUP) === peer
+    return this.#isMember(peer) && this.#deps.replicas.leaderOf(META_GROUP) === peer
   }
 }
 

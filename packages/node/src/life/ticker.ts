@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import { asError, type Runtime, type Timer } from '@quorate/runtime'
 
-export interface TickerParts {
+export interface TickerDeps {
   readonly runtime: Pick<Runtime, 'clock' | 'timers'>
   /** Called if a tick is late by more than a heartbeat: what must not wait any longer is done, and nobody is judged yet. */
   readonly late: () => void
@@ -12,17 +12,17 @@ export interface TickerParts {
 }
 
 export class Ticker {
-  readonly #parts: TickerParts
+  readonly #deps: TickerDeps
   #timer: Timer | null = null
   #dueAt = 0
   #stopped = false
 
-  constructor(parts: TickerParts) {
-    this.#parts = parts
+  constructor(deps: TickerDeps) {
+    this.#deps = deps
   }
 
   start(): void {
-    this.#arm(this.#parts.runtime.clock.monotonicMs())
+    this.#arm(this.#deps.runtime.clock.monotonicMs())
   }
 
   stop(): void {
@@ -31,7 +31,7 @@ export class Ticker {
   }
 
   #arm(now: number): void {
-    const { timers, clock } = this.#parts.runtime
+    const { timers, clock } = this.#deps.runtime
     this.#dueAt = now + limits.heartbeatMs
     this.#timer = timers.after(this.#dueAt - clock.monotonicMs(), () => this.#tick(false))
   }
@@ -39,7 +39,7 @@ export class Ticker {
   /** Runs a tick. Before a late one the messages that wait are let in, once (`hasRead`), and only then it judges. */
   #tick(hasRead: boolean): void {
     if (this.#stopped) return
-    const { runtime, late, tick, failed } = this.#parts
+    const { runtime, late, tick, failed } = this.#deps
     const now = runtime.clock.monotonicMs()
     try {
       if (!hasRead && now - this.#dueAt > limits.heartbeatMs) {

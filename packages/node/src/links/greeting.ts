@@ -14,18 +14,18 @@ import type { OwnIdentity } from './peer-acceptor.ts'
 /** Number of possible lives: so many that two never get the same by chance. */
 const LIVES = 2 ** 52
 
-export interface GreetingParts extends Pick<NodeContext, 'storage' | 'random'> {
+export interface PeerHandshakeDeps extends Pick<NodeContext, 'storage' | 'random'> {
   identity(): OwnIdentity
   ownNode(): MapNode
 }
 
 export class Greeting {
-  readonly #parts: GreetingParts
+  readonly #deps: PeerHandshakeDeps
   #life: Pick<PeerHello, 'life' | 'earlierLives'> | null = null
   #links = 0
 
-  constructor(parts: GreetingParts) {
-    this.#parts = parts
+  constructor(deps: PeerHandshakeDeps) {
+    this.#deps = deps
   }
 
   get hasBegun(): boolean {
@@ -37,7 +37,7 @@ export class Greeting {
    * the directory from an old copy of it later.
    */
   async begin(): Promise<void> {
-    const { storage, random } = this.#parts
+    const { storage, random } = this.#deps
     const earlierLives = readLives(storage)
     const life = Math.floor(random.next() * LIVES)
     await writeLives(storage, [[storage.identity.boot, life, storage.recoveredPosition], ...earlierLives])
@@ -54,9 +54,9 @@ export class Greeting {
       protocolMin: PROTOCOL_VERSION_MIN,
       protocolMax: PROTOCOL_VERSION_MAX,
       features: peerFeatures(),
-      ...this.#parts.identity(),
-      ...this.#parts.ownNode(),
-      recoveredLog: this.#parts.storage.recoveredPosition,
+      ...this.#deps.identity(),
+      ...this.#deps.ownNode(),
+      recoveredLog: this.#deps.storage.recoveredPosition,
       ...this.#life,
       to,
       channel: 'control',

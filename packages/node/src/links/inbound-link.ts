@@ -22,7 +22,7 @@ export interface PeerCaller {
   readonly hello: PeerHello
 }
 
-export interface InboundLinkParts {
+export interface InboundLinkDeps {
   readonly received: (frame: PeerFrame) => void
   /** Monotonic ms. */
   readonly now: () => number
@@ -47,15 +47,15 @@ interface Inbound {
 export class InboundLink {
   readonly caller: PeerCaller
   readonly number: number
-  readonly #parts: InboundLinkParts
+  readonly #deps: InboundLinkDeps
   readonly #inbound = new Map<Channel, Inbound>()
   #syncing = false
   #ended = false
 
-  constructor(hello: PeerHello, parts: InboundLinkParts) {
+  constructor(hello: PeerHello, deps: InboundLinkDeps) {
     this.caller = { hello }
     this.number = hello.link
-    this.#parts = parts
+    this.#deps = deps
   }
 
   /** True while all three connections are there; frames are believed only then. */
@@ -87,12 +87,12 @@ export class InboundLink {
     )
       return this.refuse('BAD_FRAME', 'received more appends than the flow control credit allows')
     this.#arrived(channel, inbound, length)
-    this.#parts.received(frame)
+    this.#deps.received(frame)
     if (channel === 'append') this.#awaitSync(inbound)
     // The caller's own question may be stuck behind what it sent before.
     // A heartbeat of a node at rest has an answer of its own, and a load is followed by a heartbeat.
     const hasAnswer = frame.type === 'load' || (frame.type === 'heartbeat' && frame.resting)
-    if (!hasAnswer && this.#parts.now() - inbound.toldAt >= PROGRESS_MS) this.#tell(inbound)
+    if (!hasAnswer && this.#deps.now() - inbound.toldAt >= PROGRESS_MS) this.#tell(inbound)
   }
 
   /** Called every `callerTickMs`. A caller probes each connection twice before it counts as silent. */
@@ -100,7 +100,7 @@ export class InboundLink {
     for (const [channel, inbound] of this.#inbound) {
       inbound.silentTicks += 1
       if (inbound.silentTicks <= fixed.callerSilentTicks) continue
-      this.#parts.event({ code: 'peer_silent', peer: this.caller.hello.dirId, channel })
+      this.#deps.event({ code: 'peer_silent', peer: this.caller.hello.dirId, channel })
       return this.closed()
     }
   }
@@ -109,12 +109,12 @@ export class InboundLink {
   closed(): void {
     if (this.#ended) return
     this.end()
-    this.#parts.ended()
+    this.#deps.ended()
   }
 
   refuse(code: PeerRefusal, message: string): void {
     if (this.#ended) return
-    this.#parts.event({ code: 'peer_refused_here', peer: this.caller.hello.dirId, reason: code, message })
+    this.#deps.event({ code: 'peer_refused_here', peer: this.caller.hello.dirId, reason: code, message })
     for (const { connection } of this.#inbound.values())
       connection.send(encodePeerFrame({ type: 'unwelcome', code, message }))
     this.closed()
@@ -144,7 +144,7 @@ export class InboundLink {
     if (this.#syncing || this.#ended) return
     this.#syncing = true
     const upTo = append.received
-    this.#parts.logSynced().then(
+    this.#deps.logSynced().then(
       () => {
         this.#syncing = false
         append.done = upTo
@@ -158,7 +158,7 @@ export class InboundLink {
 
   #tell(inbound: Inbound): void {
     if (this.#ended) return
-    inbound.toldAt = this.#parts.now()
+    inbound.toldAt = this.#deps.now()
     inbound.toldDone = inbound.done
     const { received, done } = inbound
     inbound.connection.send(encodePeerFrame({ type: 'progress', received, done }))

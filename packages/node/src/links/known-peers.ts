@@ -1,12 +1,12 @@
 // Remembers the directories that called this node, so that an old copy of one is recognised (docs/internals/storage.md).
 import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
 import type { PeerCaller, InboundLink } from './inbound-link.ts'
-import { MetLives, type MetLivesParts } from './met-lives.ts'
+import { MetLives, type PeerRunIdsDeps } from './met-lives.ts'
 
 /** Directories outside the shard map of which something is remembered, because they called. */
 export const STRANGERS_MAX = 1_024
 
-export interface KnownPeersParts extends MetLivesParts {
+export interface KnownPeersDeps extends PeerRunIdsDeps {
   readonly map: { node(dirId: DirId): MapNode | null }
 }
 
@@ -30,12 +30,12 @@ export interface KnownPeer {
 export class KnownPeers {
   /** The one that called longest ago comes first. */
   readonly #known = new Map<DirId, KnownPeer>()
-  readonly #map: KnownPeersParts['map']
+  readonly #map: KnownPeersDeps['map']
   readonly #lives: MetLives
 
-  constructor(parts: KnownPeersParts) {
-    this.#map = parts.map
-    this.#lives = new MetLives(parts)
+  constructor(deps: KnownPeersDeps) {
+    this.#map = deps.map
+    this.#lives = new MetLives(deps)
     for (const [dirId, boot, life] of this.#lives.read())
       this.#known.set(dirId, { boot, life, syncedLog: 0, link: null, linkNumber: 0, caller: null })
   }

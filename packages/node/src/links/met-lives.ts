@@ -12,22 +12,22 @@ const packr = new Packr({ useRecords: false })
 
 export type MetLife = readonly [dirId: DirId, boot: number, life: number]
 
-export interface MetLivesParts extends Pick<NodeContext, 'halt'> {
+export interface PeerRunIdsDeps extends Pick<NodeContext, 'halt'> {
   readonly storage: Pick<Storage, 'readFile' | 'writeFile'>
 }
 
 export class MetLives {
-  readonly #parts: MetLivesParts
+  readonly #deps: PeerRunIdsDeps
   #written: string | null = null
 
-  constructor(parts: MetLivesParts) {
-    this.#parts = parts
+  constructor(deps: PeerRunIdsDeps) {
+    this.#deps = deps
   }
 
   /** Reads the file. A damaged one counts as empty, as the members will be met again. Throws a `BadFrameError` if it has another format. */
   read(): readonly MetLife[] {
     try {
-      const bytes = this.#parts.storage.readFile(MET_FILE)
+      const bytes = this.#deps.storage.readFile(MET_FILE)
       return bytes === null ? [] : decodeMet(bytes)
     } catch (error) {
       if (error instanceof DamageError) return []
@@ -40,8 +40,8 @@ export class MetLives {
     const told = JSON.stringify(lives)
     if (told === this.#written) return
     this.#written = told
-    this.#parts.storage.writeFile(MET_FILE, packr.pack([FORMAT, lives])).catch((error: Error) => {
-      if (!isFull(error)) return this.#parts.halt(error)
+    this.#deps.storage.writeFile(MET_FILE, packr.pack([FORMAT, lives])).catch((error: Error) => {
+      if (!isFull(error)) return this.#deps.halt(error)
       // A node with a full disk goes on, and writes the lives at the next opportunity. Until then the older ones recognise fewer copies.
       if (this.#written === told) this.#written = null
     })

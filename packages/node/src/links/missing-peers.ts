@@ -11,7 +11,7 @@ const MISSING_TICKS = 10
 /** After so many ticks, 5 s, an event tells the operator. */
 const NOT_FOUND_TICKS = 100
 
-export interface MissingPeersParts extends Pick<NodeContext, 'peerNetwork' | 'event'> {
+export interface MissingPeersDeps extends Pick<NodeContext, 'peerNetwork' | 'event'> {
   /** Peers may be at these addresses, besides those in the map. */
   readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
   readonly addresses: { readonly peers: { readonly listens: string } }
@@ -27,12 +27,12 @@ interface Missing {
 }
 
 export class MissingPeers {
-  readonly #parts: MissingPeersParts
+  readonly #deps: MissingPeersDeps
   readonly #peers: ReadonlyMap<DirId, Peer>
   readonly #missing = new Map<DirId, Missing>()
 
-  constructor(parts: MissingPeersParts, peers: ReadonlyMap<DirId, Peer>) {
-    this.#parts = parts
+  constructor(deps: MissingPeersDeps, peers: ReadonlyMap<DirId, Peer>) {
+    this.#deps = deps
     this.#peers = peers
   }
 
@@ -62,7 +62,7 @@ export class MissingPeers {
   }
 
   #search(dirId: DirId, peer: Peer): PeerSearch {
-    const { peerNetwork, greeting, listener } = this.#parts
+    const { peerNetwork, greeting, listener } = this.#deps
     return new PeerSearch({
       network: peerNetwork,
       hello: () => greeting.hello(dirId),
@@ -75,8 +75,8 @@ export class MissingPeers {
 
   /** Returns the next address to try: of all that are known from any source, the one tried longest ago, but none where another node is. */
   #elsewhere({ node, places }: Peer): string | null {
-    const { options, addresses } = this.#parts
-    const own = [this.#parts.ownNode().peerAddress, addresses.peers.listens]
+    const { options, addresses } = this.#deps
+    const own = [this.#deps.ownNode().peerAddress, addresses.peers.listens]
     const others = [...this.#peers.values()]
     const linked = others.filter(({ link }) => link.ready).map(({ link }) => link.address)
     const taken = new Set([...own, ...places.likely, ...linked])
@@ -100,7 +100,7 @@ export class MissingPeers {
       for (const [address, reason] of peer.places.tried) tried.set(address, reason)
     }
     const told = [...tried].map(([address, reason]) => `${address}: ${reason}`)
-    this.#parts.event({ code: 'peers_not_found', nodes, tried: told, hint: HINT })
+    this.#deps.event({ code: 'peers_not_found', nodes, tried: told, hint: HINT })
   }
 }
 

@@ -25,7 +25,7 @@ const RESTING_TICKS: number = Math.ceil(limits.restingHeartbeatMs / PROBE_MS)
 
 export type Welcome = Extract<PeerFrame, { readonly type: 'welcome' }>
 
-export interface OutboundChannelParts {
+export interface OutboundChannelDeps {
   readonly network: Network
   readonly address: string
   readonly hello: PeerHello
@@ -39,7 +39,7 @@ export interface OutboundChannelParts {
 
 export class OutboundChannel {
   readonly channel: Channel
-  readonly #parts: OutboundChannelParts
+  readonly #deps: OutboundChannelDeps
   readonly #connection: Connection
   #welcome: Welcome | null = null
   /** Bytes of all frames sent after the hello, and how many of them the peer has received and dealt with. */
@@ -57,12 +57,12 @@ export class OutboundChannel {
   readonly #beats: { readonly sequence: number; readonly sent: number }[] = []
   #ended = false
 
-  constructor(parts: OutboundChannelParts) {
-    this.#parts = parts
-    this.channel = parts.hello.channel
-    this.#connection = parts.network.dial(parts.address, {
+  constructor(deps: OutboundChannelDeps) {
+    this.#deps = deps
+    this.channel = deps.hello.channel
+    this.#connection = deps.network.dial(deps.address, {
       opened: () => {
-        if (!this.#ended) this.#connection.send(encodePeerFrame(parts.hello))
+        if (!this.#ended) this.#connection.send(encodePeerFrame(deps.hello))
       },
       frame: (bytes) => {
         if (!this.#ended) this.#receive(bytes)
@@ -140,13 +140,13 @@ export class OutboundChannel {
       return this.#break('the reply could not be decoded')
     }
     if (frame.type === 'unwelcome') {
-      this.#parts.refused(frame.code, frame.message)
+      this.#deps.refused(frame.code, frame.message)
       this.#break(`refused: ${frame.code}`)
     } else if (frame.type === 'progress') this.#progress(frame)
     else if (frame.type !== 'welcome') this.#break(`unexpected reply of type ${frame.type}`)
     else if (this.#welcome === null) {
       this.#welcome = frame
-      this.#parts.welcomed()
+      this.#deps.welcomed()
     }
   }
 
@@ -158,7 +158,7 @@ export class OutboundChannel {
     }
     this.#arrived(received)
     this.#done = Math.max(this.#done, Math.min(done, this.#sent))
-    this.#parts.progressed()
+    this.#deps.progressed()
   }
 
   #arrived(received: number): void {
@@ -170,7 +170,7 @@ export class OutboundChannel {
   #break(reason: string): void {
     if (this.#ended) return
     this.close()
-    this.#parts.broken(reason)
+    this.#deps.broken(reason)
   }
 }
 

@@ -16,12 +16,12 @@ import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 import type { QuietGroups } from '../heartbeat/quiet-groups.ts'
 import type { QuietReplica } from '../heartbeat/quiet-replica.ts'
 import type { Journal } from '../journal.ts'
-import { MissingPeers, type MissingPeersParts } from './missing-peers.ts'
+import { MissingPeers, type MissingPeersDeps } from './missing-peers.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
 import { Rest } from './rest.ts'
 import { Sightings } from './sightings.ts'
-import { type AcceptorParts, type PeerCaller, PeerAcceptor } from './peer-acceptor.ts'
+import { type AcceptorDeps, type PeerCaller, PeerAcceptor } from './peer-acceptor.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 
 /** Calls from the links to the node. */
@@ -35,8 +35,8 @@ export interface PairsListener {
   refused(code: PeerRefusal, message: string): void
 }
 
-export interface PairsParts
-  extends AcceptorParts, MissingPeersParts, Pick<NodeContext, 'self' | 'boot' | 'clock' | 'random' | 'turn'> {
+export interface PeerTransportDeps
+  extends AcceptorDeps, MissingPeersDeps, Pick<NodeContext, 'self' | 'boot' | 'clock' | 'random' | 'turn'> {
   readonly journal: Pick<Journal, 'whenSynced' | 'syncedPosition'>
   readonly rounds: ReadRounds
   readonly quiet: Pick<
@@ -53,7 +53,7 @@ const forLogs: ReadonlySet<PeerFrame['type']> = new Set(['messages', 'snapshotCh
 
 export class Pairs {
   readonly acceptor: PeerAcceptor
-  readonly #parts: PairsParts
+  readonly #deps: PeerTransportDeps
   readonly #peers = new Map<DirId, Peer>()
   readonly #missing: MissingPeers
   readonly #sightings = new Sightings(this, this.#peers)
@@ -63,12 +63,12 @@ export class Pairs {
   /** True if the newest heartbeats said that nothing happens here. */
   #wasCalm = false
 
-  constructor(parts: PairsParts) {
-    this.#parts = parts
-    const { now, listener, quiet } = parts
+  constructor(deps: PeerTransportDeps) {
+    this.#deps = deps
+    const { now, listener, quiet } = deps
     this.#rest = new Rest(now)
-    this.#readQuorum = new ReadQuorum(parts, this.#peers, () => this.beat())
-    this.acceptor = new PeerAcceptor(parts, {
+    this.#readQuorum = new ReadQuorum(deps, this.#peers, () => this.beat())
+    this.acceptor = new PeerAcceptor(deps, {
       arrived: (caller) => {
         this.#peers.get(caller.hello.dirId)?.called(caller.hello)
         this.#sightings.met(caller.hello.dirId)
@@ -77,14 +77,14 @@ export class Pairs {
       left: (caller) => quiet.receiver.lost(caller.hello.dirId),
       received: (caller, frame) => this.#received(caller, frame),
     })
-    this.#missing = new MissingPeers(parts, this.#peers)
+    this.#missing = new MissingPeers(deps, this.#peers)
   }
 
   /** Keeps links to exactly these nodes, wherever each of them is. */
   setNodes(nodes: readonly MapNode[]): void {
     this.acceptor.mapChanged()
     const wanted = new Set(nodes.map(({ dirId }) => dirId))
-    this.#parts.heard.follow(wanted)
+    this.#deps.heard.follow(wanted)
     for (const [dirId, { link }] of this.#peers) {
       if (wanted.has(dirId)) continue
       link.close()
@@ -114,7 +114,7 @@ export class Pairs {
 
   #canRead(peer: DirId, boot: number | null): boolean {
     const told = boot === null ? null : this.acceptor.levelOf(peer, boot)
-    return told !== null && told >= this.#parts.plan.neededLevel
+    return told !== null && told >= this.#deps.plan.neededLevel
   }
 
   /** Called when another member says that it reaches the peer at this address. */
@@ -144,9 +144,9 @@ export class Pairs {
 
   /** Called at every tick of the node. */
   tick(): void {
-    for (const { link } of this.#peers.values()) link.tick(this.#parts.now())
+    for (const { link } of this.#peers.values()) link.tick(this.#deps.now())
     this.#missing.tick()
-    if (!this.#rest.lasts || !this.#parts.quiet.isCalm) this.beat()
+    if (!this.#rest.lasts || !this.#deps.quiet.isCalm) this.beat()
   }
 
   /**
@@ -155,7 +155,7 @@ export class Pairs {
    */
   beat(forReads = false): void {
     if (this.#stopped) return
-    const { rounds, quiet, clock, journal } = this.#parts
+    const { rounds, quiet, clock, journal } = this.#deps
     const { receiver, heartbeats } = quiet
     const { confirmedAge, isCalm } = quiet.beforeBeat()
     const round = rounds.begin()
@@ -192,7 +192,7 @@ export class Pairs {
 
   /** Begins a read round at the end of this turn if reads wait and none is in flight. */
   readonly beatIfDue = (): void => {
-    if (this.#parts.rounds.due) this.beat(true)
+    if (this.#deps.rounds.due) this.beat(true)
   }
 
   close(): void {
@@ -204,8 +204,8 @@ export class Pairs {
   }
 
   #add(node: MapNode): void {
-    const { quiet, listener } = this.#parts
-    const peer = new Peer(node, this.#parts, this.acceptor, ({ mapEpoch }) => {
+    const { quiet, listener } = this.#deps
+    const peer = new Peer(node, this.#deps, this.acceptor, ({ mapEpoch }) => {
       this.#rest.end()
       quiet.heartbeats.reconnected(node.dirId)
       listener.linked(node.dirId, mapEpoch)
@@ -220,12 +220,12 @@ export class Pairs {
   #received(caller: PeerCaller, frame: PeerFrame): void {
     if (frame.type === 'heartbeat') this.#heartbeat(caller, frame)
     else if (frame.type === 'heartbeatAnswer') this.#answer(caller.hello.dirId, frame)
-    else this.#parts.listener.received(caller, frame)
+    else this.#deps.listener.received(caller, frame)
   }
 
   #heartbeat(caller: PeerCaller, heartbeat: PairHeartbeat): void {
     const { dirId, boot, features } = caller.hello
-    const { quiet, clock, fitness, heard } = this.#parts
+    const { quiet, clock, fitness, heard } = this.#deps
     heard.heardClock(dirId, heartbeat.wallMs, this.#sentAt(dirId, heartbeat.answersBoot, heartbeat.answers))
     heard.heardRest(dirId, heartbeat.resting)
     if (heartbeat.confirms) this.#confirmed(dirId, heartbeat)
@@ -245,7 +245,7 @@ export class Pairs {
 
   /** Handles a heartbeat that is also the answer to one of this node's. */
   #confirmed(peer: DirId, { answersBoot: boot, answers: sequence, wallMs }: PairHeartbeat): void {
-    const setNumber = this.#parts.quiet.heartbeats.setNumberOf(peer, sequence)
+    const setNumber = this.#deps.quiet.heartbeats.setNumberOf(peer, sequence)
     if (setNumber === null) return
     this.#answer(peer, {
       type: 'heartbeatAnswer',
@@ -259,7 +259,7 @@ export class Pairs {
   }
 
   #answer(peer: DirId, answer: PairAnswer): void {
-    const { quiet, rounds, turn, heard, boot } = this.#parts
+    const { quiet, rounds, turn, heard, boot } = this.#deps
     heard.heardClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
     heard.heardFitness(peer, answer.fitness)
     // An answer to an earlier life of this node confirms nothing now.
@@ -273,12 +273,12 @@ export class Pairs {
 
   /** Returns when this node's heartbeat of that boot and sequence left: what answers it was said later. -Infinity if that is not known. */
   #sentAt(peer: DirId, boot: number, sequence: number): number {
-    if (boot !== this.#parts.boot) return -Infinity
-    return this.#parts.quiet.heartbeats.sentAt(peer, sequence) ?? -Infinity
+    if (boot !== this.#deps.boot) return -Infinity
+    return this.#deps.quiet.heartbeats.sentAt(peer, sequence) ?? -Infinity
   }
 
   #noticeLanding(): void {
-    const { rounds, quiet } = this.#parts
+    const { rounds, quiet } = this.#deps
     const { awaited } = rounds
     if (awaited === null) return
     for (const [dirId, { link }] of this.#peers)

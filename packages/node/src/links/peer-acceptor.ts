@@ -20,7 +20,7 @@ import type { NodeContext } from '../context.ts'
 import type { Journal } from '../journal.ts'
 import { fixed } from '../settings.ts'
 import { type PeerCaller, InboundLink } from './inbound-link.ts'
-import { type KnownPeer, KnownPeers, type KnownPeersParts } from './known-peers.ts'
+import { type KnownPeer, KnownPeers, type KnownPeersDeps } from './known-peers.ts'
 import { PeerFault } from '../heartbeat/peer-fault.ts'
 import { unprovedName } from './proof.ts'
 
@@ -37,7 +37,7 @@ export interface OwnIdentity {
   readonly mapEpoch: number
 }
 
-export interface AcceptorParts extends KnownPeersParts, Pick<NodeContext, 'now' | 'timers' | 'event'> {
+export interface AcceptorDeps extends KnownPeersDeps, Pick<NodeContext, 'now' | 'timers' | 'event'> {
   readonly map: {
     /** Returns null if the map does not name the directory. */
     node(dirId: DirId): MapNode | null
@@ -59,7 +59,7 @@ export interface AcceptorListener {
 
 /** The number of connections is bounded: `GREETINGS_MAX` that have not said hello, and three for each known directory. */
 export class PeerAcceptor {
-  readonly #parts: AcceptorParts
+  readonly #deps: AcceptorDeps
   readonly #listener: AcceptorListener
   readonly #known: KnownPeers
   readonly #audit: Audit
@@ -68,11 +68,11 @@ export class PeerAcceptor {
   #timer: Timer | null = null
   #closed = false
 
-  constructor(parts: AcceptorParts, listener: AcceptorListener) {
-    this.#parts = parts
+  constructor(deps: AcceptorDeps, listener: AcceptorListener) {
+    this.#deps = deps
     this.#listener = listener
-    this.#known = new KnownPeers(parts)
-    this.#audit = new Audit(parts.now, parts.event)
+    this.#known = new KnownPeers(deps)
+    this.#audit = new Audit(deps.now, deps.event)
     this.#arm()
   }
 
@@ -140,7 +140,7 @@ export class PeerAcceptor {
   mapChanged(): void {
     this.#known.keep()
     for (const { link } of this.#known.all())
-      if (link !== null && this.#parts.map.isRemoved(link.caller.hello.dirId)) link.refuse('REMOVED', REMOVED)
+      if (link !== null && this.#deps.map.isRemoved(link.caller.hello.dirId)) link.refuse('REMOVED', REMOVED)
   }
 
   close(): void {
@@ -163,7 +163,7 @@ export class PeerAcceptor {
       link.frame(hello.channel, frame, length)
     } catch (error) {
       if (!(error instanceof PeerFault)) throw error
-      this.#parts.event({ code: 'peer_fault', peer: hello.dirId, reason: error.message })
+      this.#deps.event({ code: 'peer_fault', peer: hello.dirId, reason: error.message })
       link.refuse('BAD_FRAME', error.message)
     }
   }
@@ -190,7 +190,7 @@ export class PeerAcceptor {
       link.refuse('BAD_FRAME', `duplicate ${hello.channel} connection for this link`)
       return this.#refuse(connection, 'BAD_FRAME', `duplicate ${hello.channel} connection for this link`)
     }
-    const own = this.#parts.identity()
+    const own = this.#deps.identity()
     const protocol = agreeProtocol(hello.protocolMin, hello.protocolMax) ?? PROTOCOL_VERSION_MAX
     connection.send(encodePeerFrame({ type: 'welcome', ...own, protocol }))
     if (link.bound) {
@@ -203,12 +203,12 @@ export class PeerAcceptor {
 
   /** Returns why a caller is refused; null if it is welcome. */
   #refusal({ remote, nodeNames }: Connection, hello: PeerHello): [PeerRefusal, string] | null {
-    const own = this.#parts.identity()
+    const own = this.#deps.identity()
     const known = this.#known.get(hello.dirId)
     if (agreeProtocol(hello.protocolMin, hello.protocolMax) === null) return ['PROTOCOL_VERSION', VERSIONS]
     const unproved = unprovedName(nodeNames, {
       ...hello,
-      mapped: this.#parts.map.node(hello.dirId)?.name ?? null,
+      mapped: this.#deps.map.node(hello.dirId)?.name ?? null,
     })
     if (unproved !== null) {
       const { name } = hello
@@ -217,7 +217,7 @@ export class PeerAcceptor {
     }
     if (hello.clusterId !== null && own.clusterId !== null && hello.clusterId !== own.clusterId)
       return ['WRONG_CLUSTER', `this node belongs to cluster ${own.clusterId}`]
-    if (this.#parts.map.isRemoved(hello.dirId)) return ['REMOVED', REMOVED]
+    if (this.#deps.map.isRemoved(hello.dirId)) return ['REMOVED', REMOVED]
     if (this.#isTooOld(hello)) return ['PROTOCOL_VERSION', TOO_OLD]
     if (hello.dirId === own.dirId) return ['WRONG_NODE', 'a node cannot connect to itself']
     if (hello.to !== null && hello.to !== own.dirId)
@@ -227,7 +227,7 @@ export class PeerAcceptor {
   }
 
   #isTooOld({ features }: PeerHello): boolean {
-    return levelIn(features) < this.#parts.plan.neededLevel
+    return levelIn(features) < this.#deps.plan.neededLevel
   }
 
   /** Begins a newer link of a directory, which ends the one before. */
@@ -236,13 +236,13 @@ export class PeerAcceptor {
     if (hello.boot > known.boot) this.#leave(known)
     const link = new InboundLink(hello, {
       received: (frame) => this.#listener.received(link.caller, frame),
-      now: this.#parts.now,
-      logSynced: () => this.#parts.journal.whenSynced(),
+      now: this.#deps.now,
+      logSynced: () => this.#deps.journal.whenSynced(),
       ended: () => {
         if (known.link === link) known.link = null
         this.#leave(known)
       },
-      event: this.#parts.event,
+      event: this.#deps.event,
     })
     known.boot = hello.boot
     known.life = hello.life
@@ -264,7 +264,7 @@ export class PeerAcceptor {
   }
 
   #badFrame(connection: Connection, link: InboundLink | null, bytes: Uint8Array): void {
-    this.#parts.event({ code: 'peer_bad_frame', remote: connection.remote })
+    this.#deps.event({ code: 'peer_bad_frame', remote: connection.remote })
     if (link === null && offersOnlyOtherVersions(bytes))
       this.#refuse(connection, 'PROTOCOL_VERSION', VERSIONS)
     else if (link === null) this.#refuse(connection, 'BAD_FRAME', 'a frame could not be decoded')
@@ -284,7 +284,7 @@ export class PeerAcceptor {
 
   /** Checks callers for silence. It counts ticks, not time: if this process stalls, its callers are not silent. */
   #arm(): void {
-    this.#timer = this.#parts.timers.after(fixed.callerTickMs, () => {
+    this.#timer = this.#deps.timers.after(fixed.callerTickMs, () => {
       for (const [connection, ticks] of this.#strange)
         if (ticks >= fixed.callerSilentTicks) this.#drop(connection)
         else this.#strange.set(connection, ticks + 1)

@@ -30,7 +30,7 @@ export const APPEND_QUEUE_BYTES = 16_777_216
 /** 8 MiB: what may wait in the bulk connection to one peer. Beyond, frames are dropped, as what is missing is asked for or sent again. */
 const BULK_BUFFER_BYTES = 8_388_608
 
-export interface PeerLinkParts {
+export interface PeerLinkDeps {
   /** Returns the address to dial this time. */
   readonly address: () => string
   readonly network: Network
@@ -58,7 +58,7 @@ interface Trio {
 }
 
 export class PeerLink {
-  readonly #parts: PeerLinkParts
+  readonly #deps: PeerLinkDeps
   #trio: Trio | null = null
   #backoffMs: number = REDIAL_MS_MIN
   /** Runs until the next dial. */
@@ -71,8 +71,8 @@ export class PeerLink {
   readonly #appends = new AppendQueue(APPEND_QUEUE_BYTES)
   readonly #bulk: PeerFrame[] = []
 
-  constructor(parts: PeerLinkParts) {
-    this.#parts = parts
+  constructor(deps: PeerLinkDeps) {
+    this.#deps = deps
     this.#dial()
   }
 
@@ -105,7 +105,7 @@ export class PeerLink {
         else this.#messages.push(message)
     else if (travelsOn(frame, 'bulk')) this.#bulk.push(frame)
     else this.#control.push(frame)
-    this.#parts.turn.at('peers', this.#flush)
+    this.#deps.turn.at('peers', this.#flush)
   }
 
   /** Called when the peer has answered the heartbeat of that sequence. */
@@ -132,7 +132,7 @@ export class PeerLink {
     const wasReady = this.ready
     this.#end()
     this.#backoffMs = REDIAL_MS_MIN
-    if (wasReady) this.#parts.lost('the peer has restarted')
+    if (wasReady) this.#deps.lost('the peer has restarted')
     this.#dial()
   }
 
@@ -196,8 +196,8 @@ export class PeerLink {
   }
 
   #dial(): void {
-    this.#address = this.#parts.address()
-    const hello = this.#parts.hello()
+    this.#address = this.#deps.address()
+    const hello = this.#deps.hello()
     const open = (channel: Channel): OutboundChannel => this.#channel({ ...hello, channel }, () => trio)
     const connections = { control: open('control'), append: open('append'), bulk: open('bulk') }
     const trio: Trio = { connections, ready: false, probes: 0 }
@@ -205,7 +205,7 @@ export class PeerLink {
   }
 
   #channel(hello: PeerHello, trio: () => Trio): OutboundChannel {
-    const { network, refused } = this.#parts
+    const { network, refused } = this.#deps
     return new OutboundChannel({
       network,
       address: this.#address,
@@ -216,7 +216,7 @@ export class PeerLink {
         refused(code, message)
       },
       progressed: () => {
-        if (this.#appends.bytes > 0) this.#parts.turn.at('peers', this.#flush)
+        if (this.#appends.bytes > 0) this.#deps.turn.at('peers', this.#flush)
       },
       broken: (reason) => this.#broken(trio(), reason, hello.channel),
     })
@@ -230,13 +230,13 @@ export class PeerLink {
     if ([second, third].some(({ dirId, boot }) => dirId !== first.dirId || boot !== first.boot))
       return this.#broken(trio, 'the connections of one link reached different nodes')
     for (const { nodeNames } of [control, append, bulk]) {
-      const mistake = this.#parts.mistaken?.(first, nodeNames) ?? null
+      const mistake = this.#deps.mistaken?.(first, nodeNames) ?? null
       if (mistake !== null) return this.#broken(trio, mistake)
     }
     trio.ready = true
     trio.probes = 0
     this.#backoffMs = REDIAL_MS_MIN
-    this.#parts.welcomed(first)
+    this.#deps.welcomed(first)
   }
 
   /** Returns why the link is over, null if it is not. None of its three connections may be silent. */
@@ -252,13 +252,13 @@ export class PeerLink {
     if (trio !== this.#trio) return
     const wasReady = trio.ready
     this.#end()
-    if (wasReady) this.#parts.lost(channel === undefined ? reason : `${channel}: ${reason}`)
-    else this.#parts.unreached?.(reason)
+    if (wasReady) this.#deps.lost(channel === undefined ? reason : `${channel}: ${reason}`)
+    else this.#deps.unreached?.(reason)
     // The listener may have closed this link.
     if (this.#closed) return
-    const delay = this.#backoffMs * (0.5 + this.#parts.random.next() / 2)
+    const delay = this.#backoffMs * (0.5 + this.#deps.random.next() / 2)
     this.#backoffMs = Math.min(this.#backoffMs * 2, REDIAL_MS_MAX)
-    this.#timer = this.#parts.timers.after(delay, () => this.#dial())
+    this.#timer = this.#deps.timers.after(delay, () => this.#dial())
   }
 
   #end(): void {

@@ -8,7 +8,7 @@ const PAUSE_TICKS = 4
 /** Ticks until an address that does not answer is given up: 1 s. */
 const SILENT_TICKS = 20
 
-export interface PeerSearchParts {
+export interface PeerSearchDeps {
   readonly network: Network
   /** Makes a hello that names the peer. Any other directory refuses it, and nothing changes there. */
   readonly hello: () => PeerHello
@@ -20,13 +20,13 @@ export interface PeerSearchParts {
 }
 
 export class PeerSearch {
-  readonly #parts: PeerSearchParts
+  readonly #deps: PeerSearchDeps
   #attempt: { readonly address: string; readonly channel: OutboundChannel } | null = null
   /** Ticks since the last question was sent. */
   #ticks = 0
 
-  constructor(parts: PeerSearchParts) {
-    this.#parts = parts
+  constructor(deps: PeerSearchDeps) {
+    this.#deps = deps
   }
 
   /** Called at every tick of the node. There is one question at a time, and a pause between two. */
@@ -35,7 +35,7 @@ export class PeerSearch {
     const attempt = this.#attempt
     if (attempt !== null && this.#ticks >= SILENT_TICKS) {
       this.close()
-      this.#parts.failed(attempt.address, 'no answer')
+      this.#deps.failed(attempt.address, 'no answer')
     }
     if (this.#attempt === null && this.#ticks >= PAUSE_TICKS) this.#dialNext()
   }
@@ -46,7 +46,7 @@ export class PeerSearch {
   }
 
   #dialNext(): void {
-    const { network, hello, next, welcomed, failed, refused } = this.#parts
+    const { network, hello, next, welcomed, failed, refused } = this.#deps
     const address = next()
     if (address === null) return
     this.#ticks = 0

@@ -8,7 +8,7 @@ import { PeerLink } from './peer-link.ts'
 import { PeerPlaces } from './peer-places.ts'
 import { unprovedName } from './proof.ts'
 
-export interface PeerParts extends Pick<NodeContext, 'peerNetwork' | 'timers' | 'random' | 'turn' | 'event'> {
+export interface PeerDeps extends Pick<NodeContext, 'peerNetwork' | 'timers' | 'random' | 'turn' | 'event'> {
   readonly greeting: Pick<Greeting, 'hello'>
   readonly listener: { refused(code: PeerRefusal, message: string): void }
 }
@@ -25,15 +25,15 @@ export class Peer {
   mayRest = false
   /** An answer that waits for the next heartbeat to the peer. */
   owed: PairAnswer | null = null
-  readonly #parts: PeerParts
+  readonly #deps: PeerDeps
   readonly #acceptor: PeerAcceptor
   #node: MapNode
   readonly #refusals = new Set<string>()
 
-  constructor(node: MapNode, parts: PeerParts, acceptor: PeerAcceptor, welcomed: (welcome: Welcome) => void) {
-    const { peerNetwork, timers, random, turn, greeting } = parts
+  constructor(node: MapNode, deps: PeerDeps, acceptor: PeerAcceptor, welcomed: (welcome: Welcome) => void) {
+    const { peerNetwork, timers, random, turn, greeting } = deps
     this.#node = node
-    this.#parts = parts
+    this.#deps = deps
     this.#acceptor = acceptor
     this.places = new PeerPlaces(node.peerAddress)
     this.link = new PeerLink({
@@ -50,7 +50,7 @@ export class Peer {
       },
       refused: (code, message) => this.#refused(code, message),
       unreached: (reason) => this.places.failed(this.link.address, reason),
-      lost: (reason) => parts.event({ code: 'peer_lost', peer: node.dirId, reason }),
+      lost: (reason) => deps.event({ code: 'peer_lost', peer: node.dirId, reason }),
     })
   }
 
@@ -86,7 +86,7 @@ export class Peer {
     if (mistake !== null) return this.places.failed(address, mistake)
     if (this.link.ready) return
     const { dirId: peer, name, peerAddress: known } = this.#node
-    this.#parts.event({ code: 'peer_found', peer, name, address, known })
+    this.#deps.event({ code: 'peer_found', peer, name, address, known })
     this.places.reached(address)
     this.link.redial()
   }
@@ -122,8 +122,8 @@ export class Peer {
     const refusal = `${address} ${code} ${message}`
     if (!this.#refusals.has(refusal) && this.#refusals.size < REFUSALS_MAX) {
       this.#refusals.add(refusal)
-      this.#parts.event({ code: 'peer_refused', peer, address, reason: code, message })
+      this.#deps.event({ code: 'peer_refused', peer, address, reason: code, message })
     }
-    this.#parts.listener.refused(code, message)
+    this.#deps.listener.refused(code, message)
   }
 }

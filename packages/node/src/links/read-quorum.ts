@@ -10,7 +10,7 @@ import type { Peer } from './peer.ts'
 /** All peers are asked when an answer takes this much more than twice as long as the last one, ms. */
 const PATIENCE_MS = 2
 
-export interface ReadQuorumParts extends Pick<NodeContext, 'self' | 'now' | 'timers'> {
+export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'timers'> {
   readonly rounds: Pick<ReadRounds, 'awaited'>
   readonly quiet: {
     readonly heartbeats: Pick<PairHeartbeats, 'lags' | 'delayOf'>
@@ -21,7 +21,7 @@ export interface ReadQuorumParts extends Pick<NodeContext, 'self' | 'now' | 'tim
 
 /** A peer more costs each read two wake-ups and a quarter more time where nodes share CPUs, and brings nothing unless the others are slow. */
 export class ReadQuorum {
-  readonly #parts: ReadQuorumParts
+  readonly #deps: ReadQuorumDeps
   readonly #peers: ReadonlyMap<DirId, Peer>
   readonly #sendToAll: () => void
   #chosen: ReadonlySet<DirId> = new Set()
@@ -32,8 +32,8 @@ export class ReadQuorum {
   #begunAt = 0
   #timer: Timer | null = null
 
-  constructor(parts: ReadQuorumParts, peers: ReadonlyMap<DirId, Peer>, sendToAll: () => void) {
-    this.#parts = parts
+  constructor(deps: ReadQuorumDeps, peers: ReadonlyMap<DirId, Peer>, sendToAll: () => void) {
+    this.#deps = deps
     this.#peers = peers
     this.#sendToAll = sendToAll
   }
@@ -55,7 +55,7 @@ export class ReadQuorum {
 
   /** Begins a round for reads. */
   begin(): void {
-    const { quiet, now } = this.#parts
+    const { quiet, now } = this.#deps
     if (this.#seats !== quiet.seats || ![...this.#chosen].every((peer) => this.#isAvailable(peer)))
       this.#choose()
     this.#begunAt = now()
@@ -68,11 +68,11 @@ export class ReadQuorum {
   }
 
   #isAvailable(peer: DirId): boolean {
-    return this.#peers.get(peer)?.link.ready === true && !this.#parts.quiet.heartbeats.lags(peer)
+    return this.#peers.get(peer)?.link.ready === true && !this.#deps.quiet.heartbeats.lags(peer)
   }
 
   #choose(): void {
-    const { quiet, self } = this.#parts
+    const { quiet, self } = this.#deps
     const peers = [...this.#peers.keys()].filter((peer) => this.#isAvailable(peer))
     const delays = new Map(peers.map((peer) => [peer, quiet.heartbeats.delayOf(peer)]))
     const ranked = [...delays.keys()].toSorted(
@@ -88,10 +88,10 @@ export class ReadQuorum {
   }
 
   #hurryIn(ms: number): void {
-    this.#timer ??= this.#parts.timers.after(ms, () => {
+    this.#timer ??= this.#deps.timers.after(ms, () => {
       this.#timer = null
-      if (!this.#isPartial || this.#parts.rounds.awaited === null) return
-      const left = this.#begunAt + this.#patienceMs - this.#parts.now()
+      if (!this.#isPartial || this.#deps.rounds.awaited === null) return
+      const left = this.#begunAt + this.#patienceMs - this.#deps.now()
       if (left > 0) this.#hurryIn(left)
       else this.#sendToAll()
     })

@@ -4,17 +4,17 @@
 import { type DirId, levels } from '@quorate/protocol'
 import type { Peer } from './peer.ts'
 
-export interface SightingsParts {
+export interface AddressGossipDeps {
   /** Returns null unless the links in both directions are up, and the peer knows this level. */
   linkedBoot(peer: DirId, level: number): number | null
 }
 
 export class Sightings {
-  readonly #parts: SightingsParts
+  readonly #deps: AddressGossipDeps
   readonly #peers: ReadonlyMap<DirId, Peer>
 
-  constructor(parts: SightingsParts, peers: ReadonlyMap<DirId, Peer>) {
-    this.#parts = parts
+  constructor(deps: AddressGossipDeps, peers: ReadonlyMap<DirId, Peer>) {
+    this.#deps = deps
     this.#peers = peers
   }
 
@@ -35,7 +35,7 @@ export class Sightings {
   #tell(receiver: Peer, sighted: Peer): void {
     const { node, link } = sighted
     if (receiver === sighted || !link.ready || link.address === node.peerAddress) return
-    if (this.#parts.linkedBoot(receiver.node.dirId, levels.sightings) !== null)
+    if (this.#deps.linkedBoot(receiver.node.dirId, levels.sightings) !== null)
       receiver.link.send({ type: 'sighting', dirId: node.dirId, peerAddress: link.address })
   }
 }

@@ -39,7 +39,7 @@ export interface LockedShard {
   hasRoomForLock(bytes: number): boolean
 }
 
-export interface LockTableParts {
+export interface LockTableDeps {
   readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'now' | 'mayLock'>
   readonly shard: LockedShard
   /** Names of the keys that are locks, as far as the replica knows. */
@@ -56,7 +56,7 @@ export class LockTable implements KeeperTable {
   readonly term: number
   readonly timers: Timers
   readonly counts: LockCounts
-  readonly #parts: LockTableParts
+  readonly #deps: LockTableDeps
   /** By the name of the key. Invariant: the slot of each is served, in the keeper's epoch. */
   readonly #keepers = new Map<string, LockKeeper>()
   readonly #due = new Set<LockKeeper>()
@@ -69,13 +69,13 @@ export class LockTable implements KeeperTable {
   #hasEnded = false
 
   /** `ledSince` is when the replica began to serve its present slots as the leader, monotonic ms. */
-  constructor(parts: LockTableParts, ledSince: number) {
-    this.#parts = parts
-    this.term = parts.shard.replica.raft.currentTerm
-    this.timers = parts.host.timers
-    this.counts = parts.counts
+  constructor(deps: LockTableDeps, ledSince: number) {
+    this.#deps = deps
+    this.term = deps.shard.replica.raft.currentTerm
+    this.timers = deps.host.timers
+    this.counts = deps.counts
     this.#gathersUntil = ledSince + GATHER_MS
-    this.adopt(parts.names)
+    this.adopt(deps.names)
   }
 
   get figures(): { readonly held: number; readonly waiters: number } {
@@ -122,7 +122,7 @@ export class LockTable implements KeeperTable {
 
   /** Returns a place behind all earlier ones. Places come from the leader's time, so those of different leaders and shards are in order, too. */
   #nextPlace(): number {
-    const micros = Math.floor(this.#parts.shard.replica.leaderTime()) * 1_000
+    const micros = Math.floor(this.#deps.shard.replica.leaderTime()) * 1_000
     this.#lastPlace = Math.min(Math.max(this.#lastPlace + 1, micros), Number.MAX_SAFE_INTEGER)
     return this.#lastPlace
   }
@@ -134,14 +134,14 @@ export class LockTable implements KeeperTable {
     if (known !== undefined) return known
     const epoch = this.#epochOf(key)
     if (epoch === null) return null
-    const isInherited = hasWaited || this.#parts.names.has(name)
+    const isInherited = hasWaited || this.#deps.names.has(name)
     const keeper = new LockKeeper(this, key, epoch, isInherited ? this.#gathersUntil : 0)
     this.#keepers.set(name, keeper)
     return keeper
   }
 
   #epochOf(key: Uint8Array): number | null {
-    const { state, epoch } = this.#parts.shard.replica.state.slotOwner(slotOf(key))
+    const { state, epoch } = this.#deps.shard.replica.state.slotOwner(slotOf(key))
     return state === 'owned' || state === 'leaving' ? epoch : null
   }
 
@@ -161,7 +161,7 @@ export class LockTable implements KeeperTable {
     }
     this.#gathersUntil = this.now() + GATHER_MS
     this.#orphans = []
-    this.adopt(this.#parts.names)
+    this.adopt(this.#deps.names)
   }
 
   /** Gives these locks keepers, so that they expire even if nobody asks for them. */
@@ -185,15 +185,15 @@ export class LockTable implements KeeperTable {
   // For the keepers (`KeeperTable`).
 
   now(): number {
-    return this.#parts.host.now()
+    return this.#deps.host.now()
   }
 
   read(read: ReadRequest): void {
-    this.#parts.shard.relaxedRead(read, lease)
+    this.#deps.shard.relaxedRead(read, lease)
   }
 
   propose(section: Omit<LockSection, 'kind' | 'group'>, requester: Requester): void {
-    const { host, shard } = this.#parts
+    const { host, shard } = this.#deps
     // An older replica could not read the section. A lock from a backup stays until a client's first lock raises the level.
     if (!host.mayLock()) return requester.refused('not_ready')
     const bytes = encodeSection({ kind: 'lock', group: shard.replica.group, ...section })
@@ -201,7 +201,7 @@ export class LockTable implements KeeperTable {
   }
 
   limitAgainst(key: Uint8Array, claim: LockClaim): ReturnType<KeeperTable['limitAgainst']> {
-    const { names, shard } = this.#parts
+    const { names, shard } = this.#deps
     if (names.size >= SHARD_LOCKS_MAX)
       return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }
     if (shard.hasRoomForLock(key.length + encodeLockValue(claim).length)) return null
@@ -211,13 +211,13 @@ export class LockTable implements KeeperTable {
 
   advanceSoon(keeper: LockKeeper): void {
     this.#due.add(keeper)
-    this.#parts.host.turn.at('propose', this.#advance)
+    this.#deps.host.turn.at('propose', this.#advance)
   }
 
   forget(keeper: LockKeeper): void {
     const name = keyName(keeper.key)
     this.#keepers.delete(name)
-    this.#parts.names.delete(name)
+    this.#deps.names.delete(name)
     keeper.end('NOT_LEADER')
   }
 

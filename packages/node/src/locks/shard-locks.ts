@@ -3,7 +3,7 @@ import { lockClaimIn, type StagedEntry } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { keyName, type ShardState } from '@quorate/state-machine'
 import type { LockFigures } from '../status.ts'
-import { LockTable, type LockTableParts } from './lock-table.ts'
+import { LockTable, type LockTableDeps } from './lock-table.ts'
 
 /** The search for locks reads so many rows, and then pauses. */
 const SEARCH_ROWS = 256
@@ -23,7 +23,7 @@ export interface RowSource {
 }
 
 export class ShardLocks {
-  readonly #parts: LockTableParts
+  readonly #deps: LockTableDeps
   readonly #rows: RowSource
   #table: LockTable | null = null
   /** The state whose changes `names` has followed, and its count of steps of slots. */
@@ -36,8 +36,8 @@ export class ShardLocks {
   #lead: { readonly term: number; since: number } | null = null
   #isStopped = false
 
-  constructor(host: LockTableParts['host'], shard: LockTableParts['shard'], rows: RowSource) {
-    this.#parts = {
+  constructor(host: LockTableDeps['host'], shard: LockTableDeps['shard'], rows: RowSource) {
+    this.#deps = {
       host,
       shard,
       names: new Set(),
@@ -49,27 +49,27 @@ export class ShardLocks {
   /** Null unless the replica leads, and has applied all that earlier leaders committed. */
   get table(): LockTable | null {
     this.roleChanged()
-    if (this.#lead !== null) this.#table ??= new LockTable(this.#parts, this.#lead.since)
+    if (this.#lead !== null) this.#table ??= new LockTable(this.#deps, this.#lead.since)
     return this.#table
   }
 
   /** The number of locks that this replica knows of. */
   get count(): number {
-    return this.#parts.names.size
+    return this.#deps.names.size
   }
 
   get figures(): LockFigures {
-    return { held: 0, waiters: 0, ...this.#table?.figures, ...this.#parts.counts }
+    return { held: 0, waiters: 0, ...this.#table?.figures, ...this.#deps.counts }
   }
 
   roleChanged(): void {
-    const { isLeader, raft } = this.#parts.shard.replica
+    const { isLeader, raft } = this.#deps.shard.replica
     if (this.#lead !== null && (!isLeader || raft.currentTerm !== this.#lead.term)) this.#endLead()
   }
 
   /** Called after each log entry. */
   applied(index: number): void {
-    const { host, shard, names } = this.#parts
+    const { host, shard, names } = this.#deps
     const { state, isLeader, raft } = shard.replica
     if (state !== this.#state) {
       this.#state = state
@@ -95,10 +95,10 @@ export class ShardLocks {
 
   /** Begins to count the time of all locks, if this replica leads. Also called when the plan has changed. */
   look(): void {
-    const { host, shard, names } = this.#parts
+    const { host, shard, names } = this.#deps
     if (this.#lead === null || (!this.#needsSearch && (this.#table !== null || names.size === 0))) return
     if (!host.mayLock()) return
-    if (names.size > 0) this.#table ??= new LockTable(this.#parts, this.#lead.since)
+    if (names.size > 0) this.#table ??= new LockTable(this.#deps, this.#lead.since)
     if (!this.#needsSearch) return
     this.#needsSearch = false
     this.#searchPause?.cancel()
@@ -120,7 +120,7 @@ export class ShardLocks {
 
   /** Finds the locks in these rows. Without it, a lock whose holder has died and for which nobody asks would stay for ever. */
   async #search({ slots, after }: Rows): Promise<void> {
-    const { host, names } = this.#parts
+    const { host, names } = this.#deps
     const page = slots.length === 0 ? null : await this.#rows.entries({ slots, after, limit: SEARCH_ROWS })
     if (page === null || this.#isStopped) return
     const found = page.entries

@@ -12,7 +12,7 @@ import {
 import { type GroupId, levels, type MapNode } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
-import type { ReplicaBehaviour } from '../group/replica-parts.ts'
+import type { ReplicaBehaviour } from '../group/replica-deps.ts'
 import type { NodeOptions } from '../node.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { MembershipRequest, PlanRequest } from './membership-request.ts'
@@ -30,7 +30,7 @@ export interface Founding {
   readonly bytesMax: number
 }
 
-export interface ControllerParts extends Pick<NodeContext, 'turn' | 'event'> {
+export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
   readonly options: Pick<NodeOptions, 'labels'>
   readonly map: Pick<MapHolder, 'offer'>
   readonly plan: Pick<PlanHolder, 'offer'>
@@ -48,15 +48,15 @@ export interface ControllerParts extends Pick<NodeContext, 'turn' | 'event'> {
  * stopped.
  */
 export class MetaController implements ReplicaBehaviour {
-  readonly #parts: ControllerParts
+  readonly #deps: ControllerDeps
   readonly #replica: Replica
   readonly #joining: MapNode[] = []
   readonly #reports: MetaReport[] = []
   readonly #requests: MembershipRequest[] = []
   #proposing = false
 
-  constructor(parts: ControllerParts, replica: Replica) {
-    this.#parts = parts
+  constructor(deps: ControllerDeps, replica: Replica) {
+    this.#deps = deps
     this.#replica = replica
     this.#publish()
   }
@@ -75,32 +75,32 @@ export class MetaController implements ReplicaBehaviour {
   report(report: MetaReport): void {
     if (!this.#replica.isLeader) return
     if (report.type === 'shardRecovered' && this.#state.plan.plan.level < levels.slotMoves)
-      return this.#parts.meta.allowSlotMoves()
+      return this.#deps.meta.allowSlotMoves()
     if (this.#reports.length >= WAITING_MAX || this.#reports.some((one) => isSame(one, report))) return
     this.#reports.push(report)
-    this.#parts.turn.at('propose', this.#next)
+    this.#deps.turn.at('propose', this.#next)
   }
 
   request(request: MembershipRequest): void {
     if (!this.#replica.isLeader) return request.refused('NOT_LEADER')
     if (this.#requests.length >= WAITING_MAX) return request.refused('OVERLOADED')
     this.#requests.push(request)
-    this.#parts.turn.at('propose', this.#next)
+    this.#deps.turn.at('propose', this.#next)
   }
 
   tick(): void {
     if (this.#replica.isLeader) {
       const { slots, plan } = this.#state
-      if (slots.census !== null && plan.plan.level < levels.slotMoves) this.#parts.meta.allowSlotMoves()
-      this.#parts.placement.tick(this.#state)
-    } else this.#parts.placement.follow()
+      if (slots.census !== null && plan.plan.level < levels.slotMoves) this.#deps.meta.allowSlotMoves()
+      this.#deps.placement.tick(this.#state)
+    } else this.#deps.placement.follow()
     this.#next()
   }
 
   roleChanged(): void {
     this.#joining.length = 0
     // Also what nodes told a follower: it never forgets that it was told of damage which is long repaired.
-    this.#parts.placement.clear()
+    this.#deps.placement.clear()
     if (this.#replica.isLeader) return
     this.#reports.length = 0
     for (const request of this.#requests.splice(0)) request.refused('NOT_LEADER')
@@ -126,7 +126,7 @@ export class MetaController implements ReplicaBehaviour {
 
   /** Gives the committed state to this node's copies of it. */
   #publish(): void {
-    const { map, plan, slotMoves } = this.#parts
+    const { map, plan, slotMoves } = this.#deps
     const state = this.#state
     if (state.formed) map.offer(state.map)
     plan.offer(state.plan)
@@ -142,7 +142,7 @@ export class MetaController implements ReplicaBehaviour {
     if (!state.formed) return this.#form()
     const report = this.#reports.shift()
     if (report !== undefined) {
-      const { placement } = this.#parts
+      const { placement } = this.#deps
       const applied = (): void => {
         placement.reported(report, this.#state)
         if (report.type === 'settle' && this.#state.refused === null) this.#warnOfSharing(report.group)
@@ -154,7 +154,7 @@ export class MetaController implements ReplicaBehaviour {
     if (request !== undefined) return this.#carryOut(request)
     const node = this.#joining.shift()
     if (node !== undefined && !known(state, node)) return this.#admit(state, node)
-    const { placement } = this.#parts
+    const { placement } = this.#deps
     const command = placement.next(state)
     if (command !== null)
       return this.#propose(command, { ...nobody, applied: () => placement.applied(this.#state) })
@@ -166,9 +166,9 @@ export class MetaController implements ReplicaBehaviour {
     const text = planOfHeir(map, plan, node)
     const isNew = map.nodes.every(({ dirId, name }) => dirId !== node.dirId && name !== node.name)
     // While the cluster forms, only this node's own settings show that its operator uses labels.
-    const usesLabels = Object.keys({ ...plan.plan.labels, ...this.#parts.options.labels }).length > 0
+    const usesLabels = Object.keys({ ...plan.plan.labels, ...this.#deps.options.labels }).length > 0
     if (text === null && isNew && usesLabels && plan.plan.labels[node.dirId] === undefined)
-      this.#parts.placement.awaitLabels(node.dirId)
+      this.#deps.placement.awaitLabels(node.dirId)
     if (text === null) return this.#propose({ type: 'addNode', node })
     this.#joining.unshift(node)
     this.#propose({ type: 'plan', text })
@@ -179,11 +179,11 @@ export class MetaController implements ReplicaBehaviour {
     const { map, plan } = this.#state
     const group = map.groups.find((one) => one.group === id)
     for (const shared of group === undefined ? [] : sharedMachines(group, map.nodes, plan.plan.labels))
-      this.#parts.event({ code: 'copies_share_machine', group: id, ...shared })
+      this.#deps.event({ code: 'copies_share_machine', group: id, ...shared })
   }
 
   #form(): void {
-    const { founding } = this.#parts.joining
+    const { founding } = this.#deps.joining
     if (founding === null) return
     const { nodes, shards, replicas, bytesMax } = founding
     this.#propose({ type: 'form', nodes, shards, replicas, bytesMax })
@@ -197,14 +197,14 @@ export class MetaController implements ReplicaBehaviour {
   #carryOut({ command: requested, accepted, refused }: MembershipRequest): void {
     const command = requested.type === 'plan' ? this.#planCommand(requested) : requested
     if (command === null) {
-      this.#parts.turn.at('propose', this.#next)
+      this.#deps.turn.at('propose', this.#next)
       return accepted(this.#state.number)
     }
     if (!this.#leavesLiveQuorum(command)) return refused('NO_LIVE_QUORUM')
     this.#propose(command, {
       applied: () => {
         const state = this.#state
-        this.#parts.placement.hurry()
+        this.#deps.placement.hurry()
         if (state.refused === null) accepted(state.number)
         else refused(state.refused)
       },
@@ -225,7 +225,7 @@ export class MetaController implements ReplicaBehaviour {
   #leavesLiveQuorum(command: MetaCommand): boolean {
     if (command.type !== 'assign') return true
     return (
-      command.nodes.filter(this.#parts.nodes.isHeard).length * 2 > command.nodes.length || unnamed(command)
+      command.nodes.filter(this.#deps.nodes.isHeard).length * 2 > command.nodes.length || unnamed(command)
     )
   }
 
@@ -240,14 +240,14 @@ export class MetaController implements ReplicaBehaviour {
       requester: {
         answers: ended(() => {
           callbacks.applied()
-          this.#parts.turn.at('propose', this.#next)
+          this.#deps.turn.at('propose', this.#next)
         }),
         // A leader that hands over refuses everything for a while. What is next is tried again at the next tick.
         refused: ended(callbacks.refused),
         open: ended(callbacks.open),
       },
     })
-    this.#parts.turn.at('propose', () => this.#replica.proposeQueued())
+    this.#deps.turn.at('propose', () => this.#replica.proposeQueued())
   }
 }
 

@@ -6,7 +6,7 @@ import { DamageError } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
 import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import { KeptFile, type KeptFileParts } from './kept-file.ts'
+import { KeptFile, type StateFileDeps } from './kept-file.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { NodeViews } from './node-views.ts'
 import type { PlanHolder } from './plan-holder.ts'
@@ -14,7 +14,8 @@ import type { PlanHolder } from './plan-holder.ts'
 /** Name of the file in the data directory. */
 const FILLING_FILE = 'filling'
 
-export interface CopyWatchParts extends KeptFileParts, Pick<NodeContext, 'self' | 'settings' | 'now'> {
+export interface ReplicationMonitorDeps
+  extends StateFileDeps, Pick<NodeContext, 'self' | 'settings' | 'now'> {
   readonly map: Pick<MapHolder, 'map' | 'onChange' | 'nodeOf'>
   readonly plan: Pick<PlanHolder, 'record'>
   readonly heard: Pick<HeardPeers, 'heardAt'>
@@ -27,18 +28,18 @@ export const isWaitedFor = ({ prospect }: MissingCopy): boolean =>
   prospect === 'coming' || prospect === 'noMajority' || prospect === 'outage'
 
 export class CopyWatch {
-  readonly #parts: CopyWatchParts
+  readonly #deps: ReplicationMonitorDeps
   readonly #views: CopyViews
   readonly #file: KeptFile
   #isFilling = false
   /** The hosts of each group by the last map in which its members did not change. */
   readonly #settled = new Map<GroupId, readonly DirId[]>()
 
-  constructor(parts: CopyWatchParts) {
-    this.#parts = parts
-    const { heard, nodes, now, map } = parts
-    const { replaceAfterMs } = parts.settings
-    this.#file = new KeptFile(parts, FILLING_FILE)
+  constructor(deps: ReplicationMonitorDeps) {
+    this.#deps = deps
+    const { heard, nodes, now, map } = deps
+    const { replaceAfterMs } = deps.settings
+    this.#file = new KeptFile(deps, FILLING_FILE)
     this.#views = {
       isPresent: (node) => ['fit', 'full'].includes(nodes.fitnessOf(node) ?? ''),
       mayJoin: nodes.isFit,
@@ -80,32 +81,32 @@ export class CopyWatch {
 
   /** Returns true while a copy of the group is being made here. This node does its part without it. */
   isArriving(group: MapGroup): boolean {
-    const { self } = this.#parts
+    const { self } = this.#deps
     const isHost = group.replicas.some(({ node }) => node === self)
     return isHost && !copyHolders(group, this.#membersOf(group.group)).includes(self)
   }
 
   /** Returns the groups of the cluster with too few live copies, as far as this node hears. */
   missing(): MissingCopy[] {
-    const { map, plan } = this.#parts
+    const { map, plan } = this.#deps
     return map.map === null ? [] : missingCopies(map.map, plan.record.plan, this.#views)
   }
 
   /** Returns the groups for which this node should stay a little longer, though it is to stop. */
   awaited(): GroupId[] {
-    const { map, plan, self } = this.#parts
+    const { map, plan, self } = this.#deps
     return map.map === null ? [] : copiesToAwait(map.map, plan.record.plan, this.#views, self)
   }
 
   tick(): void {
-    const { map } = this.#parts.map
+    const { map } = this.#deps.map
     if (!this.#isFilling || map === null || !this.#hostsShards(map)) return
     // While moves are paused this node may still be needed later.
     if (this.missing().every((one) => !isWaitedFor(one) && one.prospect !== 'paused')) this.#set(false)
   }
 
   #membersOf(group: GroupId): readonly DirId[] | null {
-    const { map, replicas } = this.#parts
+    const { map, replicas } = this.#deps
     const { voters = [] } = replicas.get(group)?.replica.raft.configuration ?? {}
     const nodes = voters.flatMap((voter) => map.nodeOf(group, voter) ?? [])
     // A replica that is being copied here may not know yet who votes.
@@ -113,7 +114,7 @@ export class CopyWatch {
   }
 
   #hostsShards({ groups }: ShardMap): boolean {
-    const { self } = this.#parts
+    const { self } = this.#deps
     return groups.some(
       (group) =>
         group.group !== META_GROUP &&

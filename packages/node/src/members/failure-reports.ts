@@ -9,7 +9,7 @@ import type { MetaGroup } from './meta-group.ts'
 import type { NodeViews } from './node-views.ts'
 import type { Placement } from './placement.ts'
 
-export interface FailureReportsParts extends Pick<NodeContext, 'self'> {
+export interface FailureReporterDeps extends Pick<NodeContext, 'self'> {
   readonly map: Pick<MapHolder, 'map' | 'hostsOf'>
   readonly nodes: NodeViews
   readonly replicas: Pick<Replicas, 'condemnedGroups'>
@@ -22,14 +22,14 @@ export interface FailureReportsParts extends Pick<NodeContext, 'self'> {
 const SILENCES_REPEATED = 5
 
 export class FailureReports {
-  readonly #parts: FailureReportsParts
+  readonly #deps: FailureReporterDeps
   #ticks = 0
   #hadFindings = false
   /** How often the silences are told once more, though there are none. */
   #silencesToTell = 0
 
-  constructor(parts: FailureReportsParts) {
-    this.#parts = parts
+  constructor(deps: FailureReporterDeps) {
+    this.#deps = deps
   }
 
   tick(): void {
@@ -41,7 +41,7 @@ export class FailureReports {
 
   /** Tells what this node finds wrong. If nothing is, it says so once after something was, and is then quiet. */
   #tellFindings(): void {
-    const { self, map, nodes, replicas, placement, pairs } = this.#parts
+    const { self, map, nodes, replicas, placement, pairs } = this.#deps
     const condemned = replicas.condemnedGroups()
     const silent = (map.map?.nodes ?? [])
       .map(({ dirId }) => dirId)
@@ -57,7 +57,7 @@ export class FailureReports {
 
   /** The leader tells the other members for how long nodes have been silent: one of them may have to replace these nodes. */
   #tellSilences(): void {
-    const { self, map, nodes, meta, placement, pairs } = this.#parts
+    const { self, map, nodes, meta, placement, pairs } = this.#deps
     if (meta.replica?.isLeader !== true) return
     const { silences } = placement
     if (silences.length > 0) this.#silencesToTell = SILENCES_REPEATED

@@ -3,25 +3,25 @@ import { asError } from '@quorate/runtime'
 import type { Storage } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
 
-export interface KeptFileParts extends Pick<NodeContext, 'halt'> {
+export interface StateFileDeps extends Pick<NodeContext, 'halt'> {
   readonly storage: Pick<Storage, 'readFile' | 'writeFile'>
 }
 
 export class KeptFile {
-  readonly #parts: KeptFileParts
+  readonly #deps: StateFileDeps
   readonly #name: string
   #isWriting = false
   #next: (() => Uint8Array) | null = null
 
   /** `name`: of the file in the data directory. */
-  constructor(parts: KeptFileParts, name: string) {
-    this.#parts = parts
+  constructor(deps: StateFileDeps, name: string) {
+    this.#deps = deps
     this.#name = name
   }
 
   /** Returns null if there is no file. Throws a `DamageError` for other bytes than were written. */
   read(): Uint8Array | null {
-    return this.#parts.storage.readFile(this.#name)
+    return this.#deps.storage.readFile(this.#name)
   }
 
   /** `encode` is called when its turn comes. */
@@ -35,9 +35,9 @@ export class KeptFile {
     this.#next = null
     this.#isWriting = encode !== null
     if (encode === null) return
-    this.#parts.storage.writeFile(this.#name, encode()).then(
+    this.#deps.storage.writeFile(this.#name, encode()).then(
       () => this.#writeNext(),
-      (error: unknown) => this.#parts.halt(asError(error)),
+      (error: unknown) => this.#deps.halt(asError(error)),
     )
   }
 }

@@ -13,7 +13,7 @@ import type { NodeViews } from './node-views.ts'
 import { OwnTime } from './own-time.ts'
 import type { PlanHolder } from './plan-holder.ts'
 
-export interface BalancerParts extends Pick<NodeContext, 'self' | 'now' | 'effort'> {
+export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort'> {
   readonly random: Pick<Random, 'next'>
   readonly settings: Pick<NodeSettings, 'balanceLeadersMs'>
   readonly map: Pick<MapHolder, 'node' | 'nodeOf' | 'changeOf' | 'incarnationAt'>
@@ -66,7 +66,7 @@ interface Load {
  * difference of two makes it harmless. The meta group's leader is not balanced, as it has next to nothing to do.
  */
 export class LeaderBalancer {
-  readonly #parts: BalancerParts
+  readonly #deps: BalancerDeps
   /** Average ms between two checks; 0 switches balancing off. */
   readonly #everyMs: number
   readonly #loads = new Map<DirId, Load>()
@@ -82,11 +82,11 @@ export class LeaderBalancer {
   /** How many leaderships each node may get at once: twice as many as it has taken, as all wait if it does not take them. */
   readonly #most = new Map<DirId, number>()
 
-  constructor(parts: BalancerParts) {
-    this.#parts = parts
-    this.#everyMs = parts.settings.balanceLeadersMs
-    this.#createdAt = parts.now()
-    this.#time = new OwnTime(parts.effort, this.#createdAt)
+  constructor(deps: BalancerDeps) {
+    this.#deps = deps
+    this.#everyMs = deps.settings.balanceLeadersMs
+    this.#createdAt = deps.now()
+    this.#time = new OwnTime(deps.effort, this.#createdAt)
     this.#lookAgain(this.#createdAt)
   }
 
@@ -95,15 +95,15 @@ export class LeaderBalancer {
   }
 
   heard(from: DirId, { leads, time }: Pick<Load, 'leads' | 'time'>): void {
-    const heardAt = this.#parts.now()
+    const heardAt = this.#deps.now()
     const before = this.#loads.get(from)
     const goesOn = before !== undefined && heardAt - before.heardAt <= LOOKS_REMEMBERED * this.#everyMs
     this.#loads.set(from, { leads, time, heardAt, since: goesOn ? before.since : heardAt })
   }
 
   tick(): void {
-    const { self, plan, pairs } = this.#parts
-    const now = this.#parts.now()
+    const { self, plan, pairs } = this.#deps
+    const now = this.#deps.now()
     if (this.#everyMs === 0) return
     const due = now >= this.#lookAt
     if (!due && !this.#changed) return
@@ -131,16 +131,16 @@ export class LeaderBalancer {
 
   /** Sets the next check half to one and a half intervals from now, so that nodes do not check at the same moment. */
   #lookAgain(now: number): void {
-    this.#lookAt = now + this.#everyMs * (0.5 + this.#parts.random.next())
+    this.#lookAt = now + this.#everyMs * (0.5 + this.#deps.random.next())
   }
 
   /** Goes through all replicas once, as there may be a thousand, and not at all if nothing has happened. */
   #look(now: number): Look {
-    const { disturbances } = this.#parts.idleness
+    const { disturbances } = this.#deps.idleness
     if (this.#last?.disturbances === disturbances) return this.#last
     const led: Replica[] = []
     let someAreBehind = false
-    for (const { replica } of this.#parts.replicas.all()) {
+    for (const { replica } of this.#deps.replicas.all()) {
       if (replica.group !== META_GROUP && replica.isLeader) led.push(replica)
       someAreBehind ||= replica.isBehind
     }
@@ -161,7 +161,7 @@ export class LeaderBalancer {
 
   /** Returns the machine on which a node runs: its label `host`, or else the host in its address. */
   #machineOf(node: DirId): string {
-    const { map, plan } = this.#parts
+    const { map, plan } = this.#deps
     const address = map.node(node)?.peerAddress ?? ''
     return plan.record.plan.labels[node]?.['host'] ?? address.slice(0, address.lastIndexOf(':'))
   }
@@ -172,7 +172,7 @@ export class LeaderBalancer {
   }
 
   *#shards(led: readonly Replica[], since: Look['since'], now: number): Iterable<LedShard> {
-    const { self, plan } = this.#parts
+    const { self, plan } = this.#deps
     const stayMs = plan.isDrained(self) ? 0 : LOOKS_TO_STAY * this.#everyMs
     const isNew = now - this.#createdAt < SETTLED_MS
     for (const replica of led) {
@@ -183,7 +183,7 @@ export class LeaderBalancer {
 
   #shard({ group, incarnation, raft }: Replica, isSettled: boolean): LedShard {
     const { voters, outgoing } = raft.configuration
-    const { map, plan, nodes } = this.#parts
+    const { map, plan, nodes } = this.#deps
     // While the members change, the change itself decides who leads.
     if (outgoing.length > 0 || !raft.servesReads || map.changeOf(group) !== null)
       return { group, isSettled, heirs: [] }
@@ -204,7 +204,7 @@ export class LeaderBalancer {
   #waitsForTransfer(now: number): boolean {
     if (this.#underWay === null) return false
     const { to, groups, endsAt } = this.#underWay
-    const failed = groups.some((group) => this.#parts.replicas.get(group)?.replica?.isLeader === true)
+    const failed = groups.some((group) => this.#deps.replicas.get(group)?.replica?.isLeader === true)
     if (failed && now < endsAt) return true
     this.#underWay = null
     this.#most.set(to, failed ? 1 : 2 * groups.length)
@@ -216,8 +216,8 @@ export class LeaderBalancer {
     this.#underWay = { to, groups, endsAt: now + TRANSFER_MS }
     if (relieves) this.#restsUntil = now + RELIEF_MS
     for (const group of groups) {
-      const replica = this.#parts.replicas.get(group)?.replica
-      const voter = this.#parts.map.incarnationAt(group, to)
+      const replica = this.#deps.replicas.get(group)?.replica
+      const voter = this.#deps.map.incarnationAt(group, to)
       if (replica !== undefined && voter !== null) replica.transferTo(voter)
     }
   }

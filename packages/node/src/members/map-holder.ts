@@ -12,13 +12,13 @@ import {
   type ShardMap,
 } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
-import { KeptFile, type KeptFileParts } from './kept-file.ts'
+import { KeptFile, type StateFileDeps } from './kept-file.ts'
 import type { PlanHolder } from './plan-holder.ts'
 
 /** Name of the file in the data directory. */
 export const MAP_FILE = 'map'
 
-export interface MapHolderParts extends KeptFileParts {
+export interface MapHolderDeps extends StateFileDeps {
   /** Operators may have changed what the cluster keeps. */
   readonly plan: Pick<PlanHolder, 'record'>
 }
@@ -33,12 +33,12 @@ export class MapHolder {
   #nodes = new Map<DirId, MapNode>()
   /** Number of shards. */
   #shards = 0
-  readonly #plan: MapHolderParts['plan']
+  readonly #plan: MapHolderDeps['plan']
   #changes = new Map<GroupId, MapChange>()
 
-  constructor(parts: MapHolderParts) {
-    this.#file = new KeptFile(parts, MAP_FILE)
-    this.#plan = parts.plan
+  constructor(deps: MapHolderDeps) {
+    this.#file = new KeptFile(deps, MAP_FILE)
+    this.#plan = deps.plan
   }
 
   get map(): ShardMap | null {

@@ -12,7 +12,7 @@ import type { NodeViews } from './node-views.ts'
 /** A report to the meta group is repeated after so long, until the map shows that it arrived. */
 const REPORT_MS = 250
 
-export interface DriverParts extends Pick<NodeContext, 'now'> {
+export interface DriverDeps extends Pick<NodeContext, 'now'> {
   readonly map: Pick<MapHolder, 'changes' | 'nodeOf'>
   readonly nodes: Pick<NodeViews, 'isFit'>
   readonly replicas: Pick<Replicas, 'get'>
@@ -34,15 +34,15 @@ interface Driven {
  * term, and no action of an earlier leader can settle the change: if it was cancelled, it stays cancelled.
  */
 export class MembershipDriver {
-  readonly #parts: DriverParts
+  readonly #deps: DriverDeps
   readonly #driven = new Map<number, Driven>()
 
-  constructor(parts: DriverParts) {
-    this.#parts = parts
+  constructor(deps: DriverDeps) {
+    this.#deps = deps
   }
 
   tick(): void {
-    const { changes } = this.#parts.map
+    const { changes } = this.#deps.map
     for (const group of this.#driven.keys()) if (!changes.has(group)) this.#driven.delete(group)
     for (const [group, change] of changes) this.#drive(group, change)
   }
@@ -53,7 +53,7 @@ export class MembershipDriver {
   }
 
   #drive(group: number, change: MapChange): void {
-    const replica = this.#parts.replicas.get(group)?.replica
+    const replica = this.#deps.replicas.get(group)?.replica
     if (replica?.isLeader !== true || !replica.raft.servesReads) {
       this.#driven.delete(group)
       return
@@ -66,7 +66,7 @@ export class MembershipDriver {
     }
     if (change.term !== term) {
       if (this.#isDue(driven, 'claiming', REPORT_MS))
-        this.#parts.meta.report({ type: 'claim', group, change: change.id, term })
+        this.#deps.meta.report({ type: 'claim', group, change: change.id, term })
       return
     }
     this.#carryOut(replica, driven, nextStep(this.#view(replica, change, driven)))
@@ -82,12 +82,12 @@ export class MembershipDriver {
       isCaughtUp: (learner) => {
         const known = driven.learners.get(learner) ?? new CatchUp()
         driven.learners.set(learner, known)
-        return known.observe(raft.matchIndexOf(learner) ?? 0, raft.commitIndex, this.#parts.now())
+        return known.observe(raft.matchIndexOf(learner) ?? 0, raft.commitIndex, this.#deps.now())
       },
       mayLead: (voter) => {
-        const node = this.#parts.map.nodeOf(group, voter)
+        const node = this.#deps.map.nodeOf(group, voter)
         const holds = (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex
-        return holds && node !== null && driven.handOvers < HAND_OVERS_MAX && this.#parts.nodes.isFit(node)
+        return holds && node !== null && driven.handOvers < HAND_OVERS_MAX && this.#deps.nodes.isFit(node)
       },
     }
   }
@@ -109,14 +109,14 @@ export class MembershipDriver {
       case 'settle': {
         const { change, term } = driven
         if (this.#isDue(driven, 'settling', REPORT_MS))
-          this.#parts.meta.report({ type: 'settle', group, change, term, voters: step.voters })
+          this.#deps.meta.report({ type: 'settle', group, change, term, voters: step.voters })
       }
     }
   }
 
   /** Returns true if the step is due: at once if it is new, then every `againMs`. */
   #isDue(driven: Driven, step: string, againMs: number): boolean {
-    const now = this.#parts.now()
+    const now = this.#deps.now()
     if (driven.step === step && now - driven.actedAt < againMs) return false
     driven.step = step
     driven.actedAt = now

@@ -15,13 +15,13 @@ import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { Pairs } from '../links/pairs.ts'
-import { type ControllerParts, MetaController } from './controller.ts'
+import { type ControllerDeps, MetaController } from './controller.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRequest, MembershipRefusedError } from './membership-request.ts'
 import type { NodeViews } from './node-views.ts'
 import type { SlotMovesHolder } from './slot-moves-holder.ts'
 
-export interface MetaGroupParts extends ControllerParts, Pick<NodeContext, 'self' | 'event' | 'halt'> {
+export interface MetaGroupDeps extends ControllerDeps, Pick<NodeContext, 'self' | 'event' | 'halt'> {
   readonly map: MapHolder
   readonly slotMoves: SlotMovesHolder
   readonly nodes: NodeViews
@@ -30,19 +30,19 @@ export interface MetaGroupParts extends ControllerParts, Pick<NodeContext, 'self
 }
 
 export class MetaGroup {
-  readonly #parts: MetaGroupParts
+  readonly #deps: MetaGroupDeps
   /** Null if no replica of the meta group is hosted here. */
   #controller: MetaController | null = null
   /** What keeps slots of recovered shards from being served; undefined while that is being asked. */
   #obstacle: string | null | undefined = null
 
-  constructor(parts: MetaGroupParts) {
-    this.#parts = parts
+  constructor(deps: MetaGroupDeps) {
+    this.#deps = deps
   }
 
   /** Undefined if no replica of the meta group is hosted here. */
   get replica(): Replica | undefined {
-    return this.#parts.replicas.get(META_GROUP)?.replica
+    return this.#deps.replicas.get(META_GROUP)?.replica
   }
 
   /** The state of the replica here, however old; null if there is none. */
@@ -59,7 +59,7 @@ export class MetaGroup {
 
   /** Called when this node hosts the meta group's replica, which then gets its controller. */
   hosted(replica: Replica): void {
-    this.#controller = new MetaController(this.#parts, replica)
+    this.#controller = new MetaController(this.#deps, replica)
     replica.behaviour = this.#controller
   }
 
@@ -85,7 +85,7 @@ export class MetaGroup {
   /** The same for a request of people, who call nodes by their names. */
   async requestByNames(request: AdminRequest): Promise<number> {
     const dirIdOf = (name: string): DirId => {
-      const known = this.#parts.map.map?.nodes.find((node) => node.name === name)
+      const known = this.#deps.map.map?.nodes.find((node) => node.name === name)
       if (known === undefined) throw new MembershipRefusedError('UNKNOWN_NODE', `there is no node ${name}`)
       return known.dirId
     }
@@ -101,7 +101,7 @@ export class MetaGroup {
 
   /** Sends a report to every node of the meta group. It may be lost. The leader acts on it, and only once however often it comes. */
   report(report: MetaReport): void {
-    const { self, map, pairs } = this.#parts
+    const { self, map, pairs } = this.#deps
     const frame: PeerFrame = { type: 'metaReport', command: encodeMetaCommand(report) }
     for (const node of map.hostsOf(META_GROUP))
       if (node === self) this.#controller?.report(report)
@@ -110,7 +110,7 @@ export class MetaGroup {
 
   /** Handles the report of a peer. One about a group that the peer does not host is ignored. */
   reported(from: DirId, command: Uint8Array): void {
-    const { map, event } = this.#parts
+    const { map, event } = this.#deps
     try {
       const report = decodeMetaReport(command)
       const group = 'group' in report ? report.group : this.#targetOf(report.move)
@@ -126,7 +126,7 @@ export class MetaGroup {
    * request on to the leader, and a node outside of the group to its members.
    */
   join(from: DirId, frame: Extract<PeerFrame, { type: 'join' }>): void {
-    const { map, pairs, replicas } = this.#parts
+    const { map, pairs, replicas } = this.#deps
     const { replica } = this
     if (replica === undefined) {
       // Only the request of the node itself, or requests would go round between nodes with old maps.
@@ -144,7 +144,7 @@ export class MetaGroup {
    * and again while such a shard waits.
    */
   allowSlotMoves(): void {
-    const { event, halt } = this.#parts
+    const { event, halt } = this.#deps
     const before = this.#obstacle
     if (before === undefined) return
     this.#obstacle = undefined
@@ -163,7 +163,7 @@ export class MetaGroup {
     const textFor = (newest: MetaState): string | null => {
       const { plan, isReadable } = newest.plan
       if (plan.level >= level || !isReadable) return null
-      obstacle = this.#parts.nodes.levelObstacle(newest, level)?.message ?? null
+      obstacle = this.#deps.nodes.levelObstacle(newest, level)?.message ?? null
       return obstacle === null ? planText({ ...plan, level }) : null
     }
     try {
@@ -177,6 +177,6 @@ export class MetaGroup {
 
   /** Returns the shard whose leader carries the move of slots out; null if the move is not open. */
   #targetOf(move: number): GroupId | null {
-    return this.#parts.slotMoves.moves.find(({ id }) => id === move)?.to ?? null
+    return this.#deps.slotMoves.moves.find(({ id }) => id === move)?.to ?? null
   }
 }

@@ -5,27 +5,27 @@ import type { NodeContext } from '../context.ts'
 import type { HeardPeers } from '../heartbeat/heard-peers.ts'
 import type { Pairs } from '../links/pairs.ts'
 
-export interface NodeViewsParts extends Pick<NodeContext, 'self'> {
+export interface NodeViewsDeps extends Pick<NodeContext, 'self'> {
   readonly heard: Pick<HeardPeers, 'isHeard' | 'isFit' | 'fitnessOf'>
   readonly pairs: Pick<Pairs, 'levelOf'>
 }
 
 export class NodeViews {
-  readonly #parts: NodeViewsParts
+  readonly #deps: NodeViewsDeps
 
-  constructor(parts: NodeViewsParts) {
-    this.#parts = parts
+  constructor(deps: NodeViewsDeps) {
+    this.#deps = deps
   }
 
   /** Returns true if the node was heard lately. */
-  readonly isHeard = (node: DirId): boolean => node === this.#parts.self || this.#parts.heard.isHeard(node)
+  readonly isHeard = (node: DirId): boolean => node === this.#deps.self || this.#deps.heard.isHeard(node)
 
   /** Returns true if the node answers and its disk is fit, so that it could lead or take another replica now. */
-  readonly isFit = (node: DirId): boolean => node === this.#parts.self || this.#parts.heard.isFit(node)
+  readonly isFit = (node: DirId): boolean => node === this.#deps.self || this.#deps.heard.isFit(node)
 
   /** Returns what the node last said of its disk; null if it was not heard lately. */
   fitnessOf(node: DirId): NodeFitness | null {
-    return node === this.#parts.self ? 'fit' : this.#parts.heard.fitnessOf(node)
+    return node === this.#deps.self ? 'fit' : this.#deps.heard.fitnessOf(node)
   }
 
   /** Returns true if the node has told this level or a higher one. */
@@ -58,6 +58,6 @@ export class NodeViews {
 
   /** Returns null if the node has not said hello. */
   #levelOf(node: DirId): number | null {
-    return node === this.#parts.self ? LEVEL : this.#parts.pairs.levelOf(node)
+    return node === this.#deps.self ? LEVEL : this.#deps.pairs.levelOf(node)
   }
 }

@@ -23,7 +23,7 @@ import type { MetaGroup } from './meta-group.ts'
 import type { NodeViews } from './node-views.ts'
 import type { Placement } from './placement.ts'
 
-export interface OperationExecutorParts extends Pick<NodeContext, 'settings' | 'random'> {
+export interface OperationExecutorDeps extends Pick<NodeContext, 'settings' | 'random'> {
   readonly map: Pick<MapHolder, 'node' | 'nodeOf'>
   readonly nodes: NodeViews
   readonly replicas: Pick<Replicas, 'get'>
@@ -44,16 +44,16 @@ export const refusal = (code: OperationRefusal, message: string): OperationAnswe
 })
 
 export class OperationExecutor {
-  readonly #parts: OperationExecutorParts
+  readonly #deps: OperationExecutorDeps
 
-  constructor(parts: OperationExecutorParts) {
-    this.#parts = parts
+  constructor(deps: OperationExecutorDeps) {
+    this.#deps = deps
   }
 
   async carryOut(operation: Operation): Promise<OperationAnswer> {
     if (operation.do === 'transfer') return this.#transfer(operation)
     if (operation.do === 'forecast') return this.#forecast(operation)
-    const state = this.#parts.meta.state
+    const state = this.#deps.meta.state
     if (state === null || !state.open) return refusal('NO_LEADER', 'the cluster is still forming')
     try {
       if (operation.do === 'view')
@@ -67,7 +67,7 @@ export class OperationExecutor {
   }
 
   #forecast({ group, maxBytes }: Extract<Operation, { do: 'forecast' }>): OperationAnswer {
-    const forecast = this.#parts.replicas.get(group)?.shard?.forecast(maxBytes) ?? null
+    const forecast = this.#deps.replicas.get(group)?.shard?.forecast(maxBytes) ?? null
     if (forecast === null) return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)
     return { ok: true, view: null, forecast }
   }
@@ -99,7 +99,7 @@ export class OperationExecutor {
     shards: readonly GroupId[],
     maxBytes: number,
   ): Promise<LimitForecast | Extract<OperationAnswer, { ok: false }>> {
-    const { router } = this.#parts
+    const { router } = this.#deps
     let sum: LimitForecast = { maxBytesLeast: 0, bytes: 0, entries: 0, ms: 0 }
     for (let at = 0; at < shards.length; at += FORECASTS_AT_ONCE) {
       const some = shards.slice(at, at + FORECASTS_AT_ONCE)
@@ -115,7 +115,7 @@ export class OperationExecutor {
   }
 
   #view(state: MetaState, change: PlanChange | undefined): OperationAnswer {
-    const { placement, nodes, settings } = this.#parts
+    const { placement, nodes, settings } = this.#deps
     if (change === undefined) return { ok: true, view: placement.view(state) }
     const result = changePlan(state.map, state.plan.plan, change, state.slots, settings.shardBytesMin)
     if ('code' in result) return { ok: false, ...result }
@@ -132,7 +132,7 @@ export class OperationExecutor {
         : await this.#withForecast(state, operation.change, this.#view(state, operation.change))
     if (ahead?.ok === false) return ahead
     const refused: OperationAnswer[] = []
-    await this.#parts.meta.request({
+    await this.#deps.meta.request({
       type: 'plan',
       textFor: (newest) => {
         const text = this.#textFor(newest, operation)
@@ -147,7 +147,7 @@ export class OperationExecutor {
       const open = await this.#undoOpenChanges()
       if (open !== null) return open
     }
-    const now = this.#view(this.#parts.meta.state ?? state, undefined)
+    const now = this.#view(this.#deps.meta.state ?? state, undefined)
     const evicts = ahead?.view?.forecast
     return evicts === undefined || !now.ok || now.view === null
       ? now
@@ -159,7 +159,7 @@ export class OperationExecutor {
     state: MetaState,
     { change, basis }: Extract<Operation, { do: 'change' }>,
   ): string | OperationAnswer {
-    const { nodes, settings, random } = this.#parts
+    const { nodes, settings, random } = this.#deps
     const { map, plan, slots } = state
     if (basis !== undefined && basis !== basisOf(map, plan.epoch))
       return refusal('STALE', 'the cluster has changed since that plan was made: make a new one')
@@ -183,12 +183,12 @@ export class OperationExecutor {
    * the plan is changed by now, so that the operation must not be passed on to the next leader as if nothing had happened.
    */
   async #undoOpenChanges(): Promise<OperationAnswer | null> {
-    const groups = this.#parts.meta.state?.map.groups ?? []
+    const groups = this.#deps.meta.state?.map.groups ?? []
     for (const { group, change } of groups) {
       if (group === META_GROUP || change === null || change.cancelled) continue
-      if (!this.#parts.placement.mayBeOrdered(change.id)) continue
+      if (!this.#deps.placement.mayBeOrdered(change.id)) continue
       try {
-        await this.#parts.meta.request({ type: 'cancel', group, change: change.id })
+        await this.#deps.meta.request({ type: 'cancel', group, change: change.id })
       } catch (error) {
         if (!(error instanceof MembershipRefusedError)) throw error
         // It has ended meanwhile.
@@ -213,20 +213,20 @@ export class OperationExecutor {
       ({ group, replicas }) => group !== META_GROUP && replicas.some((one) => one.node === node.dirId),
     ).length
     if (hosted > 0) return refusal('UNSAFE', `${name} still hosts ${hosted} replicas: drain it first`)
-    await this.#parts.meta.request({ type: 'removeNode', dirId: node.dirId })
-    return this.#view(this.#parts.meta.state ?? state, undefined)
+    await this.#deps.meta.request({ type: 'removeNode', dirId: node.dirId })
+    return this.#view(this.#deps.meta.state ?? state, undefined)
   }
 
   /** Removes a node with all that it hosts. Shards that have lost their quorum with it have to be recovered on a machine that has a copy. */
   async #strikeOut(state: MetaState, { dirId, name }: MapNode): Promise<OperationAnswer> {
-    if (this.#parts.nodes.isHeard(dirId))
+    if (this.#deps.nodes.isHeard(dirId))
       return refusal('UNSAFE', `${name} is still reachable, so it cannot be removed as lost`)
-    await this.#parts.meta.request({ type: 'banNodes', nodes: [dirId], survivors: [] })
-    return this.#view(this.#parts.meta.state ?? state, undefined)
+    await this.#deps.meta.request({ type: 'banNodes', nodes: [dirId], survivors: [] })
+    return this.#view(this.#deps.meta.state ?? state, undefined)
   }
 
   #transfer({ group, to }: Extract<Operation, { do: 'transfer' }>): OperationAnswer {
-    const { map, nodes, replicas } = this.#parts
+    const { map, nodes, replicas } = this.#deps
     const replica = replicas.get(group)?.replica
     if (replica?.isLeader !== true)
       return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)

@@ -23,7 +23,7 @@ type RouterRequest = Operation | { readonly do: 'who'; readonly group: GroupId }
 
 type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
 
-export interface OperationRouterParts extends Pick<NodeContext, 'self' | 'boot' | 'timers' | 'halt'> {
+export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' | 'timers' | 'halt'> {
   readonly map: Pick<MapHolder, 'map' | 'group' | 'hostsOf'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly pairs: Pick<Pairs, 'send'>
@@ -44,16 +44,16 @@ const ANSWER_MS = 5_000
 const VIEW_MS = 1_000
 
 export class OperationRouter {
-  readonly #parts: OperationRouterParts
+  readonly #deps: OperationRouterDeps
   readonly #waits: Waits
   /** Answers are JSON texts. */
   readonly #rpc: RpcClient<string>
   #underWay = 0
 
-  constructor(parts: OperationRouterParts) {
-    this.#parts = parts
-    this.#waits = new Waits(parts.timers)
-    this.#rpc = new RpcClient(parts.pairs, this.#waits, parts.boot)
+  constructor(deps: OperationRouterDeps) {
+    this.#deps = deps
+    this.#waits = new Waits(deps.timers)
+    this.#rpc = new RpcClient(deps.pairs, this.#waits, deps.boot)
   }
 
   /** The same as `operate`, for a text from outside of the node. */
@@ -75,7 +75,7 @@ export class OperationRouter {
     if (type === 'operated') return this.#rpc.answered(from, requestId, json)
     const request = parsed(json)
     if (!isRouterRequest(request)) return
-    const { pairs, executor, halt } = this.#parts
+    const { pairs, executor, halt } = this.#deps
     const answer = (given: OperationAnswer): void =>
       pairs.send(from, { type: 'operated', requestId, json: JSON.stringify(given) })
     if (request.do === 'who') {
@@ -95,7 +95,7 @@ export class OperationRouter {
       // The node that decides has only one reason for this code.
       return !answer.ok && answer.code === 'OVERLOADED' ? this.#overloaded(answer.message) : answer
     } catch (error) {
-      this.#parts.halt(asError(error))
+      this.#deps.halt(asError(error))
       return refusal('UNKNOWN', 'the node halted')
     } finally {
       this.#underWay -= 1
@@ -103,14 +103,14 @@ export class OperationRouter {
   }
 
   #overloaded(cause: string): OperationAnswer {
-    this.#parts.overloads.add('admin_limit')
+    this.#deps.overloads.add('admin_limit')
     return refusal('OVERLOADED', describeOverload('admin_limit', cause))
   }
 
   async #passOn(operation: RouterRequest): Promise<OperationAnswer> {
     if (operation.do === 'who') return refusal('BAD_REQUEST', 'unknown or malformed operation')
     const group = groupOf(operation)
-    const { executor } = this.#parts
+    const { executor } = this.#deps
     if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
     const looks = operation.do === 'forecast' ? FORECAST_LOOKS : LOOKS
     for (let look = 0; look < looks && !this.#waits.isClosed; look += 1) {
@@ -128,19 +128,19 @@ export class OperationRouter {
 
   /** Returns false if there is no such group. A node that does not know the map yet cannot rule a group out. */
   #mayExist(group: GroupId): boolean {
-    const { map } = this.#parts
+    const { map } = this.#deps
     return group === META_GROUP || map.map === null || map.group(group) !== null
   }
 
   /** Returns true if this node leads the group and serves it. */
   #leads(group: GroupId): boolean {
-    const replica = this.#parts.replicas.get(group)?.replica
+    const replica = this.#deps.replicas.get(group)?.replica
     return replica?.isLeader === true && replica.raft.servesReads
   }
 
   /** Resolves with the node that leads the group; with undefined if none says so in time. */
   async #find(group: GroupId): Promise<DirId | undefined> {
-    const { self, map } = this.#parts
+    const { self, map } = this.#deps
     // There may be none for a moment, after a start.
     const others = map.hostsOf(group).filter((node) => node !== self)
     const reply = await this.#rpc.request(others, LOOK_MS, frameOf({ do: 'who', group }))

@@ -35,13 +35,13 @@ import { Findings } from './findings.ts'
 import type { NodeViews } from './node-views.ts'
 import { SlotPlacement } from './slot-placement.ts'
 
-export interface PlacementParts extends Pick<NodeContext, 'self'> {
+export interface PlacementDeps extends Pick<NodeContext, 'self'> {
   readonly settings: Pick<NodeSettings, 'replaceAfterMs' | 'retireMs'>
   readonly nodes: Pick<NodeViews, 'isHeard' | 'isFit' | 'fitnessOf' | 'knows'>
 }
 
 export class Placement {
-  readonly #parts: PlacementParts
+  readonly #deps: PlacementDeps
   readonly #absence: Absence
   readonly #findings = new Findings()
   readonly #slots: SlotPlacement
@@ -65,10 +65,10 @@ export class Placement {
   /** The placement is planned once for each second of ticks, as a plan looks at all replicas. */
   #isDue = false
 
-  constructor(parts: PlacementParts) {
-    this.#parts = parts
-    this.#absence = new Absence(parts.settings.replaceAfterMs)
-    this.#slots = new SlotPlacement(parts.settings.retireMs)
+  constructor(deps: PlacementDeps) {
+    this.#deps = deps
+    this.#absence = new Absence(deps.settings.replaceAfterMs)
+    this.#slots = new SlotPlacement(deps.settings.retireMs)
   }
 
   /** Called at each tick while this node leads the meta group. */
@@ -79,7 +79,7 @@ export class Placement {
       if (tick <= this.#ticks || plan.plan.labels[node] !== undefined) this.#labelsDue.delete(node)
     this.#findings.tick()
     this.#slots.tick()
-    const witnesses = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#parts.nodes.isHeard))
+    const witnesses = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#deps.nodes.isHeard))
     this.#absence.judge(map.nodes, (node) => this.#findings.isMissed(node, witnesses))
   }
 
@@ -171,7 +171,7 @@ export class Placement {
     const isNew = this.#isDue
     this.#isDue = false
     this.#hasRoom = false
-    const { replaceAfterMs } = this.#parts.settings
+    const { replaceAfterMs } = this.#deps.settings
     if (isNew) {
       this.#forgetEnded(state)
       this.#heard = map.nodes.map(({ dirId }) => dirId).filter(views.isHeard)
@@ -204,7 +204,7 @@ export class Placement {
 
   /** Returns what operators see; with another `record` than the state's, what they would see after such a change of the plan. */
   view({ map, plan, slots }: MetaState, record: PlanRecord = plan): ClusterView {
-    const { self, settings, nodes } = this.#parts
+    const { self, settings, nodes } = this.#deps
     const { replaceAfterMs } = settings
     const views = this.#views(map)
     const placement = planPlacement(map, record.plan, views, replaceAfterMs > 0)
@@ -233,7 +233,7 @@ export class Placement {
   }
 
   #views(map: ShardMap): PlacementViews {
-    const { nodes } = this.#parts
+    const { nodes } = this.#deps
     return {
       isHeard: nodes.isHeard,
       mayJoin: (node) => nodes.isFit(node) && !this.#labelsDue.has(node),

@@ -7,7 +7,7 @@ import type { MetaGroup } from './meta-group.ts'
 import type { PlanHolder } from './plan-holder.ts'
 import type { SlotMovesHolder } from './slot-moves-holder.ts'
 
-export interface PlanBroadcastParts {
+export interface PlanBroadcastDeps {
   readonly map: Pick<MapHolder, 'map'>
   readonly plan: PlanHolder
   readonly slotMoves: SlotMovesHolder
@@ -21,16 +21,16 @@ const PLAN_AGAIN_TICKS = 100
 const MOVES_AGAIN_TICKS = 10
 
 export class PlanBroadcast {
-  readonly #parts: PlanBroadcastParts
+  readonly #deps: PlanBroadcastDeps
   #ticks = 0
 
-  constructor(parts: PlanBroadcastParts) {
-    this.#parts = parts
+  constructor(deps: PlanBroadcastDeps) {
+    this.#deps = deps
   }
 
   tick(): void {
     this.#ticks += 1
-    const isMoving = this.#parts.slotMoves.moves.length > 0
+    const isMoving = this.#deps.slotMoves.moves.length > 0
     if (this.#ticks % (isMoving ? MOVES_AGAIN_TICKS : PLAN_AGAIN_TICKS) !== 0) return
     this.sendPlan()
     this.sendSlotMoves()
@@ -38,31 +38,31 @@ export class PlanBroadcast {
 
   /** Called when a peer is connected, in either direction. It may have just started: until it knows the plan, it lets nobody in by a token. */
   met(peer: DirId): void {
-    const { epoch, text } = this.#parts.plan.record
-    if (epoch > 0 && this.#leadsWithNewestPlan()) this.#parts.pairs.send(peer, { type: 'plan', epoch, text })
+    const { epoch, text } = this.#deps.plan.record
+    if (epoch > 0 && this.#leadsWithNewestPlan()) this.#deps.pairs.send(peer, { type: 'plan', epoch, text })
   }
 
   /** Sends the plan, if there is one. */
   sendPlan(): void {
-    const { epoch, text } = this.#parts.plan.record
+    const { epoch, text } = this.#deps.plan.record
     if (epoch > 0 && this.#leadsWithNewestPlan()) this.#sendToAll({ type: 'plan', epoch, text })
   }
 
   /** Sends the open moves of slots, if there was ever one. */
   sendSlotMoves(): void {
-    const { slotMoves, meta } = this.#parts
+    const { slotMoves, meta } = this.#deps
     const { epoch, moves } = slotMoves
     if (epoch > 0 && meta.replica?.isLeader === true) this.#sendToAll({ type: 'slotMoves', epoch, moves })
   }
 
   #sendToAll(frame: PeerFrame): void {
-    const { map, pairs } = this.#parts
+    const { map, pairs } = this.#deps
     for (const { dirId } of map.map?.nodes ?? []) pairs.send(dirId, frame)
   }
 
   /** Returns true if this node leads the meta group. Its own state is then the newest plan, once it has applied all of its log. */
   #leadsWithNewestPlan(): boolean {
-    const { plan, meta } = this.#parts
+    const { plan, meta } = this.#deps
     const { replica } = meta
     if (replica?.isLeader !== true) return false
     const { raft, state } = replica

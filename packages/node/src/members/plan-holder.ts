@@ -3,7 +3,7 @@
 import { decodePlanRecord, encodePlanRecord, noPlan, type PlanRecord } from '@quorate/cluster'
 import { BadFrameError, type DirId, LEVEL_MIN, levels } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
-import { KeptFile, type KeptFileParts } from './kept-file.ts'
+import { KeptFile, type StateFileDeps } from './kept-file.ts'
 
 /** Name of the file in the data directory. */
 const PLAN_FILE = 'plan'
@@ -20,8 +20,8 @@ export class PlanHolder {
   #isKept = false
   #isFromDisk = false
 
-  constructor(parts: KeptFileParts) {
-    this.#file = new KeptFile(parts, PLAN_FILE)
+  constructor(deps: StateFileDeps) {
+    this.#file = new KeptFile(deps, PLAN_FILE)
   }
 
   onChange(listener: (record: PlanRecord) => void): void {

@@ -25,7 +25,7 @@ export interface PickedEntries {
   readonly places: number
 }
 
-export interface CopyParts {
+export interface CopyDeps {
   readonly target: Pick<MovingShard, 'state' | 'versions'>
   /** Ask the source. Resolve with null if it does not answer in time, or not with that. */
   readonly versions: (range: RowRange) => Promise<RowPage<RowVersion> | null>
@@ -40,14 +40,14 @@ export interface CopyParts {
  * Copies the slots. Where the target has nothing yet, it takes all rows at once; elsewhere it first compares keys and versions, as an
  * earlier leader, or an earlier copy of the same slot, has left most of them. Resolves with false if it could not finish.
  */
-export async function copySlots(parts: CopyParts, slots: readonly number[]): Promise<boolean> {
-  const isEmpty = (slot: number): boolean => parts.target.state.slotContent(slot).count === 0
+export async function copySlots(deps: CopyDeps, slots: readonly number[]): Promise<boolean> {
+  const isEmpty = (slot: number): boolean => deps.target.state.slotContent(slot).count === 0
   const empty = slots.filter(isEmpty)
   const filled = slots.filter((slot) => !isEmpty(slot))
-  return (await copyAll(parts, empty)) && compareAll(parts, filled)
+  return (await copyAll(deps, empty)) && compareAll(deps, filled)
 }
 
-async function copyAll({ entries, stage }: CopyParts, slots: readonly number[]): Promise<boolean> {
+async function copyAll({ entries, stage }: CopyDeps, slots: readonly number[]): Promise<boolean> {
   // The next page is asked for while the target's log takes this one.
   let staged: Promise<boolean> = Promise.resolve(true)
   for (let range = rangeFrom(slots, null); range !== null;) {
@@ -59,11 +59,11 @@ async function copyAll({ entries, stage }: CopyParts, slots: readonly number[]):
   return staged
 }
 
-async function compareAll(parts: CopyParts, slots: readonly number[]): Promise<boolean> {
-  const bytes = slots.reduce((sum, slot) => sum + parts.target.state.slotContent(slot).bytes, 0)
+async function compareAll(deps: CopyDeps, slots: readonly number[]): Promise<boolean> {
+  const bytes = slots.reduce((sum, slot) => sum + deps.target.state.slotContent(slot).bytes, 0)
   const compare = bytes > COPIED_ANEW_BYTES ? compareVersions : compareEntries
   for (let range = rangeFrom(slots, null); range !== null;) {
-    const next = await compare(parts, range)
+    const next = await compare(deps, range)
     if (next === undefined) return false
     range = next === null ? null : rangeFrom(slots, next)
   }
@@ -71,27 +71,27 @@ async function compareAll(parts: CopyParts, slots: readonly number[]): Promise<b
 }
 
 /** Stages what differs in a part of the range. Resolves with where the next part begins; with undefined if that failed. */
-type Compare = (parts: CopyParts, range: Omit<RowRange, 'limit'>) => Promise<NextRow | null | undefined>
+type Compare = (deps: CopyDeps, range: Omit<RowRange, 'limit'>) => Promise<NextRow | null | undefined>
 
-const compareVersions: Compare = async (parts, range) => {
-  const there = await parts.versions({ ...range, limit: VERSIONS })
-  const here = there === null ? null : await versionsUpTo(parts.target, range, there.next)
+const compareVersions: Compare = async (deps, range) => {
+  const there = await deps.versions({ ...range, limit: VERSIONS })
+  const here = there === null ? null : await versionsUpTo(deps.target, range, there.next)
   if (there === null || here === null) return undefined
-  return (await mend(parts, range, there.entries, here)) ? there.next : undefined
+  return (await mend(deps, range, there.entries, here)) ? there.next : undefined
 }
 
-const compareEntries: Compare = async (parts, range) => {
-  const there = await parts.entries({ ...range, limit: VERSIONS })
-  const here = there === null ? null : await versionsUpTo(parts.target, range, there.next)
+const compareEntries: Compare = async (deps, range) => {
+  const there = await deps.entries({ ...range, limit: VERSIONS })
+  const here = there === null ? null : await versionsUpTo(deps.target, range, there.next)
   if (there === null || here === null) return undefined
   const { wanted, absent } = differences(there.entries, here)
   const beside = absent.length <= ABSENT_BESIDE ? absent.splice(0) : []
-  if (!(await remove(parts, absent))) return undefined
+  if (!(await remove(deps, absent))) return undefined
   if (wanted.length + beside.length === 0) return there.next
-  return (await parts.stage(wanted, beside)) ? there.next : undefined
+  return (await deps.stage(wanted, beside)) ? there.next : undefined
 }
 
-async function remove({ stage }: Pick<CopyParts, 'stage'>, absent: Uint8Array[]): Promise<boolean> {
+async function remove({ stage }: Pick<CopyDeps, 'stage'>, absent: Uint8Array[]): Promise<boolean> {
   while (absent.length > 0) if (!(await stage([], absent.splice(0, ABSENT)))) return false
   return true
 }
@@ -106,7 +106,7 @@ export function rangeFrom(slots: readonly number[], next: NextRow | null): Omit<
 
 /** Reads the target's own rows from the beginning of the range up to `end`, with that key; null if the replica has ended. */
 async function versionsUpTo(
-  target: CopyParts['target'],
+  target: CopyDeps['target'],
   range: Omit<RowRange, 'limit'>,
   end: NextRow | null,
 ): Promise<Map<string, RowVersion> | null> {
@@ -158,7 +158,7 @@ function placesOf(
 
 /** Stages what differs between the rows at the source and those here. */
 async function mend(
-  { picked, stage }: CopyParts,
+  { picked, stage }: CopyDeps,
   range: Omit<RowRange, 'limit'>,
   there: readonly RowVersion[],
   here: Map<string, RowVersion>,

@@ -13,7 +13,7 @@ import {
 import type { NodeContext } from '../context.ts'
 import { moveSection, type MovingShard, noKey } from '../shard/moving-shard.ts'
 import type { Waits } from '../waits.ts'
-import { type CopyParts, copySlots } from './copy-slots.ts'
+import { type CopyDeps, copySlots } from './copy-slots.ts'
 import { deleteRows } from './delete-rows.ts'
 import { decidedSlots, type MoveTask, type MoveView, nextTask, Progress } from './next-task.ts'
 import type { SlotRpcClient } from './slot-rpc-client.ts'
@@ -27,7 +27,7 @@ const CLOCKS_AGAIN_MS = 1_000
 /** How often the source is asked whether it serves the slots still, while the target has no space for them. */
 const SERVED_LOOK_MS = 500
 
-export interface MoveRunParts extends Pick<NodeContext, 'now' | 'event'> {
+export interface MoveRunDeps extends Pick<NodeContext, 'now' | 'event'> {
   /** The open moves, as this node knows them. */
   readonly slotMoves: { readonly moves: readonly SlotMove[] }
 }
@@ -43,7 +43,7 @@ type Held = Extract<SlotAnswer, { type: 'holds' }>
 type TaskResult = 'done' | 'again'
 
 export class MoveRun {
-  readonly #parts: MoveRunParts
+  readonly #deps: MoveRunDeps
   readonly #id: number
   readonly #from: GroupId
   readonly #target: MovingShard
@@ -65,8 +65,8 @@ export class MoveRun {
   /** Whether the last rows that were staged while slots stand still have arrived. */
   #lastStaged: Promise<boolean> = Promise.resolve(true)
 
-  constructor(parts: MoveRunParts, { move, target, rpc, waits }: MoveStart) {
-    this.#parts = parts
+  constructor(deps: MoveRunDeps, { move, target, rpc, waits }: MoveStart) {
+    this.#deps = deps
     this.#id = move.id
     this.#from = move.from
     this.#target = target
@@ -147,7 +147,7 @@ export class MoveRun {
   /** Returns the newest record of the move; null once it is gone, or the node stops. */
   #record(): SlotMove | null {
     if (this.#waits.isClosed) return null
-    return this.#parts.slotMoves.moves.find(({ id }) => id === this.#id) ?? null
+    return this.#deps.slotMoves.moves.find(({ id }) => id === this.#id) ?? null
   }
 
   #view(): MoveView | null {
@@ -157,7 +157,7 @@ export class MoveRun {
     this.#slots ??= this.#slotsOf(move)
     const { state } = target
     const [ownerOf, sealOf] = [state.slotOwner.bind(state), state.slotContent.bind(state)]
-    return { move, slots: this.#slots, ownerOf, sealOf, now: this.#parts.now() }
+    return { move, slots: this.#slots, ownerOf, sealOf, now: this.#deps.now() }
   }
 
   /** Returns the slots that are open, and those that were decided under earlier leaders: something of them may be left to delete. */
@@ -239,7 +239,7 @@ export class MoveRun {
   }
 
   async #freeze({ id: move }: SlotMove, slots: readonly number[]): Promise<TaskResult> {
-    const { now } = this.#parts
+    const { now } = this.#deps
     const target = this.#target
     this.#progress.frozenAt ??= now()
     const requestedAt = target.leaderTime()
@@ -268,7 +268,7 @@ export class MoveRun {
     this.#hasToldOfClocks = true
     const { group } = this.#target
     const differMs = Math.round(clock - this.#target.leaderTime())
-    this.#parts.event({ code: 'slot_move_waits', move: this.#id, group, reason: 'clocks differ', differMs })
+    this.#deps.event({ code: 'slot_move_waits', move: this.#id, group, reason: 'clocks differ', differMs })
   }
 
   #sealed({ slots, seals, lastVersion, clock }: Held): void {
@@ -284,7 +284,7 @@ export class MoveRun {
     const { copied, halfCopied } = this.#progress
     await this.#lastStaged
     this.#lastStaged = Promise.resolve(true)
-    const isWhole = await copySlots(this.#copyParts(move, isFrozen), slots)
+    const isWhole = await copySlots(this.#copyDeps(move, isFrozen), slots)
     // The slots do not stand still as far as this leader knows, but a late command of an earlier one may have come: it finds out next.
     if (isWhole || (!isFrozen && this.#isElsewhere))
       for (const slot of slots) (isFrozen ? copied : halfCopied).add(slot)
@@ -292,7 +292,7 @@ export class MoveRun {
     return isWhole ? 'done' : 'again'
   }
 
-  #copyParts(move: number, isFrozen: boolean): CopyParts {
+  #copyDeps(move: number, isFrozen: boolean): CopyDeps {
     const target = this.#target
     const querySource = async <Type extends SlotAnswer['type']>(
       request: SlotRequest,
@@ -334,7 +334,7 @@ export class MoveRun {
 
   /** Resolves with true once the target can take more rows; with false if it cannot in time, or the copy is over before that. */
   async #waitForSpace(patienceMs: number = Infinity): Promise<boolean> {
-    const { now } = this.#parts
+    const { now } = this.#deps
     const until = now() + patienceMs
     while (this.#goesOn && !this.#target.mayStage && now() < until) await this.#waits.pause(AGAIN_MS)
     return this.#goesOn && this.#target.mayStage
@@ -356,7 +356,7 @@ export class MoveRun {
   }
 
   async #accept({ id: move }: SlotMove, slots: readonly number[]): Promise<TaskResult> {
-    const { now } = this.#parts
+    const { now } = this.#deps
     const target = this.#target
     const { seals, copied } = this.#progress
     const known = slots.flatMap((slot) => seals.get(slot) ?? [])
@@ -391,7 +391,7 @@ export class MoveRun {
     }
     const held = await this.#propose('drop', move.id, slots)
     if (held === null) return 'again'
-    const { event } = this.#parts
+    const { event } = this.#deps
     const { givesBack: reason } = this.#progress
     event({
       code: 'slots_given_back',
@@ -407,7 +407,7 @@ export class MoveRun {
 
   #end({ id: move, from }: SlotMove): void {
     this.#hasEnded = true
-    const { event } = this.#parts
+    const { event } = this.#deps
     const { slots, pauseMs } = this.#came
     if (slots > 0)
       event({ code: 'slots_moved', move, from, to: this.#target.group, slots, pauseMs: Math.ceil(pauseMs) })
@@ -450,7 +450,7 @@ export class MoveRun {
     const { frozenAt, givesBack } = this.#progress
     const move = this.#record()
     if (frozenAt === null || givesBack !== null || move === null) return PATIENCE_MS
-    return Math.min(PATIENCE_MS, frozenAt + move.maxPauseMs - this.#parts.now())
+    return Math.min(PATIENCE_MS, frozenAt + move.maxPauseMs - this.#deps.now())
   }
 
   /** Resolves with null if the entry is not applied in time. It may still be, and then the next look at the slots shows it. */

@@ -15,8 +15,8 @@ import type { MovingShard } from '../shard/moving-shard.ts'
 import { Waits } from '../waits.ts'
 import { answerCensus, doubtOf } from './answer-census.ts'
 import { CensusRun, type MetaAccess } from './census-run.ts'
-import { MoveRun, type MoveRunParts } from './move-run.ts'
-import { SlotRpcClient, type QuestionsParts } from './slot-rpc-client.ts'
+import { MoveRun, type MoveRunDeps } from './move-run.ts'
+import { SlotRpcClient, type SlotRpcClientDeps } from './slot-rpc-client.ts'
 import { answerTarget, refused } from './source.ts'
 
 /** Questions of other nodes that are answered at a time. Each may hold a page with a large value. */
@@ -33,7 +33,7 @@ interface HostedGroup {
   readonly shard: { readonly moving: MovingShard } | null
 }
 
-export interface SlotMoverParts extends QuestionsParts, MoveRunParts, Pick<NodeContext, 'timers' | 'halt'> {
+export interface SlotMoverDeps extends SlotRpcClientDeps, MoveRunDeps, Pick<NodeContext, 'timers' | 'halt'> {
   readonly replicas: {
     get(group: GroupId): HostedGroup | undefined
     all(): Iterable<HostedGroup>
@@ -50,7 +50,7 @@ interface Running {
 }
 
 export class SlotMover {
-  readonly #parts: SlotMoverParts
+  readonly #deps: SlotMoverDeps
   readonly #waits: Waits
   readonly #rpc: SlotRpcClient
   readonly #running = new Map<number, Running>()
@@ -58,20 +58,20 @@ export class SlotMover {
   #toldAt = -Infinity
   #answering = 0
 
-  constructor(parts: SlotMoverParts) {
-    this.#parts = parts
-    this.#waits = new Waits(parts.timers)
-    this.#rpc = new SlotRpcClient(parts, this.#waits, (group, request) => this.#answer(group, request))
+  constructor(deps: SlotMoverDeps) {
+    this.#deps = deps
+    this.#waits = new Waits(deps.timers)
+    this.#rpc = new SlotRpcClient(deps, this.#waits, (group, request) => this.#answer(group, request))
   }
 
   /** Called at every tick of the node: begins what this node has to carry out, and reports what became of it. */
   tick(): void {
-    for (const move of this.#parts.slotMoves.moves) {
+    for (const move of this.#deps.slotMoves.moves) {
       const running = this.#running.get(move.id)
       if (running !== undefined) this.#report(move, running)
       else this.#begin(move)
     }
-    const meta = this.#parts.meta.leaderState
+    const meta = this.#deps.meta.leaderState
     // Older nodes take the questions for damage.
     const mayQuery = meta !== null && meta.plan.plan.level >= levels.slotMoves
     if (this.#census === null && mayQuery && meta.slots.census !== null) this.#beginCensus()
@@ -82,7 +82,7 @@ export class SlotMover {
     if (frame.type === 'slotAnswer') return this.#rpc.answered(from, frame)
     const { requestId, group, request } = frame
     const answer = (given: SlotAnswer): void =>
-      this.#parts.pairs.send(from, { type: 'slotAnswer', requestId, answer: given })
+      this.#deps.pairs.send(from, { type: 'slotAnswer', requestId, answer: given })
     if (this.#answering >= ANSWERING_MAX) return answer(refused('OVERLOADED'))
     this.#answering += 1
     this.#answer(group, request)
@@ -90,7 +90,7 @@ export class SlotMover {
       .finally(() => {
         this.#answering -= 1
       })
-      .catch((error: unknown) => this.#parts.halt(asError(error)))
+      .catch((error: unknown) => this.#deps.halt(asError(error)))
   }
 
   close(): void {
@@ -103,14 +103,14 @@ export class SlotMover {
       shard === null
         ? refused('NOT_LEADER')
         : request.type === 'fence' || request.type === 'own'
-          ? await answerCensus(shard, request, this.#parts.event)
+          ? await answerCensus(shard, request, this.#deps.event)
           : await answerTarget(shard, request)
     const isElsewhere = answer.type === 'refused' && answer.code === 'NOT_LEADER'
-    return isElsewhere ? { ...answer, leader: this.#parts.replicas.leaderOf(group) } : answer
+    return isElsewhere ? { ...answer, leader: this.#deps.replicas.leaderOf(group) } : answer
   }
 
   #shard(group: GroupId): MovingShard | null {
-    return this.#parts.replicas.get(group)?.shard?.moving ?? null
+    return this.#deps.replicas.get(group)?.shard?.moving ?? null
   }
 
   #begin(move: SlotMove): void {
@@ -118,16 +118,16 @@ export class SlotMover {
     if (target?.leads !== true || this.#waits.isClosed) return
     // A recovered shard does not know what it has accepted. It would say that the move has ended, and its source would keep the rows.
     if (doubtOf(target) !== 0) return
-    const run = new MoveRun(this.#parts, { move, target, rpc: this.#rpc, waits: this.#waits })
+    const run = new MoveRun(this.#deps, { move, target, rpc: this.#rpc, waits: this.#waits })
     this.#running.set(move.id, { run, reportedAt: -Infinity, saidEnded: false })
     run
       .run()
       .finally(() => this.#running.delete(move.id))
-      .catch((error: unknown) => this.#parts.halt(asError(error)))
+      .catch((error: unknown) => this.#deps.halt(asError(error)))
   }
 
   #beginCensus(): void {
-    const { meta, halt } = this.#parts
+    const { meta, halt } = this.#deps
     this.#census = new CensusRun(meta, this.#rpc, this.#waits)
     this.#census
       .run()
@@ -139,7 +139,7 @@ export class SlotMover {
 
   /** Repeats the reports of recovered shards until a census has told them what is their own. */
   #tellOfRecoveries(): void {
-    const { now, replicas, meta } = this.#parts
+    const { now, replicas, meta } = this.#deps
     if (now() - this.#toldAt < REPORT_MS) return
     this.#toldAt = now()
     for (const { shard } of replicas.all()) {
@@ -150,7 +150,7 @@ export class SlotMover {
   }
 
   #report({ id: move }: SlotMove, running: Running): void {
-    const { now, meta } = this.#parts
+    const { now, meta } = this.#deps
     const sinceMs = now() - running.reportedAt
     const news = running.run.news()
     if (news === null) return

@@ -4,7 +4,7 @@ import { RpcClient, type FrameSender } from '../rpc-client.ts'
 import type { NodeContext } from '../context.ts'
 import type { Waits } from '../waits.ts'
 
-export interface QuestionsParts extends Pick<NodeContext, 'self' | 'boot' | 'now'> {
+export interface SlotRpcClientDeps extends Pick<NodeContext, 'self' | 'boot' | 'now'> {
   readonly map: { hostsOf(group: GroupId): readonly DirId[] }
   readonly pairs: FrameSender
 }
@@ -13,18 +13,18 @@ export interface QuestionsParts extends Pick<NodeContext, 'self' | 'boot' | 'now
 type LocalHandler = (group: GroupId, request: SlotRequest) => Promise<SlotAnswer>
 
 export class SlotRpcClient {
-  readonly #parts: QuestionsParts
+  readonly #deps: SlotRpcClientDeps
   readonly #waits: Waits
   readonly #handleLocally: LocalHandler
   readonly #rpc: RpcClient<SlotAnswer>
   /** The node that led the group when it was last asked. */
   readonly #leaders = new Map<GroupId, DirId>()
 
-  constructor(parts: QuestionsParts, waits: Waits, handleLocally: LocalHandler) {
-    this.#parts = parts
+  constructor(deps: SlotRpcClientDeps, waits: Waits, handleLocally: LocalHandler) {
+    this.#deps = deps
     this.#waits = waits
     this.#handleLocally = handleLocally
-    this.#rpc = new RpcClient(parts.pairs, waits, parts.boot)
+    this.#rpc = new RpcClient(deps.pairs, waits, deps.boot)
   }
 
   /**
@@ -37,7 +37,7 @@ export class SlotRpcClient {
     patienceMs: number,
     attempt: number,
   ): Promise<SlotAnswer | null> {
-    const { now, map } = this.#parts
+    const { now, map } = this.#deps
     const until = now() + patienceMs
     const hosts = map.hostsOf(group)
     const leader = this.#leaders.get(group)
@@ -74,7 +74,7 @@ export class SlotRpcClient {
     request: SlotRequest,
     patienceMs: number,
   ): Promise<SlotAnswer | null> {
-    if (node === this.#parts.self) return this.#waits.within(patienceMs, this.#handleLocally(group, request))
+    if (node === this.#deps.self) return this.#waits.within(patienceMs, this.#handleLocally(group, request))
     const reply = await this.#rpc.request([node], patienceMs, (requestId) => ({
       type: 'slotRequest',
       requestId,

@@ -50,7 +50,7 @@ export interface NearCaller {
 
 export class Gate {
   readonly term: number
-  readonly #parts: GateParts
+  readonly #deps: GateParts
   readonly #electedAt: number
   readonly #mark: Mark
   readonly #keys = new RememberedKeys()
@@ -68,9 +68,9 @@ export class Gate {
   #tidying: Timer | null = null
   #hasEnded = false
 
-  constructor(parts: GateParts) {
-    const { host, replica, clients } = parts
-    this.#parts = parts
+  constructor(deps: GateParts) {
+    const { host, replica, clients } = deps
+    this.#deps = deps
     this.term = replica.raft.currentTerm
     this.#electedAt = host.now()
     this.#wantedAt = this.#electedAt
@@ -97,13 +97,13 @@ export class Gate {
     this.#held.abandonAll()
     for (const holder of this.#holders) {
       holder.end()
-      this.#parts.clients.forget(holder)
+      this.#deps.clients.forget(holder)
     }
   }
 
   /** Learns the mark as soon as an entry of this term is applied: that is before the first answer of the term is made. */
   #findMark(): void {
-    const { state } = this.#parts.replica
+    const { state } = this.#deps.replica
     if (this.#mark.phase !== 'unknown' || state.appliedTerm !== this.term) return
     this.#mark.found(state.isRemembered)
     if (!state.isRemembered) return
@@ -162,7 +162,7 @@ export class Gate {
 
   /** Returns the recalls that an operation on these keys waits for. Keys of one slot are seen at one moment, so their slot is tied. */
   #awaitedFor(keys: readonly Uint8Array[]): Recall[] {
-    const { clock } = this.#parts.replica.state
+    const { clock } = this.#deps.replica.state
     const awaited = keys.map((key) => this.#keys.awaitedFor(key, clock))
     if (keys.length > 1 && awaited.some(({ length }) => length > 0)) {
       const slots = keys.map((key) => slotOf(key))
@@ -193,7 +193,7 @@ export class Gate {
   #evaluated(read: ReadRequest, answers: readonly Answer[], caller: NearCaller | null): void {
     // The read has waited for rows meanwhile, and may show changes of a later leader, whose holders nobody here knows.
     if (this.#hasEnded)
-      return this.#parts.replica.state.isRemembered ? read.refused('NOT_LEADER') : read.answers(answers)
+      return this.#deps.replica.state.isRemembered ? read.refused('NOT_LEADER') : read.answers(answers)
     if (this.#mark.phase === 'clear' && caller === null) return read.answers(answers)
     const inherited = this.#inherited.length > 0 && answers.some(this.#isYoung) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
@@ -210,14 +210,14 @@ export class Gate {
   /** Whether a holder of an earlier leader may contradict this answer. The reason for a miss has left no version, so each miss counts. */
   readonly #isYoung = (answer: Answer): boolean => {
     if (answer.type === 'refused') return false
-    const { host, recent } = this.#parts
+    const { host, recent } = this.#deps
     return answer.result.type !== 'entry' || answer.result.version > recent.settledVersion(host.now())
   }
 
   #awaitedForRead({ keys, scan }: ReadRequest): Recall[] {
     if (this.#keys.isEmpty) return []
     if (scan === undefined) return this.#awaitedFor(keys)
-    const recalls = this.#keys.awaitedForScan(scan, this.#parts.replica.state.clock)
+    const recalls = this.#keys.awaitedForScan(scan, this.#deps.replica.state.clock)
     // A page shows many slots at one moment. A write that comes after the page must not be answered before it.
     this.#keys.tie(ALL_SLOTS, recalls)
     return recalls
@@ -242,7 +242,7 @@ export class Gate {
    * client had sent it, and has applied all that was committed then. The client counts its time from that sending.
    */
   #grant(keys: readonly Uint8Array[], answers: readonly Answer[], client: NearClient): NearGrant | undefined {
-    const { host, replica, clients } = this.#parts
+    const { host, replica, clients } = this.#deps
     this.#wantedAt = host.now()
     if (this.#closings > 0 || !client.takesGrants) return undefined
     if (this.#mark.phase === 'clear') this.#setMark()
@@ -260,7 +260,7 @@ export class Gate {
   }
 
   get #tableBytesMax(): number {
-    return Math.max(TABLE_BYTES_MIN, TABLES_BYTES / (this.#parts.host.map.map?.groups.length ?? 1))
+    return Math.max(TABLE_BYTES_MIN, TABLES_BYTES / (this.#deps.host.map.map?.groups.length ?? 1))
   }
 
   // Watches.
@@ -310,12 +310,12 @@ export class Gate {
       if (isForgotten && this.#mark.phase === 'set') {
         // The entry need not be committed: the next leader gets the whole log before it campaigns, and commits it.
         this.#mark.change('clear')
-        this.#parts.replica.proposeQueued()
+        this.#deps.replica.proposeQueued()
       }
       transfer()
       this.#closings -= 1
     }
-    const patience = this.#parts.host.timers.after(HAND_OVER_RECALL_MS, () => finish(false))
+    const patience = this.#deps.host.timers.after(HAND_OVER_RECALL_MS, () => finish(false))
     const recalls = [...this.#holders].map((holder) => holder.end())
     this.#held.hold(recalls, { leave: () => finish(true), abandon: () => finish(false) })
   }
@@ -323,14 +323,14 @@ export class Gate {
   // The mark.
 
   #setMark(): void {
-    const { host, replica } = this.#parts
+    const { host, replica } = this.#deps
     this.#mark.change('set')
     host.turn.at('propose', replica.proposeQueued)
     this.#tidyLater()
   }
 
   #tidyLater(): void {
-    this.#tidying ??= this.#parts.host.timers.after(TIDY_MS, () => {
+    this.#tidying ??= this.#deps.host.timers.after(TIDY_MS, () => {
       this.#tidying = null
       this.#tidy()
       if (this.#mark.phase !== 'clear') this.#tidyLater()
@@ -339,7 +339,7 @@ export class Gate {
 
   /** Ends idle holders, frees what gone ones have left in the table, and clears the mark when nobody needs it. */
   #tidy(): void {
-    const { host, replica } = this.#parts
+    const { host, replica } = this.#deps
     const idleSince = host.now() - IDLE_MS
     const before = this.#holders.size
     for (const holder of this.#holders) {

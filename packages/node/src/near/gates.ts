@@ -6,11 +6,11 @@ import type { NearClients } from './near-clients.ts'
 import { RecentChanges } from './recent-changes.ts'
 
 export class Gates {
-  readonly #parts: GateParts
+  readonly #deps: GateParts
   #gate: Gate | null = null
 
   constructor(host: GateParts['host'], replica: Replica<ShardState>, clients: NearClients) {
-    this.#parts = { host, replica, clients, recent: new RecentChanges() }
+    this.#deps = { host, replica, clients, recent: new RecentChanges() }
   }
 
   /** The gate of the term in which the replica leads; null if it does not lead. */
@@ -20,14 +20,14 @@ export class Gates {
   }
 
   roleChanged(): void {
-    const { isLeader, raft } = this.#parts.replica
+    const { isLeader, raft } = this.#deps.replica
     if (!isLeader || this.#gate?.term !== raft.currentTerm) this.stop()
-    if (isLeader) this.#gate ??= new Gate(this.#parts)
+    if (isLeader) this.#gate ??= new Gate(this.#deps)
   }
 
   /** Called after each log entry. */
   applied(): void {
-    const { host, replica, recent } = this.#parts
+    const { host, replica, recent } = this.#deps
     const { state } = replica
     if (state.isRemembered) recent.applied(state.lastVersion, host.now())
     this.#gate?.applied(state.removals)

@@ -22,21 +22,21 @@ export class NearClients {
   readonly waits: DurationCounts = new DurationCounts()
   /** Monotonic ms. */
   readonly now: () => number
-  readonly #parts: Pick<NodeContext, 'random' | 'event'>
+  readonly #deps: Pick<NodeContext, 'random' | 'event'>
   /** Holders from their first grant until they are gone. */
   readonly #holders = new Map<number, { readonly holder: Holder; readonly client: ReleasingClient }>()
   readonly #delays: RecentClients<Omit<NearDelay, 'lastMsAgo'>>
   readonly #awaited = new TokenCounts((token) => ({ token, sumMs: 0, delays: 0 }))
 
-  constructor(parts: Pick<NodeContext, 'now' | 'random' | 'event'>) {
-    this.#parts = parts
-    this.now = parts.now
-    this.#delays = new RecentClients(parts.now)
+  constructor(deps: Pick<NodeContext, 'now' | 'random' | 'event'>) {
+    this.#deps = deps
+    this.now = deps.now
+    this.#delays = new RecentClients(deps.now)
   }
 
   /** Numbers of holders are drawn and not counted: a client may name one that it got from an earlier process of this node. */
   drawId(): number {
-    const id = 1 + Buffer.from(this.#parts.random.bytes(ID_BYTES)).readUIntLE(0, ID_BYTES)
+    const id = 1 + Buffer.from(this.#deps.random.bytes(ID_BYTES)).readUIntLE(0, ID_BYTES)
     return this.#holders.has(id) ? this.drawId() : id
   }
 
@@ -69,7 +69,7 @@ export class NearClients {
     awaited.delays += 1
     const known = this.#delays.find(address)
     if (known === undefined)
-      this.#parts.event({ code: 'near_cache_delays', address, token, waitedMs: Math.round(ms) })
+      this.#deps.event({ code: 'near_cache_delays', address, token, waitedMs: Math.round(ms) })
     const [recalls, longestMs] = [(known?.recalls ?? 0) + 1, Math.max(known?.longestMs ?? 0, Math.round(ms))]
     this.#delays.note({ address, token, recalls, longestMs })
   }

@@ -48,20 +48,20 @@ export interface RecallTimerParts {
 
 /** One timer for the open recalls of a shard. */
 export class RecallTimer {
-  readonly #parts: RecallTimerParts
+  readonly #deps: RecallTimerParts
   readonly #open = new Set<Recall>()
   #timer: Timer | null = null
   /** When the timer fires; infinite while there is none. Invariant: no open recall is due earlier. */
   #firesAt = Infinity
   #isStopped = false
 
-  constructor(parts: RecallTimerParts) {
-    this.#parts = parts
+  constructor(deps: RecallTimerParts) {
+    this.#deps = deps
   }
 
   /** Ends the recall when it is due, which may be at once. */
   watch(recall: Recall): void {
-    if (recall.dueAt <= this.#parts.now()) return recall.end()
+    if (recall.dueAt <= this.#deps.now()) return recall.end()
     this.#open.add(recall)
     recall.whenEnded(() => this.#open.delete(recall))
     this.#arm(recall.dueAt)
@@ -79,12 +79,12 @@ export class RecallTimer {
     this.#timer?.cancel()
     this.#firesAt = at
     // Whole milliseconds, as Node's timers have them. A timer that still comes early is armed again.
-    this.#timer = this.#parts.timers.after(Math.max(1, Math.ceil(at - this.#parts.now())), this.#fire)
+    this.#timer = this.#deps.timers.after(Math.max(1, Math.ceil(at - this.#deps.now())), this.#fire)
   }
 
   readonly #fire = (): void => {
     this.#firesAt = Infinity
-    const now = this.#parts.now()
+    const now = this.#deps.now()
     let next = Infinity
     for (const recall of this.#open)
       if (recall.dueAt <= now) recall.end()

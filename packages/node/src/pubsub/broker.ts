@@ -27,7 +27,7 @@ const START_TICKS = 1_000 / limits.heartbeatMs
 /** Subscribers that get a message between two looks at the clock. */
 const RECEIVERS_PER_STEP = 64
 
-export interface BrokerParts extends PostOfficeParts, Pick<NodeContext, 'now' | 'clock'> {
+export interface BrokerDeps extends PostOfficeParts, Pick<NodeContext, 'now' | 'clock'> {
   readonly pairs: PostOfficeParts['pairs'] & { levelOf(peer: DirId): number | null }
   readonly overloads: OverloadCounts
 }
@@ -62,7 +62,7 @@ export class Broker implements PostTargets {
   }
   /** The clients that have subscriptions. */
   readonly subscribers: Set<{ checkRights(): void }> = new Set()
-  readonly #parts: BrokerParts
+  readonly #deps: BrokerDeps
   /** The work of clients that waits for the links of a node that has just started; null afterwards. */
   #early: [job: Job, bytes: number][] | null = []
   #earlyBytes = 0
@@ -72,11 +72,11 @@ export class Broker implements PostTargets {
   #isClosed = false
 
   /** `events`: the keyspace events of this node's own setting. */
-  constructor(parts: BrokerParts, events: number) {
-    this.#parts = parts
-    this.jobs = new Jobs(parts)
+  constructor(deps: BrokerDeps, events: number) {
+    this.#deps = deps
+    this.jobs = new Jobs(deps)
     this.setting = new EventSetting(events)
-    this.office = new PostOffice(parts, this)
+    this.office = new PostOffice(deps, this)
     if (events !== 0) this.office.open()
   }
 
@@ -123,7 +123,7 @@ export class Broker implements PostTargets {
 
   /** Counts a refusal at a limit of pub/sub, and returns its error. */
   overloaded(cause: string): QuorateError {
-    this.#parts.overloads.add('pubsub_limit')
+    this.#deps.overloads.add('pubsub_limit')
     return overloadError('pubsub_limit', cause)
   }
 
@@ -188,7 +188,7 @@ export class Broker implements PostTargets {
   }
 
   async setEvents(events: number): Promise<void> {
-    const { clock } = this.#parts
+    const { clock } = this.#deps
     if (events !== 0 && this.#hasPeerBelow(levels.messages)) {
       const reason = 'a node runs a release that does not support keyspace notifications'
       throw new QuorateError('MIXED_VERSIONS', 'not-done', reason)
@@ -235,21 +235,19 @@ export class Broker implements PostTargets {
     const wanting = this.office.reached.filter((peer) => !peer.isCurrent || peer.subscribersOf(topics) > 0)
     // An older peer may have connected since the message was admitted. It would end the link.
     const peers = isLarge(message)
-      ? wanting.filter(
-          ({ dirId, boot }) => this.#parts.pairs.linkedBoot(dirId, levels.largeMessages) === boot,
-        )
+      ? wanting.filter(({ dirId, boot }) => this.#deps.pairs.linkedBoot(dirId, levels.largeMessages) === boot)
       : wanting
     for (const peer of peers) this.office.put(peer, { type: 'message', message })
     return peers
   }
 
   #hasPeerBelow(level: number): boolean {
-    return this.office.members.some((peer) => (this.#parts.pairs.levelOf(peer) ?? level) < level)
+    return this.office.members.some((peer) => (this.#deps.pairs.levelOf(peer) ?? level) < level)
   }
 
   #endStart(): void {
     if (this.#early === null) return
-    const { map, pairs } = this.#parts
+    const { map, pairs } = this.#deps
     const isLinked = (peer: DirId): boolean => pairs.linkedBoot(peer, 0) !== null
     if (this.#ticks < START_TICKS && (map.map === null || !this.office.members.every(isLinked))) return
     for (const [job, bytes] of this.#early) this.jobs.add(job, bytes)

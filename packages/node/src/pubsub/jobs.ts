@@ -8,13 +8,13 @@ const SLICE_MS = 4
 export type Job<Result = void> = Generator<void, Result, void>
 
 export class Jobs {
-  readonly #parts: Pick<NodeContext, 'turn' | 'now'>
+  readonly #deps: Pick<NodeContext, 'turn' | 'now'>
   /** The jobs, oldest first, with the bytes that each keeps in memory. */
   readonly #queue = new Map<Job, number>()
   #bytes = 0
 
-  constructor(parts: Pick<NodeContext, 'turn' | 'now'>) {
-    this.#parts = parts
+  constructor(deps: Pick<NodeContext, 'turn' | 'now'>) {
+    this.#deps = deps
   }
 
   get bytes(): number {
@@ -24,11 +24,11 @@ export class Jobs {
   add(job: Job, bytes: number): void {
     this.#queue.set(job, bytes)
     this.#bytes += bytes
-    this.#parts.turn.at('clients', this.#run)
+    this.#deps.turn.at('clients', this.#run)
   }
 
   readonly #run = (): void => {
-    const { now, turn } = this.#parts
+    const { now, turn } = this.#deps
     const endsAt = now() + SLICE_MS
     for (const [job, bytes] of this.#queue) {
       do if (now() >= endsAt) return turn.at('clients', this.#run)

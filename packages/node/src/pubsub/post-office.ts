@@ -43,14 +43,14 @@ export const topicPost = ({ kind, name, receivers }: Topic): Post => ({
 })
 
 export class PostOffice {
-  readonly #parts: PostOfficeParts
+  readonly #deps: PostOfficeParts
   readonly #targets: PostTargets
   readonly #peers = new Map<DirId, PostPeer>()
   #lastStream = 0
   #phase: 'unused' | 'open' | 'closed' = 'unused'
 
-  constructor(parts: PostOfficeParts, targets: PostTargets) {
-    this.#parts = parts
+  constructor(deps: PostOfficeParts, targets: PostTargets) {
+    this.#deps = deps
     this.#targets = targets
   }
 
@@ -72,7 +72,7 @@ export class PostOffice {
 
   /** The other members of the cluster. */
   get members(): DirId[] {
-    const { map, self } = this.#parts
+    const { map, self } = this.#deps
     return (map.map?.nodes ?? []).map(({ dirId }) => dirId).filter((dirId) => dirId !== self)
   }
 
@@ -90,7 +90,7 @@ export class PostOffice {
 
   put(peer: PostPeer, post: Post): void {
     peer.out?.put(post)
-    this.#parts.turn.at('peers', this.#flush)
+    this.#deps.turn.at('peers', this.#flush)
   }
 
   broadcast(post: Post): void {
@@ -117,7 +117,7 @@ export class PostOffice {
 
   tick(): void {
     for (const peer of this.peers) {
-      if (peer.out?.tick() === true) this.#parts.turn.at('peers', this.#flush)
+      if (peer.out?.tick() === true) this.#deps.turn.at('peers', this.#flush)
       if (peer.out?.isSilent === true) this.#endStream(peer)
     }
     this.followLinks()
@@ -129,7 +129,7 @@ export class PostOffice {
     const members = new Set(this.members)
     for (const peer of this.peers) if (!members.has(peer.dirId)) this.#forget(peer)
     for (const dirId of members) {
-      const boot = this.#parts.pairs.linkedBoot(dirId, levels.messages)
+      const boot = this.#deps.pairs.linkedBoot(dirId, levels.messages)
       const peer = boot === null ? this.#peers.get(dirId) : this.#peerOf(dirId, boot)
       if (peer === undefined) continue
       if (boot === null) this.#endStream(peer)
@@ -147,7 +147,7 @@ export class PostOffice {
       const bytes = frame.posts.reduce((sum, post) => sum + postBytes(post), 0)
       return this.#targets.jobs.add(this.#carryOut(peer, frame), bytes)
     } else if (frame.stream === peer.in.stream) peer.isOwed = true
-    this.#parts.turn.at('peers', this.#flush)
+    this.#deps.turn.at('peers', this.#flush)
   }
 
   *#carryOut(peer: PostPeer, { stream, sequence, posts }: Extract<PostFrame, { type: 'posts' }>): Job {
@@ -169,7 +169,7 @@ export class PostOffice {
     if (stream !== peer.in.stream) return
     peer.in.done = sequence
     peer.isOwed = true
-    this.#parts.turn.at('peers', this.#flush)
+    this.#deps.turn.at('peers', this.#flush)
   }
 
   #peerOf(dirId: DirId, boot: number): PostPeer {
@@ -206,7 +206,7 @@ export class PostOffice {
   }
 
   readonly #flush = (): void => {
-    const { pairs } = this.#parts
+    const { pairs } = this.#deps
     for (const peer of this.peers) {
       const { dirId, boot, out, isOwed } = peer
       // The frames are only for this process of the peer: a new process numbers its streams anew, and an older release would end the link.

@@ -2,7 +2,7 @@
 import { zeroShardCounts } from '@quorate/state-machine'
 import { RequestCounts } from './request-counts.ts'
 import { memoryStatus } from './memory-status.ts'
-import type { NodeParts } from '../life/node-parts.ts'
+import type { NodeDeps } from '../life/node-deps.ts'
 import type { Hosted } from '../hosting/host-replica.ts'
 import type { LockFigures, NodeMeasures, ShardMeasures } from '../status.ts'
 
@@ -12,19 +12,19 @@ export interface ClientCounts {
 }
 
 export function nodeMeasures(
-  parts: NodeParts,
+  deps: NodeDeps,
   clients: ClientCounts | null,
 ): Omit<NodeMeasures, 'certificates'> {
-  const { storage } = parts
+  const { storage } = deps
   const { batches, syncs, bytesWritten, segments, busySince } = storage.log.stats
   const { dirId } = storage.identity
-  const now = parts.now()
-  const hosted = [...parts.replicas.all()].map((one) =>
-    shardMeasures(one, parts.checkpointer.durableIndex(one.replica.group)),
+  const now = deps.now()
+  const hosted = [...deps.replicas.all()].map((one) =>
+    shardMeasures(one, deps.checkpointer.durableIndex(one.replica.group)),
   )
-  const condemned = parts.replicas.condemned().map(({ group }) => ({ ...nothing, group }))
+  const condemned = deps.replicas.condemned().map(({ group }) => ({ ...nothing, group }))
   return {
-    mapEpoch: parts.map.epoch,
+    mapEpoch: deps.map.epoch,
     lowOnSpace: storage.lowOnSpace,
     log: {
       batches,
@@ -40,21 +40,21 @@ export function nodeMeasures(
       operations: clients?.counts.operations ?? { read: 0, write: 0 },
       durations: clients?.counts.durations ?? noDurations,
     },
-    overloads: parts.overloads.byReason,
-    near: parts.nearClients.measures,
-    shares: parts.shares.measures,
-    locks: lockFigures(parts),
-    pubsub: parts.broker.measures,
-    watches: { ...parts.watches.counts },
-    overlayBytes: parts.memory.bytes,
-    memory: memoryStatus(parts),
-    clockAheadMs: parts.heard.clockAheadMs(),
-    copiesMissing: copiesMissing(parts),
-    movesPaused: parts.plan.record.plan.paused,
-    peers: (parts.map.map?.nodes ?? [])
+    overloads: deps.overloads.byReason,
+    near: deps.nearClients.measures,
+    shares: deps.shares.measures,
+    locks: lockFigures(deps),
+    pubsub: deps.broker.measures,
+    watches: { ...deps.watches.counts },
+    overlayBytes: deps.memory.bytes,
+    memory: memoryStatus(deps),
+    clockAheadMs: deps.heard.clockAheadMs(),
+    copiesMissing: copiesMissing(deps),
+    movesPaused: deps.plan.record.plan.paused,
+    peers: (deps.map.map?.nodes ?? [])
       .filter((node) => node.dirId !== dirId)
       .map((node) => {
-        const heardAt = parts.heard.heardAt(node.dirId)
+        const heardAt = deps.heard.heardAt(node.dirId)
         return { name: node.name, heardMsAgo: heardAt === null ? null : now - heardAt }
       }),
     shards: [...hosted, ...condemned].toSorted((one, other) => one.group - other.group),
@@ -62,7 +62,7 @@ export function nodeMeasures(
 }
 
 /** Counts the copies that do not answer, and one where there could be more. A cluster without room for another copy misses none. */
-function copiesMissing({ map, copies }: NodeParts): NodeMeasures['copiesMissing'] {
+function copiesMissing({ map, copies }: NodeDeps): NodeMeasures['copiesMissing'] {
   const missing = new Map(copies.missing().map((one) => [one.group, one]))
   return (map.map?.groups ?? []).map(({ group }) => {
     const { absent = [], prospect = 'nobody' } = missing.get(group) ?? {}
@@ -117,7 +117,7 @@ const nothing: ShardMeasures = {
   snapshotsInstalled: 0,
 }
 
-function lockFigures({ replicas }: NodeParts): LockFigures {
+function lockFigures({ replicas }: NodeDeps): LockFigures {
   const all = [...replicas.all()].flatMap(({ shard }) => shard?.locks.figures ?? [])
   const sum = (name: keyof LockFigures): number => all.reduce((total, figures) => total + figures[name], 0)
   return {

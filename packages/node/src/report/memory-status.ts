@@ -1,8 +1,8 @@
 // Tells what a node takes of its memory.
-import type { NodeParts } from '../life/node-parts.ts'
+import type { NodeDeps } from '../life/node-deps.ts'
 import type { MemoryStatus } from '../status.ts'
 
-export function memoryStatus({ processMemory, memory, replicas }: NodeParts): MemoryStatus {
+export function memoryStatus({ processMemory, memory, replicas }: NodeDeps): MemoryStatus {
   const shards = [...replicas.all()].flatMap(({ shard }) => shard ?? [])
   return {
     limitBytes: processMemory?.containerBytes ?? null,

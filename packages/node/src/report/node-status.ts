@@ -5,7 +5,7 @@ import { zeroShardCounts } from '@quorate/state-machine'
 import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate/storage'
 import type { MapHolder } from '../members/map-holder.ts'
 import type { Hosted } from '../hosting/host-replica.ts'
-import type { NodeParts } from '../life/node-parts.ts'
+import type { NodeDeps } from '../life/node-deps.ts'
 import type { ClientCounts } from './measures.ts'
 import { memoryStatus } from './memory-status.ts'
 import { RequestCounts } from './request-counts.ts'
@@ -115,14 +115,14 @@ function logStatus(
   return { batches, syncs, bytesWritten, meanWriteMs }
 }
 
-export function nodeStatus(parts: NodeParts, facts: NodeFacts): NodeStatus {
-  const { storage } = parts
+export function nodeStatus(deps: NodeDeps, facts: NodeFacts): NodeStatus {
+  const { storage } = deps
   const { dirId, boot, clusterId } = storage.identity
-  const now = parts.now()
-  const shards = [...parts.replicas.all()].map((hosted) =>
-    shardStatus(hosted, parts.map, parts.checkpointer.durableIndex(hosted.replica.group)),
+  const now = deps.now()
+  const shards = [...deps.replicas.all()].map((hosted) =>
+    shardStatus(hosted, deps.map, deps.checkpointer.durableIndex(hosted.replica.group)),
   )
-  const slotMoves = parts.slotMoves.moves.map(({ id, from, to, slots, back }) => {
+  const slotMoves = deps.slotMoves.moves.map(({ id, from, to, slots, back }) => {
     return { move: id, from, to, left: slots.length, back }
   })
   return {
@@ -133,34 +133,34 @@ export function nodeStatus(parts: NodeParts, facts: NodeFacts): NodeStatus {
     boot,
     clusterId,
     pid: process.pid,
-    ...(parts.machineBoot !== null && { machineBoot: parts.machineBoot }),
+    ...(deps.machineBoot !== null && { machineBoot: deps.machineBoot }),
     clientAddress: facts.clientAddress,
     peerAddress: facts.peerAddress,
-    httpAddress: parts.options.httpAddress?.() ?? null,
+    httpAddress: deps.options.httpAddress?.() ?? null,
     state: facts.state,
-    mapEpoch: parts.map.epoch,
+    mapEpoch: deps.map.epoch,
     lowOnSpace: storage.lowOnSpace,
-    log: logStatus(storage.log.stats, parts.fitness.meanWriteMs),
-    memory: memoryStatus(parts),
-    ...(parts.effort !== undefined && { busyMs: Math.round(parts.effort.busyMs()) }),
-    clockAheadMs: parts.heard.clockAheadMs(),
+    log: logStatus(storage.log.stats, deps.fitness.meanWriteMs),
+    memory: memoryStatus(deps),
+    ...(deps.effort !== undefined && { busyMs: Math.round(deps.effort.busyMs()) }),
+    clockAheadMs: deps.heard.clockAheadMs(),
     ...(facts.certificates.length > 0 && { certificates: facts.certificates }),
     clients: clientsStatus(facts.clients),
-    near: parts.nearClients.status,
-    heldClients: parts.shares.held,
-    nodes: (parts.map.map?.nodes ?? []).map((node) => {
-      const heardAt = parts.heard.heardAt(node.dirId)
+    near: deps.nearClients.status,
+    heldClients: deps.shares.held,
+    nodes: (deps.map.map?.nodes ?? []).map((node) => {
+      const heardAt = deps.heard.heardAt(node.dirId)
       return { ...node, heardMsAgo: heardAt === null ? null : Math.round(now - heardAt) }
     }),
-    shards: [...shards, ...parts.replicas.condemned().map(condemnedStatus)].toSorted(
+    shards: [...shards, ...deps.replicas.condemned().map(condemnedStatus)].toSorted(
       (left, right) => left.group - right.group,
     ),
-    changes: [...parts.map.changes].map(([group, { id, target, cancelled }]) => ({
+    changes: [...deps.map.changes].map(([group, { id, target, cancelled }]) => ({
       group,
       id,
-      target: target.map((one) => parts.map.node(parts.map.nodeOf(group, one) ?? '')?.name ?? `?${one}`),
+      target: target.map((one) => deps.map.node(deps.map.nodeOf(group, one) ?? '')?.name ?? `?${one}`),
       cancelled,
-      step: parts.driver.stepOf(group),
+      step: deps.driver.stepOf(group),
     })),
     ...(slotMoves.length > 0 && { slotMoves }),
   }

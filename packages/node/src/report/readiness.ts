@@ -9,7 +9,7 @@ import {
   type ReplicaStanding,
   type ShardMap,
 } from '@quorate/protocol'
-import type { NodeParts } from '../life/node-parts.ts'
+import type { NodeDeps } from '../life/node-deps.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReadinessCheck } from '../status.ts'
 import { copiesCheck } from './copies-check.ts'
@@ -37,24 +37,24 @@ export type HostedReplica = Pick<Replica, 'group' | 'condition' | 'reason'> & {
   readonly raft: Pick<Replica['raft'], 'role' | 'leader' | 'servesReads'>
 }
 
-export function factsOf(parts: NodeParts): ReadinessFacts {
-  const { dirId, clusterId } = parts.identity()
+export function factsOf(deps: NodeDeps): ReadinessFacts {
+  const { dirId, clusterId } = deps.identity()
   return {
-    lowOnSpace: parts.memory.admission === 'diskFull',
-    mayLead: parts.fitness.mayLead,
+    lowOnSpace: deps.memory.admission === 'diskFull',
+    mayLead: deps.fitness.mayLead,
     clusterId,
     dirId,
-    map: parts.map.map,
-    isHeard: (node) => parts.heard.isHeard(node),
-    replicaOf: (group) => parts.replicas.get(group)?.replica,
+    map: deps.map.map,
+    isHeard: (node) => deps.heard.isHeard(node),
+    replicaOf: (group) => deps.replicas.get(group)?.replica,
     hasCaughtUp: (group) => {
-      const replica = parts.replicas.get(group)?.replica
-      return replica !== undefined && parts.quiet.hasCaughtUp(replica, replica.state.appliedIndex)
+      const replica = deps.replicas.get(group)?.replica
+      return replica !== undefined && deps.quiet.hasCaughtUp(replica, replica.state.appliedIndex)
     },
-    condemned: parts.replicas.condemned(),
-    isFilling: parts.copies.isFilling,
-    isArriving: (group) => parts.copies.isArriving(group),
-    missing: () => parts.copies.missing(),
+    condemned: deps.replicas.condemned(),
+    isFilling: deps.copies.isFilling,
+    isArriving: (group) => deps.copies.isArriving(group),
+    missing: () => deps.copies.missing(),
   }
 }
 

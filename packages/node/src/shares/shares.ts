@@ -22,13 +22,13 @@ export class Shares {
   readonly #backlog: Backlog = { queues: new Set(), requests: 0, bytes: 0 }
   #periodEndsAt = -Infinity
 
-  constructor(parts: SharesParts) {
-    const held = new HeldClients(parts)
+  constructor(deps: SharesParts) {
+    const held = new HeldClients(deps)
     const portFor = (protocol: Port['protocol']): Port => {
       const scheduler = new Scheduler()
       const serve = (): void => scheduler.serve()
-      const serveSoon = (): void => parts.turn.at('admit', serve)
-      return { protocol, scheduler, held, waiting: new Set(), now: parts.now, serveSoon, isStopped: false }
+      const serveSoon = (): void => deps.turn.at('admit', serve)
+      return { protocol, scheduler, held, waiting: new Set(), now: deps.now, serveSoon, isStopped: false }
     }
     this.#held = held
     this.#native = portFor('quorate')

@@ -22,7 +22,7 @@ const REPLAY_STEPS = 20_000
 /** A replay counts one more step each time it has sent this many bytes. */
 const STEP_BYTES = 256
 
-export interface FeedParts {
+export interface FeedDeps {
   readonly replica: Pick<Replica<ShardState>, 'group' | 'state' | 'leaderTime'>
   readonly gate: Pick<Gate, 'passAll'>
   readonly window: Window
@@ -37,7 +37,7 @@ interface Joiner {
 }
 
 export class Feed {
-  readonly parts: FeedParts
+  readonly deps: FeedDeps
   readonly #topics = new Topics()
   /** All watchers that have not ended: those in `#topics`, in `#joining` and at the gate. */
   readonly #watchers = new Set<Watcher>()
@@ -46,9 +46,9 @@ export class Feed {
   #told: WatchProgress
   #isAtGate = false
 
-  constructor(parts: FeedParts) {
-    this.parts = parts
-    this.#told = parts.window.head
+  constructor(deps: FeedDeps) {
+    this.deps = deps
+    this.#told = deps.window.head
   }
 
   get isEmpty(): boolean {
@@ -75,7 +75,7 @@ export class Feed {
   end(why: WatchEnd): void {
     // The next leader may have got its state a moment ago, later than the last progress that a quiet stream has heard of.
     if (why !== 'gap') {
-      const batch = { bytes: encodeWatchBatch(this.#told, this.parts.replica.state.clock, []), changes: 0 }
+      const batch = { bytes: encodeWatchBatch(this.#told, this.deps.replica.state.clock, []), changes: 0 }
       for (const { watchers } of this.#topics.all()) for (const watcher of watchers) watcher.tell(batch)
     }
     for (const watcher of this.#watchers) watcher.end(why)
@@ -83,19 +83,19 @@ export class Feed {
 
   /** Tells what is new at the end of the turn, or after the node's pause. */
   wake(): void {
-    const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.parts.window.head, this.#told))
-    if (isDue) this.parts.watches.pace.soon(this.#advance)
+    const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.deps.window.head, this.#told))
+    if (isDue) this.deps.watches.pace.soon(this.#advance)
   }
 
   /** Only one stretch of the window is at the gate at a time, so that no change overtakes another (rule 28). */
   readonly #advance = (): void => {
     if (this.#isAtGate || this.isEmpty) return
-    const { head } = this.parts.window
+    const { head } = this.deps.window
     const joiners = this.#takeJoiners(head)
     this.#isAtGate = true
-    this.parts.gate.passAll(() => {
+    this.deps.gate.passAll(() => {
       this.#isAtGate = false
-      this.parts.watches.pace.wave(() => this.#tellUpTo(head))
+      this.deps.watches.pace.wave(() => this.#tellUpTo(head))
       this.#begin(joiners, head)
       this.wake()
     })
@@ -107,7 +107,7 @@ export class Feed {
       const slot = slotOfFilter(watcher.filter)
       const from = this.#startOf(watcher, slot, head)
       if (slot !== null || watcher.origin.type !== 'now') return { watcher, from, served: null }
-      served ??= servedSlots(this.parts.replica.state)
+      served ??= servedSlots(this.deps.replica.state)
       return { watcher, from, served }
     })
     this.#joining.clear()
@@ -115,7 +115,7 @@ export class Feed {
   }
 
   #startOf({ origin }: Watcher, slot: number | null, head: WatchProgress): Joiner['from'] {
-    const { window, replica } = this.parts
+    const { window, replica } = this.deps
     switch (origin.type) {
       case 'now':
         return slot === null || replica.state.slotOwner(slot).state === 'owned' ? head : 'MOVED'
@@ -134,7 +134,7 @@ export class Feed {
   }
 
   #tellUpTo(head: WatchProgress): void {
-    const { window } = this.parts
+    const { window } = this.deps
     const from = this.#told
     this.#told = head
     if (this.#topics.isEmpty) return
@@ -149,7 +149,7 @@ export class Feed {
     for (const { watcher, from, served } of joiners) {
       if (watcher.hasEnded) continue
       if (typeof from === 'string') watcher.end(from)
-      else if (!this.parts.window.hasAllAfter(from)) watcher.end('gap')
+      else if (!this.deps.window.hasAllAfter(from)) watcher.end('gap')
       else if (steps >= REPLAY_STEPS) this.#joining.add(watcher)
       else {
         watcher.begun(head, served)
@@ -165,7 +165,7 @@ export class Feed {
     let [looked, bytes] = [0, 0]
     let last: KeptRecord | undefined
     let upTo = head
-    for (const kept of this.parts.window.between(from, head)) {
+    for (const kept of this.deps.window.between(from, head)) {
       if (
         last !== undefined &&
         (looked >= REPLAY_STEPS || bytes >= watcher.credit) &&
@@ -187,7 +187,7 @@ export class Feed {
   }
 
   #send(watchers: Iterable<Watcher>, records: readonly KeptRecord[], upTo: WatchProgress): void {
-    const batches = batchesOf(records, upTo, this.parts.replica.leaderTime(), this.#encode)
+    const batches = batchesOf(records, upTo, this.deps.replica.leaderTime(), this.#encode)
     for (const watcher of watchers)
       if (batches === null) watcher.end('gap')
       else for (const batch of batches) watcher.tell(batch)
@@ -196,9 +196,9 @@ export class Feed {
   readonly #encode = (kept: KeptRecord): Uint8Array => {
     if (kept.type === 'change') return kept.encoded()
     const { record, isUndone } = kept
-    const move = this.parts.watches.moveOf(record.move)
+    const move = this.deps.watches.moveOf(record.move)
     const other = (record.type === 'arrived' ? move?.from : move?.to) ?? 0
-    return encodeWatchRecord({ ...record, other: isUndone ? this.parts.replica.group : other })
+    return encodeWatchRecord({ ...record, other: isUndone ? this.deps.replica.group : other })
   }
 }
 

@@ -13,14 +13,14 @@ const PAUSE_MS_MAX = 1_000
 /** Shorter pauses only add up, so that a few watchers never wait for a timer. */
 const PAUSE_MS_MIN = 2
 
-export interface PaceParts extends Pick<NodeContext, 'now'> {
+export interface WatchThrottleDeps extends Pick<NodeContext, 'now'> {
   readonly timers: Pick<Timers, 'after'>
   readonly effort: Pick<Effort, 'busyMs'> | undefined
   readonly turn: Pick<NodeContext['turn'], 'at'>
 }
 
 export class Pace {
-  readonly #parts: PaceParts
+  readonly #deps: WatchThrottleDeps
   /** Invariant: the timer runs exactly while this set is not empty. */
   readonly #waiting = new Set<() => void>()
   #timer: Timer | null = null
@@ -30,8 +30,8 @@ export class Pace {
   #sample = { at: -Infinity, busyMs: 0, wavesMs: 0 }
   #factor = PAUSE_FACTOR_IDLE
 
-  constructor(parts: PaceParts) {
-    this.#parts = parts
+  constructor(deps: WatchThrottleDeps) {
+    this.#deps = deps
   }
 
   /** Runs `work` at the end of this turn, or of the turn in which the pause ends. */
@@ -42,7 +42,7 @@ export class Pace {
 
   /** Runs a wave now, and lengthens the pause for the time that it takes. */
   wave(send: () => void): void {
-    const { now } = this.#parts
+    const { now } = this.#deps
     const beganAt = now()
     const owedMs = this.#pauseLeft(beganAt) / this.#factor
     send()
@@ -60,7 +60,7 @@ export class Pace {
 
   /** Looks again after each sample, so that a short burst of work does not cause a long pause. */
   readonly #look = (): void => {
-    const { now, timers, turn } = this.#parts
+    const { now, timers, turn } = this.#deps
     const leftMs = this.#pauseLeft(now())
     if (leftMs >= PAUSE_MS_MIN) {
       this.#timer = timers.after(Math.ceil(Math.min(leftMs, SAMPLE_MS)), this.#look)
@@ -81,7 +81,7 @@ export class Pace {
     const { at, busyMs: before, wavesMs } = this.#sample
     const betweenWavesMs = now - at - wavesMs
     if (betweenWavesMs < SAMPLE_MS) return
-    const busyMs = this.#parts.effort?.busyMs() ?? 0
+    const busyMs = this.#deps.effort?.busyMs() ?? 0
     const isBusy = busyMs - before - wavesMs > BUSY_SHARE * betweenWavesMs
     this.#factor = isBusy ? PAUSE_FACTOR_BUSY : PAUSE_FACTOR_IDLE
     this.#sample = { at: now, busyMs, wavesMs: 0 }

@@ -9,7 +9,7 @@ import type { WatchEnd, Watcher } from './watcher.ts'
 import { WINDOW_MS, WINDOWS_BYTES, type Watches } from './watches.ts'
 import { Window } from './window.ts'
 
-export interface ShardWatchParts {
+export interface ShardWatchDeps {
   readonly host: Pick<ReplicaHost, 'turn' | 'now'>
   readonly replica: Replica<ShardState>
   readonly gates: Pick<Gates, 'current'>
@@ -20,7 +20,7 @@ export interface ShardWatchParts {
 const breaking: ReadonlySet<SlotChange['step']> = new Set(['found', 'fence', 'own'])
 
 export class ShardWatch {
-  readonly #parts: ShardWatchParts
+  readonly #deps: ShardWatchDeps
   #window: Window | null = null
   /** The part of the node's sum that is this window's. */
   #countedBytes = 0
@@ -31,13 +31,13 @@ export class ShardWatch {
   #wantedAt: number
   #isProposing = false
 
-  constructor(parts: ShardWatchParts) {
-    this.#parts = parts
-    this.#wantedAt = parts.host.now()
+  constructor(deps: ShardWatchDeps) {
+    this.#deps = deps
+    this.#wantedAt = deps.host.now()
   }
 
   get wantsChanges(): boolean {
-    return this.#window !== null || this.#parts.replica.state.isWatched
+    return this.#window !== null || this.#deps.replica.state.isWatched
   }
 
   /** The position up to which all streams that have begun here were told; null if there are none. */
@@ -47,7 +47,7 @@ export class ShardWatch {
 
   /** Called after each log entry, and after the gate has seen it. */
   applied(): void {
-    const { host, replica, watches } = this.#parts
+    const { host, replica, watches } = this.#deps
     const { state } = replica
     const step = state.slotChange?.step
     const isArriving = (step === 'expect' || step === 'accept') && watches.mayBeUsed
@@ -64,7 +64,7 @@ export class ShardWatch {
 
   /** Takes a watcher after a linearizable read, so that the head of the window is not behind anything that the client knows. */
   join(watcher: Watcher): void {
-    const { host, replica, gates, watches } = this.#parts
+    const { host, replica, gates, watches } = this.#deps
     const { state } = replica
     const gate = gates.current
     const window = this.#window
@@ -82,12 +82,12 @@ export class ShardWatch {
   }
 
   roleChanged(): void {
-    if (this.#feed?.parts.gate !== this.#parts.gates.current) this.#endFeed('NOT_LEADER')
+    if (this.#feed?.deps.gate !== this.#deps.gates.current) this.#endFeed('NOT_LEADER')
   }
 
   /** Called every second while there is a window. */
   tick(now: number): void {
-    const { replica } = this.#parts
+    const { replica } = this.#deps
     if (!replica.isLeader || this.#feed?.isEmpty === false) this.#wantedAt = now
     this.#trim(now)
     if (replica.state.isWatched) {
@@ -101,7 +101,7 @@ export class ShardWatch {
   }
 
   #trim(now: number): void {
-    const { watches } = this.#parts
+    const { watches } = this.#deps
     const window = this.#window
     if (window === null) return
     const { told } = this
@@ -116,7 +116,7 @@ export class ShardWatch {
   }
 
   #count(bytes: number): void {
-    this.#parts.watches.counts.windowBytes += bytes - this.#countedBytes
+    this.#deps.watches.counts.windowBytes += bytes - this.#countedBytes
     this.#countedBytes = bytes
   }
 
@@ -124,7 +124,7 @@ export class ShardWatch {
     this.#endFeed('gap')
     this.#window = window
     this.#count(0)
-    this.#parts.watches.keeps(this, window !== null)
+    this.#deps.watches.keeps(this, window !== null)
   }
 
   #endFeed(why: WatchEnd): void {
@@ -135,7 +135,7 @@ export class ShardWatch {
   #propose(isWatched: boolean): void {
     if (this.#isProposing) return
     this.#isProposing = true
-    const { host, replica } = this.#parts
+    const { host, replica } = this.#deps
     const done = (): void => void (this.#isProposing = false)
     replica.proposals.enqueue({
       bytes: encodeSection({ kind: 'watched', group: replica.group, isWatched }),

@@ -2,7 +2,7 @@
 import { type GroupId, levels, limits, type SlotMove } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { WatchMeasures } from '../status.ts'
-import { Pace, type PaceParts } from './pace.ts'
+import { Pace, type WatchThrottleDeps } from './pace.ts'
 
 /** Five minutes: a window keeps a change for so long, and outlives the last watcher by as much, so that a program can restart. */
 export const WINDOW_MS = 300_000
@@ -11,7 +11,7 @@ export const WINDOWS_BYTES = 67_108_864
 /** Moves whose shards are remembered. */
 const MOVES_MAX = 4_096
 
-export interface WatchesParts extends PaceParts {
+export interface WatchesDeps extends WatchThrottleDeps {
   readonly plan: { readonly record: { readonly plan: { readonly level: number } } }
 }
 
@@ -27,7 +27,7 @@ export class Watches {
     windowBytes: 0,
   }
   readonly pace: Pace
-  readonly #parts: WatchesParts
+  readonly #deps: WatchesDeps
   /** The replicas that have a window, and the connections that have streams. */
   readonly #keepers = new Set<Ticked>()
   readonly #connections = new Set<Ticked>()
@@ -36,14 +36,14 @@ export class Watches {
   /** Null while both sets are empty. */
   #timer: Timer | null = null
 
-  constructor(parts: WatchesParts) {
-    this.#parts = parts
-    this.pace = new Pace(parts)
+  constructor(deps: WatchesDeps) {
+    this.#deps = deps
+    this.pace = new Pace(deps)
   }
 
   /** False in a cluster in which nobody can have watched yet. */
   get mayBeUsed(): boolean {
-    return this.#parts.plan.record.plan.level >= levels.watches
+    return this.#deps.plan.record.plan.level >= levels.watches
   }
 
   /** Returns the bytes that a window may have which has `ownBytes` now: all that the others leave, and at least its even share. */
@@ -80,7 +80,7 @@ export class Watches {
 
   #arm(): void {
     if (this.#keepers.size + this.#connections.size > 0) {
-      this.#timer ??= this.#parts.timers.after(limits.watchProgressMs, this.#tick)
+      this.#timer ??= this.#deps.timers.after(limits.watchProgressMs, this.#tick)
       return
     }
     this.pace.stop()
@@ -90,7 +90,7 @@ export class Watches {
 
   readonly #tick = (): void => {
     this.#timer = null
-    const now = this.#parts.now()
+    const now = this.#deps.now()
     for (const ticked of [...this.#keepers, ...this.#connections]) ticked.tick(now)
     this.#arm()
   }

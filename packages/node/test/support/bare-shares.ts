@@ -2,5 +2,5 @@
 import { Shares, type SharesParts } from '../../src/shares/shares.ts'
 
 /** The defaults are for tests with one client, which never waits. */
-export const bareShares = (parts: Partial<SharesParts> = {}): Shares =>
-  new Shares({ now: () => 0, turn: { at: () => {} }, event: () => {}, ...parts })
+export const bareShares = (deps: Partial<SharesParts> = {}): Shares =>
+  new Shares({ now: () => 0, turn: { at: () => {} }, event: () => {}, ...deps })

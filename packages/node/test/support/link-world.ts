@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import { type Connection, createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
-import { type PeerCaller, type AcceptorParts, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
+import { type PeerCaller, type AcceptorDeps, PeerAcceptor } from '../../src/links/peer-acceptor.ts'
 import { PeerLink } from '../../src/links/peer-link.ts'
 import { Turn } from '../../src/turn.ts'
 import { VirtualProcess } from './virtual-process.ts'
@@ -116,7 +116,7 @@ export class LinkWorld {
   }
 
   #accept(): PeerAcceptor {
-    const parts: AcceptorParts = {
+    const deps: AcceptorDeps = {
       timers: this.far.timers,
       now: () => this.far.clock.monotonicMs(),
       identity: () => ({ dirId: B, boot: 1, clusterId: null, mapEpoch: 0 }),
@@ -141,7 +141,7 @@ export class LinkWorld {
         throw error
       },
     }
-    return new PeerAcceptor(parts, {
+    return new PeerAcceptor(deps, {
       received: (_caller, frame) => this.received.push(frame),
       arrived: (caller) => this.arrived.push(caller),
       left: (caller) => this.left.push(caller),

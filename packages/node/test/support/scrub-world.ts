@@ -11,7 +11,7 @@ import {
 import { crc32 } from 'node:zlib'
 import { encodeMetaCommand, MetaState } from '@quorate/cluster'
 import type { NodeEvent } from '../../src/event.ts'
-import { type ScrubbedReplica, Scrubber, type ScrubberParts } from '../../src/checkpoint/scrubber.ts'
+import { type ScrubbedReplica, Scrubber, type ScrubberDeps } from '../../src/checkpoint/scrubber.ts'
 
 export const DIRECTORY = 'n1'
 export const KEYS = 120
@@ -48,8 +48,8 @@ export class FakeReplica implements ScrubbedReplica {
 
 interface ScrubberOptions {
   readonly scrubMs?: number
-  readonly store?: ScrubberParts['storage']['store']
-  readonly checkpointer?: ScrubberParts['checkpointer']
+  readonly store?: ScrubberDeps['storage']['store']
+  readonly checkpointer?: ScrubberDeps['checkpointer']
   readonly isFull?: () => boolean
   readonly storedBytes?: number
   /** Every random number. */

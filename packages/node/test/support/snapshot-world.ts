@@ -253,12 +253,12 @@ export class SnapshotWorld {
 
   #newReceiver(): SnapshotReceiver {
     const { follower } = this
-    const parts = {
+    const deps = {
       storage: { lowOnSpace: false, hasRoomBeside: () => true },
       checkpointer: { adopt: () => {} },
     }
     const restore = async (): Promise<ReplicatedState> => ({ clock: 0 }) as ReplicatedState
-    return new SnapshotReceiver(follower.host(new SnapshotTraffic()), follower.replica, parts, restore)
+    return new SnapshotReceiver(follower.host(new SnapshotTraffic()), follower.replica, deps, restore)
   }
 
   #carry(frame: SnapshotFrame): void {

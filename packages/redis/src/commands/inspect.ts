@@ -14,11 +14,11 @@ const EMBEDDED_BYTES_MAX = 44
 const aboutKey =
   (
     command: string,
-    parts: Readonly<Record<string, (text: Buffer, key: Buffer) => Reply>>,
+    subcommands: Readonly<Record<string, (text: Buffer, key: Buffer) => Reply>>,
   ): Commands[string]['run'] =>
   async ([part, key, ...rest], context: Context) => {
     const name = wordOf(part)
-    const tell = Object.hasOwn(parts, name) ? parts[name] : undefined
+    const tell = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
     if (tell === undefined || key === undefined)
       return missing(
         `ERR unknown subcommand or wrong number of arguments for '${String(part)}'. Try ${command} HELP.`,

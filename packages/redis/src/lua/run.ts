@@ -140,8 +140,8 @@ class Machine {
       case 'given':
         return this.#lists[expression.name]
       case 'list':
-        this.#budget.use((1 + expression.parts.length) * VALUE_BYTES)
-        return listOf(await this.#values(expression.parts))
+        this.#budget.use((1 + expression.items.length) * VALUE_BYTES)
+        return listOf(await this.#values(expression.items))
       case 'part': {
         const of = await this.#value(expression.of)
         return partOf(of, await this.#value(expression.at))

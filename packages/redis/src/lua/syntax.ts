@@ -6,7 +6,7 @@ export type Expression =
   | { readonly type: 'constant'; readonly value: string | number | boolean | null }
   | { readonly type: 'variable'; readonly slot: number }
   | { readonly type: 'given'; readonly name: 'KEYS' | 'ARGV' }
-  | { readonly type: 'list'; readonly parts: readonly Expression[] }
+  | { readonly type: 'list'; readonly items: readonly Expression[] }
   | { readonly type: 'part'; readonly of: Expression; readonly at: Expression }
   | { readonly type: 'call'; readonly name: Callable; readonly given: readonly Expression[] }
   | { readonly type: 'unary'; readonly sign: string; readonly of: Expression }
@@ -256,21 +256,21 @@ class Reader {
     this.#needs('(')
     const inner = this.#expression()
     this.#needs(')')
-    return this.#parts(inner)
+    return this.#indexSuffixes(inner)
   }
 
   #list(): Expression {
-    const parts: Expression[] = []
+    const items: Expression[] = []
     while (!this.#takes('}')) {
       // `{ name = value }` has no place in an answer.
       if (this.#next.type === 'name' && this.#tokens[this.#at + 1]?.text === '=') this.#refuse()
-      parts.push(this.#expression())
+      items.push(this.#expression())
       if (!this.#takes(',')) {
         this.#needs('}')
         break
       }
     }
-    return { type: 'list', parts }
+    return { type: 'list', items }
   }
 
   #isKnown(name: string): boolean {
@@ -280,8 +280,8 @@ class Reader {
   /** Reads what begins with a name: a variable hides what Redis gives under that name. */
   #prefixed(name: string): Expression {
     const slot = this.#variables.findLast((one) => one.name === name)?.slot
-    if (slot !== undefined) return this.#parts({ type: 'variable', slot })
-    if (name === 'KEYS' || name === 'ARGV') return this.#parts({ type: 'given', name })
+    if (slot !== undefined) return this.#indexSuffixes({ type: 'variable', slot })
+    if (name === 'KEYS' || name === 'ARGV') return this.#indexSuffixes({ type: 'given', name })
     if (name === 'tonumber' || name === 'tostring') return this.#call(name)
     if (name === 'redis' && this.#takes('.')) {
       const part = this.#name()
@@ -297,10 +297,10 @@ class Reader {
     // With a second argument `tonumber` reads other digits.
     if (!name.startsWith('redis.') && given.length !== 1) this.#refuse()
     this.#needs(')')
-    return this.#parts({ type: 'call', name, given })
+    return this.#indexSuffixes({ type: 'call', name, given })
   }
 
-  #parts(of: Expression): Expression {
+  #indexSuffixes(of: Expression): Expression {
     let whole = of
     while (this.#takes('[')) {
       whole = { type: 'part', of: whole, at: this.#expression() }

@@ -164,12 +164,12 @@ export class SlotOwnership {
       if (slots === undefined) slotsOf.set(place, [slot])
       else slots.push(slot)
     }
-    const parts = [...slotsOf.values()]
-    const slotCount = parts.reduce((sum, slots) => sum + slots.length, 0)
-    const row = rowWriter(HEADER_BYTES + parts.length * OWNER_BYTES + slotCount * SLOT_BYTES)
+    const slotLists = [...slotsOf.values()]
+    const slotCount = slotLists.reduce((sum, slots) => sum + slots.length, 0)
+    const row = rowWriter(HEADER_BYTES + slotLists.length * OWNER_BYTES + slotCount * SLOT_BYTES)
     row.u8(OWNERSHIP_FORMAT)
-    row.u32(parts.length)
-    for (const slots of parts) {
+    row.u32(slotLists.length)
+    for (const slots of slotLists) {
       const { state, move, epoch, lastMove } = this.ownerOf(slots[0] ?? 0)
       row.u8(states.indexOf(state))
       row.number(move)

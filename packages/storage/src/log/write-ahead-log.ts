@@ -19,7 +19,7 @@ import type { SegmentSupply } from './segment-supply.ts'
 import type { TailCache } from './tail-cache.ts'
 import { type QueuedRecord, WriteQueue } from './write-queue.ts'
 
-export interface LogParts {
+export interface LogDeps {
   readonly table: ReplicaTable
   readonly tailCache: TailCache
   readonly rows: SegmentRows
@@ -36,7 +36,7 @@ export class SegmentedLog implements WriteAheadLog {
   syncedTicket = 0
   syncedPosition: LogPosition
   readonly #options: LogOptions
-  readonly #parts: LogParts
+  readonly #deps: LogDeps
   readonly #queue: WriteQueue = new WriteQueue()
   #current: Segment
   #capacity: number
@@ -73,20 +73,20 @@ export class SegmentedLog implements WriteAheadLog {
   #closed = false
   #whenIdle: (() => void)[] = []
 
-  constructor(options: LogOptions, parts: LogParts) {
+  constructor(options: LogOptions, deps: LogDeps) {
     this.#options = options
-    this.#parts = parts
-    this.#current = parts.current
-    this.#capacity = parts.capacity
-    this.syncedPosition = positionOf(parts.current.number, parts.current.end)
-    this.#neededFrom = oldestNeeded(parts.table.values(), parts.current.number)
+    this.#deps = deps
+    this.#current = deps.current
+    this.#capacity = deps.capacity
+    this.syncedPosition = positionOf(deps.current.number, deps.current.end)
+    this.#neededFrom = oldestNeeded(deps.table.values(), deps.current.number)
     this.#preambleFrom = this.#neededFrom
     this.#deleteUnneeded()
   }
 
   append(record: LogRecord): number {
     assert(!this.#closed, 'the log is closed')
-    const applied = this.#parts.table.apply(record, null)
+    const applied = this.#deps.table.apply(record, null)
     assert(applied.refused === null, applied.refused ?? '')
     return this.#queue.push(record, applied.run)
   }
@@ -98,14 +98,14 @@ export class SegmentedLog implements WriteAheadLog {
   }
 
   entries(group: number, from: number, to: number, maxBytes: number): LogEntry[] | null {
-    const replica = this.#parts.table.get(group)
-    return replica === undefined ? null : this.#parts.reader.read(replica, from, to, maxBytes)
+    const replica = this.#deps.table.get(group)
+    return replica === undefined ? null : this.#deps.reader.read(replica, from, to, maxBytes)
   }
 
   compactionWanted(): readonly { readonly group: number; readonly index: number }[] {
-    const upTo = excessUpTo(this.#parts.files.all, this.#options.retainBytes)
+    const upTo = excessUpTo(this.#deps.files.all, this.#options.retainBytes)
     if (upTo === 0) return []
-    if (this.#wanted?.upTo !== upTo) this.#wanted = { upTo, of: holders(this.#parts.table.values(), upTo) }
+    if (this.#wanted?.upTo !== upTo) this.#wanted = { upTo, of: holders(this.#deps.table.values(), upTo) }
     return this.#wanted.of
   }
 
@@ -114,7 +114,7 @@ export class SegmentedLog implements WriteAheadLog {
       batches: this.#batches,
       syncs: this.#syncs,
       bytesWritten: this.#bytesWritten,
-      segments: this.#parts.files.all.length,
+      segments: this.#deps.files.all.length,
       busySince: this.#busySince,
     }
   }
@@ -134,9 +134,9 @@ export class SegmentedLog implements WriteAheadLog {
     this.flush()
     await this.#idle()
     this.#closed = true
-    await this.#parts.supply.close()
+    await this.#deps.supply.close()
     await this.#deleting
-    this.#parts.files.closeAll()
+    this.#deps.files.closeAll()
   }
 
   /** Called by the table when a run leaves a log. */
@@ -206,7 +206,7 @@ export class SegmentedLog implements WriteAheadLog {
     const { number, end } = this.#current
     const offsets = this.#writeBatch(queued.map(({ record }) => record))
     queued.forEach(({ ticket, record, run, bytes }, index) => {
-      this.#parts.rows.note(record)
+      this.#deps.rows.note(record)
       this.#writtenTicket = ticket
       if (run === null) return
       // The run was dropped while it waited, and the record that dropped it may reach the disk only behind the next preamble.
@@ -216,12 +216,12 @@ export class SegmentedLog implements WriteAheadLog {
       run.moving = false
     })
     this.#queue.remove(queued.length)
-    this.#parts.tailCache.trim()
+    this.#deps.tailCache.trim()
   }
 
   #writeBatch(records: readonly StoredRecord[], firstSegment = 0): readonly number[] {
     const { number, end, file } = this.#current
-    const { bytes, offsets } = this.#parts.builder.build({
+    const { bytes, offsets } = this.#deps.builder.build({
       segment: number,
       offset: end,
       opensSegment: end === 0,
@@ -238,7 +238,7 @@ export class SegmentedLog implements WriteAheadLog {
 
   /** Returns false if the next segment is not ready; `segmentReady` goes on then. Nothing is in flight when this is called. */
   #openNextSegment(): boolean {
-    const { files, supply, table, rows } = this.#parts
+    const { files, supply, table, rows } = this.#deps
     const prepared = supply.take()
     if (prepared === null) {
       this.#waiting = true
@@ -256,7 +256,7 @@ export class SegmentedLog implements WriteAheadLog {
 
   /** Writes records again that alone keep the oldest segments. Those segments leave the log with the preamble after this one. */
   #writeAgain(): void {
-    const { files, table, reader } = this.#parts
+    const { files, table, reader } = this.#deps
     const { retainBytes, segmentBytes } = this.#options
     const upTo = excessUpTo(files.all, retainBytes + REWRITE_AFTER_SEGMENTS * segmentBytes)
     if (upTo === 0) return
@@ -299,7 +299,7 @@ export class SegmentedLog implements WriteAheadLog {
    * wait for that until its segment is full: on a nearly full disk nothing more might be written before they go.
    */
   #couldGiveBack(): boolean {
-    const { files, supply, table } = this.#parts
+    const { files, supply, table } = this.#deps
     const [oldest] = files.all
     if (oldest === undefined || oldest.number < this.#neededFrom) return false
     if (excessUpTo(files.all, this.#options.retainBytes) === 0 || this.compactionWanted().length > 0)
@@ -329,7 +329,7 @@ export class SegmentedLog implements WriteAheadLog {
     this.#neededFrom = this.#preambleFrom
     this.#deleteUnneeded()
     // No old segment became the next one, so one is made.
-    if (this.#deleting === null) this.#parts.supply.refill()
+    if (this.#deleting === null) this.#deps.supply.refill()
     if (!this.#closing) this.#armMarker()
     if (this.#segmentOpened) this.#options.onSegment(position)
     this.#segmentOpened = false
@@ -362,10 +362,10 @@ export class SegmentedLog implements WriteAheadLog {
    * the next segment follows.
    */
   #deleteUnneeded(): void {
-    const oldest = this.#parts.files.all[0]
+    const oldest = this.#deps.files.all[0]
     if (this.#deleting !== null || oldest === undefined || oldest.number >= this.#neededFrom || this.#failed)
       return
-    const { files, supply } = this.#parts
+    const { files, supply } = this.#deps
     this.#deleting = files
       .releaseOldest((file, rename) => supply.reuse(file, rename))
       .then(

@@ -343,10 +343,10 @@ export class CheckedStateStore implements StateStore {
 
   async #fill(
     batch: RowBatch,
-    parts: readonly { group: number; generation: number; changes: Iterable<StateChange> }[],
+    changeSets: readonly { group: number; generation: number; changes: Iterable<StateChange> }[],
   ): Promise<void> {
     let sliceBytes = 0
-    for (const { group, generation, changes } of parts) {
+    for (const { group, generation, changes } of changeSets) {
       for (const change of changes) {
         const { kind, slot, value } = change
         assert(

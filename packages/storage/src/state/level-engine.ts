@@ -9,7 +9,7 @@ import { hasOneVersion, markOneVersion, type MergedDatabase, mergeVersions } fro
 import { frozenIterator, type LevelSnapshot } from './level-views.ts'
 import { ReadLimit } from './read-limit.ts'
 import { type RowBatch, type RowEngine, type RowView, UnreadableRowError } from './row-engine.ts'
-import { partsOf } from './row-parts.ts'
+import { splitRange } from './split-range.ts'
 
 export interface LevelEngineOptions {
   /** LevelDB's write buffer, of which there are two in memory. Default 16 MiB. */
@@ -176,7 +176,7 @@ class LevelEngine implements RowEngine {
 
   async mergeFiles(from: Uint8Array, to: Uint8Array): Promise<void> {
     const measure = (start: Uint8Array, end: Uint8Array) => this.#database.approximateSize(start, end)
-    for (const part of await partsOf({ from, to }, MERGED_TABLES * this.#tableBytes, measure)) {
+    for (const part of await splitRange({ from, to }, MERGED_TABLES * this.#tableBytes, measure)) {
       // The old tables would stay beside the new ones, on a disk that is full.
       if (this.#views > 0) return
       await this.#database.compactRange(part.from, part.to)

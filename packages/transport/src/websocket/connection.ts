@@ -76,14 +76,14 @@ class Outlet {
 /** What the other side has told of itself before the first frame. */
 export type OtherSide = Pick<Connection, 'remote' | 'listensAt' | 'isReached' | 'nodeNames' | 'token'>
 
-export interface SocketParts {
+export interface SocketDeps {
   /** This and `wire` may learn more until the connection is open. */
   readonly other: OtherSide
   readonly wire: Wire
   readonly settings: WebSocketSettings
 }
 
-export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketParts): SocketBinding {
+export function bindSocket(socket: WebSocket, { other, wire, settings }: SocketDeps): SocketBinding {
   let handlers: ConnectionHandlers | null = null
   const outlet = new Outlet(socket, wire, (frame) => handlers?.frame(frame))
   let closing = false

@@ -15,7 +15,7 @@ const violation = violationsOf('watch')
 const behind = violationsOf(BEHIND)
 
 /** The events between two gaps. */
-interface Part {
+interface Segment {
   /** Each write that is called after this time has to be told as a change. Infinity while the scan of `current` lasts. */
   sinceMs: number
   isScanning: boolean
@@ -32,57 +32,58 @@ export function checkCompleteness(
   ledger: Ledger,
   finalReads: ReadonlyMap<string, Operation>,
 ): Violation[] {
-  const parts = partsOf(stream, ledger)
-  return parts.flatMap((part) => {
-    const isEnd = stream.isOpen && part === parts.at(-1)
-    if (isEnd && part.sinceMs === Infinity)
+  const segments = segmentsOf(stream, ledger)
+  return segments.flatMap((segment) => {
+    const isEnd = stream.isOpen && segment === segments.at(-1)
+    if (isEnd && segment.sinceMs === Infinity)
       return [behind(`${stream.name} is still waiting for \`${stream.hasCurrent ? 'current' : 'ready'}\``)]
     return stream.keys.flatMap((key) => {
-      const place = { stream, part, key, ledger: ledger.of(key) }
+      const place = { stream, segment, key, ledger: ledger.of(key) }
       const read = isEnd ? finalReads.get(key) : undefined
       return findHole(place, isEnd) ?? checkScan(place) ?? (read && compareEnd(place, read)) ?? []
     })
   })
 }
 
-function partsOf(stream: Stream, ledger: Ledger): Part[] {
-  const begin = (atMs: number): Part => ({
+function segmentsOf(stream: Stream, ledger: Ledger): Segment[] {
+  const begin = (atMs: number): Segment => ({
     sinceMs: stream.hasCurrent ? Infinity : atMs,
     isScanning: stream.hasCurrent,
     told: new Map(stream.keys.map((key) => [key, []])),
     scanned: new Map(),
     slots: new Map(),
   })
-  let part = begin(stream.readyMs)
-  const parts = [part]
+  let segment = begin(stream.readyMs)
+  const segments = [segment]
   for (const heard of stream.heard) {
-    if (heard.told.type === 'gap') parts.push((part = begin(heard.atMs)))
-    if (heard.told.type === 'current') [part.sinceMs, part.isScanning] = [heard.atMs, false]
-    if (!isChange(heard) || !part.told.has(heard.told.key)) continue
+    if (heard.told.type === 'gap') segments.push((segment = begin(heard.atMs)))
+    if (heard.told.type === 'current') [segment.sinceMs, segment.isScanning] = [heard.atMs, false]
+    if (!isChange(heard) || !segment.told.has(heard.told.key)) continue
     const { key, version } = heard.told
-    part.told.get(key)?.push(heard.told)
+    segment.told.get(key)?.push(heard.told)
     const { slot } = ledger.of(key)
-    if (part.isScanning) part.scanned.set(key, version)
-    else part.slots.set(slot, { first: part.slots.get(slot)?.first ?? version, last: version })
+    if (segment.isScanning) segment.scanned.set(key, version)
+    else segment.slots.set(slot, { first: segment.slots.get(slot)?.first ?? version, last: version })
   }
-  return parts
+  return segments
 }
 
 /** One key in one part of a stream. */
 interface Place {
   readonly stream: Stream
-  readonly part: Part
+  readonly segment: Segment
   readonly key: string
   readonly ledger: KeyLedger
 }
 
-function findHole({ stream, part, key, ledger }: Place, isEnd: boolean): Violation | undefined {
-  const told = part.told.get(key) ?? []
+function findHole({ stream, segment, key, ledger }: Place, isEnd: boolean): Violation | undefined {
+  const told = segment.told.get(key) ?? []
   const versions = new Set(told.map(({ version }) => version))
-  const slot = part.slots.get(ledger.slot)
+  const slot = segment.slots.get(ledger.slot)
   const first = Math.min(told[0]?.version ?? Infinity, slot?.first ?? Infinity)
   const last = Math.max(told.at(-1)?.version ?? 0, slot?.last ?? 0)
-  const isDue = ({ version, earliestMs }: KeyChange): boolean => version > first || earliestMs > part.sinceMs
+  const isDue = ({ version, earliestMs }: KeyChange): boolean =>
+    version > first || earliestMs > segment.sinceMs
   for (let at = ledger.indexOfFirst(isDue); ; at += 1) {
     const change = ledger.changes[at]
     if (change === undefined || (change.version > last && !isEnd)) return undefined
@@ -93,8 +94,8 @@ function findHole({ stream, part, key, ledger }: Place, isEnd: boolean): Violati
 }
 
 /** Checks that the entries before `current` are no older than the call of `watch`, and that the changes join them. */
-function checkScan({ stream, part, key, ledger }: Place): Violation | undefined {
-  if (!stream.hasCurrent || part.isScanning) return undefined
+function checkScan({ stream, segment, key, ledger }: Place): Violation | undefined {
+  if (!stream.hasCurrent || segment.isScanning) return undefined
   const wrong = (change: KeyChange): Violation =>
     violation(`${stream.name} received \`current\` without ${describeChange(change)}`, ...evidenceOf(change))
   const called = ledger.changes.slice(
@@ -102,24 +103,24 @@ function checkScan({ stream, part, key, ledger }: Place): Violation | undefined 
     ledger.indexOfFirst(({ earliestMs }) => earliestMs >= stream.openedMs),
   )
   const floor = called.findLast(({ acknowledgedMs }) => acknowledgedMs < stream.openedMs)
-  const scanned = part.scanned.get(key)
+  const scanned = segment.scanned.get(key)
   if (scanned !== undefined) {
     const missed = called.findLast(
       ({ renews, acknowledgedMs }) => renews === 'no' && acknowledgedMs < stream.openedMs,
     )
     return missed !== undefined && missed.version > scanned ? wrong(missed) : undefined
   }
-  if (floor !== undefined && !ledger.mayBeAbsent(floor, part.sinceMs)) return wrong(floor)
+  if (floor !== undefined && !ledger.mayBeAbsent(floor, segment.sinceMs)) return wrong(floor)
   // The scan says that the key is absent, and so the key was absent right before its first change.
-  const next = part.told.get(key)?.[0]?.version
+  const next = segment.told.get(key)?.[0]?.version
   if (next === undefined) return undefined
   const before = ledger.changes[ledger.indexOfFirst(({ version }) => version >= next) - 1]
   return before === undefined || ledger.mayBeAbsent(before, Infinity, next) ? undefined : wrong(before)
 }
 
 /** Compares the last thing that the watcher knows of the key with the final read. */
-function compareEnd({ stream, part, key }: Place, read: Operation): Violation | undefined {
-  const last = part.told.get(key)?.at(-1)
+function compareEnd({ stream, segment, key }: Place, read: Operation): Violation | undefined {
+  const last = segment.told.get(key)?.at(-1)
   if (last === undefined && !stream.hasCurrent) return undefined
   const [believed, found] = [last?.type === 'set' ? last.value : null, read.seen?.value ?? null]
   if (believed === found) return undefined

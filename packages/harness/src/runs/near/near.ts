@@ -12,7 +12,7 @@ import { type Sizes, Stage } from './stage.ts'
 import { measureStalls } from './stalls.ts'
 import { measureCounter, measureWrites } from './writes.ts'
 
-const parts: Readonly<Record<string, (stage: Stage, sizes: Sizes) => Promise<Figure[]>>> = {
+const measurements: Readonly<Record<string, (stage: Stage, sizes: Sizes) => Promise<Figure[]>>> = {
   reads: measureReads,
   writes: measureWrites,
   counter: measureCounter,
@@ -24,7 +24,7 @@ export const near: NamedRun = checkRun({
   name: 'near',
   about: 'measure near caches: read speed, write cost, stalls from paused clients, and failover gaps',
   flags: {
-    only: text('comma-separated parts to measure', Object.keys(parts).join()),
+    only: text('comma-separated parts to measure', Object.keys(measurements).join()),
     rounds: count('rounds for reads and gaps (doubled for counter); the median is reported', 3),
     seconds: amount('how long a round of reads or of the counter lasts', 1),
     keys: count('number of cached keys to write', 10_000),
@@ -34,13 +34,13 @@ export const near: NamedRun = checkRun({
   packages: redisPackage,
   check: async ({ only, ...sizes }, directory) => {
     const wanted = only.split(',')
-    const unknown = wanted.find((name) => !Object.hasOwn(parts, name))
+    const unknown = wanted.find((name) => !Object.hasOwn(measurements, name))
     if (unknown !== undefined)
-      throw new UsageError(`unknown part "${unknown}"; the parts are ${Object.keys(parts).join(', ')}`)
+      throw new UsageError(`unknown part "${unknown}"; the parts are ${Object.keys(measurements).join(', ')}`)
     const stage = new Stage(directory)
     const misses: string[] = []
     try {
-      for (const [name, measure] of Object.entries(parts)) {
+      for (const [name, measure] of Object.entries(measurements)) {
         if (!wanted.includes(name)) continue
         const startMs = performance.now()
         const figures = await measure(stage, sizes)

@@ -2,7 +2,7 @@
 import { describeOverload, encodeServerFrame } from '@quorate/protocol'
 import type { Connection, Timer, Timers } from '@quorate/runtime'
 import { type Accept, limitedAccept } from '../accept-limits.ts'
-import { ClientConnection, type ClientConnectionParts } from './client-connection.ts'
+import { ClientConnection, type ClientConnectionDeps } from './client-connection.ts'
 import { RequestCounts } from '../../report/request-counts.ts'
 import { MapFrames } from './map-frames.ts'
 import { MapPushes } from './map-pushes.ts'
@@ -24,8 +24,8 @@ const NODE_REQUESTS = { requests: 262_144, bytes: 268_435_456 }
 /** Claims of all connections together that wait for locks. */
 const NODE_WAITERS = { requests: 262_144, bytes: 268_435_456 }
 
-export interface ClientAcceptorParts extends Omit<
-  ClientConnectionParts,
+export interface ClientAcceptorDeps extends Omit<
+  ClientConnectionDeps,
   'waiterBudget' | 'budget' | 'counts' | 'frames'
 > {
   readonly timers: Timers
@@ -35,7 +35,7 @@ export interface ClientAcceptorParts extends Omit<
 export class ClientAcceptor {
   readonly accept: Accept
   readonly counts: RequestCounts = new RequestCounts()
-  readonly #parts: ClientAcceptorParts
+  readonly #deps: ClientAcceptorDeps
   readonly #budget = new RequestBudget(NODE_REQUESTS)
   readonly #waiterBudget = new RequestBudget(NODE_WAITERS)
   readonly #clients = new Set<ClientConnection>()
@@ -46,15 +46,15 @@ export class ClientAcceptor {
   /** Null while nobody waits, as most nodes have nothing to do for most of the time. */
   #reassurance: Timer | null = null
 
-  constructor(parts: ClientAcceptorParts) {
-    this.#parts = parts
-    this.maps = new MapPushes({ ...parts, clients: this.#clients })
+  constructor(deps: ClientAcceptorDeps) {
+    this.#deps = deps
+    this.maps = new MapPushes({ ...deps, clients: this.#clients })
     this.accept = limitedAccept(this.#welcome, {
-      timers: parts.timers,
+      timers: deps.timers,
       connectionsMax: CLIENT_CONNECTIONS,
       helloMs: HELLO_MS,
       full: (connection) => {
-        parts.overloads.add('connection_limit')
+        deps.overloads.add('connection_limit')
         const message = describeOverload(
           'connection_limit',
           `this node has reached its limit of ${CLIENT_CONNECTIONS} clients`,
@@ -76,7 +76,7 @@ export class ClientAcceptor {
 
   /** Tells when these tokens were last used. Those of clients that have gone were noted then. */
   tokenReport(tokens: readonly { readonly name: string }[]): ReturnType<TokenUses['report']> {
-    const { tokenUses } = this.#parts
+    const { tokenUses } = this.#deps
     for (const client of this.#clients) client.noteUse(tokenUses)
     tokenUses.keep(new Set(tokens.map(({ name }) => name)))
     return tokenUses.report()
@@ -97,7 +97,7 @@ export class ClientAcceptor {
 
   readonly #welcome: Accept = (connection: Connection) => {
     const client = new ClientConnection(connection, {
-      ...this.#parts,
+      ...this.#deps,
       budget: this.#budget,
       waiterBudget: this.#waiterBudget,
       counts: this.counts,
@@ -111,7 +111,7 @@ export class ClientAcceptor {
       },
       closed: () => {
         this.#clients.delete(client)
-        client.noteUse(this.#parts.tokenUses)
+        client.noteUse(this.#deps.tokenUses)
         client.ended()
       },
     }
@@ -120,9 +120,9 @@ export class ClientAcceptor {
   /** Gives signs of life to those who wait, for as long as a request is open. */
   #reassureWaiting(): void {
     if (this.#budget.idle) return
-    this.#reassurance ??= this.#parts.timers.after(REASSURE_MS, () => {
+    this.#reassurance ??= this.#deps.timers.after(REASSURE_MS, () => {
       this.#reassurance = null
-      const before = this.#parts.service.now() - REASSURE_MS
+      const before = this.#deps.service.now() - REASSURE_MS
       for (const client of this.#clients) client.reassure(before)
       this.#reassureWaiting()
     })
@@ -130,8 +130,8 @@ export class ClientAcceptor {
 
   /** Closes idle connections from time to time: nothing else tells a client that vanished from one that is silent. */
   #arm(): void {
-    this.#sweep = this.#parts.timers.after(CLIENT_SWEEP_MS, () => {
-      const before = this.#parts.service.now() - CLIENT_IDLE_MS
+    this.#sweep = this.#deps.timers.after(CLIENT_SWEEP_MS, () => {
+      const before = this.#deps.service.now() - CLIENT_IDLE_MS
       for (const client of this.#clients) if ((client.idleSince ?? before) < before) client.close()
       this.#arm()
     })

@@ -28,10 +28,10 @@ import { type Connection, messageOf } from '@quorate/runtime'
 import { admitWrite } from './admit-write.ts'
 import { CopyRequests } from './copy-requests.ts'
 import { fitCommandAnswers } from './fit-answers.ts'
-import { LockRequests, type LockRequestsParts } from './lock-requests.ts'
+import { LockRequests, type LockRequestsDeps } from './lock-requests.ts'
 import type { MapFrames } from './map-frames.ts'
 import { MapAtClient } from './map-pushes.ts'
-import { NearRequests, type NearRequestsParts } from './near-requests.ts'
+import { NearRequests, type NearRequestsDeps } from './near-requests.ts'
 import type { Access } from '../../access/access.ts'
 import { type Caller, mayRead, mayReadPrefix, readsAlike } from '../../access/caller.ts'
 import type { TokenUses } from '../../access/token-uses.ts'
@@ -40,14 +40,14 @@ import type { ServedShard, Service } from '../service.ts'
 import type { Requester } from '../../requests.ts'
 import type { Shares } from '../../shares/shares.ts'
 import type { Turn } from '../../turn.ts'
-import { onlyHere, OperatorRequests, type OperatorRequestsParts } from './operator-requests.ts'
+import { onlyHere, OperatorRequests, type OperatorRequestsDeps } from './operator-requests.ts'
 import { Outbox, type Outgoing } from './outbox.ts'
 import { OwnSessions } from './own-sessions.ts'
 import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
 import { type Arrival, groupOf, SharedRequests, type Ticket } from './shared-requests.ts'
 import { SlotHints } from './slot-hints.ts'
-import { WatchRequests, type WatchRequestsParts } from './watch-requests.ts'
+import { WatchRequests, type WatchRequestsDeps } from './watch-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
 import type { RequestCounts } from '../../report/request-counts.ts'
 import type { OverloadCounts, PlainErrorCode, Rejection } from '../../overloads.ts'
@@ -65,9 +65,9 @@ interface End {
   readonly denied: () => void
 }
 
-export interface ClientConnectionParts extends LockRequestsParts, NearRequestsParts, OperatorRequestsParts {
+export interface ClientConnectionDeps extends LockRequestsDeps, NearRequestsDeps, OperatorRequestsDeps {
   readonly service: Service
-  readonly watches: WatchRequestsParts['watches']
+  readonly watches: WatchRequestsDeps['watches']
   readonly turn: Turn
   /** The budget of all connections of this node. */
   readonly budget: RequestBudget
@@ -83,7 +83,7 @@ export interface ClientConnectionParts extends LockRequestsParts, NearRequestsPa
 export class ClientConnection {
   readonly map: MapAtClient = new MapAtClient()
   readonly #connection: Connection
-  readonly #parts: ClientConnectionParts
+  readonly #deps: ClientConnectionDeps
   readonly #outbox: Outbox
   readonly #watches: WatchRequests
   readonly #operator: OperatorRequests
@@ -107,19 +107,19 @@ export class ClientConnection {
   #done = 0
   #heardAt: number
 
-  constructor(connection: Connection, parts: ClientConnectionParts) {
+  constructor(connection: Connection, deps: ClientConnectionDeps) {
     this.#connection = connection
-    this.#parts = parts
-    this.#outbox = new Outbox(connection, this, parts.service)
-    this.#refusals = new Refusals(parts.overloads)
-    this.#watches = new WatchRequests(connection, this.#outbox, parts)
-    this.#operator = new OperatorRequests(connection, this.#outbox, parts)
-    this.#budget = new RequestBudget(CONNECTION_REQUESTS, parts.budget)
-    this.#shared = new SharedRequests(parts.shares.open(connection.remote), parts.service, {
+    this.#deps = deps
+    this.#outbox = new Outbox(connection, this, deps.service)
+    this.#refusals = new Refusals(deps.overloads)
+    this.#watches = new WatchRequests(connection, this.#outbox, deps)
+    this.#operator = new OperatorRequests(connection, this.#outbox, deps)
+    this.#budget = new RequestBudget(CONNECTION_REQUESTS, deps.budget)
+    this.#shared = new SharedRequests(deps.shares.open(connection.remote), deps.service, {
       begin: (arrival, ticket) => this.#begin(arrival, ticket),
       overloaded: (arrival) => this.#giveUp(arrival),
     })
-    this.#heardAt = parts.service.now()
+    this.#heardAt = deps.service.now()
     this.#connectedAt = this.#heardAt
   }
 
@@ -129,7 +129,7 @@ export class ClientConnection {
     return {
       address: this.#connection.remote,
       token: this.#caller.name,
-      connectedMsAgo: Math.round(this.#parts.service.now() - this.#connectedAt),
+      connectedMsAgo: Math.round(this.#deps.service.now() - this.#connectedAt),
       underWay: this.#budget.requests,
       done: this.#done,
       heldMs: Math.round(this.#shared.share.heldMs),
@@ -148,7 +148,7 @@ export class ClientConnection {
 
   receive(bytes: Uint8Array): void {
     if (this.#outbox.isClosed) return
-    this.#heardAt = this.#parts.service.now()
+    this.#heardAt = this.#deps.service.now()
     let frame: ClientFrame
     try {
       frame = decodeClientFrame(bytes)
@@ -164,7 +164,7 @@ export class ClientConnection {
       return this.#outbox.send({
         type: 'status',
         requestId: frame.requestId,
-        json: this.#parts.service.statusJson(caller.rights.has('admin')),
+        json: this.#deps.service.statusJson(caller.rights.has('admin')),
       })
     if (frame.type === 'admin') return this.#operator.admin(frame, caller)
     if (frame.type === 'operate') return this.#operator.operate(frame, caller)
@@ -176,7 +176,7 @@ export class ClientConnection {
       return this.#nearOf(caller).receive(frame)
         ? undefined
         : this.#refuse('BAD_FRAME', 'the client acknowledged an invalidation that was never sent')
-    this.map.told(frame.mapEpoch, this.#parts.service.map(), this.#heardAt)
+    this.map.told(frame.mapEpoch, this.#deps.service.map(), this.#heardAt)
     for (const request of frame.requests) this.#request(request)
   }
 
@@ -189,8 +189,8 @@ export class ClientConnection {
   }
 
   pushMap(map: ShardMap): void {
-    this.map.pushed(map, this.#parts.service.now())
-    this.#outbox.sendBytes(this.#parts.frames.push(map, this.#slotForm))
+    this.map.pushed(map, this.#deps.service.now())
+    this.#outbox.sendBytes(this.#deps.frames.push(map, this.#slotForm))
   }
 
   /** Called when tokens have changed: ends the connection if its own lets nobody in any more. */
@@ -204,7 +204,7 @@ export class ClientConnection {
     this.#locks?.checkAccess(this.#caller)
     this.#sessions.known(this.#caller)
     this.#watches.checkAccess(this.#caller)
-    this.#parts.turn.at('clients', this.#flush)
+    this.#deps.turn.at('clients', this.#flush)
   }
 
   /** Called when the client is gone: later answers are dropped. */
@@ -223,8 +223,8 @@ export class ClientConnection {
   }
 
   #hello(hello: Extract<ClientFrame, { type: 'hello' }>): void {
-    const { clusterId, name, boot } = this.#parts.service.identity()
-    const map = this.#parts.service.map()
+    const { clusterId, name, boot } = this.#deps.service.identity()
+    const map = this.#deps.service.map()
     const protocol = agreeProtocol(hello.protocolMin, hello.protocolMax)
     if (protocol === null) return this.#refuse('PROTOCOL_VERSION', VERSIONS)
     // This comes before the token, which a rebuilt cluster does not know. So the message must not reveal the cluster's id.
@@ -238,17 +238,17 @@ export class ClientConnection {
     this.#shared.share.useToken(caller.name)
     this.map.welcomed(map)
     if ((hello.features & FEATURE_PACKED_MAPS) !== 0) this.#slotForm = 'packed'
-    if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#parts.service)
+    if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#deps.service)
     this.#readsPinned = (hello.features & FEATURE_PINNED_IN_PAGES) !== 0
     this.#refusals.readsReasons = (hello.features & FEATURE_OVERLOAD_REASONS) !== 0
     const features = NODE_FEATURES
     const welcome = { type: 'welcome', protocol, clusterId, node: name, boot, features, map } as const
-    this.#outbox.sendBytes(this.#parts.frames.welcome(welcome, this.#slotForm))
+    this.#outbox.sendBytes(this.#deps.frames.welcome(welcome, this.#slotForm))
   }
 
   /** Finds out who is there. Returns null, and ends the connection, for somebody who is not let in. */
   #admit(): Caller | null {
-    const { access, audit } = this.#parts
+    const { access, audit } = this.#deps
     const found = access.callerOf(this.#connection)
     if ('code' in found) {
       audit.tell({
@@ -265,16 +265,16 @@ export class ClientConnection {
 
   /** Notes that somebody wanted what his token does not allow. No key is named. */
   #denied({ name }: Caller, right: Right): void {
-    this.#parts.audit.tell({ code: 'right_refused', by: name, from: this.#connection.remote, right })
+    this.#deps.audit.tell({ code: 'right_refused', by: name, from: this.#connection.remote, right })
   }
 
   #lock(requests: readonly LockRequest[], caller: Caller): void {
-    this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#parts)
+    this.#locks ??= new LockRequests(this.#outbox, this.#budget, this.#refusals, this.#deps)
     if (!this.#locks.receive(requests, caller)) this.#denied(caller, 'write')
   }
 
   #copy({ requestId, request }: CopyFrame, caller: Caller): void {
-    const { service, audit, overloads } = this.#parts
+    const { service, audit, overloads } = this.#deps
     const { remote, listensAt } = this.#connection
     this.#copies ??= new CopyRequests({
       service,
@@ -297,7 +297,7 @@ export class ClientConnection {
     const wire = this.#connection
     this.#near ??= new NearRequests(
       { address: wire.remote, token: name, wire, notify: this.#queue },
-      this.#parts,
+      this.#deps,
     )
     return this.#near
   }
@@ -308,7 +308,7 @@ export class ClientConnection {
         ? mayRead(caller, request.section.keys)
         : mayReadPrefix(caller, request.section.prefix)
     if (!isAllowed) return end.denied()
-    const { counts } = this.#parts.hot
+    const { counts } = this.#deps.hot
     if (counts !== null && request.type === 'read' && shard.leaderTime !== null)
       counts.read(request.section.keys)
     const own = ownCopyOf(request)
@@ -359,7 +359,7 @@ export class ClientConnection {
     const reply = (given: ClientReply): void => {
       this.#budget.giveBack(bytes)
       if (ticket !== null) this.#shared.replied(ticket, type, given)
-      if (given.type !== 'refused') this.#parts.counts.took(type, this.#parts.service.now() - arrivedAt)
+      if (given.type !== 'refused') this.#deps.counts.took(type, this.#deps.service.now() - arrivedAt)
       this.#reply(kind, given)
       if (type === 'read' && this.#shared.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
     }
@@ -368,11 +368,11 @@ export class ClientConnection {
         type: 'refused',
         requestId,
         ...this.#refusals.report(code),
-        leader: this.#parts.service.leaderHint(group),
+        leader: this.#deps.service.leaderHint(group),
       })
-    const shard = this.#parts.service.shard(group)
+    const shard = this.#deps.service.shard(group)
     if (shard === null) {
-      if (this.#parts.service.isMapped(group)) return refused('NOT_LEADER')
+      if (this.#deps.service.isMapped(group)) return refused('NOT_LEADER')
       this.#hints?.refused(group, request)
       return refused('WRONG_SHARD')
     }
@@ -390,7 +390,7 @@ export class ClientConnection {
     const section = passingCopy(request.section)
     const own: WriteRequest = { type: 'write', requestId, group, section }
     const { leaderTime } = shard
-    const { service } = this.#parts
+    const { service } = this.#deps
     const admission = admitWrite(section, { group, caller, leaderTime, service })
     if (admission.type === 'refused') return refused(admission.code)
     if (admission.type === 'denied') return denied()
@@ -406,7 +406,7 @@ export class ClientConnection {
     // Another node will lead the shard by the time that the client asks there, and looks then.
     if (leaderTime !== null && header.session !== null && !this.#sessions.mayUse(header.session, caller))
       return refused('SESSION_EXPIRED')
-    if (leaderTime !== null) this.#parts.hot.counts?.changed(section)
+    if (leaderTime !== null) this.#deps.hot.counts?.changed(section)
     const requester: Requester = {
       answers: (whole) => {
         this.#hints?.answered(group, own, whole)
@@ -417,7 +417,7 @@ export class ClientConnection {
         if (code === 'MOVED') this.#hints?.refused(group, own)
         refused(code)
       },
-      open: (code) => reply({ type: 'open', requestId, code, leader: this.#parts.service.leaderHint(group) }),
+      open: (code) => reply({ type: 'open', requestId, code, leader: this.#deps.service.leaderHint(group) }),
     }
     shard.write(section, header, requester, this.#near?.client ?? null)
   }
@@ -428,14 +428,14 @@ export class ClientConnection {
   }
 
   #reply(kind: RequestKind, reply: ClientReply): void {
-    this.#parts.counts.replied(kind, reply)
+    this.#deps.counts.replied(kind, reply)
     this.#done += 1
     this.#queue(reply)
   }
 
   readonly #queue = (reply: Outgoing): void => {
     this.#outbox.queue(reply)
-    this.#parts.turn.at('clients', this.#flush)
+    this.#deps.turn.at('clients', this.#flush)
   }
 
   readonly #flush = (): void => {

@@ -18,7 +18,7 @@ import type { OverloadCounts, PlainErrorCode, Rejection } from '../../overloads.
 type Begin = Extract<ShardCopyRequest, { type: 'begin' }>
 type Raise = Extract<ShardCopyRequest, { type: 'raise' }>
 
-export interface CopyRequestsParts {
+export interface CopyRequestsDeps {
   readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'copyShard' | 'raiseVersions'>
   /** Notes that somebody wanted what his token does not allow. */
   readonly denied: (caller: Caller, right: Right) => void
@@ -35,13 +35,13 @@ type Refused = Extract<CopyAnswer, { type: 'refused' }>
 
 /** The copies of one connection. They end with it. */
 export class CopyRequests {
-  readonly #parts: CopyRequestsParts
+  readonly #deps: CopyRequestsDeps
   readonly #copies = new Map<number, ShardCopy>()
   #begun = 0
   #isClosed = false
 
-  constructor(parts: CopyRequestsParts) {
-    this.#parts = parts
+  constructor(deps: CopyRequestsDeps) {
+    this.#deps = deps
   }
 
   /** Never rejects: what went wrong is in the answer. */
@@ -75,19 +75,19 @@ export class CopyRequests {
   }
 
   #deny(caller: Caller): CopyAnswer {
-    this.#parts.denied(caller, 'read')
+    this.#deps.denied(caller, 'read')
     return refusal('NOT_ALLOWED', 'copying a shard requires a token that can read all keys')
   }
 
   async #begin(request: Begin, caller: Caller): Promise<CopyAnswer> {
     const { group } = request
     if (!mayCopy(caller)) return this.#deny(caller)
-    const { service } = this.#parts
+    const { service } = this.#deps
     const shard = service.shard(group)
     if (shard === null) return this.#elsewhere(group, service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
     const code = await confirmed(shard)
     if (code !== null) return this.#elsewhere(group, code)
-    this.#parts.audit(caller, request)
+    this.#deps.audit(caller, request)
     const copy = await service.copyShard(group, request.slots)
     this.#begun += 1
     const id = this.#begun
@@ -102,18 +102,18 @@ export class CopyRequests {
     const { rights, prefixes, name } = caller
     const missing = (['admin', 'write'] as const).find((right) => !rights.has(right))
     if (missing !== undefined || prefixes !== null) {
-      this.#parts.denied(caller, missing ?? 'write')
+      this.#deps.denied(caller, missing ?? 'write')
       const message =
         name === null
-          ? this.#parts.onlyHere()
+          ? this.#deps.onlyHere()
           : 'a restore requires a token with the admin and write rights for all keys'
       return refusal('NOT_ALLOWED', message)
     }
-    this.#parts.audit(caller, request)
-    const raised = await this.#parts.service.raiseVersions(request.group, request.ahead)
+    this.#deps.audit(caller, request)
+    const raised = await this.#deps.service.raiseVersions(request.group, request.ahead)
     if (typeof raised === 'string') return this.#elsewhere(request.group, raised)
     // Slots that left this shard before its versions rose are at shards that have to follow.
-    this.#parts.showMap()
+    this.#deps.showMap()
     return { type: 'raised', lastVersion: raised.lastVersion, clock: raised.clock }
   }
 
@@ -121,12 +121,12 @@ export class CopyRequests {
     const answer = isOverloadReason(code)
       ? this.#overloaded(code)
       : refusal(code, messages[code] ?? 'this node cannot serve the request right now')
-    return { ...answer, leader: this.#parts.service.leaderHint(group) }
+    return { ...answer, leader: this.#deps.service.leaderHint(group) }
   }
 
   /** The message carries the reason and the advice, so that clients of every version show them. */
   #overloaded(reason: OverloadReason, cause?: string): Refused {
-    this.#parts.overloads.add(reason)
+    this.#deps.overloads.add(reason)
     const message = `${describeOverload(reason, cause)}; ${overloadReasons[reason].advice}`
     return { type: 'refused', code: 'OVERLOADED', leader: null, message }
   }

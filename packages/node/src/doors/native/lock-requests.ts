@@ -28,7 +28,7 @@ const RENEWAL_BYTES = 256
 
 const notAllowed = (key: Uint8Array): string => `the token is not allowed to write the key ${quotedKey(key)}`
 
-export interface LockRequestsParts {
+export interface LockRequestsDeps {
   readonly service: Service
   readonly turn: Turn
   /** The budget of the waiters of all connections. Waiters are not requests: they would crowd those out, and need no signs of life. */
@@ -36,7 +36,7 @@ export interface LockRequestsParts {
 }
 
 export class LockRequests {
-  readonly #parts: LockRequestsParts
+  readonly #deps: LockRequestsDeps
   readonly #outbox: Pick<Outbox, 'send'>
   /** The connection's budget of requests. */
   readonly #budget: RequestBudget
@@ -49,14 +49,14 @@ export class LockRequests {
     outbox: Pick<Outbox, 'send'>,
     budget: RequestBudget,
     refusals: Refusals,
-    parts: LockRequestsParts,
+    deps: LockRequestsDeps,
   ) {
-    this.#parts = parts
+    this.#deps = deps
     this.#outbox = outbox
     this.#budget = budget
     this.#refusals = refusals
-    this.#connection = new LockConnection(new RequestBudget(CONNECTION_WAITERS, parts.waiterBudget))
-    this.#hints = new SlotHints(parts.service)
+    this.#connection = new LockConnection(new RequestBudget(CONNECTION_WAITERS, deps.waiterBudget))
+    this.#hints = new SlotHints(deps.service)
   }
 
   /** Returns false if the caller lacked the right for a question. */
@@ -93,7 +93,7 @@ export class LockRequests {
   }
 
   #dispatch(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
-    const notYet = request.type === 'acquire' ? this.#parts.service.levelRefusal(levels.locks) : null
+    const notYet = request.type === 'acquire' ? this.#deps.service.levelRefusal(levels.locks) : null
     if (notYet === 'MIXED_VERSIONS')
       return reply.fail(notYet, 'a node runs a release that does not support locks')
     const table = notYet ?? this.#tableOf(request.group)
@@ -111,7 +111,7 @@ export class LockRequests {
   }
 
   #tableOf(group: GroupId): LockTable | Rejection {
-    const { service } = this.#parts
+    const { service } = this.#deps
     return service.shard(group)?.locks.table ?? (service.isMapped(group) ? 'NOT_LEADER' : 'WRONG_SHARD')
   }
 
@@ -122,7 +122,7 @@ export class LockRequests {
       answer: (outcome) => this.#queue({ number, ...outcome }),
       refuse: (code) => {
         if (code === 'MOVED' || code === 'WRONG_SHARD') this.#hints.refusedSlot(group, slotOf(key))
-        const leader = this.#parts.service.leaderHint(group)
+        const leader = this.#deps.service.leaderHint(group)
         this.#queue({ number, type: 'refused', ...this.#refusals.report(code), leader })
       },
       fail: (code, text) => {
@@ -134,7 +134,7 @@ export class LockRequests {
 
   #queue(answer: LockAnswer): void {
     this.#answers.push(answer)
-    this.#parts.turn.at('clients', this.#flush)
+    this.#deps.turn.at('clients', this.#flush)
   }
 
   readonly #flush = (): void => {

@@ -86,7 +86,7 @@ interface Client {
   pushMap(map: ShardMap): void
 }
 
-export interface MapPushesParts {
+export interface MapPushesDeps {
   readonly timers: Pick<Timers, 'after'>
   readonly service: {
     identity(): { readonly name: string }
@@ -99,17 +99,17 @@ export interface MapPushesParts {
 
 /** Invariant: no client is sent two maps within `MAP_PUSH_MS`, but for the last one of a node that stops, and before a restore. */
 export class MapPushes {
-  readonly #parts: MapPushesParts
+  readonly #deps: MapPushesDeps
   /** Runs while clients wait for a newer map. */
   #timer: Timer | null = null
 
-  constructor(parts: MapPushesParts) {
-    this.#parts = parts
+  constructor(deps: MapPushesDeps) {
+    this.#deps = deps
   }
 
   /** Called for every new map: sends it to the clients that need it, at once or as soon as they may get one again. */
   readonly changed = (): void => {
-    const { service, timers } = this.#parts
+    const { service, timers } = this.#deps
     this.close()
     const map = service.map()
     if (map === null) return
@@ -126,7 +126,7 @@ export class MapPushes {
 
   /** Sends the map to all that wait for it: clients of a node that stops must know who hosts its shards now. */
   flush(): void {
-    const map = this.#parts.service.map()
+    const map = this.#deps.service.map()
     if (map !== null) for (const client of this.#lacking(map)) client.pushMap(map)
     this.close()
   }
@@ -138,7 +138,7 @@ export class MapPushes {
 
   #lacking(map: ShardMap): Client[] {
     const given = new NewMap(map)
-    return [...this.#parts.clients].filter((client) => client.map.lacks(given))
+    return [...this.#deps.clients].filter((client) => client.map.lacks(given))
   }
 }
 

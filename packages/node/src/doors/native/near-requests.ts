@@ -9,31 +9,31 @@ import { timeOf } from './read-request.ts'
 
 const lease = { consistency: 'lease' } as const
 
-export interface NearRequestsParts {
+export interface NearRequestsDeps {
   readonly service: Pick<Service, 'shard' | 'levelRefusal'>
   readonly nearClients: NearClients
 }
 
 export class NearRequests {
   readonly client: NearClient
-  readonly #parts: NearRequestsParts
+  readonly #deps: NearRequestsDeps
 
-  constructor(connection: NearConnection, parts: NearRequestsParts) {
-    this.client = new NearClient(connection, parts.nearClients)
-    this.#parts = parts
+  constructor(connection: NearConnection, deps: NearRequestsDeps) {
+    this.client = new NearClient(connection, deps.nearClients)
+    this.#deps = deps
   }
 
   /** Nothing is remembered while a node of the cluster is too old: as the next leader it would not wait for near caches. */
   caller(remembers: boolean): NearCaller {
     return {
       client: this.client,
-      remembers: remembers && this.#parts.service.levelRefusal(levels.nearCaches) === null,
+      remembers: remembers && this.#deps.service.levelRefusal(levels.nearCaches) === null,
     }
   }
 
   /** Returns false for a frame that no correct client sends. */
   receive(frame: NearFrame): boolean {
-    const { nearClients } = this.#parts
+    const { nearClients } = this.#deps
     switch (frame.type) {
       case 'renew':
         nearClients.counts.reads += frame.reads
@@ -52,7 +52,7 @@ export class NearRequests {
    * that was committed by then is applied and recalled. Each shard answers for itself, so that a stuck one delays no other (rule 20).
    */
   #renew(holder: Holder, renewal: number): void {
-    const shard = this.#parts.service.shard(holder.group)
+    const shard = this.#deps.service.shard(holder.group)
     if (shard === null || holder.isRenewing) return
     holder.isRenewing = true
     const refused = (): void => void (holder.isRenewing = false)

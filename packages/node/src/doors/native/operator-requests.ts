@@ -8,7 +8,7 @@ import { MembershipRefusedError } from '../../members/membership-request.ts'
 import type { Service } from '../service.ts'
 import type { Outbox } from './outbox.ts'
 
-export interface OperatorRequestsParts {
+export interface OperatorRequestsDeps {
   readonly service: Pick<Service, 'operate'>
   /** Carries out a change of members. Resolves with its id, rejects with the reason. Null if clients may not ask for changes. */
   readonly admin: ((request: AdminRequest) => Promise<number>) | null
@@ -18,18 +18,18 @@ export interface OperatorRequestsParts {
 export class OperatorRequests {
   readonly #connection: Connection
   readonly #outbox: Pick<Outbox, 'send'>
-  readonly #parts: OperatorRequestsParts
+  readonly #deps: OperatorRequestsDeps
 
-  constructor(connection: Connection, outbox: Pick<Outbox, 'send'>, parts: OperatorRequestsParts) {
+  constructor(connection: Connection, outbox: Pick<Outbox, 'send'>, deps: OperatorRequestsDeps) {
     this.#connection = connection
     this.#outbox = outbox
-    this.#parts = parts
+    this.#deps = deps
   }
 
   admin({ requestId, request }: Extract<ClientFrame, { type: 'admin' }>, { name, rights }: Caller): void {
     const answer = (change: number | null, reason: string): void =>
       this.#outbox.send({ type: 'admin', requestId, change, reason })
-    const { admin } = this.#parts
+    const { admin } = this.#deps
     // Tests do this from other machines, too, and have no token.
     if (admin === null || (name !== null && !rights.has('admin'))) return answer(null, 'NOT_ALLOWED')
     admin(request).then(
@@ -40,7 +40,7 @@ export class OperatorRequests {
 
   operate({ requestId, json }: OperateFrame, caller: Caller): void {
     const answer = (text: string): void => this.#outbox.send({ type: 'operated', requestId, json: text })
-    const { audit, service } = this.#parts
+    const { audit, service } = this.#deps
     const { remote, listensAt } = this.#connection
     if (caller.rights.has('admin')) {
       audit.operation(json, caller.name, remote)

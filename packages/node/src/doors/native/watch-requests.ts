@@ -24,7 +24,7 @@ const STREAM_CREDIT_BYTES = 4_194_304
 /** 8 MiB: with more unread on a connection its streams end, and the client goes on from the window later. */
 const UNREAD_BYTES = 8_388_608
 
-export interface WatchRequestsParts {
+export interface WatchRequestsDeps {
   readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'levelRefusal'>
   readonly audit: Pick<Audit, 'tell'>
   readonly overloads: OverloadCounts
@@ -73,13 +73,13 @@ class Stream implements Watcher {
 export class WatchRequests {
   readonly outbox: Pick<Outbox, 'send' | 'sendBytes'>
   readonly #connection: Connection
-  readonly #parts: WatchRequestsParts
+  readonly #deps: WatchRequestsDeps
   readonly #streams = new Map<number, Stream>()
 
-  constructor(connection: Connection, outbox: WatchRequests['outbox'], parts: WatchRequestsParts) {
+  constructor(connection: Connection, outbox: WatchRequests['outbox'], deps: WatchRequestsDeps) {
     this.#connection = connection
     this.outbox = outbox
-    this.#parts = parts
+    this.#deps = deps
   }
 
   get isIdle(): boolean {
@@ -90,7 +90,7 @@ export class WatchRequests {
     const known = this.#streams.get(request.stream)
     if (known !== undefined) this.#forget(known)
     if (request.type === 'unwatch') return
-    const { service, watches } = this.#parts
+    const { service, watches } = this.#deps
     const { group } = request
     const refuse = (why: WatchEnd): void => this.#ended(request.stream, group, why)
     if (!this.#allows(caller, request.filter)) return refuse('NOT_ALLOWED')
@@ -131,26 +131,26 @@ export class WatchRequests {
     if (stream.credit <= 0) return stream.end('more')
     if (this.#connection.bufferedBytes > UNREAD_BYTES) return stream.end('slow_client')
     stream.credit -= bytes.length
-    this.#parts.watches.counts.changes += changes
+    this.#deps.watches.counts.changes += changes
     this.outbox.sendBytes(watchBatchFrame(stream.id, bytes))
   }
 
   end(stream: Stream, why: WatchEnd): void {
     this.#forget(stream)
-    if (why === 'gap') this.#parts.watches.counts.gaps += 1
+    if (why === 'gap') this.#deps.watches.counts.gaps += 1
     this.#ended(stream.id, stream.group, why)
   }
 
   /** The frame has no reason: a client asks again after `OVERLOADED` without telling anybody, and knows what `full` means. */
   #ended(stream: number, group: GroupId, end: WatchEnd): void {
-    if (end === 'full') this.#parts.overloads.add('watch_limit')
-    if (isOverloadReason(end)) this.#parts.overloads.add(end)
+    if (end === 'full') this.#deps.overloads.add('watch_limit')
+    if (isOverloadReason(end)) this.#deps.overloads.add(end)
     const why = isOverloadReason(end) ? 'OVERLOADED' : end
-    this.outbox.send({ type: 'ended', stream, why, leader: this.#parts.service.leaderHint(group) })
+    this.outbox.send({ type: 'ended', stream, why, leader: this.#deps.service.leaderHint(group) })
   }
 
   #forget(stream: Stream): void {
-    const { watches } = this.#parts
+    const { watches } = this.#deps
     stream.hasEnded = true
     stream.shard.watch.leave(stream)
     this.#streams.delete(stream.id)
@@ -161,7 +161,7 @@ export class WatchRequests {
   #allows(caller: Caller, { key, isPrefix }: WatchFilter): boolean {
     if (isPrefix ? mayReadPrefix(caller, key) : mayRead(caller, [key])) return true
     const from = this.#connection.remote
-    this.#parts.audit.tell({ code: 'right_refused', by: caller.name, from, right: 'read' })
+    this.#deps.audit.tell({ code: 'right_refused', by: caller.name, from, right: 'read' })
     return false
   }
 }

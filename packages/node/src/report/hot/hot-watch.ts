@@ -1,7 +1,7 @@
 // Finds the busiest and the largest keys of the shards that this node leads. It costs something only while somebody waits for its report.
 import { META_GROUP } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import type { NodeParts } from '../../life/node-parts.ts'
+import type { NodeDeps } from '../../life/node-deps.ts'
 import type { HotReport } from '../../status.ts'
 import { KeyCounts } from './key-counts.ts'
 import { keyOf } from './key-name.ts'
@@ -16,18 +16,18 @@ interface LedShard extends SampledShard {
   readonly bytes: number
 }
 
-type HotWatchParts = Pick<NodeParts, 'now' | 'timers' | 'random' | 'map' | 'replicas'>
+type HotKeySamplerDeps = Pick<NodeDeps, 'now' | 'timers' | 'random' | 'map' | 'replicas'>
 
 export class HotWatch {
   /** Null while nobody asks, which is all that doors look at then. */
   counts: KeyCounts | null = null
-  readonly #parts: HotWatchParts
+  readonly #deps: HotKeySamplerDeps
   #underWay: Promise<HotReport> | null = null
   #end: () => void = () => undefined
   #isClosed = false
 
-  constructor(parts: HotWatchParts) {
-    this.#parts = parts
+  constructor(deps: HotKeySamplerDeps) {
+    this.#deps = deps
   }
 
   /** Resolves after this time. Whoever asks meanwhile gets the same report, so that many who look cost as much as one. */
@@ -45,11 +45,11 @@ export class HotWatch {
   }
 
   async #count(durationMs: number): Promise<HotReport> {
-    const { now, timers } = this.#parts
+    const { now, timers } = this.#deps
     const begunAt = now()
     const counts = new KeyCounts()
     this.counts = counts
-    const sample = new SizeSample(this.#parts, ledShards(this.#parts))
+    const sample = new SizeSample(this.#deps, ledShards(this.#deps))
     await new Promise<void>((resolve) => {
       const timer: Timer = timers.after(this.#isClosed ? 0 : durationMs, resolve)
       this.#end = () => {
@@ -59,7 +59,7 @@ export class HotWatch {
     })
     this.counts = null
     sample.end()
-    const shards = ledShards(this.#parts)
+    const shards = ledShards(this.#deps)
     const sum = (name: 'keys' | 'bytes'): number => shards.reduce((all, shard) => all + shard[name], 0)
     // The sample stands for all entries.
     const share = sample.bytes === 0 ? 0 : Math.max(1, sum('bytes') / sample.bytes)
@@ -83,7 +83,7 @@ export class HotWatch {
   }
 }
 
-function ledShards({ map, replicas }: HotWatchParts): LedShard[] {
+function ledShards({ map, replicas }: HotKeySamplerDeps): LedShard[] {
   const owners = map.map?.slots ?? new Uint32Array()
   return [...replicas.all()].flatMap(({ replica: { group, isLeader }, shard }) => {
     if (!isLeader || shard === null || group === META_GROUP) return []

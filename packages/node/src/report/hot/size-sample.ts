@@ -26,7 +26,7 @@ export interface SampledShard {
   readonly slots: readonly number[]
 }
 
-type SampleParts = Pick<NodeContext, 'timers' | 'random'>
+type SampleDeps = Pick<NodeContext, 'timers' | 'random'>
 
 interface Part extends Pick<SampledShard, 'group' | 'shard'> {
   /** Bits of the slots that are left. */
@@ -36,7 +36,7 @@ interface Part extends Pick<SampledShard, 'group' | 'shard'> {
 
 export class SizeSample {
   readonly prefixes: FrequentItems = new FrequentItems()
-  readonly #parts: SampleParts
+  readonly #deps: SampleDeps
   readonly #left: Part[]
   #largest: WeighedItem[] = []
   #entries = 0
@@ -44,10 +44,10 @@ export class SizeSample {
   #rest: Timer | null = null
   #hasEnded = false
 
-  constructor(parts: SampleParts, shards: readonly SampledShard[]) {
-    this.#parts = parts
+  constructor(deps: SampleDeps, shards: readonly SampledShard[]) {
+    this.#deps = deps
     const halves = shards.map(({ group, shard, slots }) => {
-      const from = Math.floor(parts.random.next() * slots.length)
+      const from = Math.floor(deps.random.next() * slots.length)
       return [slots.slice(from), slots.slice(0, from)].map((some) => ({
         group,
         shard,
@@ -87,7 +87,7 @@ export class SizeSample {
     const ended = (): void => {
       if (this.#hasEnded) return
       const restMs = REST_MS + (this.#bytes - bytesBefore) / BYTES_PER_MS
-      this.#rest = this.#parts.timers.after(restMs, () => this.#next())
+      this.#rest = this.#deps.timers.after(restMs, () => this.#next())
     }
     part.shard.read({
       keys: [],

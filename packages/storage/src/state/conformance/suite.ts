@@ -7,7 +7,7 @@ import { abandonTests, randomTests, scanTests, semanticTests, snapshotTests } fr
 import { longWalkTests, walkTests } from './walks.ts'
 import type { CreateStateStoreWorld } from './world.ts'
 
-const PARTS = [
+const TEST_GROUPS = [
   semanticTests,
   scanTests,
   walkTests,
@@ -30,6 +30,6 @@ const PARTS = [
 /** Registers the suite with vitest. Each test gets a world of its own from `create`, and disposes of it. */
 export function stateStoreConformance(name: string, create: CreateStateStoreWorld): void {
   describe(`state store: ${name}`, () => {
-    for (const part of PARTS) part(create)
+    for (const part of TEST_GROUPS) part(create)
   })
 }

@@ -4,12 +4,12 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { UsageError } from '../process/refusal.ts'
 
-interface Part {
+interface Plugin {
   readonly name: string
 }
 
 /** Returns the parts of a list like `crash,./my-nemesis.mjs`. Throws if there is none of a name. */
-export async function findParts<Kind extends Part>(
+export async function resolvePlugins<Kind extends Plugin>(
   what: string,
   list: string,
   known: readonly Kind[],
@@ -18,28 +18,28 @@ export async function findParts<Kind extends Part>(
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '')
-  return Promise.all(names.map((name) => findPart(what, name, known)))
+  return Promise.all(names.map((name) => resolvePlugin(what, name, known)))
 }
 
-async function findPart<Kind extends Part>(
+async function resolvePlugin<Kind extends Plugin>(
   what: string,
   name: string,
   known: readonly Kind[],
 ): Promise<Kind> {
-  if (/[/\\]|\.[cm]?js$/.test(name)) return importPart<Kind>(what, name)
-  const part = known.find((one) => one.name === name.toLowerCase())
-  if (part !== undefined) return part
+  if (/[/\\]|\.[cm]?js$/.test(name)) return importPlugin<Kind>(what, name)
+  const plugin = known.find((one) => one.name === name.toLowerCase())
+  if (plugin !== undefined) return plugin
   const names = known.map((one) => one.name).join(', ')
   throw new UsageError(
     `unknown ${what} ${name}: use one of ${names}, or a module that exports one (./mine.mjs)`,
   )
 }
 
-async function importPart<Kind extends Part>(what: string, file: string): Promise<Kind> {
+async function importPlugin<Kind extends Plugin>(what: string, file: string): Promise<Kind> {
   if (!existsSync(file)) throw new UsageError(`cannot load ${what} ${file}: no such file`)
   const module = (await import(pathToFileURL(path.resolve(file)).href)) as Readonly<Record<string, unknown>>
-  const part = module[what] ?? module['default']
-  if (typeof part === 'object' && part !== null && 'name' in part && typeof part.name === 'string')
-    return part as Kind
+  const plugin = module[what] ?? module['default']
+  if (typeof plugin === 'object' && plugin !== null && 'name' in plugin && typeof plugin.name === 'string')
+    return plugin as Kind
   throw new UsageError(`${file} must export an object named ${what} with a "name" property`)
 }

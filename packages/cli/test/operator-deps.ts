@@ -1,8 +1,8 @@
 // A port for operators whose node has nothing to tell. A test changes what it is about.
-import type { OperatorParts } from '../src/serve/operator-http.ts'
+import type { OperatorHttpDeps } from '../src/serve/operator-http.ts'
 import { RecentEvents } from '../src/serve/recent-events.ts'
 
-export const quietNode: OperatorParts['node'] = {
+export const quietNode: OperatorHttpDeps['node'] = {
   admits: () => true,
   tokenName: () => null,
   clients: () => [],
@@ -12,7 +12,7 @@ export const quietNode: OperatorParts['node'] = {
   halted: new Promise(() => undefined),
 }
 
-export const operatorParts = (change: Partial<OperatorParts> = {}): OperatorParts => ({
+export const operatorDeps = (change: Partial<OperatorHttpDeps> = {}): OperatorHttpDeps => ({
   address: '127.0.0.1:0',
   name: 'n1',
   node: quietNode,

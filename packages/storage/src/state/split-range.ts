@@ -12,7 +12,7 @@ export interface RowRange {
 }
 
 /** Returns ranges of at most `bytesMax` each, in order. Those without any bytes are left out. */
-export async function partsOf(
+export async function splitRange(
   { from, to }: RowRange,
   bytesMax: number,
   measure: MeasureRows,
@@ -21,8 +21,8 @@ export async function partsOf(
   if (bytes === 0) return []
   const middle = keyBetween(from, to)
   if (bytes <= bytesMax || middle === null) return [{ from, to }]
-  const lower = await partsOf({ from, to: middle }, bytesMax, measure)
-  return [...lower, ...(await partsOf({ from: middle, to }, bytesMax, measure))]
+  const lower = await splitRange({ from, to: middle }, bytesMax, measure)
+  return [...lower, ...(await splitRange({ from: middle, to }, bytesMax, measure))]
 }
 
 /** Returns a key half-way between two; null if they differ only in bytes that do not count. */

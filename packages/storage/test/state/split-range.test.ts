@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { partsOf, type RowRange } from '../../src/state/row-parts.ts'
+import { splitRange, type RowRange } from '../../src/state/split-range.ts'
 
 const anyKey = fc.uint8Array({ minLength: 1, maxLength: 30 }).map((bytes) => Buffer.from(bytes))
 
@@ -15,9 +15,9 @@ it('puts each row into one part, and no more than fit unless their keys begin al
       async (keys, rowsMax) => {
         const whole = { from: Buffer.of(0), to: Buffer.alloc(31, 0xff) }
         const rowsIn = (range: RowRange) => keys.filter((key) => isIn(key, range))
-        const parts = await partsOf(whole, rowsMax, async (from, to) => rowsIn({ from, to }).length)
-        for (const key of rowsIn(whole)) expect(parts.filter((part) => isIn(key, part))).toHaveLength(1)
-        for (const part of parts) {
+        const ranges = await splitRange(whole, rowsMax, async (from, to) => rowsIn({ from, to }).length)
+        for (const key of rowsIn(whole)) expect(ranges.filter((part) => isIn(key, part))).toHaveLength(1)
+        for (const part of ranges) {
           const rows = rowsIn(part)
           const beginnings = new Set(rows.map((key) => key.toString('hex').padEnd(48, '0').slice(0, 48)))
           expect(rows.length <= rowsMax || beginnings.size === 1).toBe(true)

@@ -24,7 +24,7 @@ export interface ReplicaBehaviour {
   ended(): void
 }
 
-export interface ReplicaParts<State extends ReplicatedState> {
+export interface ReplicaDeps<State extends ReplicatedState> {
   readonly group: number
   readonly incarnation: number
   readonly raft: Raft

@@ -73,7 +73,7 @@ export interface NodeStart
 }
 
 /** Invariant: the constructor of a part uses only parts that were built before it. Its methods may use all. */
-export class NodeParts implements NodeContext {
+export class NodeDeps implements NodeContext {
   readonly self: DirId
   readonly boot: number
   readonly options: CompleteOptions

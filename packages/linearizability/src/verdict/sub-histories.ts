@@ -6,7 +6,7 @@ import { asProblem, type ValueProblem, valueProblemOf } from '../engines/value-p
 import { OPEN, type Operation, type Subject } from '../history/subject.ts'
 import { UNKNOWN, type ValueEffect } from '../models/model.ts'
 
-export interface Part {
+export interface OperationRef {
   /** Index in the subject. */
   readonly index: number
   readonly loose: boolean
@@ -15,53 +15,53 @@ export interface Part {
 
 const nothing: ValueEffect = { needs: UNKNOWN, rejects: UNKNOWN, leadsTo: UNKNOWN }
 
-export class Parts {
+export class SubHistories {
   readonly subject: Subject
 
   constructor(subject: Subject) {
     this.subject = subject
   }
 
-  all(): Part[] {
+  all(): OperationRef[] {
     return this.subject.operations.map((_, index) => ({ index, loose: false, cut: false }))
   }
 
-  operation({ index }: Part): Operation {
+  operation({ index }: OperationRef): Operation {
     const operation = this.subject.operations[index]
     if (operation === undefined) throw new RangeError(`there is no operation ${index}`)
     return operation
   }
 
   /** Returns null if the model's states are more than a value. */
-  effect(part: Part): ValueEffect | null {
-    const effect = this.subject.machine.effectOf?.(this.operation(part))
+  effect(ref: OperationRef): ValueEffect | null {
+    const effect = this.subject.machine.effectOf?.(this.operation(ref))
     if (effect === undefined) return null
-    return part.loose ? { ...nothing, leadsTo: effect.leadsTo } : effect
+    return ref.loose ? { ...nothing, leadsTo: effect.leadsTo } : effect
   }
 
-  decide(parts: readonly Part[], budget: Budget): Decision {
-    const values = this.#valueProblem(parts)
-    return values === null ? decide(this.#part(parts), budget) : decideValues(values, budget)
+  decide(refs: readonly OperationRef[], budget: Budget): Decision {
+    const values = this.#valueProblem(refs)
+    return values === null ? decide(this.#subHistory(refs), budget) : decideValues(values, budget)
   }
 
-  problem(parts: readonly Part[]): Problem {
-    const values = this.#valueProblem(parts)
-    return values === null ? problemOf(this.#part(parts)) : asProblem(values)
+  problem(refs: readonly OperationRef[]): Problem {
+    const values = this.#valueProblem(refs)
+    return values === null ? problemOf(this.#subHistory(refs)) : asProblem(values)
   }
 
-  #part(parts: readonly Part[]): Subject {
-    const operations = parts.map((part): Operation => {
-      const operation = this.operation(part)
-      return part.cut ? { ...operation, return: OPEN } : operation
+  #subHistory(refs: readonly OperationRef[]): Subject {
+    const operations = refs.map((ref): Operation => {
+      const operation = this.operation(ref)
+      return ref.cut ? { ...operation, return: OPEN } : operation
     })
     return { machine: this.subject.machine, operations }
   }
 
-  #valueProblem(parts: readonly Part[]): ValueProblem | null {
-    const values = valueProblemOf(this.#part(parts))
+  #valueProblem(refs: readonly OperationRef[]): ValueProblem | null {
+    const values = valueProblemOf(this.#subHistory(refs))
     if (values === null) return null
     const operations = values.operations.map((operation, at) =>
-      parts[at]?.loose === true ? { ...operation, ...nothing, leadsTo: operation.leadsTo } : operation,
+      refs[at]?.loose === true ? { ...operation, ...nothing, leadsTo: operation.leadsTo } : operation,
     )
     return { ...values, operations }
   }

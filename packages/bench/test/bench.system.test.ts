@@ -51,11 +51,11 @@ function runBench(
 /** Makes a checkout whose launcher and client are those of this build. Each of them adds its name to `used` when it is loaded. */
 function makeCheckout(checkout: string, used: string): void {
   const own = (file: string): string => JSON.stringify(path.resolve(import.meta.dirname, '../..', file))
-  const tell = (name: string): string => `appendFileSync(${JSON.stringify(used)}, '${name} ')`
+  const logUse = (name: string): string => `appendFileSync(${JSON.stringify(used)}, '${name} ')`
   const files = {
-    'packages/cli/bin/quorate.js': `require('node:fs').${tell('node')}; require(${own('cli/bin/quorate.js')})`,
+    'packages/cli/bin/quorate.js': `require('node:fs').${logUse('node')}; require(${own('cli/bin/quorate.js')})`,
     'packages/client/package.json': '{ "type": "module" }',
-    'packages/client/dist/index.js': `import fs from 'node:fs'; fs.${tell('client')}; export * from ${own('client/dist/index.js')}`,
+    'packages/client/dist/index.js': `import fs from 'node:fs'; fs.${logUse('client')}; export * from ${own('client/dist/index.js')}`,
     'dist/cli.js': '',
     'node_modules/.keep': '',
   }

@@ -28,8 +28,8 @@ export async function movingSlots(
 
 /** Nodes hear of moves one after the other. The node that leads the meta group knows first. */
 function movesOf(nodes: readonly ListedNode[]): readonly SlotMoveStatus[] {
-  const telling = nodes.flatMap((node) => ('slotMoves' in node && node.slotMoves ? [node] : []))
-  return (telling.find(leadsMeta) ?? telling[0])?.slotMoves ?? []
+  const reporting = nodes.flatMap((node) => ('slotMoves' in node && node.slotMoves ? [node] : []))
+  return (reporting.find(leadsMeta) ?? reporting[0])?.slotMoves ?? []
 }
 
 const leadsMeta = ({ shards }: ListedNode): boolean =>

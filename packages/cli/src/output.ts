@@ -42,7 +42,7 @@ export async function printOne(
 }
 
 /** Reports a miss at a terminal, as a person may take silence for success. */
-export function tellMiss(
+export function reportMiss(
   { err, screen }: Pick<CliContext, 'err' | 'screen'>,
   { output }: { readonly output: OutputFormat },
   key: string,

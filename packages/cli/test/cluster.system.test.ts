@@ -160,8 +160,8 @@ test('half down: reads and writes fail by their deadline and say what is known, 
   expect([read.out, notDone]).toEqual(['', expect.arrayContaining([read.code])])
   expect(read.err).toMatch(/^error: [A-Z_]+ \(not-done\): /)
   const write = await at('set', 'user:1', 'Bob', '--timeout', '1s', '-o', 'json')
-  const told = JSON.parse(write.err) as { outcome: string }
-  expect([write.code, told.outcome]).toBeOneOf([
+  const reported = JSON.parse(write.err) as { outcome: string }
+  expect([write.code, reported.outcome]).toBeOneOf([
     ...notDone.map((code) => [code, 'not-done']),
     [exitCodes.unknown, 'unknown'],
   ])

@@ -59,8 +59,8 @@ const imageEnvironment: Environment = Object.fromEntries(
 describe('the image', () => {
   test('starts a node as soon as it is told who it is', async () => {
     expect([...words('ENTRYPOINT'), ...words('CMD')]).toEqual(['quorate', 'serve'])
-    const told = { QUORATE_ID: 'n1', QUORATE_ADVERTISE: 'n1:7400', QUORATE_PEER_ADVERTISE: 'n1:7500' }
-    const settings = await settingsOf(words('CMD'), { ...imageEnvironment, ...told })
+    const configured = { QUORATE_ID: 'n1', QUORATE_ADVERTISE: 'n1:7400', QUORATE_PEER_ADVERTISE: 'n1:7500' }
+    const settings = await settingsOf(words('CMD'), { ...imageEnvironment, ...configured })
     expect(settings).toMatchObject({ id: 'n1', data: instruction('VOLUME'), insecureNetwork: true })
   })
 
@@ -129,8 +129,8 @@ test('the nodes of kubernetes.yaml are told where they are, by names that their 
   const [{ args, env, livenessProbe, readinessProbe }] = template.spec.containers
   const pods = Array.from({ length: replicas }, (_, index) => `${set.metadata.name}-${index}`)
   for (const pod of pods) {
-    const told = env.map(({ name, value }) => [name, value?.replaceAll('$(QUORATE_ID)', pod) ?? pod])
-    const settings = await settingsOf(args, { ...imageEnvironment, ...Object.fromEntries(told) })
+    const configured = env.map(({ name, value }) => [name, value?.replaceAll('$(QUORATE_ID)', pod) ?? pod])
+    const settings = await settingsOf(args, { ...imageEnvironment, ...Object.fromEntries(configured) })
     expect(settings).toMatchObject({
       id: pod,
       advertise: `${pod}.${serviceName}:7400`,

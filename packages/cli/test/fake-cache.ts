@@ -30,7 +30,7 @@ export class FakeCache implements Cache {
     key: string,
     { consistency, maxAge }: CallOptions & Pick<ReadOptions, 'consistency' | 'maxAge'>,
   ): Promise<CacheEntry | undefined> {
-    this.failIfTold()
+    this.failIfConfigured()
     this.reads.push({ consistency, maxAge })
     return this.entries.get(key)
   }
@@ -39,7 +39,7 @@ export class FakeCache implements Cache {
     value: unknown,
     options: CallOptions & WriteCondition & { readonly ttl?: number | undefined },
   ): Promise<ConditionalResult> {
-    this.failIfTold()
+    this.failIfConfigured()
     const seen = this.entries.get(key)
     const lost =
       (options.ifAbsent && seen !== undefined) ||
@@ -53,7 +53,7 @@ export class FakeCache implements Cache {
   del(key: string, options: { readonly ifVersion: number }): Promise<ConditionalResult>
   del(key: string): Promise<boolean>
   async del(key: string, { ifVersion }: WriteCondition = {}): Promise<boolean | ConditionalResult> {
-    this.failIfTold()
+    this.failIfConfigured()
     if (ifVersion === undefined) return this.entries.delete(key)
     const { version = 0, value } = this.entries.get(key) ?? {}
     if (version !== ifVersion) return { applied: false, version, value }
@@ -61,7 +61,7 @@ export class FakeCache implements Cache {
     return { applied: true, version }
   }
   async delMany<K extends string | Uint8Array>(keys: Iterable<K>): Promise<Map<K, boolean | QuorateError>> {
-    this.failIfTold()
+    this.failIfConfigured()
     const nameOf = (key: K): string => Buffer.from(key as string).toString()
     return new Map(
       [...keys].map((key) => [key, this.failures.get(nameOf(key)) ?? this.entries.delete(nameOf(key))]),
@@ -75,7 +75,7 @@ export class FakeCache implements Cache {
     return this.redate(key, undefined)
   }
   private redate(key: string, expiresAt: number | undefined): boolean {
-    this.failIfTold()
+    this.failIfConfigured()
     const entry = this.entries.get(key)
     if (entry !== undefined) this.entries.set(key, { ...entry, expiresAt })
     return entry !== undefined
@@ -85,7 +85,7 @@ export class FakeCache implements Cache {
     by: number,
     { ttl }: CallOptions & { readonly ttl?: number | undefined },
   ): Promise<number> {
-    this.failIfTold()
+    this.failIfConfigured()
     const { value, expiresAt } = this.entries.get(key) ?? { value: 0, expiresAt: ttl }
     if (typeof value !== 'number') throw new QuorateError('NOT_A_NUMBER', 'not-done', 'not a number')
     this.version += 1
@@ -96,7 +96,7 @@ export class FakeCache implements Cache {
     prefix: Uint8Array,
     { limit }: Pick<ScanOptions, 'limit' | 'slots'>,
   ): AsyncGenerator<ScannedKey> {
-    this.failIfTold()
+    this.failIfConfigured()
     const found = [...this.entries].filter(([key]) => key.startsWith(Buffer.from(prefix).toString()))
     for (const [key, { value, version, expiresAt }] of found.slice(0, limit))
       yield { key: Buffer.from(key, key.startsWith('\u00ff') ? 'latin1' : 'utf8'), value, version, expiresAt }
@@ -113,13 +113,13 @@ export class FakeCache implements Cache {
     return this.map
   }
   async status(): Promise<readonly NodeReport[]> {
-    this.failIfTold()
+    this.failIfConfigured()
     return this.reports
   }
   async close(): Promise<void> {
     this.closed += 1
   }
-  private failIfTold(): void {
+  private failIfConfigured(): void {
     if (this.failure !== null) throw this.failure
   }
 }

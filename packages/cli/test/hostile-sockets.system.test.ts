@@ -126,10 +126,10 @@ test('a web page is refused on each port, and told of once, unless its origin is
       expect(await answer(port, origin), `${origin} at ${port}`).toBe('403')
     expect(await answer(port, 'http://localhost:3000')).toBe(port === httpPort ? '200' : '101')
   }
-  const told = [
+  const reported = [
     ...node.err().matchAll(/"code":"origin_refused","origin":"([^"]+)","address":"127\.0\.0\.1:(\d+)"/g),
   ]
-  expect(told.map(([, origin, port]) => `${origin} ${port}`)).toEqual(
+  expect(reported.map(([, origin, port]) => `${origin} ${port}`)).toEqual(
     [...ports, httpPort].flatMap((port) => [`http://evil.example ${port}`, `http://localhost ${port}`]),
   )
 })

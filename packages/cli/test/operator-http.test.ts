@@ -96,7 +96,7 @@ const measures: NodeMeasures = {
 let http: HttpPort
 let callCount = 0
 let checks: ReadinessCheck[] = []
-let told: NodeMeasures | null = measures
+let reported: NodeMeasures | null = measures
 let halt: (error: Error) => void = () => undefined
 
 const refusals: NodeEvent[] = []
@@ -106,7 +106,7 @@ async function open(
 ): Promise<void> {
   refusals.length = 0
   callCount = 0
-  told = measures
+  reported = measures
   checks = [{ name: 'running', ok: true, detail: 'running' }]
   http = await openOperatorHttp(
     operatorDeps({
@@ -115,7 +115,7 @@ async function open(
         readiness: () => checks,
         measures: () => {
           callCount += 1
-          return told
+          return reported
         },
         halted: new Promise((resolve) => (halt = resolve)),
       },
@@ -319,11 +319,11 @@ describe('/metrics', () => {
   test('forgets a shard that is no longer hosted here, and shows no measures before there are any', async () => {
     await open()
     expect((await fetchPath('/metrics')).body).toContain('quorate_shard_keys{shard="1"')
-    told = { ...measures, shards: measures.shards.slice(0, 1) }
+    reported = { ...measures, shards: measures.shards.slice(0, 1) }
     const { body } = await fetchPath('/metrics')
     expect(body).toContain('quorate_shard_keys{shard="meta"')
     expect(body).not.toContain('shard="1"')
-    told = null
+    reported = null
     expect(await fetchPath('/metrics')).toMatchObject({
       status: 200,
       body: expect.not.stringContaining('quorate_shard_keys{') as string,

@@ -86,7 +86,7 @@ test('the port reaches its own node by calls', async () => {
 })
 
 test('clients are told the addresses that were given for them, else the port that they ask', async () => {
-  const told = { name: 'n1', address: 'cache.example.com:6379' }
+  const advertised = { name: 'n1', address: 'cache.example.com:6379' }
   const host = '127.0.0.1'
   const sentinel = 'SENTINEL get-master-addr-by-name cache'
   const plain = await open({}, { redisCluster: '127.0.0.1:1', redisSentinel: ['cache'] })
@@ -95,7 +95,7 @@ test('clients are told the addresses that were given for them, else the port tha
   )
   const mapped = await open(
     {},
-    { redisCluster: '127.0.0.1:1', redisSentinel: ['cache'], redisAdvertise: [told] },
+    { redisCluster: '127.0.0.1:1', redisSentinel: ['cache'], redisAdvertise: [advertised] },
   )
   const answers = await sendCommands(dial({ port: mapped.port, host }), 'CLUSTER SLOTS', sentinel)
   expect(answers).toContain('cache.example.com\r\n:6379\r\n')

@@ -45,16 +45,16 @@ async function fetchPath(
 }
 
 describe('/events', () => {
-  interface Told {
+  interface Reported {
     readonly since: string
     readonly next: string
     readonly events: readonly { readonly code: string; readonly time: string }[]
   }
-  const recent = async (query = '', token?: string): Promise<Told> => {
+  const recent = async (query = '', token?: string): Promise<Reported> => {
     const headers = token === undefined ? {} : { authorization: `Bearer ${token}` }
     const { status, body } = await fetchPath(`/events${query}`, { headers })
     expect(status, body).toBe(200)
-    return JSON.parse(body) as Told
+    return JSON.parse(body) as Reported
   }
   const codes = async (...given: Parameters<typeof recent>): Promise<string[]> =>
     (await recent(...given)).events.map(({ code }) => code)

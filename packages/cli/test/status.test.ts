@@ -45,10 +45,10 @@ test('the table names the leader of each shard', async () => {
 test('slots that move are shown, with all of them if the cluster tells its plan', async () => {
   const { cache } = terminal
   const moves = (left: number): SlotMoveStatus[] => [{ move: 70, from: 2, to: 9, left, back: false }]
-  const tell = (id: string, role: string, left: number): NodeReport =>
+  const reportOf = (id: string, role: string, left: number): NodeReport =>
     answered({ ...nodeStatus(id, [shardStatus(0, role), shardStatus(1, role)]), slotMoves: moves(left) })
   // The one that leads the meta group is ahead of the others.
-  cache.reports = [tell('n1', 'follower', 256), tell('n2', 'leader', 12)]
+  cache.reports = [reportOf('n1', 'follower', 256), reportOf('n2', 'leader', 12)]
   const slots = {
     shards: [],
     underWay: [],

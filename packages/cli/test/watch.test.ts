@@ -12,10 +12,10 @@ const events: WatchEvent<unknown, Uint8Array>[] = [
 
 function terminalWith(ready: Promise<void> = Promise.resolve()): Terminal {
   const terminal = openTerminal()
-  const told = async function* (): AsyncGenerator<WatchEvent<unknown, Uint8Array>> {
+  const emitEvents = async function* (): AsyncGenerator<WatchEvent<unknown, Uint8Array>> {
     yield* events
   }
-  const watch = Object.assign(told(), { ready }) as unknown as Watch<unknown, Uint8Array>
+  const watch = Object.assign(emitEvents(), { ready }) as unknown as Watch<unknown, Uint8Array>
   vi.spyOn(terminal.cache, 'watch').mockReturnValue(watch)
   return terminal
 }

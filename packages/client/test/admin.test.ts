@@ -120,11 +120,11 @@ test('a refusal is a QuorateError with its code and message, and a final one is 
     MIXED_VERSIONS: 'MIXED_VERSIONS',
     NEWER_THAN_THIS: 'UNSAFE',
   } as const
-  for (const [told, expected] of Object.entries(codes)) {
-    code = told as OperationRefusal
+  for (const [reported, expected] of Object.entries(codes)) {
+    code = reported as OperationRefusal
     const error = await until(admin.drain('n3').catch((thrown: unknown) => thrown))
     expect(error).toBeInstanceOf(QuorateError)
-    expect(error).toMatchObject({ code: expected, outcome: 'not-done', message: `told ${told}` })
+    expect(error).toMatchObject({ code: expected, outcome: 'not-done', message: `told ${reported}` })
   }
   expect(changes()).toHaveLength(Object.keys(codes).length)
   await until(cache.close())

@@ -104,9 +104,9 @@ test('a retry says the same again, however many operations came and went meanwhi
     await cluster.time.until(cache.set(`k${index % 7}`, new Uint8Array(index).fill(index)))
   }
   await cluster.time.until(stuck)
-  const told = scripted.events.at(-1)
-  expect(told).toMatchObject({ op: 'set', outcome: 'ok', key: new Uint8Array(Buffer.from('stuck')) })
-  expect(told?.attempts).toBeGreaterThan(1)
+  const reported = scripted.events.at(-1)
+  expect(reported).toMatchObject({ op: 'set', outcome: 'ok', key: new Uint8Array(Buffer.from('stuck')) })
+  expect(reported?.attempts).toBeGreaterThan(1)
   expect(await cluster.time.until(cache.get('stuck'))).toEqual(new Uint8Array(200).fill(7))
   await cluster.time.until(cache.close())
 })

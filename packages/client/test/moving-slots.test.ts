@@ -29,7 +29,7 @@ interface Story {
 
 type Outcome = 'ok' | 'not-done' | 'unknown'
 
-interface Told {
+interface ScenarioResult {
   /** By key, how each operation ended, and how it had to by what the client had heard. */
   readonly ends: Map<string, { readonly outcome: Outcome; readonly due: Outcome; readonly tookMs: number }>
   readonly cluster: FakeCluster
@@ -37,14 +37,17 @@ interface Told {
 }
 
 /** Runs operations of one client, each on a key of its own, and then waits until nothing of them is under way any more. */
-async function told(seed: number, { trouble, fates, stepMs, features }: Story): Promise<Told> {
+async function runScenario(
+  seed: number,
+  { trouble, fates, stepMs, features }: Story,
+): Promise<ScenarioResult> {
   const random = createSeededRandom(seed)
   const cluster = await createFakeCluster({ shards: 3 })
   const { time } = cluster
   cluster.features |= features
   for (const group of cluster.groups.values()) group.leader = cluster.node(group.group - 1).address
   const heard = tap(cluster.runtime.network)
-  const ends: Told['ends'] = new Map()
+  const ends: ScenarioResult['ends'] = new Map()
   const runtime = { ...cluster.runtime, network: heard.network }
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: TIMEOUT_MS }))
   const moving = new MovingSlots(cluster, slots, random, trouble)
@@ -77,7 +80,7 @@ async function told(seed: number, { trouble, fates, stepMs, features }: Story): 
 }
 
 /** Returns how often each operation has happened, wherever its key is now. */
-function counts({ cluster, ends }: Told): Map<string, number> {
+function counts({ cluster, ends }: ScenarioResult): Map<string, number> {
   const happened = new Map([...ends.keys()].map((key) => [key, 0]))
   for (const { entries } of cluster.groups.values())
     for (const [key, { value }] of entries)
@@ -106,7 +109,7 @@ const stories = fc.record({
 test('H2, H12, H13: whatever moves and whatever is lost, an operation happens at most once and its outcome is honest', async () => {
   const seen = { ok: 0, 'not-done': 0, unknown: 0, settled: 0, attempts: 0, dials: 0 }
   const property = fc.asyncProperty(fc.integer(), stories, async (seed, story) => {
-    const end = await told(seed, story)
+    const end = await runScenario(seed, story)
     expect(end.ends.size).toBe(OPERATIONS)
     for (const [key, count] of counts(end)) {
       const { outcome, due, tookMs } = must(end.ends.get(key))

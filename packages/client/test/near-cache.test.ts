@@ -4,7 +4,7 @@ import { type OperationEvent, connect } from '../src/index.ts'
 import { createScripted, ending, type Scripted } from './support/scripted.ts'
 
 /** The age that replicas of the fake cluster report, ms. */
-const TOLD_MS = 40
+const REPORTED_AGE_MS = 40
 
 async function near(nearCacheBytes = 1_000_000): Promise<Scripted & { readonly received: () => number }> {
   const made = await createScripted({ nearCacheBytes, codec: 'raw' })
@@ -25,7 +25,7 @@ test('a stale read is answered near as long as that is young enough, and tells i
   const events: OperationEvent[] = []
   const observer = (event: OperationEvent): void => void events.push(event)
   const entry = await time.until(cache.getEntry('key', { ...within(500), observer }))
-  const age = time.nowMs - startedAt + TOLD_MS
+  const age = time.nowMs - startedAt + REPORTED_AGE_MS
   expect(entry).toMatchObject({ value: Uint8Array.of(1), age })
   expect(events).toMatchObject([{ op: 'get', outcome: 'ok', attempts: 0, age }])
   expect(received()).toBe(1)

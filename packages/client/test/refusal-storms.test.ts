@@ -39,14 +39,14 @@ describe('a session that cannot be opened', () => {
 test.each([
   ['NOT_LEADER', 'NO_LEADER'],
   ['OVERLOADED', 'OVERLOADED'],
-] as const)('a write whose session is refused as %s until its deadline says so', async (code, told) => {
+] as const)('a write whose session is refused as %s until its deadline says so', async (code, reported) => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time, runtime } = cluster
   const cache = await time.until(connect(cluster.addresses, { runtime }))
   cluster.script = ({ type }) => (type === 'write' ? refused(code) : 'serve')
   for (const timeout of [300, 5_000, 20_000])
     expect(await time.until(ending(cache.set('key', 1, { timeout })))).toEqual({
-      code: told,
+      code: reported,
       outcome: 'not-done',
     })
 })

@@ -46,7 +46,7 @@ class Scene {
   readonly #clusterId: string
   readonly #topology = new Topology([])
   readonly #events = new Events()
-  readonly #told: (number | string)[] = []
+  readonly #reported: (number | string)[] = []
 
   constructor(target: WatchTarget, options: WatchOptions = {}, clusterId = 'c') {
     this.#clusterId = clusterId
@@ -131,12 +131,12 @@ class Scene {
   }
 
   async loop(): Promise<void> {
-    for await (const event of this.watch) this.#told.push('version' in event ? event.version : event.type)
+    for await (const event of this.watch) this.#reported.push('version' in event ? event.version : event.type)
   }
 
-  async told(): Promise<(number | string)[]> {
+  async reported(): Promise<(number | string)[]> {
     await this.time.run(1)
-    return this.#told
+    return this.#reported
   }
 }
 
@@ -145,36 +145,36 @@ test('changes at a third shard wait for the first, although the slot did not cha
   void scene.loop()
   scene.send(2, set(5, 0, Uint8Array.of(1)), moved('arrived', 1, 5), moved('left', 3, 5, MOVE + 1))
   scene.send(3, moved('arrived', 2, 5, MOVE + 1), set(6))
-  expect(await scene.told()).toEqual([5])
+  expect(await scene.reported()).toEqual([5])
   scene.send(1, set(4), moved('left', 2, 5))
-  expect(await scene.told()).toEqual([5, 4, 6])
+  expect(await scene.reported()).toEqual([5, 4, 6])
 })
 
 test('a watch of one key stays with the source if the move is undone, and leaves it if not', async () => {
   const scene = await Scene.ready({ key: 'k' })
   void scene.loop()
   scene.send(1, set(1), moved('left', 2, 1))
-  await scene.told()
+  await scene.reported()
   expect(scene.open.get(2)?.wish.origin).toEqual({ type: 'arrival', move: MOVE })
   scene.send(1, moved('arrived', 1, 1), set(2))
-  expect([await scene.told(), [...scene.open.keys()]]).toEqual([[1, 2], [1]])
+  expect([await scene.reported(), [...scene.open.keys()]]).toEqual([[1, 2], [1]])
   scene.send(1, moved('left', 3, 2, MOVE + 2))
   scene.send(3, moved('arrived', 1, 2, MOVE + 2), set(3))
-  expect([await scene.told(), [...scene.open.keys()]]).toEqual([[1, 2, 3], [3]])
+  expect([await scene.reported(), [...scene.open.keys()]]).toEqual([[1, 2, 3], [3]])
 })
 
 test.each([
   ['after it has told its departure is no gap', true, [1, 2]],
   ['before it has told its departure is a gap', false, ['gap']],
-])('a shard that retires %s', async (_, hasTold, told) => {
+])('a shard that retires %s', async (_, hasDelivered, reported) => {
   const scene = await Scene.ready({ prefix: '' })
   void scene.loop()
-  if (hasTold) scene.send(2, set(1), moved('left', 3, 1))
+  if (hasDelivered) scene.send(2, set(1), moved('left', 3, 1))
   scene.send(3, moved('arrived', 2, 1), set(2))
-  await scene.told()
+  await scene.reported()
   scene.map(MOVE + 5, [1, 3])
-  if (!hasTold) scene.beginAll()
-  expect([await scene.told(), scene.open.has(2)]).toEqual([told, false])
+  if (!hasDelivered) scene.beginAll()
+  expect([await scene.reported(), scene.open.has(2)]).toEqual([reported, false])
 })
 
 test('a start drops the changes of a slot that another shard already has, and waits for a slot that is on its way', async () => {
@@ -188,14 +188,14 @@ test('a start drops the changes of a slot that another shard already has, and wa
     }
   }
   rounds(twice, true, true)
-  expect([await twice.told(), twice.isReady]).toEqual([[], false])
+  expect([await twice.reported(), twice.isReady]).toEqual([[], false])
   twice.send(1, set(1), moved('left', 2, 1))
   twice.send(2, set(2))
-  expect([await twice.told(), twice.isReady]).toEqual([[2], true])
+  expect([await twice.reported(), twice.isReady]).toEqual([[2], true])
 
   const nowhere = new Scene({ prefix: '' })
   rounds(nowhere, false, false)
-  expect([await nowhere.told(), nowhere.isReady]).toEqual([[], false])
+  expect([await nowhere.reported(), nowhere.isReady]).toEqual([[], false])
 })
 
 test('a stream asks for no more while its loop does not read, and a gap is told only when the watch is ready again', async () => {
@@ -204,12 +204,12 @@ test('a stream asks for no more while its loop does not read, and a gap is told 
   scene.end(1, 'more')
   expect(scene.open.size).toBe(0)
   void scene.loop()
-  expect(await scene.told()).toEqual([1, 2])
+  expect(await scene.reported()).toEqual([1, 2])
   expect(scene.open.get(1)?.wish.origin).toEqual({ type: 'after', version: 2, index: 2 })
   scene.end(1, 'gap')
-  expect(await scene.told()).toEqual([1, 2])
+  expect(await scene.reported()).toEqual([1, 2])
   scene.begin(1, 9, () => true)
-  expect(await scene.told()).toEqual([1, 2, 'gap'])
+  expect(await scene.reported()).toEqual([1, 2, 'gap'])
 })
 
 test('a cursor of another cluster leads to a gap', async () => {
@@ -218,7 +218,7 @@ test('a cursor of another cluster leads to a gap', async () => {
   const other = new Scene({ key: 'k' }, { cursor }, 'another')
   void other.loop()
   other.beginAll()
-  expect(await other.told()).toEqual(['gap'])
+  expect(await other.reported()).toEqual(['gap'])
 })
 
 test.each([
@@ -241,9 +241,9 @@ test('a gap at one shard waits until the transact of another is told whole', asy
   expect((await scene.watch.next()).value).toMatchObject({ version: 1 })
   scene.end(2, 'gap')
   void scene.loop()
-  expect(await scene.told()).toEqual([2])
+  expect(await scene.reported()).toEqual([2])
   scene.beginAll()
-  expect(await scene.told()).toEqual([2, 'gap'])
+  expect(await scene.reported()).toEqual([2, 'gap'])
 })
 
 test('`current` waits for a stream that is behind the page, and no older change follows it', async () => {
@@ -251,9 +251,9 @@ test('`current` waits for a stream that is behind the page, and no older change 
   scene.beginAll()
   scene.pageVersion = 5
   void scene.loop()
-  await scene.told()
+  await scene.reported()
   for (const group of [1, 2, 3]) scene.begin(group, group === 1 ? 6 : 0, () => false)
-  expect(await scene.told()).toEqual([5])
+  expect(await scene.reported()).toEqual([5])
   scene.send(1, set(4), set(5), set(6))
-  expect(await scene.told()).toEqual([5, 6, 'current'])
+  expect(await scene.reported()).toEqual([5, 6, 'current'])
 })

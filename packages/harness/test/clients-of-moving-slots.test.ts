@@ -17,7 +17,7 @@ const KEYS = 40
 const SHARDS = 3
 
 /** Lets a client tell nodes that it knows moves of slots, and counts its connections. */
-function telling(network: Network): { readonly network: Network; readonly dials: () => number } {
+function announcingSlotMoves(network: Network): { readonly network: Network; readonly dials: () => number } {
   let dials = 0
   const dial: Network['dial'] = (address, handlers): Connection => {
     dials += 1
@@ -54,9 +54,9 @@ it('while a quarter of all slots goes to a new shard, no operation fails or happ
   expect(await time.run(60_000, () => cluster.served(), 25)).toBe(true)
 
   const process = new SimulatedProcess('c1', time)
-  const told = telling(createProcessNetwork(process, world.hub.networkFor('c1'), world))
+  const announcing = announcingSlotMoves(createProcessNetwork(process, world.hub.networkFor('c1'), world))
   const random = new SeededRandom(world.seed, 'c1/client')
-  const runtime = { clock: process.clock, timers: process.timers, random, network: told.network }
+  const runtime = { clock: process.clock, timers: process.timers, random, network: announcing.network }
   const endpoints = cluster.machines.map(({ name }) => clientAddressOf(name))
   const cache = await time.until(connect(endpoints, { runtime }))
 
@@ -81,7 +81,7 @@ it('while a quarter of all slots goes to a new shard, no operation fails or happ
   await time.until(Promise.all(callers))
   const found = await time.until(cache.getMany([...counts.keys()]))
   expect(new Map(found)).toEqual(counts)
-  expect(told.dials()).toBe(3)
+  expect(announcing.dials()).toBe(3)
   // A slot stands still for some 10 ms, and who comes then asks again after 20 ms at most.
   expect(slowestMs).toBeLessThan(250)
 }, 120_000)

@@ -31,21 +31,21 @@ function open(step: Step, options: ClientsOptions = {}) {
     failed: (error) => void seen.errors.push(error),
   }
   const group = new ClientGroup(world, 'c', step, { count: 1, ...options })
-  const told = (): string[] => group.history.map(({ process, type }) => `${process} ${type}`)
-  return { time, seen, group, told }
+  const outcomes = (): string[] => group.history.map(({ process, type }) => `${process} ${type}`)
+  return { time, seen, group, outcomes }
 }
 
 it('stop waits for the operation under way, and not for the pause behind it', async () => {
-  const { time, seen, group, told } = open(get, { thinkMs: 60_000, workers: 2 })
+  const { time, seen, group, outcomes } = open(get, { thinkMs: 60_000, workers: 2 })
   await group.start()
   await time.until(group.stop())
   expect(time.nowMs).toBe(ANSWER_MS)
-  expect(told()).toEqual(['c-1.1 fail', 'c-1.2 fail'])
+  expect(outcomes()).toEqual(['c-1.1 fail', 'c-1.2 fail'])
   expect(seen.closed).toEqual(['c-1'])
 })
 
 it('a client that crashes leaves its operation unknown, reports nothing later, and is replaced', async () => {
-  const { time, seen, group, told } = open((worker) => {
+  const { time, seen, group, outcomes } = open((worker) => {
     if (worker.name === 'c-1') worker.crashAfter(ANSWER_MS / 2)
     return get(worker)
   })
@@ -53,7 +53,7 @@ it('a client that crashes leaves its operation unknown, reports nothing later, a
   await time.run(ANSWER_MS)
   await time.until(group.stop())
   expect(seen.crashed).toEqual(['c-1'])
-  expect(told()).toEqual(['c-1 info', 'c-2 fail'])
+  expect(outcomes()).toEqual(['c-1 info', 'c-2 fail'])
   expect(group.history[0]).toMatchObject({ callMs: 0, returnMs: null, error: 'CLIENT_CRASHED' })
 })
 
@@ -68,14 +68,14 @@ it('no client crashes once the group is stopped, as stop would wait for it for e
 })
 
 it('a client that finds no node does not hold up the start, and tries again', async () => {
-  const { time, seen, group, told } = open(get)
+  const { time, seen, group, outcomes } = open(get)
   seen.isReachable = false
   await group.start()
   await time.run(1_000)
-  expect(told()).toEqual([])
+  expect(outcomes()).toEqual([])
   seen.isReachable = true
   await time.run(1.5 * ANSWER_MS)
-  expect(told()).toEqual(['c-1 fail'])
+  expect(outcomes()).toEqual(['c-1 fail'])
 })
 
 it('what a step throws is reported at once, and again by stop', async () => {
@@ -90,8 +90,8 @@ it('what a step throws is reported at once, and again by stop', async () => {
 })
 
 it('the operations of the last client are part of the history', async () => {
-  const { time, seen, group, told } = open(get, { count: 0 })
+  const { time, seen, group, outcomes } = open(get, { count: 0 })
   await time.until(group.once(get))
-  expect(told()).toEqual(['c-0 fail'])
+  expect(outcomes()).toEqual(['c-0 fail'])
   expect(seen.closed).toEqual(['c-0'])
 })

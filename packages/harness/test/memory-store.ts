@@ -114,14 +114,14 @@ export class MemoryStore {
       version: this.#version,
       ...(ttl === undefined ? {} : { ttl }),
     } as const
-    if (this.#flaws.mutes?.(this.#version) !== true) this.#watches.tell(change, isRenewal)
+    if (this.#flaws.mutes?.(this.#version) !== true) this.#watches.emit(change, isRenewal)
     return this.#version
   }
 
   #remove(key: string, why: 'deleted' | 'expired'): void {
     this.entries.delete(key)
     this.#version += 1
-    this.#watches.tell({ type: 'gone', key, version: this.#version, why })
+    this.#watches.emit({ type: 'gone', key, version: this.#version, why })
   }
 
   #tick(): void {
@@ -151,7 +151,7 @@ export class MemoryStore {
       set: (async (key: string, value: number, options: OperationOptions & { ttl?: number }) => {
         this.#tick()
         const version = this.write(key, value, options.ttl)
-        this.#tell(options, 'set', key, { type: 'written', version })
+        this.#notify(options, 'set', key, { type: 'written', version })
       }) as unknown as Cache['set'],
       del: (async (key: string, options: OperationOptions) =>
         this.#delete(key, options)) as unknown as Cache['del'],
@@ -202,7 +202,7 @@ export class MemoryStore {
       const entry = this.#flaws.hides?.(key) === true ? undefined : this.read(key)
       return entry === undefined ? [] : [{ key, ...entry }]
     })
-    this.#tell(options, 'scan', prefix, { type: 'page', entries: [], next: null })
+    this.#notify(options, 'scan', prefix, { type: 'page', entries: [], next: null })
     yield* shown
   }
 
@@ -217,7 +217,7 @@ export class MemoryStore {
       await this.#clock.sleep(LATENCY_MS)
     }
     const fence = this.write(key, LEASE, lease)
-    this.#tell(options, 'set', key, { type: 'written', version: fence })
+    this.#notify(options, 'set', key, { type: 'written', version: fence })
     const aborted = new AbortController()
     const tooLate = this.#clock.sleep(deadlineMs - this.#clock.nowMs()).then(() => Promise.reject(late()))
     tooLate.catch(() => {})
@@ -254,11 +254,11 @@ export class MemoryStore {
   #look(key: string, options: OperationOptions): { value?: number; isLeased: boolean } {
     this.#tick()
     const entry = this.read(key)
-    this.#tell(
+    this.#notify(
       options,
       'get',
       key,
-      entry === undefined ? { type: 'absent' } : { type: 'entry', ...told(entry) },
+      entry === undefined ? { type: 'absent' } : { type: 'entry', ...resultFieldsOf(entry) },
     )
     return typeof entry?.value === 'number'
       ? { value: entry.value, isLeased: false }
@@ -269,15 +269,15 @@ export class MemoryStore {
     this.#tick()
     const entry = this.read(key)
     if (entry?.version === fence)
-      this.#tell(options, 'set', key, { type: 'written', version: this.write(key, value, options.ttl) })
-    else this.#tell(options, 'set', key, { type: 'lost', ...told(entry) })
+      this.#notify(options, 'set', key, { type: 'written', version: this.write(key, value, options.ttl) })
+    else this.#notify(options, 'set', key, { type: 'lost', ...resultFieldsOf(entry) })
   }
 
   #release(key: string, fence: number, options: OperationOptions): void {
     this.#tick()
     const entry = this.read(key)
     if (entry === undefined || entry.version === fence) this.#delete(key, options)
-    else this.#tell(options, 'del', key, { type: 'lost', ...told(entry) })
+    else this.#notify(options, 'del', key, { type: 'lost', ...resultFieldsOf(entry) })
   }
 
   #delete(key: string, options: OperationOptions): void {
@@ -285,10 +285,10 @@ export class MemoryStore {
     const existed = this.read(key) !== undefined
     this.entries.delete(key)
     if (existed) this.#version += 1
-    this.#tell(options, 'del', key, { type: 'deleted', existed })
+    this.#notify(options, 'del', key, { type: 'deleted', existed })
   }
 
-  #tell({ observer }: OperationOptions, op: OperationEvent['op'], key: string, result: object): void {
+  #notify({ observer }: OperationOptions, op: OperationEvent['op'], key: string, result: object): void {
     const name = new TextEncoder().encode(key)
     const answer = { group: 1, position: this.#position(), result: result as Result, attempts: 1 }
     const slots = op === 'scan' ? { slots: allSlots } : {}
@@ -300,7 +300,7 @@ const allSlots = new Uint8Array(limits.slots / 8).fill(0xff)
 
 const late = (): QuorateError => new QuorateError('TIMEOUT', 'not-done', 'the deadline passed')
 
-function told(entry: Entry | undefined): object {
+function resultFieldsOf(entry: Entry | undefined): object {
   if (entry === undefined) return { version: 0, value: null }
   const { value, version, expiresAt = 0 } = entry
   return {

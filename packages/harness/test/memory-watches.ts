@@ -1,15 +1,15 @@
 // The watches of the store in memory. It keeps every change, so a cursor is a place in that list, and there is never a gap.
 import type { WatchEvent, WatchOptions, WatchTarget } from '@quorate/client'
-import type { ToldGone, ToldSet } from '../src/check/watch/stream.ts'
+import type { GoneEvent, SetEvent } from '../src/check/watch/stream.ts'
 
-type Change = ToldGone | (Omit<ToldSet, 'hasTtl'> & { readonly ttl?: number })
+type Change = GoneEvent | (Omit<SetEvent, 'hasTtl'> & { readonly ttl?: number })
 
 export class MemoryWatches {
   isUsed = false
   readonly #log: { readonly change: Change; readonly isRenewal: boolean }[] = []
   readonly #sleepers: (() => void)[] = []
 
-  tell(change: Change, isRenewal = false): void {
+  emit(change: Change, isRenewal = false): void {
     this.#log.push({ change, isRenewal })
     this.#wake()
   }
@@ -36,12 +36,12 @@ export class MemoryWatches {
       const { change, isRenewal } = this.#log[at] ?? {}
       if (change === undefined) return
       const { key } = change
-      const isTold =
+      const isDelivered =
         at < scanEnd
           ? change.type === 'set' &&
             !this.#log.slice(at + 1, scanEnd).some((later) => later.change.key === key)
           : options.renewals === true || !isRenewal
-      if (isTold && (target.key === undefined ? key.startsWith(target.prefix) : key === target.key))
+      if (isDelivered && (target.key === undefined ? key.startsWith(target.prefix) : key === target.key))
         yield { ...change, cursor: `${at + 1}/${scanEnd}` }
     }
   }

@@ -39,7 +39,7 @@ it.each<[string, readonly string[], ClusterView, NodeStatus[], readonly string[]
   ['nobody else can take it', [], view(['n3', 'n4']), statuses(['n1', 'n2', 'n3']), []],
   ['the only other node is broken', [], view(['n3']), statuses(['n1', 'n2', 'n3']), ['n4']],
   ['a copy is on a broken node', [], view([]), statuses(['n1', 'n2', 'n4'], ['n4']), ['n3', 'n4']],
-])('%s: %j', (_, told, plan, found, broken) => {
+])('%s: %j', (_, expected, plan, found, broken) => {
   const flaws = flawsOfPlacement(plan, found, new Set(broken))
-  expect(flaws).toEqual(told.map((part) => expect.stringContaining(part)))
+  expect(flaws).toEqual(expected.map((part) => expect.stringContaining(part)))
 })

@@ -10,12 +10,12 @@ interface Peer {
   readonly heard: string[]
 }
 
-function open(near: NearWorld, node: string, told: () => void = () => {}): Peer {
+function open(near: NearWorld, node: string, onMessage: () => void = () => {}): Peer {
   const heard: string[] = []
   const client = near.cluster.machine(node).openMessages({
     deliver: ({ payload }) => {
       heard.push(Buffer.from(payload).toString())
-      told()
+      onMessage()
       return true
     },
     expelled: () => expect.unreachable(),

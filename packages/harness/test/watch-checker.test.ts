@@ -1,7 +1,7 @@
 // The checker of watches passes what a right store may tell, and names each kind of wrong stream.
 import { describe, expect, it } from 'vitest'
 import { countGaps, countLeaderChanges, tooManyGaps } from '../src/check/watch/gaps.ts'
-import type { Heard, Stream, ToldGone } from '../src/check/watch/stream.ts'
+import type { Heard, Stream, GoneEvent } from '../src/check/watch/stream.ts'
 import { checkWatches } from '../src/check/watch/watches.ts'
 import type { FaultRecord } from '../src/trial/result.ts'
 import type { Operation } from '../src/workload/history.ts'
@@ -44,16 +44,16 @@ const read = (key: string, value: string | null, version: number | null, callMs:
   write('get', key, null, 0, { applied: false, seen: { value, version }, callMs, returnMs: callMs + 1 })
 
 const set = (key: string, value: unknown, version: number, hasTtl = false): Heard => ({
-  told: { type: 'set', key, value, version, hasTtl },
+  event: { type: 'set', key, value, version, hasTtl },
   atMs: 10 * version + 5,
 })
-const gone = (key: string, version: number, why: ToldGone['why'] = 'deleted'): Heard => ({
-  told: { type: 'gone', key, version, why },
+const gone = (key: string, version: number, why: GoneEvent['why'] = 'deleted'): Heard => ({
+  event: { type: 'gone', key, version, why },
   atMs: 10 * version + 5,
 })
-const gap = (atMs: number): Heard => ({ told: { type: 'gap' }, atMs })
-const current = (atMs: number): Heard => ({ told: { type: 'current' }, atMs })
-const resumed: Heard = { told: { type: 'resumed' }, atMs: 0 }
+const gap = (atMs: number): Heard => ({ event: { type: 'gap' }, atMs })
+const current = (atMs: number): Heard => ({ event: { type: 'current' }, atMs })
+const resumed: Heard = { event: { type: 'resumed' }, atMs: 0 }
 
 const stream = (heard: Heard[], more: Partial<Stream> = {}): Stream => ({
   name: 'w',

@@ -99,7 +99,8 @@ test('watches follow slots to a new shard and back, also from a cursor and when 
   })
   for (const { values, lines } of late) {
     expect(lines).not.toContain('gap')
-    for (const [key, told] of Object.entries(values)) expect(told).toEqual(written[key]?.slice(-told.length))
+    for (const [key, delivered] of Object.entries(values))
+      expect(delivered).toEqual(written[key]?.slice(-delivered.length))
   }
 })
 

@@ -23,11 +23,11 @@ export function shownNow({ value, ttl, expiresAt = 0 }: Omit<Entry, 'version'>):
     const end = endFor(value.expires, ttl, now)
     return end === undefined ? undefined : { ...value, expires: end }
   }
-  const told = value.startsWith('{"value":') ? END.exec(value.slice(-END_LENGTH_MAX)) : null
+  const match = value.startsWith('{"value":') ? END.exec(value.slice(-END_LENGTH_MAX)) : null
   // Another serializer wrote this, and the end in it cannot be read here. It should be the cluster's.
-  if (told === null) return expiresAt > now + LOOK_MS ? value : undefined
-  const end = endFor(Number(told.groups?.['end']), ttl, now)
-  return end === undefined ? undefined : `${value.slice(0, -told[0].length)},"expires":${end}}`
+  if (match === null) return expiresAt > now + LOOK_MS ? value : undefined
+  const end = endFor(Number(match.groups?.['end']), ttl, now)
+  return end === undefined ? undefined : `${value.slice(0, -match[0].length)},"expires":${end}}`
 }
 
 /** Returns when a value ends by this process's clock, so that Keyv does not delete it; undefined if it is over. */

@@ -67,7 +67,7 @@ export class QuorateKeyv extends EventEmitter {
 
   /** Resolves with the value, or undefined on a miss. */
   async get<Value>(key: string): Promise<Value | undefined> {
-    return this.#told(() => this.#read<Value>(key, this.#currentOf(key)))
+    return this.#emittingErrors(() => this.#read<Value>(key, this.#currentOf(key)))
   }
 
   /** Resolves with the value of each key, or undefined for a miss. */
@@ -75,7 +75,7 @@ export class QuorateKeyv extends EventEmitter {
     if (keys.length > SLICE_KEYS) return inSlices(keys, (slice) => this.getMany<Value>(slice))
     const [first] = keys
     if (first === undefined) return []
-    return this.#told(() => {
+    return this.#emittingErrors(() => {
       const current = this.#currentOf(first)
       return Promise.all(keys.map((key) => this.#read<Value>(key, current)))
     })
@@ -184,7 +184,7 @@ export class QuorateKeyv extends EventEmitter {
    * Reads, and emits an `error` event if that fails and Keyv 5 uses the store: it makes no event of a failed read, and may turn a rejected
    * `get` into a miss. Keyv 6 makes an event of every rejection itself.
    */
-  async #told<T>(read: () => Promise<T>): Promise<T> {
+  async #emittingErrors<T>(read: () => Promise<T>): Promise<T> {
     try {
       return await read()
     } catch (error) {

@@ -1,25 +1,26 @@
 // What each model accepts and refuses, as short histories of operations that follow one another.
 import { describe, expect, test } from 'vitest'
 import { checkHistory, type JsonValue } from '../src/index.ts'
-import { historyOf, type Told } from './support/histories.ts'
+import { historyOf, type PartialRecord } from './support/histories.ts'
 
 type Step = readonly [
   f: string,
   value: JsonValue | undefined,
   result?: JsonValue | undefined,
-  more?: Partial<Told>,
+  more?: Partial<PartialRecord>,
 ]
 
 /** Judges operations that follow one another. A result of `'?'` is an unknown outcome. */
 function verdictOf(model: string, steps: readonly Step[]): string {
-  const story = steps.map(([f, value, result, more], at): Told => {
-    const told = { f, value, call: at * 10, ...more }
-    return result === '?' ? told : { ...told, result, return: at * 10 + 5 }
+  const story = steps.map(([f, value, result, more], at): PartialRecord => {
+    const partial = { f, value, call: at * 10, ...more }
+    return result === '?' ? partial : { ...partial, result, return: at * 10 + 5 }
   })
   return checkHistory(historyOf(model, story)).verdict
 }
 
-const at = (clock: number, ttl?: number): Partial<Told> => (ttl === undefined ? { clock } : { clock, ttl })
+const at = (clock: number, ttl?: number): Partial<PartialRecord> =>
+  ttl === undefined ? { clock } : { clock, ttl }
 
 const stories: [model: string, steps: readonly Step[], verdict: string][] = [
   [

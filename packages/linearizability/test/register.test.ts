@@ -1,9 +1,9 @@
 // Stories of registers, each small enough to be judged by eye.
 import { describe, expect, test } from 'vitest'
 import { checkHistory } from '../src/index.ts'
-import { done, historyOf, open, type Told } from './support/histories.ts'
+import { done, historyOf, open, type PartialRecord } from './support/histories.ts'
 
-function judge(model: string, story: readonly Told[]) {
+function judge(model: string, story: readonly PartialRecord[]) {
   const { verdict, keys } = checkHistory(historyOf(model, story))
   const [key] = keys
   return { verdict, engine: key?.engine, key }

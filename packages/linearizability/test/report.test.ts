@@ -5,13 +5,13 @@ import path from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { runCheck } from '../src/command/run-check.ts'
 import { evenScale, trueScale } from '../src/report/lane-scale.ts'
-import { done, open, record, type Told } from './support/histories.ts'
+import { done, open, record, type PartialRecord } from './support/histories.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-report-'))
 afterAll(() => rmSync(directory, { recursive: true }))
 
 const hostile = '</title><script>alert("x")</script>&\u001b[2J'
-const stale: readonly Told[] = [
+const stale: readonly PartialRecord[] = [
   { ...done('set', 'a', undefined, 0, 1_000), process: hostile },
   done('set', 'b', undefined, 2_000, 3_000),
   { ...done('get', undefined, 'a', 4_000, 5_000), process: 'reader' },
@@ -24,10 +24,10 @@ function file(name: string, lines: readonly string[]): string {
   return target
 }
 
-function historyFile(story: readonly Told[]): string {
+function historyFile(story: readonly PartialRecord[]): string {
   return file(
     'history.jsonl',
-    story.map((told, at) => JSON.stringify(record(told, at + 1))),
+    story.map((partial, at) => JSON.stringify(record(partial, at + 1))),
   )
 }
 

@@ -1,13 +1,13 @@
 // The witness: an order that the system proposes is believed as far as the model and real time confirm it.
 import { expect, test } from 'vitest'
 import { checkHistory, verifyOrder } from '../src/index.ts'
-import { done, historyOf, open, type Told } from './support/histories.ts'
+import { done, historyOf, open, type PartialRecord } from './support/histories.ts'
 
-const at = (version: number, told: Told): Told => ({ ...told, epoch: 1, version })
+const at = (version: number, partial: PartialRecord): PartialRecord => ({ ...partial, epoch: 1, version })
 const set = (value: number, call: number, end: number) => done('set', value, undefined, call, end)
 const get = (result: number | null, call: number, end: number) => done('get', undefined, result, call, end)
 
-function judge(story: readonly Told[]) {
+function judge(story: readonly PartialRecord[]) {
   const [key] = checkHistory(historyOf('register', story)).keys
   return key
 }

@@ -135,11 +135,11 @@ class Node implements QuorateNode {
   }
 
   get clientAddress(): string {
-    return this.#addresses.clients.told(this.#known()?.clientAddress)
+    return this.#addresses.clients.advertisedAddress(this.#known()?.clientAddress)
   }
 
   get peerAddress(): string {
-    return this.#addresses.peers.told(this.#known()?.peerAddress)
+    return this.#addresses.peers.advertisedAddress(this.#known()?.peerAddress)
   }
 
   async start(): Promise<void> {
@@ -170,10 +170,10 @@ class Node implements QuorateNode {
   async #stayForCopies({ copies, now, timers }: NodeDeps, patienceMs: number): Promise<void> {
     const awaited = (): readonly number[] => (this.#goesOn() ? copies.awaited() : [])
     const deadline = now() + patienceMs
-    let hasTold = false
+    let hasLogged = false
     for (let groups = awaited(); groups.length > 0 && now() < deadline; groups = awaited()) {
-      if (!hasTold) this.#event({ code: 'stop_waits', groups, atMostMs: patienceMs })
-      hasTold = true
+      if (!hasLogged) this.#event({ code: 'stop_waits', groups, atMostMs: patienceMs })
+      hasLogged = true
       await new Promise<void>((resolve) => {
         timers.after(COPIES_LOOK_MS, resolve)
       })

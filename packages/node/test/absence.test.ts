@@ -34,7 +34,7 @@ describe('the next leader of the meta group', () => {
   const successorAfter = (ms: number): Member => {
     const [first, next] = [new Member(), new Member()]
     first.lead(ms, true)
-    next.absence.told(first.absence.silences)
+    next.absence.applyLeaderReport(first.absence.silences)
     return next
   }
 

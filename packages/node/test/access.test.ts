@@ -181,7 +181,7 @@ it('a caller who is refused again and again does not fill the log, and what is l
     () => now,
     (event) => events.push(event),
   )
-  const refuse = (): void => audit.tell({ code: 'right_refused', by: 'one', from: here, right: 'read' })
+  const refuse = (): void => audit.logRefusal({ code: 'right_refused', by: 'one', from: here, right: 'read' })
   for (let at = 0; at < 1_000; at += 1) refuse()
   expect(events).toHaveLength(100)
   now += 1_000

@@ -4,7 +4,7 @@
  * that has the newest of the rows that are left, and leaves nobody else with it.
  */
 import { ownersFound } from '@quorate/cluster'
-import { emptyShardMap, type GroupId, limits, type MapGroup, type ToldSlots } from '@quorate/protocol'
+import { emptyShardMap, type GroupId, limits, type MapGroup, type ReportedSlots } from '@quorate/protocol'
 import type { SlotOwner } from '@quorate/state-machine'
 import { expect, it } from 'vitest'
 import { changeSlots } from '../../cluster/src/slots/change-slots.ts'
@@ -160,16 +160,16 @@ function wrongAfterCensus(world: World, isMetaOld: boolean): string | null {
   const { map, slots } = counted(world, isMetaOld)
   const { census } = slots
   if (census === null) return 'no census'
-  const told = new Map<GroupId, readonly ToldSlots[]>()
+  const reported = new Map<GroupId, readonly ReportedSlots[]>()
   for (const id of ids) {
     if (census.shards.every(({ group }) => group !== id)) continue
     const before = copies[id].owner
     const { state, epoch } = stepSlot(before, 'fence', CENSUS) ?? before
     const isServed = state === 'owned'
     const isHere = isServed || (state === 'gone' && epoch > 0)
-    told.set(id, isHere ? [{ isServed, epoch, slots: [0] }] : [])
+    reported.set(id, isHere ? [{ isServed, epoch, slots: [0] }] : [])
   }
-  const [found = owner] = ownersFound(census, map, told).keys()
+  const [found = owner] = ownersFound(census, map, reported).keys()
   const problem = (what: string): string => `${what}: ${JSON.stringify({ world, isMetaOld, found })}`
   if (ids.some((id) => id !== found && copies[id].owner.state === 'owned')) return problem('two owners')
   // Otherwise the map is right, also if a source has not deleted its rows yet.

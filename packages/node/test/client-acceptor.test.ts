@@ -49,7 +49,7 @@ function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = ne
     hot: { counts: null },
     overloads,
     access: { callerOf: () => anyAdmin },
-    audit: { tell: () => undefined, operation: () => undefined },
+    audit: { logRefusal: () => undefined, operation: () => undefined },
     tokenUses: new TokenUses(() => time.nowMs),
   })
 }

@@ -100,7 +100,7 @@ function connected(value?: Uint8Array): {
       throw error
     },
   )
-  const told = (what: string): Answer[] => [
+  const reported = (what: string): Answer[] => [
     {
       type: 'applied',
       position: { epoch: 1, version: 1, t: NOW },
@@ -122,7 +122,7 @@ function connected(value?: Uint8Array): {
       read: ({ keys, answers, refused }) =>
         void open.push(() =>
           isLeader
-            ? answers(told(keys.map((key) => Buffer.from(key).toString()).join()))
+            ? answers(reported(keys.map((key) => Buffer.from(key).toString()).join()))
             : refused('NOT_LEADER'),
         ),
       write: (section, header, requester) => {
@@ -130,7 +130,7 @@ function connected(value?: Uint8Array): {
           if (!isLeader) return requester.refused('NOT_LEADER')
           if (section.length % 5 === 0) return requester.open('NOT_LEADER')
           return requester.answers(
-            told(`${header.kind} ${header.deletesOnly} ${Buffer.from(section).toString('base64')}`),
+            reported(`${header.kind} ${header.deletesOnly} ${Buffer.from(section).toString('base64')}`),
           )
         })
       },
@@ -174,7 +174,7 @@ function connected(value?: Uint8Array): {
     hot: { counts: null },
     overloads,
     access: { callerOf: () => caller },
-    audit: { tell: () => undefined, operation: () => undefined },
+    audit: { logRefusal: () => undefined, operation: () => undefined },
   })
   const version = { protocolMin: PROTOCOL_VERSION_MIN, protocolMax: PROTOCOL_VERSION_MAX }
   connection.receive(encodeClientFrame({ type: 'hello', ...version, clusterId: null, features: 0 }))

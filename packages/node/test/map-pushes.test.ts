@@ -41,7 +41,7 @@ it('while every replica of 64 shards moves, a client gets a map a second, and th
     60_000,
   )
   await cluster.wait(client.get('key'))
-  expect(client.epochTold).toBeLessThanOrEqual(client.maps.at(-1)?.map.epoch ?? 0)
+  expect(client.epochReported).toBeLessThanOrEqual(client.maps.at(-1)?.map.epoch ?? 0)
   const moved = cluster.machine('n1')
   await look(() => moved.status()?.changes.length === 0)
   const seconds = Math.ceil((client.nowMs - beganAt) / 1_000)
@@ -143,11 +143,11 @@ describe('a client', () => {
     door.client.welcomed(door.map)
     door.change([1, 2])
     door.change([2, 3])
-    door.client.told(3, door.map, 10)
+    door.client.reported(3, door.map, 10)
     await door.time.run(5_000)
     expect(door.got).toEqual(['2 at 0'])
     // Nobody here knows what map 9 says, so that the next one may differ.
-    door.client.told(9, door.map, 5_000)
+    door.client.reported(9, door.map, 5_000)
     door.map = { ...door.map, epoch: 9 }
     door.change([2, 3])
     await door.time.run(5_000)

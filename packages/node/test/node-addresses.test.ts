@@ -20,7 +20,7 @@ async function withValue(options: ConstructorParameters<typeof TestCluster>[0] =
 async function withBystander(): Promise<TestCluster> {
   const cluster = await withValue()
   const bystander = cluster.join('n4')
-  await cluster.until('n4 has joined', () => isToldEverywhere(cluster))
+  await cluster.until('n4 has joined', () => isReportedEverywhere(cluster))
   expect(bystander.shard(META_GROUP)).toBeNull()
   return cluster
 }
@@ -34,7 +34,10 @@ function move(cluster: TestCluster, places: Readonly<Record<string, string>>): M
 }
 
 /** Returns whether every node's map has the present address of every node. */
-function isToldEverywhere(cluster: TestCluster, machines: readonly Machine[] = cluster.machines): boolean {
+function isReportedEverywhere(
+  cluster: TestCluster,
+  machines: readonly Machine[] = cluster.machines,
+): boolean {
   return machines.every((machine) =>
     machines.every(({ name, place }) =>
       machine
@@ -52,7 +55,7 @@ function isToldEverywhere(cluster: TestCluster, machines: readonly Machine[] = c
 /** Returns the value that the cluster kept, once it serves and its map is right. Rejects if it does not get there. */
 async function kept(cluster: TestCluster): Promise<string | null> {
   const leader = await cluster.served()
-  await cluster.until('the map tells where everybody is', () => isToldEverywhere(cluster))
+  await cluster.until('the map tells where everybody is', () => isReportedEverywhere(cluster))
   const client = await cluster.client(leader.name)
   const value = valueIn(await cluster.wait(client.get('kept')))
   const founders = cluster.options.names.map((name) => cluster.machine(name))
@@ -115,7 +118,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
     bystander.crash({ powerLoss: false })
     const moved = move(cluster, elsewhere)
     for (const machine of moved) machine.start()
-    await cluster.until('the map has followed', () => isToldEverywhere(cluster, moved))
+    await cluster.until('the map has followed', () => isReportedEverywhere(cluster, moved))
     await cluster.run(MAP_SAVED_MS)
     for (const machine of move(cluster, { n1: 'n1', n2: 'n2', n3: 'n3' }))
       machine.start({ bootstrap: [], join: [peerAddress('n4')] })
@@ -148,14 +151,14 @@ describe('a cluster whose nodes come back elsewhere', () => {
   it('finds a node of an older release through the others, and sends it no frame that it cannot read', async () => {
     predateSightings('n1')
     const cluster = await withBystander()
-    const told = new Set<string>()
+    const reported = new Set<string>()
     cluster.hub.setFault((_from, to, bytes) => {
-      if (bytes[0] === peerFrameTypes.sighting) told.add(to)
+      if (bytes[0] === peerFrameTypes.sighting) reported.add(to)
       return [1]
     })
     for (const machine of move(cluster, elsewhere)) machine.start({ bootstrap: [] })
     expect(await kept(cluster)).toBe('yes')
-    expect([...told].toSorted()).toEqual(['n2', 'n3', 'n4'])
+    expect([...reported].toSorted()).toEqual(['n2', 'n3', 'n4'])
   })
 
   it('finds a node of an older release that another node had reached before the others started', async () => {
@@ -199,8 +202,8 @@ describe('a cluster whose nodes come back elsewhere', () => {
     for (const machine of moved) machine.start(named(machine.name))
     await cluster.served()
     await cluster.converged()
-    for (const { name, peerAddress: told } of cluster.machine('n3').status()?.nodes ?? [])
-      expect(told).toBe(peerAddress(`name-${name}`))
+    for (const { name, peerAddress: reported } of cluster.machine('n3').status()?.nodes ?? [])
+      expect(reported).toBe(peerAddress(`name-${name}`))
   })
 
   it('while the network is apart is whole when that has healed', async () => {
@@ -298,9 +301,9 @@ describe('a node that tells a wrong address of itself', () => {
     const peerAdvertise = peerAddress(wrong)
     first?.crash({ powerLoss: false })
     first?.start({ peerAdvertise })
-    const isTold = (): boolean =>
+    const isReported = (): boolean =>
       third?.status()?.nodes.some((node) => node.name === 'n1' && node.peerAddress === peerAdvertise) === true
-    await cluster.until('the others were told', isTold)
+    await cluster.until('the others were told', isReported)
     second?.crash({ powerLoss: false })
     second?.start()
     await cluster.until('the other one hears it', () => hears(second, 'n1'))
@@ -331,17 +334,17 @@ describe('a node that finds none of the others', () => {
     first.events.splice(0)
     first.start()
     await cluster.run(60_000)
-    const [told, ...more] = first.saw('peers_not_found')
-    expect(told).toMatchObject({ nodes: ['n2', 'n3'], hint: expect.stringContaining('bootstrap') })
-    const tried = told?.['tried'] as string[] | undefined
+    const [reported, ...more] = first.saw('peers_not_found')
+    expect(reported).toMatchObject({ nodes: ['n2', 'n3'], hint: expect.stringContaining('bootstrap') })
+    const tried = reported?.['tried'] as string[] | undefined
     expect(tried?.map((text) => text.split(': ')[0]).toSorted()).toEqual(
       ['n2', 'n3', 'x2', 'x3'].map(peerAddress),
     )
     expect(more).toEqual([])
-    expect(first.events.filter(({ code }) => code.startsWith('peer'))).toEqual([told])
+    expect(first.events.filter(({ code }) => code.startsWith('peer'))).toEqual([reported])
     for (const machine of others) machine.start()
     expect(await kept(cluster)).toBe('yes')
-    expect(first.saw('peers_not_found')).toEqual([told])
+    expect(first.saw('peers_not_found')).toEqual([reported])
   })
 })
 

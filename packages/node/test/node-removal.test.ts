@@ -169,12 +169,12 @@ describe('a removed replica', () => {
     )
     const former = gone?.shard(1)?.incarnation
     const rest = cluster.machines.filter((machine) => machine !== gone).map((machine) => machine.name)
-    let told = 0
+    let reported = 0
     const toIt = (_: string, to: string): boolean => to === gone?.name
     cluster.hub.setFault((from, to, bytes) => {
       if (!toIt(from, to)) return [0.2]
       const frame = decodePeerFrameOrNull(bytes)
-      if (frame?.type === 'excluded') told += 1
+      if (frame?.type === 'excluded') reported += 1
       // Nothing of the meta group reaches the node: neither maps nor entries.
       const isMeta = frame?.type === 'messages' && frame.messages.some((message) => message.group === 0)
       return frame?.type === 'map' || frame?.type === 'snapshotChunk' || isMeta ? [] : [0.2]
@@ -187,7 +187,7 @@ describe('a removed replica', () => {
     const term = cluster.leader(1)?.shard(1)?.term
     cluster.heal()
     await cluster.until('it is out of the shard', () => gone?.shard(1) === null)
-    expect(told).toBeGreaterThan(0)
+    expect(reported).toBeGreaterThan(0)
     await cluster.until(
       'its record and its rows are dealt with',
       () => gone?.saw('replica_removed').length === 1,

@@ -39,8 +39,8 @@ describe('the judgement', () => {
     [2_400, false, 'stepDown'],
   ] as const)(
     'of a leader that is stuck for %d ms (asked for a transfer: %s) is %s',
-    (stuckMs, told, verdict) => {
-      expect(judgeProgress(stuckMs, told)).toBe(verdict)
+    (stuckMs, reported, verdict) => {
+      expect(judgeProgress(stuckMs, reported)).toBe(verdict)
     },
   )
 })

@@ -18,16 +18,16 @@ describe('the address that others are told', () => {
   }
 
   it('is where the node listens, unless something else is advertised', () => {
-    expect(bound('127.0.0.1:41234').told(undefined)).toBe('127.0.0.1:41234')
-    expect(bound('127.0.0.1:41234').told('10.0.0.1:1')).toBe('127.0.0.1:41234')
-    expect(bound('0.0.0.0:7400', 'cache.example:80').told('10.0.0.1:1')).toBe('cache.example:80')
+    expect(bound('127.0.0.1:41234').advertisedAddress(undefined)).toBe('127.0.0.1:41234')
+    expect(bound('127.0.0.1:41234').advertisedAddress('10.0.0.1:1')).toBe('127.0.0.1:41234')
+    expect(bound('0.0.0.0:7400', 'cache.example:80').advertisedAddress('10.0.0.1:1')).toBe('cache.example:80')
   })
 
   it('stays what it was where the node listens everywhere, but for the port', () => {
-    expect(bound('0.0.0.0:7401').told('10.0.0.1:7400')).toBe('10.0.0.1:7401')
-    expect(bound('[::]:7401').told('[2001:db8::1]:7400')).toBe('[2001:db8::1]:7401')
+    expect(bound('0.0.0.0:7401').advertisedAddress('10.0.0.1:7400')).toBe('10.0.0.1:7401')
+    expect(bound('[::]:7401').advertisedAddress('[2001:db8::1]:7400')).toBe('[2001:db8::1]:7401')
     // A node that has always told a wildcard goes on with it.
-    expect(bound('0.0.0.0:7401').told('0.0.0.0:7400')).toBe('0.0.0.0:7401')
+    expect(bound('0.0.0.0:7401').advertisedAddress('0.0.0.0:7400')).toBe('0.0.0.0:7401')
   })
 
   it('is another one than this machine itself uses', () => {
@@ -55,11 +55,11 @@ describe('a node', () => {
     first?.start({ advertise: ' Cache.example:80 ', listen: '0.0.0.0:7400' })
     for (const machine of others) machine.start()
     await cluster.served()
-    const told = (): (string | undefined)[] =>
+    const reported = (): (string | undefined)[] =>
       cluster.machines.map(
         (machine) => machine.status()?.nodes.find(({ name }) => name === 'n1')?.clientAddress,
       )
-    await cluster.until('all know', () => told().every((address) => address === 'cache.example:80'))
+    await cluster.until('all know', () => reported().every((address) => address === 'cache.example:80'))
     expect(first?.node?.clientAddress).toBe('cache.example:80')
     expect(first?.node?.endpoint).toBe('quorate://127.0.0.1:7400')
     expect(first?.saw('address_unknown')).toEqual([])

@@ -3,7 +3,7 @@ import { type MetaCommand, type MetaState, planRecord } from '@quorate/cluster'
 import { type ClusterPlan, type DirId, emptyPlan, limits, planText, type ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { dirId, mapOf, World } from '../../cluster/test/placement-world.ts'
-import { TELL_TICKS } from '../src/members/findings.ts'
+import { REPORT_INTERVAL_TICKS } from '../src/members/findings.ts'
 import { Placement } from '../src/members/placement.ts'
 
 const REPLACE_AFTER_MS = 5_000
@@ -47,7 +47,7 @@ class Leader {
   pass(ms: number): MetaCommand[] {
     const commands: MetaCommand[] = []
     for (let tick = 0; tick < ms / limits.heartbeatMs; tick += 1) {
-      if (this.#ticks % TELL_TICKS === 0) this.#tell()
+      if (this.#ticks % REPORT_INTERVAL_TICKS === 0) this.#notify()
       this.#ticks += 1
       this.placement.tick(this.#state)
       const command = this.placement.next(this.#state)
@@ -69,10 +69,14 @@ class Leader {
     return (this.missing.get(at) ?? []).map(dirId)
   }
 
-  #tell(): void {
+  #notify(): void {
     for (const at of nodes)
       if (at === 1 || !this.#misses(1).includes(dirId(at)))
-        this.placement.toldFindings(dirId(at), { type: 'findings', condemned: [], silent: this.#misses(at) })
+        this.placement.failureReportReceived(dirId(at), {
+          type: 'findings',
+          condemned: [],
+          silent: this.#misses(at),
+        })
   }
 }
 

@@ -75,7 +75,7 @@ function openNode() {
     hot: { counts: null },
     overloads: new OverloadCounts(),
     access: { callerOf: ({ token }) => callers.get(token) ?? { ...anyAdmin, name: token ?? null } },
-    audit: { tell: () => undefined, operation: () => undefined },
+    audit: { logRefusal: () => undefined, operation: () => undefined },
     tokenUses: new TokenUses(now),
   })
   const join = (token: string) => {

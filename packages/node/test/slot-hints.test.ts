@@ -42,7 +42,7 @@ interface Options {
 }
 
 /** Sends the requests to a node that hosts shard 1, and returns what it answers. Whatever left for shard 2 is at `n2`. */
-function tell({ features, said = [] }: Options, ...requests: ClientRequest[]): ServerFrame[] {
+function notify({ features, said = [] }: Options, ...requests: ClientRequest[]): ServerFrame[] {
   const sent: ServerFrame[] = []
   const endOfTurn: (() => void)[] = []
   const timers = {
@@ -95,7 +95,7 @@ function tell({ features, said = [] }: Options, ...requests: ClientRequest[]): S
     admin: null,
     hot: { counts: null },
     access: { callerOf: () => anyAdmin },
-    audit: { tell: () => undefined, operation: () => undefined },
+    audit: { logRefusal: () => undefined, operation: () => undefined },
   })
   const version = { protocolMin: PROTOCOL_VERSION_MIN, protocolMax: PROTOCOL_VERSION_MAX }
   connection.receive(encodeClientFrame({ type: 'hello', ...version, clusterId: null, features }))
@@ -147,19 +147,19 @@ it.each([
   ['keys', { said: [done, moved] }, read(['a', 'b']), slotsOf('b')],
   ['a page', { said: [moved] }, scan(4_711), [4_711]],
 ] as const)('tells where the slots went of %s', (_what, options, request, slots) => {
-  const [first, second, ...more] = tell({ ...options, features }, request)
+  const [first, second, ...more] = notify({ ...options, features }, request)
   expect([first, second?.type, more]).toEqual([hint(slots), 'replies', []])
 })
 
 it('tells of a shard that is no more where its slots are now, whatever else comes for it', () => {
   const rubbish = { type: 'write', requestId: 2, group: 7, section: bytes('rubbish') } as const
-  const [first, second] = tell({ features }, write(7, ['a']), rubbish)
+  const [first, second] = notify({ features }, write(7, ['a']), rubbish)
   expect(first).toEqual(hint(slotsOf('a'), 7))
   expect(second).toMatchObject({ replies: [{ code: 'WRONG_SHARD' }, { code: 'WRONG_SHARD' }] })
 })
 
 it('tells nothing that it does not know, and nothing to a client that knows no hints', () => {
-  expect(tell({ features, said: [moved] }, read(['lost'])).map(({ type }) => type)).toEqual(['replies'])
-  expect(tell({ features: 0, said: [moved] }, read(['a'])).map(({ type }) => type)).toEqual(['replies'])
-  expect(tell({ features, said: [done] }, read(['a'])).map(({ type }) => type)).toEqual(['replies'])
+  expect(notify({ features, said: [moved] }, read(['lost'])).map(({ type }) => type)).toEqual(['replies'])
+  expect(notify({ features: 0, said: [moved] }, read(['a'])).map(({ type }) => type)).toEqual(['replies'])
+  expect(notify({ features, said: [done] }, read(['a'])).map(({ type }) => type)).toEqual(['replies'])
 })

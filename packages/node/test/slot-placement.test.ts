@@ -93,8 +93,8 @@ describe('the leader of the meta group', () => {
     const cluster = new Cluster({})
     const { level: _, ...rest } = JSON.parse(planText({ ...emptyPlan, level: 3 })) as ClusterPlan
     cluster.apply({ type: 'plan', text: JSON.stringify({ level: 1, ...rest }) })
-    const [told, ...others] = cluster.pass(5_000)
-    expect([told?.type, others]).toEqual(['plan', []])
+    const [reported, ...others] = cluster.pass(5_000)
+    expect([reported?.type, others]).toEqual(['plan', []])
     expect(JSON.parse(cluster.state.plan.text)).toMatchObject({ level: 3, transactions: true })
   })
 

@@ -86,7 +86,7 @@ class Leader {
     const outbox = new Outbox(this.wire, { map: { epoch: 1 }, close: this.wire.close }, { now })
     const deps = {
       service,
-      audit: { tell: () => {} },
+      audit: { logRefusal: () => {} },
       watches: this.watches,
       overloads: this.overloads,
     }

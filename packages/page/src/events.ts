@@ -37,7 +37,7 @@ export function chooseEvents(
   return events
     .filter(({ level }) => !isTrouble || level === 'warn' || level === 'error')
     .filter((event) => {
-      const line = `${event.node} ${tellEvent(event)} ${event.code}`.toLowerCase()
+      const line = `${event.node} ${describeEvent(event)} ${event.code}`.toLowerCase()
       return words.every((word) => line.includes(word))
     })
 }
@@ -61,14 +61,14 @@ const sentences: Readonly<Record<string, (facts: LoggedEvent) => string>> = {
 }
 
 /** Tells an event as a person would; one that is rare by its code and its facts, as the log does. */
-export function tellEvent(event: LoggedEvent): string {
+export function describeEvent(event: LoggedEvent): string {
   const sentence = Object.hasOwn(sentences, event.code) ? sentences[event.code] : undefined
   if (sentence !== undefined) return sentence(event)
   const { level: _, time: __, node: ___, code, ...facts } = event
-  const told = Object.entries(facts).map(
+  const pairs = Object.entries(facts).map(
     ([name, fact]) => `${name}=${typeof fact === 'string' ? fact : JSON.stringify(fact)}`,
   )
-  const line = [code.replaceAll('_', ' '), ...told].join(' ')
+  const line = [code.replaceAll('_', ' '), ...pairs].join(' ')
   return line.length > LETTERS_MAX ? `${line.slice(0, LETTERS_MAX)}…` : line
 }
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { nextQuerySince, chooseEvents, EVENTS_MAX, mergeEvents, tellEvent } from '../src/events.ts'
+import { nextQuerySince, chooseEvents, EVENTS_MAX, mergeEvents, describeEvent } from '../src/events.ts'
 import type { LoggedEvent } from '../src/reports.ts'
 
 const event = (second: number, node: string, code: string, facts: object = {}): LoggedEvent => ({
@@ -33,7 +33,7 @@ test('events are found by words, and told as a person would', () => {
     event(1, 'n2', 'leads', { group: 0 }),
     event(2, 'n2', 'disk_watch', { level: 'warn', verdict: 'handOver', tried: ['a'] }),
   ]
-  expect(events.map(tellEvent)).toEqual([
+  expect(events.map(describeEvent)).toEqual([
     'leads shard 3 now',
     'leads the meta group now',
     'disk watch verdict=handOver tried=["a"]',
@@ -41,6 +41,6 @@ test('events are found by words, and told as a person would', () => {
   expect(chooseEvents(events, ' N2 lead', false)).toEqual([events[1]])
   expect(chooseEvents(events, '', true)).toEqual([events[2]])
   expect(chooseEvents(events, 'constructor', false)).toEqual([])
-  expect(tellEvent(event(1, 'n1', 'constructor'))).toBe('constructor')
-  expect(tellEvent(event(1, 'n1', 'rare', { text: 'x'.repeat(999) }))).toHaveLength(161)
+  expect(describeEvent(event(1, 'n1', 'constructor'))).toBe('constructor')
+  expect(describeEvent(event(1, 'n1', 'rare', { text: 'x'.repeat(999) }))).toHaveLength(161)
 })

@@ -9,7 +9,7 @@ export interface SlotPlace {
 }
 
 /** What a shard says of slots that it serves, or has served. */
-export interface ToldSlots {
+export interface ReportedSlots {
   readonly isServed: boolean
   /** The number under which it got them. */
   readonly epoch: number
@@ -68,7 +68,7 @@ export type SlotAnswer =
       readonly code: 'NOT_LEADER' | 'NOT_HERE' | 'OVERLOADED'
       readonly leader: DirId | null
     }
-  | { readonly type: 'told'; readonly told: readonly ToldSlots[] }
+  | { readonly type: 'told'; readonly reported: readonly ReportedSlots[] }
   /** `clock` is L at the leader of the source, ms. */
   | { readonly type: 'sizes'; readonly clock: number; readonly bytes: readonly number[] }
   /** The slots for which that holds now, and of a `freeze` the seal of each, with the source's version counter and log clock. */

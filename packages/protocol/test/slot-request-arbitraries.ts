@@ -74,7 +74,7 @@ const answer: fc.Arbitrary<SlotAnswer> = fc.oneof(
   }),
   fc.record({
     type: fc.constant('told' as const),
-    told: fc.array(fc.record({ isServed: fc.boolean(), epoch: natural, slots: ascendingSlots(1) }), {
+    reported: fc.array(fc.record({ isServed: fc.boolean(), epoch: natural, slots: ascendingSlots(1) }), {
       maxLength: 4,
     }),
   }),

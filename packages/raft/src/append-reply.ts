@@ -2,7 +2,7 @@
 import type { ReplicaId } from './configuration.ts'
 import { advanceCommitIndex } from './commit.ts'
 import { violated } from './invariant.ts'
-import { tellTargetWhenCaughtUp } from './leadership-transfer.ts'
+import { maybeSendTimeoutNow } from './leadership-transfer.ts'
 import type { AppendAccepted, AppendRejected } from './message.ts'
 import { becomeProbe, becomeReplicate, heard, releaseInflight, setNextIndex } from './progress.ts'
 import type { Progress } from './progress.ts'
@@ -35,7 +35,7 @@ export function acceptAppendAccepted(
   if (advanced) advanceCommitIndex(replica, leader)
   // The commit may have ended this leadership, or the peer's membership.
   if (replica.role !== leader || leader.progress.get(from) !== progress) return
-  tellTargetWhenCaughtUp(replica, leader)
+  maybeSendTimeoutNow(replica, leader)
   sendAppends(replica, from, progress)
 }
 

@@ -16,11 +16,11 @@ export function beginTransfer(replica: Replica, leader: LeaderState, to: Replica
   leader.transfer = { to, endsAt: replica.now + replica.limits.electionTimeoutMsMax, told: false }
   leader.transferBegan = true
   sendAppends(replica, to, progress)
-  tellTargetWhenCaughtUp(replica, leader)
+  maybeSendTimeoutNow(replica, leader)
 }
 
 /** Tells the target to campaign once it has the whole log: with a shorter one it could not win, and would only disturb. */
-export function tellTargetWhenCaughtUp(replica: Replica, leader: LeaderState): void {
+export function maybeSendTimeoutNow(replica: Replica, leader: LeaderState): void {
   const { transfer } = leader
   if (transfer === null || transfer.told) return
   if (leader.progress.get(transfer.to)?.matchIndex !== replica.log.lastIndex) return

@@ -243,9 +243,9 @@ describe('3.10: leadership transfer', () => {
   test('the target starts an election at once, without waiting and without asking first', () => {
     const lone = new Lone({ term: 1, terms: [1] })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
-    const told = lone.hear(2, { type: 'timeoutNow', term: 1 })
+    const onTimeoutNow = lone.hear(2, { type: 'timeoutNow', term: 1 })
     expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['candidate', 2])
-    expect(told.sendAfterPersist).toMatchObject([
+    expect(onTimeoutNow.sendAfterPersist).toMatchObject([
       { message: { preVote: false, transfer: true } },
       { message: { preVote: false, transfer: true } },
     ])
@@ -255,7 +255,7 @@ describe('3.10: leadership transfer', () => {
 describe('4: cluster membership changes', () => {
   const joined = { voters: [1, 2, 3, 4], outgoing: [1, 2, 3], learners: [], learnersNext: [] }
 
-  function told(lone: Lone, commitIndex = 0): Effects {
+  function receiveTimeoutNow(lone: Lone, commitIndex = 0): Effects {
     const entries = [{ index: 1, term: 1, bytes: 9, configuration: joined }]
     const request = { type: 'appendRequest', term: 1, previousIndex: 0, previousTerm: 0 } as const
     return lone.hear(2, { ...request, entries, commitIndex })
@@ -263,13 +263,13 @@ describe('4: cluster membership changes', () => {
 
   test('4.1: a server uses the newest configuration in its log, committed or not', () => {
     const lone = new Lone({ term: 1 })
-    told(lone)
+    receiveTimeoutNow(lone)
     expect([lone.raft.configuration, lone.raft.commitIndex]).toEqual([joined, 0])
   })
 
   test('4.1: a server whose newest configuration is truncated falls back to the one before (C2, F5)', () => {
     const lone = new Lone({ term: 1 })
-    told(lone)
+    receiveTimeoutNow(lone)
     lone.append(2, [0, 0], [2])
     expect([lone.raft.configuration, lone.raft.configurationIndex]).toEqual([configurationOf([1, 2, 3]), 0])
   })

@@ -39,7 +39,7 @@ function layoutsOf(own: number, away: ReadonlySet<string> = new Set()): Layouts 
   })
 }
 
-function told(part: string, layout: Layout): string {
+function reported(part: string, layout: Layout): string {
   const context = { layout: () => layout, client: { library: '', name: '' }, door: {} } as unknown as Context
   const reply = clusterCommands['cluster']?.run([Buffer.from(part)], context)
   return encodeReply(reply as never, 2).toString()
@@ -53,14 +53,14 @@ describe('a client in cluster mode', () => {
     ['SHARDS', 800],
     ['NODES', 400],
   ])('is told CLUSTER %s of three nodes in %i bytes', (part, bytesMax) => {
-    expect(told(part, layoutsOf(1).of(mapOf(3))).length).toBeLessThan(bytesMax)
+    expect(reported(part, layoutsOf(1).of(mapOf(3))).length).toBeLessThan(bytesMax)
   })
 
   it('is told the same by all nodes, and again, whoever leads the shards and wherever their slots are', () => {
     const map = mapOf(3)
     const moved = mapOf(3, { epoch: 2, slots: new Uint32Array(SLOTS).fill(1) })
     const answers = [1, 2, 3].flatMap((own) =>
-      [map, map, moved].map((one) => told('SLOTS', layoutsOf(own).of(one))),
+      [map, map, moved].map((one) => reported('SLOTS', layoutsOf(own).of(one))),
     )
     expect(new Set(answers).size).toBe(1)
     const layouts = layoutsOf(1)
@@ -79,7 +79,7 @@ describe('a client in cluster mode', () => {
       [],
       [{ first: 8_191, last: SLOTS - 1 }],
     ])
-    expect(told('NODES', meanwhile)).toContain('master,fail - 0 0 0 disconnected\n')
+    expect(reported('NODES', meanwhile)).toContain('master,fail - 0 0 0 disconnected\n')
     away.clear()
     expect(layouts.of(map)).toEqual(before)
   })

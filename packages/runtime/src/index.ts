@@ -12,7 +12,7 @@ export {
 export {
   type EventOwner,
   type ScheduledEvent,
-  UNTOLD,
+  UNTRACED,
   VIRTUAL_EPOCH_MS,
   VirtualTime,
 } from './memory/virtual-time.ts'

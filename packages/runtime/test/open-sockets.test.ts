@@ -51,13 +51,13 @@ test('the oldest of those that have said nothing makes room', async () => {
 })
 
 test('where all have said something the new one goes, and that is told once', async () => {
-  let told = 0
-  const port = await portOf(new OpenSockets(100), { connectionsMax: 2, full: () => (told += 1) })
+  let reported = 0
+  const port = await portOf(new OpenSockets(100), { connectionsMax: 2, full: () => (reported += 1) })
   const kept = [await dial(port), await dial(port)]
   for (const socket of kept) expect(await isAnswered(socket)).toBe(true)
   for (let at = 0; at < 3; at += 1) expect(await isAnswered(await dial(port))).toBe(false)
   for (const socket of kept) expect(await isAnswered(socket)).toBe(true)
-  expect(told).toBe(1)
+  expect(reported).toBe(1)
   kept[0]?.destroy()
   await expect.poll(async () => isAnswered(await dial(port))).toBe(true)
 })

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { type EventOwner, UNTOLD, VirtualTime } from '../src/index.ts'
+import { type EventOwner, UNTRACED, VirtualTime } from '../src/index.ts'
 
 /** A chain of promise callbacks that ends with `last`. */
 async function chain(last: () => void): Promise<void> {
@@ -54,7 +54,7 @@ describe('events', () => {
       name: 'sleeper',
       alive: true,
       defer: (event) => {
-        if (paused) time.schedule(50, dead, UNTOLD, () => {})
+        if (paused) time.schedule(50, dead, UNTRACED, () => {})
         if (paused) time.timers.after(50, () => time.release(event))
         return paused
       },
@@ -69,13 +69,13 @@ describe('events', () => {
   })
 
   test('are told to the trace before they run, but for those that are no part of it', async () => {
-    const told: unknown[][] = []
-    const time = new VirtualTime({ event: (...event) => told.push(event) })
+    const reported: unknown[][] = []
+    const time = new VirtualTime({ event: (...event) => reported.push(event) })
     const owner: EventOwner = { name: 'n1', alive: true, defer: () => false }
     time.schedule(2, owner, 'frame', () => time.arrived(owner, 'inner', 8), 7)
-    time.schedule(3, owner, UNTOLD, () => {})
+    time.schedule(3, owner, UNTRACED, () => {})
     await time.run(10)
-    expect(told).toEqual([
+    expect(reported).toEqual([
       [2, 'n1', 'frame', 7],
       [2, 'n1', 'inner', 8],
     ])

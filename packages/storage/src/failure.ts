@@ -100,12 +100,12 @@ function failureCode(error: unknown): string | null {
   const code = systemErrorCode(error)
   if (!isError(error) || code === null || !code.startsWith('LEVEL_')) return code
   // The text stands behind the last colon; before it there are paths, which may hold anything.
-  const told = CODES.get(error.message.slice(error.message.lastIndexOf(': ') + 2).toLowerCase())
-  if (code === 'LEVEL_IO_ERROR') return told ?? code
+  const errno = CODES.get(error.message.slice(error.message.lastIndexOf(': ') + 2).toLowerCase())
+  if (code === 'LEVEL_IO_ERROR') return errno ?? code
   if (code !== 'LEVEL_LOCKED') return null
   // "Already held by process" is LevelDB's own text; the other two are the answers of fcntl(2) when another process has the lock.
-  if (told === undefined || told === 'EAGAIN' || told === 'EACCES') return 'LOCKED'
-  return told === 'ENOSYS' || told === 'ENOTSUP' || told === 'EINVAL' ? 'ENOLCK' : told
+  if (errno === undefined || errno === 'EAGAIN' || errno === 'EACCES') return 'LOCKED'
+  return errno === 'ENOSYS' || errno === 'ENOTSUP' || errno === 'EINVAL' ? 'ENOLCK' : errno
 }
 
 /** Returns the error for the person who starts a node: a refusal, or the system's code with advice. Other errors come back unchanged. */

@@ -38,10 +38,10 @@ test.each([
   [LOCK, 'No locks available', 'NO_LOCKS'],
   [LOCK, 'Function not implemented', 'NO_LOCKS'],
   [LOCK, 'Input/output error', 'EIO'],
-])('%s "%s" is %s', (code, text, told) => {
+])('%s "%s" is %s', (code, text, expectedCode) => {
   const refusal = databaseRefusal('the state store cannot be opened', ofLevel(code, text))
-  expect(refusal).toMatchObject({ code: told, message: expect.stringContaining(text) })
-  expect(isFull(refusal)).toBe(told === 'NO_SPACE')
+  expect(refusal).toMatchObject({ code: expectedCode, message: expect.stringContaining(text) })
+  expect(isFull(refusal)).toBe(expectedCode === 'NO_SPACE')
   expect(refusalOf(refusal)).toBe(refusal)
   // For a failure that passes, the text says to keep the directory.
   expect(String(refusal).includes('Keep the data directory')).toBe(refusal instanceof DiskError)

@@ -3,7 +3,7 @@
 import type { IncomingHttpHeaders } from 'node:http'
 
 /** A refused page can make up new names as fast as it can ask. */
-const TOLD_MAX = 100
+const REPORTED_MAX = 100
 /** No real name is longer, but a header may hold anything. */
 const SHOWN_MAX = 255
 
@@ -60,13 +60,13 @@ function originOf(headers: IncomingHttpHeaders): string | null {
   return isEmbedded ? 'unnamed' : null
 }
 
-/** Returns a function that calls `tell` once for each name, up to a number of names. */
-export function onceForEach(tell: (name: string) => void): (name: string) => void {
-  const told = new Set<string>()
+/** Returns a function that calls `report` once for each name, up to a number of names. */
+export function onceForEach(report: (name: string) => void): (name: string) => void {
+  const reported = new Set<string>()
   return (name) => {
-    if (told.has(name) || told.size >= TOLD_MAX) return
-    told.add(name)
-    tell(name)
+    if (reported.has(name) || reported.size >= REPORTED_MAX) return
+    reported.add(name)
+    report(name)
   }
 }
 

@@ -46,11 +46,11 @@ describe('a guard against web pages', () => {
   })
 
   test('tells once of each origin, in letters that a terminal can show, and not for ever', () => {
-    const told: string[] = []
-    const guard = new PageGuard([], (origin) => told.push(origin))
+    const reported: string[] = []
+    const guard = new PageGuard([], (origin) => reported.push(origin))
     for (let round = 0; round < 3; round += 1) guard.refusalOf({ origin: 'http://evil\u009B31m' })
-    expect(told).toEqual(['http://evil?31m'])
+    expect(reported).toEqual(['http://evil?31m'])
     for (let page = 0; page < 10_000; page += 1) guard.refusalOf({ origin: `http://${page}.evil` })
-    expect(told).toHaveLength(100)
+    expect(reported).toHaveLength(100)
   })
 })

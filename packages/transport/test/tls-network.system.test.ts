@@ -186,9 +186,9 @@ describe('files', () => {
   const files = { cert: file('cert.pem'), key: file('key.pem') }
 
   it('that are replaced are taken up by the next connection, once they fit each other', async () => {
-    const told: string[] = []
+    const reported: string[] = []
     write(node)
-    const news = { taken: () => told.push('taken'), refused: (reason: string) => told.push(reason) }
+    const news = { taken: () => reported.push('taken'), refused: (reason: string) => reported.push(reason) }
     let now = 0
     const credentials = new Credentials(files, news, { monotonicMs: () => now, wallMs: () => Date.now() })
     const address = await listening(createWebSocketNetwork({ tls: { credentials, between: 'clients' } }))
@@ -200,7 +200,7 @@ describe('files', () => {
     write(next)
     now += RELOAD_MS
     expect(await tried(trusting(stranger), address)).toBe('open')
-    expect(told).toEqual([expect.stringContaining('does not match any certificate'), 'taken'])
+    expect(reported).toEqual([expect.stringContaining('does not match any certificate'), 'taken'])
   })
 
   it('are taken as Windows saves them', async () => {
@@ -320,7 +320,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
   })
 
   it('does not take the place of one that is believed', async () => {
-    const told: string[] = []
+    const reported: string[] = []
     const file = (name: string): string => path.join(directory, name)
     const write = ({ cert, key }: KeyPair): void => {
       writeFileSync(file('own.pem'), cert)
@@ -330,8 +330,8 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     let now = 0
     const use = {
       shownTo: 'nodes',
-      taken: () => void told.push('taken'),
-      refused: (reason: string) => void told.push(reason),
+      taken: () => void reported.push('taken'),
+      refused: (reason: string) => void reported.push(reason),
     } as const
     const files = { cert: file('own.pem'), key: file('own-key.pem'), ca }
     const credentials = new Credentials(files, use, { monotonicMs: () => now, wallMs: () => Date.now() })
@@ -342,7 +342,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
     write(await certified())
     now += RELOAD_MS
     expect(credentials.context).not.toBe(before)
-    expect(told).toEqual([expect.stringContaining('lacks clientAuth'), 'taken'])
+    expect(reported).toEqual([expect.stringContaining('lacks clientAuth'), 'taken'])
   })
 
   it('is taken in DER form, as Windows exports it', async () => {

@@ -68,7 +68,7 @@ test('an accepted connection tells the one address that the port is open at, and
     ['0.0.0.0', undefined],
     ['[::]', undefined],
   ])
-  for (const [host, told] of addresses) {
+  for (const [host, reported] of addresses) {
     let accepted: (connection: Connection) => void = () => undefined
     const far = new Promise<Connection>((resolve) => (accepted = resolve))
     const listener = await createWebSocketNetwork().listen(`${host}:0`, (connection) => {
@@ -80,7 +80,7 @@ test('an accepted connection tells the one address that the port is open at, and
       `${host === 'localhost' ? host : '127.0.0.1'}:${port}`,
       record(() => undefined),
     )
-    expect((await far).listensAt).toEqual(told)
+    expect((await far).listensAt).toEqual(reported)
     near.close()
     await listener.close()
   }

@@ -144,9 +144,9 @@ class BackupContent {
     return { type: 'entries', entries }
   }
 
-  #endPart(told: Record<string, unknown>, { slots }: BackupPart): BackupItem {
+  #endPart(recorded: Record<string, unknown>, { slots }: BackupPart): BackupItem {
     const totals = this.#ofPart
-    compare(told, totals)
+    compare(recorded, totals)
     this.#slots = united(this.#slots, slots)
     this.#ofFile = {
       entries: this.#ofFile.entries + totals.entries,
@@ -156,16 +156,16 @@ class BackupContent {
     return { type: 'partEnd', totals }
   }
 
-  #end(told: Record<string, unknown>): BackupItem {
-    compare(told, this.#ofFile)
+  #end(recorded: Record<string, unknown>): BackupItem {
+    compare(recorded, this.#ofFile)
     if (countSlots(this.#slots) !== limits.slots) throw damaged('some slots are missing')
     this.isWhole = true
     return { type: 'end', totals: this.#ofFile }
   }
 }
 
-function compare(told: Record<string, unknown>, { entries, bytes }: BackupTotals): void {
-  if (told['entries'] !== entries || told['bytes'] !== bytes) throw damaged('entries are missing')
+function compare(recorded: Record<string, unknown>, { entries, bytes }: BackupTotals): void {
+  if (recorded['entries'] !== entries || recorded['bytes'] !== bytes) throw damaged('entries are missing')
 }
 
 const isNatural = (value: unknown): boolean => Number.isSafeInteger(value) && (value as number) >= 0

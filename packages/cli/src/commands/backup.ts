@@ -7,7 +7,7 @@ import { FORMAT } from '../backup/format.ts'
 import { Pace } from '../backup/pace.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
-import { tellProgress } from '../backup/tell-progress.ts'
+import { reportProgress } from '../backup/report-progress.ts'
 import { withNodes } from '../backup/with-nodes.ts'
 import { type BackupCounts, noCounts, writeBackup } from '../backup/write-backup.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
@@ -70,7 +70,7 @@ async function backup(
   const counts = noCounts()
   const begunAt = performance.now()
   const shards = cache.shardMap().groups.length - 1
-  const progress = tellProgress(context, () => progressOf(counts, shards))
+  const progress = reportProgress(context, () => progressOf(counts, shards))
   try {
     await withNodes(context, options, cache, (cluster, patienceMs) =>
       writeBackup(

@@ -6,7 +6,7 @@ import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addYes, type ConfirmOptions, refusalOf } from '../operator/confirm.ts'
 import { counted } from '../operator/sizes.ts'
-import { keyName, nameLine, printOne, tellMiss } from '../output.ts'
+import { keyName, nameLine, printOne, reportMiss } from '../output.ts'
 import { showProgress } from '../progress.ts'
 import { visibleLine } from '../visible.ts'
 
@@ -70,7 +70,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
     if (key !== undefined && keys.length === 1) {
       const deleted = await cache.del(key, call)
       await printOne(context, options, { record: { deleted }, table: '', name: deleted ? key : null })
-      if (!deleted) tellMiss(context, options, key)
+      if (!deleted) reportMiss(context, options, key)
       return deleted ? exitCodes.done : exitCodes.notFound
     }
     let count = 0

@@ -61,8 +61,8 @@ export const addEvents: AddCommand = (program, context, finish) => {
 const styles: Readonly<Record<string, Style>> = { warn: 'yellow', error: 'red' }
 
 function rowOf({ time, node, level, code, ...facts }: LoggedEvent): Cell[] {
-  const told = Object.entries(facts).map(
+  const pairs = Object.entries(facts).map(
     ([name, fact]) => `${name}=${typeof fact === 'string' ? fact : JSON.stringify(fact)}`,
   )
-  return [time, node, { text: level, style: styles[level] ?? null }, code, told.join(' ')]
+  return [time, node, { text: level, style: styles[level] ?? null }, code, pairs.join(' ')]
 }

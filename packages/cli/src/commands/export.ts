@@ -1,7 +1,7 @@
 // `quorate export FILE`
 import { type Destination, openFileDestination, outputDestination } from '../backup/destination.ts'
 import { Pace } from '../backup/pace.ts'
-import { tellProgress } from '../backup/tell-progress.ts'
+import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
@@ -70,7 +70,7 @@ async function exportTo(
   const rate = (): string => perSecond(counts.entries, performance.now() - begunAt)
   const line = (): string => `${counted(counts.entries, 'entry')}, ${readableBytes(counts.bytes)}, ${rate()}`
   // Progress would write over the entries on a terminal.
-  const progress = file === '-' && context.screen.outIsTerminal ? null : tellProgress(context, line)
+  const progress = file === '-' && context.screen.outIsTerminal ? null : reportProgress(context, line)
   try {
     await exportEntries({ ...source, format, destination, counts, refusals })
   } finally {

@@ -5,7 +5,7 @@ import type { AddCommand } from '../context.ts'
 import { addClientOptions, type ClientOptions, withCache } from '../client-options.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { formatValue, printOne, tellMiss } from '../output.ts'
+import { formatValue, printOne, reportMiss } from '../output.ts'
 import { visibleText } from '../visible.ts'
 
 const levels = ['linearizable', 'lease', 'stale'] as const
@@ -47,7 +47,7 @@ export const addGet: AddCommand = (program, context, finish) => {
         await withCache(context, options, async (cache, call) => {
           const entry = await cache.getEntry(key, { ...call, consistency, maxAge })
           if (entry === undefined) {
-            tellMiss(context, options, key)
+            reportMiss(context, options, key)
             return exitCodes.notFound
           }
           const { value, version, expiresAt, age } = entry

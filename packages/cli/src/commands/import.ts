@@ -6,7 +6,7 @@ import { Pace } from '../backup/pace.ts'
 import { SavedGenerations } from '../backup/saved-generations.ts'
 import { selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
-import { tellProgress } from '../backup/tell-progress.ts'
+import { reportProgress } from '../backup/report-progress.ts'
 import { reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
@@ -151,7 +151,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
       counts: noCounts(),
       refusals,
     }
-    const progress = tellProgress(context, () => `checked ${counted(deps.counts.lines, 'line')}`)
+    const progress = reportProgress(context, () => `checked ${counted(deps.counts.lines, 'line')}`)
     const last = await surveyFile(deps).finally(() => progress.end())
     for (const text of warnings.all) context.err(`warning: ${visibleLine(text)}\n`)
     const surveyed = { ...deps, last, begunAt }
@@ -183,7 +183,7 @@ async function write(
   const evictions = await countEvictions(cache, call)
   const pace = new Pace(options.rate, () => performance.now())
   const begunAt = performance.now()
-  const progress = tellProgress(context, () => progressOf(counts, performance.now() - begunAt))
+  const progress = reportProgress(context, () => progressOf(counts, performance.now() - begunAt))
   const writer = new EntryWriter({ cache, call, pace, generations, counts, refusals, replace, evict, ttl })
   const [end] = await Promise.allSettled([writer.writeAll(wantedEntries(surveyed, last))])
   progress.end()

@@ -35,7 +35,7 @@ export const addReplay: AddCommand = (program, context, finish) => {
         context.out(
           output === 'json'
             ? `${toJson(summary(recording, replay))}\n`
-            : visibleText(told(recording, replay)),
+            : visibleText(formatReplay(recording, replay)),
         )
         finish(replay.same ? exitCodes.done : exitCodes.failed)
       } catch (error) {
@@ -66,7 +66,7 @@ function summary(
   }
 }
 
-function told(recording: Recording, { core, machine, same }: Replay): string {
+function formatReplay(recording: Recording, { core, machine, same }: Replay): string {
   const { reason, node, at, group, incarnation, machineMissing } = recording
   const lines = [
     `group ${group}, replica ${incarnation} on ${node}, ${new Date(at).toISOString()}: ${reason}`,

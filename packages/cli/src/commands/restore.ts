@@ -15,7 +15,7 @@ import {
 import { restoredSelectionOf, type SelectionFlags } from '../backup/selection.ts'
 import { openSource, type Source } from '../backup/source.ts'
 import { addSelection } from '../backup/selection-options.ts'
-import { tellProgress } from '../backup/tell-progress.ts'
+import { reportProgress } from '../backup/report-progress.ts'
 import { withNodes } from '../backup/with-nodes.ts'
 import { addClientOptions, type ClientOptions, reportFailure, withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
@@ -128,7 +128,7 @@ async function restore(
 ): Promise<ExitCode> {
   const select = restoredSelectionOf(options)
   const begunAt = performance.now()
-  const checking = tellProgress(context, () => 'verifying the backup before restoring')
+  const checking = reportProgress(context, () => 'verifying the backup before restoring')
   const checked = await checkBackup(source, select).finally(() => checking.end())
   const bytesMax = await keptBytes(
     { admin: cache.admin, shardMap: () => cache.shardMap() },
@@ -136,7 +136,7 @@ async function restore(
   )
   warnOfSize(context, checked, bytesMax)
   const counts = noCounts()
-  const progress = tellProgress(context, () => progressOf(counts, checked))
+  const progress = reportProgress(context, () => progressOf(counts, checked))
   try {
     await withNodes(context, options, cache, async (cluster, patienceMs) => {
       const clock = await raiseVersions(cluster, checked, patienceMs)

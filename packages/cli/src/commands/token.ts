@@ -162,9 +162,9 @@ interface TokenUse {
  * told.
  */
 function useOf(name: string, nodes: readonly ListedNode[]): TokenUse {
-  const told = nodes.map((node) => ('tokens' in node ? node.tokens : undefined))
-  const uses = told.flatMap((one) => one?.used.filter((use) => use.name === name) ?? [])
-  const known = told.map((one) => one?.knownMs ?? Number.NaN)
+  const reported = nodes.map((node) => ('tokens' in node ? node.tokens : undefined))
+  const uses = reported.flatMap((one) => one?.used.filter((use) => use.name === name) ?? [])
+  const known = reported.map((one) => one?.knownMs ?? Number.NaN)
   return {
     usedMsAgo: uses.length === 0 ? null : Math.min(...uses.map(({ usedMsAgo }) => usedMsAgo)),
     knownMs: known.length === 0 || known.some(Number.isNaN) ? null : Math.min(...known),

@@ -4,7 +4,7 @@ import { addClientOptions, type ClientOptions, withCache } from '../client-optio
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { printOne, tellMiss } from '../output.ts'
+import { printOne, reportMiss } from '../output.ts'
 
 export const addTouch: AddCommand = (program, context, finish) => {
   addClientOptions(
@@ -38,7 +38,7 @@ function change(
   return withCache(context, options, async (cache, call) => {
     const found = await operate(cache, call)
     await printOne(context, options, { record: { found }, table: '', name: found ? key : null })
-    if (!found) tellMiss(context, options, key)
+    if (!found) reportMiss(context, options, key)
     return found ? exitCodes.done : exitCodes.notFound
   })
 }

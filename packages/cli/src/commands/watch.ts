@@ -17,7 +17,7 @@ interface WatchFlags extends ClientOptions {
   readonly limit?: number
 }
 
-type Told = WatchEvent<unknown, Uint8Array>
+type RawWatchEvent = WatchEvent<unknown, Uint8Array>
 
 export const addWatch: AddCommand = (program, context, finish) => {
   addClientOptions(program.command('watch [prefix]'))
@@ -79,7 +79,7 @@ function readyWithin({ ready }: Pick<Watch, 'ready'>, timeoutMs: number): Promis
 async function printEvents(
   context: CliContext,
   options: WatchFlags,
-  events: AsyncIterable<Told>,
+  events: AsyncIterable<RawWatchEvent>,
 ): Promise<void> {
   let left = options.limit ?? Infinity
   for await (const event of events) {
@@ -90,7 +90,7 @@ async function printEvents(
   }
 }
 
-async function textOf(context: CliContext, { output }: WatchFlags, event: Told): Promise<string> {
+async function textOf(context: CliContext, { output }: WatchFlags, event: RawWatchEvent): Promise<string> {
   if (output === 'table') return `${visibleLine(lineOf(event))}\n`
   if (output === 'name') return 'key' in event ? nameLine(context, keyName(event.key)) : ''
   const record =
@@ -99,7 +99,7 @@ async function textOf(context: CliContext, { output }: WatchFlags, event: Told):
   return output === 'yaml' ? toYaml([record]) : `${toJson(record)}\n`
 }
 
-function lineOf(event: Told): string {
+function lineOf(event: RawWatchEvent): string {
   if (event.type === 'set') return `set ${keyName(event.key)} ${event.version} ${formatValue(event.value)}`
   return event.type === 'gone' ? `${event.why} ${keyName(event.key)} ${event.version}` : event.type
 }

@@ -48,11 +48,11 @@ const STRAY_QUOTES: Options = { relax_quotes: true }
 export function layoutOf(head: string, flags: LayoutFlags, note: (text: string) => void): Layout {
   const all = head.match(/[^\r\n]*(?:\r\n|\n|\r)|[^\r\n]+/g) ?? []
   // Excel reads the delimiter from this line.
-  const [, told] = /^"?sep=(.)"?[,;\t]*[\r\n]*$/i.exec(all[0] ?? '') ?? []
-  const skipped = Math.max(flags.skipLines ?? 0, told === undefined ? 0 : 1)
+  const [, declaredDelimiter] = /^"?sep=(.)"?[,;\t]*[\r\n]*$/i.exec(all[0] ?? '') ?? []
+  const skipped = Math.max(flags.skipLines ?? 0, declaredDelimiter === undefined ? 0 : 1)
   if (skipped >= all.length && flags.skipLines !== undefined)
     throw new UsageError(`--skip-lines ${skipped} skips too many lines to detect the file's layout`)
-  const named = flags.delimiter ?? told
+  const named = flags.delimiter ?? declaredDelimiter
   const delimiters = named === undefined ? DELIMITERS : [named]
   const behind = (lines: number) => ({ lines, characters: all.slice(0, lines).join('').length })
   const lines = all.slice(skipped)

@@ -26,7 +26,7 @@ export async function followMoves(
   const hasBar = output === 'table' && screen.errIsTerminal
   let now: MoveProgress | null = null
   let said = ''
-  const tell = (line: string, text: string): void => {
+  const emitIfChanged = (line: string, text: string): void => {
     if (line === said) return
     said = line
     context.out(`${text}\n`)
@@ -36,9 +36,9 @@ export async function followMoves(
     now = progress
     const line = sentenceOf(progress)
     /** @json --wait, --watch */
-    if (output === 'jsonl') tell(`${line} ${progress.underWay.join()}`, toJson(progress))
+    if (output === 'jsonl') emitIfChanged(`${line} ${progress.underWay.join()}`, toJson(progress))
     else if (output === 'table' && !hasBar && progress.moves + (progress.slots ?? 0) > 0)
-      tell(line, visibleLine(line))
+      emitIfChanged(line, visibleLine(line))
   }
   const bar = hasBar ? showProgress(context, () => (now === null ? 'checking moves' : barOf(now))) : null
   try {

@@ -13,7 +13,7 @@ const searched = new WeakSet<Watch>()
 export async function keyAnswer(path: string, query: URLSearchParams, watch: Watch): Promise<Reply | null> {
   switch (path) {
     case '/page/key':
-      return told(watch.withClient((cache, call) => lookAtKey(cache, call, query.get('key') ?? '')))
+      return toReply(watch.withClient((cache, call) => lookAtKey(cache, call, query.get('key') ?? '')))
     case '/page/keys':
       return search(query, watch)
     default:
@@ -28,10 +28,10 @@ async function search(query: URLSearchParams, watch: Watch): Promise<Reply> {
   if (searched.has(watch)) return line(503, 'another search is in progress; try again in a second')
   searched.add(watch)
   const found = watch.withClient((cache, call) => searchKeys(cache, call, { prefix, slot }))
-  return told(found.finally(() => searched.delete(watch)))
+  return toReply(found.finally(() => searched.delete(watch)))
 }
 
-const told = (answer: Promise<unknown>): Promise<Reply> =>
+const toReply = (answer: Promise<unknown>): Promise<Reply> =>
   answer.then(json, (error: unknown) => line(503, messageOf(error)))
 
 export const json = (document: unknown): Reply => ({

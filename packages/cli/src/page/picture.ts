@@ -14,18 +14,18 @@ const POLL_INTERVAL_MS_PER_NODE = 10
 export type ClusterPicture = Omit<Picture, 'showsKeys' | 'servedBy' | 'demo'>
 
 /**
- * `before` is what an earlier picture was made of; null for the first one, which has no rates. `tellsOfPlan`: whether it is a finding that the
+ * `before` is what an earlier picture was made of; null for the first one, which has no rates. `reportsMissingPlan`: whether it is a finding that the
  * plan cannot be seen.
  */
 export function pictureOf(
   facts: Facts,
   before: Sample | null,
   now: Sample,
-  tellsOfPlan: boolean,
+  reportsMissingPlan: boolean,
 ): ClusterPicture {
   // Without a leader of the meta group nobody can see the plan. Another finding says so, and advice about the plan would mislead.
   const missesPlan =
-    tellsOfPlan && facts.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
+    reportsMissingPlan && facts.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
   const found = examine(facts).filter(({ check }) => missesPlan || check !== 'plan is seen')
   const rates = new Map(ratesBetween(before, now).nodes.map((node) => [node.id, node]))
   const shards = facts.shards.filter(({ group }) => group !== META_GROUP)

@@ -78,8 +78,8 @@ export class Watch {
     const facts = await fetchClusterInfo(cache, { timeout: LOOK_TIMEOUT_MS, signal })
     const sample = { atMs: performance.now(), nodes: facts.nodes }
     if (typeof facts.view !== 'string') this.#planSeenAt = sample.atMs
-    const tellsOfPlan = sample.atMs - this.#planSeenAt > PLAN_MS
-    const picture = pictureOf(facts, this.#last?.sample ?? null, sample, tellsOfPlan)
+    const reportsMissingPlan = sample.atMs - this.#planSeenAt > PLAN_MS
+    const picture = pictureOf(facts, this.#last?.sample ?? null, sample, reportsMissingPlan)
     this.#last = { sample, picture }
     return picture
   }

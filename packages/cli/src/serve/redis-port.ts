@@ -35,7 +35,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisDoor> {
   const { address, isCluster = false, flags, node, log } = deps
   const { clientAddress } = node
   const { redisCluster, redisAdvertise = [], redisSentinel: masters = [] } = flags
-  const told = new Map(redisAdvertise.map((one) => [one.name, placeOf(one.address)]))
+  const advertised = new Map(redisAdvertise.map((one) => [one.name, placeOf(one.address)]))
   /** The ports of one node are as far apart as those of any other. */
   const beside = (own: string): PlaceOf => {
     const distance = placeOf(own).port - placeOf(clientAddress).port
@@ -46,7 +46,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisDoor> {
   }
   // Other nodes may not have the port of --redis-cluster yet, so clients are led there only if --redis-advertise tells its addresses.
   const toPort = beside(address)
-  const placeOfNode: PlaceOf = (other) => told.get(other.name) ?? toPort(other)
+  const placeOfNode: PlaceOf = (other) => advertised.get(other.name) ?? toPort(other)
   const { tlsCert: cert, tlsKey: key, tlsOptional: isOptional = false } = flags
   const credentials = cert === undefined || key === undefined ? null : new Credentials({ cert, key })
   const refused = onceForEach((text) =>

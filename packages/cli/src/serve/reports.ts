@@ -52,13 +52,13 @@ export function reportAt(
   const answering = Object.hasOwn(answers, path) ? answers[path] : undefined
   if (answering === undefined) return null
   if (!deps.node.admits(request.token)) return needsToken
-  return onlyHere.has(path) && !mayTellMore(request, deps) ? notHere : answering(request, deps)
+  return onlyHere.has(path) && !maySeeDetails(request, deps) ? notHere : answering(request, deps)
 }
 
 /** Where nobody needs a token, keys and addresses of clients are for programs of this machine. */
 const onlyHere: ReadonlySet<string> = new Set(['/clients', '/hot'])
 
-const mayTellMore = ({ isFromHere }: ReportRequest, { node }: ReportDeps): boolean =>
+const maySeeDetails = ({ isFromHere }: ReportRequest, { node }: ReportDeps): boolean =>
   isFromHere || !node.admits(undefined)
 
 const notHere: Report = {
@@ -86,7 +86,7 @@ function eventsReport(request: ReportRequest, deps: ReportDeps): Report {
     }
   if (level === undefined) return { status: 400, body: `level must be one of ${logLevels.join(', ')}\n` }
   return json(
-    events.answer({ after, level, withCallers: mayTellMore(request, deps) && node.admits(token, 'admin') }),
+    events.answer({ after, level, withCallers: maySeeDetails(request, deps) && node.admits(token, 'admin') }),
   )
 }
 

@@ -178,7 +178,7 @@ export class UserOperations implements CallOwner {
         result,
         attempts: 0,
       } as const
-      this.#tell(options, age === undefined ? event : { ...event, age })
+      this.#notifyObservers(options, age === undefined ? event : { ...event, age })
     }
     return age === undefined ? map(answer, age, kept) : map(answer, age)
   }
@@ -204,7 +204,7 @@ export class UserOperations implements CallOwner {
     const refusal = isAborted ? aborted(signal) : this.#refusal(bytes, isLast)
     if (refusal !== null) {
       if (this.#isHeard(options))
-        this.#tell(options, failedEvent(body.op, new Uint8Array(key), refusal.code, 'not-done', 0))
+        this.#notifyObservers(options, failedEvent(body.op, new Uint8Array(key), refusal.code, 'not-done', 0))
       return Promise.reject(errorOf(refusal, 'not-done'))
     }
     const batch = this.#batch
@@ -277,7 +277,7 @@ export class UserOperations implements CallOwner {
       const { position, result } = answer
       const key = keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
       const event = { op, key, outcome: 'ok', code: null, group, position, result, attempts } as const
-      this.#tell(options, age === undefined ? event : { ...event, age })
+      this.#notifyObservers(options, age === undefined ? event : { ...event, age })
     }
     this.#drafts.release(call)
     call.queue?.leave(call)
@@ -289,7 +289,7 @@ export class UserOperations implements CallOwner {
     const { op, options, attempts } = call
     if (this.#isHeard(options)) {
       const key = keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
-      this.#tell(options, failedEvent(op, key, code, outcome, attempts))
+      this.#notifyObservers(options, failedEvent(op, key, code, outcome, attempts))
     }
     this.#drafts.release(call)
     call.queue?.leave(call)
@@ -310,7 +310,10 @@ export class UserOperations implements CallOwner {
       refusal === null ? await this.#endOf(call, signal) : { failure: refusal, outcome: 'not-done' as const }
     const { attempts } = call
     if ('failure' in end) {
-      this.#tell(options, failedEvent('scan', wish.prefix, end.failure.code, end.outcome, attempts))
+      this.#notifyObservers(
+        options,
+        failedEvent('scan', wish.prefix, end.failure.code, end.outcome, attempts),
+      )
       throw errorOf(end.failure, end.outcome)
     }
     const {
@@ -328,7 +331,7 @@ export class UserOperations implements CallOwner {
       result,
       slots: section.slots,
     } as const
-    this.#tell(options, { ...event, attempts })
+    this.#notifyObservers(options, { ...event, attempts })
     return { page: pageIn(result), section, t: position.t, version: position.version }
   }
 
@@ -362,7 +365,7 @@ export class UserOperations implements CallOwner {
   }
 
   /** Calls the observers. What one throws is caught: it must not keep this operation, or others of the same frame, from settling. */
-  #tell(options: OperationOptions, event: OperationEvent): void {
+  #notifyObservers(options: OperationOptions, event: OperationEvent): void {
     for (const observer of [this.#observer, options.observer]) {
       try {
         observer?.(event)

@@ -48,7 +48,7 @@ export class Tenure implements LockRequestOwner {
   #outer: AbortSignal | null = null
   #isOver = false
   #loss: QuorateError | null = null
-  #tellEnded = (): void => {}
+  #resolveEnded = (): void => {}
 
   constructor(deps: HeldLockDeps, { key, ttl, token, sent }: Granted) {
     this.#deps = deps
@@ -56,7 +56,7 @@ export class Tenure implements LockRequestOwner {
     this.token = token
     this.#confirmed = sent
     this.#trustMs = trustMsOf(ttl)
-    this.ended = new Promise((resolve) => (this.#tellEnded = resolve))
+    this.ended = new Promise((resolve) => (this.#resolveEnded = resolve))
     this.signal = checkedSignal(this.#controller, () => {
       this.#check()
       this.#checkOuter()
@@ -118,7 +118,7 @@ export class Tenure implements LockRequestOwner {
     this.#timer?.cancel()
     this.#stopRenewing()
     this.#requester.stop()
-    this.#tellEnded()
+    this.#resolveEnded()
     this.#controller.abort(reason)
   }
 

@@ -46,7 +46,7 @@ export interface WatchWish {
   readonly onUnreadableChange: OnUnreadable
 }
 
-type Told = WatchEvent<unknown, Key>
+type AnyWatchEvent = WatchEvent<unknown, Key>
 type Settlers<T> = { readonly resolve: (value: T) => void; readonly reject: (error: unknown) => void }
 
 /** Tells entries until `current`. No record is taken while a page is under way: the page might be older than a change that was dropped. */
@@ -81,7 +81,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   #mapEpoch = 0
   #timer: Timer | null = null
   /** Calls of `next` that wait. */
-  readonly #takers: Settlers<IteratorResult<Told>>[] = []
+  readonly #takers: Settlers<IteratorResult<AnyWatchEvent>>[] = []
   #end: { error: unknown } | 'done' | null = null
   /** The cursor at the end. */
   #lastCursor: string | null = null
@@ -108,14 +108,14 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     return this
   }
 
-  next(): Promise<IteratorResult<Told>> {
+  next(): Promise<IteratorResult<AnyWatchEvent>> {
     return new Promise((resolve, reject) => {
       this.#takers.push({ resolve, reject })
       this.#serve()
     })
   }
 
-  async return(): Promise<IteratorResult<Told>> {
+  async return(): Promise<IteratorResult<AnyWatchEvent>> {
     this.stop(new QuorateError('ABORTED', 'not-done', 'the watch was ended before it was ready'))
     return { done: true, value: undefined }
   }
@@ -248,7 +248,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   /** Returns null if there is nothing to tell yet. Throws what `#eventOf` throws. */
-  #nextEvent(): Told | null {
+  #nextEvent(): AnyWatchEvent | null {
     const streams = this.#streams
     const scan = this.#scan
     if (streams === null || this.#start !== null || scan?.isFetching === true) return null
@@ -280,7 +280,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   /** Asks for the next page. After the last one, returns `current` once every stream has passed its pages: from there a cursor needs no scan. */
-  #goOn(scan: Scan, streams: MergedStreams): Told | null {
+  #goOn(scan: Scan, streams: MergedStreams): AnyWatchEvent | null {
     scan.passed = 0
     const wish = scan.entries.wish(this.#deps.topology)
     if (wish !== null) {
@@ -315,7 +315,11 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
    * Returns null for a change that the loop does not get. Throws for an undecodable key or value, unless there is an `onUnreadable`, which
    * may end the watch.
    */
-  #eventOf(change: ScannedEntry | WatchedChange, t: number, onUnreadable: OnUnreadable): Told | null {
+  #eventOf(
+    change: ScannedEntry | WatchedChange,
+    t: number,
+    onUnreadable: OnUnreadable,
+  ): AnyWatchEvent | null {
     try {
       return 'why' in change ? this.#goneEvent(change) : this.#setEvent(change, t)
     } catch (error) {
@@ -324,7 +328,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  #setEvent({ key, version, value: stored, expiresAt }: ScannedEntry, t: number): Told | null {
+  #setEvent({ key, version, value: stored, expiresAt }: ScannedEntry, t: number): AnyWatchEvent | null {
     const value = this.#wish.valueOf(key, stored)
     if (value === undefined) return null
     const cursor = this.#holdCursor()
@@ -340,7 +344,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
   }
 
-  #goneEvent({ key, version, why }: Extract<WatchedChange, { type: 'gone' }>): Told {
+  #goneEvent({ key, version, why }: Extract<WatchedChange, { type: 'gone' }>): AnyWatchEvent {
     const cursor = this.#holdCursor()
     return {
       type: 'gone',

@@ -175,7 +175,7 @@ export function fateful(
     if (is(fates.lost)) return 'silent'
     if (is(fates.cut)) return random.next() < 0.5 ? 'cut' : 'applyAndCut'
     const early = moving.said(received, node)
-    const tell = (answers: readonly Answer[] | null): void => {
+    const sendAnswers = (answers: readonly Answer[] | null): void => {
       const hints = moving.hintsFor(received)
       if (hints.length > 0) connection.send(encodeServerFrame({ type: 'hints', hints }))
       if (answers === null) return
@@ -183,7 +183,7 @@ export function fateful(
       connection.send(encodeServerFrame({ type: 'replies', mapEpoch: 0, replies: [reply] }))
     }
     if (early !== null) {
-      tell(null)
+      sendAnswers(null)
       return early
     }
     if (group.leader !== node.address) return 'serve'
@@ -194,9 +194,9 @@ export function fateful(
     const isTwice = is(fates.twice)
     const isSlow = is(fates.slow)
     const answers = cluster.apply(group, section)
-    if (isSlow) cluster.time.timers.after(laterMs(), () => tell(answers))
-    else tell(answers)
-    if (isTwice) cluster.time.timers.after(laterMs(), () => tell(answers))
+    if (isSlow) cluster.time.timers.after(laterMs(), () => sendAnswers(answers))
+    else sendAnswers(answers)
+    if (isTwice) cluster.time.timers.after(laterMs(), () => sendAnswers(answers))
     return 'silent'
   }
 }

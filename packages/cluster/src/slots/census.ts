@@ -8,7 +8,7 @@ import {
   limits,
   META_GROUP,
   type ShardMap,
-  type ToldSlots,
+  type ReportedSlots,
 } from '@quorate/protocol'
 
 /** A shard that has not finished the census. */
@@ -47,15 +47,15 @@ export type CensusReport =
 export function ownersFound(
   { shards, slots }: Pick<Census, 'shards' | 'slots'>,
   map: Pick<ShardMap, 'slots'>,
-  told: ReadonlyMap<GroupId, readonly ToldSlots[]>,
+  reported: ReadonlyMap<GroupId, readonly ReportedSlots[]>,
 ): ReadonlyMap<GroupId, number[]> {
   const owners = new Map<number, { readonly group: GroupId; readonly rank: number }>()
-  for (const [group, answers] of told)
+  for (const [group, answers] of reported)
     for (const { isServed, epoch, slots: some } of answers) {
       const rank = isServed ? epoch + SERVED : epoch
       for (const slot of some) if (rank > (owners.get(slot)?.rank ?? 0)) owners.set(slot, { group, rank })
     }
-  const isWhole = shards.every(({ group }) => told.has(group))
+  const isWhole = shards.every(({ group }) => reported.has(group))
   const found = new Map<GroupId, number[]>()
   for (const slot of slots) {
     const owner = owners.get(slot)

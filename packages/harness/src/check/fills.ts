@@ -34,7 +34,7 @@ interface Losses {
 }
 
 /** How many operations before the wrong one a violation shows. */
-const TOLD_BEFORE = 6
+const SHOWN_BEFORE = 6
 
 export function checkFills(operations: readonly FillOperation[]): Violation[] {
   return [...placedByKey(operations).values()].flatMap(checkKey)
@@ -53,7 +53,7 @@ function checkKey(operations: readonly FillOperation[]): Violation[] {
     const may = unknown.filter(({ callMs }) => callMs <= (operation.returnMs ?? Infinity))
     const next = follow(operation, state, may, losses)
     if (typeof next === 'string')
-      return [violation(next, ...ordered.slice(Math.max(0, at - TOLD_BEFORE), at + 1))]
+      return [violation(next, ...ordered.slice(Math.max(0, at - SHOWN_BEFORE), at + 1))]
     state = next
   }
   return []

@@ -6,13 +6,13 @@
 import { checkHistory, History, type KeyVerdict, modelNamed } from '@quorate/linearizability'
 import type { Operation } from '../workload/history.ts'
 import { isBrief } from '../workload/plan.ts'
-import { counterRecords, expiringRecords, registerRecords, type ToldOperation } from './records.ts'
+import { counterRecords, expiringRecords, registerRecords, type RecordedOperation } from './records.ts'
 import type { Violation } from './violation.ts'
 
 type ModelName = 'cas-register' | 'counter' | 'ttl-key'
 
 /** How many operations a violation shows. */
-const TOLD_MAX = 12
+const SHOWN_MAX = 12
 
 /**
  * Limits a search that takes too long. Workloads also judge inside a simulation, whose guards refuse `performance.now`. A verdict
@@ -22,37 +22,37 @@ const now = performance.now.bind(performance)
 
 /** Checks keys, given by name. */
 export function checkLinearizable(keys: ReadonlyMap<string, readonly Operation[]>): Violation[] {
-  return [...tellHistories(keys)].flatMap(([name, told]) => {
-    const history = historyOf(name, told)
+  return [...recordsByModel(keys)].flatMap(([name, recorded]) => {
+    const history = historyOf(name, recorded)
     return checkHistory(history, { now }).keys.flatMap((verdict) =>
-      describe(verdict, name, (row) => told[history.row(row).line - 1]),
+      describe(verdict, name, (row) => recorded[history.row(row).line - 1]),
     )
   })
 }
 
 /** Returns the records for each model, in the order of their lines. */
-export function tellHistories(
+export function recordsByModel(
   keys: ReadonlyMap<string, readonly Operation[]>,
-): Map<ModelName, readonly ToldOperation[]> {
-  const histories = new Map<ModelName, ToldOperation[]>()
+): Map<ModelName, readonly RecordedOperation[]> {
+  const histories = new Map<ModelName, RecordedOperation[]>()
   for (const [key, operations] of keys) {
-    const [model, told] = isBrief(key)
+    const [model, recorded] = isBrief(key)
       ? (['ttl-key', expiringRecords(operations)] as const)
       : operations.some(isCounted)
         ? (['counter', counterRecords(operations)] as const)
         : (['cas-register', registerRecords(operations)] as const)
     const others = histories.get(model)
-    if (others === undefined) histories.set(model, told)
-    else for (const one of told) others.push(one)
+    if (others === undefined) histories.set(model, recorded)
+    else for (const one of recorded) others.push(one)
   }
   return histories
 }
 
-export function historyOf(name: ModelName, told: readonly ToldOperation[]): History {
+export function historyOf(name: ModelName, recorded: readonly RecordedOperation[]): History {
   const model = modelNamed(name)
   if (model === undefined) throw new Error(`unknown model ${name}`)
   const history = new History(model)
-  for (const [at, { record }] of told.entries()) history.append(record, at + 1)
+  for (const [at, { record }] of recorded.entries()) history.append(record, at + 1)
   return history
 }
 
@@ -61,19 +61,19 @@ const isCounted = ({ f, seen }: Operation): boolean => f === 'incr' || typeof se
 function describe(
   verdict: KeyVerdict,
   model: ModelName,
-  toldAt: (row: number) => ToldOperation | undefined,
+  recordAt: (row: number) => RecordedOperation | undefined,
 ): Violation[] {
-  const told = (rows: readonly number[]): Operation[] =>
-    rows.slice(0, TOLD_MAX).flatMap((row) => toldAt(row)?.operation ?? [])
+  const operationsAt = (rows: readonly number[]): Operation[] =>
+    rows.slice(0, SHOWN_MAX).flatMap((row) => recordAt(row)?.operation ?? [])
   const violation = (message: string, rows: readonly number[]): Violation => ({
     checker: 'linearizability',
     message: `${verdict.key} ${message}`,
-    operations: told(rows),
+    operations: operationsAt(rows),
   })
   if (verdict.verdict === 'illegal') {
     const { parts, suspects } = verdict.evidence
     const rows = parts.map(({ row }) => row)
-    return [{ ...violation('is not linearizable', rows), suspects: told(suspects) }]
+    return [{ ...violation('is not linearizable', rows), suspects: operationsAt(suspects) }]
   }
   if (verdict.verdict === 'unknown')
     return [{ ...violation(`could not be checked: ${verdict.reason}`, []), isUndecided: true }]

@@ -34,7 +34,7 @@ interface Hold {
 }
 
 /** A broken rule is broken again and again. */
-const TOLD_MAX = 3
+const SHOWN_MAX = 3
 
 /** Returns the first violations of each lock. */
 export function checkLocks(history: readonly LockEvent[]): Violation[] {
@@ -47,7 +47,7 @@ export function checkLocks(history: readonly LockEvent[]): Violation[] {
   return [...judges].flatMap(([lock, judge]) =>
     judge
       .end()
-      .slice(0, TOLD_MAX)
+      .slice(0, SHOWN_MAX)
       .map((message) => ({ checker: 'locks', message: `${lock}: ${message}`, operations: [] })),
   )
 }

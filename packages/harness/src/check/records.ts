@@ -12,13 +12,13 @@ import { isPositioned } from './positioned.ts'
 export const NS_PER_MS = 1_000_000
 const AT_THE_END: number = Number.MAX_SAFE_INTEGER
 
-export interface ToldOperation {
+export interface RecordedOperation {
   readonly record: HistoryRecord
   readonly operation: Operation
 }
 
 /** Records the operations of one register: get, set, cas, del, evict. */
-export function registerRecords(operations: readonly Operation[]): ToldOperation[] {
+export function registerRecords(operations: readonly Operation[]): RecordedOperation[] {
   const versions = versionsOf(operations)
   const values = new Map([...versions].map(([value, version]) => [version, value]))
   const hasUnknown = operations.some(({ type }) => type === 'info')
@@ -28,31 +28,31 @@ export function registerRecords(operations: readonly Operation[]): ToldOperation
   }
   const expected = ({ expectedVersion: version }: Operation): string | null =>
     version === null || version === 0 ? null : entry(values.get(version) ?? null, version)
-  return operations.flatMap((operation): ToldOperation[] => {
+  return operations.flatMap((operation): RecordedOperation[] => {
     const { f, applied, seen, type } = operation
-    const tell = (fields: Partial<HistoryRecord>): ToldOperation => ({
+    const toRecord = (fields: Partial<HistoryRecord>): RecordedOperation => ({
       operation,
       record: { ...placed(operation, versions.get(operation.argument), operations), ...fields },
     })
-    const read = (found: Seen): ToldOperation => tell({ f: 'get', result: shown(found) })
+    const read = (found: Seen): RecordedOperation => toRecord({ f: 'get', result: shown(found) })
     switch (f) {
       case 'get':
-        return [seen === null ? tell({ f }) : read(seen)]
+        return [seen === null ? toRecord({ f }) : read(seen)]
       case 'set':
-        return [tell({ f, value: written(operation) })]
+        return [toRecord({ f, value: written(operation) })]
       case 'cas':
         if (type === 'ok' && !applied && seen !== null) return [read(seen)]
         return [
-          tell({
+          toRecord({
             f,
             value: [expected(operation), written(operation)],
             result: type === 'ok' ? applied : undefined,
           }),
         ]
       case 'del':
-        return [tell({ f, result: type === 'ok' ? applied : undefined })]
+        return [toRecord({ f, result: type === 'ok' ? applied : undefined })]
       case 'evict':
-        return [...foundByEviction(operation, values, hasUnknown), tell({ f })]
+        return [...foundByEviction(operation, values, hasUnknown), toRecord({ f })]
       case 'incr':
       case 'touch':
       case 'persist':
@@ -62,7 +62,7 @@ export function registerRecords(operations: readonly Operation[]): ToldOperation
 }
 
 /** Records the operations of one counter: get, incr, evict. */
-export function counterRecords(operations: readonly Operation[]): ToldOperation[] {
+export function counterRecords(operations: readonly Operation[]): RecordedOperation[] {
   return operations.map((operation) => {
     const { f, type, argument, seen } = operation
     const result = type === 'ok' && f !== 'evict' ? (seen?.value ?? null) : undefined
@@ -75,10 +75,10 @@ export function counterRecords(operations: readonly Operation[]): ToldOperation[
  * Records the operations of one key that expires: get, set, touch, persist, evict. Leaves stale reads out, as what they saw may
  * be gone (expiry.ts).
  */
-export function expiringRecords(operations: readonly Operation[]): ToldOperation[] {
+export function expiringRecords(operations: readonly Operation[]): RecordedOperation[] {
   const current = operations.filter(({ how }) => how !== 'stale')
   const clocks = clocksOf(current)
-  return current.map((operation): ToldOperation => {
+  return current.map((operation): RecordedOperation => {
     const { f, type, applied, argument, seen, ttl } = operation
     const common = { ...placed(operation, undefined, operations), f, ttl, clock: clocks.get(operation) }
     // The time of an eviction is unknown, so its record is open: the checker puts it where an entry is missing.
@@ -140,7 +140,7 @@ function foundByEviction(
   operation: Operation,
   values: ReadonlyMap<number, Operation['argument']>,
   hasUnknown: boolean,
-): ToldOperation[] {
+): RecordedOperation[] {
   const { expectedVersion: removed, position } = operation
   if (removed === null || position === null) return []
   const value = values.get(removed)

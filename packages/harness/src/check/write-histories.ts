@@ -4,7 +4,7 @@ import { checkHistory, type Fault, formatHtml, type HistoryRecord } from '@quora
 import type { Operation } from '../workload/history.ts'
 import { withoutPageEpochs } from './epochs.ts'
 import { placedByKey } from './judge.ts'
-import { historyOf, tellHistories } from './linearizable.ts'
+import { historyOf, recordsByModel } from './linearizable.ts'
 
 /** Writes a file `PREFIX-MODEL.jsonl` and a page for each model, with the faults as bands. Returns lines that name them. */
 export function writeHistories(
@@ -13,12 +13,12 @@ export function writeHistories(
   faults: readonly Fault[] = [],
 ): string[] {
   const keys = new Map([...placedByKey(operations)].map(([key, all]) => [key, withoutPageEpochs(all)]))
-  return [...tellHistories(keys)].flatMap(([model, told]) => {
-    if (told.length === 0) return []
+  return [...recordsByModel(keys)].flatMap(([model, recorded]) => {
+    if (recorded.length === 0) return []
     const file = `${prefix}-${model}.jsonl`
     const page = `${prefix}-${model}.html`
-    writeFileSync(file, told.map(({ record }) => `${lineOf(record)}\n`).join(''))
-    const history = historyOf(model, told)
+    writeFileSync(file, recorded.map(({ record }) => `${lineOf(record)}\n`).join(''))
+    const history = historyOf(model, recorded)
     const verdict = checkHistory(history)
     writeFileSync(page, formatHtml(history, verdict, faults))
     return [`${verdict.verdict} as a ${model}: ${page}`, `  npx quorate-check ${file} --model ${model}`]

@@ -41,7 +41,7 @@ export async function markupStaysText(browser: DevTools, { url, pageUrl }: DevCl
 }
 
 /** Runs in a page and in its frames. A frame whose document has loaded tells the page its address. */
-const frameTellsItsAddress = `
+const reportFrameUrlScript = `
   window.framed = []
   addEventListener('message', ({ data }) => framed.push(data))
   if (parent !== window) addEventListener('load', () => parent.postMessage(document.title + ' ' + location.href, '*'))`
@@ -53,7 +53,7 @@ export async function foreignPagesSeeNothing(browser: DevTools, dev: DevCluster)
   ).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const own = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
-  const page = await browser.page(`${own}foreign`, desktop, frameTellsItsAddress)
+  const page = await browser.page(`${own}foreign`, desktop, reportFrameUrlScript)
   await page.has('document.title === "Quorate" && document.body !== null')
   await page.value(`(async () => {
     const read = []

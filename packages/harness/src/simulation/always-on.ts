@@ -21,7 +21,7 @@ import type { World } from './world.ts'
 const MEMBERS_MIN = 3
 
 /** A broken rule is broken again and again, so only the first violations are shown. */
-const TOLD_MAX = 5
+const SHOWN_MAX = 5
 
 const LOOK_EVERY_MS = 600
 /** A slot stands still for longer than that while it moves. */
@@ -91,7 +91,7 @@ export class AlwaysOn {
 
   get violations(): Violation[] {
     return [this.#hashes, this.#progress, this.#wire, this.#durable, this.#owners].flatMap(({ violations }) =>
-      violations.slice(0, TOLD_MAX),
+      violations.slice(0, SHOWN_MAX),
     )
   }
 

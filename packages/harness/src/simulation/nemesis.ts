@@ -1,7 +1,7 @@
 // The nemesis injects faults, one or two at a time, of the kinds that the seed enables, or exactly those of a schedule. When it
 // is told to stop, it heals everything.
 import { limits } from '@quorate/protocol'
-import { UNTOLD } from '@quorate/runtime'
+import { UNTRACED } from '@quorate/runtime'
 import type { Effect, VirtualContext } from '../nemesis/fault.ts'
 import { faultNamed } from '../nemesis/faults.ts'
 import { nearClientFaults } from '../nemesis/near-clients.ts'
@@ -83,7 +83,7 @@ export class Nemesis {
     // All are scheduled at once, and the trace does not show those that come to nothing. So the order of everything else depends
     // on the faults alone.
     const at = (atMs: number, inject: () => Promise<void>): void =>
-      void world.process.schedule(atMs, UNTOLD, () => {
+      void world.process.schedule(atMs, UNTRACED, () => {
         if (!this.#stopped)
           inject().catch((error: unknown) => world.failWith('fault injection failed', error))
       })

@@ -24,16 +24,16 @@ export function readPeerFrame(bytes: Uint8Array, wanted: 'messages' | 'all'): Pe
 
 /** Returns the messages in a frame that decide something, perhaps none. */
 export function observeFrame(timeMs: number, from: string, to: string, frame: PeerFrame): ObservedMessage[] {
-  const told: ObservedMessage[] = []
-  const tell = (group: number, text: string | null): void => {
-    if (text !== null) told.push({ timeMs, from, to, group, text })
+  const observed: ObservedMessage[] = []
+  const emit = (group: number, text: string | null): void => {
+    if (text !== null) observed.push({ timeMs, from, to, group, text })
   }
-  if (frame.type === 'messages') for (const message of frame.messages) tell(message.group, describe(message))
+  if (frame.type === 'messages') for (const message of frame.messages) emit(message.group, describe(message))
   else if (frame.type === 'snapshotChunk' && frame.last)
-    tell(frame.group, `snapshot up to ${frame.snapshot.index} t${frame.term}`)
+    emit(frame.group, `snapshot up to ${frame.snapshot.index} t${frame.term}`)
   else if (frame.type === 'snapshotAnswer' && frame.outcome !== 'more')
-    tell(frame.group, `snapshot ${frame.outcome}`)
-  return told
+    emit(frame.group, `snapshot ${frame.outcome}`)
+  return observed
 }
 
 function describe({ message }: GroupMessage): string | null {

@@ -57,7 +57,7 @@ export async function moveSlots(cluster: SimulatedCluster): Promise<void> {
   const watch = new SlotWatch(cluster)
   watch.look()
   if (!(await world.until(() => watch.isAtRest, SLOTS_BUDGET_MS)))
-    world.fail(`slot moves have not completed after ${SLOTS_BUDGET_MS} ms: ${watch.told}`)
+    world.fail(`slot moves have not completed after ${SLOTS_BUDGET_MS} ms: ${watch.lastReport}`)
   else if (!(await world.until(() => cluster.slotsOwned() === limits.slots, RECOVERY_BUDGET_MS)))
     world.fail(`the shards own ${cluster.slotsOwned()} slots in total, expected ${limits.slots}`)
 }

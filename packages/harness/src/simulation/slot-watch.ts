@@ -9,7 +9,7 @@ const hopeless = /cannot be opened/
 export class SlotWatch {
   isAtRest = false
   /** What was told last. */
-  told = 'nothing'
+  lastReport = 'nothing'
   readonly #cluster: SimulatedCluster
 
   constructor(cluster: SimulatedCluster) {
@@ -33,7 +33,7 @@ export class SlotWatch {
 
   /** Nothing is told of slots where nobody has ever moved one. */
   #judge(slots: SlotsView | undefined): void {
-    this.told = JSON.stringify(slots)
+    this.lastReport = JSON.stringify(slots)
     this.isAtRest = slots === undefined || (slots.left === 0 && slots.underWay.length === 0)
   }
 }

@@ -59,9 +59,9 @@ export class World {
     const { weather, hub } = this
     const hurt = new Hurt(links, impairment)
     // Makes the hub ask again who can reach whom, so that frames that waited go on.
-    const tellHub = (): void => hub.partition((from, to) => weather.isSevered(from, to))
+    const updatePartitions = (): void => hub.partition((from, to) => weather.isSevered(from, to))
     weather.add(hurt)
-    tellHub()
+    updatePartitions()
     if (impairment.cut === 'reject') hub.cut((from, to) => hurt.severs(from, to))
     return {
       met: () => (hurt.hits > 0 ? `frames or connections were affected ${hurt.hits} times` : null),
@@ -69,7 +69,7 @@ export class World {
         // Nothing is sent again on a link that loses frames. So the connection breaks, like TCP after a long silence.
         hub.cut((from, to) => hurt.hasBroken(from, to))
         weather.remove(hurt)
-        tellHub()
+        updatePartitions()
       },
     }
   }

@@ -2,7 +2,7 @@
 import { violationsOf, type Violation } from '../check/violation.ts'
 import { BEHIND } from '../check/watch/completeness.ts'
 import { countGaps, countLeaderChanges, tooManyGaps } from '../check/watch/gaps.ts'
-import type { Stream, Told } from '../check/watch/stream.ts'
+import type { Stream, StreamEvent } from '../check/watch/stream.ts'
 import { checkWatches } from '../check/watch/watches.ts'
 import type { Clients } from './clients.ts'
 import type { Operation } from './history.ts'
@@ -53,7 +53,7 @@ export const watch: Workload = {
     )
     // `judge` awaits it.
     resuming.catch(() => {})
-    const count = (...types: Told['type'][]): number => countTold(watchers.streams, types)
+    const count = (...types: StreamEvent['type'][]): number => countEvents(watchers.streams, types)
     const gaps = (): number => watchers.streams.reduce((sum, stream) => sum + countGaps(stream), 0)
     let leaderChanges = 0
     return {
@@ -131,5 +131,5 @@ async function readAll({ run }: Worker): Promise<Map<string, Operation>> {
   return new Map(reads.filter(({ type }) => type === 'ok').map((read) => [read.key, read]))
 }
 
-const countTold = (streams: readonly Stream[], types: readonly Told['type'][]): number =>
-  streams.reduce((sum, { heard }) => sum + heard.filter(({ told }) => types.includes(told.type)).length, 0)
+const countEvents = (streams: readonly Stream[], types: readonly StreamEvent['type'][]): number =>
+  streams.reduce((sum, { heard }) => sum + heard.filter(({ event }) => types.includes(event.type)).length, 0)

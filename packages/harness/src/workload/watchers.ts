@@ -2,7 +2,7 @@
 import type { Cache, WatchEvent, WatchTarget } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { setMaxListeners } from 'node:events'
-import type { Heard, Stream, Told } from '../check/watch/stream.ts'
+import type { Heard, Stream, StreamEvent } from '../check/watch/stream.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { cacheOf } from './cache-of.ts'
 import { families, WATCH_PREFIX, watchedKeys } from './watch-writes.ts'
@@ -44,7 +44,7 @@ export class Watchers {
   /** The share of events after which a watcher reads the key. */
   readonly #readShare: number
   /** All watchers are told the same, and a long run could not keep a copy for each. */
-  readonly #told = new Map<string, Told>()
+  readonly #interned = new Map<string, StreamEvent>()
   readonly #ending = new AbortController()
   #isDraining = false
 
@@ -72,7 +72,7 @@ export class Watchers {
       const client = await this.#connect()
       if (client === null) continue
       stream ??= this.#draw(name, random)
-      if (cursor !== undefined) stream.heard.push({ told: { type: 'resumed' }, atMs: clock.nowMs() })
+      if (cursor !== undefined) stream.heard.push({ event: { type: 'resumed' }, atMs: clock.nowMs() })
       // One client in four stops at once, which is often within the scan of `current`, or within what it has to catch up.
       const untilMs = clock.nowMs() + (random.chance(0.25) ? 0 : random.exponential(RESUME_MS_MEAN))
       cursor = await this.#listen(stream, { cache: cacheOf(client), clock, random }, untilMs, cursor)
@@ -140,7 +140,7 @@ export class Watchers {
     stream.listener = clock
     try {
       for await (const event of watch) {
-        stream.heard.push({ told: this.#shared(event), atMs: clock.nowMs() })
+        stream.heard.push({ event: this.#shared(event), atMs: clock.nowMs() })
         if (this.#isDraining || (event.type !== 'set' && event.type !== 'gone')) continue
         if (clock.nowMs() >= untilMs) return event.cursor
         if (run !== undefined && random.chance(this.#readShare)) {
@@ -161,11 +161,11 @@ export class Watchers {
     return undefined
   }
 
-  #shared(event: WatchEvent): Told {
-    const told = toldOf(event)
-    const name = JSON.stringify(told)
-    if (!this.#told.has(name)) this.#told.set(name, told)
-    return this.#told.get(name) ?? told
+  #shared(event: WatchEvent): StreamEvent {
+    const streamEvent = toStreamEvent(event)
+    const name = JSON.stringify(streamEvent)
+    if (!this.#interned.has(name)) this.#interned.set(name, streamEvent)
+    return this.#interned.get(name) ?? streamEvent
   }
 
   /** Resolves with null, after a pause, if no node answers. */
@@ -174,7 +174,7 @@ export class Watchers {
   }
 }
 
-function toldOf(event: WatchEvent): Told {
+function toStreamEvent(event: WatchEvent): StreamEvent {
   if (event.type === 'current' || event.type === 'gap') return { type: event.type }
   const { key, version } = event
   if (event.type === 'set')

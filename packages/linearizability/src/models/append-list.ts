@@ -77,8 +77,8 @@ function encode(record: HistoryRecord, values: Values, lists: Lists): Coded {
     return { kind, argument: UNKNOWN, extra: UNKNOWN, result, clock: UNKNOWN, changes: false }
   }
   if (kind !== APPEND) throw unknownFunction(record, functions)
-  const told = certain && record.result !== undefined && record.result !== null
-  const result = told ? wholeNumber(record.result, 'result') : UNKNOWN
+  const hasResult = certain && record.result !== undefined && record.result !== null
+  const result = hasResult ? wholeNumber(record.result, 'result') : UNKNOWN
   const argument = values.id(storedValue(record))
   return { kind, argument, extra: UNKNOWN, result, clock: UNKNOWN, changes: true }
 }

@@ -18,17 +18,19 @@ interface State {
   readonly held: boolean
   /** The last token given; if it was not told, the least that it can be. */
   readonly token: number
-  readonly told: boolean
+  readonly isTokenKnown: boolean
 }
 
 export const fencedLock: Model = {
   name: 'fenced-lock',
   summary: 'a lock: acquire -> token or null, release of a token, holder -> token or null, expire',
   start: (values): Machine => {
-    const states = new StateTable<State>(({ held, token, told }) => `${held} ${token} ${told}`)
+    const states = new StateTable<State>(
+      ({ held, token, isTokenKnown }) => `${held} ${token} ${isTokenKnown}`,
+    )
     const token = (id: number) => (id < 0 ? id : Number(values.value(id)))
     return {
-      initial: states.id({ held: false, token: 0, told: true }),
+      initial: states.id({ held: false, token: 0, isTokenKnown: true }),
       encode: (record) => encode(record, values),
       step: (id, { kind, argument, result }) => {
         const state = states.get(id)
@@ -40,14 +42,14 @@ export const fencedLock: Model = {
       },
       showState: (id) => {
         const state = states.get(id)
-        const name = `${state.told ? '' : 'at least '}${state.token}`
+        const name = `${state.isTokenKnown ? '' : 'at least '}${state.token}`
         return state.held ? `held with ${name}` : `free after ${name}`
       },
       showOperation: ({ kind, argument, result }) => {
-        const told = argument === UNKNOWN ? '' : ` ${token(argument)}`
-        if (result === UNKNOWN) return `${functions[kind] ?? ''}${told}`
+        const argumentText = argument === UNKNOWN ? '' : ` ${token(argument)}`
+        if (result === UNKNOWN) return `${functions[kind] ?? ''}${argumentText}`
         const answer = kind === RELEASE ? result === TRUE : result === NOBODY ? null : token(result)
-        return `${functions[kind] ?? ''}${told} -> ${answer}`
+        return `${functions[kind] ?? ''}${argumentText} -> ${answer}`
       },
     }
   },
@@ -56,26 +58,26 @@ export const fencedLock: Model = {
 function acquire(state: State, token: number): State | undefined {
   if (token === NOBODY) return state.held ? state : undefined
   if (state.held) return undefined
-  if (token === UNKNOWN) return { held: true, token: state.token + 1, told: false }
+  if (token === UNKNOWN) return { held: true, token: state.token + 1, isTokenKnown: false }
   // An unknown last token is at least `state.token`, so only a greater token than that can follow.
-  return token > state.token ? { held: true, token, told: true } : undefined
+  return token > state.token ? { held: true, token, isTokenKnown: true } : undefined
 }
 
 function release(state: State, token: number, result: number): State | undefined {
-  if (result === FALSE) return state.held && state.told && state.token === token ? undefined : state
+  if (result === FALSE) return state.held && state.isTokenKnown && state.token === token ? undefined : state
   // An expiry that does not name its token: afterwards nobody holds the lock, and perhaps nobody did before.
   if (token === UNKNOWN) return state.held ? { ...state, held: false } : state
   if (!state.held) return undefined
-  return mayBe(state, token) ? { held: false, token, told: true } : undefined
+  return mayBe(state, token) ? { held: false, token, isTokenKnown: true } : undefined
 }
 
 function holder(state: State, token: number): State | undefined {
   if (token === NOBODY) return state.held ? undefined : state
-  return state.held && mayBe(state, token) ? { held: true, token, told: true } : undefined
+  return state.held && mayBe(state, token) ? { held: true, token, isTokenKnown: true } : undefined
 }
 
 function mayBe(state: State, token: number): boolean {
-  return state.told ? state.token === token : token >= state.token
+  return state.isTokenKnown ? state.token === token : token >= state.token
 }
 
 function encode(record: HistoryRecord, values: Values): Coded {

@@ -85,18 +85,18 @@ function carryOut(
   const happens = operation.type === 'ok' || (operation.type === 'info' && random.chance(0.5))
   const answer = happens ? object.apply(request, clock) : { changed: false }
   if (answer.changed) versions[key] = (versions[key] ?? 0) + 1
-  const told = operation.type === 'ok'
-  const positions = told && shape.positions
+  const isAnswered = operation.type === 'ok'
+  const positions = isAnswered && shape.positions
   return {
     ...requestFields(request, `k${key}`),
     process,
     type: operation.type,
     call,
-    return: told ? operation.return : null,
-    result: told && 'result' in answer ? answer.result : undefined,
+    return: isAnswered ? operation.return : null,
+    result: isAnswered && 'result' in answer ? answer.result : undefined,
     epoch: positions ? 1 : undefined,
     version: positions ? versions[key] : undefined,
-    clock: told && (positions || shape.model === 'ttl-key') ? clock : undefined,
+    clock: isAnswered && (positions || shape.model === 'ttl-key') ? clock : undefined,
   }
 }
 

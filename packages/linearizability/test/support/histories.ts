@@ -1,11 +1,11 @@
 // Builds short histories for tests that tell a story.
 import { History, type HistoryRecord, type JsonValue, modelNamed } from '../../src/index.ts'
 
-export type Told = Partial<HistoryRecord> & Pick<HistoryRecord, 'f' | 'call'>
+export type PartialRecord = Partial<HistoryRecord> & Pick<HistoryRecord, 'f' | 'call'>
 
 /** Fills in the fields that a story does not tell: key `k`, process by line, `ok` with a return, else `info`. */
-export function record(told: Told, line: number): HistoryRecord {
-  const end = told.return ?? null
+export function record(partial: PartialRecord, line: number): HistoryRecord {
+  const end = partial.return ?? null
   return {
     process: String(line),
     type: end === null ? 'info' : 'ok',
@@ -16,16 +16,16 @@ export function record(told: Told, line: number): HistoryRecord {
     version: undefined,
     clock: undefined,
     ttl: undefined,
-    ...told,
+    ...partial,
     return: end,
   }
 }
 
-export function historyOf(model: string, story: readonly Told[]): History {
+export function historyOf(model: string, story: readonly PartialRecord[]): History {
   const known = modelNamed(model)
   if (known === undefined) throw new Error(`no model ${model}`)
   const history = new History(known)
-  for (const [at, told] of story.entries()) history.append(record(told, at + 1), at + 1)
+  for (const [at, partial] of story.entries()) history.append(record(partial, at + 1), at + 1)
   return history
 }
 
@@ -36,10 +36,10 @@ export function done(
   result: JsonValue | undefined,
   call: number,
   end: number,
-): Told {
+): PartialRecord {
   return { f, value, result, call, return: end }
 }
 
-export function open(f: string, value: JsonValue | undefined, call: number): Told {
+export function open(f: string, value: JsonValue | undefined, call: number): PartialRecord {
   return { f, value, call }
 }

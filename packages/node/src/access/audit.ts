@@ -27,7 +27,7 @@ export class Audit {
   }
 
   /** Tells of a refusal. */
-  tell(event: AuditEvent): void {
+  logRefusal(event: AuditEvent): void {
     const now = this.#now()
     this.#room = Math.min(BURST, this.#room + ((now - this.#countedAt) / 1_000) * PER_SECOND)
     this.#countedAt = now

@@ -64,7 +64,7 @@ export interface ServedShard {
   /** The log clock of the replica here, which may be far behind L. */
   readonly clock: number
   readonly locks: Pick<ShardLocks, 'table'>
-  readonly watch: Pick<ShardWatch, 'join' | 'leave' | 'told'>
+  readonly watch: Pick<ShardWatch, 'join' | 'leave' | 'delivered'>
   /** Proposes a section that was validated, with the header that the validation returned. The shard keeps the bytes. */
   write(section: Uint8Array, header: SectionHeader, requester: Requester, client: NearClient | null): void
   /** Answers a linearizable read. */

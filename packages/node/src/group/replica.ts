@@ -380,13 +380,13 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   #statusChanged(): void {
     if (this.isLeader && !this.#wasLeader) this.#beginClock()
     if (!this.isLeader && this.#wasLeader) this.proposals.leadershipLost()
-    if (this.isLeader !== this.#wasLeader) this.#tellOfLeadership()
+    if (this.isLeader !== this.#wasLeader) this.#emitLeadershipEvent()
     this.#wasLeader = this.isLeader
     this.behaviour?.roleChanged()
     this.#host.leadershipChanged(this.group)
   }
 
-  #tellOfLeadership(): void {
+  #emitLeadershipEvent(): void {
     const { group } = this
     const { currentTerm: term } = this.raft
     this.#host.event(this.isLeader ? { code: 'leads', group, term } : { code: 'leads_no_more', group, term })

@@ -12,7 +12,7 @@ export class FirstCommits {
    * Notes a commit index told by the leader of the replica's own term, or by itself if it leads. It must not be capped to the replica's
    * log.
    */
-  told(incarnation: number, commitIndex: number): void {
+  record(incarnation: number, commitIndex: number): void {
     if (!this.#first.has(incarnation)) this.#first.set(incarnation, commitIndex)
   }
 

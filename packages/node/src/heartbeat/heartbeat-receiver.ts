@@ -255,7 +255,7 @@ export class HeartbeatReceiver {
 
   /** Called only for a group whose replica follows the leader: another leader's commit index may be of an earlier term. */
   #noteCommit({ led, commitIndex, capped }: Following): void {
-    if (!capped) this.#firstCommits.told(led.receiver, commitIndex)
+    if (!capped) this.#firstCommits.record(led.receiver, commitIndex)
   }
 
   #setChanged(heard: HeardFrom, setNumber: number, set: readonly LedGroup[]): void {

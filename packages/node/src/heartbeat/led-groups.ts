@@ -112,7 +112,7 @@ export class LedGroups {
     }
     const { raft, incarnation } = replica
     const { configuration, commitIndex, currentTerm: term, servesReads } = raft
-    if (servesReads) this.#firstCommits.told(incarnation, commitIndex)
+    if (servesReads) this.#firstCommits.record(incarnation, commitIndex)
     const led: Led[] = []
     for (const receiver of membersOf(configuration)) {
       const peer = receiver === incarnation ? null : map.nodeOf(group, receiver)

@@ -64,7 +64,7 @@ interface Pair {
   /** The set number that the receiver is known to hold. */
   confirmedSet: number
   /** Records whose commit index the receiver is not known to have heard. */
-  readonly untold: Set<LedRecord>
+  readonly unacknowledged: Set<LedRecord>
   /** Records that the peer's newest answer does not confirm. */
   readonly loud: Set<LedRecord>
   readonly sent: Map<number, Sent>
@@ -111,7 +111,7 @@ export class PairHeartbeats {
   reconnected(peer: DirId): void {
     const pair = this.#pair(peer)
     pair.confirmedSet = 0
-    for (const record of pair.records.values()) pair.untold.add(untold(record))
+    for (const record of pair.records.values()) pair.unacknowledged.add(bumpVersion(record))
   }
 
   /** Sets what all peers have to know of the group from now on; an empty list if it is not led here. */
@@ -135,10 +135,10 @@ export class PairHeartbeats {
     if (pair.setChanged) {
       pair.setChanged = false
       pair.setNumber += 1
-      for (const record of pair.records.values()) pair.untold.add(untold(record))
+      for (const record of pair.records.values()) pair.unacknowledged.add(bumpVersion(record))
     }
     pair.sequence += 1
-    const records = [...pair.untold]
+    const records = [...pair.unacknowledged]
     const commits = records.map((record) => ({ record, version: record.version }))
     pair.sentAt.set(pair.sequence, now)
     forget(pair.sent, pair.sequence - SENT_MAX)
@@ -186,7 +186,7 @@ export class PairHeartbeats {
     if (sent.setNumber === pair.setNumber) {
       pair.confirmedSet = pair.setNumber
       for (const { record, version } of sent.commits)
-        if (record.version === version) pair.untold.delete(record)
+        if (record.version === version) pair.unacknowledged.delete(record)
     }
     const { sequence } = answer
     for (const group of answer.exceptions)
@@ -310,7 +310,7 @@ export class PairHeartbeats {
       if (known.commitIndex === commitIndex && known.capped === capped) return known
       known.commitIndex = commitIndex
       known.capped = capped
-      pair.untold.add(untold(known))
+      pair.unacknowledged.add(bumpVersion(known))
       return known
     }
     const record: LedRecord = {
@@ -336,7 +336,7 @@ export class PairHeartbeats {
   #remove(record: LedRecord): void {
     const { pair, led } = record
     pair.loud.delete(record)
-    pair.untold.delete(record)
+    pair.unacknowledged.delete(record)
     const left = (pair.byGroup.get(led.group) ?? []).filter((one) => one !== record)
     if (left.length === 0) pair.byGroup.delete(led.group)
     else pair.byGroup.set(led.group, left)
@@ -373,7 +373,7 @@ const newPair = (): Pair => ({
   byGroup: new Map(),
   setChanged: false,
   confirmedSet: -1,
-  untold: new Set(),
+  unacknowledged: new Set(),
   loud: new Set(),
   sent: new Map(),
   sentAt: new Map(),
@@ -381,7 +381,7 @@ const newPair = (): Pair => ({
 })
 
 /** Gives the record a new version, so that an answer about an earlier one does not count, even if the values are the same again. */
-function untold(record: LedRecord): LedRecord {
+function bumpVersion(record: LedRecord): LedRecord {
   record.version += 1
   return record
 }

@@ -57,7 +57,7 @@ export class Bootstrap {
     for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#dialSeed(address, name)
     for (const address of join) this.#dialSeed(address, null)
     deps.turn.at('propose', () => this.#judge())
-    if (bootstrap.length + join.length === 0) this.#tellWaits()
+    if (bootstrap.length + join.length === 0) this.#logWaiting()
     else this.#armWaits()
   }
 
@@ -88,21 +88,21 @@ export class Bootstrap {
   }
 
   #armWaits(): void {
-    this.#waits = this.#deps.timers.after(WAITS_MS, () => this.#tellWaits())
+    this.#waits = this.#deps.timers.after(WAITS_MS, () => this.#logWaiting())
   }
 
-  #tellWaits(): void {
+  #logWaiting(): void {
     const { bootstrap, join } = this.#deps.options
     const silent = this.#seeds.filter(({ welcome }) => welcome === null)
     const nodes = silent.map(({ name, address }) => (name === null ? address : `${name} at ${address}`))
-    const isTold = bootstrap.length + join.length > 0
-    const reason = !isTold
+    const isConfigured = bootstrap.length + join.length > 0
+    const reason = !isConfigured
       ? 'the data directory is empty and no cluster is configured: set bootstrap or join'
       : nodes.length === 0
         ? 'all nodes are reachable, but this node has not been added to the cluster yet'
         : null
     this.#deps.event({ code: 'bootstrap_waits', nodes, reason })
-    if (isTold) this.#armWaits()
+    if (isConfigured) this.#armWaits()
   }
 
   #dialSeed(address: string, name: string | null): void {

@@ -11,7 +11,7 @@ type LedReplica = Pick<Replica, 'group' | 'isLeader'> & {
 export class LeaderNews {
   readonly #map: Pick<MapHolder, 'node' | 'nodeOf'>
   readonly #event: (event: NodeEvent) => void
-  readonly #toldTerms = new Map<GroupId, number>()
+  readonly #loggedTerms = new Map<GroupId, number>()
 
   constructor(map: Pick<MapHolder, 'node' | 'nodeOf'>, event: (event: NodeEvent) => void) {
     this.#map = map
@@ -20,11 +20,11 @@ export class LeaderNews {
 
   /** Called whenever role, term or leader of a replica here may have changed. */
   changed({ group, isLeader, raft: { leader, currentTerm: term } }: LedReplica): void {
-    if (leader === null || isLeader || this.#toldTerms.get(group) === term) return
+    if (leader === null || isLeader || this.#loggedTerms.get(group) === term) return
     const node = this.#map.nodeOf(group, leader)
     // A replica that was just created may hear its leader before the map that names it.
     if (node === null) return
-    this.#toldTerms.set(group, term)
+    this.#loggedTerms.set(group, term)
     this.#event({ code: 'led_elsewhere', group, term, leader: this.#map.node(node)?.name ?? node })
   }
 }

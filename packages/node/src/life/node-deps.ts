@@ -237,8 +237,8 @@ export class NodeDeps implements NodeContext {
     return {
       dirId: this.self,
       name: this.storage.identity.name,
-      peerAddress: peers.told(known?.peerAddress),
-      clientAddress: clients.told(known?.clientAddress),
+      peerAddress: peers.advertisedAddress(known?.peerAddress),
+      clientAddress: clients.advertisedAddress(known?.clientAddress),
     }
   }
 

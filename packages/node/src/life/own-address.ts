@@ -58,7 +58,7 @@ export class OwnAddress {
    * Returns what others are told. `known` is what they were told before: if no option names a host, that one is used, with the port of
    * today.
    */
-  told(known: string | undefined): string {
+  advertisedAddress(known: string | undefined): string {
     if (this.#advertised !== undefined) return this.#advertised
     if (!isWildcard(this.#listens) || known === undefined || isWildcard(known)) return this.#listens
     return known.slice(0, known.lastIndexOf(':')) + this.#listens.slice(this.#listens.lastIndexOf(':'))

@@ -29,7 +29,7 @@ export class OwnLabels {
   constructor(deps: LabelPublisherDeps, labels: Labels) {
     this.#deps = deps
     this.#labels = labels
-    if (Object.keys(labels).length > 0) this.#tellIn(0)
+    if (Object.keys(labels).length > 0) this.#schedulePublish(0)
   }
 
   close(): void {
@@ -37,18 +37,18 @@ export class OwnLabels {
     this.#timer?.cancel()
   }
 
-  #tellIn(ms: number): void {
-    this.#timer = this.#deps.timers.after(ms, () => void this.#tell())
+  #schedulePublish(ms: number): void {
+    this.#timer = this.#deps.timers.after(ms, () => void this.#publish())
   }
 
-  async #tell(): Promise<void> {
+  async #publish(): Promise<void> {
     const answer = await this.#requestChange()
     if (this.#isClosed || answer === null) return
-    if (PASSING.has(answer.code)) return this.#tellIn(AGAIN_MS)
+    if (PASSING.has(answer.code)) return this.#schedulePublish(AGAIN_MS)
     if (answer.message !== this.#obstacle)
       this.#deps.event({ code: 'labels_refused', labels: this.#labels, reason: answer.message })
     this.#obstacle = answer.message
-    this.#tellIn(REFUSED_AGAIN_MS)
+    this.#schedulePublish(REFUSED_AGAIN_MS)
   }
 
   /** Resolves with null once the cluster has the labels, else with why not. */

@@ -78,10 +78,10 @@ export class PeerListener implements PairsListener {
         if (this.#isMetaMember(peer)) deps.slotMoves.offer(frame)
         return
       case 'silences':
-        if (this.#isMetaLeader(peer)) deps.placement.toldSilences(frame.silences)
+        if (this.#isMetaLeader(peer)) deps.placement.downtimesReceived(frame.silences)
         return
       case 'findings':
-        if (this.#isMember(peer)) deps.placement.toldFindings(peer, frame)
+        if (this.#isMember(peer)) deps.placement.failureReportReceived(peer, frame)
         return
       case 'load':
         if (this.#isMember(peer)) deps.balancer.heard(peer, frame)

@@ -24,11 +24,11 @@ export interface RealNetworks {
 export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): RealNetworks {
   // This is called from inside the listening socket, where a throwing log function would end the process.
   const guard = guardWith(() => undefined)
-  const tell = (event: NodeEvent): void => guard(() => log?.(event))
+  const emit = (event: NodeEvent): void => guard(() => log?.(event))
   const common = {
     allowOrigins,
-    pageRefused: (page: RefusedPage) => tell({ code: 'origin_refused', ...page }),
-    connectionDropped: (drop: object) => tell({ code: 'connections_full', ...drop }),
+    pageRefused: (page: RefusedPage) => emit({ code: 'origin_refused', ...page }),
+    connectionDropped: (drop: object) => emit({ code: 'connections_full', ...drop }),
   }
   if (tls === undefined) {
     const clients = createWebSocketNetwork({ ...common, direct: true })
@@ -39,12 +39,12 @@ export function realNetworks({ allowOrigins = [], log, tls }: NodeOptions): Real
     const credentials = new Credentials(files, {
       shownTo: between,
       trusted: tls.ca,
-      taken: () => tell({ code: 'certificate_taken', between }),
-      refused: (reason) => tell({ code: 'certificate_refused', between, reason }),
+      taken: () => emit({ code: 'certificate_taken', between }),
+      refused: (reason) => emit({ code: 'certificate_refused', between, reason }),
     })
     certificates.push({ between, credentials })
     // Whoever is turned away dials again and again.
-    const once = onceForEach((text) => tell({ code: 'handshake_refused', between, ...JSON.parse(text) }))
+    const once = onceForEach((text) => emit({ code: 'handshake_refused', between, ...JSON.parse(text) }))
     const failed = ({ host, reason }: FailedHandshake): void => once(JSON.stringify({ from: host, reason }))
     return createWebSocketNetwork({
       ...common,

@@ -39,8 +39,8 @@ interface Inbound {
   received: number
   done: number
   /** When the caller was last told `received` and `done`, and what it was told of `done`. */
-  toldAt: number
-  toldDone: number
+  reportedAt: number
+  reportedDone: number
   silentTicks: number
 }
 
@@ -66,7 +66,7 @@ export class InboundLink {
   /** Adds a connection. Returns false if the link has one for that channel already. */
   add(channel: Channel, connection: Connection): boolean {
     if (this.#inbound.has(channel)) return false
-    const none = { received: 0, done: 0, toldAt: -Infinity, toldDone: 0 }
+    const none = { received: 0, done: 0, reportedAt: -Infinity, reportedDone: 0 }
     this.#inbound.set(channel, { connection, ...none, silentTicks: 0 })
     return true
   }
@@ -92,7 +92,7 @@ export class InboundLink {
     // The caller's own question may be stuck behind what it sent before.
     // A heartbeat of a node at rest has an answer of its own, and a load is followed by a heartbeat.
     const hasAnswer = frame.type === 'load' || (frame.type === 'heartbeat' && frame.resting)
-    if (!hasAnswer && this.#deps.now() - inbound.toldAt >= PROGRESS_MS) this.#tell(inbound)
+    if (!hasAnswer && this.#deps.now() - inbound.reportedAt >= PROGRESS_MS) this.#sendProgress(inbound)
   }
 
   /** Called every `callerTickMs`. A caller probes each connection twice before it counts as silent. */
@@ -131,7 +131,7 @@ export class InboundLink {
       return this.refuse('BAD_FRAME', 'the probe reports far more bytes sent than were received')
     this.#arrived(channel, inbound, Math.max(sent - inbound.received, 0) + length)
     if (channel === 'append') this.#awaitSync(inbound)
-    this.#tell(inbound)
+    this.#sendProgress(inbound)
   }
 
   #arrived(channel: Channel, inbound: Inbound, bytes: number): void {
@@ -149,17 +149,17 @@ export class InboundLink {
         this.#syncing = false
         append.done = upTo
         if (append.received > upTo) this.#awaitSync(append)
-        if (append.done - append.toldDone >= PROGRESS_DONE_BYTES) this.#tell(append)
+        if (append.done - append.reportedDone >= PROGRESS_DONE_BYTES) this.#sendProgress(append)
       },
       // The node ends, so that the caller need not be told.
       () => {},
     )
   }
 
-  #tell(inbound: Inbound): void {
+  #sendProgress(inbound: Inbound): void {
     if (this.#ended) return
-    inbound.toldAt = this.#deps.now()
-    inbound.toldDone = inbound.done
+    inbound.reportedAt = this.#deps.now()
+    inbound.reportedDone = inbound.done
     const { received, done } = inbound
     inbound.connection.send(encodePeerFrame({ type: 'progress', received, done }))
   }

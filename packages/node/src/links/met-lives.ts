@@ -37,13 +37,13 @@ export class MetLives {
 
   /** Writes the lives to be remembered from now on, if they have changed. */
   keep(lives: readonly MetLife[]): void {
-    const told = JSON.stringify(lives)
-    if (told === this.#written) return
-    this.#written = told
+    const serialized = JSON.stringify(lives)
+    if (serialized === this.#written) return
+    this.#written = serialized
     this.#deps.storage.writeFile(MET_FILE, packr.pack([FORMAT, lives])).catch((error: Error) => {
       if (!isFull(error)) return this.#deps.halt(error)
       // A node with a full disk goes on, and writes the lives at the next opportunity. Until then the older ones recognise fewer copies.
-      if (this.#written === told) this.#written = null
+      if (this.#written === serialized) this.#written = null
     })
   }
 }

@@ -23,7 +23,7 @@ export interface MissingPeersDeps extends Pick<NodeContext, 'peerNetwork' | 'eve
 interface Missing {
   readonly search: PeerSearch
   ticks: number
-  told: boolean
+  isLogged: boolean
 }
 
 export class MissingPeers {
@@ -54,11 +54,15 @@ export class MissingPeers {
   }
 
   #miss(dirId: DirId, peer: Peer): void {
-    const missing = this.#missing.get(dirId) ?? { search: this.#search(dirId, peer), ticks: 0, told: false }
+    const missing = this.#missing.get(dirId) ?? {
+      search: this.#search(dirId, peer),
+      ticks: 0,
+      isLogged: false,
+    }
     this.#missing.set(dirId, missing)
     missing.ticks += 1
     if (missing.ticks > MISSING_TICKS) missing.search.tick()
-    if (missing.ticks >= NOT_FOUND_TICKS && !missing.told) this.#tell()
+    if (missing.ticks >= NOT_FOUND_TICKS && !missing.isLogged) this.#logMissing()
   }
 
   #search(dirId: DirId, peer: Peer): PeerSearch {
@@ -89,18 +93,18 @@ export class MissingPeers {
   }
 
   /** Reports all peers that are missing now in one event: after a change of addresses that may be every peer. */
-  #tell(): void {
+  #logMissing(): void {
     const nodes: string[] = []
     const tried = new Map<string, string>()
     for (const [dirId, missing] of this.#missing) {
       const peer = this.#peers.get(dirId)
       if (peer === undefined) continue
-      missing.told = true
+      missing.isLogged = true
       nodes.push(peer.node.name)
       for (const [address, reason] of peer.places.tried) tried.set(address, reason)
     }
-    const told = [...tried].map(([address, reason]) => `${address}: ${reason}`)
-    this.#deps.event({ code: 'peers_not_found', nodes, tried: told, hint: HINT })
+    const attempts = [...tried].map(([address, reason]) => `${address}: ${reason}`)
+    this.#deps.event({ code: 'peers_not_found', nodes, tried: attempts, hint: HINT })
   }
 }
 

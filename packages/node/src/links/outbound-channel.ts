@@ -46,7 +46,7 @@ export class OutboundChannel {
   #sent = 0
   #received = 0
   /** The highest count that the peer told. */
-  #told = 0
+  #reportedBytes = 0
   #done = 0
   #advanced = false
   #silentTicks = 0
@@ -152,8 +152,8 @@ export class OutboundChannel {
 
   /** Notes what the peer has answered for. Late and repeated answers change nothing, and no answer counts for more than was sent. */
   #progress({ received, done }: Extract<PeerFrame, { type: 'progress' }>): void {
-    if (received > this.#told) {
-      this.#told = received
+    if (received > this.#reportedBytes) {
+      this.#reportedBytes = received
       this.#advanced = true
     }
     this.#arrived(received)

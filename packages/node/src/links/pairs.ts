@@ -98,7 +98,7 @@ export class Pairs {
       if (known === undefined) this.#add(node)
       else known.follow(node)
     }
-    for (const dirId of readdressed) this.#sightings.tellOf(dirId)
+    for (const dirId of readdressed) this.#sightings.broadcastAddressOf(dirId)
   }
 
   /**
@@ -113,8 +113,8 @@ export class Pairs {
   }
 
   #canRead(peer: DirId, boot: number | null): boolean {
-    const told = boot === null ? null : this.acceptor.levelOf(peer, boot)
-    return told !== null && told >= this.#deps.plan.neededLevel
+    const peerLevel = boot === null ? null : this.acceptor.levelOf(peer, boot)
+    return peerLevel !== null && peerLevel >= this.#deps.plan.neededLevel
   }
 
   /** Called when another member says that it reaches the peer at this address. */
@@ -138,7 +138,7 @@ export class Pairs {
   /** Sends a frame that has time to all peers: nodes at rest are not woken for it. */
   broadcastLater(frame: PeerFrame): void {
     for (const { link } of this.#peers.values())
-      if (this.#rest.isTold) link.sendLater(frame)
+      if (this.#rest.isAnnounced) link.sendLater(frame)
       else link.send(frame)
   }
 
@@ -165,7 +165,7 @@ export class Pairs {
     this.#wasCalm = isCalm
     const resting =
       isCalm && !forReads && [...this.#peers.values()].every(({ link, mayRest }) => mayRest && link.ready)
-    let isTold = resting
+    let isIdleAnnounced = resting
     for (const [dirId, peer] of this.#peers) {
       if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(dirId))
         continue
@@ -184,10 +184,10 @@ export class Pairs {
         resting,
       }
       const heartbeat = heartbeats.make(dirId, round, about)
-      isTold &&= heartbeat.resting
+      isIdleAnnounced &&= heartbeat.resting
       peer.link.send(heartbeat)
     }
-    this.#rest.began(isTold)
+    this.#rest.began(isIdleAnnounced)
   }
 
   /** Begins a read round at the end of this turn if reads wait and none is in flight. */

@@ -212,7 +212,13 @@ export class PeerAcceptor {
     })
     if (unproved !== null) {
       const { name } = hello
-      this.#audit.tell({ code: 'peer_unproved', by: null, from: remote, name, certificateOf: nodeNames })
+      this.#audit.logRefusal({
+        code: 'peer_unproved',
+        by: null,
+        from: remote,
+        name,
+        certificateOf: nodeNames,
+      })
       return ['WRONG_NODE', `your certificate is not valid for ${unproved}`]
     }
     if (hello.clusterId !== null && own.clusterId !== null && hello.clusterId !== own.clusterId)

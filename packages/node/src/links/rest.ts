@@ -8,7 +8,7 @@ const DUE_MS = limits.restingHeartbeatMs - 1.5 * limits.heartbeatMs
 export class Rest {
   readonly #now: () => number
   #beatAt = -Infinity
-  #told = false
+  #announced = false
 
   /** `now`: monotonic ms. */
   constructor(now: () => number) {
@@ -16,28 +16,28 @@ export class Rest {
   }
 
   /** True while the peers expect heartbeats seldom. */
-  get isTold(): boolean {
-    return this.#told
+  get isAnnounced(): boolean {
+    return this.#announced
   }
 
-  /** Called when heartbeats have left. `isTold`: each of them said that the next one may take longer. */
-  began(isTold: boolean): void {
+  /** Called when heartbeats have left. `isAnnounced`: each of them said that the next one may take longer. */
+  began(isAnnounced: boolean): void {
     this.#beatAt = this.#now()
-    this.#told = isTold
+    this.#announced = isAnnounced
   }
 
   /** Called when a peer is there that was told nothing yet. */
   end(): void {
-    this.#told = false
+    this.#announced = false
   }
 
   /** True if the heartbeats of this tick may wait. */
   get lasts(): boolean {
-    return this.#told && this.#now() - this.#beatAt < DUE_MS
+    return this.#announced && this.#now() - this.#beatAt < DUE_MS
   }
 
   /** True if the heartbeats of this node can follow now on one of a peer at rest. */
   get isNearlyOver(): boolean {
-    return this.#told && this.#now() - this.#beatAt >= limits.restingHeartbeatMs / 2
+    return this.#announced && this.#now() - this.#beatAt >= limits.restingHeartbeatMs / 2
   }
 }

@@ -22,17 +22,17 @@ export class Sightings {
   met(dirId: DirId): void {
     const peer = this.#peers.get(dirId)
     if (peer === undefined) return
-    for (const other of this.#peers.values()) this.#tell(peer, other)
-    this.tellOf(dirId)
+    for (const other of this.#peers.values()) this.#sendHint(peer, other)
+    this.broadcastAddressOf(dirId)
   }
 
   /** Tells the other peers of this one. Also called when the map gives it another address, which may be the wrong one. */
-  tellOf(dirId: DirId): void {
+  broadcastAddressOf(dirId: DirId): void {
     const peer = this.#peers.get(dirId)
-    if (peer !== undefined) for (const other of this.#peers.values()) this.#tell(other, peer)
+    if (peer !== undefined) for (const other of this.#peers.values()) this.#sendHint(other, peer)
   }
 
-  #tell(receiver: Peer, sighted: Peer): void {
+  #sendHint(receiver: Peer, sighted: Peer): void {
     const { node, link } = sighted
     if (receiver === sighted || !link.ready || link.address === node.peerAddress) return
     if (this.#deps.linkedBoot(receiver.node.dirId, levels.sightings) !== null)

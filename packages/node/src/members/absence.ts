@@ -2,13 +2,13 @@
 // group, so that the next one goes on from there (decision 25).
 import { isSuperseded } from '@quorate/cluster'
 import { type DirId, limits, type MapNode } from '@quorate/protocol'
-import { COUNTS_TICKS, TELL_TICKS } from './findings.ts'
+import { COUNTS_TICKS, REPORT_INTERVAL_TICKS } from './findings.ts'
 
 /** The old directory of a wiped node is lost after so long. Two processes that share a name by mistake are both heard, and keep theirs. */
 const SUPERSEDED_MS = 10_000
 
 /** What a leader told counts for so long, 30 s. Behind a longer time without any leader a node may have come back and gone again. */
-const TOLD_TICKS = 30 * TELL_TICKS
+const REPORT_EXPIRY_TICKS = 30 * REPORT_INTERVAL_TICKS
 
 /** Ticks are counted, not time: a stall of this process is nobody's absence. */
 export class Absence {
@@ -59,7 +59,7 @@ export class Absence {
   }
 
   /** Takes what the node that judges has told. */
-  told(silences: readonly (readonly [DirId, number])[]): void {
+  applyLeaderReport(silences: readonly (readonly [DirId, number])[]): void {
     this.#silentTicks.clear()
     for (const [node, ms] of silences) this.#silentTicks.set(node, Math.floor(ms / limits.heartbeatMs))
     this.#unjudgedTicks = 0
@@ -68,7 +68,7 @@ export class Absence {
   /** Called at each tick while another node judges, or nobody. */
   follow(): void {
     this.#unjudgedTicks += 1
-    if (this.#unjudgedTicks > TOLD_TICKS) this.#silentTicks.clear()
+    if (this.#unjudgedTicks > REPORT_EXPIRY_TICKS) this.#silentTicks.clear()
     for (const [node, ticks] of this.#silentTicks) this.#silentTicks.set(node, ticks + 1)
   }
 

@@ -3,7 +3,7 @@ import { levels, META_GROUP } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { Pairs } from '../links/pairs.ts'
-import { TELL_TICKS } from './findings.ts'
+import { REPORT_INTERVAL_TICKS } from './findings.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { MetaGroup } from './meta-group.ts'
 import type { NodeViews } from './node-views.ts'
@@ -14,7 +14,7 @@ export interface FailureReporterDeps extends Pick<NodeContext, 'self'> {
   readonly nodes: NodeViews
   readonly replicas: Pick<Replicas, 'condemnedGroups'>
   readonly meta: Pick<MetaGroup, 'replica'>
-  readonly placement: Pick<Placement, 'toldFindings' | 'silences'>
+  readonly placement: Pick<Placement, 'failureReportReceived' | 'silences'>
   readonly pairs: Pick<Pairs, 'send'>
 }
 
@@ -26,7 +26,7 @@ export class FailureReports {
   #ticks = 0
   #hadFindings = false
   /** How often the silences are told once more, though there are none. */
-  #silencesToTell = 0
+  #emptyReportsLeft = 0
 
   constructor(deps: FailureReporterDeps) {
     this.#deps = deps
@@ -34,13 +34,13 @@ export class FailureReports {
 
   tick(): void {
     this.#ticks += 1
-    if (this.#ticks % TELL_TICKS !== 0) return
-    this.#tellFindings()
-    this.#tellSilences()
+    if (this.#ticks % REPORT_INTERVAL_TICKS !== 0) return
+    this.#sendFailureReport()
+    this.#sendDowntimes()
   }
 
   /** Tells what this node finds wrong. If nothing is, it says so once after something was, and is then quiet. */
-  #tellFindings(): void {
+  #sendFailureReport(): void {
     const { self, map, nodes, replicas, placement, pairs } = this.#deps
     const condemned = replicas.condemnedGroups()
     const silent = (map.map?.nodes ?? [])
@@ -51,18 +51,18 @@ export class FailureReports {
     this.#hadFindings = hasFindings
     const frame = { type: 'findings' as const, condemned, silent }
     for (const node of map.hostsOf(META_GROUP))
-      if (node === self) placement.toldFindings(self, frame)
+      if (node === self) placement.failureReportReceived(self, frame)
       else pairs.send(node, frame)
   }
 
   /** The leader tells the other members for how long nodes have been silent: one of them may have to replace these nodes. */
-  #tellSilences(): void {
+  #sendDowntimes(): void {
     const { self, map, nodes, meta, placement, pairs } = this.#deps
     if (meta.replica?.isLeader !== true) return
     const { silences } = placement
-    if (silences.length > 0) this.#silencesToTell = SILENCES_REPEATED
-    else if (this.#silencesToTell === 0) return
-    else this.#silencesToTell -= 1
+    if (silences.length > 0) this.#emptyReportsLeft = SILENCES_REPEATED
+    else if (this.#emptyReportsLeft === 0) return
+    else this.#emptyReportsLeft -= 1
     for (const node of map.hostsOf(META_GROUP))
       if (node !== self && nodes.knows(node, levels.silences))
         pairs.send(node, { type: 'silences', silences })

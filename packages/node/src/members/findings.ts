@@ -4,23 +4,23 @@ import type { DirId, GroupId, PeerFrame } from '@quorate/protocol'
 type FindingsFrame = Extract<PeerFrame, { type: 'findings' }>
 
 /** Ticks between two tellings of the same, and for how long one counts. */
-export const TELL_TICKS = 20
-export const COUNTS_TICKS: number = 3 * TELL_TICKS
+export const REPORT_INTERVAL_TICKS = 20
+export const COUNTS_TICKS: number = 3 * REPORT_INTERVAL_TICKS
 
 export class Findings {
   #ticks = 0
-  readonly #told = new Map<DirId, { readonly at: number; readonly frame: FindingsFrame }>()
+  readonly #reports = new Map<DirId, { readonly at: number; readonly frame: FindingsFrame }>()
   /** The members that miss a node, by node. */
   readonly #missedBy = new Map<DirId, Set<DirId>>()
 
   tick(): void {
     this.#ticks += 1
-    for (const [member, { at }] of this.#told) if (this.#ticks - at > COUNTS_TICKS) this.#forget(member)
+    for (const [member, { at }] of this.#reports) if (this.#ticks - at > COUNTS_TICKS) this.#forget(member)
   }
 
   received(from: DirId, frame: FindingsFrame): void {
     this.#forget(from)
-    this.#told.set(from, { at: this.#ticks, frame })
+    this.#reports.set(from, { at: this.#ticks, frame })
     for (const node of frame.silent) {
       const missing = this.#missedBy.get(node) ?? new Set()
       this.#missedBy.set(node, missing.add(from))
@@ -29,15 +29,15 @@ export class Findings {
 
   /** The members of the group have changed: what was told before is about replicas that are gone. Nodes repeat what still holds. */
   membersChanged(group: GroupId): void {
-    for (const [member, { at, frame }] of this.#told)
+    for (const [member, { at, frame }] of this.#reports)
       if (frame.condemned.includes(group)) {
         const condemned = frame.condemned.filter((one) => one !== group)
-        this.#told.set(member, { at, frame: { ...frame, condemned } })
+        this.#reports.set(member, { at, frame: { ...frame, condemned } })
       }
   }
 
   isCondemned(group: GroupId, node: DirId): boolean {
-    return this.#told.get(node)?.frame.condemned.includes(group) === true
+    return this.#reports.get(node)?.frame.condemned.includes(group) === true
   }
 
   /**
@@ -52,16 +52,16 @@ export class Findings {
   }
 
   clear(): void {
-    this.#told.clear()
+    this.#reports.clear()
     this.#missedBy.clear()
   }
 
   #forget(member: DirId): void {
-    for (const node of this.#told.get(member)?.frame.silent ?? []) {
+    for (const node of this.#reports.get(member)?.frame.silent ?? []) {
       const missing = this.#missedBy.get(node)
       missing?.delete(member)
       if (missing?.size === 0) this.#missedBy.delete(node)
     }
-    this.#told.delete(member)
+    this.#reports.delete(member)
   }
 }

@@ -115,8 +115,8 @@ export class Placement {
     return this.#absence.silences
   }
 
-  toldSilences(silences: readonly (readonly [DirId, number])[]): void {
-    this.#absence.told(silences)
+  downtimesReceived(silences: readonly (readonly [DirId, number])[]): void {
+    this.#absence.applyLeaderReport(silences)
   }
 
   /** This node has begun to lead, or does not any more: but for the silences it begins anew. */
@@ -131,7 +131,7 @@ export class Placement {
     this.#later = []
   }
 
-  toldFindings(from: DirId, findings: Extract<PeerFrame, { type: 'findings' }>): void {
+  failureReportReceived(from: DirId, findings: Extract<PeerFrame, { type: 'findings' }>): void {
     this.#findings.received(from, findings)
   }
 

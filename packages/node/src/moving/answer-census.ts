@@ -5,7 +5,7 @@ import {
   limits,
   type MoveStep,
   type SlotAnswer,
-  type ToldSlots,
+  type ReportedSlots,
 } from '@quorate/protocol'
 import { isDoubtful } from '@quorate/state-machine'
 import type { NodeEvent } from '../event.ts'
@@ -37,22 +37,22 @@ export async function answerCensus(
   if (doubt !== 0 && doubt !== request.doubt) return refused('NOT_HERE')
   const { move } = request
   if (!(await propose(shard, 'fence', move, allSlots))) return refused('NOT_LEADER')
-  return { type: 'told', told: slotsHere(shard) }
+  return { type: 'told', reported: slotsHere(shard) }
 }
 
 /** Returns the slots that are served, and those that have rows which were, by when they came. */
-function slotsHere({ state }: MovingShard): ToldSlots[] {
-  const told = new Map<string, { isServed: boolean; epoch: number; slots: number[] }>()
+function slotsHere({ state }: MovingShard): ReportedSlots[] {
+  const reported = new Map<string, { isServed: boolean; epoch: number; slots: number[] }>()
   for (const slot of allSlots) {
     const { state: now, epoch } = state.slotOwner(slot)
     const isServed = now === 'owned'
     if (!isServed && (now !== 'gone' || epoch === 0)) continue
     const name = `${now} ${epoch}`
-    const same = told.get(name) ?? { isServed, epoch, slots: [] }
+    const same = reported.get(name) ?? { isServed, epoch, slots: [] }
     same.slots.push(slot)
-    told.set(name, same)
+    reported.set(name, same)
   }
-  return [...told.values()]
+  return [...reported.values()]
 }
 
 /** Resolves with null if it is to be tried again. */

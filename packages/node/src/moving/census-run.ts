@@ -7,7 +7,7 @@ import {
   ownersFound,
   type SlotReport,
 } from '@quorate/cluster'
-import type { GroupId, ToldSlots } from '@quorate/protocol'
+import type { GroupId, ReportedSlots } from '@quorate/protocol'
 import type { Waits } from '../waits.ts'
 import type { SlotRpcClient } from './slot-rpc-client.ts'
 
@@ -31,7 +31,10 @@ export class CensusRun {
   readonly #rpc: SlotRpcClient
   readonly #waits: Waits
   /** What shards have said. Nothing of it changes before they are told what is their own. */
-  readonly #told = new Map<GroupId, { readonly doubt: number; readonly slots: readonly ToldSlots[] }>()
+  readonly #reported = new Map<
+    GroupId,
+    { readonly doubt: number; readonly slots: readonly ReportedSlots[] }
+  >()
 
   constructor(meta: MetaAccess, rpc: SlotRpcClient, waits: Waits) {
     this.#meta = meta
@@ -57,13 +60,13 @@ export class CensusRun {
   async #round({ map }: CensusView, census: Census): Promise<void> {
     const { number: move, shards, slots } = census
     await Promise.all(shards.map((shard) => this.#fence(shard, move)))
-    const told = new Map(
+    const reported = new Map(
       shards.flatMap(({ group, doubt }) => {
-        const said = this.#told.get(group)
+        const said = this.#reported.get(group)
         return said?.doubt === doubt ? [[group, said.slots] as const] : []
       }),
     )
-    const found = ownersFound(census, map, told)
+    const found = ownersFound(census, map, reported)
     for (const [group, some] of found) this.#meta.report({ type: 'slotsFound', move, group, slots: some })
     // What was decided counts once the log of the meta group has it: another leader may decide otherwise.
     if (found.size > 0) return
@@ -71,17 +74,17 @@ export class CensusRun {
     const owned = new Map<GroupId, number[]>(shards.map(({ group }) => [group, []]))
     for (const [slot, group] of map.slots.entries()) if (!open.has(slot)) owned.get(group)?.push(slot)
     const isAll = slots.length === 0
-    const tell = async (shard: CountedShard): Promise<void> => {
+    const assignSlots = async (shard: CountedShard): Promise<void> => {
       const request = { type: 'own', move, slots: owned.get(shard.group) ?? [], isAll } as const
       const answer = await this.#rpc.request(shard.group, request, PATIENCE_MS, 0)
       if (answer?.type === 'holds' && isAll) this.#meta.report({ type: 'shardCounted', move, ...shard })
     }
-    await Promise.all(shards.filter(({ group }) => told.has(group)).map(tell))
+    await Promise.all(shards.filter(({ group }) => reported.has(group)).map(assignSlots))
   }
 
   async #fence({ group, doubt }: CountedShard, move: number): Promise<void> {
-    if (this.#told.get(group)?.doubt === doubt) return
+    if (this.#reported.get(group)?.doubt === doubt) return
     const answer = await this.#rpc.request(group, { type: 'fence', move, doubt }, PATIENCE_MS, 0)
-    if (answer?.type === 'told') this.#told.set(group, { doubt, slots: answer.told })
+    if (answer?.type === 'told') this.#reported.set(group, { doubt, slots: answer.reported })
   }
 }

@@ -57,7 +57,7 @@ export class MoveRun {
   /** All slots of the move, ascending. Its record only ever loses some. */
   #slots: readonly number[] | null = null
   #hasEnded = false
-  #hasToldOfClocks = false
+  #hasLoggedClockSkew = false
   /** What has come under this leader: how many slots, and the longest time for which some of them stood still, ms. */
   #came = { slots: 0, pauseMs: 0 }
   /** The last rows that were asked for are of slots that the source does not hold in the state that was expected. */
@@ -225,7 +225,7 @@ export class MoveRun {
     const answer = await this.#querySource({ type: 'sizes', move, slots })
     if (answer?.type !== 'sizes' || answer.bytes.length !== slots.length) return 'again'
     if (!this.#clocksAgree(answer.clock, requestedAt)) {
-      this.#tellOfClocks(answer.clock)
+      this.#logClockSkew(answer.clock)
       await this.#waits.pause(CLOCKS_AGAIN_MS)
       return 'again'
     }
@@ -246,7 +246,7 @@ export class MoveRun {
     const answer = await this.#querySource({ type: 'freeze', move, slots })
     if (answer?.type !== 'holds' || answer.seals.length !== answer.slots.length) return 'again'
     if (!this.#clocksAgree(answer.clock, requestedAt)) {
-      this.#tellOfClocks(answer.clock)
+      this.#logClockSkew(answer.clock)
       this.#progress.givesBack = 'clocks differ'
     }
     this.#sealed(answer)
@@ -263,9 +263,9 @@ export class MoveRun {
   }
 
   /** Tells once that the move waits because the clocks differ. */
-  #tellOfClocks(clock: number): void {
-    if (this.#hasToldOfClocks) return
-    this.#hasToldOfClocks = true
+  #logClockSkew(clock: number): void {
+    if (this.#hasLoggedClockSkew) return
+    this.#hasLoggedClockSkew = true
     const { group } = this.#target
     const differMs = Math.round(clock - this.#target.leaderTime())
     this.#deps.event({ code: 'slot_move_waits', move: this.#id, group, reason: 'clocks differ', differMs })

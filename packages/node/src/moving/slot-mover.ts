@@ -55,7 +55,7 @@ export class SlotMover {
   readonly #rpc: SlotRpcClient
   readonly #running = new Map<number, Running>()
   #census: CensusRun | null = null
-  #toldAt = -Infinity
+  #recoveriesReportedAt = -Infinity
   #answering = 0
 
   constructor(deps: SlotMoverDeps) {
@@ -75,7 +75,7 @@ export class SlotMover {
     // Older nodes take the questions for damage.
     const mayQuery = meta !== null && meta.plan.plan.level >= levels.slotMoves
     if (this.#census === null && mayQuery && meta.slots.census !== null) this.#beginCensus()
-    this.#tellOfRecoveries()
+    this.#reportRecoveries()
   }
 
   received(from: DirId, frame: Extract<PeerFrame, { type: 'slotRequest' | 'slotAnswer' }>): void {
@@ -138,10 +138,10 @@ export class SlotMover {
   }
 
   /** Repeats the reports of recovered shards until a census has told them what is their own. */
-  #tellOfRecoveries(): void {
+  #reportRecoveries(): void {
     const { now, replicas, meta } = this.#deps
-    if (now() - this.#toldAt < REPORT_MS) return
-    this.#toldAt = now()
+    if (now() - this.#recoveriesReportedAt < REPORT_MS) return
+    this.#recoveriesReportedAt = now()
     for (const { shard } of replicas.all()) {
       if (shard?.moving.leads !== true) continue
       const doubt = doubtOf(shard.moving)

@@ -56,8 +56,8 @@ export class SlotRpcClient {
         this.#leaders.set(group, node)
         return answer
       }
-      const told = isElsewhere ? hosts.indexOf(answer.leader ?? '') : -1
-      at = told >= 0 && told !== at ? told : (at + 1) % hosts.length
+      const hinted = isElsewhere ? hosts.indexOf(answer.leader ?? '') : -1
+      at = hinted >= 0 && hinted !== at ? hinted : (at + 1) % hosts.length
       const next = hosts[at]
       if (next !== undefined) this.#leaders.set(group, next)
     }

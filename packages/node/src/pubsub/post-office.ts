@@ -159,7 +159,7 @@ export class PostOffice {
       // The peer has restarted or left. Its remaining posts are outdated.
       if (this.#peers.get(peer.dirId) !== peer) return
       if (post.type === 'message') yield* this.#targets.deliver(post.message)
-      else if (post.type === 'topic') peer.told(post)
+      else if (post.type === 'topic') peer.updateTopic(post)
       else if (post.type === 'current') peer.currentFor = post.stream
       else if (post.stamp === 0) peer.events = post.events
       // A `CONFIG SET` is passed on, because its sender may not reach every node.

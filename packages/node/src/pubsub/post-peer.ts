@@ -44,7 +44,7 @@ export class PostPeer {
   }
 
   /** Records the peer's new count of subscribers for a topic. */
-  told({ kind, name, count }: Extract<Post, { type: 'topic' }>): void {
+  updateTopic({ kind, name, count }: Extract<Post, { type: 'topic' }>): void {
     const found = this.#topics.find(kind, name)
     const known = found !== undefined && this.#counts.has(found) ? found : null
     if (count > 0) this.#counts.set(known ?? this.#topics.peerJoined(kind, name), count)

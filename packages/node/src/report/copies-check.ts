@@ -18,10 +18,12 @@ const whyNot: Readonly<Record<MissingCopy['prospect'], string>> = {
 
 export function copiesCheck(map: ShardMap, missing: readonly MissingCopy[]): ReadinessCheck {
   const waits = missing.filter(isWaitedFor)
-  const told = waits.length > 0 ? waits : missing
+  const relevant = waits.length > 0 ? waits : missing
   // What is worst is told: for that somebody has to do something.
-  const prospect = (['noMajority', 'outage'] as const).find((one) => told.some((of) => of.prospect === one))
-  const shown = prospect === undefined ? told : told.filter((one) => one.prospect === prospect)
+  const prospect = (['noMajority', 'outage'] as const).find((one) =>
+    relevant.some((of) => of.prospect === one),
+  )
+  const shown = prospect === undefined ? relevant : relevant.filter((one) => one.prospect === prospect)
   const [first] = shown
   if (first === undefined) return { name: 'copies', ok: true, detail: 'every shard is fully replicated' }
   const groups = shown.map(({ group }) => (group === META_GROUP ? 'the meta group' : `shard ${group}`))

@@ -26,9 +26,9 @@ export class ScanQueue {
     this.#let()
   }
 
-  #ended(tell: () => void): void {
+  #ended(notify: () => void): void {
     this.#free += 1
-    tell()
+    notify()
     this.#let()
   }
 

@@ -43,12 +43,12 @@ export class Feed {
   readonly #watchers = new Set<Watcher>()
   readonly #joining = new Set<Watcher>()
   /** Invariant: everything up to here has passed the gate, and has been sent to every watcher in `#topics`. */
-  #told: WatchProgress
+  #delivered: WatchProgress
   #isAtGate = false
 
   constructor(deps: FeedDeps) {
     this.deps = deps
-    this.#told = deps.window.head
+    this.#delivered = deps.window.head
   }
 
   get isEmpty(): boolean {
@@ -56,8 +56,8 @@ export class Feed {
   }
 
   /** Null while no stream has begun. */
-  get told(): WatchProgress | null {
-    return this.#topics.isEmpty ? null : this.#told
+  get delivered(): WatchProgress | null {
+    return this.#topics.isEmpty ? null : this.#delivered
   }
 
   join(watcher: Watcher): void {
@@ -75,15 +75,18 @@ export class Feed {
   end(why: WatchEnd): void {
     // The next leader may have got its state a moment ago, later than the last progress that a quiet stream has heard of.
     if (why !== 'gap') {
-      const batch = { bytes: encodeWatchBatch(this.#told, this.deps.replica.state.clock, []), changes: 0 }
-      for (const { watchers } of this.#topics.all()) for (const watcher of watchers) watcher.tell(batch)
+      const batch = {
+        bytes: encodeWatchBatch(this.#delivered, this.deps.replica.state.clock, []),
+        changes: 0,
+      }
+      for (const { watchers } of this.#topics.all()) for (const watcher of watchers) watcher.deliver(batch)
     }
     for (const watcher of this.#watchers) watcher.end(why)
   }
 
   /** Tells what is new at the end of the turn, or after the node's pause. */
   wake(): void {
-    const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.deps.window.head, this.#told))
+    const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.deps.window.head, this.#delivered))
     if (isDue) this.deps.watches.pace.soon(this.#advance)
   }
 
@@ -95,7 +98,7 @@ export class Feed {
     this.#isAtGate = true
     this.deps.gate.passAll(() => {
       this.#isAtGate = false
-      this.deps.watches.pace.wave(() => this.#tellUpTo(head))
+      this.deps.watches.pace.wave(() => this.#deliverUpTo(head))
       this.#begin(joiners, head)
       this.wake()
     })
@@ -133,10 +136,10 @@ export class Feed {
     }
   }
 
-  #tellUpTo(head: WatchProgress): void {
+  #deliverUpTo(head: WatchProgress): void {
     const { window } = this.deps
-    const from = this.#told
-    this.#told = head
+    const from = this.#delivered
+    this.#delivered = head
     if (this.#topics.isEmpty) return
     if (window.hasAllAfter(from))
       for (const [{ watchers }, records] of this.#topics.wanting(window.between(from, head)))
@@ -190,7 +193,7 @@ export class Feed {
     const batches = batchesOf(records, upTo, this.deps.replica.leaderTime(), this.#encode)
     for (const watcher of watchers)
       if (batches === null) watcher.end('gap')
-      else for (const batch of batches) watcher.tell(batch)
+      else for (const batch of batches) watcher.deliver(batch)
   }
 
   readonly #encode = (kept: KeptRecord): Uint8Array => {

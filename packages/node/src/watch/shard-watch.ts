@@ -41,8 +41,8 @@ export class ShardWatch {
   }
 
   /** The position up to which all streams that have begun here were told; null if there are none. */
-  get told(): WatchProgress | null {
-    return this.#feed?.told ?? null
+  get delivered(): WatchProgress | null {
+    return this.#feed?.delivered ?? null
   }
 
   /** Called after each log entry, and after the gate has seen it. */
@@ -104,11 +104,11 @@ export class ShardWatch {
     const { watches } = this.#deps
     const window = this.#window
     if (window === null) return
-    const { told } = this
+    const { delivered } = this
     const bytesMax = watches.roomFor(this.#countedBytes)
     // Records that wait for their turn or at the gate stay, unless they alone are too many.
     window.trim((oldest) =>
-      told !== null && isAfter(oldest, told)
+      delivered !== null && isAfter(oldest, delivered)
         ? window.bytes > WINDOWS_BYTES
         : window.bytes > bytesMax || now - oldest.at > WINDOW_MS,
     )

@@ -19,7 +19,7 @@ export interface Watcher {
   readonly hasEnded: boolean
   begun(head: WatchProgress, served: Uint8Array | null): void
   /** Sends the batch, or ends the stream if the client takes no more. */
-  tell(batch: Batch): void
+  deliver(batch: Batch): void
   /** Ends the stream, unless it has ended, and makes the watcher leave its shard. */
   end(why: WatchEnd): void
 }

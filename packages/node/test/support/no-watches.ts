@@ -13,4 +13,4 @@ export const noWatches: Watches = new Watches({
   plan: { record: { plan: { level: 1 } } },
 })
 
-export const unwatched: ServedShard['watch'] = { join: unexpected, leave: unexpected, told: null }
+export const unwatched: ServedShard['watch'] = { join: unexpected, leave: unexpected, delivered: null }

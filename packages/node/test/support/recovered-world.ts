@@ -7,7 +7,7 @@ import {
   type SlotCommand,
   type SlotReport,
 } from '@quorate/cluster'
-import { emptyShardMap, type GroupId, limits, type MapGroup, type ToldSlots } from '@quorate/protocol'
+import { emptyShardMap, type GroupId, limits, type MapGroup, type ReportedSlots } from '@quorate/protocol'
 import type { SlotOwner } from '@quorate/state-machine'
 import { changeSlots } from '../../../cluster/src/slots/change-slots.ts'
 import type { SlotFields } from '../../../cluster/src/slots/slot-fields.ts'
@@ -39,7 +39,7 @@ interface Sent {
 interface Counter {
   view: SlotFields
   /** By census, shard and doubt. */
-  readonly told: Map<string, readonly ToldSlots[]>
+  readonly reported: Map<string, readonly ReportedSlots[]>
 }
 
 type Action = () => void
@@ -278,7 +278,7 @@ export class RecoveredWorld {
   #count(mayFail: boolean): Action[] {
     const actions: Action[] = []
     if (mayFail || this.#counters.length === 0)
-      actions.push(() => void this.#counters.push({ view: this.#meta, told: new Map() }))
+      actions.push(() => void this.#counters.push({ view: this.#meta, reported: new Map() }))
     const counters = mayFail ? this.#counters : this.#counters.slice(-1)
     for (const counter of counters) {
       if (counter === counters.at(-1)) actions.push(() => void (counter.view = this.#meta))
@@ -294,32 +294,32 @@ export class RecoveredWorld {
     return actions
   }
 
-  #fence({ told }: Counter, number: number, { group, doubt }: CountedShard): void {
+  #fence({ reported }: Counter, number: number, { group, doubt }: CountedShard): void {
     const known = this.#doubtOf(group)
     if (known !== 0 && known !== doubt) return
     for (const slot of SLOTS) this.#propose(group, 'fence', number, slot)
-    const slots = SLOTS.flatMap((slot): ToldSlots[] => {
+    const slots = SLOTS.flatMap((slot): ReportedSlots[] => {
       const { state, epoch } = this.#shard(group).slots[slot] ?? untouched
       const isServed = state === 'owned'
       return isServed || (state === 'gone' && epoch > 0) ? [{ isServed, epoch, slots: [slot] }] : []
     })
-    told.set(`${number} ${group} ${doubt}`, slots)
+    reported.set(`${number} ${group} ${doubt}`, slots)
   }
 
-  #find({ view, told }: Counter): void {
+  #find({ view, reported }: Counter): void {
     const { census } = view.slots
     if (census === null) return
     const current = census.shards.flatMap(({ group, doubt }) => {
-      const said = told.get(`${census.number} ${group} ${doubt}`)
+      const said = reported.get(`${census.number} ${group} ${doubt}`)
       return said === undefined ? [] : [[group, said] as const]
     })
     for (const [group, slots] of ownersFound(census, view.map, new Map(current)))
       this.#reports.push({ type: 'slotsFound', move: census.number, group, slots })
   }
 
-  #own({ view, told }: Counter, move: number, { group, doubt }: CountedShard): void {
+  #own({ view, reported }: Counter, move: number, { group, doubt }: CountedShard): void {
     const open = new Set(view.slots.census?.slots)
-    if (!told.has(`${move} ${group} ${doubt}`)) return
+    if (!reported.has(`${move} ${group} ${doubt}`)) return
     const own = SLOTS.filter((slot) => view.map.slots[slot] === group && !open.has(slot))
     if (!own.every((slot) => this.#propose(group, 'own', move, slot)) || open.size > 0) return
     for (const slot of SLOTS) if (!own.includes(slot)) this.#propose(group, 'purge', move, slot)

@@ -1,6 +1,6 @@
 // View 5: what happened? One list of all nodes, the newest first.
 import { useState } from 'preact/hooks'
-import { chooseEvents, EVENTS_SHOWN, keyOf, tellEvent } from '../events.ts'
+import { chooseEvents, EVENTS_SHOWN, keyOf, describeEvent } from '../events.ts'
 import { html, type Markup } from '../html.ts'
 import type { LoggedEvent } from '../reports.ts'
 
@@ -30,7 +30,7 @@ export function Events({ events }: { readonly events: readonly LoggedEvent[] }):
         (event) =>
           html`<li key=${keyOf(event)} class=${event.level}>
             <time datetime=${event.time}>${new Date(event.time).toLocaleTimeString()}</time>
-            ${' '}<b>${event.node}</b> ${tellEvent(event)}
+            ${' '}<b>${event.node}</b> ${describeEvent(event)}
           </li>`,
       )}
     </ol>

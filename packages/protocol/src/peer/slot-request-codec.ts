@@ -7,7 +7,7 @@ import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import { decodeSlots, encodeSlots } from '../operator/slot-move.ts'
 import type { PeerFrame } from '../peer-frame.ts'
-import type { SlotAnswer, SlotPlace, SlotRequest, ToldSlots } from '../slot-request.ts'
+import type { SlotAnswer, SlotPlace, SlotRequest, ReportedSlots } from '../slot-request.ts'
 import { decodeValue, encodeValue } from '../value.ts'
 
 type Frame<Type extends PeerFrame['type']> = Extract<PeerFrame, { type: Type }>
@@ -120,12 +120,12 @@ function answerFields(answer: SlotAnswer): Plain[] {
     case 'picked':
       return [answer.entries.map(entryFields), answer.places]
     case 'told':
-      return answer.told.map(({ isServed, epoch, slots }) => [isServed, epoch, encodeSlots(slots)])
+      return answer.reported.map(({ isServed, epoch, slots }) => [isServed, epoch, encodeSlots(slots)])
   }
 }
 
 function readAnswer(type: SlotAnswer['type'], array: readonly unknown[]): SlotAnswer {
-  if (type === 'told') return { type, told: array.map(readTold) }
+  if (type === 'told') return { type, reported: array.map(readReportedSlots) }
   const fields = new FieldReader(array, type === 'holds' ? 4 : 2)
   switch (type) {
     case 'refused':
@@ -158,7 +158,7 @@ function readAnswer(type: SlotAnswer['type'], array: readonly unknown[]): SlotAn
   }
 }
 
-function readTold(array: unknown): ToldSlots {
+function readReportedSlots(array: unknown): ReportedSlots {
   const fields = new FieldReader(array, 3)
   const isServed = fields.flag()
   const epoch = fields.natural()

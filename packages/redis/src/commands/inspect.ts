@@ -18,14 +18,14 @@ const aboutKey =
   ): Commands[string]['run'] =>
   async ([part, key, ...rest], context: Context) => {
     const name = wordOf(part)
-    const tell = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
-    if (tell === undefined || key === undefined)
+    const handler = Object.hasOwn(subcommands, name) ? subcommands[name] : undefined
+    if (handler === undefined || key === undefined)
       return missing(
         `ERR unknown subcommand or wrong number of arguments for '${String(part)}'. Try ${command} HELP.`,
       )
     if (rest.length > 0 && (wordOf(rest[0]) !== 'SAMPLES' || integerOf(rest[1]) < 0)) return syntaxError()
     const value = await context.cache.get(keyOf(context, key))
-    return value === undefined ? null : tell(textOf(value), key)
+    return value === undefined ? null : handler(textOf(value), key)
   }
 
 /** Returns how many other nodes have each write on disk when it is answered: every write waits for a majority. */

@@ -86,11 +86,11 @@ const expiring = (unit: Unit, command: string): Command => ({
 
 /** Returns a command that tells when a key expires: -2 without a key, -1 for never. */
 const lifetime =
-  (told: (ttl: number, now: number) => number) =>
+  (convert: (ttl: number, now: number) => number) =>
   async ([key = NOTHING]: readonly Buffer[], context: Context): Promise<Reply> => {
     const entry = await context.cache.getEntry(keyOf(context, key))
     if (entry === undefined) return -2
-    return entry.ttl === undefined ? -1 : Math.round(told(entry.ttl, context.now()))
+    return entry.ttl === undefined ? -1 : Math.round(convert(entry.ttl, context.now()))
   }
 
 export const keyCommands: Commands = {

@@ -21,7 +21,7 @@ const INSTANT_EVENTS_MAX = 200_000
 export const VIRTUAL_EPOCH_MS = 1_767_225_600_000
 
 /** The kind of an event that is no part of the trace. */
-export const UNTOLD = ''
+export const UNTRACED = ''
 
 /** The process that an event belongs to. A dead one gets no event any more, a paused one gets it later. */
 export interface EventOwner {
@@ -109,7 +109,7 @@ export class VirtualTime {
     return this.#heap.count((event) => !event.cancelled && (owner === undefined || event.owner === owner))
   }
 
-  /** `kind` names the event in the trace, unless it is `UNTOLD`. */
+  /** `kind` names the event in the trace, unless it is `UNTRACED`. */
   schedule(
     delayMs: number,
     owner: EventOwner,
@@ -226,7 +226,7 @@ export class VirtualTime {
       this.#heap.pop()
       if (next.cancelled || !next.owner.alive || next.owner.defer(next)) continue
       this.#advance(next)
-      if (next.kind !== UNTOLD) this.#trace?.event(next.timeMs, next.owner.name, next.kind, next.digest)
+      if (next.kind !== UNTRACED) this.#trace?.event(next.timeMs, next.owner.name, next.kind, next.digest)
       next.run()
       return true
     }

@@ -32,12 +32,12 @@ function blockBytesOf(directory: string, stats: fs.StatsFs): number {
 /** Asks the program `stat` of GNU or BusyBox; null if there is none that knows. */
 function queryBlockSize(directory: string): number | null {
   try {
-    const told = execFileSync('stat', ['-f', '-c', '%S', path.resolve(directory)], {
+    const output = execFileSync('stat', ['-f', '-c', '%S', path.resolve(directory)], {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],
       timeout: STAT_TIMEOUT_MS,
     })
-    const bytes = Number(told)
+    const bytes = Number(output)
     return Number.isSafeInteger(bytes) && bytes > 0 ? bytes : null
   } catch {
     return null

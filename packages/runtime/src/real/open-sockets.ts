@@ -34,7 +34,7 @@ interface Port {
   readonly connectionsMax: number
   readonly full: () => void
   open: number
-  isTold: boolean
+  hasReportedFull: boolean
 }
 
 /**
@@ -56,7 +56,7 @@ export class OpenSockets {
 
   /** Holds for the connections that the server accepts from now on. */
   bound(server: Server, { connectionsMax = Infinity, full = () => undefined }: PortBounds = {}): void {
-    const port = { connectionsMax, full, open: 0, isTold: false }
+    const port = { connectionsMax, full, open: 0, hasReportedFull: false }
     this.#ports.add(port)
     server.on('connection', (socket) => this.#opened(socket, port))
     server.on('close', () => this.#ports.delete(port))
@@ -95,8 +95,8 @@ export class OpenSockets {
         break
       }
     }
-    if (!acceptingPort.isTold) acceptingPort.full()
-    acceptingPort.isTold = true
+    if (!acceptingPort.hasReportedFull) acceptingPort.full()
+    acceptingPort.hasReportedFull = true
   }
 }
 

@@ -144,19 +144,19 @@ test('A11: what a directory tells of its log does not grow by starts that speak 
   const first = await rig.open()
   await rig.put(first, created(1), hardState(1, 5, 1))
   await first.spoken()
-  const told: number[] = []
+  const reported: number[] = []
   for (let start = 0; start < 3; start += 1) {
     rig.world.crash({ powerLoss: true })
     const storage = await rig.open()
-    told.push(storage.recoveredPosition)
+    reported.push(storage.recoveredPosition)
     await rig.put(storage, hardState(1, 6 + start, 1))
   }
-  expect(new Set(told).size).toBe(1)
-  expect(told[0]).toBeGreaterThan(first.recoveredPosition)
+  expect(new Set(reported).size).toBe(1)
+  expect(reported[0]).toBeGreaterThan(first.recoveredPosition)
   rig.world.crash({ powerLoss: true })
   await (await rig.open()).spoken()
   rig.world.crash({ powerLoss: true })
-  expect((await rig.open()).recoveredPosition).toBeGreaterThan(told[0] ?? Infinity)
+  expect((await rig.open()).recoveredPosition).toBeGreaterThan(reported[0] ?? Infinity)
 })
 
 test('an older copy of the directory comes up with a lower boot number and log position than it told before', async () => {

@@ -145,7 +145,7 @@ test('starts that fail before the log has its first segment leave no file of zer
   await rig.put(await rig.open(), created(1))
   rig.world.crash({ powerLoss: false })
   const { length } = rig.segments()
-  const told: string[] = []
+  const reported: string[] = []
   for (let nth = 1; nth <= 4; nth += 1) {
     // There are no more descriptors: a directory cannot be opened to be synced.
     rig.world.failNext('syncDirectory', nth, 'EMFILE')
@@ -155,8 +155,8 @@ test('starts that fail before the log has its first segment leave no file of zer
     )
     expect(error).toMatchObject({ code: 'EMFILE', message: expect.stringContaining('raise its limit') })
     expect(rig.segments()).toHaveLength(length)
-    told.push(String(error))
+    reported.push(String(error))
     rig.world.crash({ powerLoss: false })
   }
-  expect(told.filter((text) => text.includes('a new segment'))).toHaveLength(1)
+  expect(reported.filter((text) => text.includes('a new segment'))).toHaveLength(1)
 })

@@ -65,10 +65,10 @@ test('there is no segment behind the last one whose positions are safe integers'
 test('a segment that comes to be needed while there was none to spare for a stock takes what is left', async () => {
   const { disk } = createMemoryDisk({ capacityBytes: 20 * MIB })
   disk.makeDirectory('/log')
-  const told: string[] = []
+  const reported: string[] = []
   const ended = new Promise<void>((resolve) => {
-    const tell = (what: string) => () => {
-      told.push(what)
+    const report = (what: string) => () => {
+      reported.push(what)
       resolve()
     }
     const supply = new SegmentSupply({
@@ -77,16 +77,16 @@ test('a segment that comes to be needed while there was none to spare for a stoc
       segmentBytes: 16 * MIB,
       firstNumber: 1,
       ...surroundings,
-      ready: tell('ready'),
-      noSpace: tell('noSpace'),
-      failed: tell('failed'),
+      ready: report('ready'),
+      noSpace: report('noSpace'),
+      failed: report('failed'),
     })
     // Both come within one turn, as after a sync with more to write than the segment holds.
     supply.refill()
     expect(supply.take()).toBe(null)
   })
   await ended
-  expect(told).toEqual(['ready'])
+  expect(reported).toEqual(['ready'])
 })
 
 test('where the disk writes no zeros by itself, each byte of a segment is written all the same', async () => {

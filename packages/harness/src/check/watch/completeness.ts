@@ -6,7 +6,7 @@
 import type { Operation } from '../../workload/history.ts'
 import { type Violation, violationsOf } from '../violation.ts'
 import type { KeyChange, KeyLedger, Ledger } from './ledger.ts'
-import { describeChange, isChange, type Stream, type ToldChange } from './stream.ts'
+import { describeChange, isChange, type Stream, type ChangeEvent } from './stream.ts'
 
 /** The checker of violations that may still go away: the watcher lacks the end of its stream, which may be on its way. */
 export const BEHIND = 'watch-end'
@@ -19,7 +19,7 @@ interface Segment {
   /** Each write that is called after this time has to be told as a change. Infinity while the scan of `current` lasts. */
   sinceMs: number
   isScanning: boolean
-  readonly told: Map<string, ToldChange[]>
+  readonly events: Map<string, ChangeEvent[]>
   /** The last version of each key that came before `current`. */
   readonly scanned: Map<string, number>
   /** The first and the last version of each slot that came as a change. */
@@ -49,18 +49,18 @@ function segmentsOf(stream: Stream, ledger: Ledger): Segment[] {
   const begin = (atMs: number): Segment => ({
     sinceMs: stream.hasCurrent ? Infinity : atMs,
     isScanning: stream.hasCurrent,
-    told: new Map(stream.keys.map((key) => [key, []])),
+    events: new Map(stream.keys.map((key) => [key, []])),
     scanned: new Map(),
     slots: new Map(),
   })
   let segment = begin(stream.readyMs)
   const segments = [segment]
   for (const heard of stream.heard) {
-    if (heard.told.type === 'gap') segments.push((segment = begin(heard.atMs)))
-    if (heard.told.type === 'current') [segment.sinceMs, segment.isScanning] = [heard.atMs, false]
-    if (!isChange(heard) || !segment.told.has(heard.told.key)) continue
-    const { key, version } = heard.told
-    segment.told.get(key)?.push(heard.told)
+    if (heard.event.type === 'gap') segments.push((segment = begin(heard.atMs)))
+    if (heard.event.type === 'current') [segment.sinceMs, segment.isScanning] = [heard.atMs, false]
+    if (!isChange(heard) || !segment.events.has(heard.event.key)) continue
+    const { key, version } = heard.event
+    segment.events.get(key)?.push(heard.event)
     const { slot } = ledger.of(key)
     if (segment.isScanning) segment.scanned.set(key, version)
     else segment.slots.set(slot, { first: segment.slots.get(slot)?.first ?? version, last: version })
@@ -77,11 +77,11 @@ interface Place {
 }
 
 function findHole({ stream, segment, key, ledger }: Place, isEnd: boolean): Violation | undefined {
-  const told = segment.told.get(key) ?? []
-  const versions = new Set(told.map(({ version }) => version))
+  const events = segment.events.get(key) ?? []
+  const versions = new Set(events.map(({ version }) => version))
   const slot = segment.slots.get(ledger.slot)
-  const first = Math.min(told[0]?.version ?? Infinity, slot?.first ?? Infinity)
-  const last = Math.max(told.at(-1)?.version ?? 0, slot?.last ?? 0)
+  const first = Math.min(events[0]?.version ?? Infinity, slot?.first ?? Infinity)
+  const last = Math.max(events.at(-1)?.version ?? 0, slot?.last ?? 0)
   const isDue = ({ version, earliestMs }: KeyChange): boolean =>
     version > first || earliestMs > segment.sinceMs
   for (let at = ledger.indexOfFirst(isDue); ; at += 1) {
@@ -112,7 +112,7 @@ function checkScan({ stream, segment, key, ledger }: Place): Violation | undefin
   }
   if (floor !== undefined && !ledger.mayBeAbsent(floor, segment.sinceMs)) return wrong(floor)
   // The scan says that the key is absent, and so the key was absent right before its first change.
-  const next = segment.told.get(key)?.[0]?.version
+  const next = segment.events.get(key)?.[0]?.version
   if (next === undefined) return undefined
   const before = ledger.changes[ledger.indexOfFirst(({ version }) => version >= next) - 1]
   return before === undefined || ledger.mayBeAbsent(before, Infinity, next) ? undefined : wrong(before)
@@ -120,7 +120,7 @@ function checkScan({ stream, segment, key, ledger }: Place): Violation | undefin
 
 /** Compares the last thing that the watcher knows of the key with the final read. */
 function compareEnd({ stream, segment, key }: Place, read: Operation): Violation | undefined {
-  const last = segment.told.get(key)?.at(-1)
+  const last = segment.events.get(key)?.at(-1)
   if (last === undefined && !stream.hasCurrent) return undefined
   const [believed, found] = [last?.type === 'set' ? last.value : null, read.seen?.value ?? null]
   if (believed === found) return undefined

@@ -8,10 +8,10 @@ const META_GROUP = '0'
 /** Counts the gaps, except those that a watcher has caused by stopping before `current`: a cursor cannot continue a scan. */
 export function countGaps({ heard, hasCurrent }: Stream): number {
   let [gaps, isScanning] = [0, hasCurrent]
-  for (const [at, { told }] of heard.entries()) {
-    if (told.type === 'current') isScanning = false
-    if (told.type !== 'gap') continue
-    if (!isScanning || heard[at - 1]?.told.type !== 'resumed') gaps += 1
+  for (const [at, { event }] of heard.entries()) {
+    if (event.type === 'current') isScanning = false
+    if (event.type !== 'gap') continue
+    if (!isScanning || heard[at - 1]?.event.type !== 'resumed') gaps += 1
     isScanning = hasCurrent
   }
   return gaps

@@ -9,7 +9,7 @@
 import { groupBy, type Operation } from '../../workload/history.ts'
 import { slotsOf } from '../../workload/key-slots.ts'
 import { type Violation, violationsOf } from '../violation.ts'
-import { describeChange, isChange, type Stream, type ToldChange, type ToldGone } from './stream.ts'
+import { describeChange, isChange, type Stream, type ChangeEvent, type GoneEvent } from './stream.ts'
 
 const violation = violationsOf('watch')
 
@@ -17,7 +17,7 @@ export interface KeyChange {
   readonly key: string
   readonly version: number
   /** Missing if the entry was set. */
-  readonly why?: ToldGone['why']
+  readonly why?: GoneEvent['why']
   /** Missing if the entry is gone, and for a renewal that nobody saw. */
   value?: unknown
   readonly hasTtl: boolean
@@ -32,7 +32,7 @@ export interface KeyChange {
 
 /** The first time that somebody saw a change. */
 interface Sighting {
-  readonly told: ToldChange
+  readonly event: ChangeEvent
   readonly by: string
   readonly atMs: number
 }
@@ -46,7 +46,7 @@ export class Ledger {
     const operations = groupBy(history, ({ key }) => key)
     for (const key of keys) this.#keys.set(key, new KeyLedger(key, operations.get(key) ?? []))
     for (const sighting of firstSightings(history, streams)) {
-      const problem = this.#keys.get(sighting.told.key)?.enter(sighting) ?? null
+      const problem = this.#keys.get(sighting.event.key)?.enter(sighting) ?? null
       if (problem !== null) this.violations.push(problem)
     }
     for (const ledger of this.#keys.values()) ledger.sort()
@@ -115,12 +115,15 @@ export class KeyLedger {
 
   /** Takes the sightings in the order of versions. Returns a violation if nothing explains the sighting. */
   enter(sighting: Sighting): Violation | null {
-    const { told, by } = sighting
-    const known = this.at(told.version)
-    const problem = known === undefined ? this.#explain(sighting) : this.#compare(known, told)
+    const { event, by } = sighting
+    const known = this.at(event.version)
+    const problem = known === undefined ? this.#explain(sighting) : this.#compare(known, event)
     if (problem === null) return null
-    const write = known?.write ?? (told.type === 'set' ? this.#setsByValue.get(told.value) : undefined)
-    return violation(`${by} saw ${describeChange(told)}, ${problem}`, ...(write === undefined ? [] : [write]))
+    const write = known?.write ?? (event.type === 'set' ? this.#setsByValue.get(event.value) : undefined)
+    return violation(
+      `${by} saw ${describeChange(event)}, ${problem}`,
+      ...(write === undefined ? [] : [write]),
+    )
   }
 
   sort(): void {
@@ -147,48 +150,48 @@ export class KeyLedger {
     })
   }
 
-  #compare(known: KeyChange, told: ToldChange): string | null {
-    if (told.type === 'gone') return told.why === known.why ? null : `but that is ${describeChange(known)}`
+  #compare(known: KeyChange, event: ChangeEvent): string | null {
+    if (event.type === 'gone') return event.why === known.why ? null : `but that is ${describeChange(known)}`
     if (known.renews === 'yes' && known.value === undefined) {
-      if (!this.#mayHold(told.value, told.version)) return 'a renewal of a value that the key did not have'
-      known.value = told.value
+      if (!this.#mayHold(event.value, event.version)) return 'a renewal of a value that the key did not have'
+      known.value = event.value
     }
-    if (known.why !== undefined || told.value !== known.value) return `but that is ${describeChange(known)}`
-    return told.hasTtl === known.hasTtl
+    if (known.why !== undefined || event.value !== known.value) return `but that is ${describeChange(known)}`
+    return event.hasTtl === known.hasTtl
       ? null
-      : `${told.hasTtl ? 'with an unexpected' : 'without the expected'} time to live`
+      : `${event.hasTtl ? 'with an unexpected' : 'without the expected'} time to live`
   }
 
   /** Enters a change that no client had an answer for. */
-  #explain({ told, atMs }: Sighting): string | null {
-    const { key, version } = told
+  #explain({ event, atMs }: Sighting): string | null {
+    const { key, version } = event
     const change = { key, version, hasTtl: false, renews: 'no', acknowledgedMs: Infinity } as const
-    if (told.type === 'gone' && told.why !== 'deleted') {
-      if (told.why === 'evicted') return 'which no replica has reported'
+    if (event.type === 'gone' && event.why !== 'deleted') {
+      if (event.why === 'evicted') return 'which no replica has reported'
       if (!this.#canExpire) return 'though the key never had a time to live'
       this.#add({ ...change, why: 'expired', earliestMs: -Infinity })
       return null
     }
-    if (told.type === 'gone' || typeof told.value === 'number') {
-      const write = this.#takeUnknown(told.type === 'gone' ? 'del' : 'incr', atMs)
+    if (event.type === 'gone' || typeof event.value === 'number') {
+      const write = this.#takeUnknown(event.type === 'gone' ? 'del' : 'incr', atMs)
       if (write === undefined) return 'which no remaining write of unknown outcome explains'
-      const effect = told.type === 'gone' ? { why: told.why } : { value: told.value }
+      const effect = event.type === 'gone' ? { why: event.why } : { value: event.value }
       this.#add({ ...change, ...effect, earliestMs: write.callMs, write })
       return null
     }
-    const write = this.#setsByValue.get(told.value)
+    const write = this.#setsByValue.get(event.value)
     if (write === undefined || write.callMs > atMs) return 'which nobody had written'
     if (write.type === 'fail') return 'from a write that failed'
-    const set = { ...change, value: told.value, hasTtl: write.ttl !== undefined, earliestMs: write.callMs }
+    const set = { ...change, value: event.value, hasTtl: write.ttl !== undefined, earliestMs: write.callMs }
     const placed = this.#placed.get(write)
     if (placed === undefined) {
       this.#placed.set(write, version)
       const mayRenew = this.#unknown.some(({ f, callMs }) => f === 'touch' && callMs <= atMs)
-      return this.#compare(this.#add({ ...set, renews: mayRenew ? 'maybe' : 'no', write }), told)
+      return this.#compare(this.#add({ ...set, renews: mayRenew ? 'maybe' : 'no', write }), event)
     }
-    const touch = this.#mayHold(told.value, version) ? this.#takeUnknown('touch', atMs) : undefined
+    const touch = this.#mayHold(event.value, version) ? this.#takeUnknown('touch', atMs) : undefined
     if (touch === undefined) return `but that write has the version ${placed}`
-    return this.#compare(this.#add({ ...set, renews: 'yes', write: touch }), told)
+    return this.#compare(this.#add({ ...set, renews: 'yes', write: touch }), event)
   }
 
   /** Returns whether the key may have had this value right before the version. */
@@ -220,8 +223,8 @@ const byVersion = (left: { version: number }, right: { version: number }): numbe
 function firstSightings(history: readonly Operation[], streams: readonly Stream[]): Sighting[] {
   const first = new Map<string, Sighting>()
   const note = (sighting: Sighting): void => {
-    const { told, atMs } = sighting
-    const name = `${describeChange(told)} ${told.type === 'set' && told.hasTtl}`
+    const { event, atMs } = sighting
+    const name = `${describeChange(event)} ${event.type === 'set' && event.hasTtl}`
     if (atMs < (first.get(name)?.atMs ?? Infinity)) first.set(name, sighting)
   }
   for (const { name, heard } of streams)
@@ -229,8 +232,8 @@ function firstSightings(history: readonly Operation[], streams: readonly Stream[
   for (const { process, type, f, key, seen, expiresAt, returnMs } of history) {
     if (type !== 'ok' || f !== 'get' || seen === null || seen.version === null) continue
     const { value, version } = seen
-    const told = { type: 'set', key, version, value, hasTtl: expiresAt !== undefined } as const
-    note({ told, by: process, atMs: returnMs ?? Infinity })
+    const event = { type: 'set', key, version, value, hasTtl: expiresAt !== undefined } as const
+    note({ event, by: process, atMs: returnMs ?? Infinity })
   }
-  return [...first.values()].toSorted((left, right) => byVersion(left.told, right.told))
+  return [...first.values()].toSorted((left, right) => byVersion(left.event, right.event))
 }

@@ -1,7 +1,7 @@
 // Checks the order within one stream: nothing twice, versions ascend, `current` in its place, and each transaction in one piece.
 import { type Violation, violationsOf } from '../violation.ts'
 import type { KeyChange, Ledger } from './ledger.ts'
-import { describeChange, isChange, type Stream, type ToldChange } from './stream.ts'
+import { describeChange, isChange, type Stream, type ChangeEvent } from './stream.ts'
 
 const violation = violationsOf('watch')
 
@@ -15,7 +15,7 @@ export type Transactions = ReadonlyMap<unknown, readonly string[]>
 export function checkOrder(stream: Stream, ledger: Ledger, transactions: Transactions): Violation[] {
   const reader = new OrderReader(stream, ledger, transactions)
   for (const heard of stream.heard) {
-    const problem = isChange(heard) ? reader.change(heard.told) : reader.mark(heard.told.type)
+    const problem = isChange(heard) ? reader.change(heard.event) : reader.mark(heard.event.type)
     if (problem !== null) return [violation(`${stream.name} received ${problem}`)]
   }
   return []
@@ -25,10 +25,10 @@ class OrderReader {
   readonly #stream: Stream
   readonly #ledger: Ledger
   readonly #transactions: Transactions
-  readonly #lastOfKey = new Map<string, ToldChange>()
+  readonly #lastOfKey = new Map<string, ChangeEvent>()
   /** Entries of a scan come in the order of keys, and do not count here. */
-  readonly #lastOfSlot = new Map<number, ToldChange>()
-  readonly #toldSinceGap = new Set<string>()
+  readonly #lastOfSlot = new Map<number, ChangeEvent>()
+  readonly #keysSinceGap = new Set<string>()
   #isScanning: boolean
   /** The transaction that has begun, and its keys that have to come next. */
   #open: { readonly value: unknown; readonly due: Set<string> } | null = null
@@ -51,41 +51,41 @@ class OrderReader {
     if (type === 'current' && !this.#isScanning) return '`current`, though no scan was in progress'
     const torn = this.#close()
     this.#isScanning = type === 'gap' && this.#stream.hasCurrent
-    if (type === 'gap') this.#toldSinceGap.clear()
+    if (type === 'gap') this.#keysSinceGap.clear()
     return torn
   }
 
-  change(told: ToldChange): string | null {
-    if (!this.#stream.keys.includes(told.key)) return `${describeChange(told)}, which it does not watch`
-    const { slot } = this.#ledger.of(told.key)
-    const known = this.#ledger.of(told.key).at(told.version)
-    const isFirst = !this.#toldSinceGap.has(told.key)
+  change(event: ChangeEvent): string | null {
+    if (!this.#stream.keys.includes(event.key)) return `${describeChange(event)}, which it does not watch`
+    const { slot } = this.#ledger.of(event.key)
+    const known = this.#ledger.of(event.key).at(event.version)
+    const isFirst = !this.#keysSinceGap.has(event.key)
     const isEntry = this.#isScanning && isFirst
-    const [ofKey, ofSlot] = [this.#lastOfKey.get(told.key), this.#lastOfSlot.get(slot)]
-    this.#toldSinceGap.add(told.key)
-    this.#lastOfKey.set(told.key, told)
-    if (!this.#isScanning) this.#lastOfSlot.set(slot, told)
+    const [ofKey, ofSlot] = [this.#lastOfKey.get(event.key), this.#lastOfSlot.get(slot)]
+    this.#keysSinceGap.add(event.key)
+    this.#lastOfKey.set(event.key, event)
+    if (!this.#isScanning) this.#lastOfSlot.set(slot, event)
 
-    if (ofKey?.version === told.version && !isEntry) return `${describeChange(told)} twice`
+    if (ofKey?.version === event.version && !isEntry) return `${describeChange(event)} twice`
     for (const before of [ofKey, this.#isScanning ? undefined : ofSlot])
-      if (before !== undefined && before.version > told.version)
-        return `${describeChange(told)} after ${describeChange(before)}`
-    if (!isFirst && told.type === 'gone' && ofKey?.type === 'gone')
-      return `${describeChange(told)}, though the key was gone since version ${ofKey.version}`
+      if (before !== undefined && before.version > event.version)
+        return `${describeChange(event)} after ${describeChange(before)}`
+    if (!isFirst && event.type === 'gone' && ofKey?.type === 'gone')
+      return `${describeChange(event)}, though the key was gone since version ${ofKey.version}`
     if (known?.renews === 'yes' && !this.#stream.hasRenewals && !isEntry)
-      return `${describeChange(told)}, a renewal that it did not ask for`
-    return this.#isScanning ? null : this.#followTransaction(told, known)
+      return `${describeChange(event)}, a renewal that it did not ask for`
+    return this.#isScanning ? null : this.#followTransaction(event, known)
   }
 
-  #followTransaction(told: ToldChange, known: KeyChange | undefined): string | null {
-    const value = told.type === 'set' && known?.renews !== 'yes' ? told.value : undefined
+  #followTransaction(event: ChangeEvent, known: KeyChange | undefined): string | null {
+    const value = event.type === 'set' && known?.renews !== 'yes' ? event.value : undefined
     if (this.#open !== null && this.#open.value === value) {
-      this.#open.due.delete(told.key)
+      this.#open.due.delete(event.key)
       if (this.#open.due.size === 0) this.#open = null
       return null
     }
     const torn = this.#close()
-    const others = this.#transactions.get(value)?.filter((key) => key !== told.key) ?? []
+    const others = this.#transactions.get(value)?.filter((key) => key !== event.key) ?? []
     const due = new Set(others.filter((key) => this.#stream.keys.includes(key)))
     if (due.size > 0 && !this.#interrupted.has(value)) this.#open = { value, due }
     return torn

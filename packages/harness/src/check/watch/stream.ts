@@ -1,6 +1,6 @@
 // What one watcher was told, as the workload `watch` records it.
 
-export interface ToldSet {
+export interface SetEvent {
   readonly type: 'set'
   readonly key: string
   readonly version: number
@@ -8,20 +8,20 @@ export interface ToldSet {
   readonly hasTtl: boolean
 }
 
-export interface ToldGone {
+export interface GoneEvent {
   readonly type: 'gone'
   readonly key: string
   readonly version: number
   readonly why: 'deleted' | 'expired' | 'evicted'
 }
 
-export type ToldChange = ToldSet | ToldGone
+export type ChangeEvent = SetEvent | GoneEvent
 
 /** `resumed` is no event of the store: the watcher stopped here, and a new client went on from the last cursor. */
-export type Told = ToldChange | { readonly type: 'current' | 'gap' | 'resumed' }
+export type StreamEvent = ChangeEvent | { readonly type: 'current' | 'gap' | 'resumed' }
 
-export interface Heard<What extends Told = Told> {
-  readonly told: What
+export interface Heard<What extends StreamEvent = StreamEvent> {
+  readonly event: What
   /** When the watcher took the event, on the clock of the history. The store may have sent it much earlier. */
   readonly atMs: number
 }
@@ -41,11 +41,11 @@ export interface Stream {
   readonly isOpen: boolean
 }
 
-export const isChange = (heard: Heard): heard is Heard<ToldChange> =>
-  heard.told.type === 'set' || heard.told.type === 'gone'
+export const isChange = (heard: Heard): heard is Heard<ChangeEvent> =>
+  heard.event.type === 'set' || heard.event.type === 'gone'
 
 export function describeChange(
-  change: Pick<ToldChange, 'key' | 'version'> & { value?: unknown; why?: string },
+  change: Pick<ChangeEvent, 'key' | 'version'> & { value?: unknown; why?: string },
 ): string {
   return `${change.key}#${change.version} (${change.why ?? `set to ${String(change.value)}`})`
 }

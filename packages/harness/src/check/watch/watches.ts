@@ -4,7 +4,7 @@ import { type Violation, violationsOf } from '../violation.ts'
 import { checkCompleteness } from './completeness.ts'
 import { Ledger } from './ledger.ts'
 import { checkOrder, type Transactions } from './order.ts'
-import { describeChange, type Heard, isChange, type Stream, type ToldChange } from './stream.ts'
+import { describeChange, type Heard, isChange, type Stream, type ChangeEvent } from './stream.ts'
 
 const violation = violationsOf('watch')
 
@@ -50,16 +50,16 @@ function checkReadsAfterEvents(
 ): Violation[] {
   const events = groupBy(
     streams.flatMap(({ heard }) => heard.filter(isChange)),
-    ({ told }) => told.key,
+    ({ event }) => event.key,
   )
   const reads = history.filter(({ type, f, how }) => type === 'ok' && f === 'get' && how !== 'stale')
   return [...groupBy(reads, ({ key }) => key)].flatMap(([key, ofKey]) => {
     const heard = (events.get(key) ?? []).toSorted((left, right) => left.atMs - right.atMs)
     let next = 0
-    let newest: ToldChange | undefined
+    let newest: ChangeEvent | undefined
     for (const read of ofKey.toSorted((left, right) => left.callMs - right.callMs)) {
-      for (let one: Heard<ToldChange> | undefined; (one = heard[next]) && one.atMs < read.callMs; next += 1)
-        if (one.told.version > (newest?.version ?? 0)) newest = one.told
+      for (let one: Heard<ChangeEvent> | undefined; (one = heard[next]) && one.atMs < read.callMs; next += 1)
+        if (one.event.version > (newest?.version ?? 0)) newest = one.event
       if (newest !== undefined && isOlder(read, newest, ledger))
         return [
           violation(
@@ -72,9 +72,9 @@ function checkReadsAfterEvents(
   })
 }
 
-function isOlder({ key, seen, returnMs }: Operation, told: ToldChange, ledger: Ledger): boolean {
+function isOlder({ key, seen, returnMs }: Operation, event: ChangeEvent, ledger: Ledger): boolean {
   const version = seen?.version ?? null
-  if (version !== null) return version < told.version
-  const change = ledger.of(key).at(told.version)
+  if (version !== null) return version < event.version
+  const change = ledger.of(key).at(event.version)
   return change !== undefined && !ledger.of(key).mayBeAbsent(change, returnMs ?? Infinity)
 }

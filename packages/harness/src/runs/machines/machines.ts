@@ -38,9 +38,9 @@ async function faultsOfRedisPorts(site: Site): Promise<string[]> {
   const known = site.addresses('redisCluster')
   for (const address of known) {
     const answer = await request(address, 'CLUSTER SLOTS')
-    const told = [...answer.matchAll(/"([\d.]+)", :(\d+)/g)].map(([, host, port]) => `${host}:${port}`)
-    if (told.length === 0 || told.some((one) => !known.includes(one)))
-      faults.push(`${address} directs clients to ${[...new Set(told)].join(', ') || 'no address'}`)
+    const advertised = [...answer.matchAll(/"([\d.]+)", :(\d+)/g)].map(([, host, port]) => `${host}:${port}`)
+    if (advertised.length === 0 || advertised.some((one) => !known.includes(one)))
+      faults.push(`${address} directs clients to ${[...new Set(advertised)].join(', ') || 'no address'}`)
   }
   return faults
 }

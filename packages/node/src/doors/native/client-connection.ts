@@ -176,7 +176,7 @@ export class ClientConnection {
       return this.#nearOf(caller).receive(frame)
         ? undefined
         : this.#refuse('BAD_FRAME', 'the client acknowledged an invalidation that was never sent')
-    this.map.told(frame.mapEpoch, this.#deps.service.map(), this.#heardAt)
+    this.map.reported(frame.mapEpoch, this.#deps.service.map(), this.#heardAt)
     for (const request of frame.requests) this.#request(request)
   }
 
@@ -251,7 +251,7 @@ export class ClientConnection {
     const { access, audit } = this.#deps
     const found = access.callerOf(this.#connection)
     if ('code' in found) {
-      audit.tell({
+      audit.logRefusal({
         code: 'access_refused',
         by: this.#caller?.name ?? null,
         from: this.#connection.remote,
@@ -265,7 +265,7 @@ export class ClientConnection {
 
   /** Notes that somebody wanted what his token does not allow. No key is named. */
   #denied({ name }: Caller, right: Right): void {
-    this.#deps.audit.tell({ code: 'right_refused', by: name, from: this.#connection.remote, right })
+    this.#deps.audit.logRefusal({ code: 'right_refused', by: name, from: this.#connection.remote, right })
   }
 
   #lock(requests: readonly LockRequest[], caller: Caller): void {

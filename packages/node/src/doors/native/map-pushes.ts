@@ -63,7 +63,7 @@ export class MapAtClient {
   }
 
   /** Called with the epoch that came with requests. `own` is this node's map. */
-  told(epoch: number, own: ShardMap | null, now: number): void {
+  reported(epoch: number, own: ShardMap | null, now: number): void {
     if (epoch <= this.#epoch) return
     this.#map = own?.epoch === epoch ? own : null
     this.#epoch = epoch

@@ -12,7 +12,7 @@ export interface OperatorRequestsDeps {
   readonly service: Pick<Service, 'operate'>
   /** Carries out a change of members. Resolves with its id, rejects with the reason. Null if clients may not ask for changes. */
   readonly admin: ((request: AdminRequest) => Promise<number>) | null
-  readonly audit: Pick<Audit, 'tell' | 'operation'>
+  readonly audit: Pick<Audit, 'logRefusal' | 'operation'>
 }
 
 export class OperatorRequests {
@@ -53,7 +53,7 @@ export class OperatorRequests {
       void service.operate(json).then((text) => answer(shownToLooker(text, message)))
       return
     }
-    audit.tell({ code: 'right_refused', by: caller.name, from: remote, right: 'admin' })
+    audit.logRefusal({ code: 'right_refused', by: caller.name, from: remote, right: 'admin' })
     answer(JSON.stringify({ ok: false, code: 'NOT_ALLOWED', message } satisfies OperationAnswer))
   }
 }

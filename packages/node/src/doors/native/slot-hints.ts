@@ -55,12 +55,12 @@ export class SlotHints {
 
   #hintsFor(from: GroupId, slots: ReadonlySet<number>): SlotHint[] {
     const went = new Map<GroupId, number[]>()
-    const told = new Set<number>()
+    const reported = new Set<number>()
     for (const slot of slots) {
-      const to = told.has(slot) ? null : this.#service.whereSlotWent(slot, from)
+      const to = reported.has(slot) ? null : this.#service.whereSlotWent(slot, from)
       if (to === null) continue
-      const together = this.#service.leftWith(slot, from).filter((one) => !told.has(one))
-      for (const one of together) told.add(one)
+      const together = this.#service.leftWith(slot, from).filter((one) => !reported.has(one))
+      for (const one of together) reported.add(one)
       went.set(to, [...(went.get(to) ?? []), ...together])
     }
     return [...went].map(([to, gone]) => ({ from, to, leader: this.#service.leaderHint(to), slots: gone }))

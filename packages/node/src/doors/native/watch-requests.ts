@@ -26,7 +26,7 @@ const UNREAD_BYTES = 8_388_608
 
 export interface WatchRequestsDeps {
   readonly service: Pick<Service, 'shard' | 'isMapped' | 'leaderHint' | 'levelRefusal'>
-  readonly audit: Pick<Audit, 'tell'>
+  readonly audit: Pick<Audit, 'logRefusal'>
   readonly overloads: OverloadCounts
   readonly watches: Pick<Watches, 'counts' | 'serves'>
 }
@@ -61,8 +61,8 @@ class Stream implements Watcher {
     this.#owner.outbox.send({ type: 'begun', stream: this.id, head, served })
   }
 
-  tell(batch: Batch): void {
-    if (!this.hasEnded) this.#owner.tell(this, batch)
+  deliver(batch: Batch): void {
+    if (!this.hasEnded) this.#owner.deliver(this, batch)
   }
 
   end(why: WatchEnd): void {
@@ -121,13 +121,13 @@ export class WatchRequests {
   tick(): void {
     const shards = new Map<GroupId, WatchProgress & { group: GroupId }>()
     for (const { group, shard } of this.#streams.values()) {
-      const told = shards.has(group) ? null : shard.watch.told
-      if (told !== null) shards.set(group, { group, ...told })
+      const delivered = shards.has(group) ? null : shard.watch.delivered
+      if (delivered !== null) shards.set(group, { group, ...delivered })
     }
     this.outbox.send({ type: 'progress', shards: [...shards.values()] })
   }
 
-  tell(stream: Stream, { bytes, changes }: Batch): void {
+  deliver(stream: Stream, { bytes, changes }: Batch): void {
     if (stream.credit <= 0) return stream.end('more')
     if (this.#connection.bufferedBytes > UNREAD_BYTES) return stream.end('slow_client')
     stream.credit -= bytes.length
@@ -161,7 +161,7 @@ export class WatchRequests {
   #allows(caller: Caller, { key, isPrefix }: WatchFilter): boolean {
     if (isPrefix ? mayReadPrefix(caller, key) : mayRead(caller, [key])) return true
     const from = this.#connection.remote
-    this.#deps.audit.tell({ code: 'right_refused', by: caller.name, from, right: 'read' })
+    this.#deps.audit.logRefusal({ code: 'right_refused', by: caller.name, from, right: 'read' })
     return false
   }
 }

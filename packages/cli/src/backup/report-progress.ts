@@ -4,7 +4,7 @@ import { type Progress, showProgress } from '../progress.ts'
 
 const EVERY_MS = 10_000
 
-export function tellProgress(context: CliContext, line: () => string): Progress {
+export function reportProgress(context: CliContext, line: () => string): Progress {
   if (context.screen.errIsTerminal) return showProgress(context, line, 1_000)
   const timer = setInterval(() => context.err(`${line()}\n`), EVERY_MS)
   return { end: () => clearInterval(timer) }

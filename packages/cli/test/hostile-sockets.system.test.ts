@@ -41,13 +41,13 @@ function hostile(
   port: number,
   words: string | Uint8Array,
   more: (socket: Socket) => void = () => {},
-): { closed: boolean; heard: string } {
-  const seen = { closed: false, heard: '' }
+): { closed: boolean; received: string } {
+  const seen = { closed: false, received: '' }
   const socket = dial({ port, host: '127.0.0.1' }, () => {
     socket.write(words)
     more(socket)
   })
-  socket.on('data', (bytes) => (seen.heard += bytes.toString('latin1')))
+  socket.on('data', (bytes) => (seen.received += bytes.toString('latin1')))
   // Writing to a side that has hung up is an error here, and the very thing that is wanted.
   socket.on('error', () => (seen.closed = true))
   socket.on('close', () => (seen.closed = true))
@@ -64,7 +64,7 @@ function frame(opcode: number, payload: Uint8Array): Buffer {
 }
 const after = (bytes: Uint8Array) => (socket: Socket) => void socket.once('data', () => socket.write(bytes))
 
-const cases: readonly (readonly [string, (port: number) => { closed: boolean; heard: string }])[] = [
+const cases: readonly (readonly [string, (port: number) => { closed: boolean; received: string }])[] = [
   ['garbage instead of HTTP', (port) => hostile(port, Buffer.alloc(3_000, 0xa5))],
   ['plain HTTP', (port) => hostile(port, 'GET /status HTTP/1.1\r\nHost: x\r\n\r\n')],
   ['a handshake that never ends', (port) => hostile(port, 'GET / HTTP/1.1\r\nHost: x\r\nX-Slow: ')],
@@ -117,7 +117,7 @@ test('a web page is refused on each port, and told of once, unless its origin is
   const answer = async (port: number, origin: string): Promise<string> => {
     const seen = hostile(port, upgrade.replace('Host: x', `Host: 127.0.0.1:${port}\r\nOrigin: ${origin}`))
     return until(
-      () => /^HTTP\/1\.1 (\d+)/.exec(seen.heard)?.[1],
+      () => /^HTTP\/1\.1 (\d+)/.exec(seen.received)?.[1],
       () => JSON.stringify(seen),
     )
   }

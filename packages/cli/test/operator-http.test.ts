@@ -193,7 +193,7 @@ describe('/healthz and /readyz', () => {
   test('bytes that are no HTTP are answered with 400 and cut off; others are served', async () => {
     await open()
     const [host = '', port = ''] = http.address.split(':')
-    const heard = await new Promise<string>((resolve) => {
+    const received = await new Promise<string>((resolve) => {
       let text = ''
       const socket = connect({ host, port: Number(port) }, () =>
         socket.write('\u0000\u0001 nonsense\r\n\r\n'),
@@ -202,7 +202,7 @@ describe('/healthz and /readyz', () => {
       socket.on('error', () => undefined)
       socket.on('close', () => resolve(text))
     })
-    expect(heard).toMatch(/^HTTP\/1\.1 400/)
+    expect(received).toMatch(/^HTTP\/1\.1 400/)
     expect((await fetchPath('/healthz')).status).toBe(200)
   })
 

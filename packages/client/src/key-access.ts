@@ -27,17 +27,23 @@ export class KeyAccess {
 
   /** Returns the operations on one key. The user's `observer` hears of each. */
   of<V>(key: Uint8Array, { observer }: OperationOptions, read: ReadBody = linearizable): SeenKey<V> {
-    const heard = observer === undefined ? {} : { observer }
+    const observerOption = observer === undefined ? {} : { observer }
     const cache = this.#cache
     return {
       // `runLast`: after `close` the span lets no new work begin, but releasing a lease may still have to read.
       see: (share) =>
-        this.#operations.runLast(key, read, { ...share, ...heard }, this.#shown.seen as AnswerMap<Seen<V>>),
+        this.#operations.runLast(
+          key,
+          read,
+          { ...share, ...observerOption },
+          this.#shown.seen as AnswerMap<Seen<V>>,
+        ),
       replace: ({ version }, value, share) =>
-        cache.set(key, value, { ...share, ...heard, ...asSeen(version) }),
+        cache.set(key, value, { ...share, ...observerOption, ...asSeen(version) }),
       revalue: ({ version }, value, share) =>
-        cache.transact([{ op: 'replace', key, value, ifVersion: version }], { ...share, ...heard }),
-      touch: ({ version }, ttl, share) => cache.touch(key, ttl, { ...share, ...heard, ifVersion: version }),
+        cache.transact([{ op: 'replace', key, value, ifVersion: version }], { ...share, ...observerOption }),
+      touch: ({ version }, ttl, share) =>
+        cache.touch(key, ttl, { ...share, ...observerOption, ifVersion: version }),
       hold: async ({ version }, { leaseMs, leaseUntil }, share) => {
         const condition = conditionOf(asSeen(version))
         const body = {
@@ -46,11 +52,16 @@ export class KeyAccess {
           condition,
           ttl: ttlOf({ ttl: leaseMs }),
         } as const
-        return this.#operations.run(key, body, { ...share, ...heard }, this.#shown.conditional)
+        return this.#operations.run(key, body, { ...share, ...observerOption }, this.#shown.conditional)
       },
       remove: async (version) => {
         const condition = conditionOf({ ifVersion: version })
-        return this.#operations.runLast(key, { op: 'del', condition }, heard, this.#shown.conditional)
+        return this.#operations.runLast(
+          key,
+          { op: 'del', condition },
+          observerOption,
+          this.#shown.conditional,
+        )
       },
     }
   }

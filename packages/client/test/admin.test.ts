@@ -23,16 +23,16 @@ const move: MoveView = { group: 1, nodes: ['n1'], coming: [], going: ['n2'], why
 const refusal = (code: OperationRefusal) => ({ ok: false, code, message: `told ${code}` }) as const
 const answered = { ok: true, view: emptyView } as const
 
-type Said = ReturnType<Scripted['cluster']['operate']>
+type ScriptedResponse = ReturnType<Scripted['cluster']['operate']>
 
 /** Answers every view, and changes as told: before each change the client asks for a view. */
 const toChanges =
-  (say: () => Said) =>
-  ({ do: what }: Operation): Said =>
+  (say: () => ScriptedResponse) =>
+  ({ do: what }: Operation): ScriptedResponse =>
     what === 'view' ? answered : say()
 
 /** Connects to three nodes that answer as `say` decides. Notes what they are asked. */
-async function createAdmin(say: (operation: Operation, node: FakeNode) => Said) {
+async function createAdmin(say: (operation: Operation, node: FakeNode) => ScriptedResponse) {
   const { cluster, cache } = await createScripted()
   const received: { readonly node: string; readonly operation: Operation }[] = []
   cluster.operate = (operation, node) => {
@@ -144,12 +144,12 @@ test('while nobody leads the meta group a change waits, until the deadline', asy
 
 test('a change whose answer is lost ends as unknown and is not sent again; a view is', async () => {
   for (const lost of ['cut', 'silent', 'no json', refusal('UNKNOWN')] as const) {
-    const said: Said[] = [lost]
-    const { admin, cache, changes, until } = await createAdmin(toChanges(() => said.shift() ?? answered))
+    const response: ScriptedResponse[] = [lost]
+    const { admin, cache, changes, until } = await createAdmin(toChanges(() => response.shift() ?? answered))
     expect(await until(ending(admin.drain('n3', { timeout: 900 })))).toMatchObject({ outcome: 'unknown' })
     expect(changes()).toHaveLength(1)
     await until(cache.close())
-    const views: Said[] = [lost, lost]
+    const views: ScriptedResponse[] = [lost, lost]
     const other = await createAdmin(() => views.shift() ?? answered)
     expect(await other.until(other.admin.view())).toEqual(emptyView)
     await other.until(other.cache.close())
@@ -157,9 +157,9 @@ test('a change whose answer is lost ends as unknown and is not sent again; a vie
 })
 
 test('a change does not go to a node that is silent, nor to one that may not take it from here', async () => {
-  for (const said of ['silent', refusal('NOT_ALLOWED')] as const) {
+  for (const response of ['silent', refusal('NOT_ALLOWED')] as const) {
     const { admin, cache, changes, until } = await createAdmin((_, { name }) =>
-      name === 'n3' ? answered : said,
+      name === 'n3' ? answered : response,
     )
     expect(await until(admin.drain('n1'))).toEqual(emptyView)
     expect(changes().map(({ node }) => node)).toEqual(['n3'])

@@ -47,10 +47,10 @@ test('of a batch that nobody answers each key says whether it may be written yet
   const scripted = await createScripted({ codec: 'raw' })
   const { cluster, cache } = scripted
   cluster.script = () => 'silent'
-  const heard: OperationEvent[] = []
+  const observed: OperationEvent[] = []
   const startedAt = cluster.time.nowMs
   const results = await cluster.time.until(
-    cache.setMany(entries, { timeout: 3_000, observer: (event) => heard.push(event) }),
+    cache.setMany(entries, { timeout: 3_000, observer: (event) => observed.push(event) }),
   )
   expect(cluster.time.nowMs - startedAt).toBeLessThan(3_010)
   const left = new Set(sent(scripted).flatMap(({ keys }) => keys))
@@ -60,7 +60,7 @@ test('of a batch that nobody answers each key says whether it may be written yet
       key,
       left.has(key) ? 'unknown TIMEOUT' : 'not-done TIMEOUT',
     ])
-  expect(heard).toHaveLength(COUNT)
+  expect(observed).toHaveLength(COUNT)
 })
 
 test('a shard that does not answer holds up nothing but its own part of a batch', async () => {

@@ -5,37 +5,37 @@ import type { Cache, CommandTrace } from '../src/index.ts'
 import { createMap, must } from './support/fake-cluster.ts'
 import { createScripted, ending, refused } from './support/scripted.ts'
 
-function hear(cache: Cache): string[] {
-  const heard: string[] = []
-  cache.on('ready', ({ address }) => heard.push(`ready ${address}`))
-  cache.on('topology', ({ epoch }) => heard.push(`topology ${epoch}`))
-  cache.on('leader', ({ shard, address }) => heard.push(`leader ${shard} ${address}`))
-  cache.on('reconnecting', ({ address, code }) => heard.push(`reconnecting ${address} ${code}`))
-  cache.on('close', ({ type }) => heard.push(type))
-  return heard
+function recordEvents(cache: Cache): string[] {
+  const observed: string[] = []
+  cache.on('ready', ({ address }) => observed.push(`ready ${address}`))
+  cache.on('topology', ({ epoch }) => observed.push(`topology ${epoch}`))
+  cache.on('leader', ({ shard, address }) => observed.push(`leader ${shard} ${address}`))
+  cache.on('reconnecting', ({ address, code }) => observed.push(`reconnecting ${address} ${code}`))
+  cache.on('close', ({ type }) => observed.push(type))
+  return observed
 }
 
 test('a client tells of connections, leaders, newer maps and its end', async () => {
   const { cluster, cache } = await createScripted()
   const { time } = cluster
-  const heard = hear(cache)
+  const observed = recordEvents(cache)
   cluster.group(1).leader = 'n3:7400'
   await time.until(cache.set('key', 1))
-  expect(heard).toEqual(['ready n3:7400', 'leader 1 n3:7400'])
-  heard.length = 0
+  expect(observed).toEqual(['ready n3:7400', 'leader 1 n3:7400'])
+  observed.length = 0
   for (const connection of cluster.node(2).connections) connection.close()
   await time.run(50)
-  expect(heard).toEqual(['reconnecting n3:7400 CANNOT_CONNECT'])
-  heard.length = 0
+  expect(observed).toEqual(['reconnecting n3:7400 CANNOT_CONNECT'])
+  observed.length = 0
   const map = createMap(cluster.nodes, 1, 11)
   cluster.map = map
   cluster.send(cluster.node(0), { type: 'map', map })
   await time.run(50)
-  expect(heard).toEqual(['topology 11'])
-  heard.length = 0
+  expect(observed).toEqual(['topology 11'])
+  observed.length = 0
   await time.until(cache.close())
   await time.until(cache.close())
-  expect(heard).toEqual(['close'])
+  expect(observed).toEqual(['close'])
 })
 
 test('an observer that throws is an error event, and keeps nobody’s operation from its end', async () => {
@@ -143,15 +143,15 @@ test('a tracer follows operations from start to end with their outcomes, and unt
 
 test('retries, connections, leaders and maps are on channels of their own', async () => {
   const { cluster, cache, say } = await createScripted()
-  const heard: unknown[] = []
-  const note = (message: unknown, name: string | symbol): void => void heard.push([name, message])
+  const observed: unknown[] = []
+  const note = (message: unknown, name: string | symbol): void => void observed.push([name, message])
   const names = ['quorate:retry', 'quorate:connect', 'quorate:leader', 'quorate:topology']
   for (const name of names) subscribe(name, note)
   say(refused('NOT_LEADER', 'n3:7400'))
   cluster.group(1).leader = 'n3:7400'
   await cluster.time.until(cache.set('key', 1))
   for (const name of names) unsubscribe(name, note)
-  expect(heard).toEqual([
+  expect(observed).toEqual([
     ['quorate:retry', { op: 'set', attempts: 1, code: 'NOT_LEADER' }],
     ['quorate:connect', { type: 'ready', address: 'n3:7400' }],
     ['quorate:leader', { shard: 1, address: 'n3:7400' }],

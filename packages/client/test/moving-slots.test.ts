@@ -6,8 +6,8 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { type Cache, connect } from '../src/index.ts'
-import { createFakeCluster, type FakeCluster, must, type Said } from './support/fake-cluster.ts'
-import { outcomeOf, tap, type Tap } from './support/heard.ts'
+import { createFakeCluster, type FakeCluster, must, type ScriptedResponse } from './support/fake-cluster.ts'
+import { outcomeOf, tap, type Tap } from './support/network-tap.ts'
 import { type Fates, fateful, MovingSlots, type Trouble } from './support/moving-slots.ts'
 import { ending, refused } from './support/scripted.ts'
 
@@ -33,7 +33,7 @@ interface ScenarioResult {
   /** By key, how each operation ended, and how it had to by what the client had heard. */
   readonly ends: Map<string, { readonly outcome: Outcome; readonly due: Outcome; readonly tookMs: number }>
   readonly cluster: FakeCluster
-  readonly heard: Tap
+  readonly observed: Tap
 }
 
 /** Runs operations of one client, each on a key of its own, and then waits until nothing of them is under way any more. */
@@ -46,9 +46,9 @@ async function runScenario(
   const { time } = cluster
   cluster.features |= features
   for (const group of cluster.groups.values()) group.leader = cluster.node(group.group - 1).address
-  const heard = tap(cluster.runtime.network)
+  const observed = tap(cluster.runtime.network)
   const ends: ScenarioResult['ends'] = new Map()
-  const runtime = { ...cluster.runtime, network: heard.network }
+  const runtime = { ...cluster.runtime, network: observed.network }
   const cache = await time.until(connect(cluster.addresses, { runtime, timeout: TIMEOUT_MS }))
   const moving = new MovingSlots(cluster, slots, random, trouble)
   let isMoving = true
@@ -68,7 +68,7 @@ async function runScenario(
     const startedAt = time.nowMs + 50 * (at % BURSTS)
     await new Promise<void>((resolve) => void time.timers.after(startedAt - time.nowMs, resolve))
     const observer = ({ outcome }: { readonly outcome: Outcome }): void =>
-      void ends.set(key, { outcome, due: outcomeOf(heard, key), tookMs: time.nowMs - startedAt })
+      void ends.set(key, { outcome, due: outcomeOf(observed, key), tookMs: time.nowMs - startedAt })
     await ending(cache.incr(key, 1, { observer, ...(at % 4 === 0 ? { ttl: 60_000 } : {}) }))
   })
   await time.until(Promise.all(operations))
@@ -76,7 +76,7 @@ async function runScenario(
   // What is late takes effect now, if it ever does.
   await time.run(3_000)
   moving.rest()
-  return { ends, cluster, heard }
+  return { ends, cluster, observed }
 }
 
 /** Returns how often each operation has happened, wherever its key is now. */
@@ -118,7 +118,7 @@ test('H2, H12, H13: whatever moves and whatever is lost, an operation happens at
       expect(tookMs).toBeLessThanOrEqual(TIMEOUT_MS + 5)
       seen[outcome] += 1
     }
-    const { attempts, settled, dials } = end.heard
+    const { attempts, settled, dials } = end.observed
     expect(story.features === 0 && attempts.some(({ isMarked }) => isMarked)).toBe(false)
     seen.settled += settled.size
     seen.attempts += attempts.length
@@ -141,8 +141,8 @@ test('64 callers of a key whose slot moves see no error, and need neither a map 
   const { time } = cluster
   cluster.features |= FEATURE_SLOT_MOVES
   for (const group of cluster.groups.values()) group.leader = cluster.node(group.group - 1).address
-  const heard = tap(cluster.runtime.network)
-  const runtime = { ...cluster.runtime, network: heard.network }
+  const observed = tap(cluster.runtime.network)
+  const runtime = { ...cluster.runtime, network: observed.network }
   const cache = await time.until(connect(cluster.addresses, { runtime }))
   const moving = new MovingSlots(cluster, slots, random, { refusedEarly: 0.5, hinted: 1, misled: 0 })
   cluster.script = fateful(cluster, moving, random, calm)
@@ -170,10 +170,10 @@ test('64 callers of a key whose slot moves see no error, and need neither a map 
   await time.until(Promise.all(callers))
   expect(await time.until(cache.get('{a}'))).toBe(count)
   expect(moving.moved).toBeGreaterThan(5)
-  expect(heard.dials()).toBe(3)
+  expect(observed.dials()).toBe(3)
   // The slot stands still for 10 ms. Who comes then asks again after 20 ms at most, and behind that after the usual 100 ms.
   expect(longestMs).toBeLessThan(150)
-  expect(heard.attempts.length / count).toBeLessThan(1.2)
+  expect(observed.attempts.length / count).toBeLessThan(1.2)
 })
 
 describe('while the slot of a key moves', () => {
@@ -185,7 +185,7 @@ describe('while the slot of a key moves', () => {
     cluster: FakeCluster
     cache: Cache
     go: (to: number) => void
-    heard: Tap
+    observed: Tap
   }> {
     const cluster = await createFakeCluster({ shards: 3 })
     cluster.features |= FEATURE_SLOT_MOVES
@@ -194,13 +194,13 @@ describe('while the slot of a key moves', () => {
     cluster.map = { ...cluster.map, slots: slotMap }
     // The others count differently: a version that came from there could be lower.
     cluster.group(1).lastVersion = 1_000
-    const heard = tap(cluster.runtime.network)
-    const runtime = { ...cluster.runtime, network: heard.network }
+    const observed = tap(cluster.runtime.network)
+    const runtime = { ...cluster.runtime, network: observed.network }
     const cache = await cluster.time.until(connect(cluster.addresses, { runtime }))
     const random = createSeededRandom(3)
     const moving = new MovingSlots(cluster, [slot], random, { refusedEarly: 0, hinted: 1, misled: 0 })
     cluster.script = fateful(cluster, moving, random, calm)
-    return { cluster, cache, heard, go: (to) => moving.go(slot, to) }
+    return { cluster, cache, observed, go: (to) => moving.go(slot, to) }
   }
 
   test('its versions go on, and conditions on them hold', async () => {
@@ -234,7 +234,7 @@ describe('while the slot of a key moves', () => {
   test.each(['linearizable', 'lease', 'stale'] as const)(
     'a %s read finds it, and needs no map',
     async (consistency) => {
-      const { cluster, cache, go, heard } = await open()
+      const { cluster, cache, go, observed } = await open()
       const { time } = cluster
       for (const to of [1, 2, 3, 1]) {
         go(to)
@@ -242,7 +242,7 @@ describe('while the slot of a key moves', () => {
         go((to % 3) + 1)
         expect(await time.until(cache.get(key, { consistency }))).toBe(to)
       }
-      expect(heard.dials()).toBeLessThanOrEqual(3)
+      expect(observed.dials()).toBeLessThanOrEqual(3)
     },
   )
 
@@ -277,23 +277,23 @@ describe('while the slot of a key moves', () => {
   }
 
   /** Lets the next request with commands meet this fate. */
-  function befall(cluster: FakeCluster, said: Said): void {
+  function befall(cluster: FakeCluster, response: ScriptedResponse): void {
     const { script } = cluster
     cluster.script = (received, node, connection) => {
       if (received.type !== 'write' || received.section.kind !== 'commands')
         return script(received, node, connection)
       cluster.script = script
-      return said
+      return response
     }
   }
 
   test.each(['apply', 'silent'] as const)(
     'a write whose shard leaves the map is settled there: its first attempt was lost as %s',
-    async (said) => {
+    async (response) => {
       const { cluster, cache, go } = await open()
       const { time } = cluster
       await time.until(cache.set(key, 0))
-      befall(cluster, said)
+      befall(cluster, response)
       const counted = cache.incr(key, 1, { timeout: 900 })
       await time.run(100)
       go(2)
@@ -339,22 +339,22 @@ describe('while the slot of a key moves', () => {
   })
 
   test('a client that has not heard of the end of a shard opens no session there, after a few questions', async () => {
-    const { cluster, cache, go, heard } = await open()
+    const { cluster, cache, go, observed } = await open()
     const { time } = cluster
     go(2)
     remap(cluster, 1)
     const { script } = cluster
     cluster.script = (received, node, connection) =>
       received.group === 1 ? refused('WRONG_SHARD') : script(received, node, connection)
-    const [received, dialled] = [cluster.received.length, heard.dials()]
+    const [received, dialled] = [cluster.received.length, observed.dials()]
     expect(await time.until(cache.incr(key))).toBe(1)
     await time.run(10_000)
-    expect(heard.dials() - dialled).toBeLessThanOrEqual(2)
+    expect(observed.dials() - dialled).toBeLessThanOrEqual(2)
     expect(cluster.received.length - received).toBeLessThan(10)
   })
 
   test('a write of which no node knows the shard any more ends as unknown, after a few questions', async () => {
-    const { cluster, cache, go, heard } = await open()
+    const { cluster, cache, go, observed } = await open()
     const { time } = cluster
     await time.until(cache.set(key, 0))
     befall(cluster, 'silent')
@@ -365,10 +365,10 @@ describe('while the slot of a key moves', () => {
     const { script } = cluster
     cluster.script = (received, node, connection) =>
       received.group === 1 ? refused('WRONG_SHARD') : script(received, node, connection)
-    const [received, dialled] = [heard.attempts.length, heard.dials()]
+    const [received, dialled] = [observed.attempts.length, observed.dials()]
     expect(await time.until(counted)).toMatchObject({ outcome: 'unknown' })
-    expect(heard.attempts.length - received).toBeLessThan(80)
-    expect(heard.dials() - dialled).toBeLessThanOrEqual(2)
+    expect(observed.attempts.length - received).toBeLessThan(80)
+    expect(observed.dials() - dialled).toBeLessThanOrEqual(2)
   })
 })
 

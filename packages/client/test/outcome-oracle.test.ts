@@ -1,7 +1,7 @@
 // Compares operations whose attempts meet random fates with what the outcome table says (docs/guide/consistency.md, "Outcomes").
 import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
-import type { ReceivedRequest, FakeNode, Said } from './support/fake-cluster.ts'
+import type { ReceivedRequest, FakeNode, ScriptedResponse } from './support/fake-cluster.ts'
 import { type Scripted, createScripted, ending, open, refused } from './support/scripted.ts'
 
 /** The fate of one attempt. With `Late` it is executed, or refused, some time after the client gave it up. */
@@ -10,7 +10,7 @@ type Fate =
   | { readonly type: 'executeAndLose' | 'executeAndCut' | 'executeAndSayOpen' | 'executeAndExpire' }
   | { readonly type: 'lose' | 'cut' | 'sayOpen' }
   | { readonly type: 'expire' }
-  | { readonly type: 'late'; readonly afterMs: number; readonly said: 'silent' | 'cut' | 'sayOpen' }
+  | { readonly type: 'late'; readonly afterMs: number; readonly response: 'silent' | 'cut' | 'sayOpen' }
   | {
       readonly type: 'refuse'
       readonly code:
@@ -37,7 +37,7 @@ const fates: fc.Arbitrary<Fate> = fc.oneof(
   fc.record({
     type: fc.constant('late' as const),
     afterMs: fc.integer({ min: 0, max: 4_000 }),
-    said: fc.constantFrom('silent', 'cut', 'sayOpen'),
+    response: fc.constantFrom('silent', 'cut', 'sayOpen'),
   }),
   fc.record({
     type: fc.constant('refuse' as const),
@@ -61,7 +61,7 @@ function meet(
   received: ReceivedRequest,
   node: FakeNode,
   scripted: Scripted,
-): readonly [Said, Seen] {
+): readonly [ScriptedResponse, Seen] {
   const { cluster } = scripted
   const group = cluster.group(1)
   // The node that is asked becomes the leader, so that only the fate decides.
@@ -95,7 +95,7 @@ function meet(
       return [open(), 'open']
     case 'late':
       cluster.time.timers.after(fate.afterMs, execute)
-      return [fate.said === 'sayOpen' ? open() : fate.said, 'open']
+      return [fate.response === 'sayOpen' ? open() : fate.response, 'open']
     case 'refuse':
       return [refused(fate.code), 'refused']
   }
@@ -118,9 +118,9 @@ test.each([undefined, 60_000])(
             cluster.group(1).leader = node.address
             return 'serve'
           }
-          const [said, known] = meet(script[seen.length] ?? last, received, node, scripted)
+          const [response, known] = meet(script[seen.length] ?? last, received, node, scripted)
           seen.push({ known, at: cluster.time.nowMs + LATENCY_MS })
-          return said
+          return response
         }
         const startedAt = cluster.time.nowMs
         const end = await cluster.time.until(ending(cache.incr('key', 1, { ttl })))
@@ -131,11 +131,12 @@ test.each([undefined, 60_000])(
 
         const actual: Outcome = 'ok' in end ? 'ok' : end.outcome
         // The client may or may not have heard replies that arrived as the operation ended.
-        const heardBefore = (at: number): Seen[] =>
+        const observedBefore = (at: number): Seen[] =>
           seen.map((attempt) => (attempt.at <= at ? attempt.known : 'open'))
-        expect([outcomeOf(heardBefore(endedAt)), outcomeOf(heardBefore(endedAt - LATENCY_MS))]).toContain(
-          actual,
-        )
+        expect([
+          outcomeOf(observedBefore(endedAt)),
+          outcomeOf(observedBefore(endedAt - LATENCY_MS)),
+        ]).toContain(actual)
         const entry = cluster.group(1).entries.get('key')
         const count = entry?.value.type === 'integer' ? entry.value.integer : 0
         expect(allowedCounts[actual]).toContain(count)

@@ -4,7 +4,7 @@ import type { Network } from '@quorate/runtime'
 import { connect } from '../src/index.ts'
 import { notAfterOf } from '../src/time/not-after.ts'
 import { createFakeCluster, must } from './support/fake-cluster.ts'
-import { tap } from './support/heard.ts'
+import { tap } from './support/network-tap.ts'
 import { createScripted, ending, open, refused } from './support/scripted.ts'
 
 describe('a session that cannot be opened', () => {
@@ -73,14 +73,14 @@ test('a write for which its leader has no room goes to no other node, and seldom
 test('a client whose cluster is gone dials seldom, and is served soon once the cluster is back', async () => {
   const cluster = await createFakeCluster({ shards: 1 })
   const { time, runtime } = cluster
-  const heard = tap(runtime.network)
-  const own = { ...runtime, network: heard.network }
+  const observed = tap(runtime.network)
+  const own = { ...runtime, network: observed.network }
   const cache = await time.until(connect(cluster.addresses, { runtime: own }))
   await time.until(cache.set('key', 1))
   for (const { name } of cluster.nodes) cluster.hub.disconnect(name)
-  const before = heard.dials()
+  const before = observed.dials()
   await time.until(ending(cache.set('key', 2, { timeout: 10_000 })))
-  expect(heard.dials() - before).toBeLessThan(80)
+  expect(observed.dials() - before).toBeLessThan(80)
   for (const node of cluster.nodes) await cluster.listen(node)
   const startedAt = time.nowMs
   await time.until(cache.set('key', 3))
@@ -92,10 +92,10 @@ describe('a machine that takes connections while its program says nothing', () =
   const hang = async (isHung: (address: string) => boolean, untilMs: number) => {
     const cluster = await createFakeCluster({ shards: 1 })
     const { time, runtime } = cluster
-    const heard = tap(runtime.network)
+    const observed = tap(runtime.network)
     let hungUntil = 0
     const network: Network = {
-      ...heard.network,
+      ...observed.network,
       dial: (address, handlers) => {
         const frame = (bytes: Uint8Array): void => {
           const own = bytes.slice()
@@ -103,24 +103,24 @@ describe('a machine that takes connections while its program says nothing', () =
           if (waitMs <= 0) handlers.frame(own)
           else runtime.timers.after(waitMs, () => handlers.frame(own))
         }
-        return { ...heard.network.dial(address, { ...handlers, frame }), isReached: true }
+        return { ...observed.network.dial(address, { ...handlers, frame }), isReached: true }
       },
     }
     const cache = await time.until(connect(cluster.addresses, { runtime: { ...runtime, network } }))
     await time.until(cache.set('key', 1))
     hungUntil = time.nowMs + untilMs
     for (const node of cluster.nodes) for (const one of node.connections) one.close()
-    return { cluster, cache, heard }
+    return { cluster, cache, observed }
   }
 
   test('is dialled seldom, and serves at once when it goes on', async () => {
-    const { cluster, cache, heard } = await hang(() => true, 6_000)
+    const { cluster, cache, observed } = await hang(() => true, 6_000)
     const { time } = cluster
-    const before = heard.dials()
+    const before = observed.dials()
     const startedAt = time.nowMs
     expect(await time.until(cache.incr('count', 1, { timeout: 20_000 }))).toBe(1)
     expect(time.nowMs - startedAt).toBeLessThan(6_200)
-    expect(heard.dials() - before).toBeLessThan(10)
+    expect(observed.dials() - before).toBeLessThan(10)
   })
 
   test('delays an operation by no more than a connection may take, however much time that has', async () => {

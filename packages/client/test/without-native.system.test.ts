@@ -32,8 +32,10 @@ test.each(['true', 'false'])(
       cwd: fileURLToPath(new URL('..', import.meta.url)),
       env: { ...process.env, MSGPACKR_NATIVE_ACCELERATION_DISABLED },
     })
-    const said = JSON.parse(stdout) as { isNativeAccelerationEnabled: boolean; equal: boolean[] }
-    expect(said.equal).toEqual(said.equal.map(() => true))
-    expect(said.isNativeAccelerationEnabled && MSGPACKR_NATIVE_ACCELERATION_DISABLED === 'true').toBe(false)
+    const response = JSON.parse(stdout) as { isNativeAccelerationEnabled: boolean; equal: boolean[] }
+    expect(response.equal).toEqual(response.equal.map(() => true))
+    expect(response.isNativeAccelerationEnabled && MSGPACKR_NATIVE_ACCELERATION_DISABLED === 'true').toBe(
+      false,
+    )
   },
 )

@@ -14,7 +14,7 @@ export interface Site extends Spot {
   readonly address: string
   readonly hash: number
   readonly isLost: boolean
-  readonly isHeard: boolean
+  readonly isReachable: boolean
   /** Another directory has its name and address. */
   readonly isWiped: boolean
   /** An operator wants it to be empty, or it leaves the cluster. */
@@ -92,7 +92,7 @@ export class PlacementDraft {
           hash: Number.parseInt(dirId.slice(0, 8), 16),
           isLost,
           // A wiped directory may have been heard a moment ago; it never will be again.
-          isHeard: !isLost && !isWiped && views.isHeard(dirId),
+          isReachable: !isLost && !isWiped && views.isReachable(dirId),
           isWiped,
           isDrained,
           mayHost,
@@ -156,7 +156,7 @@ export class PlacementDraft {
   /** Members that come are live, as nobody else is let in. */
   hasQuorum({ members, condemned }: Shard, nodes: readonly Site[] = members): boolean {
     const live = nodes.filter(
-      (site) => !members.includes(site) || (site.isHeard && !condemned.includes(site)),
+      (site) => !members.includes(site) || (site.isReachable && !condemned.includes(site)),
     )
     return live.length * 2 > nodes.length
   }

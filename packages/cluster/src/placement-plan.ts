@@ -6,7 +6,7 @@ export interface PlacementViews {
   /** Returns true if the node has been silent for so long that others take its place. */
   readonly isLost: (node: DirId) => boolean
   /** Returns true if the node was heard lately, also with a full disk. */
-  readonly isHeard: (node: DirId) => boolean
+  readonly isReachable: (node: DirId) => boolean
   /** Returns true if the node was heard lately, and its directory and disk are sound. */
   readonly mayJoin: (node: DirId) => boolean
   /** Returns true if this replica is damaged and must be made anew. */

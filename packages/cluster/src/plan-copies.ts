@@ -93,8 +93,8 @@ export function removeCopies(draft: PlacementDraft, copies: number): void {
 }
 
 /** Nodes that take a replica now, or may do so soon: a silent one comes back or is lost. */
-const mayCome = ({ mayHost, mayJoin, isHeard, isLost }: Site): boolean =>
-  mayJoin || (mayHost && !isHeard && !isLost)
+const mayCome = ({ mayHost, mayJoin, isReachable, isLost }: Site): boolean =>
+  mayJoin || (mayHost && !isReachable && !isLost)
 
 const oddSize = (copies: number, { members }: Shard, coming: number): number =>
   oddAtMost(Math.min(copies, members.length + coming - members.filter(mayCome).length))
@@ -105,7 +105,7 @@ function keepBest(shard: Shard, members: readonly Site[], count: number): Site[]
   const sound = isSound(shard)
   const ranks = (site: Site): number[] => [
     Number(sound(site)),
-    Number(site.isHeard),
+    Number(site.isReachable),
     Number(site.mayHost),
     flawOf(
       staying.filter((one) => one !== site),

@@ -25,7 +25,8 @@ export function planMetaMembers(map: ShardMap, plan: ClusterPlan, views: Placeme
     addCopies(draft, copies)
     removeCopies(draft, copies)
     emptyNodes(draft)
-    if (draft.shards.every(({ members }) => members.every(({ isHeard }) => isHeard))) spreadShards(draft)
+    if (draft.shards.every(({ members }) => members.every(({ isReachable }) => isReachable)))
+      spreadShards(draft)
   }
   const [first] = draft.moves
   return first === undefined ? null : [...first.nodes]
@@ -40,7 +41,7 @@ function removeLeaving(draft: PlacementDraft, leaving: readonly DirId[], copies:
     const staying = meta.members.filter(({ dirId }) => !leaving.includes(dirId))
     if (staying.length === meta.members.length) return true
     // Without those that leave, the lost ones may be too many to stay.
-    return [staying, staying.filter(({ isHeard }) => isHeard)].some((kept) => {
+    return [staying, staying.filter(({ isReachable }) => isReachable)].some((kept) => {
       const nodes = [...kept, ...draft.joiners(meta, kept, copies - kept.length)]
       return nodes.length > 0 && draft.move(meta, nodes, 'drain')
     })

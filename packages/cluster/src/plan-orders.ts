@@ -53,8 +53,8 @@ export function emptyNodes(draft: PlacementDraft): void {
     const staying = shard.members.filter(({ isDrained }) => !isDrained)
     const coming = draft.joiners(shard, staying, going.length)
     // Those that are not heard go first.
-    const heardFirst = going.toSorted((one, other) => Number(other.isHeard) - Number(one.isHeard))
-    const rest = besideComing(heardFirst, coming).slice(0, going.length - coming.length)
+    const reachableFirst = going.toSorted((one, other) => Number(other.isReachable) - Number(one.isReachable))
+    const rest = besideComing(reachableFirst, coming).slice(0, going.length - coming.length)
     if (coming.length > 0 && !draft.move(shard, [...staying, ...coming, ...rest], 'drain'))
       draft.wait(`${going[0]?.name} cannot be drained: shard ${shard.id} has no quorum`)
     const [left] = rest

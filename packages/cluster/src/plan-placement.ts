@@ -24,7 +24,7 @@ export function planPlacement(
   provide(draft, plan, isAutomatic)
   if (!isAutomatic) return { moves: draft.moves, waits: draft.waits }
   const { moves, version } = draft
-  const silent = draft.sites.find(({ isHeard, load }) => !isHeard && load > 0)
+  const silent = draft.sites.find(({ isReachable, load }) => !isReachable && load > 0)
   spread(draft, plan)
   if (silent === undefined || version === draft.version) return { moves: draft.moves, waits: draft.waits }
   // It may be back soon, or lost: then all of this would be another plan.

@@ -15,7 +15,7 @@ import { dirId, hostsOf, mapOf, World } from './placement-world.ts'
 
 /** What a node knows if it hears what others hear. `gone`: nodes that are silent for so long that they are lost. */
 const viewsOf = ({ views }: World, change: Partial<CopyViews> = {}): CopyViews => ({
-  isPresent: views.isHeard,
+  isPresent: views.isReachable,
   mayJoin: views.mayJoin,
   isLost: views.isLost,
   membersOf: () => null,
@@ -111,7 +111,7 @@ describe('a missing copy of a shard', () => {
     world.plan = { ...world.plan, moves: [] }
     world.condemned.clear()
     world.remembered.clear()
-    return { ...world.views, isLost: (node) => !world.views.isHeard(node) }
+    return { ...world.views, isLost: (node) => !world.views.isReachable(node) }
   }
 
   it('is not waited for where the planner has nothing left to do, whatever the cluster looks like', () => {
@@ -129,7 +129,7 @@ describe('a missing copy of a shard', () => {
         const known = viewsOf(world, { isLost: views.isLost })
         const left = missingCopies(world.map, world.plan, known)
         expect(left.filter((one) => one.prospect === 'coming')).toEqual([])
-        const nodes = world.map.nodes.map(({ dirId: node }) => node).filter(views.isHeard)
+        const nodes = world.map.nodes.map(({ dirId: node }) => node).filter(views.isReachable)
         expect(nodes.flatMap((node) => copiesToAwait(world.map, world.plan, known, node))).toEqual([])
       }),
     )
@@ -145,7 +145,7 @@ describe('a missing copy of a shard', () => {
           ({ group, nodes, why }) => {
             const hosts = hostsOf(world.map.groups.find((one) => one.group === group))
             const isCopied = nodes.some((node) => !hosts.includes(node))
-            return why === 'lost' && isCopied && hosts.filter(views.isHeard).length < world.plan.copies
+            return why === 'lost' && isCopied && hosts.filter(views.isReachable).length < world.plan.copies
           },
         )
         expect(coming.map(({ group }) => group)).toEqual(

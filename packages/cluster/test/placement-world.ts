@@ -83,7 +83,7 @@ export class World {
 
   readonly #views: Omit<PlacementViews, 'spreadOverMachines'> = {
     isLost: (node) => this.lost.has(node),
-    isHeard: (node) => this.remembered.has(node) || !this.#isSilent(node),
+    isReachable: (node) => this.remembered.has(node) || !this.#isSilent(node),
     mayJoin: (node) => !this.#isSilent(node) && !this.full.has(node),
     isCondemned: (group, node) => this.#isCondemned(group, node),
   }

@@ -225,7 +225,7 @@ describe('the judge of a history', () => {
       { ...incr(1, 1, 0, 1), key: 'counter' },
       { ...set('a', 1, 0, 1), key: 'brief-1', ttl: 5 },
     ]
-    const said = writeHistories(path.join(directory, 'seed-7'), history).filter(
+    const printed = writeHistories(path.join(directory, 'seed-7'), history).filter(
       (line) => !line.startsWith(' '),
     )
     const verdicts = ['cas-register', 'counter', 'ttl-key'].map((name) => {
@@ -235,7 +235,7 @@ describe('the judge of a history', () => {
       if (model === undefined) throw new Error(`no model ${name}`)
       return `${checkHistory(readHistory(`${file}.jsonl`, model)).verdict} as a ${name}: ${file}.html`
     })
-    expect(said).toEqual(verdicts)
+    expect(printed).toEqual(verdicts)
     expect(verdicts.map((text) => text.split(' ')[0])).toEqual(['illegal', 'ok', 'ok'])
     rmSync(directory, { recursive: true })
   })

@@ -5,7 +5,7 @@ import { checkLocks, type LockFact } from '../src/check/locks.ts'
 const began = (hold: string, token: number): LockFact => ({ type: 'began', hold, token })
 const trusts = (hold: string): LockFact => ({ type: 'checked', hold, isAborted: false })
 const knows = (hold: string): LockFact => ({ type: 'checked', hold, isAborted: true })
-const unheard = (hold: string): LockFact => ({ type: 'abort-missed', hold })
+const abortMissed = (hold: string): LockFact => ({ type: 'abort-missed', hold })
 const left = (hold: string): LockFact => ({ type: 'left', hold })
 const saw = (version: number, since: number): LockFact => ({ type: 'saw', version, since })
 const stored = (token: number, version: number): LockFact => ({ type: 'stored', token, version })
@@ -25,7 +25,7 @@ it.each<[string, LockFact[]]>([
     [began('a', 1), trusts('a'), began('b', 3), knows('a')],
   ],
   ['a late grant is aborted from the start', [began('b', 3), began('a', 1), knows('a'), trusts('b')]],
-  ['a late grant says nothing about a newer holder', [began('b', 3), began('a', 1), unheard('b')]],
+  ['a late grant says nothing about a newer holder', [began('b', 3), began('a', 1), abortMissed('b')]],
   [
     'an old holder writes outside until the new holder does',
     [began('a', 1), began('b', 3), accepted('a'), accepted('b'), refused('a'), knows('a')],
@@ -48,7 +48,7 @@ it.each<[string, LockFact[], string]>([
   ['a signal recovers', [began('a', 1), knows('a'), trusts('a')], 'went from aborted back to not aborted'],
   [
     'only a look aborts the signal',
-    [began('a', 1), began('b', 3), unheard('a'), knows('a')],
+    [began('a', 1), began('b', 3), abortMissed('a'), knows('a')],
     'no abort event',
   ],
   ['the entry is gone too early', [began('a', 1), saw(0, 1), trusts('a')], 'seen with version 0'],

@@ -27,13 +27,13 @@ async function strikes(name: string, count: number, lacking?: Ability): Promise<
   } as unknown as RealContext
   const nemesis = nemeses.find((one) => one.name === name)
   nemesis?.prepare?.(context)
-  const said: string[] = []
-  while (said.length < count) {
+  const descriptions: string[] = []
+  while (descriptions.length < count) {
     const effect = await nemesis?.strike(context, (await nemesis.draw?.(context)) ?? {})
     await effect?.heal()
-    said.push(effect?.what ?? '')
+    descriptions.push(effect?.what ?? '')
   }
-  return said
+  return descriptions
 }
 
 it('has one fault of each name, and each name on the command line once', () => {
@@ -64,11 +64,11 @@ it('has faults under one name only if a run has to offer and to expect the same 
 })
 
 it('takes the power of all machines every second time, from the first on', async () => {
-  const said = await strikes('power-loss', 20)
-  expect(said.map((what) => what === 'power loss of n1, n2, n3, n4, n5')).toEqual(
-    said.map((_, at) => at % 2 === 0),
+  const descriptions = await strikes('power-loss', 20)
+  expect(descriptions.map((what) => what === 'power loss of n1, n2, n3, n4, n5')).toEqual(
+    descriptions.map((_, at) => at % 2 === 0),
   )
-  expect(said.some((what) => what.endsWith('right after a crash'))).toBe(true)
+  expect(descriptions.some((what) => what.endsWith('right after a crash'))).toBe(true)
 })
 
 it('leaves out a fault that the lab cannot have', async () => {

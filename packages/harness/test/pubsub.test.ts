@@ -7,21 +7,21 @@ import { NearWorld } from './near-world.ts'
 interface Peer {
   readonly client: MessageClient
   /** The payloads so far. */
-  readonly heard: string[]
+  readonly received: string[]
 }
 
 function open(near: NearWorld, node: string, onMessage: () => void = () => {}): Peer {
-  const heard: string[] = []
+  const received: string[] = []
   const client = near.cluster.machine(node).openMessages({
     deliver: ({ payload }) => {
-      heard.push(Buffer.from(payload).toString())
+      received.push(Buffer.from(payload).toString())
       onMessage()
       return true
     },
     expelled: () => expect.unreachable(),
   })
   if (client === null) throw new Error(`${node} does not run`)
-  return { client, heard }
+  return { client, received }
 }
 
 async function subscribe(
@@ -61,7 +61,7 @@ test('a message reaches the subscribers of all nodes before its publisher is ans
   const publisher = open(near, 'n1')
   const seen = publish(publisher, 'news', 'a').then((count) => [
     count,
-    subscribers.flatMap(({ heard }) => heard),
+    subscribers.flatMap(({ received }) => received),
   ])
   expect(await near.wait(seen)).toEqual([3, ['a', 'a', 'a']])
   expect(await countOf(near, open(near, 'n3'), 'news')).toBe(2)
@@ -77,7 +77,7 @@ test.each([1])(
     const publisher = open(near, 'n1')
     near.world.weather.climate = { ...fairClimate, loss: 0.05, duplication: 0.3, overtakingMs: 10 }
     for (let round = 0; round < 5; round += 1) {
-      const { heard } = await subscribe(near, open(near, round % 2 === 0 ? 'n2' : 'n3'), `c${round}`)
+      const { received } = await subscribe(near, open(near, round % 2 === 0 ? 'n2' : 'n3'), `c${round}`)
       const sent = Array.from({ length: 20 }, (_, at) => String(at))
       const counts: Promise<number>[] = []
       for (const payload of sent) {
@@ -85,7 +85,7 @@ test.each([1])(
         await near.pass(1)
       }
       expect(await near.wait(Promise.all(counts))).toEqual(sent.map(() => 1))
-      expect(heard).toEqual(sent)
+      expect(received).toEqual(sent)
     }
   },
 )
@@ -104,7 +104,7 @@ test('a node that is cut off delays a publisher only until its link breaks, and 
   await near.pass(1_000)
   expect(await countOf(near, publisher, 'old')).toBe(0)
   expect(await near.wait(publish(publisher, 'new', 'again'))).toBe(1)
-  expect(subscriber.heard.at(-1)).toBe('again')
+  expect(subscriber.received.at(-1)).toBe('again')
 })
 
 test('the first message of a restarted node arrives, its old subscribers are forgotten, and it learns the setting', async () => {
@@ -117,7 +117,7 @@ test('the first message of a restarted node arrives, its old subscribers are for
   await near.world.time.run(60_000, () => near.cluster.machine('n2').status() !== null, 0.1)
   const publisher = open(near, 'n2')
   expect(await near.wait(publish(publisher, 'news', 'first'))).toBe(1)
-  expect(subscriber.heard).toEqual(['first'])
+  expect(subscriber.received).toEqual(['first'])
   expect(await countOf(near, subscriber, 'news')).toBe(1)
   expect(await near.wait(publisher.client.events())).toBe(parseKeyspaceEvents('EA'))
 })
@@ -126,17 +126,17 @@ test('the leader tells each change once, whichever node was configured, also acr
   const near = await NearWorld.start()
   const { cache } = await near.program()
   const [one = '', other = ''] = others(near)
-  const { heard } = await subscribe(near, open(near, one), '__keyevent@0__:*', 'pattern')
+  const { received } = await subscribe(near, open(near, one), '__keyevent@0__:*', 'pattern')
   await near.wait(cache.set('unheard', 1))
   await notify(near, other)
   await near.wait(cache.getOrSet('loaded', () => 1))
   await near.wait(cache.set('last', 1))
-  await near.until(() => heard.length >= 2)
+  await near.until(() => received.length >= 2)
   // The followers have not heard that the last write is committed, so the next leader applies it.
   near.cluster.crashNode(near.leader().name, { powerLoss: false })
   await near.wait(cache.del('unheard'))
-  await near.until(() => heard.includes('unheard'))
-  expect(heard).toEqual(['loaded', 'last', 'unheard'])
+  await near.until(() => received.includes('unheard'))
+  expect(received).toEqual(['loaded', 'last', 'unheard'])
 })
 
 test('a notification waits until a silent near cache has given up the old value, and later ones wait behind it', async () => {
@@ -150,7 +150,7 @@ test('a notification waits until a silent near cache has given up the old value,
     reader.cache.get('k').catch(() => undefined)
     fromMemory.push(reader.events.length > before)
   }
-  const { heard } = await subscribe(near, open(near, 'n2', read), '__keyevent@0__:set')
+  const { received } = await subscribe(near, open(near, 'n2', read), '__keyevent@0__:set')
   await near.remember(reader, 'k')
   cutOff(near, reader.process.name)
   const written = writer.cache.set('k', 'new')
@@ -158,7 +158,7 @@ test('a notification waits until a silent near cache has given up the old value,
   await near.wait(writer.cache.set('other', 1))
   read()
   await near.wait(written)
-  await near.until(() => heard.length === 2)
-  expect(heard).toEqual(['k', 'other'])
+  await near.until(() => received.length === 2)
+  expect(received).toEqual(['k', 'other'])
   expect(fromMemory).toEqual([true, false, false])
 })

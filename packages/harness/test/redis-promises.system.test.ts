@@ -112,9 +112,9 @@ it('answers that are too long together are refused, and end nothing else', async
 it('a message may be larger than a value', async () => {
   const subscriber = new Redis(door.port)
   await subscriber.subscribe('documents')
-  const heard = once(subscriber, 'message')
+  const received = once(subscriber, 'message')
   expect(await redis.publish('documents', 'x'.repeat(3_145_728))).toBe(1)
-  expect((await heard)[1]).toHaveLength(3_145_728)
+  expect((await received)[1]).toHaveLength(3_145_728)
   await expect(redis.publish('documents', 'x'.repeat(3_145_729))).rejects.toThrow(
     'a message must not exceed 3145728 bytes',
   )

@@ -1,7 +1,7 @@
 // The checker of watches passes what a right store may tell, and names each kind of wrong stream.
 import { describe, expect, it } from 'vitest'
 import { countGaps, countLeaderChanges, tooManyGaps } from '../src/check/watch/gaps.ts'
-import type { Heard, Stream, GoneEvent } from '../src/check/watch/stream.ts'
+import type { ReceivedEvent, Stream, GoneEvent } from '../src/check/watch/stream.ts'
 import { checkWatches } from '../src/check/watch/watches.ts'
 import type { FaultRecord } from '../src/trial/result.ts'
 import type { Operation } from '../src/workload/history.ts'
@@ -43,26 +43,26 @@ const brief = { ttl: 100 }
 const read = (key: string, value: string | null, version: number | null, callMs: number): Operation =>
   write('get', key, null, 0, { applied: false, seen: { value, version }, callMs, returnMs: callMs + 1 })
 
-const set = (key: string, value: unknown, version: number, hasTtl = false): Heard => ({
+const set = (key: string, value: unknown, version: number, hasTtl = false): ReceivedEvent => ({
   event: { type: 'set', key, value, version, hasTtl },
   atMs: 10 * version + 5,
 })
-const gone = (key: string, version: number, why: GoneEvent['why'] = 'deleted'): Heard => ({
+const gone = (key: string, version: number, why: GoneEvent['why'] = 'deleted'): ReceivedEvent => ({
   event: { type: 'gone', key, version, why },
   atMs: 10 * version + 5,
 })
-const gap = (atMs: number): Heard => ({ event: { type: 'gap' }, atMs })
-const current = (atMs: number): Heard => ({ event: { type: 'current' }, atMs })
-const resumed: Heard = { event: { type: 'resumed' }, atMs: 0 }
+const gap = (atMs: number): ReceivedEvent => ({ event: { type: 'gap' }, atMs })
+const current = (atMs: number): ReceivedEvent => ({ event: { type: 'current' }, atMs })
+const resumed: ReceivedEvent = { event: { type: 'resumed' }, atMs: 0 }
 
-const stream = (heard: Heard[], more: Partial<Stream> = {}): Stream => ({
+const stream = (received: ReceivedEvent[], more: Partial<Stream> = {}): Stream => ({
   name: 'w',
   keys,
   hasCurrent: false,
   hasRenewals: false,
   openedMs: 0,
   readyMs: 1,
-  heard,
+  received,
   isOpen: true,
   ...more,
 })

@@ -51,8 +51,8 @@ test('no change is lost or repeated when the leader crashes, is cut off, or all 
   await near.pass(1_000)
   // The watcher hears nothing from its leader any more, not even that the connection has ended.
   sever(near, [near.leader().name])
-  const heard = listener.events.length
-  await near.until(() => listener.events.length > heard + 5)
+  const receivedCount = listener.events.length
+  await near.until(() => listener.events.length > receivedCount + 5)
   near.world.hub.partition(null)
   const written = await stop()
   await expectValues(near, listener, written)
@@ -125,10 +125,10 @@ test('a change is not told while a near cache has the old value, by its leader o
   for (const isDeposed of [false, true]) {
     await near.remember(reader, 'k')
     sever(near, [reader.process.name])
-    const [heard, cutAt] = [listener.events.length, near.world.time.nowMs]
-    const write = writer.cache.set('k', heard)
+    const [receivedCount, cutAt] = [listener.events.length, near.world.time.nowMs]
+    const write = writer.cache.set('k', receivedCount)
     if (isDeposed) near.leader().transferLeadership([1])
-    await near.until(() => listener.events.length > heard)
+    await near.until(() => listener.events.length > receivedCount)
     // With the slowest clock that is allowed, the reader trusts its last grant for 600 ms.
     expect(near.world.time.nowMs - cutAt).toBeGreaterThan(500)
     await near.wait(write)

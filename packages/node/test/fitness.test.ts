@@ -14,13 +14,17 @@ function isFull(
   outgoing: readonly number[] = [],
 ): boolean {
   const someAreFull = Object.values(said).includes('full')
-  const heard = { isFit: () => true, fitnessOf: (node: string) => said[Number(node)] ?? null, someAreFull }
+  const peerHealth = {
+    isFit: () => true,
+    fitnessOf: (node: string) => said[Number(node)] ?? null,
+    someAreFull,
+  }
   const storage = { log: { durations: { counts: [], sumMs: 0 } } } as unknown as FitnessParts['storage']
   const deps: Partial<FitnessParts> = {
     now: () => 0,
     storage,
     map: { nodeOf: (_, voter) => `${voter}` },
-    heard,
+    peerHealth,
   }
   const raft = { configuration: { voters, outgoing, learners: [], learnersNext: [] } }
   const leader = { group: 1, incarnation: 1, raft }

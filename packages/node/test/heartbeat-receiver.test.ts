@@ -4,7 +4,7 @@ import type { Raft } from '@quorate/raft'
 import { describe, expect, it } from 'vitest'
 import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
 import { AGE_UNKNOWN } from '../src/heartbeat/led-groups.ts'
-import type { HeardInput, QuietReplica } from '../src/heartbeat/quiet-replica.ts'
+import type { HeartbeatInput, QuietReplica } from '../src/heartbeat/quiet-replica.ts'
 import { plainBeat } from './support/plain-beat.ts'
 
 const GROUP = 1
@@ -18,7 +18,7 @@ class Follower {
   now = 0
   /** When this node's own message left that the leader's heartbeats answer. */
   sentAt: number | null = null
-  readonly steps: HeardInput[] = []
+  readonly steps: HeartbeatInput[] = []
   readonly raft = {
     currentTerm: 2,
     durableTerm: 2,
@@ -54,7 +54,7 @@ class Follower {
     return this.receiver.receive('p', 1, { ...heartbeat, ...plainBeat, ...more }, own)?.exceptions ?? null
   }
 
-  #step(input: HeardInput): void {
+  #step(input: HeartbeatInput): void {
     this.steps.push(input)
     if (input.type === 'heartbeat') Object.assign(this.raft, { currentTerm: input.term, leader: input.from })
   }

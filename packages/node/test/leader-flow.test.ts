@@ -94,7 +94,7 @@ class World {
         broadcastLater: (frame) => {
           if (frame.type !== 'load') return
           for (const [other, balancer] of this.#balancers.entries())
-            if (other !== node) balancer.heard(name(node), frame)
+            if (other !== node) balancer.loadReceived(name(node), frame)
         },
       },
     }

@@ -4,7 +4,7 @@ import { limits } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
 import { LeaderClock, type LeaderClockDeps } from '../src/group/leader-clock.ts'
 import { AgreedClock } from '../src/heartbeat/agreed-clock.ts'
-import { HeardPeers } from '../src/heartbeat/heard-peers.ts'
+import { PeerHealth } from '../src/heartbeat/peer-health.ts'
 import { agreedTime, type AgreedTime, LogClock } from '../src/heartbeat/log-clock.ts'
 
 /** The time that all clocks show. */
@@ -19,7 +19,11 @@ it('the clock of a leader carries on what its nodes agreed on, and they are look
     return all(nowMs + ahead)
   }
   const shared = new AgreedClock(agreed)
-  const host = { now: () => nowMs, map: { map: null, nodeOf: () => 'n' }, heard: { clockOf: () => shared } }
+  const host = {
+    now: () => nowMs,
+    map: { map: null, nodeOf: () => 'n' },
+    peerHealth: { clockOf: () => shared },
+  }
   const configuration = { voters: [1], outgoing: [], learners: [], learnersNext: [] }
   const clock = new LeaderClock({
     group: 1,
@@ -37,9 +41,9 @@ it('the clock of a leader carries on what its nodes agreed on, and they are look
 
 it('a node knows by how much its own clock is off, unless nobody can tell which one is', () => {
   const ahead = (own: number, ...others: readonly number[]): number | null => {
-    const heard = new HeardPeers('own', { monotonicMs: () => 100, wallMs: () => own })
+    const heard = new PeerHealth('own', { monotonicMs: () => 100, wallMs: () => own })
     heard.follow(new Set(others.map((_, at) => `n${at}`)))
-    for (const [at, wallMs] of others.entries()) if (wallMs > 0) heard.heardClock(`n${at}`, wallMs, 99)
+    for (const [at, wallMs] of others.entries()) if (wallMs > 0) heard.recordClock(`n${at}`, wallMs, 99)
     return heard.clockAheadMs()
   }
   expect(ahead(3_600_000, 1_000, 1_003)).toBe(3_598_997)
@@ -51,12 +55,12 @@ it('a node knows by how much its own clock is off, unless nobody can tell which 
 })
 
 it('groups on the same nodes share their clock, and a leader follows its members to other nodes at once', () => {
-  const heard = new HeardPeers('own', { monotonicMs: () => 100, wallMs: () => 1_000 })
-  heard.follow(new Set(['a', 'b', 'c']))
+  const peerHealth = new PeerHealth('own', { monotonicMs: () => 100, wallMs: () => 1_000 })
+  peerHealth.follow(new Set(['a', 'b', 'c']))
   for (const [peer, wallMs] of Object.entries({ a: 1_000, b: 9_000, c: 9_000 }))
-    heard.heardClock(peer, wallMs, 99)
-  expect(heard.clockOf(['own', 'a'])).toBe(heard.clockOf(['own', 'a']))
-  expect(heard.clockOf(['own', 'a'])).not.toBe(heard.clockOf(['own', 'b']))
+    peerHealth.recordClock(peer, wallMs, 99)
+  expect(peerHealth.clockOf(['own', 'a'])).toBe(peerHealth.clockOf(['own', 'a']))
+  expect(peerHealth.clockOf(['own', 'a'])).not.toBe(peerHealth.clockOf(['own', 'b']))
   const nodes = ['own', 'a', 'b', 'c']
   const members = (voters: readonly number[]): Configuration => ({
     voters,
@@ -69,7 +73,7 @@ it('groups on the same nodes share their clock, and a leader follows its members
     nodeOf: (_group, one) => nodes[one] ?? null,
   }
   let configuration = members([0, 1])
-  const host = { now: () => 100, map, heard } as unknown as LeaderClockDeps['host']
+  const host = { now: () => 100, map, peerHealth } as unknown as LeaderClockDeps['host']
   const clock = new LeaderClock({ group: 1, host, configuration: () => configuration })
   clock.begin(0, 100)
   expect(clock.read()).toBe(1_000)
@@ -120,13 +124,13 @@ describe('the log clock', () => {
   ])('is held under steady writes by a leader whose clocks run %s times as fast', (rate, gapMs) => {
     const clock = new LogClock()
     clock.begin(0, 0)
-    let heard = [{ wallMs: 0, heardAt: 0 }]
+    let heard = [{ wallMs: 0, receivedAt: 0 }]
     let worst = 0
     for (let right = 0; right <= 60_000; right += gapMs) {
       const now = right * rate
       // The others tell their clocks with each heartbeat. In between the leader carries them on by its own clock.
-      if (right % 50 < gapMs) heard = [right, right].map((wallMs) => ({ wallMs, heardAt: now }))
-      const stamp = clock.stamp(now, agreedTime([{ wallMs: now, heardAt: now }, ...heard], now))
+      if (right % 50 < gapMs) heard = [right, right].map((wallMs) => ({ wallMs, receivedAt: now }))
+      const stamp = clock.stamp(now, agreedTime([{ wallMs: now, receivedAt: now }, ...heard], now))
       worst = Math.max(worst, stamp - right)
     }
     expect(worst).toBeLessThanOrEqual(limits.clockSkewMs + 100)
@@ -189,7 +193,10 @@ describe('the log clock', () => {
 })
 
 describe('the agreed wall clock', () => {
-  const at = (wallMs: number, heardAt = 0): { wallMs: number; heardAt: number } => ({ wallMs, heardAt })
+  const at = (wallMs: number, receivedAt = 0): { wallMs: number; receivedAt: number } => ({
+    wallMs,
+    receivedAt,
+  })
 
   it('is what a majority has reached, carried forward', () => {
     expect(agreedTime([at(100), at(3_600_000), at(200)], 0)).toEqual(all(200))
@@ -216,19 +223,19 @@ describe('the agreed wall clock', () => {
   it('does not count a clock that was right or wrong long ago, and comes only now', () => {
     const HOUR = 3_600_000
     let nowMs = 10_000
-    const heard = new HeardPeers('own', {
+    const heard = new PeerHealth('own', {
       monotonicMs: () => nowMs,
       // This clock has been an hour ahead for a moment, as that of `late` was a moment ago.
       wallMs: () => nowMs + HOUR,
     })
     heard.follow(new Set(['late', 'right']))
-    heard.heardClock('right', nowMs, nowMs - 3)
-    heard.heardClock('late', 8_300 + HOUR, 8_290)
+    heard.recordClock('right', nowMs, nowMs - 3)
+    heard.recordClock('late', 8_300 + HOUR, 8_290)
     const members = ['own', 'late', 'right']
     expect(heard.agreedTime(members)?.reached).toBe(nowMs)
-    expect([heard.isHeard('late'), heard.heardAt('late')]).toEqual([true, nowMs])
+    expect([heard.isActive('late'), heard.lastContactAt('late')]).toEqual([true, nowMs])
     nowMs += 50
-    heard.heardClock('late', nowMs, nowMs - 50)
+    heard.recordClock('late', nowMs, nowMs - 50)
     expect(heard.agreedTime(members)?.reached).toBe(nowMs)
   })
 })

@@ -31,13 +31,13 @@ async function changed(
 ) {
   const self = dirId(1)
   const levelOf = (node: string): number | null => known[node === dirId(2) ? 0 : 1] ?? null
-  const isHeard = (node: string): boolean => levelOf(node) !== null
+  const isActive = (node: string): boolean => levelOf(node) !== null
   const map = { ...mapOf(3, [[1, 2, 3]]), slots: new Uint32Array(limits.slots).fill(1) }
   const state = { open: true, map, plan, slots: noSlotRecord } as MetaState
   const proposed: string[] = []
   const settings = defaultSettings
-  const heard = { isHeard, isFit: isHeard, fitnessOf: () => 'fit' as const }
-  const nodes = new NodeViews({ self, heard, pairs: { levelOf } })
+  const peerHealth = { isActive, isFit: isActive, fitnessOf: () => 'fit' as const }
+  const nodes = new NodeViews({ self, peerHealth, pairs: { levelOf } })
   const forecast = { maxBytesLeast: 30 * MIB, bytes: 5, entries: 1, ms: 100 }
   const executor = new OperationExecutor({
     settings,

@@ -13,7 +13,7 @@ import {
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork } from '@quorate/transport'
 import { describe, expect, it } from 'vitest'
-import { HeardPeers } from '../src/heartbeat/heard-peers.ts'
+import { PeerHealth } from '../src/heartbeat/peer-health.ts'
 import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
 import { PairHeartbeats } from '../src/heartbeat/pair-heartbeats.ts'
 import { Pairs, type PeerTransportDeps } from '../src/links/pairs.ts'
@@ -26,11 +26,11 @@ import { A, B, helloOf } from './support/link-world.ts'
 class Side {
   rests = true
   neededLevel: number = LEVEL_MIN
-  readonly disk: { said: NodeFitness } = { said: 'fit' }
+  readonly disk: { reported: NodeFitness } = { reported: 'fit' }
   readonly process: VirtualProcess
   readonly heartbeats: PairHeartbeats
   readonly pairs: Pairs
-  readonly heard: HeardPeers
+  readonly heard: PeerHealth
   readonly rounds = new ReadRounds(() => {})
   #links = 0
 
@@ -47,7 +47,7 @@ class Side {
       hosts: () => true,
       attend: nothing,
     })
-    this.heard = new HeardPeers(dirId, this.process.clock)
+    this.heard = new PeerHealth(dirId, this.process.clock)
     this.pairs = new Pairs({
       self: dirId,
       boot: 1,
@@ -62,7 +62,7 @@ class Side {
       plan: this,
       rounds: this.rounds,
       quiet: this.#quiet(receiver),
-      heard: this.heard,
+      peerHealth: this.heard,
       identity: () => ({ dirId, boot: 1, clusterId: null, mapEpoch: 0 }),
       map: { node: nodeOf, isRemoved: () => false },
       options: { bootstrap: [], join: [] },
@@ -207,7 +207,7 @@ describe('a pair of nodes', () => {
 
   it('answers at once where there is more to say than that all is well', async () => {
     const world = await pairOf()
-    world.b.disk.said = 'full'
+    world.b.disk.reported = 'full'
     expect(await world.answers()).toEqual([0, 5])
     expect(world.a.heard.fitnessOf(B)).toBe('full')
   })

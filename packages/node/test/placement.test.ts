@@ -24,14 +24,14 @@ class Leader {
 
   constructor(map: ShardMap, plan: Partial<ClusterPlan> = {}) {
     this.world = new World(map, plan)
-    const isHeard = (node: DirId): boolean => !this.#misses(1).includes(node)
+    const isActive = (node: DirId): boolean => !this.#misses(1).includes(node)
     this.placement = new Placement({
       self: dirId(1),
       settings: { replaceAfterMs: REPLACE_AFTER_MS, retireMs: 120_000 },
       nodes: {
-        isHeard,
-        isFit: isHeard,
-        fitnessOf: (node) => (isHeard(node) ? 'fit' : null),
+        isActive,
+        isFit: isActive,
+        fitnessOf: (node) => (isActive(node) ? 'fit' : null),
         knows: (node) => !this.older.has(node),
       },
     })

@@ -27,7 +27,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
   const placement = new Placement({
     self: dirId(1),
     settings: { replaceAfterMs: 0, retireMs: 120_000 },
-    nodes: { isHeard: always, isFit: mayJoin, fitnessOf: () => 'fit', knows: always },
+    nodes: { isActive: always, isFit: mayJoin, fitnessOf: () => 'fit', knows: always },
   })
   const begin = (): number => {
     const command = placement.next(stateOf(world))
@@ -54,11 +54,11 @@ it('moves of a plan begin one after the other, without another plan for each', (
 it('the rest of a plan is not carried out once a node falls silent, as it may have been the copy that was relied on', () => {
   const shards = upTo(4).map(() => [1, 2, 3])
   const world = new World(mapOf(4, shards, [1, 2, 3]), { movesAtOnce: 1 })
-  const { isHeard, mayJoin } = world.views
+  const { isReachable, mayJoin } = world.views
   const placement = new Placement({
     self: dirId(1),
     settings: { replaceAfterMs: 30_000, retireMs: 120_000 },
-    nodes: { isHeard, isFit: mayJoin, fitnessOf: () => 'fit', knows: () => true },
+    nodes: { isActive: isReachable, isFit: mayJoin, fitnessOf: () => 'fit', knows: () => true },
   })
   placement.hurry()
   const next = (): MetaCommand | null => placement.next(stateOf(world))

@@ -66,7 +66,7 @@ describe('readiness', () => {
     clusterId: 'c',
     dirId: 'd',
     map: null,
-    isHeard: () => true,
+    isReachable: () => true,
     replicaOf: () => replica,
     hasCaughtUp: () => true,
     condemned: [],

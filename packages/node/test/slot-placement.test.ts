@@ -23,7 +23,7 @@ class Cluster {
   leader = new SlotPlacement(RETIRE_MS)
   readonly #views: PlacementViews = {
     isLost: () => false,
-    isHeard: () => true,
+    isReachable: () => true,
     mayJoin: (dirId) => this.fit.some((at) => node(at).dirId === dirId),
     isCondemned: () => false,
     spreadOverMachines: true,

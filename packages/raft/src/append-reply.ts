@@ -4,7 +4,7 @@ import { advanceCommitIndex } from './commit.ts'
 import { violated } from './invariant.ts'
 import { maybeSendTimeoutNow } from './leadership-transfer.ts'
 import type { AppendAccepted, AppendRejected } from './message.ts'
-import { becomeProbe, becomeReplicate, heard, releaseInflight, setNextIndex } from './progress.ts'
+import { becomeProbe, becomeReplicate, recordContact, releaseInflight, setNextIndex } from './progress.ts'
 import type { Progress } from './progress.ts'
 import type { Replica } from './replica.ts'
 import { sendAppends } from './replication.ts'
@@ -22,7 +22,7 @@ export function acceptAppendAccepted(
   if (matchIndex > replica.log.lastIndex) {
     violated('PROGRESS_OUT_OF_RANGE', `${from} has ${matchIndex}, the leader ${replica.log.lastIndex}`)
   }
-  heard(progress, replica.now)
+  recordContact(progress, replica.now)
   // No peer can hold what this leader never sent in this term: such an answer proves nothing, and the next probe asks again.
   if (matchIndex > progress.sentIndex) return
   progress.appendAnsweredAt = replica.now
@@ -47,7 +47,7 @@ export function acceptAppendRejected(
 ): void {
   const progress = leader.progress.get(from)
   if (progress === undefined) return
-  heard(progress, replica.now)
+  recordContact(progress, replica.now)
   progress.appendAnsweredAt = replica.now
   if (isLateRejection(progress, message.rejectedIndex)) return
   // Up to the hint the terms differ, so the logs cannot meet there: one question skips a whole term instead of one entry.

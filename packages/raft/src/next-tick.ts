@@ -29,10 +29,10 @@ export function silentAt(replica: Replica): number {
   const { role, self, limits } = replica
   if (role.name === 'follower') return role.leader === null ? Infinity : replica.electionDeadline
   if (role.name !== 'leader') return Infinity
-  const heardAt = quorumValue(replica.log.configuration, (voter) =>
+  const lastContactAt = quorumValue(replica.log.configuration, (voter) =>
     voter === self ? Infinity : (role.progress.get(voter)?.heardAt ?? -Infinity),
   )
-  return heardAt + limits.checkQuorumMs
+  return lastContactAt + limits.checkQuorumMs
 }
 
 /** Returns when `retryAppends` will act. The result may be early, if the peer falls silent until then, but never late. */

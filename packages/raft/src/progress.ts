@@ -96,7 +96,7 @@ export function releaseInflight(inflight: Inflight, matchIndex: number): void {
   }
 }
 
-export function heard(progress: Progress, now: number): void {
+export function recordContact(progress: Progress, now: number): void {
   progress.heard = true
   progress.heardAt = now
 }

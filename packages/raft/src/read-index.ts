@@ -1,6 +1,6 @@
 // Implements 6.4, linearizable reads without a log entry (ReadIndex). Rounds of heartbeats confirm them (docs/internals/node.md).
 import type { ReplicaId } from './configuration.ts'
-import { heard } from './progress.ts'
+import { recordContact } from './progress.ts'
 import { quorumValue } from './quorum.ts'
 import { servesReads } from './replica.ts'
 import type { Replica } from './replica.ts'
@@ -24,7 +24,7 @@ export function acceptConfirmation(
 ): void {
   const progress = leader.progress.get(from)
   if (progress === undefined) return
-  heard(progress, replica.now)
+  recordContact(progress, replica.now)
   progress.confirmedRound = Math.max(progress.confirmedRound, round)
   // Answers may overtake one another: the newest heartbeat counts (D12). A send time in the future is impossible, and is capped.
   progress.confirmedSentAt = Math.max(progress.confirmedSentAt, Math.min(sentAt, replica.now))

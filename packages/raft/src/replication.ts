@@ -5,7 +5,7 @@ import { PROBE_RETRY_MS, SNAPSHOT_RETRY_MS } from './limits.ts'
 import {
   becomeProbe,
   becomeSnapshot,
-  heard,
+  recordContact,
   isLive,
   recordInflight,
   setNextIndex,
@@ -67,7 +67,7 @@ export function appendUnavailable(replica: Replica, leader: LeaderState, peer: R
 export function snapshotSent(replica: Replica, leader: LeaderState, peer: ReplicaId, index: number): void {
   const progress = leader.progress.get(peer)
   if (progress?.state.kind !== 'snapshot') return
-  heard(progress, replica.now)
+  recordContact(progress, replica.now)
   const nextIndex = Math.max(progress.matchIndex, Math.min(index, replica.log.lastIndex)) + 1
   becomeProbe(progress, nextIndex)
   sendAppends(replica, peer, progress)

@@ -78,7 +78,7 @@ describe('appends', () => {
       [entry(1, 3), entry(2, 2)],
       [entry(1, 4)],
     ]) {
-      const effects = lone.hear(2, {
+      const effects = lone.receive(2, {
         type: 'appendRequest',
         term: 3,
         previousIndex: 0,
@@ -229,7 +229,7 @@ describe('snapshots', () => {
     const lone = new Lone({ term: 3, votedFor: 2, terms: [1, 1] })
     lone.step({ ...snapshot, index: 9, term: 2 })
     expect(lone.raft.currentTerm).toBe(3)
-    const other = lone.hear(3, {
+    const other = lone.receive(3, {
       type: 'voteRequest',
       term: 3,
       preVote: false,

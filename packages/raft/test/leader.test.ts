@@ -32,12 +32,12 @@ const confirm = (lone: Lone, from: number, round: number, term = lone.raft.curre
 test('a step that has nothing to say returns the same object, and what another one said stays as it was', () => {
   const lone = settled()
   const proposed = lone.step({ type: 'propose', bytes: 1 })
-  const said = structuredClone(proposed)
+  const original = structuredClone(proposed)
   expect(proposed).not.toBe(noEffects)
   expect(confirm(lone, 2, 1)).toBe(noEffects)
   expect(confirm(lone, 3, 1)).toBe(noEffects)
   lone.step({ type: 'propose', bytes: 2 })
-  expect(proposed).toEqual(said)
+  expect(proposed).toEqual(original)
   expect([noEffects.send, noEffects.persist, noEffects.commitIndex, noEffects.status]).toEqual([
     [],
     null,
@@ -71,7 +71,7 @@ describe('replication', () => {
     for (let count = 0; count < 3; count++) lone.step({ type: 'propose', bytes: 1 })
     lone.accepted(2, 4)
     const rejected: Message = { type: 'appendRejected', term: 2, rejectedIndex: 3, hintIndex: 0, hintTerm: 0 }
-    expect(messages(lone.hear(2, rejected))).toEqual([])
+    expect(messages(lone.receive(2, rejected))).toEqual([])
     expect(messages(lone.accepted(2, 2))).toEqual([])
     expect(lone.raft.matchIndexOf(2)).toBe(4)
     expect(appendsTo(lone.step({ type: 'propose', bytes: 1 }), 2)).toEqual([[5]])
@@ -90,7 +90,7 @@ describe('replication', () => {
     expect(appendsTo(lone.step({ type: 'tick' }), 2)).toEqual([[]])
     expect(
       appendsTo(
-        lone.hear(2, { type: 'appendRejected', term: 2, rejectedIndex: 2, hintIndex: 1, hintTerm: 2 }),
+        lone.receive(2, { type: 'appendRejected', term: 2, rejectedIndex: 2, hintIndex: 1, hintTerm: 2 }),
         2,
       ),
     ).toEqual([[2]])
@@ -104,7 +104,7 @@ describe('replication', () => {
     lone.step({ type: 'applied', index: 2 })
     lone.step({ type: 'compacted', index: 2 })
     expect(
-      lone.hear(3, { type: 'appendRejected', term: 2, rejectedIndex: 1, hintIndex: 0, hintTerm: 0 })
+      lone.receive(3, { type: 'appendRejected', term: 2, rejectedIndex: 1, hintIndex: 0, hintTerm: 0 })
         .snapshotWanted,
     ).toEqual([])
     expect(lone.step({ type: 'unavailable', peer: 3 }).snapshotWanted).toEqual([3])
@@ -203,7 +203,7 @@ describe('reads', () => {
   test('E9: a leader that steps down drops its reads, and a follower takes none', () => {
     const lone = settled()
     lone.step({ type: 'read', round: 1, tag: 1 })
-    expect(lone.hear(2, { type: 'termNotice', term: 9 }).readsDropped).toEqual([1])
+    expect(lone.receive(2, { type: 'termNotice', term: 9 }).readsDropped).toEqual([1])
     expect(lone.step({ type: 'read', round: 1, tag: 2 }).readsDropped).toEqual([2])
     expect(lone.step({ type: 'propose', bytes: 1 }).dropped).toBe('notLeader')
   })

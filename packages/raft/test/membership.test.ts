@@ -106,14 +106,17 @@ describe('what is refused, and why', () => {
     [[4], '1 2 3; 4', '1 2 3 4;', 'unsafeChange'],
     [[2, 4], '1 2 3; 4', '1 2 3 4;', null],
     [[2], '1 2 3; 4', '1 2 3;', null],
-  ] as const)('rule 9, F3: with %j heard lately, from (%s) by (%s): %s', (heard, from, requested, reason) => {
-    const lone = leaderOf(from)
-    lone.now += 700
-    for (const peer of heard) {
-      lone.step({ type: 'confirmed', from: peer, term: 2, round: 1, sentAt: lone.now })
-    }
-    expect(proposeChange(lone, parse(requested)).dropped).toBe(reason)
-  })
+  ] as const)(
+    'rule 9, F3: with %j heard lately, from (%s) by (%s): %s',
+    (active, from, requested, reason) => {
+      const lone = leaderOf(from)
+      lone.now += 700
+      for (const peer of active) {
+        lone.step({ type: 'confirmed', from: peer, term: 2, round: 1, sentAt: lone.now })
+      }
+      expect(proposeChange(lone, parse(requested)).dropped).toBe(reason)
+    },
+  )
 
   test.each([
     ['a follower', 'notLeader', (): Lone => new Lone({ term: 1 })],

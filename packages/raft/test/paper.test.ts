@@ -6,10 +6,10 @@ import { Lone, messages } from './support/lone.ts'
 import { configurationOf } from './support/world.ts'
 
 const preVote = (lone: Lone, from: number): Effects =>
-  lone.hear(from, { type: 'voteReply', term: lone.raft.currentTerm + 1, preVote: true, granted: true })
+  lone.receive(from, { type: 'voteReply', term: lone.raft.currentTerm + 1, preVote: true, granted: true })
 
 const voteFor = (lone: Lone, from: number): Effects =>
-  lone.hear(from, { type: 'voteReply', term: lone.raft.currentTerm, preVote: false, granted: true })
+  lone.receive(from, { type: 'voteReply', term: lone.raft.currentTerm, preVote: false, granted: true })
 
 /** Makes a candidate of term 2 whose own vote is durable. */
 function candidate(voters: readonly number[] = [1, 2, 3], terms: readonly number[] = [1]): Lone {
@@ -96,7 +96,7 @@ describe('3.4, 9.6: elections', () => {
     const voter = new Lone({ self: 2, term: 4, terms: [1, 4] })
     for (const from of [1, 3]) {
       const request = { type: 'voteRequest', term: 5, preVote: true, lastIndex: 2, lastTerm: 4 } as const
-      const answered = voter.hear(from, { ...request, transfer: false })
+      const answered = voter.receive(from, { ...request, transfer: false })
       expect([messages(answered), answered.persist]).toMatchObject([[{ granted: true }], null])
     }
   })
@@ -153,7 +153,7 @@ describe('3.4, 9.6: elections', () => {
     lone.persist(requested)
     expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['candidate', 3])
     voteFor(lone, 3)
-    lone.hear(4, { type: 'voteReply', term: 2, preVote: false, granted: true })
+    lone.receive(4, { type: 'voteReply', term: 2, preVote: false, granted: true })
     expect(lone.raft.role).toBe('candidate')
   })
 })
@@ -215,7 +215,7 @@ describe('3.5: log replication', () => {
     const lone = new Lone({ term: 5, terms: [1, 1, 4, 4, 5] })
     expect(appends(lone.lead(), 2)).toEqual([[5, 6]])
     const reject = (rejectedIndex: number, hintIndex: number, hintTerm: number): Effects =>
-      lone.hear(2, { type: 'appendRejected', term: 6, rejectedIndex, hintIndex, hintTerm })
+      lone.receive(2, { type: 'appendRejected', term: 6, rejectedIndex, hintIndex, hintTerm })
     expect(appends(reject(5, 4, 3), 2)).toEqual([[2, 3, 4, 5, 6]])
     expect(appends(reject(2, 0, 0), 2)).toEqual([[0, 1, 2, 3, 4, 5, 6]])
     lone.accepted(2, 6)
@@ -243,7 +243,7 @@ describe('3.10: leadership transfer', () => {
   test('the target starts an election at once, without waiting and without asking first', () => {
     const lone = new Lone({ term: 1, terms: [1] })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
-    const onTimeoutNow = lone.hear(2, { type: 'timeoutNow', term: 1 })
+    const onTimeoutNow = lone.receive(2, { type: 'timeoutNow', term: 1 })
     expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['candidate', 2])
     expect(onTimeoutNow.sendAfterPersist).toMatchObject([
       { message: { preVote: false, transfer: true } },
@@ -258,7 +258,7 @@ describe('4: cluster membership changes', () => {
   function receiveTimeoutNow(lone: Lone, commitIndex = 0): Effects {
     const entries = [{ index: 1, term: 1, bytes: 9, configuration: joined }]
     const request = { type: 'appendRequest', term: 1, previousIndex: 0, previousTerm: 0 } as const
-    return lone.hear(2, { ...request, entries, commitIndex })
+    return lone.receive(2, { ...request, entries, commitIndex })
   }
 
   test('4.1: a server uses the newest configuration in its log, committed or not', () => {
@@ -277,7 +277,11 @@ describe('4: cluster membership changes', () => {
   test('4.1: appends of a leader that is not in the own configuration are accepted', () => {
     const lone = new Lone({ term: 1, configuration: configurationOf([1]) })
     const request = { type: 'appendRequest', term: 3, previousIndex: 0, previousTerm: 0 } as const
-    const effects = lone.hear(9, { ...request, entries: [{ index: 1, term: 3, bytes: 1 }], commitIndex: 0 })
+    const effects = lone.receive(9, {
+      ...request,
+      entries: [{ index: 1, term: 3, bytes: 1 }],
+      commitIndex: 0,
+    })
     expect(messages(effects)).toMatchObject([{ type: 'appendAccepted', matchIndex: 1 }])
     expect(lone.raft.leader).toBe(9)
   })
@@ -285,7 +289,7 @@ describe('4: cluster membership changes', () => {
   test('4.1: a vote is given to a candidate that is not in the own configuration (F9)', () => {
     const lone = new Lone({ term: 1, configuration: configurationOf([1]) })
     const request = { type: 'voteRequest', term: 3, preVote: false, lastIndex: 1, lastTerm: 1 } as const
-    expect(messages(lone.hear(9, { ...request, transfer: false }))).toMatchObject([{ granted: true }])
+    expect(messages(lone.receive(9, { ...request, transfer: false }))).toMatchObject([{ granted: true }])
   })
 
   test('4.2.1: a server without a vote gets the log and neither votes itself into office nor counts', () => {

@@ -17,7 +17,7 @@ const roles: Readonly<Record<string, (lone: Lone) => void>> = {
   preCandidate: (lone) => void lone.step({ type: 'tick' }),
   candidate: (lone) => {
     lone.step({ type: 'tick' })
-    lone.hear(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
+    lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
   },
   leader: (lone) => void lone.lead(),
 }
@@ -28,7 +28,7 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
       const lone = new Lone({ term: 1 })
       become(lone)
       expect(lone.raft.role).toBe(role)
-      const effects = lone.hear(2, message)
+      const effects = lone.receive(2, message)
       expect([lone.raft.role, lone.raft.currentTerm]).toEqual(['follower', 9])
       expect(effects.persist?.hardState).toEqual({ currentTerm: 9, votedFor: null })
     })
@@ -37,7 +37,7 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
       const lone = new Lone({ term: 5 })
       become(lone)
       const before = [lone.raft.role, lone.raft.currentTerm, lone.raft.leader]
-      const effects = lone.hear(2, { ...message, term: 1 })
+      const effects = lone.receive(2, { ...message, term: 1 })
       expect([lone.raft.role, lone.raft.currentTerm, lone.raft.leader]).toEqual(before)
       expect([effects.persist, effects.status, ...messages(effects)]).toEqual([null, null])
     })
@@ -45,7 +45,7 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
 
   test('a granted pre-vote of a future term is a promise, not a term', () => {
     const lone = new Lone({ term: 1 })
-    lone.hear(2, { type: 'voteReply', term: 9, preVote: true, granted: true })
+    lone.receive(2, { type: 'voteReply', term: 9, preVote: true, granted: true })
     expect(lone.raft.currentTerm).toBe(1)
   })
 
@@ -63,10 +63,10 @@ describe('A9: "if a message contains term T > currentTerm: set currentTerm = T, 
       lastTerm: 4,
       transfer: false,
     }
-    expect(messages(lone.hear(2, request))).toEqual([
+    expect(messages(lone.receive(2, request))).toEqual([
       { type: 'voteReply', term: 5, preVote: false, granted: false },
     ])
-    expect(messages(lone.hear(2, { type: 'timeoutNow', term: 4 }))).toEqual([])
+    expect(messages(lone.receive(2, { type: 'timeoutNow', term: 4 }))).toEqual([])
   })
 
   test('a heartbeat of a higher term makes the replica adopt the term, recorded before its answer counts', () => {
@@ -92,13 +92,13 @@ describe('votes', () => {
 
   test('"each server will vote for at most one candidate in a given term, first come first served" (3.4, A5)', () => {
     const lone = new Lone({ term: 1 })
-    expect(messages(lone.hear(2, request(2, 0, 0)))).toMatchObject([{ granted: true }])
-    expect(messages(lone.hear(3, request(2, 0, 0)))).toMatchObject([{ granted: false }])
+    expect(messages(lone.receive(2, request(2, 0, 0)))).toMatchObject([{ granted: true }])
+    expect(messages(lone.receive(3, request(2, 0, 0)))).toMatchObject([{ granted: false }])
   })
 
   test('A1, A2: term and vote are one record, and the reply waits for it', () => {
     const lone = new Lone({ term: 1 })
-    const effects = lone.hear(2, request(2, 0, 0))
+    const effects = lone.receive(2, request(2, 0, 0))
     expect(effects.persist).toMatchObject({ number: 1, hardState: { currentTerm: 2, votedFor: 2 } })
     expect(effects.send).toEqual([])
     expect(effects.sendAfterPersist).toMatchObject([{ to: 2, message: { granted: true, term: 2 } }])
@@ -106,26 +106,26 @@ describe('votes', () => {
 
   test('A7: the same candidate that asks again is answered again, without a second record', () => {
     const lone = new Lone({ term: 1 })
-    lone.hear(2, request(2, 0, 0))
-    const again = lone.hear(2, request(2, 0, 0))
+    lone.receive(2, request(2, 0, 0))
+    const again = lone.receive(2, request(2, 0, 0))
     expect(messages(again)).toMatchObject([{ granted: true }])
     expect(again.persist).toBe(null)
   })
 
   test('A1: a recovered vote binds', () => {
     const lone = new Lone({ term: 2, votedFor: 3 })
-    expect(messages(lone.hear(2, request(2, 9, 2)))).toMatchObject([{ granted: false }])
-    expect(messages(lone.hear(3, request(2, 9, 2)))).toMatchObject([{ granted: true }])
+    expect(messages(lone.receive(2, request(2, 9, 2)))).toMatchObject([{ granted: false }])
+    expect(messages(lone.receive(3, request(2, 9, 2)))).toMatchObject([{ granted: true }])
   })
 
   test('A3: a candidate that steps down within its term keeps its vote', () => {
     const lone = new Lone({ term: 1 })
     lone.step({ type: 'tick' })
-    lone.hear(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
+    lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
     expect(lone.raft.role).toBe('candidate')
     lone.step({ type: 'stepDown' })
     lone.now += 1_000
-    expect(messages(lone.hear(3, request(2, 9, 2)))).toMatchObject([{ granted: false }])
+    expect(messages(lone.receive(3, request(2, 9, 2)))).toMatchObject([{ granted: false }])
   })
 
   test.each([
@@ -137,23 +137,23 @@ describe('votes', () => {
     'A10: with log 3/3, a candidate with %i/%i gets the vote: %s (3.6.1)',
     (lastIndex, lastTerm, granted) => {
       const lone = new Lone({ term: 5, terms: [1, 2, 3] })
-      expect(messages(lone.hear(2, request(6, lastIndex, lastTerm)))).toMatchObject([{ granted }])
+      expect(messages(lone.receive(2, request(6, lastIndex, lastTerm)))).toMatchObject([{ granted }])
     },
   )
 
   test('A18: a candidate votes for nobody else in its term', () => {
     const lone = new Lone({ term: 1 })
     lone.step({ type: 'tick' })
-    lone.hear(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
-    expect(messages(lone.hear(3, request(2, 9, 9)))).toMatchObject([{ granted: false }])
+    lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
+    expect(messages(lone.receive(3, request(2, 9, 9)))).toMatchObject([{ granted: false }])
   })
 
   test('the own vote counts when it is durable, not before', () => {
     const lone = new Lone({ term: 1 })
     lone.step({ type: 'tick' })
-    const requested = lone.hear(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
+    const requested = lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
     expect(requested.send).toEqual([])
-    lone.hear(3, { type: 'voteReply', term: 2, preVote: false, granted: true })
+    lone.receive(3, { type: 'voteReply', term: 2, preVote: false, granted: true })
     expect(lone.raft.role).toBe('candidate')
     lone.persist(requested)
     expect(lone.raft.role).toBe('leader')
@@ -164,8 +164,8 @@ describe('votes', () => {
     lone.append(1, [0, 0], [1])
     lone.now += 1_000
     lone.step({ type: 'tick' })
-    lone.hear(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
-    lone.hear(3, { type: 'voteReply', term: 2, preVote: false, granted: true })
+    lone.receive(2, { type: 'voteReply', term: 2, preVote: true, granted: true })
+    lone.receive(3, { type: 'voteReply', term: 2, preVote: false, granted: true })
     lone.step({ type: 'persisted', number: 1 })
     expect(lone.raft.role).toBe('candidate')
     lone.step({ type: 'persisted', number: 2 })
@@ -175,7 +175,7 @@ describe('votes', () => {
   test('A17: no campaign while a committed configuration is not applied', () => {
     const lone = new Lone({ term: 1 })
     const configuration = { voters: [1, 2], outgoing: [], learners: [3], learnersNext: [] }
-    lone.hear(2, {
+    lone.receive(2, {
       type: 'appendRequest',
       term: 1,
       previousIndex: 0,
@@ -186,7 +186,7 @@ describe('votes', () => {
     lone.now += 1_000
     lone.step({ type: 'tick' })
     expect(lone.raft.role).toBe('follower')
-    lone.hear(2, { type: 'timeoutNow', term: 1 })
+    lone.receive(2, { type: 'timeoutNow', term: 1 })
     expect(lone.raft.role).toBe('follower')
     lone.step({ type: 'applied', index: 1 })
     lone.step({ type: 'tick' })
@@ -199,20 +199,20 @@ describe('votes', () => {
     lone.step({ type: 'leaderLost', from: 2 })
     expect(lone.raft.leader).toBe(null)
     lone.now += 299
-    expect(messages(lone.hear(3, request(2, 0, 0)))).toMatchObject([{ granted: false, term: 1 }])
+    expect(messages(lone.receive(3, request(2, 0, 0)))).toMatchObject([{ granted: false, term: 1 }])
     lone.now += 1
-    expect(messages(lone.hear(3, request(2, 0, 0)))).toMatchObject([{ granted: true, term: 2 }])
+    expect(messages(lone.receive(3, request(2, 0, 0)))).toMatchObject([{ granted: true, term: 2 }])
   })
 
   test('behind a lost leader the voters campaign in turns, each when the others may vote', () => {
     const waits = [1, 2, 4].map((self) => {
       const lone = new Lone({ self, term: 1, configuration: configurationOf([1, 2, 3, 4]) })
       lone.step({ type: 'heartbeat', from: 3, term: 1, commitIndex: 0 })
-      const heardAt = lone.now
+      const lastContactAt = lone.now
       lone.now += 40
       lone.step({ type: 'leaderLost', from: 3 })
       for (; lone.raft.role === 'follower'; lone.now += 1) lone.step({ type: 'tick' })
-      return lone.now - 1 - heardAt
+      return lone.now - 1 - lastContactAt
     })
     // The shortest election timeout is over after 300 ms, the longest after 600.
     expect(waits).toEqual([325, 425, 525])
@@ -221,6 +221,6 @@ describe('votes', () => {
   test('two leaders in one term break an invariant', () => {
     const lone = new Lone({ term: 1 })
     lone.step({ type: 'heartbeat', from: 2, term: 1, commitIndex: 0 })
-    expect(() => lone.hear(3, appendRequest(1, [0, 0], []))).toThrow('TWO_LEADERS')
+    expect(() => lone.receive(3, appendRequest(1, [0, 0], []))).toThrow('TWO_LEADERS')
   })
 })

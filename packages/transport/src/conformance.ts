@@ -137,27 +137,27 @@ function callbackTests(under: () => NetworkUnderTest): void {
   test('no handler is called from inside dial, send or close', async () => {
     const { accept } = acceptingSide()
     const listener = await under().acceptor.listen(under().freeAddress, accept)
-    const heard: string[] = []
+    const recorded: string[] = []
     let inside = ''
     const handlers: ConnectionHandlers = {
-      opened: () => heard.push(`opened${inside}`),
-      frame: () => heard.push(`frame${inside}`),
-      closed: () => heard.push(`closed${inside}`),
+      opened: () => recorded.push(`opened${inside}`),
+      frame: () => recorded.push(`frame${inside}`),
+      closed: () => recorded.push(`closed${inside}`),
     }
     inside = ' inside dial'
     const good = under().dialler.dial(listener.address, handlers)
     const bad = under().dialler.dial(under().deadAddress, handlers)
     const malformed = under().dialler.dial('no address', handlers)
     inside = ''
-    await until(under(), () => heard.length === 3)
+    await until(under(), () => recorded.length === 3)
     inside = ' inside send'
     for (const connection of [good, bad, malformed]) connection.send(Uint8Array.of(1))
     inside = ' inside close'
     for (const connection of [good, bad, malformed]) connection.close()
     inside = ''
-    await until(under(), () => heard.length === 4)
+    await until(under(), () => recorded.length === 4)
     await settled(under())
-    expect(heard.toSorted()).toEqual(['closed', 'closed', 'closed', 'opened'])
+    expect(recorded.toSorted()).toEqual(['closed', 'closed', 'closed', 'opened'])
   })
 
   test('a dial to nobody ends with closed, exactly once, and never opens', async () => {
@@ -239,8 +239,8 @@ function acceptingSide(): {
 }
 
 function dial(network: Network, address: string): Side {
-  const heard: Omit<Side, 'connection'> = { frames: [], reasons: [], opened: 0 }
-  const side = heard as Side
+  const recorded: Omit<Side, 'connection'> = { frames: [], reasons: [], opened: 0 }
+  const side = recorded as Side
   side.connection = network.dial(address, recording(side))
   return side
 }

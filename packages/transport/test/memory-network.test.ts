@@ -33,7 +33,7 @@ networkConformance('the memory network', async () => {
   }
 })
 
-interface Heard {
+interface Recorded {
   readonly log: string[]
   readonly connection: () => Connection
 }
@@ -48,7 +48,7 @@ async function pair(options: { latencyMs?: number; seed?: number } = {}): Promis
   hub: MemoryHub
   time: VirtualTime
   near: Connection
-  far: Heard
+  far: Recorded
   log: string[]
 }> {
   const time = new VirtualTime()
@@ -65,7 +65,7 @@ async function pair(options: { latencyMs?: number; seed?: number } = {}): Promis
   })
   const near = hub.networkFor('a').dial('b:1', noting(log, 'a', time))
   await time.run(Infinity)
-  const far: Heard = {
+  const far: Recorded = {
     log,
     connection: () => {
       if (accepted === null) throw new Error('not accepted')
@@ -192,9 +192,9 @@ describe('the memory network on demand', () => {
       near.send(Uint8Array.of(2))
       hub.disconnect('b')
       await time.run(Infinity)
-      const heard = log.map((line) => line.slice(line.indexOf(' ') + 1))
+      const recorded = log.map((line) => line.slice(line.indexOf(' ') + 1))
       // A frame that was on its way may still arrive; the dead process gets nothing.
-      expect([['a closed ECONNRESET'], ['a got 1', 'a closed ECONNRESET']]).toContainEqual(heard)
+      expect([['a closed ECONNRESET'], ['a got 1', 'a closed ECONNRESET']]).toContainEqual(recorded)
       const reborn: string[] = []
       await hub.networkFor('b').listen('b:1', () => noting(reborn, 'b', time))
       hub.networkFor('a').dial('b:1', noting(reborn, 'a', time))

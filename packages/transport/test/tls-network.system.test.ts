@@ -188,9 +188,15 @@ describe('files', () => {
   it('that are replaced are taken up by the next connection, once they fit each other', async () => {
     const reported: string[] = []
     write(node)
-    const news = { taken: () => reported.push('taken'), refused: (reason: string) => reported.push(reason) }
+    const callbacks = {
+      taken: () => reported.push('taken'),
+      refused: (reason: string) => reported.push(reason),
+    }
     let now = 0
-    const credentials = new Credentials(files, news, { monotonicMs: () => now, wallMs: () => Date.now() })
+    const credentials = new Credentials(files, callbacks, {
+      monotonicMs: () => now,
+      wallMs: () => Date.now(),
+    })
     const address = await listening(createWebSocketNetwork({ tls: { credentials, between: 'clients' } }))
     const trusting = (by: KeyPair): Network => between('clients', { ca: by.cert })
     const next = await certified({}, stranger)
@@ -272,9 +278,9 @@ describe('a certificate of an authority that is not Quorate’s', () => {
       const network = between('nodes', files)
       const isTaken =
         (await tried(network, await listening(network))) === 'open' && arrived[0]?.nodeNames?.length === 1
-      const said = judged(files).join('\n')
-      expect([what, isTaken, said === '']).toEqual([what, objection === null, objection === null])
-      expect(said).toContain(objection ?? '')
+      const problems = judged(files).join('\n')
+      expect([what, isTaken, problems === '']).toEqual([what, objection === null, objection === null])
+      expect(problems).toContain(objection ?? '')
     }
   })
 

@@ -250,13 +250,13 @@ test('one connection more than there is room for is closed at once and told of; 
   // Descriptors must remain: a log that finds none for its next segment halts its node.
   expect(webSocketSettings({}).connectionsMax).toBeLessThanOrEqual(0.8 * openFilesMax())
   const dropped: unknown[] = []
-  const heard: number[] = []
+  const recorded: number[] = []
   const network = createWebSocketNetwork({
     connectionsMax: 2,
     connectionDropped: (drop) => dropped.push(drop),
   })
   const listener = await network.listen('127.0.0.1:0', () => ({
-    frame: ([byte = 0]) => heard.push(byte),
+    frame: ([byte = 0]) => recorded.push(byte),
     closed: () => undefined,
   }))
   const dialled = async (): Promise<{ connection: Connection; end: string | null }> => {
@@ -277,8 +277,8 @@ test('one connection more than there is room for is closed at once and told of; 
   expect(dropped).toEqual([{ address: listener.address, connectionsMax: 2 }])
   first.connection.close()
   second.connection.send(Uint8Array.of(2))
-  while (heard.length === 0 || (await dialled()).end !== null)
+  while (recorded.length === 0 || (await dialled()).end !== null)
     await new Promise((resolve) => setTimeout(resolve, 1))
-  expect(heard).toEqual([2])
+  expect(recorded).toEqual([2])
   await listener.close()
 })

@@ -40,7 +40,7 @@ export class NodeLines {
   readonly #known: () => ShardMap
   readonly #signal: AbortSignal
   readonly #lines = new Map<string, NodeLine>()
-  #heard: ShardMap | null = null
+  #receivedMap: ShardMap | null = null
 
   /** `known` returns the map that the client has. */
   constructor(network: Network, known: () => ShardMap, signal: AbortSignal) {
@@ -53,7 +53,7 @@ export class NodeLines {
   /** Returns the newest map. The client hears of none after ten minutes of a backup: nodes close connections that ask for nothing. */
   readonly map = (): ShardMap => {
     const known = this.#known()
-    return this.#heard !== null && this.#heard.epoch > known.epoch ? this.#heard : known
+    return this.#receivedMap !== null && this.#receivedMap.epoch > known.epoch ? this.#receivedMap : known
   }
 
   /** Never rejects: what kept the node from answering is a refusal, too. */
@@ -62,7 +62,7 @@ export class NodeLines {
     let line = this.#lines.get(address)
     if (line === undefined || line.isClosed) {
       line = new NodeLine(this.#network, address, this.map().clusterId, (map) => {
-        if (map.epoch > this.map().epoch) this.#heard = map
+        if (map.epoch > this.map().epoch) this.#receivedMap = map
       })
       this.#lines.set(address, line)
     }

@@ -122,9 +122,9 @@ function absenceOf(node: Pick<QuorateNode, 'measures'>): (name: string) => boole
       lookedAt = now
       const peers = node.measures()?.peers ?? []
       if (peers.length > 0) startedAt = Math.min(startedAt, now)
-      const heard = (heardMsAgo: number | null): boolean => (heardMsAgo ?? now - startedAt) < AWAY_MS
+      const isActive = (heardMsAgo: number | null): boolean => (heardMsAgo ?? now - startedAt) < AWAY_MS
       // A node that came back with an empty directory is there twice for a while.
-      const present = new Set(peers.filter(({ heardMsAgo }) => heard(heardMsAgo)).map((peer) => peer.name))
+      const present = new Set(peers.filter(({ heardMsAgo }) => isActive(heardMsAgo)).map((peer) => peer.name))
       silent = new Set(peers.map((peer) => peer.name).filter((one) => !present.has(one)))
     }
     return silent.has(name)

@@ -222,7 +222,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
 
   // An attempt ends, as its link reports (`AttemptEvents`), or has waited long enough.
 
-  heard({ destination, group, session }: Request, time: LogTime): void {
+  leaderReplied({ destination, group, session }: Request, time: LogTime): void {
     const { address } = destination
     if (this.#topology.leads(group, address)) this.#events.emit('leader', { shard: group, address })
     this.#topology.noteTime(group, time)
@@ -233,7 +233,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
   }
 
   /** Measures the node, and draws no other conclusion: the replica need not lead, and its log time is not the leader's. */
-  heardStale(address: string, roundTripMs: number): void {
+  staleReadReplied(address: string, roundTripMs: number): void {
     this.#replicas.answered(address, roundTripMs, this.now)
   }
 

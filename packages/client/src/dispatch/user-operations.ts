@@ -127,7 +127,9 @@ export class UserOperations implements CallOwner {
    */
   run<T>(key: Key, body: UserBody, options: OperationOptions, map: AnswerMap<T>): Promise<T> {
     if (commandChannel.hasSubscribers)
-      return traced(keyBytes(key), body.op, options, (bytes, heard) => this.#start(bytes, body, heard, map))
+      return traced(keyBytes(key), body.op, options, (bytes, tracedOptions) =>
+        this.#start(bytes, body, tracedOptions, map),
+      )
     return this.#start(key, body, options, map)
   }
 
@@ -154,8 +156,8 @@ export class UserOperations implements CallOwner {
           : memory.stale(nearName(key), how.maxAge)
     if (found === null) return null
     if (!commandChannel.hasSubscribers) return memory.resolve(this.#recollect(key, found, options, map))
-    return traced(keyBytes(key), 'get', options, async (bytes, heard) =>
-      memory.resolve(this.#recollect(bytes, found, heard, map)),
+    return traced(keyBytes(key), 'get', options, async (bytes, tracedOptions) =>
+      memory.resolve(this.#recollect(bytes, found, tracedOptions, map)),
     )
   }
 
@@ -165,7 +167,7 @@ export class UserOperations implements CallOwner {
     options: OperationOptions,
     map: AnswerMap<T>,
   ): T {
-    if (this.#isHeard(options)) {
+    if (this.#hasObserver(options)) {
       const { position, result } = copyOf(answer)
       const { group } = kept
       const event = {
@@ -203,7 +205,7 @@ export class UserOperations implements CallOwner {
     const bytes = key.byteLength + valueBytesOf(body)
     const refusal = isAborted ? aborted(signal) : this.#refusal(bytes, isLast)
     if (refusal !== null) {
-      if (this.#isHeard(options))
+      if (this.#hasObserver(options))
         this.#notifyObservers(options, failedEvent(body.op, new Uint8Array(key), refusal.code, 'not-done', 0))
       return Promise.reject(errorOf(refusal, 'not-done'))
     }
@@ -273,7 +275,7 @@ export class UserOperations implements CallOwner {
     this.#left()
     this.#bytes -= call.bytes
     const { op, options, attempts } = call
-    if (this.#isHeard(options)) {
+    if (this.#hasObserver(options)) {
       const { position, result } = answer
       const key = keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
       const event = { op, key, outcome: 'ok', code: null, group, position, result, attempts } as const
@@ -287,7 +289,7 @@ export class UserOperations implements CallOwner {
     this.#left()
     this.#bytes -= call.bytes
     const { op, options, attempts } = call
-    if (this.#isHeard(options)) {
+    if (this.#hasObserver(options)) {
       const key = keyOfDraft(call, call.op === 'get' ? 'read' : 'write')
       this.#notifyObservers(options, failedEvent(op, key, code, outcome, attempts))
     }
@@ -298,7 +300,7 @@ export class UserOperations implements CallOwner {
   /** Asks for one page of a scan. Ends as `run` does. */
   page(wish: PageWish, options: OperationOptions): Promise<ShownPage> {
     if (!commandChannel.hasSubscribers) return this.#page(wish, options)
-    return traced(wish.prefix, 'scan', options, (_prefix, heard) => this.#page(wish, heard))
+    return traced(wish.prefix, 'scan', options, (_prefix, tracedOptions) => this.#page(wish, tracedOptions))
   }
 
   async #page(wish: PageWish, options: OperationOptions): Promise<ShownPage> {
@@ -360,7 +362,7 @@ export class UserOperations implements CallOwner {
     return null
   }
 
-  #isHeard(options: OperationOptions): boolean {
+  #hasObserver(options: OperationOptions): boolean {
     return this.#observer !== undefined || options.observer !== undefined
   }
 

@@ -29,7 +29,7 @@ interface Open {
 
 export class LockChannel {
   /** When the node last said something about locks, monotonic ms. */
-  heardAt: number = Number.NEGATIVE_INFINITY
+  lastContactAt: number = Number.NEGATIVE_INFINITY
   readonly #runtime: ClientRuntime
   readonly #wire: LockWire
   /** By number: the questions whose answer is wanted, and those of them that have not left yet. */
@@ -65,7 +65,7 @@ export class LockChannel {
   }
 
   receive(answers: readonly LockAnswer[]): void {
-    this.heardAt = this.#runtime.clock.monotonicMs()
+    this.lastContactAt = this.#runtime.clock.monotonicMs()
     this.#pingedAt = null
     for (const answer of answers) this.#answer(answer.number, answer)
   }
@@ -129,7 +129,7 @@ export class LockChannel {
   #look(): void {
     const now = this.#runtime.clock.monotonicMs()
     if (this.#pingedAt === null) {
-      if (now - this.heardAt < LOCK_PING_MS - LOCK_SILENCE_MS) return
+      if (now - this.lastContactAt < LOCK_PING_MS - LOCK_SILENCE_MS) return
       this.#pingedAt = now
       return this.#send([])
     }

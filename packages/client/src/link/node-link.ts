@@ -45,9 +45,9 @@ import { WatchLink } from './watch-link.ts'
 /** The reports of a link on attempts. Each call that was enqueued is reported once, unless it ended or went elsewhere before. */
 export interface AttemptEvents {
   /** The leader answered. Comes before the answers. */
-  heard(request: Request, time: LogTime): void
+  leaderReplied(request: Request, time: LogTime): void
   /** Any replica answered stale reads. Comes before the answers. */
-  heardStale(address: string, roundTripMs: number): void
+  staleReadReplied(address: string, roundTripMs: number): void
   /** One call was answered. `age` is given for stale reads only. */
   answered(call: Call, request: Request, answer: Answer, time: LogTime, age: Age): void
   /** One call was refused: this attempt has no effect. `time` is the log time that came with the refusal, or null. */
@@ -130,7 +130,7 @@ export class NodeLink implements Destination {
   #relaxedReads = false
   /** Whether the node serves scans. If not, they do not leave. */
   #scans = false
-  #heardAt = Number.NEGATIVE_INFINITY
+  #lastContactAt = Number.NEGATIVE_INFINITY
   /** When the first request left since the node was last heard, monotonic ms; null if none has. */
   #waitingSince: number | null = null
   #closeCode: ErrorCode = 'CANNOT_CONNECT'
@@ -230,7 +230,7 @@ export class NodeLink implements Destination {
    * `SILENCE_MS_MIN` at least: closing loses the answers that all other calls wait for, so one impatient operation is not enough.
    */
   suspect(sentAt: number): void {
-    if (this.#state !== 'ready' || this.#heardAt >= sentAt || this.#waitingSince === null) return
+    if (this.#state !== 'ready' || this.#lastContactAt >= sentAt || this.#waitingSince === null) return
     const silentMs = this.#runtime.clock.monotonicMs() - this.#waitingSince
     if (silentMs >= SILENCE_MS_MIN) this.#giveUp('TIMEOUT', 'the node stopped responding')
   }
@@ -271,8 +271,8 @@ export class NodeLink implements Destination {
 
   #receive(bytes: Uint8Array): void {
     if (this.#state === 'closing' || this.#state === 'closed') return
-    this.#heardAt = this.#runtime.clock.monotonicMs()
-    this.#readAt = this.#heardAt
+    this.#lastContactAt = this.#runtime.clock.monotonicMs()
+    this.#readAt = this.#lastContactAt
     this.#waitingSince = null
     try {
       this.#take(decodeServerFrame(bytes))
@@ -414,7 +414,7 @@ export class NodeLink implements Destination {
     const { sentAt } = request
     if (reply.type !== 'answers') {
       const leaderTime = reply.type === 'refused' ? reply.leaderTime : undefined
-      const time = leaderTime === undefined ? null : { leaderTime, sentAt, receivedAt: this.#heardAt }
+      const time = leaderTime === undefined ? null : { leaderTime, sentAt, receivedAt: this.#lastContactAt }
       for (const call of this.end(request)) {
         if (!call.awaits(request)) continue
         if (reply.type === 'refused') this.#calls.refused(call, request, reply, reply.leader, time)
@@ -426,9 +426,9 @@ export class NodeLink implements Destination {
     const fault = faultOf(reply, request, stale)
     if (fault !== null) throw new QuorateError('BAD_FRAME', 'unknown', fault)
     const calls = this.end(request)
-    const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.#heardAt }
-    if (stale) this.#calls.heardStale(this.address, this.#heardAt - sentAt)
-    else this.#calls.heard(request, time)
+    const time: LogTime = { leaderTime: reply.leaderTime, sentAt, receivedAt: this.#lastContactAt }
+    if (stale) this.#calls.staleReadReplied(this.address, this.#lastContactAt - sentAt)
+    else this.#calls.leaderReplied(request, time)
     // Nothing is remembered over a link that is closing, as no recall would be read.
     const near = this.isReady ? this.#near : null
     const holding = near?.granted(reply, request) ?? null

@@ -105,7 +105,7 @@ export class LockRequester {
   #await(attempt: Attempt, since: number, rounds: number): void {
     this.#after(this.#owner.patienceMs, () => {
       const { runtime, topology } = this.#deps
-      if (attempt.channel.heardAt > since && rounds > 1)
+      if (attempt.channel.lastContactAt > since && rounds > 1)
         return this.#await(attempt, runtime.clock.monotonicMs(), rounds - 1)
       this.lastFailure = { code: 'TIMEOUT', message: `${attempt.address} did not answer in time` }
       topology.avoid(attempt.group, attempt.address)
@@ -127,10 +127,10 @@ export class LockRequester {
       this.#forgetAllBut(1)
       this.#rest()
     } else this.stop()
-    const isNews = outcome.type !== 'failed' && topology.leads(group, address)
+    const isNewLeader = outcome.type !== 'failed' && topology.leads(group, address)
     this.#owner.answered(outcome, attempt)
     // Last, as a listener may do anything.
-    if (isNews) events.emit('leader', { shard: group, address })
+    if (isNewLeader) events.emit('leader', { shard: group, address })
   }
 
   #refused({ group, address }: Attempt, { code, reason }: CodeWithReason, leader: string | null): void {

@@ -7,7 +7,7 @@ import type { Topology } from './topology.ts'
 interface Speed {
   /** Time from a request to its answer, smoothed, ms; null if it has not been measured since a failure. */
   readonly roundTripMs: number | null
-  readonly heardAt: number
+  readonly lastContactAt: number
   readonly failedAt: number
 }
 
@@ -45,14 +45,14 @@ export class NearestReplicas {
     const before = this.#roundTripMs(address, now) ?? roundTripMs
     this.#speeds.set(address, {
       roundTripMs: before + NEAR_SMOOTHING * (roundTripMs - before),
-      heardAt: now,
+      lastContactAt: now,
       failedAt: -Infinity,
     })
   }
 
   /** Notes that the node refused a read, could not be reached, or kept a read waiting. */
   failed(address: string, now: number): void {
-    this.#speeds.set(address, { roundTripMs: null, heardAt: -Infinity, failedAt: now })
+    this.#speeds.set(address, { roundTripMs: null, lastContactAt: -Infinity, failedAt: now })
   }
 
   /** Returns what the replicas are sorted by. An unmeasured one costs 0 and comes first, or it would never be measured. */
@@ -64,6 +64,6 @@ export class NearestReplicas {
 
   #roundTripMs(address: string, now: number): number | null {
     const known = this.#speeds.get(address)
-    return known === undefined || now - known.heardAt > NEAR_FORGET_MS ? null : known.roundTripMs
+    return known === undefined || now - known.lastContactAt > NEAR_FORGET_MS ? null : known.roundTripMs
   }
 }

@@ -1,18 +1,18 @@
 // Adds one listener to each signal, however many operations it ends: at the eleventh listener Node warns of a leak.
 interface Listener {
   /** The callbacks of the operations that the signal ends. */
-  readonly heard: Set<() => void>
+  readonly callbacks: Set<() => void>
   readonly abort: () => void
 }
 
 const listeners = new WeakMap<AbortSignal, Listener>()
 
 /** Calls `heard` when the signal is aborted, unless the returned function was called before. */
-export function onAbort(signal: AbortSignal, heard: () => void): () => void {
-  const { heard: all, abort } = listeners.get(signal) ?? listen(signal)
-  all.add(heard)
+export function onAbort(signal: AbortSignal, callback: () => void): () => void {
+  const { callbacks: all, abort } = listeners.get(signal) ?? listen(signal)
+  all.add(callback)
   return () => {
-    if (!all.delete(heard) || all.size > 0) return
+    if (!all.delete(callback) || all.size > 0) return
     listeners.delete(signal)
     signal.removeEventListener('abort', abort)
   }
@@ -21,9 +21,9 @@ export function onAbort(signal: AbortSignal, heard: () => void): () => void {
 function listen(signal: AbortSignal): Listener {
   const all = new Set<() => void>()
   const abort = (): void => {
-    for (const heard of all) heard()
+    for (const callback of all) callback()
   }
-  const listener = { heard: all, abort }
+  const listener = { callbacks: all, abort }
   listeners.set(signal, listener)
   signal.addEventListener('abort', abort, { once: true })
   return listener

@@ -28,10 +28,10 @@ export function notAfterOf(time: LogTime, now: number, deadlineAt: number): numb
  * `leaderTime - sentAt`. A reply that came late, as from a stalled leader, leaves this range wide, and a command could take effect after
  * its deadline by as much. So the smaller upper bound wins, until a reply refutes it: L was moved forward, or another leader's L is ahead.
  */
-export function tighterTime(known: LogTime | null, heard: LogTime): LogTime {
-  if (known === null) return heard
+export function tighterTime(known: LogTime | null, received: LogTime): LogTime {
+  if (known === null) return received
   const knownMax = known.leaderTime - known.sentAt
-  const isTighter = heard.leaderTime - heard.sentAt <= knownMax
-  const refutes = heard.leaderTime - heard.receivedAt > knownMax
-  return isTighter || refutes ? heard : known
+  const isTighter = received.leaderTime - received.sentAt <= knownMax
+  const refutes = received.leaderTime - received.receivedAt > knownMax
+  return isTighter || refutes ? received : known
 }

@@ -81,7 +81,7 @@ export class CurrentEntries {
   }
 
   /** Whether the change is newer than the page that has passed its key. A later page shows every change that is taken before it is asked for. */
-  isNews({ key, version }: WatchedChange): boolean {
+  isNewerThanScan({ key, version }: WatchedChange): boolean {
     const slot = slotOf(key)
     const end = this.#ends.get(slot)?.find(({ last }) => Buffer.compare(key, last) <= 0)
     return version > (end?.version ?? this.#finishedAt[this.#finishedAt.length === 1 ? 0 : slot] ?? Infinity)

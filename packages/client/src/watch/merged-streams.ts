@@ -62,7 +62,7 @@ export class MergedStreams {
     return this.#slot === null && !this.#streams.has(group) && !this.#retired.has(group)
   }
 
-  heard(stream: ShardStream): void {
+  streamUpdated(stream: ShardStream): void {
     if (!stream.isEmpty) this.#due.add(stream)
   }
 
@@ -114,7 +114,7 @@ export class MergedStreams {
     if (record === undefined) {
       this.#batchesTaken += 1
       this.#due.delete(stream)
-      this.heard(stream)
+      this.streamUpdated(stream)
     } else if ('slots' in record) this.#moved(stream, record)
     this.#note(stream)
     if (record === undefined) return null

@@ -39,7 +39,7 @@ export interface StreamOwner {
   /** True until the watch has been ready. A full node ends a new watch, and an old one waits for room. */
   readonly isNew: boolean
   /** The stream has more to take, or has begun. */
-  heard(stream: ShardStream): void
+  streamUpdated(stream: ShardStream): void
   /** The stream cannot go on from where it is. */
   lost(): void
   failed(error: unknown): void
@@ -162,7 +162,7 @@ export class ShardStream implements StreamListener {
       this.#received = { type: 'after', version: head.version, index: head.index }
       this.#taken = this.#received
     }
-    this.#owner.heard(this)
+    this.#owner.streamUpdated(this)
   }
 
   changes({
@@ -176,7 +176,7 @@ export class ShardStream implements StreamListener {
     else this.#queue.push({ records, t, bytes, upTo })
     this.#queuedBytes += bytes
     this.#received = { type: 'after', version: upTo.version, index: upTo.index }
-    this.#owner.heard(this)
+    this.#owner.streamUpdated(this)
   }
 
   progress(upTo: WatchProgress): void {

@@ -153,8 +153,8 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
 
   // Reports of the streams (`StreamOwner`).
 
-  heard(stream: ShardStream): void {
-    this.#streams?.heard(stream)
+  streamUpdated(stream: ShardStream): void {
+    this.#streams?.streamUpdated(stream)
     this.#advance()
   }
 
@@ -273,7 +273,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       }
       const { record, t } = taken
       if (scan !== null) scan.passed += 1
-      if ('slots' in record || scan?.entries.isNews(record) === false) continue
+      if ('slots' in record || scan?.entries.isNewerThanScan(record) === false) continue
       const event = this.#eventOf(record, t, this.#wish.onUnreadableChange)
       if (event !== null || this.#end !== null) return event
     }

@@ -52,7 +52,7 @@ export type ReceivedRequest =
  * A script's decision about a request. `serve`: answer as a correct node. `silent`: never answer. `apply`: execute it and lose the reply.
  * `cut`: close the connection without executing it. `applyAndCut`: execute it, then close. Otherwise the reply or the answers to give.
  */
-export type Said =
+export type ScriptedResponse =
   | 'serve'
   | 'silent'
   | 'apply'
@@ -62,7 +62,7 @@ export type Said =
   | readonly Answer[]
 
 /** Decides what a node does with a request that came on `connection`. */
-export type Script = (received: ReceivedRequest, node: FakeNode, connection: Connection) => Said
+export type Script = (received: ReceivedRequest, node: FakeNode, connection: Connection) => ScriptedResponse
 
 interface Entry {
   readonly version: number
@@ -125,7 +125,7 @@ export interface FakeCluster {
   serves: (group: number, slot: number) => boolean
   /** A node's status document; null if the node never answers. */
   statusOf: (node: FakeNode) => object | null
-  /** What a node does with an operation of an administrator: answers with an object or any text. `silent` and `cut` are as in `Said`. */
+  /** What a node does with an operation of an administrator: answers with an object or any text. `silent` and `cut` are as in `ScriptedResponse`. */
   operate: (operation: Operation, node: FakeNode) => OperationAnswer | string
   /** What nodes say to a hello: `down` closes the connection. */
   greet: (node: FakeNode) => 'welcome' | 'down' | 'NOT_ALLOWED'
@@ -277,9 +277,9 @@ function receive(cluster: FakeCluster, node: FakeNode, connection: Connection, b
     if ('near' in request) throw new Error('this node knows no near caches')
     const received = describe(request)
     cluster.received.push({ node: node.name, at: cluster.time.nowMs, request: received })
-    const said = cluster.script(received, node, connection)
-    const reply = react(cluster, node, received, said)
-    if (said === 'cut' || said === 'applyAndCut') return connection.close()
+    const response = cluster.script(received, node, connection)
+    const reply = react(cluster, node, received, response)
+    if (response === 'cut' || response === 'applyAndCut') return connection.close()
     if (reply !== null) replies.push(reply)
   }
   if (replies.length > 0)
@@ -317,13 +317,13 @@ function react(
   cluster: FakeCluster,
   node: FakeNode,
   received: ReceivedRequest,
-  said: Said,
+  response: ScriptedResponse,
 ): ClientReply | null {
   const { requestId } = received
-  if (said === 'silent' || said === 'cut') return null
-  if (typeof said === 'object') {
-    if ('type' in said) return { ...said, requestId }
-    return { type: 'answers', requestId, leaderTime: cluster.logTime(), answers: said }
+  if (response === 'silent' || response === 'cut') return null
+  if (typeof response === 'object') {
+    if ('type' in response) return { ...response, requestId }
+    return { type: 'answers', requestId, leaderTime: cluster.logTime(), answers: response }
   }
   const group = cluster.groups.get(received.group)
   if (group === undefined) return { type: 'refused', requestId, code: 'WRONG_SHARD', leader: null }
@@ -345,7 +345,7 @@ function react(
   )
     return { type: 'refused', requestId, code: 'LATE', leader: null, leaderTime }
   const answers = answersTo(cluster, group, received)
-  if (said !== 'serve') return null
+  if (response !== 'serve') return null
   return { type: 'answers', requestId, leaderTime: cluster.logTime(), answers }
 }
 

@@ -1,7 +1,7 @@
 // Lets slots of a fake cluster move from shard to shard and back while a client uses it (docs/internals/shards.md, "Moving slots").
 import { type Answer, encodeServerFrame, type GroupId, type SlotHint, slotOf } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
-import type { ReceivedRequest, FakeCluster, FakeGroup, FakeNode, Said } from './fake-cluster.ts'
+import type { ReceivedRequest, FakeCluster, FakeGroup, FakeNode, ScriptedResponse } from './fake-cluster.ts'
 
 /** A slot is served by one group, or by none while it is on its way from `from` to `to`. */
 type Place = { readonly owner: GroupId } | { readonly from: GroupId; readonly to: GroupId }
@@ -69,7 +69,7 @@ export class MovingSlots {
   }
 
   /** Answers as the leader of the group does; null if a correct node would say it. */
-  said(received: ReceivedRequest, node: FakeNode): Said | null {
+  respond(received: ReceivedRequest, node: FakeNode): ScriptedResponse | null {
     const wanted = slotsIn(received)
     const places = wanted.map((slot) => this.#places.get(slot))
     if (this.#cluster.group(received.group).leader !== node.address) return null
@@ -160,7 +160,7 @@ export function fateful(
     if (received.type !== 'write' || received.section.kind !== 'commands') {
       const hints = moving.hintsFor(received)
       if (hints.length > 0) connection.send(encodeServerFrame({ type: 'hints', hints }))
-      return moving.said(received, node) ?? 'serve'
+      return moving.respond(received, node) ?? 'serve'
     }
     const { section, requestId } = received
     const group: FakeGroup = cluster.group(received.group)
@@ -174,7 +174,7 @@ export function fateful(
     if (is(fates.sessionsLost)) group.sessions.clear()
     if (is(fates.lost)) return 'silent'
     if (is(fates.cut)) return random.next() < 0.5 ? 'cut' : 'applyAndCut'
-    const early = moving.said(received, node)
+    const early = moving.respond(received, node)
     const sendAnswers = (answers: readonly Answer[] | null): void => {
       const hints = moving.hintsFor(received)
       if (hints.length > 0) connection.send(encodeServerFrame({ type: 'hints', hints }))

@@ -12,7 +12,7 @@ import {
   type FakeCluster,
   type FakeClusterOptions,
   type FakeNode,
-  type Said,
+  type ScriptedResponse,
   createFakeCluster,
 } from './fake-cluster.ts'
 
@@ -21,7 +21,12 @@ export interface Scripted {
   readonly cache: Cache
   readonly events: OperationEvent[]
   /** Sets what the nodes do with the next attempts of commands, in order. Later attempts are served. */
-  readonly say: (...said: readonly (Said | ((received: ReceivedRequest, node: FakeNode) => Said))[]) => void
+  readonly say: (
+    ...response: readonly (
+      | ScriptedResponse
+      | ((received: ReceivedRequest, node: FakeNode) => ScriptedResponse)
+    )[]
+  ) => void
   /** Returns the requests with commands so far. */
   readonly commands: () => readonly {
     readonly node: string
@@ -47,11 +52,11 @@ export async function createScripted(options: FakeClusterOptions & ConnectOption
   await time.until(cache.set('warm up', 0))
   cluster.received.length = 0
   events.length = 0
-  const queue: (Said | ((received: ReceivedRequest, node: FakeNode) => Said))[] = []
+  const queue: (ScriptedResponse | ((received: ReceivedRequest, node: FakeNode) => ScriptedResponse))[] = []
   cluster.script = (received, node) => {
     if (received.type !== 'write' || received.section.kind !== 'commands') return 'serve'
-    const said = queue.shift() ?? 'serve'
-    return typeof said === 'function' ? said(received, node) : said
+    const response = queue.shift() ?? 'serve'
+    return typeof response === 'function' ? response(received, node) : response
   }
   const commands: Scripted['commands'] = () =>
     cluster.received.filter(({ request }) => request.type === 'write' && request.section.kind === 'commands')
@@ -59,7 +64,7 @@ export async function createScripted(options: FakeClusterOptions & ConnectOption
     cluster,
     cache,
     events,
-    say: (...said) => void queue.push(...said),
+    say: (...response) => void queue.push(...response),
     commands,
     names: () =>
       commands().flatMap(({ request }) => {

@@ -36,14 +36,14 @@ export class Evictions {
     for (const { cause, slotEpoch, version, removedVersion, key: bytes } of removals) {
       const key = new TextDecoder().decode(bytes)
       const name = `${group}.${version}`
-      const said = `${cause} ${key}#${removedVersion}`
+      const description = `${cause} ${key}#${removedVersion}`
       const before = this.#seen.get(name)
-      if (before !== undefined && before !== said)
+      if (before !== undefined && before !== description)
         this.#violate(
-          `replicas of group ${group} disagree on the removal at version ${version}: ${before} versus ${said}`,
+          `replicas of group ${group} disagree on the removal at version ${version}: ${before} versus ${description}`,
         )
       if (before !== undefined) continue
-      this.#seen.set(name, said)
+      this.#seen.set(name, description)
       if (cause !== 'evicted') continue
       const position = { epoch: slotEpoch, version, t: 0 }
       this.#operations.push({

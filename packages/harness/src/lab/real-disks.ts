@@ -103,8 +103,8 @@ export class RealDisks implements Disks {
     const logged = fs.statSync(machine.logFile).size
     return {
       met: () => {
-        const said = fs.readFileSync(machine.logFile).subarray(logged).toString()
-        const line = said.split('\n').find((one) => DAMAGE.test(one))
+        const output = fs.readFileSync(machine.logFile).subarray(logged).toString()
+        const line = output.split('\n').find((one) => DAMAGE.test(one))
         return line === undefined ? null : `the node logged: ${line}`
       },
       end: async () => {

@@ -34,13 +34,13 @@ export class SyncTracer {
     const child = spawn('strace', flags, { stdio: ['ignore', 'ignore', 'pipe'] })
     running.add(child)
     child.once('exit', () => running.delete(child))
-    let said = ''
+    let output = ''
     await new Promise<void>((resolve, reject) => {
       child.once('error', reject)
-      child.once('exit', () => reject(new Error(`strace exited: ${said}`)))
+      child.once('exit', () => reject(new Error(`strace exited: ${output}`)))
       child.stderr.setEncoding('utf8').on('data', (text: string) => {
-        said += text
-        if (said.includes(' attached')) resolve()
+        output += text
+        if (output.includes(' attached')) resolve()
       })
     })
     return new SyncTracer(child, file)

@@ -134,7 +134,10 @@ function liveOn(
     if (healed || !machine.running) return
     // Waits until every peer has met the newest life. A peer that restarted may have forgotten it, and then nobody could
     // recognise the copy.
-    if (!world.weather.calm || !cluster.machines.every((other) => other === machine || other.hears(name)))
+    if (
+      !world.weather.calm ||
+      !cluster.machines.every((other) => other === machine || other.hasRecentContactWith(name))
+    )
       return void world.process.schedule(SETTLE_POLL_MS, 'crash', last)
     // The copy halts for good, and a plan may have shrunk a group to two voters since the fault began.
     if (left === 0 && !cluster.bearsLossOf(name))

@@ -23,9 +23,9 @@ export const pictureOf = async (pageUrl: string): Promise<Picture> =>
 export async function startDev(directory: string, flags: readonly string[]): Promise<DevCluster> {
   const data = path.join(directory, 'data')
   const dev = new NamespacedProcess([process.execPath, launcher, 'dev', '--data', data, ...flags], false)
-  const said = (word: string) => new RegExp(`^${word} (\\S+)\\n`, 'm').exec(dev.output)?.[1]
+  const printedValue = (word: string) => new RegExp(`^${word} (\\S+)\\n`, 'm').exec(dev.output)?.[1]
   for (;;) {
-    const [url, pageUrl] = [said('ready'), said('page')]
+    const [url, pageUrl] = [printedValue('ready'), printedValue('page')]
     if (url !== undefined && pageUrl !== undefined) return { url, pageUrl, data, stop: () => dev.stop() }
     if ((await Promise.race([dev.wrote(), dev.ended])) !== undefined)
       throw new Error(`quorate dev exited unexpectedly: ${dev.output}`)

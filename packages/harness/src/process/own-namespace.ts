@@ -24,7 +24,7 @@ export class NamespacedProcess {
   readonly #child: ChildProcess
   readonly #isNamespaced: boolean
   #output = ''
-  #hearers: (() => void)[] = []
+  #outputWaiters: (() => void)[] = []
 
   /** `isNamespaced` false: an ordinary child, for systems without namespaces. */
   constructor(command: readonly [string, ...string[]], isNamespaced: boolean) {
@@ -36,7 +36,7 @@ export class NamespacedProcess {
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding('utf8').on('data', (text: string) => {
         this.#output += text
-        for (const hear of this.#hearers.splice(0)) hear()
+        for (const notify of this.#outputWaiters.splice(0)) notify()
       })
     this.ended = once(child, 'close').then(([code]) => ({
       code: code as number | null,
@@ -51,7 +51,7 @@ export class NamespacedProcess {
 
   /** Resolves when the command writes something more. */
   wrote(): Promise<void> {
-    return new Promise((resolve) => this.#hearers.push(resolve))
+    return new Promise((resolve) => this.#outputWaiters.push(resolve))
   }
 
   write(line: string): void {

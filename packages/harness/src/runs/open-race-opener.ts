@@ -9,7 +9,7 @@ const SEGMENT_BYTES = 64 * 1024
 const GROUP = 1
 
 let storage: Storage | null = null
-let synced = unheard
+let synced = noop
 for await (const line of createInterface({ input: process.stdin })) {
   const [verb, moment, directory = ''] = line.split(' ')
   if (verb === 'open') {
@@ -51,7 +51,7 @@ function open(directory: string, onSynced: () => void): Promise<Storage> {
   })
 }
 
-function unheard(): void {}
+function noop(): void {}
 
 function refuse(): never {
   throw new Error('opening storage must not use the network')

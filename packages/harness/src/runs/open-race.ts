@@ -85,7 +85,7 @@ function contentOf(directory: string): string[] {
 
 class Opener {
   readonly process: NamespacedProcess
-  #heard = 0
+  #linesRead = 0
 
   constructor(opener: NamespacedProcess) {
     this.process = opener
@@ -96,9 +96,9 @@ class Opener {
     this.process.write(line)
     for (;;) {
       const lines = this.process.output.split('\n')
-      const answer = lines.length > this.#heard + 1 ? lines[this.#heard] : undefined
+      const answer = lines.length > this.#linesRead + 1 ? lines[this.#linesRead] : undefined
       if (answer !== undefined) {
-        this.#heard += 1
+        this.#linesRead += 1
         return answer
       }
       const isLate = await Promise.race([this.process.wrote(), sleep(ANSWER_WITHIN_MS, true, { ref: false })])

@@ -173,14 +173,14 @@ async function replace(
   const startedMs = performance.now()
   // Costs less than the command, which is a process of its own each time.
   await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
-  let said = await complaintOf(from, cluster.endpoints)
-  while (said !== null) {
+  let healthError = await complaintOf(from, cluster.endpoints)
+  while (healthError !== null) {
     if (!node.running)
       throw new Error(`${node.name} exited after restarting as ${to.name}:\n${node.lastLog()}`)
     if (performance.now() - startedMs > SERVED_TIMEOUT_MS)
-      throw new Error(`${from.name} reports the cluster as unhealthy:\n${said}\n${node.lastLog()}`)
+      throw new Error(`${from.name} reports the cluster as unhealthy:\n${healthError}\n${node.lastLog()}`)
     await sleep(POLL_MS)
-    said = await complaintOf(from, cluster.endpoints)
+    healthError = await complaintOf(from, cluster.endpoints)
   }
 }
 

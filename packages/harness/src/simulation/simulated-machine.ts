@@ -41,7 +41,7 @@ const damageHalt = /REMOVED|DAMAGED|NEWER_FORMAT|WRONG_IDS|damaged|checksum|old 
 const removalHalt = /\[REMOVED\]/
 
 /** A node that was heard of within this time is alive, and the link to it is open. */
-const HEARD_MS = 200
+const RECENT_CONTACT_MS = 200
 
 /** A data directory as it was when its node was down. */
 export interface DirectoryCopy {
@@ -185,9 +185,9 @@ export class SimulatedMachine {
   }
 
   /** Returns whether this node runs and has lately heard of the other. */
-  hears(other: string): boolean {
+  hasRecentContactWith(other: string): boolean {
     const known = this.status()?.nodes.find(({ name }) => name === other)
-    return typeof known?.heardMsAgo === 'number' && known.heardMsAgo < HEARD_MS
+    return typeof known?.heardMsAgo === 'number' && known.heardMsAgo < RECENT_CONTACT_MS
   }
 
   /** Deletes the directory of a node that is down. */

@@ -111,7 +111,7 @@ export class FillCall {
   async #call(cache: Cache): Promise<unknown> {
     const plan = this.#plan
     const { key } = plan
-    const observer = (event: OperationEvent): void => this.#hear(event)
+    const observer = (event: OperationEvent): void => this.#onEvent(event)
     switch (plan.f) {
       case 'get':
         return cache.get(key, { observer })
@@ -142,7 +142,16 @@ export class FillCall {
     return value
   }
 
-  #hear({ op, key: bytes, outcome, code, position, group: shard, result, attempts }: OperationEvent): void {
+  #onEvent({
+    op,
+    key: bytes,
+    outcome,
+    code,
+    position,
+    group: shard,
+    result,
+    attempts,
+  }: OperationEvent): void {
     const key = new TextDecoder().decode(bytes)
     const type = outcome === 'ok' ? 'ok' : outcome === 'unknown' ? 'info' : 'fail'
     const seen = result === null ? null : foundIn(result)

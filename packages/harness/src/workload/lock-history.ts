@@ -15,7 +15,7 @@ export interface Hold extends Grant {
   readonly name: string
   readonly host: ClientHost
   /** Returns whether the signal owes its event: the event has not come, and no pause has kept the program's timers from firing. */
-  readonly isUnheard: () => boolean
+  readonly isAbortEventOverdue: () => boolean
 }
 
 export interface Claim {
@@ -63,13 +63,13 @@ export class LockHistory {
     if (others.length > 0) this.#counts['take-overs'] += 1
     for (const other of others) {
       // A look may fire the event, so this comes first.
-      if (this.#hasExactTimers && other.isUnheard())
+      if (this.#hasExactTimers && other.isAbortEventOverdue())
         this.#note(lock, { type: 'abort-missed', hold: other.name })
       if (this.isAborted(other) && other.host.isKilled) this.leave(other)
     }
-    let isHeard = signal.aborted
-    signal.addEventListener('abort', () => (isHeard = true))
-    const hold = { lock, name, host, token, signal, isUnheard: () => !isHeard && hasRun() }
+    let hasAbortFired = signal.aborted
+    signal.addEventListener('abort', () => (hasAbortFired = true))
+    const hold = { lock, name, host, token, signal, isAbortEventOverdue: () => !hasAbortFired && hasRun() }
     this.#open.add(hold)
     return hold
   }

@@ -132,4 +132,7 @@ async function readAll({ run }: Worker): Promise<Map<string, Operation>> {
 }
 
 const countEvents = (streams: readonly Stream[], types: readonly StreamEvent['type'][]): number =>
-  streams.reduce((sum, { heard }) => sum + heard.filter(({ event }) => types.includes(event.type)).length, 0)
+  streams.reduce(
+    (sum, { received }) => sum + received.filter(({ event }) => types.includes(event.type)).length,
+    0,
+  )

@@ -2,7 +2,7 @@
 import type { Cache, WatchEvent, WatchTarget } from '@quorate/client'
 import { QuorateError } from '@quorate/protocol'
 import { setMaxListeners } from 'node:events'
-import type { Heard, Stream, StreamEvent } from '../check/watch/stream.ts'
+import type { ReceivedEvent, Stream, StreamEvent } from '../check/watch/stream.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { cacheOf } from './cache-of.ts'
 import { families, WATCH_PREFIX, watchedKeys } from './watch-writes.ts'
@@ -23,7 +23,7 @@ const MOMENT_MS = 0.001
 
 interface Watched extends Stream {
   readonly target: WatchTarget
-  readonly heard: Heard[]
+  readonly received: ReceivedEvent[]
   readyMs: number
   isOpen: boolean
   /** The clock of the process that listens. Null while nobody does. */
@@ -72,7 +72,7 @@ export class Watchers {
       const client = await this.#connect()
       if (client === null) continue
       stream ??= this.#draw(name, random)
-      if (cursor !== undefined) stream.heard.push({ event: { type: 'resumed' }, atMs: clock.nowMs() })
+      if (cursor !== undefined) stream.received.push({ event: { type: 'resumed' }, atMs: clock.nowMs() })
       // One client in four stops at once, which is often within the scan of `current`, or within what it has to catch up.
       const untilMs = clock.nowMs() + (random.chance(0.25) ? 0 : random.exponential(RESUME_MS_MEAN))
       cursor = await this.#listen(stream, { cache: cacheOf(client), clock, random }, untilMs, cursor)
@@ -114,7 +114,7 @@ export class Watchers {
       hasRenewals: random.chance(0.3),
       openedMs: this.#context.clock.nowMs(),
       readyMs: Infinity,
-      heard: [],
+      received: [],
       isOpen: false,
       listener: null,
     }
@@ -140,7 +140,7 @@ export class Watchers {
     stream.listener = clock
     try {
       for await (const event of watch) {
-        stream.heard.push({ event: this.#shared(event), atMs: clock.nowMs() })
+        stream.received.push({ event: this.#shared(event), atMs: clock.nowMs() })
         if (this.#isDraining || (event.type !== 'set' && event.type !== 'gone')) continue
         if (clock.nowMs() >= untilMs) return event.cursor
         if (run !== undefined && random.chance(this.#readShare)) {

@@ -45,7 +45,7 @@ interface OutgoingSnapshot {
   complete: boolean
   making: boolean
   rows: number
-  heardAt: number
+  lastAckAt: number
   /** When the receiver last stored something, or was about to begin. */
   storedAt: number
   timer: Timer | null
@@ -104,7 +104,7 @@ export class SnapshotSender {
   answered(answer: SnapshotAnswer): void {
     const outgoing = this.#outgoing.get(answer.from)
     if (outgoing === undefined || outgoing.identity?.id !== answer.snapshot) return
-    outgoing.heardAt = this.#host.now()
+    outgoing.lastAckAt = this.#host.now()
     if (answer.outcome !== 'more') return this.#end(outgoing, answer.outcome === 'installed')
     const { window } = outgoing
     const [first] = window
@@ -113,7 +113,7 @@ export class SnapshotSender {
     let stored = 0
     while ((window[stored]?.number ?? answer.nextChunk) < answer.nextChunk) stored += 1
     for (const { bytes } of window.splice(0, stored)) outgoing.windowBytes -= bytes
-    if (stored > 0) outgoing.storedAt = outgoing.heardAt
+    if (stored > 0) outgoing.storedAt = outgoing.lastAckAt
     const [next] = window
     if (stored > 0 && next !== undefined && next.number < outgoing.doubtedBelow) this.#send(outgoing, next)
     this.#make(outgoing)
@@ -140,7 +140,7 @@ export class SnapshotSender {
       complete: false,
       making: false,
       rows: 0,
-      heardAt: 0,
+      lastAckAt: 0,
       storedAt: 0,
       timer: null,
       ended: false,
@@ -186,8 +186,8 @@ export class SnapshotSender {
 
   #opened(outgoing: OutgoingSnapshot): void {
     if (outgoing.ended) return
-    outgoing.heardAt = this.#host.now()
-    outgoing.storedAt = outgoing.heardAt
+    outgoing.lastAckAt = this.#host.now()
+    outgoing.storedAt = outgoing.lastAckAt
     this.#arm(outgoing)
     this.#make(outgoing)
   }
@@ -250,7 +250,7 @@ export class SnapshotSender {
    */
   #arm(outgoing: OutgoingSnapshot): void {
     outgoing.timer = this.#host.timers.after(RESEND_MS, () => {
-      const silentMs = this.#host.now() - outgoing.heardAt
+      const silentMs = this.#host.now() - outgoing.lastAckAt
       if (this.#isTooLong(outgoing) || silentMs > fixed.snapshotSilentMs) {
         const { group } = this.#replica
         this.#host.event({ code: 'snapshot_given_up', group, peer: outgoing.peer, silentMs })

@@ -4,7 +4,7 @@ import { isQuorum } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
 import { transferToFit } from './hand-over.ts'
 import type { NodeContext } from '../context.ts'
-import type { HeardPeers } from '../heartbeat/heard-peers.ts'
+import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import { fixed } from '../settings.ts'
 import { DiskPace } from './disk-pace.ts'
 import { ProgressWatch } from './progress-watch.ts'
@@ -18,7 +18,7 @@ const HAND_OVER_EVERY_MS = 1_000
 export interface FitnessParts extends Pick<NodeContext, 'now' | 'event'> {
   readonly storage: Pick<Storage, 'log' | 'store' | 'damage' | 'lowOnSpace'>
   readonly map: Pick<Places, 'nodeOf'>
-  readonly heard: Pick<HeardPeers, 'isFit' | 'fitnessOf' | 'someAreFull'>
+  readonly peerHealth: Pick<PeerHealth, 'isFit' | 'fitnessOf' | 'someAreFull'>
   readonly replicas: { all(): Iterable<{ readonly replica: NodeReplica }> }
 }
 
@@ -52,7 +52,7 @@ export class Fitness {
   }
 
   /** The state of this node, as peers are told. */
-  get said(): NodeFitness {
+  get reported(): NodeFitness {
     const { damage, store, lowOnSpace } = this.#deps.storage
     if (!this.mayLead || (damage ?? store.damage) !== null) return 'unfit'
     if (this.#isLeaving) return 'stopping'
@@ -65,16 +65,19 @@ export class Fitness {
    * together.
    */
   quorumIsFull({ group, incarnation, raft }: NodeReplica): boolean {
-    const { map, heard } = this.#deps
+    const { map, peerHealth } = this.#deps
     // Every write asks, and usually no disk is full.
-    if (!heard.someAreFull) return false
-    const says = (voter: number): NodeFitness | null => {
+    if (!peerHealth.someAreFull) return false
+    const reportedBy = (voter: number): NodeFitness | null => {
       if (voter === incarnation) return 'fit'
       const node = map.nodeOf(group, voter)
-      return node === null ? null : heard.fitnessOf(node)
+      return node === null ? null : peerHealth.fitnessOf(node)
     }
-    if (isQuorum(raft.configuration, (voter) => says(voter) === 'fit')) return false
-    return isQuorum(raft.configuration, (voter) => says(voter) === 'fit' || says(voter) === 'full')
+    if (isQuorum(raft.configuration, (voter) => reportedBy(voter) === 'fit')) return false
+    return isQuorum(
+      raft.configuration,
+      (voter) => reportedBy(voter) === 'fit' || reportedBy(voter) === 'full',
+    )
   }
 
   /**

@@ -1,7 +1,7 @@
 // Hands leaderships to the best other replicas before an orderly stop, so that clients wait for a round trip and not for an election.
 import type { Runtime } from '@quorate/runtime'
 import type { NodeReplica, Places } from '../group/host.ts'
-import type { HeardPeers } from '../heartbeat/heard-peers.ts'
+import type { PeerHealth } from '../heartbeat/peer-health.ts'
 
 /** Longest wait for the transfers. Groups that are not handed over by then elect a new leader. */
 const HAND_OVER_MS = 400
@@ -53,14 +53,14 @@ export function transferLeadership(replica: NodeReplica, mayLead: (voter: number
 
 export interface TransferDeps {
   readonly map: Pick<Places, 'nodeOf'>
-  readonly heard: Pick<HeardPeers, 'isFit'>
+  readonly peerHealth: Pick<PeerHealth, 'isFit'>
 }
 
 /** The same among the voters whose nodes answer and have a fit disk. */
-export function transferToFit({ map, heard }: TransferDeps, replica: NodeReplica): boolean {
+export function transferToFit({ map, peerHealth }: TransferDeps, replica: NodeReplica): boolean {
   return transferLeadership(replica, (voter) => {
     const node = map.nodeOf(replica.group, voter)
-    return node !== null && heard.isFit(node)
+    return node !== null && peerHealth.isFit(node)
   })
 }
 

@@ -6,7 +6,7 @@ import type { StateStore } from '@quorate/storage'
 import type { Timers } from '@quorate/runtime'
 import type { NodeEvent } from '../event.ts'
 import type { NodeSettings } from '../settings.ts'
-import type { HeardPeers } from '../heartbeat/heard-peers.ts'
+import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { QuietGroups } from '../heartbeat/quiet-groups.ts'
 import type { QuietReplica } from '../heartbeat/quiet-replica.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
@@ -78,7 +78,7 @@ export interface ReplicaHost {
   readonly peers: { send(node: DirId | null, frame: PeerFrame): void }
   /** `events` are the bits of the keyspace notifications that are switched on. */
   readonly broker: { readonly events: number; notify(message: ChannelMessage): void }
-  readonly heard: Pick<HeardPeers, 'clockOf'>
+  readonly peerHealth: Pick<PeerHealth, 'clockOf'>
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>
   readonly quiet: Pick<
     QuietGroups<NodeReplica>,

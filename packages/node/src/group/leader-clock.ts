@@ -7,7 +7,7 @@ import type { ReplicaHost } from './host.ts'
 
 export interface LeaderClockDeps {
   readonly group: number
-  readonly host: Pick<ReplicaHost, 'now' | 'map' | 'heard'>
+  readonly host: Pick<ReplicaHost, 'now' | 'map' | 'peerHealth'>
   readonly configuration: () => Configuration
 }
 
@@ -54,6 +54,6 @@ export class LeaderClock {
   #clockOf({ voters, outgoing }: Configuration): AgreedClock {
     const { group, host } = this.#deps
     const members = outgoing.length === 0 ? voters : [...new Set([...voters, ...outgoing])]
-    return host.heard.clockOf(members.map((one) => host.map.nodeOf(group, one)))
+    return host.peerHealth.clockOf(members.map((one) => host.map.nodeOf(group, one)))
   }
 }

@@ -148,7 +148,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     if (this.#stepping) return
     this.#stepping = true
     try {
-      this.#hearMissed()
+      this.#stepDeferred()
       for (let next = this.#inputs.shift(); next !== undefined; next = this.#inputs.shift())
         this.#stepOne(next, this.#host.now())
     } finally {
@@ -156,7 +156,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     }
   }
 
-  #hearMissed(): void {
+  #stepDeferred(): void {
     for (const { input, at } of this.#host.quiet.missed(this.group))
       if (!this.#silenced()) this.#stepOne(input, at)
   }

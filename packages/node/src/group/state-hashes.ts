@@ -35,7 +35,7 @@ export class StateHashes {
     this.#note(incarnation, index, hash)
   }
 
-  heard(from: number, index: number, hash: string): void {
+  received(from: number, index: number, hash: string): void {
     this.#note(from, index, hash)
   }
 

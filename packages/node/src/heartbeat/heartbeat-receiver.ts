@@ -16,7 +16,7 @@ import type { Missed, QuietReplica } from './quiet-replica.ts'
 /** A group of a peer's led set, as this node follows it. */
 interface Following {
   readonly led: LedGroup
-  readonly from: HeardFrom
+  readonly from: SenderState
   /** Commit index that the newest heartbeat gave, at most what this replica is known to hold. */
   commitIndex: number
   /** True if more may be committed than this replica is known to hold; then the age of a stale read is unknown. */
@@ -25,7 +25,7 @@ interface Following {
   stepped: number
 }
 
-interface HeardFrom {
+interface SenderState {
   readonly peer: DirId
   readonly boot: number
   setNumber: number
@@ -35,8 +35,8 @@ interface HeardFrom {
   /** Sequence of the newest heartbeat handled in this boot of the peer. */
   sequence: number
   /** Sequence of the newest heartbeat that spoke of the set known here, and the time it came. */
-  heardSequence: number
-  heardAt: number
+  receivedSequence: number
+  receivedAt: number
   /** How much longer than usual the peer may take for its next heartbeat, as the newest one said. */
   restMs: number
   /** Nothing came for the shortest election timeout, so that every group runs its own election timer. */
@@ -70,7 +70,7 @@ export interface ReceiverDeps {
  * those of a replica that was stepped with every heartbeat.
  */
 export class HeartbeatReceiver {
-  readonly #heard = new Map<DirId, HeardFrom>()
+  readonly #senders = new Map<DirId, SenderState>()
   readonly #quiet = new Map<GroupId, Following>()
   readonly #deps: ReceiverDeps
   readonly #firstCommits = new FirstCommits()
@@ -81,10 +81,10 @@ export class HeartbeatReceiver {
 
   /** Returns the newest sequence heard from the peer, and the boot of the peer that sent it. */
   newest(peer: DirId): { readonly answers: number; readonly answersBoot: number } {
-    const heard = this.#heard.get(peer)
-    return heard === undefined
+    const sender = this.#senders.get(peer)
+    return sender === undefined
       ? { answers: 0, answersBoot: 0 }
-      : { answers: heard.sequence, answersBoot: heard.boot }
+      : { answers: sender.sequence, answersBoot: sender.boot }
   }
 
   /**
@@ -97,15 +97,15 @@ export class HeartbeatReceiver {
     heartbeat: PairHeartbeat,
     own: Pick<PairAnswer, 'wallMs' | 'fitness'>,
   ): PairAnswer | null {
-    let heard = this.#heard.get(peer)
-    if (heard === undefined || heard.boot !== boot) {
-      if (heard !== undefined) this.lost(peer)
-      heard = newlyHeard(peer, boot)
-      this.#heard.set(peer, heard)
+    let sender = this.#senders.get(peer)
+    if (sender === undefined || sender.boot !== boot) {
+      if (sender !== undefined) this.lost(peer)
+      sender = newSenderState(peer, boot)
+      this.#senders.set(peer, sender)
     }
-    if (heartbeat.sequence <= heard.sequence) return null
-    heard.sequence = heartbeat.sequence
-    if (heartbeat.ledSet !== null) this.#setChanged(heard, heartbeat.setNumber, heartbeat.ledSet)
+    if (heartbeat.sequence <= sender.sequence) return null
+    sender.sequence = heartbeat.sequence
+    if (heartbeat.ledSet !== null) this.#setChanged(sender, heartbeat.setNumber, heartbeat.ledSet)
     const answer = (setNumber: number, exceptions: readonly GroupId[]): PairAnswer => ({
       type: 'heartbeatAnswer',
       boot,
@@ -117,20 +117,20 @@ export class HeartbeatReceiver {
     })
     // The heartbeat speaks of a set that was lost on the way. The answer names the set known here, so that the peer sends the new one
     // again.
-    if (heard.setNumber !== heartbeat.setNumber) return answer(Math.max(heard.setNumber, 0), [])
-    heard.answeredSentAt = this.#deps.sentAt(peer, heartbeat.answersBoot, heartbeat.answers)
-    heard.confirmedAge = heartbeat.confirmedAge
-    heard.restMs = heartbeat.resting ? REST_MS : 0
-    return answer(heard.setNumber, this.#hear(heard, heartbeat.commits))
+    if (sender.setNumber !== heartbeat.setNumber) return answer(Math.max(sender.setNumber, 0), [])
+    sender.answeredSentAt = this.#deps.sentAt(peer, heartbeat.answersBoot, heartbeat.answers)
+    sender.confirmedAge = heartbeat.confirmedAge
+    sender.restMs = heartbeat.resting ? REST_MS : 0
+    return answer(sender.setNumber, this.#applyHeartbeat(sender, heartbeat.commits))
   }
 
   /** Tells the replicas of all groups that the peer led that their leader may be gone: the peer closed or rebooted. */
   lost(peer: DirId): void {
-    const heard = this.#heard.get(peer)
-    if (heard === undefined) return
-    heard.restMs = 0
-    for (const following of heard.set.values()) this.#leaderLost(following)
-    this.#heard.delete(peer)
+    const sender = this.#senders.get(peer)
+    if (sender === undefined) return
+    sender.restMs = 0
+    for (const following of sender.set.values()) this.#leaderLost(following)
+    this.#senders.delete(peer)
   }
 
   /** Called when the replica's term, role, leader, condition or existence changed: the next heartbeat steps it again. */
@@ -138,20 +138,20 @@ export class HeartbeatReceiver {
     const following = this.#quiet.get(group)
     if (following === undefined) return
     // An answer has confirmed the newest heartbeat to the leader, so the replica must know of it before anything else happens to it.
-    if (following.from.heardSequence > following.stepped) this.#deps.replicaOf(group)?.catchUp()
+    if (following.from.receivedSequence > following.stepped) this.#deps.replicaOf(group)?.catchUp()
     this.#beginLoud(following)
   }
 
   /** Returns the newest heartbeat of the leader's node if the replica was not stepped with it yet, else null. */
   missed(group: GroupId): Missed | null {
     const following = this.#quiet.get(group)
-    if (following === undefined || following.from.heardSequence <= following.stepped) return null
+    if (following === undefined || following.from.receivedSequence <= following.stepped) return null
     const { led, from } = following
-    following.stepped = from.heardSequence
+    following.stepped = from.receivedSequence
     // A new commit index steps the replica when it comes, so that none is missed.
     return {
       input: { type: 'heartbeat', from: led.leader, term: led.term, commitIndex: 0 },
-      at: Math.min(this.#deps.now(), from.heardAt + from.restMs),
+      at: Math.min(this.#deps.now(), from.receivedAt + from.restMs),
     }
   }
 
@@ -167,10 +167,10 @@ export class HeartbeatReceiver {
    */
   noticeSilence(): void {
     const { now, replicaOf, attend } = this.#deps
-    for (const heard of this.#heard.values()) {
-      if (heard.silent || now() - heard.heardAt < limits.electionTimeoutMsMin + heard.restMs) continue
-      heard.silent = true
-      for (const following of heard.set.values()) {
+    for (const sender of this.#senders.values()) {
+      if (sender.silent || now() - sender.receivedAt < limits.electionTimeoutMsMin + sender.restMs) continue
+      sender.silent = true
+      for (const following of sender.set.values()) {
         const { group } = following.led
         const replica = replicaOf(group)
         if (replica === undefined || this.#quiet.get(group) !== following) continue
@@ -198,12 +198,12 @@ export class HeartbeatReceiver {
   }
 
   /** Steps the groups that are not quiet, and those with a new commit index. Returns the exceptions of the set. */
-  #hear(heard: HeardFrom, commits: PairHeartbeat['commits']): GroupId[] {
-    heard.heardSequence = heard.sequence
-    heard.heardAt = this.#deps.now()
-    heard.silent = false
+  #applyHeartbeat(sender: SenderState, commits: PairHeartbeat['commits']): GroupId[] {
+    sender.receivedSequence = sender.sequence
+    sender.receivedAt = this.#deps.now()
+    sender.silent = false
     for (const { group, commitIndex, capped } of commits) {
-      const following = heard.set.get(group)
+      const following = sender.set.get(group)
       if (following === undefined) continue
       following.commitIndex = commitIndex
       following.capped = capped
@@ -212,11 +212,11 @@ export class HeartbeatReceiver {
       const replica = this.#deps.replicaOf(group)
       if (replica === undefined || commitIndex <= replica.raft.commitIndex) continue
       // The step below is for this heartbeat, so that it is not missed.
-      following.stepped = heard.heardSequence
+      following.stepped = sender.receivedSequence
       this.#beginLoud(following)
     }
     const exceptions: GroupId[] = []
-    for (const following of heard.loud) if (!this.#step(following)) exceptions.push(following.led.group)
+    for (const following of sender.loud) if (!this.#step(following)) exceptions.push(following.led.group)
     return exceptions
   }
 
@@ -245,7 +245,7 @@ export class HeartbeatReceiver {
     // The step may have condemned the replica, which then confirms nothing.
     if (raft.currentTerm !== led.term || raft.durableTerm !== led.term || isSilent(replica)) return false
     if (raft.role === 'follower' && raft.leader === led.leader && !installing) {
-      following.stepped = from.heardSequence
+      following.stepped = from.receivedSequence
       from.loud.delete(following)
       this.#quiet.set(led.group, following)
       this.#noteCommit(following)
@@ -258,23 +258,23 @@ export class HeartbeatReceiver {
     if (!capped) this.#firstCommits.record(led.receiver, commitIndex)
   }
 
-  #setChanged(heard: HeardFrom, setNumber: number, set: readonly LedGroup[]): void {
-    if (setNumber === heard.setNumber) return
-    const before = heard.set
-    heard.setNumber = setNumber
-    heard.set = new Map()
+  #setChanged(sender: SenderState, setNumber: number, set: readonly LedGroup[]): void {
+    if (setNumber === sender.setNumber) return
+    const before = sender.set
+    sender.setNumber = setNumber
+    sender.set = new Map()
     for (const led of set) {
       const known = before.get(led.group)
       if (known !== undefined && sameLed(known.led, led)) {
-        heard.set.set(led.group, known)
+        sender.set.set(led.group, known)
         continue
       }
-      const following = { led, from: heard, commitIndex: 0, capped: true, stepped: 0 }
-      heard.set.set(led.group, following)
-      heard.loud.add(following)
+      const following = { led, from: sender, commitIndex: 0, capped: true, stepped: 0 }
+      sender.set.set(led.group, following)
+      sender.loud.add(following)
     }
     for (const following of before.values()) {
-      const now = heard.set.get(following.led.group)
+      const now = sender.set.get(following.led.group)
       if (now === following) continue
       if (now?.led.leader !== following.led.leader) this.#leaderLost(following)
       this.#forget(following)
@@ -299,15 +299,15 @@ export class HeartbeatReceiver {
   }
 }
 
-const newlyHeard = (peer: DirId, boot: number): HeardFrom => ({
+const newSenderState = (peer: DirId, boot: number): SenderState => ({
   peer,
   boot,
   setNumber: -1,
   set: new Map(),
   loud: new Set(),
   sequence: 0,
-  heardSequence: 0,
-  heardAt: -Infinity,
+  receivedSequence: 0,
+  receivedAt: -Infinity,
   restMs: 0,
   silent: false,
   answeredSentAt: null,

@@ -72,22 +72,22 @@ export interface AgreedTime {
 }
 
 /** A node's wall clock, as last heard. */
-export interface HeardClock {
+export interface ClockSample {
   readonly wallMs: number
   /** Monotonic ms of this node at which it was heard. */
-  readonly heardAt: number
+  readonly receivedAt: number
 }
 
 /**
  * Returns what a majority of the clocks of a group's voters agrees on, each carried forward to `now`. Null if no majority was heard within
  * the longest election timeout. The node's own clock is passed like the others.
  */
-export function agreedTime(heard: readonly (HeardClock | null)[], now: number): AgreedTime | null {
+export function agreedTime(samples: readonly (ClockSample | null)[], now: number): AgreedTime | null {
   const clocks: number[] = []
-  for (const clock of heard)
-    if (clock !== null && now - clock.heardAt <= limits.electionTimeoutMsMax)
-      clocks.push(clock.wallMs + (now - clock.heardAt))
-  const majority = Math.floor(heard.length / 2) + 1
+  for (const clock of samples)
+    if (clock !== null && now - clock.receivedAt <= limits.electionTimeoutMsMax)
+      clocks.push(clock.wallMs + (now - clock.receivedAt))
+  const majority = Math.floor(samples.length / 2) + 1
   clocks.sort((left, right) => left - right)
   const [reached, atMost] = [clocks[clocks.length - majority], clocks[majority - 1]]
   return reached === undefined || atMost === undefined ? null : { reached, atMost }

@@ -78,8 +78,8 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   }
 
   missed(group: GroupId): readonly Missed[] {
-    const heard = this.receiver.missed(group)
-    return heard === null ? this.heartbeats.missed(group) : [heard]
+    const heartbeat = this.receiver.missed(group)
+    return heartbeat === null ? this.heartbeats.missed(group) : [heartbeat]
   }
 
   stepped(replica: Replica): void {

@@ -3,7 +3,7 @@ import type { GroupId } from '@quorate/protocol'
 import type { Input, Raft } from '@quorate/raft'
 
 type Body<T> = T extends unknown ? Omit<T, 'now' | 'draw'> : never
-export type HeardInput = Body<Extract<Input, { readonly type: 'heartbeat' | 'confirmed' | 'leaderLost' }>>
+export type HeartbeatInput = Body<Extract<Input, { readonly type: 'heartbeat' | 'confirmed' | 'leaderLost' }>>
 
 export interface QuietReplica {
   readonly group: GroupId
@@ -12,14 +12,14 @@ export interface QuietReplica {
   readonly condition: 'live' | 'stopped' | 'condemned' | 'removed'
   readonly installing: boolean
   /** Steps the core with the input, after everything that it missed. */
-  step(input: HeardInput): void
+  step(input: HeartbeatInput): void
   /** Steps the core with what it missed, if anything, each at the time it came. */
   catchUp(): void
 }
 
 /** A heartbeat or an answer that did not step the replica when it came. It does so before anything else. */
 export interface Missed {
-  readonly input: HeardInput
+  readonly input: HeartbeatInput
   /** Monotonic ms at which it came. */
   readonly at: number
 }

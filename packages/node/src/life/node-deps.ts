@@ -23,7 +23,7 @@ import type { NodeReplica, ReplicaHost } from '../group/host.ts'
 import { Memory } from '../group/memory.ts'
 import type { MemorySizes } from '../group/memory-sizes.ts'
 import { ClockWatch } from '../heartbeat/clock-watch.ts'
-import { HeardPeers } from '../heartbeat/heard-peers.ts'
+import { PeerHealth } from '../heartbeat/peer-health.ts'
 import { Idleness } from '../heartbeat/idleness.ts'
 import { QuietGroups } from '../heartbeat/quiet-groups.ts'
 import { ReadRounds } from '../heartbeat/read-rounds.ts'
@@ -106,7 +106,7 @@ export class NodeDeps implements NodeContext {
   readonly joining: Joining
 
   // Peers and heartbeats.
-  readonly heard: HeardPeers
+  readonly peerHealth: PeerHealth
   readonly nodes: NodeViews
   readonly clocks: ClockWatch
   readonly idleness: Idleness
@@ -176,7 +176,7 @@ export class NodeDeps implements NodeContext {
     this.slotMoves = new SlotMovesHolder()
     this.joining = new Joining(this, start)
 
-    this.heard = new HeardPeers(this.self, this.clock)
+    this.peerHealth = new PeerHealth(this.self, this.clock)
     this.nodes = new NodeViews(this)
     this.clocks = new ClockWatch(this.clock)
     this.idleness = new Idleness()
@@ -302,7 +302,7 @@ export class NodeDeps implements NodeContext {
   }
 
   #followSlotMoves(): void {
-    this.watches.heardOf(this.slotMoves.moves)
+    this.watches.recordMoves(this.slotMoves.moves)
     this.planBroadcast.sendSlotMoves()
     this.slotMover.tick()
   }
@@ -326,7 +326,7 @@ export class NodeDeps implements NodeContext {
       map: this.map,
       peers: this.pairs,
       broker: this.broker,
-      heard: this.heard,
+      peerHealth: this.peerHealth,
       rounds: this.rounds,
       quiet: this.quiet,
       memory: this.memory,

@@ -84,7 +84,7 @@ export class PeerListener implements PairsListener {
         if (this.#isMember(peer)) deps.placement.failureReportReceived(peer, frame)
         return
       case 'load':
-        if (this.#isMember(peer)) deps.balancer.heard(peer, frame)
+        if (this.#isMember(peer)) deps.balancer.loadReceived(peer, frame)
         return
       case 'demand':
         // Nodes of 66dfe779 send this for their own scheduler.

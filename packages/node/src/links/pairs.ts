@@ -12,7 +12,7 @@ import {
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Ticked } from '../heartbeat/replica-ticks.ts'
-import type { HeardPeers } from '../heartbeat/heard-peers.ts'
+import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { QuietGroups } from '../heartbeat/quiet-groups.ts'
 import type { QuietReplica } from '../heartbeat/quiet-replica.ts'
 import type { Journal } from '../journal.ts'
@@ -43,9 +43,9 @@ export interface PeerTransportDeps
     QuietGroups<QuietReplica & Ticked>,
     'receiver' | 'heartbeats' | 'beforeBeat' | 'confirmed' | 'isCalm' | 'seats'
   >
-  readonly heard: HeardPeers
+  readonly peerHealth: PeerHealth
   /** The state of this node's disk, as peers are told. */
-  readonly fitness: { readonly said: NodeFitness }
+  readonly fitness: { readonly reported: NodeFitness }
   readonly listener: PairsListener
 }
 
@@ -84,7 +84,7 @@ export class Pairs {
   setNodes(nodes: readonly MapNode[]): void {
     this.acceptor.mapChanged()
     const wanted = new Set(nodes.map(({ dirId }) => dirId))
-    this.#deps.heard.follow(wanted)
+    this.#deps.peerHealth.follow(wanted)
     for (const [dirId, { link }] of this.#peers) {
       if (wanted.has(dirId)) continue
       link.close()
@@ -225,13 +225,17 @@ export class Pairs {
 
   #heartbeat(caller: PeerCaller, heartbeat: PairHeartbeat): void {
     const { dirId, boot, features } = caller.hello
-    const { quiet, clock, fitness, heard } = this.#deps
-    heard.heardClock(dirId, heartbeat.wallMs, this.#sentAt(dirId, heartbeat.answersBoot, heartbeat.answers))
-    heard.heardRest(dirId, heartbeat.resting)
+    const { quiet, clock, fitness, peerHealth } = this.#deps
+    peerHealth.recordClock(
+      dirId,
+      heartbeat.wallMs,
+      this.#sentAt(dirId, heartbeat.answersBoot, heartbeat.answers),
+    )
+    peerHealth.recordIdle(dirId, heartbeat.resting)
     if (heartbeat.confirms) this.#confirmed(dirId, heartbeat)
     const answer = quiet.receiver.receive(dirId, boot, heartbeat, {
       wallMs: clock.wallMs(),
-      fitness: fitnessFor(features, fitness.said),
+      fitness: fitnessFor(features, fitness.reported),
     })
     if (answer === null) return
     const known = this.#peers.get(dirId)
@@ -259,9 +263,9 @@ export class Pairs {
   }
 
   #answer(peer: DirId, answer: PairAnswer): void {
-    const { quiet, rounds, turn, heard, boot } = this.#deps
-    heard.heardClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
-    heard.heardFitness(peer, answer.fitness)
+    const { quiet, rounds, turn, peerHealth, boot } = this.#deps
+    peerHealth.recordClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
+    peerHealth.recordEligibility(peer, answer.fitness)
     // An answer to an earlier life of this node confirms nothing now.
     if (answer.boot !== boot) return
     this.#peers.get(peer)?.link.answered(answer.sequence)

@@ -9,18 +9,18 @@ const TRIED_MAX = 64
 
 export class PeerPlaces {
   /** The newest address of each source, oldest first; never empty. */
-  readonly #heard: Map<Source, string>
+  readonly #bySource: Map<Source, string>
   /** Failed addresses with the reason, in the order in which they were tried last. */
   readonly #tried = new Map<string, string>()
   #dials = 0
 
   constructor(mapped: string) {
-    this.#heard = new Map([['map', mapped]])
+    this.#bySource = new Map([['map', mapped]])
   }
 
   /** Newest first. */
   get likely(): readonly string[] {
-    return [...new Set([...this.#heard.values()].toReversed())]
+    return [...new Set([...this.#bySource.values()].toReversed())]
   }
 
   /** Addresses that failed since the peer was last reached. */
@@ -38,8 +38,8 @@ export class PeerPlaces {
   }
 
   /** Notes an address, which is dialled next. Returns false, and changes nothing, if that source has named it before. */
-  hear(source: Exclude<Source, 'dial'>, address: string): boolean {
-    if (this.#heard.get(source) === address) return false
+  add(source: Exclude<Source, 'dial'>, address: string): boolean {
+    if (this.#bySource.get(source) === address) return false
     this.#put(source, address)
     return true
   }
@@ -57,8 +57,8 @@ export class PeerPlaces {
   }
 
   #put(source: Source, address: string): void {
-    this.#heard.delete(source)
-    this.#heard.set(source, address)
+    this.#bySource.delete(source)
+    this.#bySource.set(source, address)
     this.#dials = 0
   }
 }

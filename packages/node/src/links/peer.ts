@@ -62,7 +62,7 @@ export class Peer {
   /** Called when the map changed. A link on which the peer answers stays, whatever address the map has. */
   follow(node: MapNode): void {
     this.#node = node
-    if (this.places.hear('map', node.peerAddress) && !this.link.ready) this.link.redial()
+    if (this.places.add('map', node.peerAddress) && !this.link.ready) this.link.redial()
   }
 
   /**
@@ -70,14 +70,14 @@ export class Peer {
    * life of the peer.
    */
   called({ boot, peerAddress }: PeerHello): void {
-    const isNews = this.places.hear('peer', peerAddress)
+    const isNews = this.places.add('peer', peerAddress)
     const { ready, isDialling, boot: linked } = this.link
     if (ready ? (linked ?? 0) < boot : isNews || !isDialling) this.link.redial()
   }
 
   /** Called when another member says that it reaches the peer at this address. A link on which the peer answers stays. */
   sighted(address: string): void {
-    if (this.places.hear('sighting', address) && !this.link.ready) this.link.redial()
+    if (this.places.add('sighting', address) && !this.link.ready) this.link.redial()
   }
 
   /** Called when a node answered for the peer at an unknown address. */

@@ -68,7 +68,7 @@ export class LockConnection {
     if (this.#waiters.delete(waiter)) this.#budget.giveBack(WAITER_BYTES + waiter.key.length)
   }
 
-  heard(): void {
+  markActive(): void {
     this.#calledAt = null
   }
 

@@ -35,7 +35,7 @@ export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
   readonly map: Pick<MapHolder, 'offer'>
   readonly plan: Pick<PlanHolder, 'offer'>
   readonly slotMoves: Pick<SlotMovesHolder, 'offer'>
-  readonly nodes: Pick<NodeViews, 'isHeard'>
+  readonly nodes: Pick<NodeViews, 'isActive'>
   readonly placement: Placement
   /** `founding` is null unless this node formed the cluster. */
   readonly joining: { readonly founding: Founding | null }
@@ -225,7 +225,7 @@ export class MetaController implements ReplicaBehaviour {
   #leavesLiveQuorum(command: MetaCommand): boolean {
     if (command.type !== 'assign') return true
     return (
-      command.nodes.filter(this.#deps.nodes.isHeard).length * 2 > command.nodes.length || unnamed(command)
+      command.nodes.filter(this.#deps.nodes.isActive).length * 2 > command.nodes.length || unnamed(command)
     )
   }
 

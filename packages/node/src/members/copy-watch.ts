@@ -4,7 +4,7 @@ import { copiesToAwait, copyHolders, type CopyViews, type MissingCopy, missingCo
 import { type DirId, type GroupId, type MapGroup, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { DamageError } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
-import type { HeardPeers } from '../heartbeat/heard-peers.ts'
+import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import { KeptFile, type StateFileDeps } from './kept-file.ts'
 import type { MapHolder } from './map-holder.ts'
@@ -18,7 +18,7 @@ export interface ReplicationMonitorDeps
   extends StateFileDeps, Pick<NodeContext, 'self' | 'settings' | 'now'> {
   readonly map: Pick<MapHolder, 'map' | 'onChange' | 'nodeOf'>
   readonly plan: Pick<PlanHolder, 'record'>
-  readonly heard: Pick<HeardPeers, 'heardAt'>
+  readonly peerHealth: Pick<PeerHealth, 'lastContactAt'>
   readonly nodes: Pick<NodeViews, 'fitnessOf' | 'isFit'>
   readonly replicas: Pick<Replicas, 'get'>
 }
@@ -37,15 +37,15 @@ export class CopyWatch {
 
   constructor(deps: ReplicationMonitorDeps) {
     this.#deps = deps
-    const { heard, nodes, now, map } = deps
+    const { peerHealth, nodes, now, map } = deps
     const { replaceAfterMs } = deps.settings
     this.#file = new KeptFile(deps, FILLING_FILE)
     this.#views = {
       isPresent: (node) => ['fit', 'full'].includes(nodes.fitnessOf(node) ?? ''),
       mayJoin: nodes.isFit,
       isLost: (node) => {
-        const heardAt = heard.heardAt(node)
-        return replaceAfterMs > 0 && heardAt !== null && now() - heardAt >= replaceAfterMs
+        const lastContactAt = peerHealth.lastContactAt(node)
+        return replaceAfterMs > 0 && lastContactAt !== null && now() - lastContactAt >= replaceAfterMs
       },
       membersOf: (group) => this.#membersOf(group),
       isAutomatic: replaceAfterMs > 0,

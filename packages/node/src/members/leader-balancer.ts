@@ -55,7 +55,7 @@ interface Load {
   readonly leads: number
   readonly time: NodeTime | null
   /** Monotonic ms. */
-  readonly heardAt: number
+  readonly receivedAt: number
   /** When the node began to tell its counts without a pause. */
   readonly since: number
 }
@@ -94,11 +94,11 @@ export class LeaderBalancer {
     this.#changed = true
   }
 
-  heard(from: DirId, { leads, time }: Pick<Load, 'leads' | 'time'>): void {
-    const heardAt = this.#deps.now()
+  loadReceived(from: DirId, { leads, time }: Pick<Load, 'leads' | 'time'>): void {
+    const receivedAt = this.#deps.now()
     const before = this.#loads.get(from)
-    const goesOn = before !== undefined && heardAt - before.heardAt <= LOOKS_REMEMBERED * this.#everyMs
-    this.#loads.set(from, { leads, time, heardAt, since: goesOn ? before.since : heardAt })
+    const goesOn = before !== undefined && receivedAt - before.receivedAt <= LOOKS_REMEMBERED * this.#everyMs
+    this.#loads.set(from, { leads, time, receivedAt, since: goesOn ? before.since : receivedAt })
   }
 
   tick(): void {
@@ -152,8 +152,8 @@ export class LeaderBalancer {
 
   #known(now: number): Map<DirId, NodeLoad> {
     const known = new Map<DirId, NodeLoad>()
-    for (const [node, { leads, time, heardAt, since }] of this.#loads)
-      if (heardAt < now - LOOKS_REMEMBERED * this.#everyMs) this.#forget(node)
+    for (const [node, { leads, time, receivedAt, since }] of this.#loads)
+      if (receivedAt < now - LOOKS_REMEMBERED * this.#everyMs) this.#forget(node)
       else if (since <= now - LOOKS_TO_SETTLE * this.#everyMs)
         known.set(node, { leads, time, host: this.#machineOf(node) })
     return known

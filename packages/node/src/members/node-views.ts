@@ -2,11 +2,11 @@
 import type { MetaState } from '@quorate/cluster'
 import { type DirId, LEVEL, LEVEL_MIN, type NodeFitness, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import type { HeardPeers } from '../heartbeat/heard-peers.ts'
+import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { Pairs } from '../links/pairs.ts'
 
 export interface NodeViewsDeps extends Pick<NodeContext, 'self'> {
-  readonly heard: Pick<HeardPeers, 'isHeard' | 'isFit' | 'fitnessOf'>
+  readonly peerHealth: Pick<PeerHealth, 'isActive' | 'isFit' | 'fitnessOf'>
   readonly pairs: Pick<Pairs, 'levelOf'>
 }
 
@@ -18,14 +18,15 @@ export class NodeViews {
   }
 
   /** Returns true if the node was heard lately. */
-  readonly isHeard = (node: DirId): boolean => node === this.#deps.self || this.#deps.heard.isHeard(node)
+  readonly isActive = (node: DirId): boolean =>
+    node === this.#deps.self || this.#deps.peerHealth.isActive(node)
 
   /** Returns true if the node answers and its disk is fit, so that it could lead or take another replica now. */
-  readonly isFit = (node: DirId): boolean => node === this.#deps.self || this.#deps.heard.isFit(node)
+  readonly isFit = (node: DirId): boolean => node === this.#deps.self || this.#deps.peerHealth.isFit(node)
 
   /** Returns what the node last said of its disk; null if it was not heard lately. */
   fitnessOf(node: DirId): NodeFitness | null {
-    return node === this.#deps.self ? 'fit' : this.#deps.heard.fitnessOf(node)
+    return node === this.#deps.self ? 'fit' : this.#deps.peerHealth.fitnessOf(node)
   }
 
   /** Returns true if the node has told this level or a higher one. */
@@ -39,9 +40,9 @@ export class NodeViews {
    */
   levelObstacle({ map, plan }: MetaState, level: number): Extract<OperationAnswer, { ok: false }> | null {
     if (level <= Math.max(LEVEL_MIN, plan.plan.level)) return null
-    const heard = map.nodes.filter(({ dirId }) => this.isHeard(dirId))
+    const active = map.nodes.filter(({ dirId }) => this.isActive(dirId))
     const names = (lacks: (known: number | null) => boolean): string =>
-      heard
+      active
         .filter(({ dirId }) => lacks(this.#levelOf(dirId)))
         .map(({ name }) => name)
         .join(', ')

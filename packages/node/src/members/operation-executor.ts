@@ -219,7 +219,7 @@ export class OperationExecutor {
 
   /** Removes a node with all that it hosts. Shards that have lost their quorum with it have to be recovered on a machine that has a copy. */
   async #strikeOut(state: MetaState, { dirId, name }: MapNode): Promise<OperationAnswer> {
-    if (this.#deps.nodes.isHeard(dirId))
+    if (this.#deps.nodes.isActive(dirId))
       return refusal('UNSAFE', `${name} is still reachable, so it cannot be removed as lost`)
     await this.#deps.meta.request({ type: 'banNodes', nodes: [dirId], survivors: [] })
     return this.#view(this.#deps.meta.state ?? state, undefined)

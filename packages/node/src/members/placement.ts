@@ -37,7 +37,7 @@ import { SlotPlacement } from './slot-placement.ts'
 
 export interface PlacementDeps extends Pick<NodeContext, 'self'> {
   readonly settings: Pick<NodeSettings, 'replaceAfterMs' | 'retireMs'>
-  readonly nodes: Pick<NodeViews, 'isHeard' | 'isFit' | 'fitnessOf' | 'knows'>
+  readonly nodes: Pick<NodeViews, 'isActive' | 'isFit' | 'fitnessOf' | 'knows'>
 }
 
 export class Placement {
@@ -58,7 +58,7 @@ export class Placement {
   /** Moves of the newest plan that come after these. They begin when others end: to plan anew each time would take a large cluster's leader too long. */
   #later: readonly PlannedMove[] = []
   /** Who was heard when they were planned. */
-  #heard: readonly DirId[] = []
+  #activeNodes: readonly DirId[] = []
   #hasRoom = false
   /** The tick up to which nothing is planned, as the meta group has refused the newest command: it would refuse it again at once. */
   #restsUntil = 0
@@ -79,7 +79,7 @@ export class Placement {
       if (tick <= this.#ticks || plan.plan.labels[node] !== undefined) this.#labelsDue.delete(node)
     this.#findings.tick()
     this.#slots.tick()
-    const witnesses = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#deps.nodes.isHeard))
+    const witnesses = new Set(map.nodes.map(({ dirId }) => dirId).filter(this.#deps.nodes.isActive))
     this.#absence.judge(map.nodes, (node) => this.#findings.isMissed(node, witnesses))
   }
 
@@ -164,7 +164,8 @@ export class Placement {
     const most = this.#labelsDue.size === 0 ? Infinity : Math.max(3, map.groups[0]?.replicas.length ?? 0)
     if (meta !== null && meta.length <= most) return { type: 'assign', group: META_GROUP, nodes: meta }
     // Without such a node, a move that was planned may take a copy that is needed now.
-    if (this.#toBegin.length + this.#later.length > 0 && !this.#heard.every(views.isHeard)) this.hurry()
+    if (this.#toBegin.length + this.#later.length > 0 && !this.#activeNodes.every(views.isReachable))
+      this.hurry()
     const next = this.#toBegin.shift()
     if (next !== undefined) return this.#assign(map, next)
     if (!this.#isDue && !this.#hasRoom) return null
@@ -174,7 +175,7 @@ export class Placement {
     const { replaceAfterMs } = this.#deps.settings
     if (isNew) {
       this.#forgetEnded(state)
-      this.#heard = map.nodes.map(({ dirId }) => dirId).filter(views.isHeard)
+      this.#activeNodes = map.nodes.map(({ dirId }) => dirId).filter(views.isReachable)
       this.#later = planPlacement(map, plan.plan, views, replaceAfterMs > 0).moves
     }
     const isOverdue = (change: number): boolean =>
@@ -213,7 +214,7 @@ export class Placement {
       replaceAfterMs,
       stateOf: (node) => {
         if (this.#absence.isLost(node)) return 'lost'
-        if (!nodes.isHeard(node)) return 'silent'
+        if (!nodes.isActive(node)) return 'silent'
         const fitness = nodes.fitnessOf(node)
         return fitness === 'unfit' || fitness === 'full' ? fitness : 'up'
       },
@@ -235,13 +236,13 @@ export class Placement {
   #views(map: ShardMap): PlacementViews {
     const { nodes } = this.#deps
     return {
-      isHeard: nodes.isHeard,
+      isReachable: nodes.isActive,
       mayJoin: (node) => nodes.isFit(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#absence.isLost(node),
       isCondemned: (group, node) => this.#findings.isCondemned(group, node),
       // An older node does not spread copies over the machines that addresses tell.
       spreadOverMachines: map.nodes.every(
-        ({ dirId }) => !nodes.isHeard(dirId) || nodes.knows(dirId, levels.machines),
+        ({ dirId }) => !nodes.isActive(dirId) || nodes.knows(dirId, levels.machines),
       ),
     }
   }

@@ -62,8 +62,8 @@ export class CensusRun {
     await Promise.all(shards.map((shard) => this.#fence(shard, move)))
     const reported = new Map(
       shards.flatMap(({ group, doubt }) => {
-        const said = this.#reported.get(group)
-        return said?.doubt === doubt ? [[group, said.slots] as const] : []
+        const reply = this.#reported.get(group)
+        return reply?.doubt === doubt ? [[group, reply.slots] as const] : []
       }),
     )
     const found = ownersFound(census, map, reported)

@@ -46,7 +46,7 @@ interface Running {
   readonly run: MoveRun
   reportedAt: number
   /** The last report said that nothing is left of the move. */
-  saidEnded: boolean
+  reportedEnded: boolean
 }
 
 export class SlotMover {
@@ -119,7 +119,7 @@ export class SlotMover {
     // A recovered shard does not know what it has accepted. It would say that the move has ended, and its source would keep the rows.
     if (doubtOf(target) !== 0) return
     const run = new MoveRun(this.#deps, { move, target, rpc: this.#rpc, waits: this.#waits })
-    this.#running.set(move.id, { run, reportedAt: -Infinity, saidEnded: false })
+    this.#running.set(move.id, { run, reportedAt: -Infinity, reportedEnded: false })
     run
       .run()
       .finally(() => this.#running.delete(move.id))
@@ -155,7 +155,7 @@ export class SlotMover {
     const news = running.run.news()
     if (news === null) return
     const isEnded = news.type === 'ended'
-    if (sinceMs < REPORT_MS && running.saidEnded === isEnded) return
+    if (sinceMs < REPORT_MS && running.reportedEnded === isEnded) return
     if (isEnded) meta.report({ type: 'moveEnded', move })
     else if (!news.isAll && sinceMs < REPORT_SOME_MS) return
     else {
@@ -164,6 +164,6 @@ export class SlotMover {
       meta.report({ type: 'slotsMoved', move, accepted, returned })
     }
     running.reportedAt = now()
-    running.saidEnded = isEnded
+    running.reportedEnded = isEnded
   }
 }

@@ -48,14 +48,14 @@ export function nodeMeasures(
     watches: { ...deps.watches.counts },
     overlayBytes: deps.memory.bytes,
     memory: memoryStatus(deps),
-    clockAheadMs: deps.heard.clockAheadMs(),
+    clockAheadMs: deps.peerHealth.clockAheadMs(),
     copiesMissing: copiesMissing(deps),
     movesPaused: deps.plan.record.plan.paused,
     peers: (deps.map.map?.nodes ?? [])
       .filter((node) => node.dirId !== dirId)
       .map((node) => {
-        const heardAt = deps.heard.heardAt(node.dirId)
-        return { name: node.name, heardMsAgo: heardAt === null ? null : now - heardAt }
+        const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
+        return { name: node.name, heardMsAgo: lastContactAt === null ? null : now - lastContactAt }
       }),
     shards: [...hosted, ...condemned].toSorted((one, other) => one.group - other.group),
   }

@@ -143,14 +143,14 @@ export function nodeStatus(deps: NodeDeps, facts: NodeFacts): NodeStatus {
     log: logStatus(storage.log.stats, deps.fitness.meanWriteMs),
     memory: memoryStatus(deps),
     ...(deps.effort !== undefined && { busyMs: Math.round(deps.effort.busyMs()) }),
-    clockAheadMs: deps.heard.clockAheadMs(),
+    clockAheadMs: deps.peerHealth.clockAheadMs(),
     ...(facts.certificates.length > 0 && { certificates: facts.certificates }),
     clients: clientsStatus(facts.clients),
     near: deps.nearClients.status,
     heldClients: deps.shares.held,
     nodes: (deps.map.map?.nodes ?? []).map((node) => {
-      const heardAt = deps.heard.heardAt(node.dirId)
-      return { ...node, heardMsAgo: heardAt === null ? null : Math.round(now - heardAt) }
+      const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
+      return { ...node, heardMsAgo: lastContactAt === null ? null : Math.round(now - lastContactAt) }
     }),
     shards: [...shards, ...deps.replicas.condemned().map(condemnedStatus)].toSorted(
       (left, right) => left.group - right.group,

@@ -20,7 +20,7 @@ export interface ReadinessFacts {
   readonly clusterId: string | null
   readonly dirId: string
   readonly map: ShardMap | null
-  readonly isHeard: (node: DirId) => boolean
+  readonly isReachable: (node: DirId) => boolean
   readonly replicaOf: (group: number) => HostedReplica | undefined
   /** Returns true if the group's replica has applied all that was committed at some moment since this process started. */
   readonly hasCaughtUp: (group: number) => boolean
@@ -45,7 +45,7 @@ export function factsOf(deps: NodeDeps): ReadinessFacts {
     clusterId,
     dirId,
     map: deps.map.map,
-    isHeard: (node) => deps.heard.isHeard(node),
+    isReachable: (node) => deps.peerHealth.isActive(node),
     replicaOf: (group) => deps.replicas.get(group)?.replica,
     hasCaughtUp: (group) => {
       const replica = deps.replicas.get(group)?.replica
@@ -60,14 +60,14 @@ export function factsOf(deps: NodeDeps): ReadinessFacts {
 
 /** Checks a running node. Every group that the map places here has a line. */
 export function readinessOf(facts: ReadinessFacts): ReadinessCheck[] {
-  const { clusterId, map, dirId, condemned, isHeard } = facts
+  const { clusterId, map, dirId, condemned, isReachable } = facts
   // The first shards are the last step of forming a cluster.
   const formed = map !== null && map.groups.some(({ group }) => group !== META_GROUP)
   const here = (map?.groups ?? []).filter(({ replicas }) => replicas.some(({ node }) => node === dirId))
   const arriving = new Set(here.filter(facts.isArriving).map(({ group }) => group))
   const groups = new Set([...here.map(({ group }) => group), ...condemned.map(({ group }) => group)])
   const hostsShards = [...groups].some((group) => group !== META_GROUP && !arriving.has(group))
-  const isAlone = !(map?.nodes ?? []).some((node) => node.dirId !== dirId && isHeard(node.dirId))
+  const isAlone = !(map?.nodes ?? []).some((node) => node.dirId !== dirId && isReachable(node.dirId))
   return [
     storageCheck(facts),
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),

@@ -74,8 +74,8 @@ export class HostedShard implements MovingShard {
         refused: unknown,
         open: unknown,
       }
-      const propose = (heard: Requester): void => {
-        this.#replica.proposals.enqueue({ bytes: encodeSection(section), requester: heard, isAlone: true })
+      const propose = (wrapped: Requester): void => {
+        this.#replica.proposals.enqueue({ bytes: encodeSection(section), requester: wrapped, isAlone: true })
         this.#host.turn.at('propose', this.#replica.proposeQueued)
       }
       // After these two steps another shard may come to serve the slots.

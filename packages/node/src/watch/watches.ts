@@ -52,7 +52,7 @@ export class Watches {
   }
 
   /** Notes the open moves. The log of a shard names only the number of a move, and a watcher needs the other shard. */
-  heardOf(moves: readonly SlotMove[]): void {
+  recordMoves(moves: readonly SlotMove[]): void {
     for (const { id, from, to } of moves) this.#moves.set(id, { from, to })
     for (const id of this.#moves.keys()) {
       if (this.#moves.size <= MOVES_MAX) return

@@ -65,7 +65,7 @@ export class Lone {
     return this.raft.step({ ...input, now: this.now, draw: 0 })
   }
 
-  hear(from: number, message: Message): Effects {
+  receive(from: number, message: Message): Effects {
     return this.step({ type: 'message', from, message })
   }
 
@@ -80,7 +80,7 @@ export class Lone {
     terms: readonly number[],
     commitIndex = 0,
   ): Effects {
-    return this.hear(2, appendRequest(term, previous, terms, commitIndex))
+    return this.receive(2, appendRequest(term, previous, terms, commitIndex))
   }
 
   /** Lets the core win the next term by the votes of all other voters, with the no-op durable here. Returns the effects of winning. */
@@ -91,7 +91,7 @@ export class Lone {
     let last: Effects | null = null
     for (const voter of voters) {
       if (this.raft.role !== 'preCandidate') break
-      last = this.hear(voter, {
+      last = this.receive(voter, {
         type: 'voteReply',
         term: this.raft.currentTerm + 1,
         preVote: true,
@@ -101,7 +101,7 @@ export class Lone {
     let won = this.step({ type: 'persisted', number: last?.persist?.number ?? 1 })
     for (const voter of voters) {
       if (this.raft.role !== 'candidate') break
-      won = this.hear(voter, {
+      won = this.receive(voter, {
         type: 'voteReply',
         term: this.raft.currentTerm,
         preVote: false,
@@ -113,7 +113,7 @@ export class Lone {
   }
 
   accepted(from: number, matchIndex: number): Effects {
-    return this.hear(from, { type: 'appendAccepted', term: this.raft.currentTerm, matchIndex })
+    return this.receive(from, { type: 'appendAccepted', term: this.raft.currentTerm, matchIndex })
   }
 
   terms(): (number | null)[] {

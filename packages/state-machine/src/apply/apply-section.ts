@@ -108,7 +108,7 @@ function applyCommand(
   if (cursor.op === 'set' && applySet(cursor, hash, ref, slot, context)) {
     const version = context.lastVersion
     context.sessions.storeWritten(session, sequence, epoch, version, context.clock)
-    if (!context.isAnswered) return unheard
+    if (!context.isAnswered) return discardedAnswer
     return {
       type: 'applied',
       position: { epoch, version, t: context.clock },
@@ -119,7 +119,7 @@ function applyCommand(
 }
 
 /** Takes the place of an answer that nobody reads. */
-const unheard: Answer = {
+const discardedAnswer: Answer = {
   type: 'applied',
   position: { epoch: 0, version: 0, t: 0 },
   result: { type: 'done' },
@@ -140,7 +140,7 @@ function applyRare(
     command.op === 'transact' ? transact(command, slot, context) : executeAt(command, hash, slot, context)
   const answer: Applied = { type: 'applied', position: positionOf(context, epoch), result }
   context.sessions.store(session, command.sequence, answer)
-  return context.isAnswered ? withinBounds(answer, context) : unheard
+  return context.isAnswered ? withinBounds(answer, context) : discardedAnswer
 }
 
 function executeAt(command: SingleCommand, hash: number, slot: number, context: ApplyContext): StoredResult {

@@ -25,7 +25,7 @@ interface Attempt {
   readonly isMarked: boolean
   readonly ackedUpTo: number
   verdict: 'flying' | 'counted' | 'MOVED' | 'SESSION_EXPIRED' | 'STALE'
-  isHeard: boolean
+  isReceived: boolean
 }
 
 /** One increment of a client. */
@@ -114,23 +114,24 @@ export class CountingClients {
   #operationEvents(client: Client, operation: Operation): Event[] {
     const { attempts } = operation
     const newest = attempts.at(-1)
-    const isRefused = ({ isHeard, verdict }: Attempt): boolean =>
-      isHeard && verdict !== 'flying' && verdict !== 'counted'
+    const isRefused = ({ isReceived, verdict }: Attempt): boolean =>
+      isReceived && verdict !== 'flying' && verdict !== 'counted'
     const mine = attempts.filter(
       ({ home, sequence }) => home === newest?.home && sequence === newest.sequence,
     )
     const isOpen = mine.some((attempt) => !isRefused(attempt))
     // A marked refusal speaks for the name.
     const isSettled =
-      !isOpen || (!client.isOld && mine.some((one) => one.isMarked && one.isHeard && one.verdict === 'MOVED'))
-    const isExpired = mine.some(({ isHeard, verdict }) => isHeard && verdict === 'SESSION_EXPIRED')
+      !isOpen ||
+      (!client.isOld && mine.some((one) => one.isMarked && one.isReceived && one.verdict === 'MOVED'))
+    const isExpired = mine.some(({ isReceived, verdict }) => isReceived && verdict === 'SESSION_EXPIRED')
     const send = (to: number, isNew: boolean, isMarked: boolean): void => {
       const home = isNew || newest === undefined ? to : newest.home
       const sequence = isNew || newest === undefined ? (client.sequences[to] ?? 0) + 1 : newest.sequence
       client.sequences[home] = Math.max(client.sequences[home] ?? 0, sequence)
       // All earlier names are settled, or given up. The client need not say so at once.
       const ackedUpTo = this.#dice.below(4) === 0 ? sequence - 1 : 0
-      attempts.push({ to, home, sequence, isMarked, ackedUpTo, verdict: 'flying', isHeard: false })
+      attempts.push({ to, home, sequence, isMarked, ackedUpTo, verdict: 'flying', isReceived: false })
     }
     const events: Event[] = []
     for (const to of this.#shards.keys()) {
@@ -142,13 +143,13 @@ export class CountingClients {
       else if (to === newest.home) events.push(() => send(to, false, true))
     }
     for (const attempt of attempts)
-      if (!attempt.isHeard && attempt.verdict !== 'flying')
+      if (!attempt.isReceived && attempt.verdict !== 'flying')
         events.push(() => {
-          attempt.isHeard = true
+          attempt.isReceived = true
         })
     if (attempts.length > 0)
       events.push(() => {
-        const isDone = attempts.some(({ isHeard, verdict }) => isHeard && verdict === 'counted')
+        const isDone = attempts.some(({ isReceived, verdict }) => isReceived && verdict === 'counted')
         // Nobody gives up early what is still open.
         if (!isDone && !isSettled && this.#dice.below(9) > 0) return
         operation.end = isDone ? 'ok' : isSettled ? 'not-done' : 'unknown'

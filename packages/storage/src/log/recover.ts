@@ -33,7 +33,7 @@ export interface RecoveredLog {
   readonly hasSegments: boolean
   readonly nextSegment: number
   /** Called for runs that leave a log; the log sets it when it starts. */
-  readonly droppedRuns: { heard: (run: Run) => void }
+  readonly droppedRuns: { onDropped: (run: Run) => void }
 }
 
 /** Reads the log. `claims` are the positions up to which the log was synced according to the state store and `node.json`. */
@@ -44,8 +44,8 @@ export function recoverLog(
   claims: readonly LogPosition[],
 ): RecoveredLog {
   const tailCache = new TailCache(TAIL_BYTES_MAX)
-  const droppedRuns = { heard: (_run: Run): void => {} }
-  const table = new ReplicaTable(tailCache, (run) => droppedRuns.heard(run))
+  const droppedRuns = { onDropped: (_run: Run): void => {} }
+  const table = new ReplicaTable(tailCache, (run) => droppedRuns.onDropped(run))
   const rows = new SegmentRows()
   const survey = surveyLog(disk, directory, identity, claims)
   const chain = findChain(survey)

@@ -59,7 +59,7 @@ export async function startLog(recovered: RecoveredLog, options: LogOptions): Pr
     current,
     capacity,
   })
-  recovered.droppedRuns.heard = (run) => log.runDropped(run)
+  recovered.droppedRuns.onDropped = (run) => log.runDropped(run)
   supply.refill()
   return log
 }

@@ -55,12 +55,12 @@ function segmentsOf(stream: Stream, ledger: Ledger): Segment[] {
   })
   let segment = begin(stream.readyMs)
   const segments = [segment]
-  for (const heard of stream.heard) {
-    if (heard.event.type === 'gap') segments.push((segment = begin(heard.atMs)))
-    if (heard.event.type === 'current') [segment.sinceMs, segment.isScanning] = [heard.atMs, false]
-    if (!isChange(heard) || !segment.events.has(heard.event.key)) continue
-    const { key, version } = heard.event
-    segment.events.get(key)?.push(heard.event)
+  for (const received of stream.received) {
+    if (received.event.type === 'gap') segments.push((segment = begin(received.atMs)))
+    if (received.event.type === 'current') [segment.sinceMs, segment.isScanning] = [received.atMs, false]
+    if (!isChange(received) || !segment.events.has(received.event.key)) continue
+    const { key, version } = received.event
+    segment.events.get(key)?.push(received.event)
     const { slot } = ledger.of(key)
     if (segment.isScanning) segment.scanned.set(key, version)
     else segment.slots.set(slot, { first: segment.slots.get(slot)?.first ?? version, last: version })

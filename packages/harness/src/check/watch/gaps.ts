@@ -6,12 +6,12 @@ import type { Stream } from './stream.ts'
 const META_GROUP = '0'
 
 /** Counts the gaps, except those that a watcher has caused by stopping before `current`: a cursor cannot continue a scan. */
-export function countGaps({ heard, hasCurrent }: Stream): number {
+export function countGaps({ received, hasCurrent }: Stream): number {
   let [gaps, isScanning] = [0, hasCurrent]
-  for (const [at, { event }] of heard.entries()) {
+  for (const [at, { event }] of received.entries()) {
     if (event.type === 'current') isScanning = false
     if (event.type !== 'gap') continue
-    if (!isScanning || heard[at - 1]?.event.type !== 'resumed') gaps += 1
+    if (!isScanning || received[at - 1]?.event.type !== 'resumed') gaps += 1
     isScanning = hasCurrent
   }
   return gaps

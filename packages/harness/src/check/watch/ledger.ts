@@ -227,8 +227,8 @@ function firstSightings(history: readonly Operation[], streams: readonly Stream[
     const name = `${describeChange(event)} ${event.type === 'set' && event.hasTtl}`
     if (atMs < (first.get(name)?.atMs ?? Infinity)) first.set(name, sighting)
   }
-  for (const { name, heard } of streams)
-    for (const one of heard) if (isChange(one)) note({ ...one, by: name })
+  for (const { name, received } of streams)
+    for (const one of received) if (isChange(one)) note({ ...one, by: name })
   for (const { process, type, f, key, seen, expiresAt, returnMs } of history) {
     if (type !== 'ok' || f !== 'get' || seen === null || seen.version === null) continue
     const { value, version } = seen

@@ -14,8 +14,8 @@ export type Transactions = ReadonlyMap<unknown, readonly string[]>
  */
 export function checkOrder(stream: Stream, ledger: Ledger, transactions: Transactions): Violation[] {
   const reader = new OrderReader(stream, ledger, transactions)
-  for (const heard of stream.heard) {
-    const problem = isChange(heard) ? reader.change(heard.event) : reader.mark(heard.event.type)
+  for (const received of stream.received) {
+    const problem = isChange(received) ? reader.change(received.event) : reader.mark(received.event.type)
     if (problem !== null) return [violation(`${stream.name} received ${problem}`)]
   }
   return []

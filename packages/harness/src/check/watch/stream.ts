@@ -20,7 +20,7 @@ export type ChangeEvent = SetEvent | GoneEvent
 /** `resumed` is no event of the store: the watcher stopped here, and a new client went on from the last cursor. */
 export type StreamEvent = ChangeEvent | { readonly type: 'current' | 'gap' | 'resumed' }
 
-export interface Heard<What extends StreamEvent = StreamEvent> {
+export interface ReceivedEvent<What extends StreamEvent = StreamEvent> {
   readonly event: What
   /** When the watcher took the event, on the clock of the history. The store may have sent it much earlier. */
   readonly atMs: number
@@ -36,13 +36,13 @@ export interface Stream {
   readonly openedMs: number
   /** When `ready` resolved; Infinity if it never did. */
   readonly readyMs: number
-  readonly heard: readonly Heard[]
+  readonly received: readonly ReceivedEvent[]
   /** The watcher still listened during the final reads, so it has to know the last change of each key. */
   readonly isOpen: boolean
 }
 
-export const isChange = (heard: Heard): heard is Heard<ChangeEvent> =>
-  heard.event.type === 'set' || heard.event.type === 'gone'
+export const isChange = (received: ReceivedEvent): received is ReceivedEvent<ChangeEvent> =>
+  received.event.type === 'set' || received.event.type === 'gone'
 
 export function describeChange(
   change: Pick<ChangeEvent, 'key' | 'version'> & { value?: unknown; why?: string },

@@ -4,7 +4,7 @@ import { type Violation, violationsOf } from '../violation.ts'
 import { checkCompleteness } from './completeness.ts'
 import { Ledger } from './ledger.ts'
 import { checkOrder, type Transactions } from './order.ts'
-import { describeChange, type Heard, isChange, type Stream, type ChangeEvent } from './stream.ts'
+import { describeChange, type ReceivedEvent, isChange, type Stream, type ChangeEvent } from './stream.ts'
 
 const violation = violationsOf('watch')
 
@@ -49,16 +49,20 @@ function checkReadsAfterEvents(
   ledger: Ledger,
 ): Violation[] {
   const events = groupBy(
-    streams.flatMap(({ heard }) => heard.filter(isChange)),
+    streams.flatMap(({ received }) => received.filter(isChange)),
     ({ event }) => event.key,
   )
   const reads = history.filter(({ type, f, how }) => type === 'ok' && f === 'get' && how !== 'stale')
   return [...groupBy(reads, ({ key }) => key)].flatMap(([key, ofKey]) => {
-    const heard = (events.get(key) ?? []).toSorted((left, right) => left.atMs - right.atMs)
+    const received = (events.get(key) ?? []).toSorted((left, right) => left.atMs - right.atMs)
     let next = 0
     let newest: ChangeEvent | undefined
     for (const read of ofKey.toSorted((left, right) => left.callMs - right.callMs)) {
-      for (let one: Heard<ChangeEvent> | undefined; (one = heard[next]) && one.atMs < read.callMs; next += 1)
+      for (
+        let one: ReceivedEvent<ChangeEvent> | undefined;
+        (one = received[next]) && one.atMs < read.callMs;
+        next += 1
+      )
         if (one.event.version > (newest?.version ?? 0)) newest = one.event
       if (newest !== undefined && isOlder(read, newest, ledger))
         return [

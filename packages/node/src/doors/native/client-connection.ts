@@ -105,7 +105,7 @@ export class ClientConnection {
   #caller: Caller | null = null
   readonly #connectedAt: number
   #done = 0
-  #heardAt: number
+  #lastReceivedAt: number
 
   constructor(connection: Connection, deps: ClientConnectionDeps) {
     this.#connection = connection
@@ -119,8 +119,8 @@ export class ClientConnection {
       begin: (arrival, ticket) => this.#begin(arrival, ticket),
       overloaded: (arrival) => this.#giveUp(arrival),
     })
-    this.#heardAt = deps.service.now()
-    this.#connectedAt = this.#heardAt
+    this.#lastReceivedAt = deps.service.now()
+    this.#connectedAt = this.#lastReceivedAt
   }
 
   /** Null before it has said hello. */
@@ -138,17 +138,17 @@ export class ClientConnection {
 
   /** Notes that its token was in use until something was last heard of it. */
   noteUse(uses: TokenUses): void {
-    uses.note(this.#caller?.name ?? null, this.#heardAt)
+    uses.note(this.#caller?.name ?? null, this.#lastReceivedAt)
   }
 
   /** Monotonic ms since which nothing has come; null while a request is unanswered or a watch is open. */
   get idleSince(): number | null {
-    return this.#budget.idle && this.#watches.isIdle ? this.#heardAt : null
+    return this.#budget.idle && this.#watches.isIdle ? this.#lastReceivedAt : null
   }
 
   receive(bytes: Uint8Array): void {
     if (this.#outbox.isClosed) return
-    this.#heardAt = this.#deps.service.now()
+    this.#lastReceivedAt = this.#deps.service.now()
     let frame: ClientFrame
     try {
       frame = decodeClientFrame(bytes)
@@ -176,7 +176,7 @@ export class ClientConnection {
       return this.#nearOf(caller).receive(frame)
         ? undefined
         : this.#refuse('BAD_FRAME', 'the client acknowledged an invalidation that was never sent')
-    this.map.reported(frame.mapEpoch, this.#deps.service.map(), this.#heardAt)
+    this.map.reported(frame.mapEpoch, this.#deps.service.map(), this.#lastReceivedAt)
     for (const request of frame.requests) this.#request(request)
   }
 
@@ -334,7 +334,7 @@ export class ClientConnection {
 
   #request(request: ClientRequest): void {
     const bytes = clientRequestBytes(request)
-    if (this.#budget.take(bytes)) this.#shared.arrive({ request, bytes, arrivedAt: this.#heardAt })
+    if (this.#budget.take(bytes)) this.#shared.arrive({ request, bytes, arrivedAt: this.#lastReceivedAt })
     else this.#overloaded(request, this.#budget.reasonFor(bytes))
   }
 

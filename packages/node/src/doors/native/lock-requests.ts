@@ -61,7 +61,7 @@ export class LockRequests {
 
   /** Returns false if the caller lacked the right for a question. */
   receive(requests: readonly LockRequest[], caller: Caller): boolean {
-    this.#connection.heard()
+    this.#connection.markActive()
     if (requests.length === 0) this.#outbox.send({ type: 'locks', answers: [] })
     const renewals = new Map<GroupId, Renewal[]>()
     let isAllowed = true

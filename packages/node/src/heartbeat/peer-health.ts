@@ -2,23 +2,23 @@
 import { type DirId, limits, type NodeFitness } from '@quorate/protocol'
 import type { Clock } from '@quorate/runtime'
 import { AgreedClock } from './agreed-clock.ts'
-import { agreedTime, type AgreedTime, type HeardClock } from './log-clock.ts'
+import { agreedTime, type AgreedTime, type ClockSample } from './log-clock.ts'
 
-interface Said {
+interface PeerReport {
   /** Monotonic ms at which the member last said anything; -Infinity before. */
-  heardAt: number
+  lastContactAt: number
   /** Its newest clock that was read lately; null before there was one. */
-  clock: HeardClock | null
+  clock: ClockSample | null
   fitness: NodeFitness
   /** True if its next heartbeat may take `restingHeartbeatMs`. */
   rests: boolean
 }
 
 /** Listens only to members, which `follow` names. */
-export class HeardPeers {
+export class PeerHealth {
   readonly #self: DirId
   readonly #clock: Clock
-  readonly #members = new Map<DirId, Said>()
+  readonly #members = new Map<DirId, PeerReport>()
   /** By the nodes whose clocks they read. A node may lead a thousand groups, which are on the same few nodes. */
   readonly #agreed = new Map<string, AgreedClock>()
 
@@ -34,35 +34,36 @@ export class HeardPeers {
     for (const dirId of this.#members.keys()) if (!members.has(dirId)) this.#members.delete(dirId)
     for (const dirId of members)
       if (!this.#members.has(dirId))
-        this.#members.set(dirId, { heardAt: -Infinity, clock: null, fitness: 'fit', rests: false })
+        this.#members.set(dirId, { lastContactAt: -Infinity, clock: null, fitness: 'fit', rests: false })
   }
 
   /**
    * Called with each heartbeat and answer. The peer has read its clock after `readAfter`, monotonic ms of this node; -Infinity if nobody knows. What a
    * network has held back tells how it once was: two clocks that were wrong one after the other would seem to agree.
    */
-  heardClock(peer: DirId, wallMs: number, readAfter: number): void {
+  recordClock(peer: DirId, wallMs: number, readAfter: number): void {
     const member = this.#members.get(peer)
     if (member === undefined) return
-    const heardAt = this.#clock.monotonicMs()
-    member.heardAt = heardAt
-    if (heardAt - readAfter <= limits.electionTimeoutMsMax) member.clock = { wallMs, heardAt }
+    const lastContactAt = this.#clock.monotonicMs()
+    member.lastContactAt = lastContactAt
+    if (lastContactAt - readAfter <= limits.electionTimeoutMsMax)
+      member.clock = { wallMs, receivedAt: lastContactAt }
   }
 
-  heardRest(peer: DirId, rests: boolean): void {
+  recordIdle(peer: DirId, rests: boolean): void {
     const member = this.#members.get(peer)
     if (member !== undefined) member.rests = rests
   }
 
-  heardFitness(peer: DirId, fitness: NodeFitness): void {
+  recordEligibility(peer: DirId, fitness: NodeFitness): void {
     const member = this.#members.get(peer)
     if (member !== undefined) member.fitness = fitness
   }
 
   /** Returns when the peer was last heard, monotonic ms; null if it never was. */
-  heardAt(peer: DirId): number | null {
-    const heardAt = this.#members.get(peer)?.heardAt ?? -Infinity
-    return heardAt === -Infinity ? null : heardAt
+  lastContactAt(peer: DirId): number | null {
+    const lastContactAt = this.#members.get(peer)?.lastContactAt ?? -Infinity
+    return lastContactAt === -Infinity ? null : lastContactAt
   }
 
   /** Returns the clock that `agreedTime` of these nodes makes, the same one for all who ask. */
@@ -82,11 +83,11 @@ export class HeardPeers {
    */
   agreedTime(nodes: readonly (DirId | null)[]): AgreedTime | null {
     const now = this.#clock.monotonicMs()
-    const own: HeardClock = { wallMs: this.#clock.wallMs(), heardAt: now }
-    const heard = nodes.map((node) =>
+    const own: ClockSample = { wallMs: this.#clock.wallMs(), receivedAt: now }
+    const samples = nodes.map((node) =>
       node === this.#self ? own : node === null ? null : (this.#members.get(node)?.clock ?? null),
     )
-    return agreedTime(heard, now)
+    return agreedTime(samples, now)
   }
 
   /**
@@ -103,9 +104,9 @@ export class HeardPeers {
   }
 
   /** True if the peer was heard within the longest election timeout. */
-  isHeard(peer: DirId): boolean {
-    const heardAt = this.heardAt(peer)
-    return heardAt !== null && this.#clock.monotonicMs() - heardAt < limits.electionTimeoutMsMax
+  isActive(peer: DirId): boolean {
+    const lastContactAt = this.lastContactAt(peer)
+    return lastContactAt !== null && this.#clock.monotonicMs() - lastContactAt < limits.electionTimeoutMsMax
   }
 
   /** True if the peer was heard within the shortest election timeout and last said that its disk is neither full nor stuck. */
@@ -114,14 +115,14 @@ export class HeardPeers {
     if (member?.fitness !== 'fit') return false
     const patienceMs = member.rests ? limits.restingHeartbeatMs : limits.heartbeatMs
     return (
-      this.#clock.monotonicMs() - member.heardAt <
+      this.#clock.monotonicMs() - member.lastContactAt <
       limits.electionTimeoutMsMin - limits.heartbeatMs + patienceMs
     )
   }
 
   /** Returns what the peer last said of its disk; null if it was not heard lately. */
   fitnessOf(peer: DirId): NodeFitness | null {
-    return this.isHeard(peer) ? (this.#members.get(peer)?.fitness ?? null) : null
+    return this.isActive(peer) ? (this.#members.get(peer)?.fitness ?? null) : null
   }
 
   /** True if any peer last said that its disk is full. */

@@ -41,7 +41,7 @@ export function tap(network: Network): Tap {
       ...handlers,
       frame: (bytes) => {
         for (const frame of apart(bytes)) {
-          if (frame.reply !== null && !isClosed) hear(pending, frame.reply, settled)
+          if (frame.reply !== null && !isClosed) recordReply(pending, frame.reply, settled)
           handlers.frame(frame.bytes)
         }
       },
@@ -96,7 +96,7 @@ function attemptsIn(bytes: Uint8Array): [number, Attempt[]][] {
   })
 }
 
-function hear(pending: Map<number, Attempt[]>, reply: ClientReply, settled: Set<string>): void {
+function recordReply(pending: Map<number, Attempt[]>, reply: ClientReply, settled: Set<string>): void {
   const sent = pending.get(reply.requestId) ?? []
   pending.delete(reply.requestId)
   if (reply.type === 'open') return

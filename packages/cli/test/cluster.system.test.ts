@@ -145,10 +145,10 @@ test('half down: reads and writes fail by their deadline and say what is known, 
   // The last node goes on leading its groups until it misses its quorum. That is not healthy either, and `health` says so.
   const health = await until(
     async () => {
-      const looked = await at('health')
-      expect(looked.code, looked.out).toBe(exitCodes.unhealthy)
-      expect(looked.out).not.toMatch(/shard \S+ +ok/)
-      return looked.out.includes('led by') ? undefined : looked
+      const checked = await at('health')
+      expect(checked.code, checked.out).toBe(exitCodes.unhealthy)
+      expect(checked.out).not.toMatch(/shard \S+ +ok/)
+      return checked.out.includes('led by') ? undefined : checked
     },
     () => cluster.err(),
   )

@@ -53,7 +53,7 @@ export class FakeAdmin implements Admin {
   /** The views that `settled` meets on its way. Empty: what moves is done at once. */
   way: ClusterView[] = []
   /** Is called at each view of `way`. */
-  onLook: () => void = () => undefined
+  onView: () => void = () => undefined
   failure: Error | null = null
 
   async createToken(name: string, grant: Grant): Promise<string> {
@@ -119,7 +119,7 @@ export class FakeAdmin implements Admin {
     for (const view of [...this.way, end]) {
       if (signal?.aborted === true) throw new QuorateError('ABORTED', 'not-done', 'the operation was aborted')
       onProgress?.(view)
-      this.onLook()
+      this.onView()
     }
     if (signal?.aborted === true) throw new QuorateError('ABORTED', 'not-done', 'the operation was aborted')
     this.current = end

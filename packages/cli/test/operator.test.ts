@@ -341,7 +341,7 @@ describe('waiting', () => {
   })
 
   test('Ctrl-C ends the waiting alone, and says that the moves go on', async () => {
-    terminal.cache.admin.onLook = () => terminal.interruption.abort()
+    terminal.cache.admin.onView = () => terminal.interruption.abort()
     const { code, err } = await terminal.type('node', 'drain', 'n3', '--yes', '--wait')
     expect(code).toBe(130)
     expect(err).toContain(

@@ -30,7 +30,7 @@ beforeEach(() => {
 afterEach(async () => port.close())
 
 const fetchPath = (path: string, init: RequestInit = {}) => fetch(`http://${port.address}${path}`, init)
-const look = async (init: RequestInit = {}) =>
+const fetchOverview = async (init: RequestInit = {}) =>
   (await (await fetchPath('/page/picture', init)).json()) as Picture
 
 describe('at a node', () => {
@@ -87,7 +87,7 @@ describe('at a node', () => {
     expect((await fetchPath('/page/picture')).status).toBe(401)
     expect((await fetchPath('/page/picture', { headers: { authorization: 'Bearer bad' } })).status).toBe(401)
     expect(tokens).toEqual([])
-    const { nodes, findings, shards, servedShards } = await look({
+    const { nodes, findings, shards, servedShards } = await fetchOverview({
       headers: { authorization: 'Bearer good' },
     })
     // The meta group is no shard.
@@ -107,8 +107,8 @@ describe('at a node', () => {
     onTestFinished(() => void vi.useRealTimers())
     const status = vi.spyOn(cache, 'status')
     const headers = { authorization: 'Bearer good' }
-    await Promise.all(Array.from({ length: 20 }, () => look({ headers })))
-    await look({ headers })
+    await Promise.all(Array.from({ length: 20 }, () => fetchOverview({ headers })))
+    await fetchOverview({ headers })
     expect(status).toHaveBeenCalledTimes(1)
     const answers = await Promise.all(
       Array.from({ length: 9 }, (_, index) =>
@@ -215,17 +215,17 @@ describe('at quorate dev', () => {
 
   test('the load writes and reads while somebody looks, and tells what failed', async () => {
     const headers = { 'x-quorate-orders': await secretOf() }
-    await look()
+    await fetchOverview()
     await order('/page/load?on=true', headers)
-    await vi.waitFor(async () => expect((await look()).demo?.load.done).toBeGreaterThan(7))
-    expect((await look()).demo?.load).toMatchObject({ isOn: true, failed: 0 })
+    await vi.waitFor(async () => expect((await fetchOverview()).demo?.load.done).toBeGreaterThan(7))
+    expect((await fetchOverview()).demo?.load).toMatchObject({ isOn: true, failed: 0 })
     cache.failure = new Error('gone')
-    await vi.waitFor(async () => expect((await look()).demo?.load.failed).toBeGreaterThan(0))
+    await vi.waitFor(async () => expect((await fetchOverview()).demo?.load.failed).toBeGreaterThan(0))
     await order('/page/load?on=false', headers)
-    expect((await look()).demo?.load.isOn).toBe(false)
+    expect((await fetchOverview()).demo?.load.isOn).toBe(false)
     cache.failure = null
     await order('/page/load?on=true', headers)
-    expect((await look()).demo?.load).toMatchObject({ isOn: true, failed: 0 })
+    expect((await fetchOverview()).demo?.load).toMatchObject({ isOn: true, failed: 0 })
   })
 
   test('it asks the nodes while the browser still loads the page', async () => {
@@ -248,7 +248,7 @@ describe('at quorate dev', () => {
     cache.reports = [...cache.reports.slice(0, 2), unanswered('n3')]
     // The last look has still seen n2.
     stopped = ['n2', 'n3']
-    const { nodes, findings } = await look()
+    const { nodes, findings } = await fetchOverview()
     expect(nodes.map(({ state }) => state)).toEqual(['serving', 'stopped', 'stopped'])
     expect(findings[0]).toMatchObject({ what: 'n2, n3 are stopped', do: 'press start below n2 or n3' })
     expect(findings.map(({ what }) => what)).not.toContain('n3 is not responding')
@@ -265,7 +265,7 @@ describe('at quorate dev', () => {
       }),
     )
     stopped = ['n2']
-    const { findings } = await look()
+    const { findings } = await fetchOverview()
     expect(
       findings.filter(({ what }) => what.startsWith('the disk')).map(({ node, what }) => [node, what]),
     ).toEqual([
@@ -276,7 +276,7 @@ describe('at quorate dev', () => {
 
   test('it shows the nodes also when none answers', async () => {
     cache.failure = new Error('nobody is there')
-    const { nodes, findings, demo } = await look()
+    const { nodes, findings, demo } = await fetchOverview()
     expect(nodes.map(({ name, state }) => [name, state])).toEqual(names.map((name) => [name, 'unreachable']))
     expect(findings).toMatchObject([{ what: 'no node is reachable', means: 'nobody is there' }])
     expect(demo?.processes).toHaveLength(3)
@@ -295,27 +295,27 @@ describe('at quorate dev', () => {
       return first === undefined ? [] : [{ ...first, status }]
     }
     vi.useFakeTimers({ toFake: ['performance'] })
-    const lookAfter = async (milliseconds: number, boot: number, reads: number) => {
+    const pollAfter = async (milliseconds: number, boot: number, reads: number) => {
       vi.advanceTimersByTime(milliseconds)
       cache.reports = report(boot, reads)
-      const [node] = (await look()).nodes
+      const [node] = (await fetchOverview()).nodes
       return [node?.readsPerSecond, node?.requestMs, node?.busy]
     }
-    expect(await lookAfter(0, 1, 100)).toEqual([null, null, null])
-    expect(await lookAfter(2000, 1, 300)).toEqual([100, 2, 0.5])
-    expect(await lookAfter(2000, 1, 300)).toEqual([0, null, 0])
-    expect(await lookAfter(2000, 2, 900)).toEqual([null, null, null])
+    expect(await pollAfter(0, 1, 100)).toEqual([null, null, null])
+    expect(await pollAfter(2000, 1, 300)).toEqual([100, 2, 0.5])
+    expect(await pollAfter(2000, 1, 300)).toEqual([0, null, 0])
+    expect(await pollAfter(2000, 2, 900)).toEqual([null, null, null])
     vi.useRealTimers()
   })
 
   test('nobody is told that the plan cannot be seen while a leader for it is elected', async () => {
     vi.useFakeTimers({ toFake: ['performance'] })
-    await look()
+    await fetchOverview()
     cache.admin.failure = new QuorateError('NO_LEADER', 'not-done', 'no leader')
     vi.advanceTimersByTime(2000)
-    const soon = (await look()).findings
+    const soon = (await fetchOverview()).findings
     vi.advanceTimersByTime(20_000)
-    const late = (await look()).findings
+    const late = (await fetchOverview()).findings
     vi.useRealTimers()
     const plan = 'cannot read the cluster plan'
     expect([soon, late].map((findings) => findings.some(({ what }) => what === plan))).toEqual([false, true])
@@ -323,7 +323,7 @@ describe('at quorate dev', () => {
 
   test('a node that was killed is what it tells of first', async () => {
     cache.reports = [...cache.reports.slice(0, 2), unanswered('n3')]
-    const { nodes, findings } = await look()
+    const { nodes, findings } = await fetchOverview()
     expect(nodes[2]).toMatchObject({ name: 'n3', state: 'unreachable', readsPerSecond: null })
     expect(findings[0]).toMatchObject({ level: 'wrong', what: 'n3 is not responding' })
   })

@@ -228,9 +228,9 @@ describe('top', () => {
     }
     const screen = openTerminal({ outIsTerminal: true })
     fill(screen)
-    const looks = vi.spyOn(screen.cache, 'status')
+    const statusCalls = vi.spyOn(screen.cache, 'status')
     const typed = screen.type('top', '--interval', '1ms')
-    await vi.waitUntil(() => looks.mock.calls.length >= 3, { timeout: 30_000 })
+    await vi.waitUntil(() => statusCalls.mock.calls.length >= 3, { timeout: 30_000 })
     screen.interruption.abort()
     const { code, out } = await typed
     expect(code).toBe(0)
@@ -242,9 +242,9 @@ describe('top', () => {
   test('--once that is interrupted between its two looks says nothing', async () => {
     const screen = openTerminal()
     fill(screen)
-    const looks = vi.spyOn(screen.cache, 'status')
+    const statusCalls = vi.spyOn(screen.cache, 'status')
     const typed = screen.type('top', '--once', '--interval', '10m')
-    await vi.waitUntil(() => looks.mock.calls.length === 1, { timeout: 30_000 })
+    await vi.waitUntil(() => statusCalls.mock.calls.length === 1, { timeout: 30_000 })
     screen.interruption.abort()
     expect(await typed).toEqual({ code: 130, out: '', err: '' })
   })

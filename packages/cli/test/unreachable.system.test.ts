@@ -45,13 +45,13 @@ test('an address that is none of a node for clients is told with its reason, and
     // The last text comes if the resolver takes its time.
     ['no-such-host.invalid:7400', /ENOTFOUND|EAI_AGAIN|did not answer in time/],
   ]
-  const look = async ([address, reason]: (typeof wrong)[number]): Promise<void> => {
+  const check = async ([address, reason]: (typeof wrong)[number]): Promise<void> => {
     const { code, out, err } = await at(address, 'get', 'key')
     expect([code, out], err).toEqual([4, ''])
     expect(err).toMatch(reason)
     expect(err).toMatch(/^hint: .*(?:their client addresses|--endpoints takes client ports)/m)
   }
-  await Promise.all(wrong.map(look))
+  await Promise.all(wrong.map(check))
   // Wrong addresses do no harm beside a right one.
   expect((await at(`${host}:1,${cluster.endpoints[1]}`, 'get', 'key')).out).toBe('value\n')
 })

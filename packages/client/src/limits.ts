@@ -47,7 +47,7 @@ export const REACHED_TIMEOUT_MS = 10_000
  */
 export const SESSION_UNUSED_MS_MAX: number = 0.9 * limits.sessionIdleMs
 /** How long a call waits for a session before it looks whether that still makes sense, ms. */
-export const SESSION_LOOK_MS = 500
+export const SESSION_POLL_MS = 500
 /** If this process had no chance to read from a connection for this long, it reads first before it sends more, ms. */
 export const UNREAD_MS_MAX = 1_000
 /** A connection is given up for silence only if nothing came for this long after a request left, ms: a shorter silence proves nothing. */
@@ -133,7 +133,7 @@ export const FILL_PAUSE_MS_MAX = 60
 /** A client that could not load a stale value anew does not try again for this long, ms. */
 export const REVALIDATE_PAUSE_MS = 1_000
 /** How often `admin.settled` looks at what is left, ms. */
-export const SETTLED_LOOK_MS = 500
+export const SETTLED_POLL_MS = 500
 /** `admin.settled` ends if no node answers for this long, ms. */
 export const SETTLED_SILENCE_MS: number = limits.operationTimeoutMsMax
 /** How long a new token may be on its way to the nodes, ms. */

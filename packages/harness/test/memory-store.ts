@@ -147,7 +147,8 @@ export class MemoryStore {
       shardMap: () => ({ slots: new Uint32Array(limits.slots).fill(1) }) as ReturnType<Cache['shardMap']>,
       scan: scan as Cache['scan'],
       watch: this.#watches.watch.bind(this.#watches) as Cache['watch'],
-      get: (async (key: string, options: OperationOptions) => this.#look(key, options).value) as Cache['get'],
+      get: (async (key: string, options: OperationOptions) =>
+        this.#lookup(key, options).value) as Cache['get'],
       set: (async (key: string, value: number, options: OperationOptions & { ttl?: number }) => {
         this.#tick()
         const version = this.write(key, value, options.ttl)
@@ -210,7 +211,7 @@ export class MemoryStore {
     const { ttl, staleWhileRevalidate = 0, lease = 0, timeout = 0 } = options
     const deadlineMs = this.#clock.nowMs() + timeout
     for (;;) {
-      const { value, isLeased } = this.#look(key, options)
+      const { value, isLeased } = this.#lookup(key, options)
       if (value !== undefined) return value
       if (this.#clock.nowMs() > deadlineMs) throw late()
       if (!isLeased || this.#flaws.ignoresLeases === true) break
@@ -251,7 +252,7 @@ export class MemoryStore {
     return { applied, version: this.#version }
   }
 
-  #look(key: string, options: OperationOptions): { value?: number; isLeased: boolean } {
+  #lookup(key: string, options: OperationOptions): { value?: number; isLeased: boolean } {
     this.#tick()
     const entry = this.read(key)
     this.#notify(

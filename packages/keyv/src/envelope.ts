@@ -9,7 +9,7 @@ import type { Entry } from '@quorate/client'
  */
 const ON_ITS_WAY_MS = 5_000
 /** Keyv compares an entry's end with its clock at most this long after it got the entry, ms: it may have to decode a large one first. */
-const LOOK_MS = 100
+const EXPIRY_CHECK_MARGIN_MS = 100
 /** How the text of Keyv's serializers ends, with the end of the value in it. */
 const END = /,"expires":(?<end>\d+(?:\.\d+)?)\}$/
 const END_LENGTH_MAX = 64
@@ -25,16 +25,16 @@ export function shownNow({ value, ttl, expiresAt = 0 }: Omit<Entry, 'version'>):
   }
   const match = value.startsWith('{"value":') ? END.exec(value.slice(-END_LENGTH_MAX)) : null
   // Another serializer wrote this, and the end in it cannot be read here. It should be the cluster's.
-  if (match === null) return expiresAt > now + LOOK_MS ? value : undefined
+  if (match === null) return expiresAt > now + EXPIRY_CHECK_MARGIN_MS ? value : undefined
   const end = endFor(Number(match.groups?.['end']), ttl, now)
   return end === undefined ? undefined : `${value.slice(0, -match[0].length)},"expires":${end}}`
 }
 
 /** Returns when a value ends by this process's clock, so that Keyv does not delete it; undefined if it is over. */
 function endFor(end: number, left: number, now: number): number | undefined {
-  if (end > now + LOOK_MS) return end
-  if (now + left - end > ON_ITS_WAY_MS) return now + Math.max(left, LOOK_MS)
-  return end < now ? undefined : now + LOOK_MS
+  if (end > now + EXPIRY_CHECK_MARGIN_MS) return end
+  if (now + left - end > ON_ITS_WAY_MS) return now + Math.max(left, EXPIRY_CHECK_MARGIN_MS)
+  return end < now ? undefined : now + EXPIRY_CHECK_MARGIN_MS
 }
 
 const hasEnd = (value: unknown): value is { readonly expires: number } =>

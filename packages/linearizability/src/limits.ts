@@ -13,7 +13,7 @@ export const SEARCH_STEPS = 200_000_000
 /** Seconds for one key, by default. */
 export const SEARCH_SECONDS = 60
 /** Steps between two looks at the clock, as a look costs more than a step. */
-export const STEPS_PER_LOOK = 4_096
+export const STEPS_PER_CLOCK_CHECK = 4_096
 /** Looks at an operation that brute force may take to confirm a minimised history: about a second. */
 export const CONFIRM_STEPS = 10_000_000
 /** Checks, and their seconds, that may go into making a history smaller, and as many into finding the operation to blame. */

@@ -45,7 +45,7 @@ import { Ticker } from './life/ticker.ts'
 import { Turn } from './turn.ts'
 
 /** How often a node that leaves looks whether the copies have come that it waits for. */
-const COPIES_LOOK_MS = 100
+const REPLICA_POLL_MS = 100
 
 /** Creates a node, which opens nothing before `start`. Throws a RangeError if the options contradict each other. */
 export function createNode(options: NodeOptions): QuorateNode {
@@ -175,7 +175,7 @@ class Node implements QuorateNode {
       if (!hasLogged) this.#event({ code: 'stop_waits', groups, atMostMs: patienceMs })
       hasLogged = true
       await new Promise<void>((resolve) => {
-        timers.after(COPIES_LOOK_MS, resolve)
+        timers.after(REPLICA_POLL_MS, resolve)
       })
     }
   }
@@ -253,7 +253,7 @@ class Node implements QuorateNode {
 
   async hotKeys(durationMs: number): Promise<HotReport> {
     if (this.#hot === null || this.#phase !== 'running') throw new Error('the node is not running')
-    return this.#hot.look(durationMs)
+    return this.#hot.sample(durationMs)
   }
 
   measures(): NodeMeasures | null {

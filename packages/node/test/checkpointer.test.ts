@@ -92,7 +92,7 @@ function fake(): Fake {
       whenSynced: () => synced.whenSynced(replica.appliedIndex),
     },
     memorySizes: { changedBytesMax: Infinity },
-    reclaimer: { look: () => {}, close: () => {} },
+    reclaimer: { maybeReclaim: () => {}, close: () => {} },
     halt: (error: Error) => {
       throw error
     },

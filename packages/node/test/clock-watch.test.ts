@@ -52,7 +52,7 @@ describe('the clocks of a node', () => {
   it('D6: that disagree once in each direction have drifted apart by the sum since then', () => {
     const { watch, at, pass } = watched()
     at.wall += 40
-    watch.look()
+    watch.check()
     const sentAt = at.now
     pass(10)
     at.wall -= 60

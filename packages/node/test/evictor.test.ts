@@ -2,7 +2,7 @@
 import type { ShardState } from '@quorate/state-machine'
 import type { Victim } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { EVICT_LOOK_MS, EVICT_IDLE_MS, Evictor } from '../src/shard/evictor.ts'
+import { EVICT_RETRY_MS, EVICT_IDLE_MS, Evictor } from '../src/shard/evictor.ts'
 import type { ReplicaHost } from '../src/group/host.ts'
 import type { Replica } from '../src/group/replica.ts'
 import { type Body, BoundedShard, BYTES_MAX } from './support/bounded-shard.ts'
@@ -137,13 +137,13 @@ it('a hand that has more to look at is asked again at once, however long it find
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve()
     due.shift()?.()
   }
-  expect(Math.max(...delays)).toBe(EVICT_LOOK_MS)
-  for (let look = 0; look < 4; look += 1) {
+  expect(Math.max(...delays)).toBe(EVICT_RETRY_MS)
+  for (let poll = 0; poll < 4; poll += 1) {
     for (let turn = 0; turn < 5; turn += 1) await Promise.resolve()
     due.shift()?.()
   }
   // The hand looks in memory, then in the store, then pauses.
-  expect(new Set(delays.slice(-2))).toEqual(new Set([EVICT_LOOK_MS, EVICT_IDLE_MS]))
+  expect(new Set(delays.slice(-2))).toEqual(new Set([EVICT_RETRY_MS, EVICT_IDLE_MS]))
 })
 
 it('a shard that has grown meanwhile takes writes when its limit is made smaller once more', () => {

@@ -35,15 +35,15 @@ it('a node that has much to apply says nothing of what it leads, so that nothing
     idleness,
     pairs: { broadcastLater: (frame) => said.push(frame) },
   })
-  const look = (): number => {
+  const poll = (): number => {
     now += 200
     balancer.tick()
     return said.length
   }
-  expect([look(), look()]).toEqual([0, 0])
+  expect([poll(), poll()]).toEqual([0, 0])
   replica.isBehind = false
   idleness.disturb()
-  expect([look(), look()]).toEqual([1, 2])
+  expect([poll(), poll()]).toEqual([1, 2])
   // The balancer does not look again while nothing happens, as there may be a thousand replicas.
   expect(passes).toBe(2)
 })

@@ -8,7 +8,7 @@ import { Idleness } from '../src/heartbeat/idleness.ts'
 import type { Hosted } from '../src/hosting/host-replica.ts'
 import { type BalancerDeps, LeaderBalancer } from '../src/members/leader-balancer.ts'
 
-const LOOK_MS = 500
+const POLL_MS = 500
 const TICK_MS = 50
 
 interface WorldOptions {
@@ -76,7 +76,7 @@ class World {
     )
     return {
       self: name(node),
-      settings: { balanceLeadersMs: LOOK_MS },
+      settings: { balanceLeadersMs: POLL_MS },
       now: () => this.nowMs,
       random: createSeededRandom(node + 1),
       effort: { busyMs: () => this.#busyMs[node] ?? 0, freeCpus: () => 2 },

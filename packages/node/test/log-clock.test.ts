@@ -13,9 +13,9 @@ const all = (wallMs: number): AgreedTime => ({ reached: wallMs, atMost: wallMs }
 it('the clock of a leader carries on what its nodes agreed on, and they are looked at at most every 10 ms', () => {
   let nowMs = 0
   let ahead = 5_000
-  let looks = 0
+  let polls = 0
   const agreed = (): AgreedTime => {
-    looks += 1
+    polls += 1
     return all(nowMs + ahead)
   }
   const shared = new AgreedClock(agreed)
@@ -34,9 +34,9 @@ it('the clock of a leader carries on what its nodes agreed on, and they are look
   expect(clock.read()).toBe(5_000)
   ahead = 9_000
   nowMs = 9
-  expect([clock.read(), clock.stamp(), looks]).toEqual([5_009, 5_009, 1])
+  expect([clock.read(), clock.stamp(), polls]).toEqual([5_009, 5_009, 1])
   nowMs = 10
-  expect([clock.read(), looks]).toEqual([9_010, 2])
+  expect([clock.read(), polls]).toEqual([9_010, 2])
 })
 
 it('a node knows by how much its own clock is off, unless nobody can tell which one is', () => {

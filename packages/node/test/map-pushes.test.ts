@@ -22,15 +22,15 @@ const hostsIn = ({ nodes, groups }: ShardMap): Set<string> =>
 
 it('while every replica of 64 shards moves, a client gets a map a second, and the newest before its node has stopped', async () => {
   const cluster = new TestCluster({ shards: SHARDS })
-  const look = async (condition: () => boolean): Promise<void> =>
+  const poll = async (condition: () => boolean): Promise<void> =>
     expect(await cluster.time.run(120_000, condition, 50)).toBe(true)
   cluster.start()
-  await look(() => {
+  await poll(() => {
     const shards = cluster.machines.flatMap((machine) => machine.status()?.shards ?? [])
     return shards.filter(({ role, slots }) => role === 'leader' && slots > 0).length === SHARDS
   })
   for (const name of NEW_HOSTS) cluster.join(name)
-  await look(() => cluster.leader(0)?.shard(0)?.voters.length === 5 && !isOpen(cluster, 0))
+  await poll(() => cluster.leader(0)?.shard(0)?.voters.length === 5 && !isOpen(cluster, 0))
   const client = await cluster.client('n1')
   const leader = await cluster.served(0)
   const before = leader.status()?.mapEpoch ?? 0
@@ -43,7 +43,7 @@ it('while every replica of 64 shards moves, a client gets a map a second, and th
   await cluster.wait(client.get('key'))
   expect(client.epochReported).toBeLessThanOrEqual(client.maps.at(-1)?.map.epoch ?? 0)
   const moved = cluster.machine('n1')
-  await look(() => moved.status()?.changes.length === 0)
+  await poll(() => moved.status()?.changes.length === 0)
   const seconds = Math.ceil((client.nowMs - beganAt) / 1_000)
   const made = (moved.status()?.mapEpoch ?? 0) - before
   const [welcome, ...pushed] = client.maps
@@ -53,7 +53,7 @@ it('while every replica of 64 shards moves, a client gets a map a second, and th
   for (const [at, { atMs }] of pushed.slice(1).entries())
     expect(atMs - (pushed[at]?.atMs ?? 0)).toBeGreaterThanOrEqual(MAP_PUSH_MS - 1)
   await cluster.wait(moved.stop())
-  await look(() => client.closed !== null)
+  await poll(() => client.closed !== null)
   expect(client.maps.map(({ map }) => [...hostsIn(map)].toSorted()).at(-1)).toEqual(NEW_HOSTS)
   const bytes = client.maps.slice(1).reduce((sum, one) => sum + one.bytes, 0)
   expect(bytes).toBeLessThan((seconds + 1) * 1.1 * (welcome?.bytes ?? 0))

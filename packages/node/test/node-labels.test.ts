@@ -21,7 +21,7 @@ async function known(
   { name }: Machine,
   isWanted: (node: NodeView) => boolean = () => true,
 ): Promise<NodeView> {
-  for (let look = 0; look < 100; look += 1) {
+  for (let poll = 0; poll < 100; poll += 1) {
     const view = await viewAt(cluster)
     const node = view.nodes.find((one) => one.name === name)
     if (node !== undefined && isWanted(node)) return node

@@ -29,7 +29,7 @@ class Growing extends TestCluster {
 
   async begun(): Promise<this> {
     await this.formed({ allowAdmin: true })
-    await this.looked()
+    await this.polled()
     for (const group of [1, 2]) {
       const client = await this.client((await this.served(group)).name)
       await this.wait(client.open(group))
@@ -57,7 +57,7 @@ class Growing extends TestCluster {
   }
 
   /** Asks anew, as the welcome of a new client has the newest map. */
-  async looked(): Promise<void> {
+  async polled(): Promise<void> {
     this.#client = await this.client((await this.served(0)).name)
   }
 
@@ -79,7 +79,7 @@ class Growing extends TestCluster {
     const began = this.time.nowMs
     for (;;) {
       const { slots } = await this.view()
-      if (slots === undefined || slots.left + slots.underWay.length === 0) return this.looked()
+      if (slots === undefined || slots.left + slots.underWay.length === 0) return this.polled()
       if (this.time.nowMs - began > 120_000)
         throw new Error(`slots do not move: ${JSON.stringify(slots)}\n${this.describe()}`)
       await this.run(250)

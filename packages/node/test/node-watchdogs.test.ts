@@ -61,7 +61,7 @@ describe('a disk that hangs', () => {
     // The missing vote now waits for the stuck disk. Nobody can lead, and the node with that disk does not try.
     other.crash({ powerLoss: false })
     const roles = new Set<string>()
-    for (let looks = 0; looks < 60 && stuck.saw('disk_watch').length < 3; looks += 1) {
+    for (let polls = 0; polls < 60 && stuck.saw('disk_watch').length < 3; polls += 1) {
       roles.add(stuck.shard(1)?.role ?? '')
       await cluster.run(50)
     }

@@ -18,9 +18,9 @@ it('moves of a plan begin one after the other, without another plan for each', (
   const drained = [dirId(6)]
   const shards = upTo(30).map(() => [6, 7, 8])
   const world = new World(mapOf(NODES, shards, [1, 2, 3, 4, 5]), { drained, movesAtOnce: 2 })
-  let looks = 0
+  let polls = 0
   const mayJoin = (_node: DirId): boolean => {
-    looks += 1
+    polls += 1
     return true
   }
   const always = (): boolean => true
@@ -39,7 +39,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
   placement.hurry()
   const open = [begin(), begin()]
   expect(placement.next(stateOf(world))).toBe(null)
-  looks = 0
+  polls = 0
   for (let round = 1; round <= 10; round += 1) {
     const ended = open.shift() ?? 0
     world.finish(ended)
@@ -47,7 +47,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
     open.push(begin())
   }
   // Each step looks at the meta group; a plan of all shards would look at each node once more.
-  expect(looks).toBeLessThanOrEqual(10 * NODES)
+  expect(polls).toBeLessThanOrEqual(10 * NODES)
   expect(new Set(open).size).toBe(2)
 })
 

@@ -29,9 +29,9 @@ function worldOf(lives: readonly number[]) {
 
 it('merges the files of shards of which much was deleted, once', async () => {
   const { world, reclaimer } = worldOf([30, 100, 96, 50])
-  reclaimer.look()
+  reclaimer.maybeReclaim()
   await world.time.run(10)
-  reclaimer.look()
+  reclaimer.maybeReclaim()
   await world.time.run(10)
   expect(world.merged).toEqual([1, 4])
 })
@@ -39,12 +39,12 @@ it('merges the files of shards of which much was deleted, once', async () => {
 it('does nothing while there is space, and merges all files once there is too little', async () => {
   const { world, reclaimer } = worldOf([30, 30, 30])
   world.isLow = false
-  reclaimer.look()
+  reclaimer.maybeReclaim()
   await world.time.run(10)
   expect(world.merged).toEqual([])
   world.isLow = true
   world.missing = 50
-  reclaimer.look()
+  reclaimer.maybeReclaim()
   await world.time.run(10)
   expect(world.merged).toEqual([1, 2, 3])
 })

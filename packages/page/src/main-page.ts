@@ -33,30 +33,30 @@ let showsDetails = false
 let refusal: string | null = null
 let timer: number | undefined
 
-async function look(): Promise<void> {
+async function poll(): Promise<void> {
   clearTimeout(timer)
   // A page that nobody sees asks for nothing.
   if (document.hidden) return
-  await lookAtPicture()
+  await refreshOverview()
   draw()
   if (answer?.kind === 'picture') {
     if (!showsDetails) requestAnimationFrame(() => setTimeout(showDetails))
     // Pictures do not wait for events: the events of a node that hangs take seconds.
-    if (Date.now() - eventsAnsweredAt > EVENTS_MS) void lookAtEvents()
+    if (Date.now() - eventsAnsweredAt > EVENTS_MS) void refreshEvents()
   }
   clearTimeout(timer)
   // Without a token there is nothing to ask again.
   if (answer?.kind !== 'token')
-    timer = setTimeout(look, answer?.kind === 'picture' ? answer.picture.askAgainMs : RETRY_MS)
+    timer = setTimeout(poll, answer?.kind === 'picture' ? answer.picture.askAgainMs : RETRY_MS)
 }
 
-async function lookAtPicture(): Promise<void> {
+async function refreshOverview(): Promise<void> {
   answer = await fetchOverview()
   if (answer.kind === 'picture')
     moments = remember(moments, { at: Date.now() / 1000, picture: answer.picture })
 }
 
-async function lookAtEvents(): Promise<void> {
+async function refreshEvents(): Promise<void> {
   eventsAnsweredAt = Infinity
   // The next picture tells of a server that does not answer.
   const reports = await fetchEvents(nextQuerySince(events ?? [])).catch(() => [])
@@ -114,15 +114,15 @@ const Details = ({ picture }: { readonly picture: Picture }): Markup => html`
 
 function signIn(token: string): void {
   keepToken(token)
-  void look()
+  void poll()
 }
 
 function give(path: string): void {
   void order(path).then((reason) => {
     refusal = reason
-    return look()
+    return poll()
   })
 }
 
-document.addEventListener('visibilitychange', () => void look())
-void look()
+document.addEventListener('visibilitychange', () => void poll())
+void poll()

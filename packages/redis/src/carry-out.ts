@@ -32,7 +32,7 @@ const carrier: Carrier = {
     return runCommand(requestOf(command), context)
   },
   keysOf: (command) => requestOf(command).keys,
-  definitionOf: ([name]) => lookUp(name).definition,
+  definitionOf: ([name]) => lookupCommand(name).definition,
 }
 
 /** Every command that the port serves, except QUIT. `npm run fix` lists them in docs/guide/from-redis.md. */
@@ -90,7 +90,7 @@ function packName(word: Buffer): number {
   return packed
 }
 
-function lookUp(word: Buffer | undefined): Pick<Request, 'name' | 'definition'> {
+function lookupCommand(word: Buffer | undefined): Pick<Request, 'name' | 'definition'> {
   if (word !== undefined && word.length <= SHORT_NAME_BYTES) {
     const short = shortSpellings.get(packName(word))
     // A zero byte at the end does not change the integer, so the length is compared too.
@@ -104,7 +104,7 @@ function lookUp(word: Buffer | undefined): Pick<Request, 'name' | 'definition'> 
 }
 
 export function requestOf(words: readonly Buffer[]): Request {
-  const { name, definition } = lookUp(words[0])
+  const { name, definition } = lookupCommand(words[0])
   const given = words.slice(1)
   let bytes = 0
   for (const word of words) bytes += word.length

@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Change, Entry, OperationOptions, Transacted } from '@quorate/client'
 import { type Context, keyOf } from './context.ts'
 import { PendingTransaction } from './pending-transaction.ts'
-import { look } from './look.ts'
+import { readKey } from './key-read.ts'
 import { Failure } from './protocol/reply.ts'
 import { whileThereIsRoom } from './room.ts'
 import { textOf, valueOf } from './values.ts'
@@ -50,7 +50,7 @@ async function changeNow<Result>(
 ): Promise<Result | Failure> {
   const endsAt = now() + TIMEOUT_MS
   for (let pauseMs = 1; now() < endsAt; pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX)) {
-    const { entry, version } = await look(cache, key)
+    const { entry, version } = await readKey(cache, key)
     const held = entry === undefined ? null : { text: textOf(entry.value), ttl: entry.ttl }
     const { next, result } = decide(held)
     if (next === undefined || (next === null && version === 0)) return result

@@ -3,7 +3,14 @@ import { type Change, QuorateError } from '@quorate/client'
 import { limits } from '@quorate/protocol'
 import { forEachGroup } from './batches.ts'
 import type { Context } from './context.ts'
-import { haveOneMoment, type Look, lookAtOnce, type LookOptions, type Looks, nameOf } from './look.ts'
+import {
+  haveOneMoment,
+  type KeyRead,
+  readSnapshot,
+  type KeyReadOptions,
+  type KeyReads,
+  nameOf,
+} from './key-read.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
 import { groupBySlot } from './slots.ts'
@@ -22,7 +29,7 @@ const DELETE_CONFLICTS_MAX = 16
 export async function readMany(
   context: Context,
   keys: readonly Buffer[],
-  { withValues }: Required<Pick<LookOptions, 'withValues'>>,
+  { withValues }: Required<Pick<KeyReadOptions, 'withValues'>>,
   found: (index: number, value: unknown) => void,
 ): Promise<void> {
   const {
@@ -38,9 +45,9 @@ export async function readMany(
     }
     const named = new Map<string, Buffer>()
     await slice.forEach(group, ([, key]) => named.set(nameOf(key), key))
-    const looks = await lookAtOneMoment(context, [...named.values()], withValues)
+    const reads = await readConsistently(context, [...named.values()], withValues)
     await slice.forEach(group, ([index, key]) => {
-      const entry = looks.get(nameOf(key))?.entry
+      const entry = reads.get(nameOf(key))?.entry
       if (entry !== undefined) found(index, entry.value)
     })
   }
@@ -52,22 +59,22 @@ export async function readMany(
   await forEachGroup(groupBySlot(keys.entries(), ([, key]) => key).values(), READ_TOGETHER, readSlot)
 }
 
-function lookAtOneMoment(
+function readConsistently(
   { cache, now }: Context,
   keys: readonly Buffer[],
   withValues: boolean,
-): Promise<Looks> {
-  let earlier: Looks | undefined
+): Promise<KeyReads> {
+  let earlier: KeyReads | undefined
   return retryOnConflict(now, async () => {
-    earlier = await lookAtOnce(cache, keys, { earlier, withValues, suffice: areConsistent })
+    earlier = await readSnapshot(cache, keys, { earlier, withValues, suffice: areConsistent })
     return areConsistent([...earlier.values()]) ? earlier : CONFLICT
   })
 }
 
 /** On a busy shard only one request can show that keys are missing together. To refuse more would keep a cold cache from ever being read. */
-function areConsistent(looks: readonly Look[]): boolean {
-  const present = looks.filter(({ version }) => version > 0)
-  return haveOneMoment(looks.length - present.length > limits.sectionCommands ? present : looks)
+function areConsistent(reads: readonly KeyRead[]): boolean {
+  const present = reads.filter(({ version }) => version > 0)
+  return haveOneMoment(reads.length - present.length > limits.sectionCommands ? present : reads)
 }
 
 /** Resolves with true for each key that existed, false for each that did not, and an error for each that may still exist. */
@@ -111,8 +118,8 @@ async function deleteSlot(cache: Store, keys: readonly Buffer[]): Promise<unknow
 
 async function presenceOf(cache: Store, keys: readonly Buffer[]): Promise<boolean[]> {
   try {
-    const looks = await lookAtOnce(cache, keys, { withValues: false })
-    return keys.map((key) => looks.get(nameOf(key))?.version !== 0)
+    const reads = await readSnapshot(cache, keys, { withValues: false })
+    return keys.map((key) => reads.get(nameOf(key))?.version !== 0)
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'NOT_ALLOWED') throw error
     // A token that may write but not read can still check conditions.

@@ -11,7 +11,7 @@ import {
 } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { Refused } from './commands/read-argument.ts'
-import { haveOneMoment, type Look, look, lookAtOnce, type Looks, nameOf } from './look.ts'
+import { haveOneMoment, type KeyRead, readKey, readSnapshot, type KeyReads, nameOf } from './key-read.ts'
 import { crossSlot } from './slots.ts'
 import type { Store, StoreOptions, Watched } from './store.ts'
 import type { TransactionMemory } from './transaction-memory.ts'
@@ -31,7 +31,7 @@ interface Held {
   readonly life: Life
 }
 
-type LookOptions = Pick<OperationOptions, 'observer'>
+type ReadOptions = Pick<OperationOptions, 'observer'>
 
 interface Place {
   readonly key: Buffer
@@ -52,7 +52,7 @@ export class PendingTransaction implements Store {
   readonly #memory: TransactionMemory
   readonly #places = new Map<string, Place>()
   /** The newest looks at the cluster. */
-  readonly #looks: Map<string, Look>
+  readonly #reads: Map<string, KeyRead>
   /** Versions that the transaction gives: the cluster gives none below 1. */
   #lastVersion = 0
   #handledBytes = 0
@@ -61,13 +61,13 @@ export class PendingTransaction implements Store {
   /** The places as they were before the innermost `withRollback` changed them; undefined for a key that had none. */
   #undo = new Map<string, Place | undefined>()
 
-  /** `looks`: what is known already, and not asked for again. Without `slot`, the first key decides it. */
-  constructor(store: Store, now: () => number, memory: TransactionMemory, looks: Looks, slot?: number) {
+  /** `reads`: what is known already, and not asked for again. Without `slot`, the first key decides it. */
+  constructor(store: Store, now: () => number, memory: TransactionMemory, reads: KeyReads, slot?: number) {
     this.#memory = memory
     this.#slot = slot
     this.#store = store
     this.#now = now
-    this.#looks = new Map(looks)
+    this.#reads = new Map(reads)
   }
 
   /** Bytes of values that commands have read or written so far, each time anew. The time of the commands grows with them. */
@@ -75,8 +75,8 @@ export class PendingTransaction implements Store {
     return this.#handledBytes
   }
 
-  get looks(): Looks {
-    return this.#looks
+  get reads(): KeyReads {
+    return this.#reads
   }
 
   /** Takes back the writes of `run` if it throws. Its reads stay conditions of the transaction, because its error depends on them. */
@@ -102,7 +102,7 @@ export class PendingTransaction implements Store {
   changes(watched: Watched): Change[] | null {
     const changes: Change[] = []
     for (const [name, { key, version }] of watched) {
-      if ((this.#looks.get(name)?.version ?? version) !== version) return null
+      if ((this.#reads.get(name)?.version ?? version) !== version) return null
       if (!this.#places.has(name)) changes.push({ op: 'check', key, ...conditionOf(version) })
     }
     for (const [name, place] of this.#places) {
@@ -114,18 +114,18 @@ export class PendingTransaction implements Store {
 
   /** Returns true if all these keys were seen, and had what was seen there at the same moment. */
   sawOneMoment(keys: readonly Buffer[]): boolean {
-    const looks = keys.flatMap((key) => this.#looks.get(nameOf(key)) ?? [])
-    return looks.length === keys.length && haveOneMoment(looks)
+    const reads = keys.flatMap((key) => this.#reads.get(nameOf(key)) ?? [])
+    return reads.length === keys.length && haveOneMoment(reads)
   }
 
   async get(key: Buffer): Promise<unknown> {
-    const { held } = await this.#look(key)
+    const { held } = await this.#load(key)
     this.#handledBytes += sizeOf(held)
     return held?.value
   }
 
-  async getEntry(key: Buffer, { observer }: LookOptions = {}): Promise<Entry | undefined> {
-    const { held, version } = await this.#look(key)
+  async getEntry(key: Buffer, { observer }: ReadOptions = {}): Promise<Entry | undefined> {
+    const { held, version } = await this.#load(key)
     if (held === null) {
       // A client tells this of a key that somebody is loading.
       if (version > 0)
@@ -143,7 +143,7 @@ export class PendingTransaction implements Store {
     await this.#prefetch(keys)
     const found = new Map<Buffer, unknown>()
     for (const key of keys) {
-      const { held } = await this.#look(key)
+      const { held } = await this.#load(key)
       if (held !== null) found.set(key, held.value)
     }
     return found
@@ -152,7 +152,7 @@ export class PendingTransaction implements Store {
   async set(key: Buffer, value: unknown, options: StoreOptions = {}): Promise<ConditionalResult> {
     const { ttl, evict, signal: _, ...condition } = options
     const isBlind = Object.keys(condition).length === 0
-    const place = isBlind ? this.#placeOf(key) : await this.#look(key)
+    const place = isBlind ? this.#placeOf(key) : await this.#load(key)
     if (!holds(condition, place)) return lost(place)
     return this.#change(place, { value, isKept: false, evict, life: this.#lifeOf(ttl) })
   }
@@ -160,7 +160,7 @@ export class PendingTransaction implements Store {
   del(key: Buffer): Promise<boolean>
   del(key: Buffer, condition: StoreOptions): Promise<ConditionalResult>
   async del(key: Buffer, condition?: StoreOptions): Promise<boolean | ConditionalResult> {
-    const place = { ...(await this.#look(key)), isDeleted: true }
+    const place = { ...(await this.#load(key)), isDeleted: true }
     const isThere = place.held !== null
     this.#put(place)
     if (condition !== undefined && !holds(condition, place)) return lost(place)
@@ -176,14 +176,14 @@ export class PendingTransaction implements Store {
   }
 
   async touch(key: Buffer, ttl: number): Promise<boolean> {
-    const place = await this.#look(key)
+    const place = await this.#load(key)
     if (place.held === null) return false
     this.#change(place, { ...place.held, life: this.#lifeOf(ttl) })
     return true
   }
 
   async incr(key: Buffer, by: number): Promise<number> {
-    const place = await this.#look(key)
+    const place = await this.#load(key)
     const { value = 0, life = this.#lifeOf() } = place.held ?? {}
     if (typeof value !== 'number' || !Number.isSafeInteger(value))
       throw new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is not an integer')
@@ -200,7 +200,7 @@ export class PendingTransaction implements Store {
   /** Nobody else changes the transaction: what a command has just read is still so. */
   async transact(changes: Iterable<Change>): Promise<Transacted> {
     for (const change of changes) {
-      const place = await this.#look(change.key as Buffer)
+      const place = await this.#load(change.key as Buffer)
       const { held } = place
       if (change.op === 'del') await this.del(place.key)
       else if (change.op === 'set') {
@@ -238,23 +238,23 @@ export class PendingTransaction implements Store {
     for (const key of keys) {
       this.#checkSlot(key)
       const name = nameOf(key)
-      if (!this.#places.has(name) && !this.#looks.has(name)) unknown.set(name, key)
+      if (!this.#places.has(name) && !this.#reads.has(name)) unknown.set(name, key)
     }
-    for (const [name, seen] of await lookAtOnce(this.#store, [...unknown.values()]))
+    for (const [name, seen] of await readSnapshot(this.#store, [...unknown.values()]))
       this.#remember(name, seen)
   }
 
-  #remember(name: string, seen: Look): void {
+  #remember(name: string, seen: KeyRead): void {
     this.#memory.hold(name, seen.bytes)
-    this.#looks.set(name, seen)
+    this.#reads.set(name, seen)
   }
 
-  async #look(key: Buffer): Promise<Place> {
+  async #load(key: Buffer): Promise<Place> {
     const name = nameOf(key)
     const known = this.#places.get(name)
     if (known !== undefined) return known
     this.#checkSlot(key)
-    const seen = this.#looks.get(name) ?? (await look(this.#store, key))
+    const seen = this.#reads.get(name) ?? (await readKey(this.#store, key))
     this.#remember(name, seen)
     const { entry, version } = seen
     const read =

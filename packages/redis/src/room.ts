@@ -11,7 +11,7 @@ const PART = 0.1
 /** Bytes that an entry may take besides its key and value. */
 const ENTRY_BYTES = 1_024
 /** Most writes have their answer by then. Those that wait longer look again after as long. */
-const LOOK_AFTER_MS = 500
+const POLL_MS = 500
 
 /** Returns what lets a text stay that was written on a condition. */
 export const stay = (text: Buffer): { readonly evict?: false } =>
@@ -24,10 +24,10 @@ export async function whileThereIsRoom<Result>(
   write: (options: { readonly signal: AbortSignal }) => Promise<Result>,
 ): Promise<Result> {
   const full = new AbortController()
-  const look = async (): Promise<void> => {
+  const poll = async (): Promise<void> => {
     if (await isFull(store, key)) full.abort(ABORT_IF_REFUSED)
   }
-  const timer = setInterval(() => void look().catch(() => undefined), LOOK_AFTER_MS)
+  const timer = setInterval(() => void poll().catch(() => undefined), POLL_MS)
   try {
     return await write({ signal: full.signal })
   } catch (error) {
@@ -64,7 +64,7 @@ async function isFull(store: Store, key: Uint8Array): Promise<boolean> {
   if (shards === undefined) {
     shards = shardsOf(store)
     statusCache.set(store, shards)
-    setTimeout(() => statusCache.delete(store), LOOK_AFTER_MS).unref()
+    setTimeout(() => statusCache.delete(store), POLL_MS).unref()
   }
   return (await shards).some(
     ({ group, role, pinnedBytes, bytesMax }) =>

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { Refused } from './commands/read-argument.ts'
 import type { Context } from './context.ts'
 import { PendingTransaction } from './pending-transaction.ts'
-import { lookAtOnce, type Looks } from './look.ts'
+import { readSnapshot, type KeyReads } from './key-read.ts'
 import { Outgoing } from './outgoing.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
 import { whileThereIsRoom } from './room.ts'
@@ -14,7 +14,7 @@ import { TransactionMemory } from './transaction-memory.ts'
 const PAUSE_MS_MAX = 32
 
 const nobody: Watched = new Map()
-const nothing: Looks = new Map()
+const nothing: KeyReads = new Map()
 
 export interface TransactionOptions {
   readonly watched?: Watched
@@ -35,11 +35,11 @@ export async function together<Result>(
 ): Promise<Result | null> {
   const { cache, now } = context
   if (cache instanceof PendingTransaction) return finish(await attempt(context, cache, run))
-  let looks = nothing
+  let reads = nothing
   const memory = new TransactionMemory(context.client.heldBytes)
   return retryOnConflict(now, async (conflicts) => {
     memory.release()
-    const pending = new PendingTransaction(cache, now, memory, looks, slot)
+    const pending = new PendingTransaction(cache, now, memory, reads, slot)
     const end = await attempt(context, pending, run)
     const changes = pending.changes(watched)
     if (changes === null) return null
@@ -53,7 +53,7 @@ export async function together<Result>(
       await pause(Math.random() * Math.min(2 ** conflicts, PAUSE_MS_MAX))
     }
     // The next run finds its values there. A transaction that only reads therefore ends, however often others write.
-    looks = await lookAtOnce(cache, read, { earlier: pending.looks })
+    reads = await readSnapshot(cache, read, { earlier: pending.reads })
     return CONFLICT
   }).finally(() => memory.release())
 }

@@ -114,14 +114,14 @@ async function open(options: StorageOptions, wantedBytes: number, opened: Opened
     onSynced: options.onSynced,
     onFailure: options.onFailure,
     onSegment: (logPosition) => {
-      space.lookAgain()
+      space.recheck()
       nodeFile.change({ logPosition }).catch((error: unknown) => {
         // An older position stays in the file, which promises less. The log may be about to free the missing space.
         if (!isFull(error)) log.fail(asError(error))
       })
     },
     releaseSpace: () => space.release(),
-    shortOfSpace: () => space.lookAgain(),
+    shortOfSpace: () => space.recheck(),
   })
   opened.log = log
   await nodeFile.change({ logPosition: log.syncedPosition })

@@ -51,7 +51,7 @@ export class Space {
   }
 
   /** Lets the next `isLow` ask the file system again: there is less space than expected. */
-  lookAgain(): void {
+  recheck(): void {
     this.#checkedAt = Number.NEGATIVE_INFINITY
   }
 

@@ -12,7 +12,7 @@ import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
 import { QuorateSystem } from '../systems/quorate.ts'
 
-const LOOK_MS = 200
+const POLL_MS = 200
 const MOVED_MS_MAX = 1_800_000
 const COPIES = 3
 const PIECE_BYTES = 1_048_576
@@ -67,7 +67,7 @@ async function moveHalf(
       if (slots !== undefined && isSettled(slots)) return { seconds, residentBefore, residentMegabytes }
       if (seconds * 1_000 > MOVED_MS_MAX)
         throw new Error(`timed out waiting for slots to move: ${JSON.stringify(slots)}`)
-      await sleep(LOOK_MS)
+      await sleep(POLL_MS)
     }
   } finally {
     await cache.close()

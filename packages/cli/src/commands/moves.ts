@@ -4,7 +4,7 @@ import { shardName } from '../cluster-tables.ts'
 import type { AddCommand } from '../context.ts'
 import { exitCodes } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { lookAt, moveRecords, moveTable } from '../operator/look.ts'
+import { fetchOverview, moveRecords, moveTable } from '../operator/overview.ts'
 import { slotTable } from '../operator/slots.ts'
 import { printList } from '../output.ts'
 
@@ -21,14 +21,14 @@ export const addMoves: AddCommand = (program, context, finish) => {
     .action(async (options: ClientOptions) => {
       finish(
         await withCache(context, options, async (cache, call) => {
-          const look = await lookAt(cache, call)
-          const records = moveRecords(look)
+          const overview = await fetchOverview(cache, call)
+          const records = moveRecords(overview)
           await printList(context, options, {
             records,
             names: records.map(({ group }) => shardName(group)),
             table: () => {
               const color = paintsOut(context, options)
-              const tables = [moveTable(look, color), slotTable(look.view, color)]
+              const tables = [moveTable(overview, color), slotTable(overview.view, color)]
               return tables.filter((table) => table !== '').join('\n') || 'no moves in progress\n'
             },
           })

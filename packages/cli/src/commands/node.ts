@@ -5,8 +5,8 @@ import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addChangeOptions, changeCluster, type ChangeOptions } from '../operator/change.ts'
-import { addYes, type ConfirmOptions, refusalOf, refuseLooker } from '../operator/confirm.ts'
-import { byName, type Look, lookAt } from '../operator/look.ts'
+import { addYes, type ConfirmOptions, refusalOf, requireAdmin } from '../operator/confirm.ts'
+import { byName, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
 import { nodeNamed, parseLabels } from '../operator/names.ts'
 import { counted, readableBytes } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
@@ -35,7 +35,8 @@ export const addNode: AddCommand = (program, context, finish) => {
       finish(
         await changeCluster(context, options, (before) => {
           const drain = namesOf(before, names)
-          const explain = (after: Look) => drain.flatMap((name) => explainDrain(before, after, name))
+          const explain = (after: OperatorOverview) =>
+            drain.flatMap((name) => explainDrain(before, after, name))
           return { change: { drain }, explain, name: drain.join(' ') }
         }),
       )
@@ -80,12 +81,12 @@ export const addNode: AddCommand = (program, context, finish) => {
     })
 }
 
-const namesOf = ({ view }: Look, typed: readonly string[]): string[] => [
+const namesOf = ({ view }: OperatorOverview, typed: readonly string[]): string[] => [
   ...new Set(typed.flatMap((word) => word.split(',')).map((word) => nodeNamed(view, word).name)),
 ]
 
 /** Says what a drained node hosts, who takes it, and when the node can be stopped. */
-function explainDrain(before: Look, after: Look, name: string): string[] {
+function explainDrain(before: OperatorOverview, after: OperatorOverview, name: string): string[] {
   const { replicas } = nodeNamed(before.view, name)
   if (replicas === 0) return [`${name} hosts no replicas and will not be assigned any. It can be stopped.`]
   const moves = [...after.view.underWay, ...after.view.next].filter(({ going }) => going.includes(name))
@@ -108,7 +109,7 @@ interface RemoveOptions extends ClientOptions, ConfirmOptions {
 
 function remove(context: CliContext, options: RemoveOptions, typed: string): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
-    const { view } = await lookAt(cache, call)
+    const { view } = await fetchOverview(cache, call)
     const node = nodeNamed(view, typed)
     const { name, replicas } = node
     const lost = options.lost === true
@@ -124,7 +125,7 @@ function remove(context: CliContext, options: RemoveOptions, typed: string): Pro
       await printOne(context, options, { record: { ...node }, table: `${consequence}\n`, name })
       return exitCodes.changes
     }
-    refuseLooker(view)
+    requireAdmin(view)
     if (options.output === 'table') context.err(`${consequence}\n`)
     const refused = await refusalOf(context, options)
     if (refused !== null) return refused

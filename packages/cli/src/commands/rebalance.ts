@@ -20,7 +20,7 @@ import {
   type Wish,
 } from '../operator/change.ts'
 import { waitForMoves } from '../operator/follow.ts'
-import { leftToMove, type Look, lookAt } from '../operator/look.ts'
+import { leftToMove, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
 import { nodeNamed, parseMove } from '../operator/names.ts'
 import { counted } from '../operator/sizes.ts'
 import { explainSlots } from '../operator/slots.ts'
@@ -48,7 +48,7 @@ export const addRebalance: AddCommand = (program, context, finish) => {
       finish(await showStatus(context, options))
     })
   addSet(group, context, finish)
-  const simple: readonly (readonly [string, string, (before: Look) => Wish])[] = [
+  const simple: readonly (readonly [string, string, (before: OperatorOverview) => Wish])[] = [
     [
       'pause',
       'stop starting new moves; running moves will finish',
@@ -73,7 +73,7 @@ export const addRebalance: AddCommand = (program, context, finish) => {
       })
 }
 
-function explainCancel({ view: { underWay, slots } }: Look): string[] {
+function explainCancel({ view: { underWay, slots } }: OperatorOverview): string[] {
   const ordered = underWay.filter(({ why }) => ['ordered', 'unknown'].includes(why)).length
   const undone = `, and ${counted(ordered, 'move')} in progress will be rolled back if possible`
   const slotsLeft = slots?.left ?? 0
@@ -109,7 +109,7 @@ const addPlan: AddCommand = (group, context, finish) => {
     .action(async (options: ClientOptions & MoveOptions) => {
       finish(
         await withCache(context, options, async (cache, call) => {
-          const before = await lookAt(cache, call)
+          const before = await fetchOverview(cache, call)
           const { change, explain } = await wishFor(context, before, options, cache, call)
           const after = { ...before, view: await cache.admin.plan(change, call) }
           await printPlan(context, options, after, change, explain(after))
@@ -122,13 +122,13 @@ const addPlan: AddCommand = (group, context, finish) => {
 
 interface Wanted {
   readonly change: PlanChange
-  readonly explain: (after: Look) => readonly string[]
+  readonly explain: (after: OperatorOverview) => readonly string[]
 }
 
 /** Returns the moves that were typed; if none were, those that the cluster needs: of replicas first, of slots if all replicas are in place. */
 async function wishFor(
   context: CliContext,
-  before: Look,
+  before: OperatorOverview,
   options: MoveOptions,
   cache: Cache,
   call: CallOptions,
@@ -142,7 +142,7 @@ async function wishFor(
 }
 
 /** Returns the moves that were typed; if none were, those of replicas that the cluster needs. */
-function movesFor({ view }: Look, { move }: MoveOptions): PlanChange {
+function movesFor({ view }: OperatorOverview, { move }: MoveOptions): PlanChange {
   if (move.length === 0) {
     const moves = view.replaceAfterMs > 0 ? view.next.map(orderOf) : suggestedMoves(view)
     // An empty list would undo the moves that are under way.
@@ -156,7 +156,7 @@ function movesFor({ view }: Look, { move }: MoveOptions): PlanChange {
   }
 }
 
-const explainOfSlots = ({ view }: Look): string[] => explainSlots(view)
+const explainOfSlots = ({ view }: OperatorOverview): string[] => explainSlots(view)
 
 const orderOf = ({ group, nodes }: MoveView): OrderedMove => ({ group, nodes })
 
@@ -251,13 +251,13 @@ function showStatus(
   options: ClientOptions & { readonly watch?: true },
 ): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
-    const before = await lookAt(cache, call)
+    const before = await fetchOverview(cache, call)
     const end = options.watch ? await waitForMoves(context, options, cache, before.sizes) : null
     if (end?.view === null || (end !== null && options.output === 'jsonl')) return end.code
-    const look = end === null ? before : await lookAt(cache, call)
+    const overview = end === null ? before : await fetchOverview(cache, call)
     await printOne(context, options, {
-      record: { ...look.view },
-      table: statusTable(look, paintsOut(context, options)),
+      record: { ...overview.view },
+      table: statusTable(overview, paintsOut(context, options)),
       name: null,
     })
     return end?.code ?? exitCodes.done

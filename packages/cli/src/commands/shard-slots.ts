@@ -7,7 +7,7 @@ import type { AddCommand } from '../context.ts'
 import { UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
 import { addChangeOptions, changeCluster, type ChangeOptions } from '../operator/change.ts'
-import type { Look } from '../operator/look.ts'
+import type { OperatorOverview } from '../operator/overview.ts'
 import { explainSlots } from '../operator/slots.ts'
 
 type ShardChange = NonNullable<PlanChange['shards']>
@@ -79,7 +79,7 @@ export const addShardSlots: AddCommand = (shard, context, finish) => {
     .action((options: SlotOptions & MoveOptions) => change(options, moveOf(options)))
 }
 
-const explain = ({ view }: Look): string[] => explainSlots(view)
+const explain = ({ view }: OperatorOverview): string[] => explainSlots(view)
 
 interface MoveOptions {
   readonly to: number

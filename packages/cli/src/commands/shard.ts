@@ -17,7 +17,7 @@ interface TransferOptions extends ClientOptions {
 }
 
 /** Between two looks at who leads. */
-const lookMs = 100
+const pollIntervalMs = 100
 
 export const addShard: AddCommand = (program, context, finish) => {
   const shard = program
@@ -103,7 +103,7 @@ async function nextLeader(
   do {
     const leader = await leaderOf(cache, call, shard)
     if (leader !== null && leader !== before) return leader
-    await sleep(lookMs, undefined, { signal: call.signal })
+    await sleep(pollIntervalMs, undefined, { signal: call.signal })
   } while (performance.now() < end)
   return null
 }

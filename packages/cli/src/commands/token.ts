@@ -7,7 +7,7 @@ import { type ListedNode, listNodes } from '../cluster-status.ts'
 import type { AddCommand, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { examples } from '../help.ts'
-import { addYes, type ConfirmOptions, refusalOf, refuseLooker } from '../operator/confirm.ts'
+import { addYes, type ConfirmOptions, refusalOf, requireAdmin } from '../operator/confirm.ts'
 import { readableTime } from '../operator/sizes.ts'
 import { printList, printOne } from '../output.ts'
 import { formatTable } from '../table.ts'
@@ -72,7 +72,7 @@ export const addToken: AddCommand = (program, context, finish) => {
       finish(
         await withCache(context, options, async (cache, call) => {
           const view = await cache.admin.view(call)
-          refuseLooker(view)
+          requireAdmin(view)
           // The list counts. When tokens were used is told beside it, as far as nodes answer.
           const nodes = listNodes(await cache.status(call).catch(() => []))
           await show(context, options, view, nodes)
@@ -95,7 +95,7 @@ function revoke(
 ): Promise<ExitCode> {
   return withCache(context, options, async ({ admin }, call) => {
     const view = await admin.view(call)
-    refuseLooker(view)
+    requireAdmin(view)
     const { tokens = [] } = view
     const unknown = names.find((name) => !tokens.some((token) => token.name === name))
     if (unknown !== undefined) throw new UsageError(`unknown token ${unknown}`, `quorate token list`)

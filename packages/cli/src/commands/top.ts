@@ -52,7 +52,7 @@ export const addTop: AddCommand = (program, context, finish) => {
     })
 }
 
-async function look(cache: Cache, call: CallOptions): Promise<Sample> {
+async function takeSample(cache: Cache, call: CallOptions): Promise<Sample> {
   const nodes = listNodes(await cache.status(call))
   const atMs = performance.now()
   return { atMs, nodes, moving: await movingSlots(nodes, cache, call) }
@@ -64,10 +64,10 @@ async function once(
   cache: Cache,
   call: CallOptions,
 ): Promise<ExitCode> {
-  const before = await look(cache, call)
+  const before = await takeSample(cache, call)
   await sleep(options.interval, undefined, { signal: context.signal }).catch(() => undefined)
   if (context.signal.aborted) return exitCodes.interrupted
-  const rates = ratesBetween(before, await look(cache, call))
+  const rates = ratesBetween(before, await takeSample(cache, call))
   await printOne(context, options, {
     record: { ...rates },
     table: frame(rates, null, paintsOut(context, options)),
@@ -86,7 +86,7 @@ async function watch(
   context.out(enter)
   try {
     while (!context.signal.aborted) {
-      const now = await look(cache, call)
+      const now = await takeSample(cache, call)
       // The abort cut off this status request: its answers show no real state of the cluster.
       if (context.signal.aborted) break
       const picture = frame(ratesBetween(before, now), context.screen.rows, paintsOut(context, options))

@@ -60,7 +60,7 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
   const isOrder = method === 'POST'
   if (!isOrder && method !== 'GET' && method !== 'HEAD')
     return line(405, 'only GET, HEAD and POST are allowed')
-  if (!isOrder && path === '/' && known.token === null) known.watch.lookAhead()
+  if (!isOrder && path === '/' && known.token === null) known.watch.prefetch()
   const file = isOrder ? null : await pageFile(path, known.secret)
   if (file !== null) return file
   if (known.token !== null && !isSame(bearerOf(headers), known.token)) return line(401, 'a token is required')
@@ -83,7 +83,7 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
 async function picture({ watch, nodes, load }: Known): Promise<Reply> {
   const processes = nodes.pictures()
   const names = processes.map(({ name }) => name)
-  const seen = await watch.look().catch((error: unknown) => pictureOfSilence(names, messageOf(error)))
+  const seen = await watch.poll().catch((error: unknown) => pictureOfSilence(names, messageOf(error)))
   return json({ ...withProcesses(seen, processes), showsKeys: true, demo: { processes, load: load.picture } })
 }
 

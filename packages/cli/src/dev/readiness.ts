@@ -49,7 +49,7 @@ async function whatIsMissing(
   call: CallOptions & Access,
 ): Promise<string | null> {
   try {
-    const { nodes, map } = await lookAt(context, addresses, call)
+    const { nodes, map } = await fetchState(context, addresses, call)
     if (nodes.length < addresses.length)
       return `the cluster has ${nodes.length} of ${counted(addresses.length, 'node')}`
     const absent = nodes.filter(({ state }) => state !== 'serving')
@@ -70,7 +70,7 @@ interface Seen {
   readonly map: ShardMap
 }
 
-async function lookAt(
+async function fetchState(
   context: CliContext,
   addresses: readonly string[],
   call: CallOptions & Access,

@@ -7,9 +7,16 @@ import type { Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { printOne } from '../output.ts'
 import { visibleLine } from '../visible.ts'
-import { addYes, type ConfirmOptions, refusalOf, refuseLooker } from './confirm.ts'
+import { addYes, type ConfirmOptions, refusalOf, requireAdmin } from './confirm.ts'
 import { waitForMoves } from './follow.ts'
-import { labelText, leftToMove, type Look, lookAt, moveTable, summaryOf } from './look.ts'
+import {
+  labelText,
+  leftToMove,
+  type OperatorOverview,
+  fetchOverview,
+  moveTable,
+  summaryOf,
+} from './overview.ts'
 import { counted, readableBytes, readableTime } from './sizes.ts'
 import { slotTable } from './slots.ts'
 import { suggestedMoves } from './suggest.ts'
@@ -24,7 +31,7 @@ export interface Wish {
   /** The change is refused if the cluster is not as it was when a plan with this basis was made. */
   readonly basis?: string
   /** Says in plain words what follows from the change. `after` is the cluster with the moves that would follow. */
-  readonly explain?: (after: Look) => readonly string[]
+  readonly explain?: (after: OperatorOverview) => readonly string[]
   /** True for what moves nothing and can be taken back at once: nobody is asked. */
   readonly isHarmless?: boolean
   /** What `-o name` prints. */
@@ -41,10 +48,10 @@ export function addChangeOptions(command: Command): Command {
 export function changeCluster(
   context: CliContext,
   options: ChangeOptions,
-  wishFor: (before: Look, cache: Cache, call: CallOptions) => Wish | Promise<Wish>,
+  wishFor: (before: OperatorOverview, cache: Cache, call: CallOptions) => Wish | Promise<Wish>,
 ): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
-    const before = await lookAt(cache, call)
+    const before = await fetchOverview(cache, call)
     const { change, basis, isHarmless = false, name = null, ...wish } = await wishFor(before, cache, call)
     const condition = basis === undefined ? {} : { basis }
     const after = { ...before, view: await cache.admin.plan(change, call) }
@@ -63,7 +70,7 @@ export function changeCluster(
       await printPlan(context, options, after, change, sentences)
       return isNew || leftToMove(after.view) > 0 ? exitCodes.changes : exitCodes.done
     }
-    refuseLooker(before.view)
+    requireAdmin(before.view)
     if (options.output === 'table') context.err(sentences.map((sentence) => `${sentence}\n`).join(''))
     const refused = isNew && !isHarmless ? await refusalOf(context, options) : null
     if (refused !== null) return refused
@@ -85,7 +92,7 @@ export function changeCluster(
 export async function printPlan(
   context: CliContext,
   options: ClientOptions,
-  after: Look,
+  after: OperatorOverview,
   change: PlanChange,
   sentences: readonly string[],
 ): Promise<void> {
@@ -102,7 +109,7 @@ export async function printPlan(
   })
 }
 
-export function explainMoves({ view, sizes }: Look): string[] {
+export function explainMoves({ view, sizes }: OperatorOverview): string[] {
   const { next, paused, slots, waits } = view
   const slotsLeft = slots?.left ?? 0
   const parts = [

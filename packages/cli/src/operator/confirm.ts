@@ -16,7 +16,7 @@ export const addYes = (command: Command): Command =>
  * Called before a person is asked whether to go on, and before tokens are shown. @throws QuorateError for somebody whom the cluster only lets
  * look.
  */
-export function refuseLooker({ onlyLooks }: Pick<ClusterView, 'onlyLooks'>): void {
+export function requireAdmin({ onlyLooks }: Pick<ClusterView, 'onlyLooks'>): void {
   if (onlyLooks !== undefined) throw new QuorateError('NOT_ALLOWED', 'not-done', onlyLooks)
 }
 

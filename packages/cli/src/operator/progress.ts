@@ -1,6 +1,6 @@
 // Measures how far the moves of a cluster are: what is left against what there was at first.
 import type { ClusterView, MoveView } from '@quorate/client'
-import { byName } from './look.ts'
+import { byName } from './overview.ts'
 import { bytesToCopy, counted, readableBytes, readableTime, type Sizes } from './sizes.ts'
 
 /** One line of `-o jsonl`. */

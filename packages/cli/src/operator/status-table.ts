@@ -4,12 +4,12 @@ import type { LeaderRule } from '@quorate/protocol'
 import { paint } from '../color.ts'
 import { type Cell, formatTable } from '../table.ts'
 import { visibleLine } from '../visible.ts'
-import { byName, labelText, type Look, moveTable } from './look.ts'
+import { byName, labelText, type OperatorOverview, moveTable } from './overview.ts'
 import { counted, readableBytes, readableTime } from './sizes.ts'
 import { slotTable } from './slots.ts'
 
-export function statusTable(look: Look, color: boolean): string {
-  const { view, sizes } = look
+export function statusTable(overview: OperatorOverview, color: boolean): string {
+  const { view, sizes } = overview
   const rows = view.nodes
     .toSorted((one, other) => byName(one.name, other.name))
     .map((node): Cell[] => [
@@ -20,7 +20,9 @@ export function statusTable(look: Look, color: boolean): string {
       node.drained ? { text: 'drained', style: 'yellow' } : '',
       labelText(node.labels),
     ])
-  const moves = [moveTable(look, color), slotTable(view, color)].filter((table) => table !== '').join('\n')
+  const moves = [moveTable(overview, color), slotTable(view, color)]
+    .filter((table) => table !== '')
+    .join('\n')
   return [
     formatTable([['NODE', 'STATE', 'REPLICAS', 'BYTES', 'DRAINED', 'LABELS'], ...rows], color),
     moves === '' ? '' : `\n${moves}`,

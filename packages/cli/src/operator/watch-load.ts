@@ -3,14 +3,14 @@ import { META_GROUP } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { listNodes, type ShardSummary, summariseShards } from '../cluster-status.ts'
 import type { Cache, CallOptions, CliContext } from '../context.ts'
-import type { Look } from './look.ts'
+import type { OperatorOverview } from './overview.ts'
 import { type ShardLoad, type SlotSuggestion, suggestSlotMove } from './uneven.ts'
 
 const WATCHED_MS = 1_000
 
 export async function suggestSlots(
   { signal }: Pick<CliContext, 'signal'>,
-  { view, nodes }: Look,
+  { view, nodes }: OperatorOverview,
   cache: Cache,
   call: CallOptions,
 ): Promise<SlotSuggestion | null> {

@@ -3,7 +3,7 @@ import { limits } from '@quorate/protocol'
 import { messageOf } from '@quorate/runtime'
 import type { Reply } from '../serve/http-port.ts'
 import { pageHeaders } from './files.ts'
-import { lookAtKey, searchKeys } from './keys.ts'
+import { inspectKey, searchKeys } from './keys.ts'
 import type { Watch } from './watch.ts'
 
 /** The clusters in which a search is under way: a second one at the same time would ask all shards once more. */
@@ -13,7 +13,7 @@ const searched = new WeakSet<Watch>()
 export async function keyAnswer(path: string, query: URLSearchParams, watch: Watch): Promise<Reply | null> {
   switch (path) {
     case '/page/key':
-      return toReply(watch.withClient((cache, call) => lookAtKey(cache, call, query.get('key') ?? '')))
+      return toReply(watch.withClient((cache, call) => inspectKey(cache, call, query.get('key') ?? '')))
     case '/page/keys':
       return search(query, watch)
     default:

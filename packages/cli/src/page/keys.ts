@@ -41,7 +41,7 @@ export async function searchKeys(
 }
 
 /** Resolves with null if there is no such key. */
-export async function lookAtKey(cache: Cache, call: CallOptions, key: string): Promise<KeyPicture | null> {
+export async function inspectKey(cache: Cache, call: CallOptions, key: string): Promise<KeyPicture | null> {
   const entry = await cache.getEntry(key, call)
   return entry === undefined ? null : keyPicture(key, entry, VALUE_MAX)
 }

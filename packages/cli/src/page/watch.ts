@@ -5,7 +5,7 @@ import type { Sample } from '../top/sample.ts'
 import { type ClusterPicture, pictureOf } from './picture.ts'
 
 /** A node that hangs is shown as such after this time. */
-const LOOK_TIMEOUT_MS = 2000
+const POLL_TIMEOUT_MS = 2000
 /** The connection to the cluster is closed when nobody has asked for so long. */
 const IDLE_MS = 15_000
 /** For so long nobody is told that the plan cannot be seen, as it is while the meta group elects a leader. */
@@ -17,7 +17,7 @@ export class Watch {
   readonly #connect: () => Promise<Cache>
   readonly #closed = new AbortController()
   #cache: Promise<Cache> | null = null
-  #looking: Promise<ClusterPicture> | null = null
+  #pendingPoll: Promise<ClusterPicture> | null = null
   #last: { readonly sample: Sample; readonly picture: ClusterPicture } | null = null
   #planSeenAt = -Infinity
   #idle: NodeJS.Timeout | undefined
@@ -34,23 +34,23 @@ export class Watch {
   /** Does something else for a viewer, with the same connection. */
   async withClient<T>(work: (cache: Cache, call: CallOptions) => Promise<T>): Promise<T> {
     this.#stayAwake()
-    return work(await this.#connected(), { timeout: LOOK_TIMEOUT_MS, signal: this.#closed.signal })
+    return work(await this.#connected(), { timeout: POLL_TIMEOUT_MS, signal: this.#closed.signal })
   }
 
   /** Resolves with a picture that is a second old at most, or older for a large cluster. Rejects if the cluster cannot be reached. */
-  look(): Promise<ClusterPicture> {
+  poll(): Promise<ClusterPicture> {
     this.#stayAwake()
     if (this.#last !== null) {
       const { sample, picture } = this.#last
       if (performance.now() - sample.atMs < picture.askAgainMs - EARLY_MS) return Promise.resolve(picture)
     }
-    this.#looking ??= this.#look().finally(() => (this.#looking = null))
-    return this.#looking
+    this.#pendingPoll ??= this.#poll().finally(() => (this.#pendingPoll = null))
+    return this.#pendingPoll
   }
 
   /** Begins the look that a browser is going to ask for, while the browser still loads the page. That question reports a failure. */
-  lookAhead(): void {
-    this.look().catch(() => undefined)
+  prefetch(): void {
+    this.poll().catch(() => undefined)
   }
 
   async close(): Promise<void> {
@@ -72,10 +72,10 @@ export class Watch {
     return this.#cache
   }
 
-  async #look(): Promise<ClusterPicture> {
+  async #poll(): Promise<ClusterPicture> {
     const { signal } = this.#closed
     const cache = await this.#connected()
-    const facts = await fetchClusterInfo(cache, { timeout: LOOK_TIMEOUT_MS, signal })
+    const facts = await fetchClusterInfo(cache, { timeout: POLL_TIMEOUT_MS, signal })
     const sample = { atMs: performance.now(), nodes: facts.nodes }
     if (typeof facts.view !== 'string') this.#planSeenAt = sample.atMs
     const reportsMissingPlan = sample.atMs - this.#planSeenAt > PLAN_MS

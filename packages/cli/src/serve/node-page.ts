@@ -36,7 +36,7 @@ export class NodePage {
     const { headers } = request
     const [path = '/', query = ''] = (request.url ?? '/').split('?', 2)
     if (path === '/' && !wantsPage(headers)) return null
-    if (path === '/' && this.#node.admits(undefined)) this.#watchOf(null)?.lookAhead()
+    if (path === '/' && this.#node.admits(undefined)) this.#watchOf(null)?.prefetch()
     const file = await pageFile(path)
     if (file !== null || !apiPaths.has(path)) return file
     const token = bearerOf(headers)
@@ -46,7 +46,7 @@ export class NodePage {
       return line(503, 'this page is open with too many different tokens; try again shortly')
     const showsKeys = !this.#node.admits(undefined) || isFromHere(request)
     if (path === '/page/picture')
-      return watch.look().then(
+      return watch.poll().then(
         (picture) => json({ ...picture, showsKeys, servedBy: this.#name }),
         (error: unknown) => line(503, `this node cannot reach the cluster: ${messageOf(error)}`),
       )

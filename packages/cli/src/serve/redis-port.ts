@@ -108,18 +108,18 @@ function numbersOf(measures: NodeMeasures | null): NodeNumbers {
 /** A node that was silent for so long answers no client either: the others have its shards by then. */
 const AWAY_MS = 1_000
 /** The silence of the peers is looked up again after this time: otherwise each answer would look through all shards. */
-const LOOK_AGAIN_MS = 100
+const REFRESH_INTERVAL_MS = 100
 
 /** Returns a function that tells by a node's name whether this node has not heard it lately. */
 function absenceOf(node: Pick<QuorateNode, 'measures'>): (name: string) => boolean {
   /** The first moment at which this node could hear anybody. */
   let startedAt = Infinity
-  let lookedAt = -Infinity
+  let refreshedAt = -Infinity
   let silent = new Set<string>()
   return (name) => {
     const now = performance.now()
-    if (now - lookedAt >= LOOK_AGAIN_MS) {
-      lookedAt = now
+    if (now - refreshedAt >= REFRESH_INTERVAL_MS) {
+      refreshedAt = now
       const peers = node.measures()?.peers ?? []
       if (peers.length > 0) startedAt = Math.min(startedAt, now)
       const isActive = (heardMsAgo: number | null): boolean => (heardMsAgo ?? now - startedAt) < AWAY_MS

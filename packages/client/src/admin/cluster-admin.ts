@@ -10,7 +10,7 @@ import {
 import type { Admin, AdminOptions, ApplyOptions, Grant, SettledOptions } from '../api/admin.ts'
 import { argumentInvalid } from '../api/argument-invalid.ts'
 import type { Span } from '../compound/span.ts'
-import { SETTLED_LOOK_MS, SETTLED_SILENCE_MS } from '../limits.ts'
+import { SETTLED_POLL_MS, SETTLED_SILENCE_MS } from '../limits.ts'
 import { type AdminContext, Operator } from './operate.ts'
 
 /** As many as the hash has, so that nobody can try all secrets. */
@@ -126,7 +126,7 @@ export class ClusterAdmin implements Admin {
         view = await this.view({ ...share, timeout: Math.min(timeout, SETTLED_SILENCE_MS) })
         onProgress?.(view)
         if (isSettled(view)) return view
-        await span.pause(SETTLED_LOOK_MS, SETTLED_LOOK_MS)
+        await span.pause(SETTLED_POLL_MS, SETTLED_POLL_MS)
       }
     } catch (error) {
       if (

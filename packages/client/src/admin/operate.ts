@@ -47,7 +47,7 @@ type Answered = { readonly view: ClusterView | null; readonly address: string } 
 export class Operator {
   readonly #context: AdminContext
   /** Every node was asked, and none takes changes from here: the first one that answers tells as much as the others. */
-  #onlyLooks = false
+  #isReadOnly = false
 
   constructor(context: AdminContext) {
     this.#context = context
@@ -66,7 +66,7 @@ export class Operator {
       while (span.remainingMs > 0) {
         const { replaced } = this.#context.links
         if (replaced !== null) throw errorOf({ ...replaced, outcome: 'not-done' })
-        let end = await this.#look(span, isHarmless ? json : textOf({ do: 'view' }))
+        let end = await this.#fetchView(span, isHarmless ? json : textOf({ do: 'view' }))
         if (!isHarmless && 'view' in end) end = await this.#request(span, end.address, json, false)
         if ('view' in end) return end.view
         failure = heavier(failure, end)
@@ -80,7 +80,7 @@ export class Operator {
    * Asks for a view, one node after the other, connected ones first. A node that takes changes from here tells more than others. Returns
    * the failure that says most if none has a view.
    */
-  async #look(span: Span, json: string): Promise<Answered> {
+  async #fetchView(span: Span, json: string): Promise<Answered> {
     const { links, topology } = this.#context
     const failures: Refusal[] = []
     let shown: Answered | null = null
@@ -89,11 +89,11 @@ export class Operator {
       // The others are asked only if this one has no view: the first node mostly has.
       const answer = await this.#request(span, address, json, true)
       if (!('view' in answer)) failures.push(answer)
-      else if (answer.view?.onlyLooks === undefined || this.#onlyLooks) return answer
+      else if (answer.view?.onlyLooks === undefined || this.#isReadOnly) return answer
       else shown ??= answer
     }
     if (shown !== null) {
-      this.#onlyLooks = true
+      this.#isReadOnly = true
       return shown
     }
     const most = failures.reduce(heavier, timedOut)

@@ -21,7 +21,7 @@ import {
   HELD_BACK_MS_MIN,
   OUTAGE_PAUSE_MS,
   PROMPT_RETRIES_MAX,
-  SESSION_LOOK_MS,
+  SESSION_POLL_MS,
   WELCOME_TIMEOUT_MS,
 } from '../limits.ts'
 import { Links, type LinksOwner } from '../link/links.ts'
@@ -162,7 +162,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     call.phase = 'session'
     pool.wait(call)
     // The call looks again meanwhile: the shard may be found to answer nobody.
-    this.deadlines.pause(call, Math.min(this.now + SESSION_LOOK_MS, call.deadlineAt))
+    this.deadlines.pause(call, Math.min(this.now + SESSION_POLL_MS, call.deadlineAt))
     this.#openSession(pool)
     return false
   }

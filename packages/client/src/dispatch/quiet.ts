@@ -20,10 +20,10 @@ export function quiet(
       resolve()
     }
     const timer = timers.after(longestMs, finish)
-    const look = (): void => {
+    const check = (): void => {
       if (components.every(({ isIdle }) => isIdle)) finish()
     }
-    for (const part of components) part.onIdle = look
-    look()
+    for (const part of components) part.onIdle = check
+    check()
   })
 }

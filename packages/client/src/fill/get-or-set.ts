@@ -36,7 +36,7 @@ export async function getOrSet<V>(fill: Fill<V>, span: Span): Promise<V> {
   try {
     for (;;) {
       const readAt = span.now
-      const seen = await look(access, times, span)
+      const seen = await tryRead(access, times, span)
       if (seen?.value !== undefined) {
         if (isStale(seen, times)) fill.stale(seen)
         return seen.value
@@ -74,7 +74,7 @@ export async function getOrSet<V>(fill: Fill<V>, span: Span): Promise<V> {
 }
 
 /** Reads the key. Resolves with null if the cluster does not answer in time, and the caller may do without it. */
-async function look<V>(access: SeenKey<V>, times: FillTimes, span: Span): Promise<Seen<V> | null> {
+async function tryRead<V>(access: SeenKey<V>, times: FillTimes, span: Span): Promise<Seen<V> | null> {
   try {
     return await access.see(span.share(times.patienceMs))
   } catch (error) {

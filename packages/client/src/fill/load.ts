@@ -148,13 +148,13 @@ export class Load<V> implements RunningLoad {
     const { key, waiters, waiter, loader } = this.#deps
     const { clock, timers } = waiters.runtime
     const beganAt = clock.monotonicMs()
-    const look = (): void => {
+    const checkDeadline = (): void => {
       const longestMs = Math.max(FILL_LOAD_MS, waiter.longestMs)
       const leftMs = beganAt + longestMs - clock.monotonicMs()
-      if (leftMs > 0) this.#limit = timers.after(leftMs, look)
+      if (leftMs > 0) this.#limit = timers.after(leftMs, checkDeadline)
       else this.abort(loadsTooLong(longestMs))
     }
-    look()
+    checkDeadline()
     try {
       return await whileLoading(waiters, key, () => callLoader(loader, this.#controller.signal))
     } finally {

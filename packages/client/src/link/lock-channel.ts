@@ -120,13 +120,13 @@ export class LockChannel {
     if (this.#open.size === 0 || this.#features === null) return
     this.#watch ??= this.#runtime.timers.after(LOCK_SILENCE_MS, () => {
       this.#watch = null
-      if (this.#open.size > 0) this.#look()
+      if (this.#open.size > 0) this.#checkLiveness()
       this.#watchLater()
     })
   }
 
   /** A leader that stands still tells its waiters nothing, so they have to find out. The requests also keep the connection from idling. */
-  #look(): void {
+  #checkLiveness(): void {
     const now = this.#runtime.clock.monotonicMs()
     if (this.#pingedAt === null) {
       if (now - this.lastContactAt < LOCK_PING_MS - LOCK_SILENCE_MS) return

@@ -33,7 +33,7 @@ export class Wheel<Owner extends Alarm<Owner>> {
   #timer: Timer | null = null
   #armedStep = Number.POSITIVE_INFINITY
   /** The end of this turn will look whether the timer is still needed. */
-  #willLook = false
+  #isIdleCheckScheduled = false
 
   constructor(clock: Clock, timers: Timers, ring: (alarm: Owner) => void) {
     this.#clock = clock
@@ -61,9 +61,9 @@ export class Wheel<Owner extends Alarm<Owner>> {
     remove(step, alarm)
     if (step.first !== null || step === this.#ringing) return
     this.#steps.delete(step.step)
-    if (this.#steps.size === 0 && !this.#willLook) {
-      this.#willLook = true
-      this.#timers.endOfTurn(this.#look)
+    if (this.#steps.size === 0 && !this.#isIdleCheckScheduled) {
+      this.#isIdleCheckScheduled = true
+      this.#timers.endOfTurn(this.#stopIfEmpty)
     }
   }
 
@@ -71,8 +71,8 @@ export class Wheel<Owner extends Alarm<Owner>> {
    * An armed timer without an alarm would keep the process alive for nothing. It stays until the end of the turn: whoever calls one
    * operation after the other sets the next alarm by then, and to arm a timer costs more than the alarm.
    */
-  readonly #look = (): void => {
-    this.#willLook = false
+  readonly #stopIfEmpty = (): void => {
+    this.#isIdleCheckScheduled = false
     if (this.#steps.size === 0) this.stop()
   }
 

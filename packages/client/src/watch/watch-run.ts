@@ -23,7 +23,7 @@ import type { ShardStream, StreamOwner, StreamDeps } from './shard-stream.ts'
 import { Start } from './start.ts'
 
 /** How often a watch looks at the map while nothing else happens. */
-const LOOK_MS = 1_000
+const POLL_MS = 1_000
 /** Records that a scan lets pass between two pages at most, so that busy keys cannot keep it from its end. */
 const RECORDS_BETWEEN_PAGES = 4_000
 
@@ -126,12 +126,12 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   }
 
   /** Begins the streams if there are none, and lets them follow the map. */
-  readonly look = (): void => {
+  readonly poll = (): void => {
     if (this.#end !== null) return
     const { topology, links } = this.#deps
     if (links.replaced !== null) return this.failed(errorOf(links.replaced, 'not-done'))
     const { map } = topology
-    this.#lookAfter(map === null ? BACKOFF_MS_MAX : LOOK_MS)
+    this.#schedulePoll(map === null ? BACKOFF_MS_MAX : POLL_MS)
     if (map === null) {
       if (!links.isUnwanted) return links.refresh.request()
       return this.failed(
@@ -169,7 +169,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     }
     // Nothing was promised yet. Most likely the map is behind a move.
     this.#deps.links.refresh.request()
-    this.#lookAfter(BACKOFF_MS_MAX)
+    this.#schedulePoll(BACKOFF_MS_MAX)
   }
 
   failed(error: unknown): void {
@@ -182,7 +182,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     this.#given = null
     if (given !== null && given.shards.length > 0 && given.cluster === clusterHash(topology.clusterId)) {
       this.#streams = new MergedStreams(given.shards, this.#deps, this)
-      return this.look()
+      return this.poll()
     }
     this.#hasGap ||= given !== null
     const now = (group: number): ShardCursor => ({ group, knownAt: topology.epoch, origin: { type: 'now' } })
@@ -368,9 +368,9 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     return () => cursorText({ cluster: clusterHash(clusterId), shards: shards?.() ?? [] }, filter)
   }
 
-  #lookAfter(ms: number): void {
+  #schedulePoll(ms: number): void {
     this.#timer?.cancel()
-    this.#timer = this.#deps.runtime.timers.after(ms, this.look)
+    this.#timer = this.#deps.runtime.timers.after(ms, this.poll)
   }
 
   #stopStreams(): void {

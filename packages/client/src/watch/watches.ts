@@ -53,14 +53,14 @@ export class Watches {
     else if (signal?.aborted === true) aborted()
     else {
       const stops = [
-        events.on('topology', run.look),
-        events.on('replaced', run.look),
+        events.on('topology', run.poll),
+        events.on('replaced', run.poll),
         ...(signal === undefined ? [] : [onAbort(signal, aborted)]),
       ]
       this.#runs.set(run, () => {
         for (const stop of stops) stop()
       })
-      run.look()
+      run.poll()
     }
     return run
   }

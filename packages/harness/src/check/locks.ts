@@ -71,7 +71,7 @@ class LockJudge {
         return this.#began({ name, token, place, beganMs, isAborted: false, over: null })
       }
       case 'checked':
-        return this.#looked(this.#holdOf(event), event.isAborted, event.atMs)
+        return this.#onSignalChecked(this.#holdOf(event), event.isAborted, event.atMs)
       case 'abort-missed': {
         const hold = this.#holdOf(event)
         if (hold.over !== null)
@@ -120,7 +120,7 @@ class LockJudge {
     this.#open.set(hold.name, hold)
   }
 
-  #looked(hold: Hold, isAborted: boolean, atMs: number): void {
+  #onSignalChecked(hold: Hold, isAborted: boolean, atMs: number): void {
     if (isAborted) hold.isAborted = true
     else if (hold.isAborted)
       this.#wrong.add(`the signal of ${describe(hold)} went from aborted back to not aborted`)

@@ -10,15 +10,15 @@ export interface Time {
 
 const realTime: Time = { nowMs: () => performance.now(), sleep: (ms) => sleep(ms) }
 
-/** Returns what `look` finds, as soon as that is not null; null after the timeout. A fault for both labs passes its lab as `time`. */
+/** Returns what `poll` finds, as soon as that is not null; null after the timeout. A fault for both labs passes its lab as `time`. */
 export async function waitFor<Found>(
-  look: () => Found | null | Promise<Found | null>,
+  poll: () => Found | null | Promise<Found | null>,
   timeoutMs: number,
   time: Time = realTime,
 ): Promise<Found | null> {
   const deadlineMs = time.nowMs() + timeoutMs
   for (;;) {
-    const found = await look()
+    const found = await poll()
     if (found !== null || time.nowMs() >= deadlineMs) return found
     await time.sleep(POLL_MS)
   }

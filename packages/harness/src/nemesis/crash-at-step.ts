@@ -4,7 +4,7 @@ import { moveRoles, type MoveStep, moveSteps, movesUnderWay } from '../simulatio
 import { type Fault, virtualFault } from './fault.ts'
 
 /** Slots stand still for longer than that. */
-const LOOK_MS = 4
+const POLL_MS = 4
 /** Steps of a move that is given up. Few are, unless an operator wants it. */
 const givenUp: ReadonlySet<MoveStep> = new Set(['dropped', 'thawed'])
 
@@ -24,7 +24,7 @@ export const crashAtStep: Fault = virtualFault({
     let victim: string | undefined
     let isOver = false
     let isWanted = !givenUp.has(step)
-    const look = (): void => {
+    const poll = (): void => {
       if (isOver) return
       const moves = movesUnderWay(cluster)
       victim = moves.find(({ steps }) => steps.has(step))?.leaders[role]
@@ -33,10 +33,10 @@ export const crashAtStep: Fault = virtualFault({
         isWanted = true
         cluster.machine(begun.leaders.meta).operate({ do: 'change', change: { moves: [] } }, () => {})
       }
-      if (victim === undefined) world.process.schedule(LOOK_MS, 'look', look)
+      if (victim === undefined) world.process.schedule(POLL_MS, 'look', poll)
       else cluster.machine(victim).crash(power)
     }
-    look()
+    poll()
     return {
       proof: () => (victim === undefined ? null : `${victim} crashed`),
       heal: () => {

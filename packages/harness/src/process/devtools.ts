@@ -176,10 +176,10 @@ export class OpenPage {
 
 async function until<T>(
   what: string,
-  look: () => Promise<T | null>,
+  poll: () => Promise<T | null>,
   seen: () => string = () => '',
 ): Promise<T> {
-  const found = await waitFor(look, PATIENCE_MS)
+  const found = await waitFor(poll, PATIENCE_MS)
   if (found === null) throw new Error(`timed out after ${PATIENCE_MS} ms waiting until ${what}\n${seen()}`)
   return found
 }

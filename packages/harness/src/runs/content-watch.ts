@@ -4,16 +4,16 @@ import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 
-const LOOK_MS = 100
+const POLL_MS = 100
 /** Measuring a directory reads the size of every file, so it is not done at every look. */
-const LOOKS_PER_DISK = 50
+const SAMPLES_PER_DISK_SCAN = 50
 const MIB = 1_048_576
 const BLOCK_BYTES = 512
 
 export interface Watched {
   /** The highest share of its limit that any replica held at a look. */
   readonly share: number
-  readonly looks: number
+  readonly samples: number
   /** The longest time between two looks. */
   readonly gapMs: number
   /** The most that any node took. */
@@ -23,7 +23,7 @@ export interface Watched {
 
 export class ContentWatch {
   readonly #cluster: QuorateCluster
-  readonly #seen = { share: 0, looks: 0, gapMs: 0, residentMib: 0, diskMib: 0 }
+  readonly #seen = { share: 0, samples: 0, gapMs: 0, residentMib: 0, diskMib: 0 }
   readonly #ended: Promise<void>
   #isRunning = true
 
@@ -39,15 +39,15 @@ export class ContentWatch {
   }
 
   async #watch(): Promise<void> {
-    let lookedMs = performance.now()
+    let sampledAtMs = performance.now()
     while (this.#isRunning) {
-      const nextMs = performance.now() + LOOK_MS
+      const nextMs = performance.now() + POLL_MS
       for (const { shards } of await this.#cluster.statuses())
         for (const { bytes, bytesMax } of shards)
           if (bytesMax > 0) this.#seen.share = Math.max(this.#seen.share, bytes / bytesMax)
-      this.#seen.gapMs = Math.max(this.#seen.gapMs, performance.now() - lookedMs)
-      lookedMs = performance.now()
-      this.#seen.looks += 1
+      this.#seen.gapMs = Math.max(this.#seen.gapMs, performance.now() - sampledAtMs)
+      sampledAtMs = performance.now()
+      this.#seen.samples += 1
       this.#measureProcesses()
       await sleep(Math.max(0, nextMs - performance.now()))
     }
@@ -56,7 +56,7 @@ export class ContentWatch {
   #measureProcesses(): void {
     for (const { pid, disk } of this.#cluster.machines) {
       if (pid !== null) this.#seen.residentMib = Math.max(this.#seen.residentMib, residentMib(pid))
-      if (this.#seen.looks % LOOKS_PER_DISK === 0)
+      if (this.#seen.samples % SAMPLES_PER_DISK_SCAN === 0)
         this.#seen.diskMib = Math.max(this.#seen.diskMib, diskMib(disk.directory))
     }
   }

@@ -96,8 +96,8 @@ async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: numb
     const end = AbortSignal.timeout(seconds * 1000)
     setMaxListeners(VIEWERS + 1, end)
     const before = cpuMsOf(pids)
-    const looks = Array.from({ length: viewers }, (_, index) => view(nodeUrl, index / viewers, end))
-    const [operations] = await Promise.all([load(cache, end), ...looks])
+    const viewerLoops = Array.from({ length: viewers }, (_, index) => view(nodeUrl, index / viewers, end))
+    const [operations] = await Promise.all([load(cache, end), ...viewerLoops])
     return (cpuMsOf(pids) - before) / operations
   }
   // In the first runs the leaders gather, and Node compiles the code of the nodes.

@@ -4,7 +4,7 @@ import type { ShardChange, SlotsView } from '@quorate/protocol'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 const STEP_TIMEOUT_MS = 300_000
-const LOOK_MS = 250
+const POLL_MS = 250
 
 /** Orders a change, and resolves when no slot is left to move. */
 export async function settleShards(cache: Cache, change: ShardChange): Promise<void> {
@@ -15,7 +15,7 @@ export async function settleShards(cache: Cache, change: ShardChange): Promise<v
     if (slots != null && isSettled(slots)) return
     if (performance.now() > endMs)
       throw new Error(`slots are still moving after ${STEP_TIMEOUT_MS} ms: ${JSON.stringify(slots)}`)
-    await sleep(LOOK_MS)
+    await sleep(POLL_MS)
   }
 }
 
@@ -31,7 +31,7 @@ async function order(cache: Cache, change: ShardChange, endMs: number): Promise<
       if (!(error instanceof QuorateError)) throw error
       if (error.code === 'STALE') return isRepeated ? undefined : again()
       if (performance.now() > endMs) throw error
-      await sleep(LOOK_MS)
+      await sleep(POLL_MS)
     }
   }
   async function again(): Promise<void> {
@@ -39,7 +39,7 @@ async function order(cache: Cache, change: ShardChange, endMs: number): Promise<
       throw new Error(
         `the shard change was not accepted within ${STEP_TIMEOUT_MS} ms: ${JSON.stringify(change)}`,
       )
-    await sleep(LOOK_MS)
+    await sleep(POLL_MS)
     return order(cache, change, endMs)
   }
 }

@@ -23,9 +23,9 @@ const MEMBERS_MIN = 3
 /** A broken rule is broken again and again, so only the first violations are shown. */
 const SHOWN_MAX = 5
 
-const LOOK_EVERY_MS = 600
+const CHECK_INTERVAL_MS = 600
 /** A slot stands still for longer than that while it moves. */
-const LOOK_AT_MOVES_EVERY_MS = 20
+const MOVE_CHECK_INTERVAL_MS = 20
 
 export class AlwaysOn {
   readonly gateWaits: GateWaits = new GateWaits()
@@ -119,17 +119,17 @@ export class AlwaysOn {
   /** Looks at the nodes from now on. */
   start(): void {
     const movesSlots = this.#slots.length > 0
-    this.#every(LOOK_EVERY_MS, () => this.look(!movesSlots))
-    if (movesSlots) this.#every(LOOK_AT_MOVES_EVERY_MS, () => this.#lookAtMoves())
+    this.#every(CHECK_INTERVAL_MS, () => this.check(!movesSlots))
+    if (movesSlots) this.#every(MOVE_CHECK_INTERVAL_MS, () => this.#checkMoves())
   }
 
-  #every(intervalMs: number, look: () => void): void {
-    look()
-    this.#world.process.schedule(intervalMs, 'observe', () => this.#every(intervalMs, look))
+  #every(intervalMs: number, check: () => void): void {
+    check()
+    this.#world.process.schedule(intervalMs, 'observe', () => this.#every(intervalMs, check))
   }
 
   /** Checks every node. */
-  look(areSlotsAtRest: boolean): void {
+  check(areSlotsAtRest: boolean): void {
     const clusters = new Set<string>()
     for (const machine of this.#cluster.machines) {
       const status = machine.status()
@@ -147,7 +147,7 @@ export class AlwaysOn {
   }
 
   /** Asks both shards of every open move for the slots of the workload's keys. Costs little, so that it can be done often. */
-  #lookAtMoves(): void {
+  #checkMoves(): void {
     for (const machine of this.#cluster.machines)
       for (const { from, to } of machine.slotMoves())
         for (const slot of this.#slots) for (const group of [from, to]) this.#observe(machine, group, slot)

@@ -9,7 +9,7 @@ import { World } from './world.ts'
 
 const BUDGET_MS = 600_000
 /** To ask nodes for their status costs more than their own work. */
-const LOOK_AGAIN_MS = 25
+const POLL_MS = 25
 const THINK_MS = 2
 /** Keys for each shard: enough that hardly any shard has none. */
 const KEYS_PER_SHARD = 4
@@ -118,7 +118,7 @@ export class Drain {
   }
 
   async #until(what: string, done: () => boolean): Promise<void> {
-    if (!(await this.world.time.run(BUDGET_MS, done, LOOK_AGAIN_MS)))
+    if (!(await this.world.time.run(BUDGET_MS, done, POLL_MS)))
       throw new Error(`timed out waiting until ${what}`)
   }
 }

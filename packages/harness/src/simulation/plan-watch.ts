@@ -3,9 +3,9 @@ import type { ClusterView } from '@quorate/protocol'
 import { flawsOfPlacement } from '../check/planned-placement.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
-const LOOK_MS = 500
+const POLL_MS = 500
 /** Looks in a row that must find nothing to do: a plan that undoes itself would rest for one of them. */
-const LOOKS_AT_REST = 6
+const SETTLED_POLLS_MIN = 6
 
 export class PlanWatch {
   readonly #cluster: SimulatedCluster
@@ -18,7 +18,7 @@ export class PlanWatch {
   }
 
   get isAtRest(): boolean {
-    return this.#atRest >= LOOKS_AT_REST
+    return this.#atRest >= SETTLED_POLLS_MIN
   }
 
   get flaws(): readonly string[] {
@@ -26,7 +26,7 @@ export class PlanWatch {
   }
 
   /** Looks until the cluster is at rest. Lets replicas move again if somebody has paused that, however late his word has come. */
-  look(): void {
+  poll(): void {
     if (this.isAtRest) return
     const running = this.#cluster.machines.filter((one) => one.running)
     const machine = running[this.#refusals % running.length]
@@ -36,7 +36,7 @@ export class PlanWatch {
       if (answer.view.paused) machine.operate({ do: 'change', change: { paused: false } }, () => {})
       this.#judge(answer.view)
     })
-    this.#cluster.world.process.schedule(LOOK_MS, 'look', () => this.look())
+    this.#cluster.world.process.schedule(POLL_MS, 'look', () => this.poll())
   }
 
   #judge(view: ClusterView): void {

@@ -45,7 +45,7 @@ function withdrawChanges(cluster: SimulatedCluster): void {
 export async function carryOutPlan(cluster: SimulatedCluster, { shards }: RunPlan): Promise<void> {
   const { world } = cluster
   const watch = new PlanWatch(cluster)
-  watch.look()
+  watch.poll()
   const budgetMs = PLAN_BUDGET_MS + PLAN_BUDGET_MS_PER_SHARD * shards
   if (!(await world.until(() => watch.isAtRest, budgetMs)))
     world.fail(`the plan has not completed after ${budgetMs} ms: ${watch.flaws.join('; ')}`)
@@ -55,7 +55,7 @@ export async function carryOutPlan(cluster: SimulatedCluster, { shards }: RunPla
 export async function moveSlots(cluster: SimulatedCluster): Promise<void> {
   const { world } = cluster
   const watch = new SlotWatch(cluster)
-  watch.look()
+  watch.poll()
   if (!(await world.until(() => watch.isAtRest, SLOTS_BUDGET_MS)))
     world.fail(`slot moves have not completed after ${SLOTS_BUDGET_MS} ms: ${watch.lastReport}`)
   else if (!(await world.until(() => cluster.slotsOwned() === limits.slots, RECOVERY_BUDGET_MS)))

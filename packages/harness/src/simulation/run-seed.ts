@@ -160,7 +160,7 @@ class SeedRun {
     await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())
     await converge(cluster)
     this.#evictions.checkKeys([...clients.histories.values()].flat())
-    this.#always.look(true)
+    this.#always.check(true)
     if (this.#options.schedule === undefined) this.#lacking.push(...this.#checkFloor(), ...clients.lacks())
   }
 

@@ -2,7 +2,7 @@
 import type { SlotsView } from '@quorate/protocol'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
-const LOOK_MS = 500
+const POLL_MS = 500
 /** A shard needs a node for each copy. Where there are too few, as others are damaged, removed or drained, an operator gives such a plan up. */
 const hopeless = /cannot be opened/
 
@@ -16,7 +16,7 @@ export class SlotWatch {
     this.#cluster = cluster
   }
 
-  look(): void {
+  poll(): void {
     if (this.isAtRest) return
     const machine = this.#cluster.machines.find(({ running }) => running)
     machine?.operate({ do: 'view' }, (answer) => {
@@ -28,7 +28,7 @@ export class SlotWatch {
         machine.operate({ do: 'change', change: { moves: [] } }, () => {})
       this.#judge(slots)
     })
-    this.#cluster.world.process.schedule(LOOK_MS, 'look', () => this.look())
+    this.#cluster.world.process.schedule(POLL_MS, 'look', () => this.poll())
   }
 
   /** Nothing is told of slots where nobody has ever moved one. */

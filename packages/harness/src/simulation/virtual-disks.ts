@@ -62,12 +62,12 @@ export class VirtualDisks implements Disks {
     disk.capacityBytes = disk.usedBytes + freeBytes
     let isOver = false
     let isNoticed = false
-    const look = (): void => {
+    const poll = (): void => {
       if (isOver) return
       isNoticed ||= machine.status()?.lowOnSpace === true || machine.haltsByDisk.has(process)
-      this.#cluster.world.process.schedule(SPACE_POLL_MS, 'space', look)
+      this.#cluster.world.process.schedule(SPACE_POLL_MS, 'space', poll)
     }
-    look()
+    poll()
     return {
       met: () => (isNoticed ? 'the node ran low on disk space' : null),
       end: () => {

@@ -37,11 +37,11 @@ export function quorateStore(options: QuorateOptions = {}): Store {
   }
   const observe = async <Seen>(
     machines: readonly Machine[],
-    look: (cluster: QuorateCluster) => Promise<Seen>,
+    inspect: (cluster: QuorateCluster) => Promise<Seen>,
   ): Promise<Seen> => {
     const cluster = new QuorateCluster(machines, serve)
     try {
-      return await look(cluster)
+      return await inspect(cluster)
     } finally {
       await cluster.close()
     }

@@ -15,7 +15,7 @@ import type { Finding, NearResult } from './result.ts'
 const BURST_GAP_MS = 3
 /** Mean time between two faults of one kind, ms. */
 const FAULT_PAUSE_MS_MEAN = 4_000
-const LOOK_EVERY_MS = 1_000
+const POLL_MS = 1_000
 
 export class NearTrial {
   readonly clients: NearClients = new NearClients(BURST_GAP_MS)
@@ -42,7 +42,7 @@ export class NearTrial {
 
   /** Returns the sums of the run, and what it had to show and did not. */
   async end(history: readonly Operation[]): Promise<{ near: NearResult; lacks: Finding[] }> {
-    await this.#look()
+    await this.#poll()
     const { lease, fromMemory } = countRelaxed(history)
     const near = { lease, fromMemory, gateWaits: this.#waits.total, faults: this.#faults }
     const lacks = checkNearFloor(near, near.gateWaits)
@@ -62,10 +62,10 @@ export class NearTrial {
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
-    while (await rest(LOOK_EVERY_MS, signal)) await this.#look()
+    while (await rest(POLL_MS, signal)) await this.#poll()
   }
 
-  async #look(): Promise<void> {
+  async #poll(): Promise<void> {
     // No node may answer while faults last.
     const statuses = await this.#store.statuses?.(this.#machines).catch(() => [])
     for (const status of statuses ?? []) this.#waits.observe(status)

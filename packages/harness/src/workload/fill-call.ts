@@ -59,7 +59,7 @@ export class FillCall {
   #stale = 0
   #lease: Pick<Intent, 'key' | 'expectedVersion'> | null = null
   /** When the read began from which the lease counts, by the client's clock. */
-  #lookedMs = 0
+  #readStartedMs = 0
   /** The call has loaded and ended its lease. From here on it reads only to see whether somebody has touched its value. */
   #isOver = false
   #leaseEnded: () => void = () => {}
@@ -100,7 +100,7 @@ export class FillCall {
   #wasLate(): boolean {
     const plan = this.#plan
     if (plan.f !== 'fill' || this.#lease?.key !== plan.key || this.#loads > 0) return false
-    return ownMs(this.#options.clock) - this.#lookedMs >= plan.lease
+    return ownMs(this.#options.clock) - this.#readStartedMs >= plan.lease
   }
 
   /** Records what is under way as unknown: it may still happen, and nobody will hear of it. */
@@ -162,7 +162,7 @@ export class FillCall {
       const how = this.#options.isNear === true ? ({ how: 'lease' } as const) : {}
       const fields = { ...common, ...how, ...(type === 'ok' ? sourceOf(attempts) : {}) }
       this.#record({ ...read, key }, expiresAt === 0 ? fields : { ...fields, expiresAt })
-      if (seen !== null && position !== null) this.#looked(seen, expiresAt, position.t)
+      if (seen !== null && position !== null) this.#onRead(seen, expiresAt, position.t)
     } else {
       const intent = this.#intents.find((one) => one.key === key && (one.f === 'del') === (op === 'del'))
       if (intent === undefined) return this.#violate(`sent an unexpected ${op} for ${key}`)
@@ -174,7 +174,7 @@ export class FillCall {
     this.#sinceOwnMs = ownMs(this.#options.clock)
   }
 
-  #looked({ value, version }: Seen, expiresAt: number, t: number): void {
+  #onRead({ value, version }: Seen, expiresAt: number, t: number): void {
     const plan = this.#plan
     if (plan.f !== 'fill' || this.#isOver) return
     const { key, lease, staleWhileRevalidate: staleMs } = plan
@@ -182,11 +182,11 @@ export class FillCall {
       // A second read, under a lease beside the key, changes nothing of what is to be replaced.
       if (this.#lease.key !== key) return
       // The call may read again only if its lease was over when it got it.
-      if (ownMs(this.#options.clock) - this.#lookedMs < lease)
+      if (ownMs(this.#options.clock) - this.#readStartedMs < lease)
         this.#violate(`did not use its lease on ${key}`)
       this.#lease = null
     }
-    this.#lookedMs = this.#sinceOwnMs
+    this.#readStartedMs = this.#sinceOwnMs
     const hold = { f: 'cas', argument: LEASE, ttl: lease, leaseUntil: t + lease } as const
     if (typeof value !== 'number') this.#intents = [{ ...hold, key, expectedVersion: version ?? 0 }]
     else if (staleMs === 0 || expiresAt === 0 || t < expiresAt - staleMs) this.#intents = []

@@ -8,7 +8,7 @@ import type { Tally, WorkloadContext } from './workload.ts'
 
 const GAP_MS_MEAN = 600
 /** Faults heal this soon after `stop`, and no timer outlives the run for longer. */
-const LOOK_MS = 100
+const POLL_MS = 100
 const PREFERRED_SHARE = 0.7
 /** A real node's clock may run at three times its rate, and a client's clock may be four times slower than that. */
 const REAL_RATE_MIN = 0.75
@@ -47,7 +47,7 @@ export class HostFaults {
       const kinds = new Set(this.#active.values())
       const kind = this.missing.find((name) => !kinds.has(name))
       this.#strike(nearClientFaults.find(({ name }) => name === kind) ?? random.pick(nearClientFaults))
-      await this.#rest(kind === undefined ? random.exponential(GAP_MS_MEAN) : LOOK_MS)
+      await this.#rest(kind === undefined ? random.exponential(GAP_MS_MEAN) : POLL_MS)
     }
     await Promise.all(this.#active.keys())
   }
@@ -78,8 +78,8 @@ export class HostFaults {
   }
 
   async #rest(ms: number): Promise<void> {
-    for (let leftMs = ms; leftMs > 0 && !this.#isStopped; leftMs -= LOOK_MS)
-      await this.#context.clock.sleep(Math.min(leftMs, LOOK_MS))
+    for (let leftMs = ms; leftMs > 0 && !this.#isStopped; leftMs -= POLL_MS)
+      await this.#context.clock.sleep(Math.min(leftMs, POLL_MS))
   }
 }
 

@@ -19,7 +19,7 @@ const READERS = 2
 const DRAIN_MS = 30_000
 /** A lock that nobody renews is gone within this time: the longest `ttl`, counted anew after a change of leader or two. */
 const LEFT_MS = 15_000
-const LOOK_MS = 100
+const POLL_MS = 100
 
 const violation = violationsOf('locks')
 
@@ -129,7 +129,7 @@ class LockLoad {
     const deadlineMs = clock.nowMs() + budgetMs
     while (!(await isDone())) {
       if (clock.nowMs() > deadlineMs) return false
-      await clock.sleep(LOOK_MS)
+      await clock.sleep(POLL_MS)
     }
     return true
   }

@@ -21,8 +21,8 @@ const SIZES = {
 } as const
 
 /** After the last write, entries have to expire and slow watchers to catch up. The judge looks so often, with this pause before each look. */
-const LOOKS_MAX = 10
-const LOOK_MS = 2_000
+const POLLS_MAX = 10
+const POLL_MS = 2_000
 
 const violation = violationsOf('watch')
 
@@ -106,8 +106,8 @@ function judgeAtRest(
   history: () => Operation[],
 ): Promise<Violation[]> {
   return clients.once(async (worker) => {
-    for (let look = 1; ; look += 1) {
-      await watchers.markOpen(LOOK_MS)
+    for (let attempt = 1; ; attempt += 1) {
+      await watchers.markOpen(POLL_MS)
       const finalReads = await readAll(worker)
       const { streams } = watchers
       const violations = checkWatches({
@@ -121,7 +121,7 @@ function judgeAtRest(
           violationsOf(BEHIND)(`${watchedKeys.length - finalReads.size} keys could not be read at the end`),
         )
       const mayPass = violations.length > 0 && violations.every(({ checker }) => checker === BEHIND)
-      if (!mayPass || look === LOOKS_MAX) return violations
+      if (!mayPass || attempt === POLLS_MAX) return violations
     }
   })
 }

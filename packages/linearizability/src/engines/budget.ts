@@ -1,5 +1,5 @@
 // Bounds a search. Steps are the same on every machine; seconds are what people wait.
-import { SEARCH_SECONDS, SEARCH_STEPS, STEPS_PER_LOOK } from '../limits.ts'
+import { SEARCH_SECONDS, SEARCH_STEPS, STEPS_PER_CLOCK_CHECK } from '../limits.ts'
 
 export interface BudgetOptions {
   /** Default 200,000,000. */
@@ -14,7 +14,7 @@ export class Budget {
   #left: number
   readonly #now: () => number
   readonly #until: number
-  #nextLook: number
+  #nextClockCheck: number
   /** Why the budget is used up; null while it is not. */
   exhausted: string | null = null
 
@@ -26,14 +26,14 @@ export class Budget {
     this.#left = steps
     this.#now = now
     this.#until = now() + seconds * 1_000
-    this.#nextLook = steps - STEPS_PER_LOOK
+    this.#nextClockCheck = steps - STEPS_PER_CLOCK_CHECK
   }
 
   /** Takes a step from the budget. Returns true if nothing is left. */
   spend(): boolean {
     this.#left -= 1
-    if (this.#left <= this.#nextLook) {
-      this.#nextLook = this.#left - STEPS_PER_LOOK
+    if (this.#left <= this.#nextClockCheck) {
+      this.#nextClockCheck = this.#left - STEPS_PER_CLOCK_CHECK
       if (this.#now() > this.#until) this.exhausted ??= 'out of time'
     }
     if (this.#left < 0) this.exhausted ??= 'out of steps'

@@ -23,7 +23,7 @@ export interface CheckpointerDeps extends Pick<NodeContext, 'settings' | 'now' |
     get(group: number): CheckpointedReplica | undefined
     all(): Iterable<CheckpointedReplica>
   }
-  readonly reclaimer: Pick<Reclaimer, 'look' | 'close'>
+  readonly reclaimer: Pick<Reclaimer, 'maybeReclaim' | 'close'>
 }
 
 interface Wanted {
@@ -224,7 +224,7 @@ export class Checkpointer {
         this.adopt(checkpoint.head, number)
       }
     }
-    this.#deps.reclaimer.look()
+    this.#deps.reclaimer.maybeReclaim()
     for (const one of wanted) one.resolve(store.checkpointNumber)
     this.compact()
     const waiting = [...this.#onRelease]

@@ -23,7 +23,7 @@ export class Reclaimer {
   }
 
   /** Called after each checkpoint, as that brings deletions to the files. */
-  look(): void {
+  maybeReclaim(): void {
     this.#isDue = true
     if (this.#isBusy || !this.#deps.storage.lowOnSpace) return
     this.#isBusy = true

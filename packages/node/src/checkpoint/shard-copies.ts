@@ -14,7 +14,7 @@ export const COPIES_MAX = 4
 /** A copy that nobody has asked for so long is ended. */
 const IDLE_MS = 30_000
 /** How often open copies are looked at. */
-const LOOK_MS = 1_000
+const IDLE_CHECK_MS = 1_000
 /** 256 KiB or 1,000 entries: a page ends with the rows that reach that. */
 const PAGE_BYTES = 262_144
 const PAGE_ENTRIES = 1_000
@@ -116,7 +116,7 @@ export class ShardCopies {
         event,
       })
       this.#open.add(copy)
-      this.#look()
+      this.#scheduleIdleCheck()
       return copy
     })
   }
@@ -133,8 +133,8 @@ export class ShardCopies {
   }
 
   /** Ends copies that nobody reads, or for which there is no space any more. */
-  #look(): void {
-    this.#timer ??= this.#deps.timers.after(LOOK_MS, () => {
+  #scheduleIdleCheck(): void {
+    this.#timer ??= this.#deps.timers.after(IDLE_CHECK_MS, () => {
       this.#timer = null
       for (const copy of this.#open) {
         if (this.#deps.storage.lowOnSpace) void copy.end(full())
@@ -146,7 +146,7 @@ export class ShardCopies {
             ),
           )
       }
-      if (this.#open.size > 0 && !this.#isClosed) this.#look()
+      if (this.#open.size > 0 && !this.#isClosed) this.#scheduleIdleCheck()
     })
   }
 }

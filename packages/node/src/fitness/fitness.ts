@@ -112,11 +112,11 @@ export class Fitness {
   }
 
   /** Judges one replica; called at each tick for replicas that may wait for something. `skip` keeps the tick from its core. */
-  look(replica: NodeReplica, sender: Pick<SnapshotSender, 'isStored'> | undefined): 'tick' | 'skip' {
+  checkReplica(replica: NodeReplica, sender: Pick<SnapshotSender, 'isStored'> | undefined): 'tick' | 'skip' {
     if (!replica.isLeader && (this.#disk !== 'well' || replica.isBehind)) return 'skip'
     if (this.#disk === 'stepDown') return this.#stepDown(replica, 'disk')
     const takesSnapshot = (voter: number): boolean => sender?.isStored(voter) ?? false
-    switch (this.#progress.look(replica.group, replica.raft, this.#deps.now(), takesSnapshot)) {
+    switch (this.#progress.check(replica.group, replica.raft, this.#deps.now(), takesSnapshot)) {
       case 'wait':
         return 'tick'
       case 'stepDown':

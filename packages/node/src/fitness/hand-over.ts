@@ -7,7 +7,7 @@ import type { PeerHealth } from '../heartbeat/peer-health.ts'
 const HAND_OVER_MS = 400
 /** A replica that does not lead after so long has refused, is away or is slow: the next one is asked. */
 const NEXT_TARGET_MS = 125
-const LOOK_AGAIN_MS = 10
+const POLL_MS = 10
 
 /**
  * Hands over all groups that this node leads, and waits up to `HAND_OVER_MS` until others lead them: their elections may need this node's
@@ -29,7 +29,7 @@ export async function handOver(
         leaving.delete(replica)
     if (leaving.size === 0) return
     await new Promise<void>((resolve) => {
-      timers.after(LOOK_AGAIN_MS, resolve)
+      timers.after(POLL_MS, resolve)
     })
   }
 }

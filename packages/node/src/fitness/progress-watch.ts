@@ -27,7 +27,7 @@ export class ProgressWatch {
   readonly #stuck = new Map<number, Stuck>()
 
   /** `takesSnapshot` tells whether the voter is storing a snapshot from this leader. */
-  look(group: number, raft: Raft, now: number, takesSnapshot: (voter: number) => boolean): ProgressVerdict {
+  check(group: number, raft: Raft, now: number, takesSnapshot: (voter: number) => boolean): ProgressVerdict {
     const { role, commitIndex, lastIndex, currentTerm: term } = raft
     if (role !== 'leader' || commitIndex === lastIndex || !hasOthers(raft)) {
       this.#stuck.delete(group)

@@ -23,18 +23,18 @@ export class Resignations {
 
   begin(replica: NodeReplica): void {
     this.#endsAt.set(replica, this.#deps.now() + RESIGN_MS)
-    this.#look(replica, holdsWhatOthersLack(replica))
+    this.#transferOrStepDown(replica, holdsWhatOthersLack(replica))
   }
 
   /** Called at each tick. Steps these replicas, too, as those that do not apply get no other ticks. */
   tick(): void {
     for (const [replica, endsAt] of this.#endsAt) {
       replica.step({ type: 'tick' })
-      this.#look(replica, this.#deps.now() < endsAt)
+      this.#transferOrStepDown(replica, this.#deps.now() < endsAt)
     }
   }
 
-  #look(replica: NodeReplica, mayGoOn: boolean): void {
+  #transferOrStepDown(replica: NodeReplica, mayGoOn: boolean): void {
     // A successor is chosen anew each time, as the last one may be gone.
     const goesOn =
       replica.raft.role === 'leader' &&

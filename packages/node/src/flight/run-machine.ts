@@ -82,15 +82,15 @@ export async function runMachine(
  * machine.
  */
 async function applyOne(state: ReplicatedState, entry: LogEntry, source: RowSource): Promise<string | null> {
-  let looked = thrownBy(() => state.prefetch(entry))
-  while (looked.broken === null && state.scan !== null) {
+  let prefetched = thrownBy(() => state.prefetch(entry))
+  while (prefetched.broken === null && state.scan !== null) {
     const { scan } = state
     const rows = await source.scan(scan)
     const { broken } = thrownBy(() => scan.complete(rows))
-    looked = broken === null ? thrownBy(() => state.prefetch(entry)) : { broken }
+    prefetched = broken === null ? thrownBy(() => state.prefetch(entry)) : { broken }
   }
-  if (looked.broken !== null) return looked.broken
-  const keys = looked.result
+  if (prefetched.broken !== null) return prefetched.broken
+  const keys = prefetched.result
   const rows = keys.length === 0 ? [] : await source.rows(keys)
   return thrownBy(() => state.apply(entry, rows)).broken
 }

@@ -8,25 +8,25 @@ import type { AgreedTime } from './log-clock.ts'
 const AGREED_MS = 10
 
 export class AgreedClock {
-  readonly #look: () => AgreedTime | null
+  readonly #compute: () => AgreedTime | null
   /** What a majority agreed on, and when that was computed (monotonic ms). */
   #time: AgreedTime | null = null
-  #lookedAt = -Infinity
+  #computedAt = -Infinity
   /** The same, carried forward. One object for all reads. */
   readonly #carried = { reached: 0, atMost: 0 }
 
-  constructor(look: () => AgreedTime | null) {
-    this.#look = look
+  constructor(compute: () => AgreedTime | null) {
+    this.#compute = compute
   }
 
   /** Returns the agreed time at `now` (monotonic ms), from clocks that were looked at up to `AGREED_MS` ago. Valid until the next call. */
   read(now: number): AgreedTime | null {
-    if (now - this.#lookedAt >= AGREED_MS) {
-      this.#time = this.#look()
-      this.#lookedAt = now
+    if (now - this.#computedAt >= AGREED_MS) {
+      this.#time = this.#compute()
+      this.#computedAt = now
     }
     if (this.#time === null) return null
-    const passed = now - this.#lookedAt
+    const passed = now - this.#computedAt
     this.#carried.reached = this.#time.reached + passed
     this.#carried.atMost = this.#time.atMost + passed
     return this.#carried

@@ -28,24 +28,24 @@ export class ClockWatch {
 
   /** Called whenever the node's timer runs. */
   ticked(): void {
-    this.look()
+    this.check()
     this.#tickedAt = this.#clock.monotonicMs()
   }
 
   /** Returns a moment in monotonic ms: heartbeats that left up to then can give no lease. */
   leaseVoidedAt(): number {
-    this.look()
+    this.check()
     return Math.max(this.#stalledAt, this.#disagreedAt)
   }
 
   /** Returns the age in ms; null if the clock that measured it may have stood still meanwhile. */
   trustedAge(age: number): number | null {
-    this.look()
+    this.check()
     return this.#clock.monotonicMs() - age > this.#disagreedAt ? age : null
   }
 
   /** Compares the clocks. Also called before each heartbeat: its confirmation counts only if the clocks agreed since it left. */
-  look(): void {
+  check(): void {
     const now = this.#clock.monotonicMs()
     const offset = this.#clock.wallMs() - now
     this.#offsetMin = Math.min(this.#offsetMin, offset)

@@ -24,7 +24,7 @@ export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
     all(): Iterable<{ readonly replica: Replica }>
   }
   /** Called at each tick for each replica attended; `skip` keeps the tick from its core. */
-  look(replica: Replica): 'tick' | 'skip'
+  checkReplica(replica: Replica): 'tick' | 'skip'
 }
 
 /**
@@ -68,7 +68,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
       hushed: ({ raft, group }) =>
         raft.role === 'leader' ? this.#led.hushed(group) : this.receiver.hushed(group),
       confirmedAt: (group, peer) => this.heartbeats.confirmedAt(group, peer),
-      look: (replica) => deps.look(replica),
+      checkReplica: (replica) => deps.checkReplica(replica),
     })
   }
 

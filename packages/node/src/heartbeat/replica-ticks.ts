@@ -17,7 +17,7 @@ export interface ReplicaTicksDeps<Replica extends Ticked> {
   /** Returns when `peer` last confirmed the group to the leader here, in monotonic ms; -Infinity if it does not. */
   readonly confirmedAt: (group: GroupId, peer: number) => number
   /** Called at each tick for each replica attended; `skip` keeps the tick from its core. */
-  readonly look: (replica: Replica) => 'tick' | 'skip'
+  readonly checkReplica: (replica: Replica) => 'tick' | 'skip'
 }
 
 /** A replica is attended from each of its steps on, until a tick finds that it waits for nothing. */
@@ -41,7 +41,7 @@ export class ReplicaTicks<Replica extends Ticked> {
     const now = this.#deps.now()
     for (const replica of this.#attended) {
       if (!this.#deps.hosts(replica) || replica.condition !== 'live') this.#attended.delete(replica)
-      else if (this.#deps.look(replica) === 'tick' && !replica.installing) this.#tick(replica, now)
+      else if (this.#deps.checkReplica(replica) === 'tick' && !replica.installing) this.#tick(replica, now)
     }
   }
 

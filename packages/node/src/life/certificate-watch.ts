@@ -13,7 +13,7 @@ export interface OwnCertificate {
   >
 }
 
-const LOOK_MS = 86_400_000
+const CHECK_INTERVAL_MS = 86_400_000
 
 export class CertificateWatch {
   readonly #certificates: readonly OwnCertificate[]
@@ -33,7 +33,7 @@ export class CertificateWatch {
     this.#host = clientAddress.replace(/:\d+$/, '').replaceAll(/^\[|\]$/g, '')
     this.#timers = timers
     this.#event = event
-    if (certificates.length > 0) this.#look()
+    if (certificates.length > 0) this.#check()
   }
 
   /** Returns what is known of each certificate now. */
@@ -53,7 +53,7 @@ export class CertificateWatch {
     this.#timer?.cancel()
   }
 
-  #look(): void {
+  #check(): void {
     // The files may have been replaced since somebody last connected.
     for (const { credentials } of this.#certificates) void credentials.context
     for (const { between, daysLeft, authorityDaysLeft = Infinity, objections } of this.report()) {
@@ -62,7 +62,7 @@ export class CertificateWatch {
       if (authorityDaysLeft <= AUTHORITY_WARN_DAYS)
         this.#event({ code: 'authority_expires', between, daysLeft: authorityDaysLeft })
     }
-    this.#timer = this.#timers.after(LOOK_MS, () => this.#look())
+    this.#timer = this.#timers.after(CHECK_INTERVAL_MS, () => this.#check())
   }
 
   #objectionsTo({ between, credentials }: OwnCertificate): readonly string[] {

@@ -275,10 +275,10 @@ export class NodeDeps implements NodeContext {
   }
 
   /** Called at each tick for each replica that waits for something; `skip` keeps the tick from its core. */
-  look(replica: NodeReplica): 'tick' | 'skip' {
+  checkReplica(replica: NodeReplica): 'tick' | 'skip' {
     const hosted = this.replicas.get(replica.group)
     if (this.map.map !== null) hosted?.shard?.claimFirstSlots(this.map.map)
-    return this.fitness.look(replica, hosted?.sender)
+    return this.fitness.checkReplica(replica, hosted?.sender)
   }
 
   /** Lets peers and replicas follow the map, when it changed or was loaded. */
@@ -296,7 +296,7 @@ export class NodeDeps implements NodeContext {
     this.planBroadcast.sendPlan()
     this.broker.checkRights()
     for (const { shard } of this.replicas.all()) shard?.limitChanged()
-    for (const { shard } of this.replicas.all()) shard?.locks.look()
+    for (const { shard } of this.replicas.all()) shard?.locks.startExpiry()
     const format = directoryFormatOf(this.plan.record.plan.level)
     if (format !== null) raiseFormat(this, format)
   }

@@ -90,11 +90,11 @@ export class ShardLocks {
     }
     if (isLeader && state.appliedTerm === raft.currentTerm && !this.#isStopped)
       this.#lead ??= { term: raft.currentTerm, since: host.now() }
-    this.look()
+    this.startExpiry()
   }
 
   /** Begins to count the time of all locks, if this replica leads. Also called when the plan has changed. */
-  look(): void {
+  startExpiry(): void {
     const { host, shard, names } = this.#deps
     if (this.#lead === null || (!this.#needsSearch && (this.#table !== null || names.size === 0))) return
     if (!host.mayLock()) return

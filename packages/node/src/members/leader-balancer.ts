@@ -25,24 +25,24 @@ export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort
 }
 
 /** Nodes tell their counts at every check. A count that was not repeated for so many checks is ignored. */
-const LOOKS_REMEMBERED = 2
+const LOAD_EXPIRY_CHECKS = 2
 /**
  * A node gets leaderships only after it has told its counts for so many checks without a pause, 10 s by default. One that has just
  * (re)started still reads its log and catches up, and if nodes come and go, each transfer would add to the gaps.
  */
-const LOOKS_TO_SETTLE = 20
+const WARMUP_CHECKS = 20
 /** A leadership that is still here after so long will not go: the core gives up after one election timeout. */
 const TRANSFER_MS = 2 * limits.electionTimeoutMsMax
 /** Pause after a failed transfer, as writes waited while it was tried. */
 const PAUSE_MS = 10_000
 /** After so many checks a leader that was handed over may go on to a third node. It would not stop otherwise while leaders are spread. */
-const LOOKS_TO_STAY = 20
+const COOLDOWN_CHECKS = 20
 /** A leader stays so long before it goes to others only because that costs less. A node that has just started need not wait. */
 const SETTLED_MS = 300_000
 /** After leaderships have left a busy node it shows only later whether that was enough. */
 const RELIEF_MS = 20_000
 
-interface Look {
+interface ReplicaScan {
   readonly led: readonly Replica[]
   /** When each of them was first seen to be led here, by its group. */
   readonly since: ReadonlyMap<number, number>
@@ -72,8 +72,8 @@ export class LeaderBalancer {
   readonly #loads = new Map<DirId, Load>()
   readonly #time: OwnTime
   readonly #createdAt: number
-  #lookAt = 0
-  #last: Look | null = null
+  #nextCheckAt = 0
+  #last: ReplicaScan | null = null
   /** True if a leadership began or ended here since the last tick. Then the peers are told at the next one. */
   #changed = false
   /** Nothing is handed over before. */
@@ -87,7 +87,7 @@ export class LeaderBalancer {
     this.#everyMs = deps.settings.balanceLeadersMs
     this.#createdAt = deps.now()
     this.#time = new OwnTime(deps.effort, this.#createdAt)
-    this.#lookAgain(this.#createdAt)
+    this.#scheduleCheck(this.#createdAt)
   }
 
   leadershipChanged(): void {
@@ -97,7 +97,8 @@ export class LeaderBalancer {
   loadReceived(from: DirId, { leads, time }: Pick<Load, 'leads' | 'time'>): void {
     const receivedAt = this.#deps.now()
     const before = this.#loads.get(from)
-    const goesOn = before !== undefined && receivedAt - before.receivedAt <= LOOKS_REMEMBERED * this.#everyMs
+    const goesOn =
+      before !== undefined && receivedAt - before.receivedAt <= LOAD_EXPIRY_CHECKS * this.#everyMs
     this.#loads.set(from, { leads, time, receivedAt, since: goesOn ? before.since : receivedAt })
   }
 
@@ -105,17 +106,17 @@ export class LeaderBalancer {
     const { self, plan, pairs } = this.#deps
     const now = this.#deps.now()
     if (this.#everyMs === 0) return
-    const due = now >= this.#lookAt
+    const due = now >= this.#nextCheckAt
     if (!due && !this.#changed) return
     this.#changed = false
-    const { led, since, someAreBehind } = this.#look(now)
+    const { led, since, someAreBehind } = this.#scanReplicas(now)
     const time = this.#time.read(now)
     // A node that is to be emptied hands over all that it leads.
     const isDrained = plan.isDrained(self)
     // A node that tells no counts gets no leaderships. One with a backlog says nothing, as its replicas would not take over.
     if (!someAreBehind && !isDrained) pairs.broadcastLater({ type: 'load', leads: led.length, time })
     if (!due) return
-    this.#lookAgain(now)
+    this.#scheduleCheck(now)
     if (this.#waitsForTransfer(now) || now < this.#restsUntil) return
     const transfer = planTransfer({
       self,
@@ -130,12 +131,12 @@ export class LeaderBalancer {
   }
 
   /** Sets the next check half to one and a half intervals from now, so that nodes do not check at the same moment. */
-  #lookAgain(now: number): void {
-    this.#lookAt = now + this.#everyMs * (0.5 + this.#deps.random.next())
+  #scheduleCheck(now: number): void {
+    this.#nextCheckAt = now + this.#everyMs * (0.5 + this.#deps.random.next())
   }
 
   /** Goes through all replicas once, as there may be a thousand, and not at all if nothing has happened. */
-  #look(now: number): Look {
+  #scanReplicas(now: number): ReplicaScan {
     const { disturbances } = this.#deps.idleness
     if (this.#last?.disturbances === disturbances) return this.#last
     const led: Replica[] = []
@@ -153,8 +154,8 @@ export class LeaderBalancer {
   #known(now: number): Map<DirId, NodeLoad> {
     const known = new Map<DirId, NodeLoad>()
     for (const [node, { leads, time, receivedAt, since }] of this.#loads)
-      if (receivedAt < now - LOOKS_REMEMBERED * this.#everyMs) this.#forget(node)
-      else if (since <= now - LOOKS_TO_SETTLE * this.#everyMs)
+      if (receivedAt < now - LOAD_EXPIRY_CHECKS * this.#everyMs) this.#forget(node)
+      else if (since <= now - WARMUP_CHECKS * this.#everyMs)
         known.set(node, { leads, time, host: this.#machineOf(node) })
     return known
   }
@@ -171,9 +172,9 @@ export class LeaderBalancer {
     this.#most.delete(node)
   }
 
-  *#shards(led: readonly Replica[], since: Look['since'], now: number): Iterable<LedShard> {
+  *#shards(led: readonly Replica[], since: ReplicaScan['since'], now: number): Iterable<LedShard> {
     const { self, plan } = this.#deps
-    const stayMs = plan.isDrained(self) ? 0 : LOOKS_TO_STAY * this.#everyMs
+    const stayMs = plan.isDrained(self) ? 0 : COOLDOWN_CHECKS * this.#everyMs
     const isNew = now - this.#createdAt < SETTLED_MS
     for (const replica of led) {
       const ledMs = now - (since.get(replica.group) ?? now)
@@ -208,7 +209,7 @@ export class LeaderBalancer {
     if (failed && now < endsAt) return true
     this.#underWay = null
     this.#most.set(to, failed ? 1 : 2 * groups.length)
-    if (failed) this.#lookAt = now + PAUSE_MS
+    if (failed) this.#nextCheckAt = now + PAUSE_MS
     return failed
   }
 

@@ -34,10 +34,10 @@ export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' |
 /** Operations that are under way at a node; more are refused. */
 const UNDER_WAY_MAX = 64
 /** A leader is looked for so many times, at this distance: longer than two elections take. */
-const LOOKS = 20
-const LOOK_MS = 250
+const ATTEMPTS_MAX = 20
+const RETRY_MS = 250
 /** The same for what a shard would evict: the operation that needs it has to be answered within `VIEW_MS`. */
-const FORECAST_LOOKS = 3
+const FORECAST_ATTEMPTS_MAX = 3
 /** The node that leads has so long to answer. */
 const ANSWER_MS = 5_000
 /** After so long somebody is asked for a view again, as that does no harm. */
@@ -112,15 +112,15 @@ export class OperationRouter {
     const group = groupOf(operation)
     const { executor } = this.#deps
     if (!this.#mayExist(group)) return refusal('UNKNOWN_SHARD', `there is no shard ${group}`)
-    const looks = operation.do === 'forecast' ? FORECAST_LOOKS : LOOKS
-    for (let look = 0; look < looks && !this.#waits.isClosed; look += 1) {
+    const attempts = operation.do === 'forecast' ? FORECAST_ATTEMPTS_MAX : ATTEMPTS_MAX
+    for (let attempt = 0; attempt < attempts && !this.#waits.isClosed; attempt += 1) {
       const leader = this.#leads(group) ? null : await this.#find(group)
       if (leader === undefined) continue
       const answer =
         leader === null ? await executor.carryOut(operation) : await this.#forwardToLeader(leader, operation)
       // It did not lead any more, and did nothing.
       if (answer.ok || answer.code !== 'NO_LEADER') return answer
-      await this.#waits.pause(LOOK_MS)
+      await this.#waits.pause(RETRY_MS)
     }
     const what = group === META_GROUP ? 'the meta group' : `shard ${group}`
     return refusal('NO_LEADER', `${what} has no leader right now, or its leader runs an older version`)
@@ -143,7 +143,7 @@ export class OperationRouter {
     const { self, map } = this.#deps
     // There may be none for a moment, after a start.
     const others = map.hostsOf(group).filter((node) => node !== self)
-    const reply = await this.#rpc.request(others, LOOK_MS, frameOf({ do: 'who', group }))
+    const reply = await this.#rpc.request(others, RETRY_MS, frameOf({ do: 'who', group }))
     return reply?.from
   }
 

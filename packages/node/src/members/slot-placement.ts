@@ -21,7 +21,7 @@ import { type GroupId, limits, levels, planText } from '@quorate/protocol'
 const AGAIN_MS = 10_000
 const AGAIN_MS_MAX = 600_000
 /** Ticks between two looks while nothing changes. */
-const LOOK_TICKS = 1_000 / limits.heartbeatMs
+const CHECK_INTERVAL_TICKS = 1_000 / limits.heartbeatMs
 
 /** The fields of a state that decisions are made from. */
 type SlotState = Pick<MetaState, 'map' | 'plan' | 'slots'>
@@ -80,7 +80,7 @@ export class SlotPlacement {
     const { plan, isReadable } = state.plan
     if (plan.level < levels.slotMoves || !isReadable) return null
     const { index, ticks } = this.#idle
-    if (index === state.appliedIndex && this.#ticks - ticks < LOOK_TICKS) return null
+    if (index === state.appliedIndex && this.#ticks - ticks < CHECK_INTERVAL_TICKS) return null
     // Shards that such a node leads would not say after a recovery which slots they have.
     if (!saysLevel(state.plan)) return { type: 'plan', text: planText(plan) }
     const command = this.#next(state, views)

@@ -25,7 +25,7 @@ const PATIENCE_MS = 500
 /** Pause while the clocks of both shards differ too much. */
 const CLOCKS_AGAIN_MS = 1_000
 /** How often the source is asked whether it serves the slots still, while the target has no space for them. */
-const SERVED_LOOK_MS = 500
+const SERVED_POLL_MS = 500
 
 export interface MoveRunDeps extends Pick<NodeContext, 'now' | 'event'> {
   /** The open moves, as this node knows them. */
@@ -181,7 +181,7 @@ export class MoveRun {
     const { move } = view
     switch (task.do) {
       case 'look':
-        return this.#look(move, task.slots)
+        return this.#fetchSizes(move, task.slots)
       case 'expect':
         return this.#expect(move, task.slots)
       case 'copy':
@@ -220,7 +220,7 @@ export class MoveRun {
     return view !== null && nextTask(view, this.#progress).do === 'end'
   }
 
-  async #look({ id: move }: SlotMove, slots: readonly number[]): Promise<TaskResult> {
+  async #fetchSizes({ id: move }: SlotMove, slots: readonly number[]): Promise<TaskResult> {
     const requestedAt = this.#target.leaderTime()
     const answer = await this.#querySource({ type: 'sizes', move, slots })
     if (answer?.type !== 'sizes' || answer.bytes.length !== slots.length) return 'again'
@@ -351,7 +351,7 @@ export class MoveRun {
     const bytes = entries.reduce((sum, entry) => sum + stagedEntryBytes(entry), 0)
     const delayMs = entries.length === 0 ? 0 : this.#target.pace(bytes)
     if (delayMs > 0) await this.#waits.pause(delayMs)
-    while (!(await this.#waitForSpace(SERVED_LOOK_MS))) if (!this.#goesOn || !(await isServed())) return false
+    while (!(await this.#waitForSpace(SERVED_POLL_MS))) if (!this.#goesOn || !(await isServed())) return false
     return true
   }
 

@@ -10,7 +10,7 @@ const BATCH_SLOTS = 4_096
 /** Copies of a batch that do not equal the source before the batch is given back. */
 const MISFITS_MAX = 3
 /** Slots whose size is asked for at a time. */
-const LOOK_SLOTS = 1_024
+const SIZE_QUERY_SLOTS = 1_024
 
 /**
  * What this leader has heard of the source and done so far. All of it can be found out again: the next leader begins with nothing, and
@@ -120,7 +120,7 @@ export function nextTask(view: MoveView, progress: Progress): MoveTask {
   if (move.back || progress.givesBack !== null) return { do: 'drop', slots: fresh }
   const [first] = fresh
   if (first === undefined || !progress.bytes.has(first))
-    return { do: 'look', slots: fresh.slice(0, LOOK_SLOTS) }
+    return { do: 'look', slots: fresh.slice(0, SIZE_QUERY_SLOTS) }
   return { do: 'expect', slots: batchOf(fresh, progress.bytes) }
 }
 

@@ -59,18 +59,18 @@ async function pick(
 ): Promise<SlotAnswer> {
   const entries: StagedEntry[] = []
   let bytes = 0
-  let looked = 0
+  let visited = 0
   for (const { slot, after } of places) {
     if (bytes >= PAGE_BYTES) break
     const page = await shard.entries({ slots: [slot], after, limit: 1 })
     if (page === null) return refused('NOT_HERE')
-    looked += 1
+    visited += 1
     for (const entry of page.entries) {
       entries.push(entry)
       bytes += stagedEntryBytes(entry)
     }
   }
-  return { type: 'picked', entries, places: looked }
+  return { type: 'picked', entries, places: visited }
 }
 
 async function step(

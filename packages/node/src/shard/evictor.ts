@@ -23,7 +23,7 @@ import { PINNED_PART, Shrinking } from './shrinking.ts'
 import { VictimSource } from './victim-source.ts'
 
 /** Pause before the next search for victims, if there is more to look at: it may first have to take the mark off every entry. */
-export const EVICT_LOOK_MS = 1
+export const EVICT_RETRY_MS = 1
 /** Pause if nothing could be evicted. */
 export const EVICT_IDLE_MS = 100
 
@@ -95,7 +95,7 @@ export class Evictor {
       this.#wanted = 0
       this.#shrinking.end()
     } else if (this.#termStart === Number.POSITIVE_INFINITY) this.#termStart = raft.lastIndex
-    this.look()
+    this.maybeEvict()
   }
 
   /** Returns the requester for a section that is admitted, which also counts it as under way; otherwise the reason. */
@@ -117,7 +117,7 @@ export class Evictor {
     if (held + this.#pending + growth > ceiling) {
       // No room is made for a section that would not fit into an empty shard either.
       if (growth <= ceiling - limit * PINNED_PART) this.#wanted = Math.max(this.#wanted, growth)
-      this.look()
+      this.maybeEvict()
       return 'eviction'
     }
     const pinned = pins || (keeps && pinnedBytes > 0) ? growth : 0
@@ -144,14 +144,14 @@ export class Evictor {
   }
 
   /** Evicts if that is necessary. Called when entries were applied, the role changed or a write was refused. */
-  look(): void {
+  maybeEvict(): void {
     if (this.#limit === 0) return this.#shrinking.end()
     if (!this.#leads) return this.stop()
     if (this.#busy || this.#timer !== null) return
     const excess = this.#excess()
     if (excess === 0) return
     // Until a checkpoint an eviction takes memory, as any change does, so it waits if memory is full. If the disk is full it goes on.
-    if (this.#host.memory.admission === 'overloaded') return this.#lookIn(EVICT_IDLE_MS)
+    if (this.#host.memory.admission === 'overloaded') return this.#scheduleCheck(EVICT_IDLE_MS)
     this.#busy = true
     const averageBytes = this.#state.stats.bytes / Math.max(1, this.#state.stats.keys)
     const count = Math.min(
@@ -209,14 +209,14 @@ export class Evictor {
   #chosen(victims: readonly Victim[] | null): void {
     this.#busy = false
     if (!this.#leads) return
-    if (victims === null) return this.#lookIn(EVICT_IDLE_MS)
-    if (victims.length === 0) return this.#lookIn(EVICT_LOOK_MS)
+    if (victims === null) return this.#scheduleCheck(EVICT_IDLE_MS)
+    if (victims.length === 0) return this.#scheduleCheck(EVICT_RETRY_MS)
     this.#busy = true
     const { group, proposals } = this.#replica
     const ended = (pauseMs: number): void => {
       this.#busy = false
-      if (pauseMs === 0) this.look()
-      else this.#lookIn(pauseMs)
+      if (pauseMs === 0) this.maybeEvict()
+      else this.#scheduleCheck(pauseMs)
     }
     proposals.enqueue({
       bytes: encodeSection({ kind: 'evict', group, victims }),
@@ -230,12 +230,12 @@ export class Evictor {
     this.#host.turn.at('propose', this.#propose)
   }
 
-  #lookIn(pauseMs: number): void {
+  #scheduleCheck(pauseMs: number): void {
     if (!this.#leads) return
     this.#timer?.cancel()
     this.#timer = this.#host.timers.after(pauseMs, () => {
       this.#timer = null
-      this.look()
+      this.maybeEvict()
     })
   }
 }

@@ -119,7 +119,7 @@ export class Shard implements ReplicaBehaviour {
 
   /** Called when the cluster may keep another number of bytes. */
   limitChanged(): void {
-    this.#evictor.look()
+    this.#evictor.maybeEvict()
   }
 
   get clock(): number {
@@ -238,7 +238,7 @@ export class Shard implements ReplicaBehaviour {
     this.watch.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
     this.#founding = false
-    this.#sweeper.look()
+    this.#sweeper.schedule()
     this.#evictor.roleChanged()
   }
 
@@ -270,8 +270,8 @@ export class Shard implements ReplicaBehaviour {
 
   appliedUpTo(): void {
     this.#evaluate()
-    this.#sweeper.look()
-    this.#evictor.look()
+    this.#sweeper.schedule()
+    this.#evictor.maybeEvict()
   }
 
   ended(): void {

@@ -20,7 +20,7 @@ const SWEEP_PAUSE_MS = 5
 /** Pause after a sweep that was refused. */
 const SWEEP_RETRY_MS = 100
 /** Before a deadline a leader looks at the log clock at least this often, as a majority may pull that clock ahead. */
-const SWEEP_LOOK_MS = 10_000
+const SWEEP_POLL_MS = 10_000
 
 export class Sweeper {
   readonly #host: ReplicaHost
@@ -39,17 +39,17 @@ export class Sweeper {
   }
 
   /** Sets the timer for the earliest deadline. Called when entries were applied or the role changed. */
-  look(pauseMs: number = SWEEP_PAUSE_MS): void {
+  schedule(pauseMs: number = SWEEP_PAUSE_MS): void {
     if (!this.#leads) return this.stop()
     if (this.#busy) return
     const { earliestDeadline } = this.#state
     if (earliestDeadline === null) return this.stop()
-    if (earliestDeadline === 'unknown') return this.#lookAhead()
+    if (earliestDeadline === 'unknown') return this.#scanNextDeadline()
     if (this.#timer !== null && this.#armedFor <= earliestDeadline) return
     this.stop()
     this.#armedFor = earliestDeadline
     const delayMs = earliestDeadline - this.#replica.leaderTime()
-    const timerMs = Math.max(pauseMs, Math.min(delayMs, SWEEP_LOOK_MS))
+    const timerMs = Math.max(pauseMs, Math.min(delayMs, SWEEP_POLL_MS))
     this.#timer = this.#host.timers.after(timerMs, () => {
       this.#timer = null
       this.#due()
@@ -77,9 +77,9 @@ export class Sweeper {
     if (!this.#leads || this.#busy) return
     const { earliestDeadline } = this.#state
     const isDue = typeof earliestDeadline === 'number' && earliestDeadline <= this.#replica.leaderTime()
-    if (!isDue) return this.look()
+    if (!isDue) return this.schedule()
     // Until a checkpoint a removal takes memory, as any change does, so it waits if memory is full. If the disk is full it goes on.
-    if (this.#host.memory.admission === 'overloaded') return this.look(SWEEP_RETRY_MS)
+    if (this.#host.memory.admission === 'overloaded') return this.schedule(SWEEP_RETRY_MS)
     this.#sweep()
   }
 
@@ -87,7 +87,7 @@ export class Sweeper {
     this.#busy = true
     const ended = (pauseMs: number): void => {
       this.#busy = false
-      this.look(pauseMs)
+      this.schedule(pauseMs)
     }
     const { group, proposals } = this.#replica
     const limit = removedAtOnce(this.#state.stats, SWEEP_ENTRIES)
@@ -102,7 +102,7 @@ export class Sweeper {
     this.#host.turn.at('propose', this.#propose)
   }
 
-  #lookAhead(): void {
+  #scanNextDeadline(): void {
     const replica = this.#replica
     const { state } = replica
     const scan = this.#state.lookAhead()
@@ -118,7 +118,7 @@ export class Sweeper {
         } catch (error) {
           return replica.failed(asError(error))
         }
-        this.look()
+        this.schedule()
       },
       (error: unknown) => {
         this.#busy = false

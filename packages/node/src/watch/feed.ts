@@ -165,20 +165,20 @@ export class Feed {
   #replay(watcher: Watcher, from: WatchPosition, head: WatchProgress): number {
     const topic = new Topic(watcher.filter)
     const records: KeptRecord[] = []
-    let [looked, bytes] = [0, 0]
+    let [scanned, bytes] = [0, 0]
     let last: KeptRecord | undefined
     let upTo = head
     for (const kept of this.deps.window.between(from, head)) {
       if (
         last !== undefined &&
-        (looked >= REPLAY_STEPS || bytes >= watcher.credit) &&
+        (scanned >= REPLAY_STEPS || bytes >= watcher.credit) &&
         !isSameTransact(last, kept)
       ) {
         upTo = last
         break
       }
       last = kept
-      looked += 1
+      scanned += 1
       if (!topic.wants(kept)) continue
       records.push(kept)
       if (kept.type === 'change') bytes += kept.bytes
@@ -186,7 +186,7 @@ export class Feed {
     this.#send([watcher], records, upTo)
     if (upTo !== head) watcher.end('more')
     if (!watcher.hasEnded) this.#topics.add(watcher)
-    return looked + bytes / STEP_BYTES
+    return scanned + bytes / STEP_BYTES
   }
 
   #send(watchers: Iterable<Watcher>, records: readonly KeptRecord[], upTo: WatchProgress): void {

@@ -37,7 +37,7 @@ export class Pace {
   /** Runs `work` at the end of this turn, or of the turn in which the pause ends. */
   soon(work: () => void): void {
     this.#waiting.add(work)
-    if (this.#timer === null) this.#look()
+    if (this.#timer === null) this.#poll()
   }
 
   /** Runs a wave now, and lengthens the pause for the time that it takes. */
@@ -59,11 +59,11 @@ export class Pace {
   }
 
   /** Looks again after each sample, so that a short burst of work does not cause a long pause. */
-  readonly #look = (): void => {
+  readonly #poll = (): void => {
     const { now, timers, turn } = this.#deps
     const leftMs = this.#pauseLeft(now())
     if (leftMs >= PAUSE_MS_MIN) {
-      this.#timer = timers.after(Math.ceil(Math.min(leftMs, SAMPLE_MS)), this.#look)
+      this.#timer = timers.after(Math.ceil(Math.min(leftMs, SAMPLE_MS)), this.#poll)
       return
     }
     // All feeds get their wave, so that a busy shard cannot keep the watchers of another waiting.

@@ -155,7 +155,7 @@ export class BoundedShard {
     const answers = this.state.apply(entry, rows)
     this.#locks += this.state.lockChanges.filter(({ lock }) => lock !== null).length
     this.proposals.applied(entry.index, entry.term, answers)
-    this.evictor.look()
+    this.evictor.maybeEvict()
   }
 
   lead(kept: number): void {

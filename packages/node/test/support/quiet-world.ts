@@ -120,7 +120,7 @@ class TestNode {
           boot: 1,
           replicas: { get: (group) => hosted.get(group), all: () => hosted.values() },
           map: { nodeOf: (_, replica) => dirOf(nodeOf(replica)) },
-          look: () => 'tick',
+          checkReplica: () => 'tick',
         })
       : null
     for (let group = 1; group <= groups; group += 1) {

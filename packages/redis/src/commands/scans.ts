@@ -5,7 +5,7 @@ import { type Command, type Commands, type Context, hasPrefix } from '../context
 import { failureOf, partialFailure } from '../failure-of.ts'
 import { matcherOf } from '../glob.ts'
 import { ALL_SLOTS, hasSlot, runsWithin } from '../layout.ts'
-import { nameOf } from '../look.ts'
+import { nameOf } from '../key-read.ts'
 import { belongsToNativeLock } from '../native-locks.ts'
 import { bufferOf, OK, type Reply } from '../protocol/reply.ts'
 import { integerOf, optionsOf, Refused, syntaxError, wordOf } from './read-argument.ts'

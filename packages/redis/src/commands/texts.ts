@@ -1,7 +1,7 @@
 // Commands that read and write texts.
 import { change, type Decision, type Held, type Next } from '../change.ts'
 import { ALWAYS, type Command, type Commands, type Context, type Direct, keyOf } from '../context.ts'
-import { valuesTooLarge } from '../look.ts'
+import { valuesTooLarge } from '../key-read.ts'
 import { readMany } from '../many-keys.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
 import { stay, whileThereIsRoom } from '../room.ts'

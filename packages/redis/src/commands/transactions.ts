@@ -1,7 +1,7 @@
 // MULTI, EXEC and WATCH: commands are kept, and then carried out together.
 import { VACANT } from '@quorate/protocol'
 import { type Carrier, type Commands, type Context, keyOf } from '../context.ts'
-import { look, nameOf } from '../look.ts'
+import { readKey, nameOf } from '../key-read.ts'
 import { executeMulti } from '../multi/execute.ts'
 import { Outgoing } from '../outgoing.ts'
 import { Failure, OK, type Reply } from '../protocol/reply.ts'
@@ -36,7 +36,7 @@ async function watch(names: readonly Buffer[], context: Context): Promise<Reply>
  * an entry that reads do not see.
  */
 async function watchedKey(cache: Store, key: Buffer): Promise<WatchedKey> {
-  const { version } = await look(cache, key)
+  const { version } = await readKey(cache, key)
   if (version > 0) return { key, version, isMarked: false }
   const mark = await cache.set(key, VACANT, { ifAbsent: true, ttl: MARK_MS })
   return { key, version: mark.version, isMarked: mark.applied }
@@ -52,7 +52,7 @@ function unwatch({ cache, client }: Context): void {
 async function unmark(cache: Store, key: Buffer, ifVersion: number): Promise<void> {
   if ((await cache.del(key, { ifVersion })).applied) return
   // EXPIRE may have given the mark another version, and years to live.
-  const { entry, version } = await look(cache, key)
+  const { entry, version } = await readKey(cache, key)
   if (entry === undefined && version > 0) await cache.del(key, { ifVersion: version })
 }
 

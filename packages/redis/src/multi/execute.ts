@@ -5,7 +5,7 @@ import { inBatches } from '../batches.ts'
 import { Refused } from '../commands/read-argument.ts'
 import type { Carrier, Command, Context } from '../context.ts'
 import { failureOf, failureOfSome } from '../failure-of.ts'
-import { nameOf } from '../look.ts'
+import { nameOf } from '../key-read.ts'
 import {
   bytesOf,
   Failure,

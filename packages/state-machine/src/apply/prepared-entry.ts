@@ -87,7 +87,7 @@ export function prepareEntry(entry: AppliedEntry, state: PreparedAgainst): Prepa
   if (isWhole && walk.sweeps > 0) {
     const expired = expiredFor(walk, Math.max(state.clock, entry.stamp), state)
     expiring = expired?.map(({ name, deadline }) => ({ key: nameKey(name), name, deadline })) ?? []
-    for (const { key } of expiring) walk.look(key, 0, key.length, state.known.hash(key))
+    for (const { key } of expiring) walk.noteIfMissing(key, 0, key.length, state.known.hash(key))
     scan = expired === null ? state.deadlines.scan() : null
   }
   const missing = isWhole ? walk.missing : noneMissing
@@ -127,7 +127,7 @@ class PayloadWalk {
         } else {
           const { section, end } = decodeSection(bytes, at)
           if (section.kind !== 'commands') this.sections.push(section)
-          if (section.group === this.#state.group) this.#lookFor(section)
+          if (section.group === this.#state.group) this.#collectKeys(section)
           at = end
         }
       }
@@ -141,7 +141,7 @@ class PayloadWalk {
     }
   }
 
-  #lookFor(section: Section): void {
+  #collectKeys(section: Section): void {
     if (section.kind === 'sweep') this.sweeps += section.limit
     else if (section.kind === 'evict') for (const { key } of section.victims) this.#lookUp(key)
     else if (section.kind === 'lock') this.#lookUp(section.key)
@@ -155,7 +155,7 @@ class PayloadWalk {
   }
 
   #lookUp(key: Uint8Array): void {
-    this.look(key, 0, key.length, this.#state.known.hash(key))
+    this.noteIfMissing(key, 0, key.length, this.#state.known.hash(key))
   }
 
   /** Handles a section of commands; returns its end. */
@@ -181,12 +181,12 @@ class PayloadWalk {
       const hash = known.hash(bytes, keyAt, keyLength)
       const ref = active.find(bytes, keyAt, keyLength, hash)
       keys.add(hash, ref)
-      if (ref === 0) this.look(bytes, keyAt, keyLength, hash)
+      if (ref === 0) this.noteIfMissing(bytes, keyAt, keyLength, hash)
       if (cursor.changes !== null) for (const { key } of cursor.changes) this.#lookUp(key)
     }
   }
 
-  look(bytes: Uint8Array, at: number, length: number, hash: number): void {
+  noteIfMissing(bytes: Uint8Array, at: number, length: number, hash: number): void {
     const { known } = this.#state
     if (known.hot.holdsAll || known.locate(bytes, at, length, hash).ref !== 0) return
     const key = bytes.subarray(at, at + length)

@@ -46,7 +46,7 @@ export class ColdCursor {
       limit,
       victims,
       complete: (rows) => {
-        for (const { key, value } of rows) this.#look(key, value, victims)
+        for (const { key, value } of rows) this.#considerVictim(key, value, victims)
         this.#move(filled.slot, rows.length < limit ? undefined : rows.at(-1)?.key)
       },
     }
@@ -60,7 +60,7 @@ export class ColdCursor {
     return filled
   }
 
-  #look(key: Uint8Array, row: Uint8Array, victims: Victim[]): void {
+  #considerVictim(key: Uint8Array, row: Uint8Array, victims: Victim[]): void {
     const hash = this.#known.hash(key)
     const { ref } = this.#known.locate(key, 0, key.length, hash)
     this.#known.forgetFound()

@@ -133,8 +133,8 @@ describe('ordered rows', () => {
           range.map(
             ([key, value]) => `${Buffer.from(key).toString('hex')}:${Buffer.from(value).toString('hex')}`,
           )
-        for (const [key, value, look] of steps) {
-          const before = look ? rows.range(bound, high) : []
+        for (const [key, value, shouldScan] of steps) {
+          const before = shouldScan ? rows.range(bound, high) : []
           const asSeen = found(before)
           if (value === null) rows.delete(key)
           else rows.set(key, value)

@@ -31,14 +31,14 @@ export class Credentials {
   readonly #use: CredentialsUse
   #loaded: Loaded
   readonly #clock: Clock
-  #lookedAt: number
+  #checkedAt: number
   #refusal = ''
 
   /** @throws RangeError that names the file which cannot be read, is something else, or does not fit the others. */
   constructor(options: TlsOptions, use: CredentialsUse = {}, clock: Clock = createRealClock()) {
     this.#options = options
     this.#clock = clock
-    this.#lookedAt = clock.monotonicMs()
+    this.#checkedAt = clock.monotonicMs()
     this.#use = use
     this.#loaded = load(options, use)
   }
@@ -46,8 +46,8 @@ export class Credentials {
   /** Stays the same object as long as nothing has changed. Looks at the files at most every `RELOAD_MS`. */
   get context(): SecureContextOptions {
     const now = this.#clock.monotonicMs()
-    if (now - this.#lookedAt < RELOAD_MS) return this.#loaded.context
-    this.#lookedAt = now
+    if (now - this.#checkedAt < RELOAD_MS) return this.#loaded.context
+    this.#checkedAt = now
     try {
       const found = load(this.#options, this.#use, this.#loaded)
       if (found !== this.#loaded) {

@@ -82,7 +82,7 @@ export const moreCores: NamedRun = checkRun({
 /** Waits until every node leads a shard, and no node leads three more than another. */
 async function untilAllLead({ cache }: Contender): Promise<void> {
   let leads: number[] = []
-  const look = async (): Promise<true | null> => {
+  const poll = async (): Promise<true | null> => {
     leads = (await cache.status()).map(({ status }) => {
       const { shards = [] } = (status ?? {}) as Partial<NodeStatus>
       return shards.filter(({ group, role }) => group !== META_GROUP && role === 'leader').length
@@ -91,7 +91,7 @@ async function untilAllLead({ cache }: Contender): Promise<void> {
     // A status costs the nodes more than a second of rest.
     return sleep(1_000, null)
   }
-  if ((await waitFor(look, LEADERS_TIMEOUT_MS)) === null)
+  if ((await waitFor(poll, LEADERS_TIMEOUT_MS)) === null)
     throw new Error(`leaders are not balanced: the nodes lead ${leads.join(', ')} shards`)
   printLine(`${leads.length} nodes lead ${leads.join(', ')} shards`)
 }

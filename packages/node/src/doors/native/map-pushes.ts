@@ -9,7 +9,7 @@ export const MAP_PUSH_MS = 1_000
 /** Longest extra wait of a node, ms, that of the last one in the map: a client that got the map from one node tells the next. */
 const SPREAD_MS = 250
 /** Clients whose maps are due at different times are looked through no more often than this, ms: there may be thousands. */
-const LOOK_AGAIN_MS = 25
+const RECHECK_MS = 25
 
 /** A map and the older ones that serve a client as well. Most clients have the same older one, so that each is compared once. */
 class NewMap {
@@ -121,7 +121,7 @@ export class MapPushes {
       if (at <= now) client.pushMap(map)
       else dueAt = Math.min(dueAt, at)
     }
-    if (dueAt < Infinity) this.#timer = timers.after(Math.max(dueAt - now, LOOK_AGAIN_MS), this.changed)
+    if (dueAt < Infinity) this.#timer = timers.after(Math.max(dueAt - now, RECHECK_MS), this.changed)
   }
 
   /** Sends the map to all that wait for it: clients of a node that stops must know who hosts its shards now. */

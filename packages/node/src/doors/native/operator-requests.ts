@@ -3,7 +3,7 @@ import type { AdminRequest, ClientFrame, OperateFrame, OperationAnswer } from '@
 import type { Connection } from '@quorate/runtime'
 import type { Audit } from '../../access/audit.ts'
 import type { Caller } from '../../access/caller.ts'
-import { isLook, shownToLooker } from '../../access/looking.ts'
+import { isReadOnlyView, redactView } from '../../access/read-only-view.ts'
 import { MembershipRefusedError } from '../../members/membership-request.ts'
 import type { Service } from '../service.ts'
 import type { Outbox } from './outbox.ts'
@@ -49,8 +49,8 @@ export class OperatorRequests {
     }
     const message = caller.name === null ? onlyHere(listensAt) : 'the token does not have the admin right'
     // Only a caller without a token may look without the right `admin`. With tokens, the operator has chosen who may look.
-    if (caller.name === null && isLook(json)) {
-      void service.operate(json).then((text) => answer(shownToLooker(text, message)))
+    if (caller.name === null && isReadOnlyView(json)) {
+      void service.operate(json).then((text) => answer(redactView(text, message)))
       return
     }
     audit.logRefusal({ code: 'right_refused', by: caller.name, from: remote, right: 'admin' })

@@ -31,7 +31,7 @@ export class HotWatch {
   }
 
   /** Resolves after this time. Whoever asks meanwhile gets the same report, so that many who look cost as much as one. */
-  look(durationMs: number): Promise<HotReport> {
+  sample(durationMs: number): Promise<HotReport> {
     this.#underWay ??= this.#count(durationMs).finally(() => {
       this.#underWay = null
     })

@@ -6,7 +6,7 @@ import { Refused } from './commands/read-argument.ts'
 import { Failure, REPLY_BYTES_MAX } from './protocol/reply.ts'
 import type { Store } from './store.ts'
 
-export interface Look {
+export interface KeyRead {
   readonly entry: Entry | undefined
   /** 0: nothing is there. */
   readonly version: number
@@ -19,10 +19,10 @@ export interface Look {
 }
 
 /** By the key, a character for each byte. */
-export type Looks = ReadonlyMap<string, Look>
+export type KeyReads = ReadonlyMap<string, KeyRead>
 
-export async function look(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<Look> {
-  let seen: Omit<Look, 'entry'> = { version: 0, expiresAt: 0, bytes: 0, seenAt: null }
+export async function readKey(store: Pick<Store, 'getEntry'>, key: Buffer): Promise<KeyRead> {
+  let seen: Omit<KeyRead, 'entry'> = { version: 0, expiresAt: 0, bytes: 0, seenAt: null }
   const entry = await store.getEntry(key, {
     observer: ({ result, position }) => {
       const { version, expiresAt } = result?.type === 'entry' ? result : { version: 0, expiresAt: 0 }
@@ -33,17 +33,17 @@ export async function look(store: Pick<Store, 'getEntry'>, key: Buffer): Promise
   return { ...seen, entry, version: entry?.version ?? seen.version }
 }
 
-export interface LookOptions {
+export interface KeyReadOptions {
   /** Looks from an attempt that has failed. They show which keys others keep changing. */
-  readonly earlier?: Looks | undefined
+  readonly earlier?: KeyReads | undefined
   /** False leaves the values out of the entries, so that their size does not matter. Default true. */
   readonly withValues?: boolean
   /** Returns true if the looks need not be repeated. Default: `haveOneMoment`. */
-  readonly suffice?: (looks: readonly Look[]) => boolean
+  readonly suffice?: (reads: readonly KeyRead[]) => boolean
 }
 
 /** Reads under way at a time. A client refuses more than 100,000, and other connections share it. */
-const LOOKS_MAX = 10_000
+const CONCURRENT_READS_MAX = 10_000
 
 export const valuesTooLarge: Failure = new Failure(`ERR the values exceed ${REPLY_BYTES_MAX} bytes in total`)
 
@@ -52,38 +52,38 @@ export const valuesTooLarge: Failure = new Failure(`ERR the values exceed ${REPL
  * request at one moment, but a request has room for only 1,000 keys and 4 MiB of values.
  * @throws Refused
  */
-export async function lookAtOnce(
+export async function readSnapshot(
   store: Pick<Store, 'getEntry'>,
   keys: readonly Buffer[],
-  { earlier: before, withValues = true, suffice = haveOneMoment }: LookOptions = {},
-): Promise<Looks> {
-  const looks = new Map<string, Look>()
+  { earlier: before, withValues = true, suffice = haveOneMoment }: KeyReadOptions = {},
+): Promise<KeyReads> {
+  const reads = new Map<string, KeyRead>()
   let bytes = 0
-  const lookAt = async (key: Buffer): Promise<void> => {
-    const [name, seen] = [nameOf(key), await look(store, key)]
-    if (withValues) bytes += seen.bytes - (looks.get(name)?.bytes ?? 0)
+  const readOne = async (key: Buffer): Promise<void> => {
+    const [name, seen] = [nameOf(key), await readKey(store, key)]
+    if (withValues) bytes += seen.bytes - (reads.get(name)?.bytes ?? 0)
     if (bytes > REPLY_BYTES_MAX) throw new Refused(valuesTooLarge)
-    looks.set(name, withValues ? seen : { ...seen, entry: seen.entry && { ...seen.entry, value: null } })
+    reads.set(name, withValues ? seen : { ...seen, entry: seen.entry && { ...seen.entry, value: null } })
   }
-  const lookAtAll = async (some: readonly Buffer[]): Promise<void> => {
-    for (let at = 0; at < some.length; at += LOOKS_MAX)
-      await Promise.all(some.slice(at, at + LOOKS_MAX).map(lookAt))
+  const readAll = async (some: readonly Buffer[]): Promise<void> => {
+    for (let at = 0; at < some.length; at += CONCURRENT_READS_MAX)
+      await Promise.all(some.slice(at, at + CONCURRENT_READS_MAX).map(readOne))
   }
-  await lookAtAll(keys)
-  if (suffice([...looks.values()])) return looks
+  await readAll(keys)
+  if (suffice([...reads.values()])) return reads
   // Only missing keys and keys that keep changing need to share a request. The others show the same moment if they are read after it.
   const [changing, missing, stable]: [Buffer[], Buffer[], Buffer[]] = [[], [], []]
   for (const key of keys) {
-    const version = looks.get(nameOf(key))?.version
+    const version = reads.get(nameOf(key))?.version
     if (version !== (before?.get(nameOf(key))?.version ?? version)) changing.push(key)
     else if (version === 0) missing.push(key)
     else stable.push(key)
   }
   // The reads of other connections leave first. They would otherwise take up a part of that request.
   await nextTurn()
-  await lookAtAll([...changing, ...missing])
-  await lookAtAll(stable)
-  return looks
+  await readAll([...changing, ...missing])
+  await readAll(stable)
+  return reads
 }
 
 export const nameOf = (key: Buffer): string => key.toString('latin1')
@@ -93,18 +93,19 @@ export const nameOf = (key: Buffer): string => key.toString('latin1')
  * version, up to the look. Of a missing key only the moment of the look is known: others may have written and deleted it before and since.
  * Looks at several missing keys show one moment only if their shard has changed nothing between them.
  */
-export function haveOneMoment(looks: readonly Look[]): boolean {
-  if (looks.length === 0) return true
-  const missing = looks.filter(({ version }) => version === 0)
-  const at = (missing.length > 0 ? missing.reduce(later) : looks.reduce(earlier)).seenAt
-  return at !== null && looks.every((one) => wasSoAt(one, at))
+export function haveOneMoment(reads: readonly KeyRead[]): boolean {
+  if (reads.length === 0) return true
+  const missing = reads.filter(({ version }) => version === 0)
+  const at = (missing.length > 0 ? missing.reduce(later) : reads.reduce(earlier)).seenAt
+  return at !== null && reads.every((one) => wasSoAt(one, at))
 }
 
-const later = (one: Look, other: Look): Look => ((other.seenAt?.t ?? 0) > (one.seenAt?.t ?? 0) ? other : one)
-const earlier = (one: Look, other: Look): Look =>
+const later = (one: KeyRead, other: KeyRead): KeyRead =>
+  (other.seenAt?.t ?? 0) > (one.seenAt?.t ?? 0) ? other : one
+const earlier = (one: KeyRead, other: KeyRead): KeyRead =>
   (other.seenAt?.version ?? 0) < (one.seenAt?.version ?? 0) ? other : one
 
-function wasSoAt({ version, expiresAt, seenAt }: Look, at: Position): boolean {
+function wasSoAt({ version, expiresAt, seenAt }: KeyRead, at: Position): boolean {
   if (seenAt?.epoch !== at.epoch) return false
   if (version === 0) return seenAt.version === at.version && seenAt.t <= at.t
   return version <= at.version && at.version <= seenAt.version && (expiresAt === 0 || at.t < expiresAt)

@@ -1,7 +1,7 @@
 // Looks that count as one moment were one.
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
-import { haveOneMoment, type Look } from '../src/look.ts'
+import { haveOneMoment, type KeyRead } from '../src/key-read.ts'
 
 const KEYS = ['a', 'b', 'c']
 
@@ -50,17 +50,17 @@ const canAnswer = ({ clock, held }: State, t: number): boolean =>
   t >= clock && [...held.values()].every((one) => isExpired(one, t) === isExpired(one, clock))
 
 it('looks that count as one moment were one, also of keys that came, went or expired between them', () => {
-  const look = fc.record({ key, at: fc.nat(), ahead: fc.nat(3) })
+  const keyRead = fc.record({ key, at: fc.nat(), ahead: fc.nat(3) })
   let proved = 0
   fc.assert(
     fc.property(
       fc.array(step, { minLength: 1, maxLength: 10 }),
-      fc.array(look, { minLength: 2, maxLength: 4 }),
+      fc.array(keyRead, { minLength: 2, maxLength: 4 }),
       (steps, wanted) => {
         const first: State = { version: 5, clock: 10, held: new Map() }
         const states = [first]
         for (const one of steps) states.push(after(states.at(-1) ?? first, one))
-        const looks = wanted.flatMap(({ key: name, at, ahead }) => {
+        const reads = wanted.flatMap(({ key: name, at, ahead }) => {
           const index = at % states.length
           const state = states[index] ?? first
           const t = canAnswer(state, state.clock + ahead) ? state.clock + ahead : state.clock
@@ -70,21 +70,21 @@ it('looks that count as one moment were one, also of keys that came, went or exp
           return {
             name,
             index,
-            look: { entry: undefined, version, expiresAt, bytes: 0, seenAt } satisfies Look,
+            keyRead: { entry: undefined, version, expiresAt, bytes: 0, seenAt } satisfies KeyRead,
           }
         })
-        const indexes = looks.map(({ index }) => index)
-        const isSame = haveOneMoment(looks.map((one) => one.look))
-        const moments = new Set(looks.map(({ look: { seenAt } }) => `${seenAt.version} ${seenAt.t}`))
+        const indexes = reads.map(({ index }) => index)
+        const isSame = haveOneMoment(reads.map((one) => one.keyRead))
+        const moments = new Set(reads.map(({ keyRead: { seenAt } }) => `${seenAt.version} ${seenAt.t}`))
         expect(isSame || moments.size > 1).toBe(true)
         if (!isSame) return
         proved += 1
         const during = states.slice(Math.min(...indexes), Math.max(...indexes) + 1)
-        const times = looks.map((one) => one.look.seenAt.t)
+        const times = reads.map((one) => one.keyRead.seenAt.t)
         const wasSo = during.some((state) =>
           times.some(
             (t) =>
-              canAnswer(state, t) && looks.every((one) => shown(state, one.name, t) === one.look.version),
+              canAnswer(state, t) && reads.every((one) => shown(state, one.name, t) === one.keyRead.version),
           ),
         )
         expect(wasSo).toBe(true)
@@ -96,7 +96,7 @@ it('looks that count as one moment were one, also of keys that came, went or exp
 })
 
 it('a missing key that others made and deleted between two looks proves nothing', () => {
-  const seen = (version: number, at: number): Look => ({
+  const seen = (version: number, at: number): KeyRead => ({
     bytes: 0,
     entry: undefined,
     version,

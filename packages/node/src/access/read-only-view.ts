@@ -2,13 +2,13 @@
 import type { Operation, OperationAnswer } from '@quorate/protocol'
 
 /** Returns true for the text of an operation that only looks. What concerns tokens is for those who may change them. */
-export function isLook(json: string): boolean {
+export function isReadOnlyView(json: string): boolean {
   const operation = fieldsOf(json) as Partial<Extract<Operation, { do: 'view' }>>
   return operation.do === 'view' && operation.onlyLooks === true && operation.change?.tokens === undefined
 }
 
 /** Takes the tokens out of an answer, and says why whoever asked may only look. */
-export function shownToLooker(answer: string, onlyLooks: string): string {
+export function redactView(answer: string, onlyLooks: string): string {
   const { ok, view, ...rest } = fieldsOf(answer) as Partial<Extract<OperationAnswer, { ok: true }>>
   if (ok !== true || view == null) return answer
   const { tokens: _, ...shown } = view

@@ -6,13 +6,13 @@ import type { Cache, CallOptions } from '../context.ts'
 import { type Cell, formatTable } from '../table.ts'
 import { bytesToCopy, counted, readableBytes, type Sizes, sizesOf } from './sizes.ts'
 
-export interface Look {
+export interface OperatorOverview {
   readonly view: ClusterView
   readonly nodes: readonly ListedNode[]
   readonly sizes: Sizes
 }
 
-export async function lookAt(cache: Cache, call: CallOptions): Promise<Look> {
+export async function fetchOverview(cache: Cache, call: CallOptions): Promise<OperatorOverview> {
   const [view, reports] = await Promise.all([cache.admin.view(call), cache.status(call)])
   const nodes = listNodes(reports)
   return { view, nodes, sizes: sizesOf(nodes) }
@@ -27,7 +27,7 @@ export interface MoveRecord extends MoveView {
   readonly step: string | null
 }
 
-export function moveRecords({ view, nodes, sizes }: Look): MoveRecord[] {
+export function moveRecords({ view, nodes, sizes }: OperatorOverview): MoveRecord[] {
   const changes = nodes.flatMap((node) => ('changes' in node ? node.changes : []))
   const record = (move: MoveView, state: MoveRecord['state']): MoveRecord => ({
     state,
@@ -68,8 +68,8 @@ function merged(steps: readonly MoveRecord[]): MoveRecord[] {
 }
 
 /** Formats moves, those under way first. A shard has at most one line of each kind. */
-export function moveTable(look: Look, color: boolean): string {
-  const records = moveRecords(look)
+export function moveTable(overview: OperatorOverview, color: boolean): string {
+  const records = moveRecords(overview)
   const [begun, next] = [true, false].map((isBegun) =>
     records.filter(({ state }) => (state === 'under way') === isBegun),
   )

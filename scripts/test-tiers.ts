@@ -32,7 +32,7 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/rebuilt-cluster.test.ts',
   'harness/test/released-data.test.ts',
   'harness/test/relocated-nodes.test.ts',
-  'harness/test/shares.test.ts',
+  'harness/test/fairness.test.ts',
   'harness/test/virtual-lab.test.ts',
   'harness/test/watch-faults.test.ts',
   'harness/test/watch.test.ts',

@@ -20,7 +20,7 @@ const entryOf = (key: Buffer): CopiedEntry => ({
 const ordered = keys.toSorted((left, right) => slotOf(left) - slotOf(right) || Buffer.compare(left, right))
 
 type Happening =
-  | { readonly type: 'move'; readonly from: number; readonly share: number; readonly to: number }
+  | { readonly type: 'move'; readonly from: number; readonly fraction: number; readonly to: number }
   | { readonly type: 'lead'; readonly shard: number; readonly node: number }
   | { readonly type: 'cut' }
 
@@ -28,7 +28,7 @@ const happening: fc.Arbitrary<Happening> = fc.oneof(
   fc.record({
     type: fc.constant('move' as const),
     from: fc.nat(limits.slots - 1),
-    share: fc.integer({ min: 1, max: 4_000 }),
+    fraction: fc.integer({ min: 1, max: 4_000 }),
     to: fc.integer({ min: 1, max: 3 }),
   }),
   fc.record({
@@ -64,7 +64,7 @@ class World {
 
   answer(node: string, query: ShardCopyRequest): CopyAnswer {
     const next = this.#happenings.shift() ?? null
-    if (next?.type === 'move') this.owners.fill(next.to, next.from, next.from + next.share)
+    if (next?.type === 'move') this.owners.fill(next.to, next.from, next.from + next.fraction)
     if (next?.type === 'lead') this.leaders[next.shard] = `n${next.node}`
     if (next?.type === 'cut') {
       this.#copies.clear()

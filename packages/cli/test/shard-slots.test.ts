@@ -4,9 +4,14 @@ import { beforeEach, describe, expect, test } from 'vitest'
 import { nodeStatus, openTerminal, shardMap, shardStatus, answered, type Terminal } from './fake-cache.ts'
 
 type SlotsView = NonNullable<ClusterView['slots']>
-type Share = SlotsView['shards'][number]
+type Allocation = SlotsView['shards'][number]
 
-const share = (shard: number, slots: number, slotsPlanned = slots, fields: Partial<Share> = {}): Share => ({
+const allocation = (
+  shard: number,
+  slots: number,
+  slotsPlanned = slots,
+  fields: Partial<Allocation> = {},
+): Allocation => ({
   shard,
   state: 'open',
   weight: 1,
@@ -16,7 +21,7 @@ const share = (shard: number, slots: number, slotsPlanned = slots, fields: Parti
 })
 
 const slotsView = (fields: Partial<SlotsView> = {}): SlotsView => ({
-  shards: [share(1, 8_192), share(2, 8_192)],
+  shards: [allocation(1, 8_192), allocation(2, 8_192)],
   underWay: [],
   left: 0,
   done: 0,
@@ -28,7 +33,11 @@ const slotsView = (fields: Partial<SlotsView> = {}): SlotsView => ({
 })
 
 const grown = slotsView({
-  shards: [share(1, 8_192, 5_470), share(2, 8_192, 5_453), share(3, 0, 5_461, { state: 'planned' })],
+  shards: [
+    allocation(1, 8_192, 5_470),
+    allocation(2, 8_192, 5_453),
+    allocation(3, 0, 5_461, { state: 'planned' }),
+  ],
   left: 5_461,
   least: 5_461,
   spread: [0.998_4, 1.001_5],
@@ -80,7 +89,11 @@ ${sentences}`,
   })
 
   test('few slots are not called none', async () => {
-    const few = slotsView({ shards: [share(1, 8_192, 8_187), share(2, 8_192, 8_197)], left: 5, least: 4 })
+    const few = slotsView({
+      shards: [allocation(1, 8_192, 8_187), allocation(2, 8_192, 8_197)],
+      left: 5,
+      least: 4,
+    })
     terminal.cache.admin.follows = () => ({ slots: few })
     const { err } = await terminal.type('shard', 'move', '--from', '1', '--to', '2', '--count', '5', '--yes')
     expect(err).toContain('5 slots will move, 0.031 % of the total; the minimum is 4\n')
@@ -119,7 +132,11 @@ ${sentences}`,
 
 describe('slots that move', () => {
   const half = slotsView({
-    shards: [share(1, 8_000, 7_000), share(2, 8_384, 9_384), share(4, 0, 0, { state: 'leaving', weight: 0 })],
+    shards: [
+      allocation(1, 8_000, 7_000),
+      allocation(2, 8_384, 9_384),
+      allocation(4, 0, 0, { state: 'leaving', weight: 0 }),
+    ],
     underWay: [
       { move: 9, from: 1, to: 2, left: 256, back: false },
       { move: 11, from: 2, to: 1, left: 3, back: true },

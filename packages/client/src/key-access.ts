@@ -31,20 +31,23 @@ export class KeyAccess {
     const cache = this.#cache
     return {
       // `runLast`: after `close` the span lets no new work begin, but releasing a lease may still have to read.
-      see: (share) =>
+      see: (options) =>
         this.#operations.runLast(
           key,
           read,
-          { ...share, ...observerOption },
+          { ...options, ...observerOption },
           this.#shown.seen as AnswerMap<Seen<V>>,
         ),
-      replace: ({ version }, value, share) =>
-        cache.set(key, value, { ...share, ...observerOption, ...asSeen(version) }),
-      revalue: ({ version }, value, share) =>
-        cache.transact([{ op: 'replace', key, value, ifVersion: version }], { ...share, ...observerOption }),
-      touch: ({ version }, ttl, share) =>
-        cache.touch(key, ttl, { ...share, ...observerOption, ifVersion: version }),
-      hold: async ({ version }, { leaseMs, leaseUntil }, share) => {
+      replace: ({ version }, value, options) =>
+        cache.set(key, value, { ...options, ...observerOption, ...asSeen(version) }),
+      revalue: ({ version }, value, options) =>
+        cache.transact([{ op: 'replace', key, value, ifVersion: version }], {
+          ...options,
+          ...observerOption,
+        }),
+      touch: ({ version }, ttl, options) =>
+        cache.touch(key, ttl, { ...options, ...observerOption, ifVersion: version }),
+      hold: async ({ version }, { leaseMs, leaseUntil }, options) => {
         const condition = conditionOf(asSeen(version))
         const body = {
           op: 'set',
@@ -52,7 +55,7 @@ export class KeyAccess {
           condition,
           ttl: ttlOf({ ttl: leaseMs }),
         } as const
-        return this.#operations.run(key, body, { ...share, ...observerOption }, this.#shown.conditional)
+        return this.#operations.run(key, body, { ...options, ...observerOption }, this.#shown.conditional)
       },
       remove: async (version) => {
         const condition = conditionOf({ ifVersion: version })

@@ -33,7 +33,7 @@ export const CROWDED_ROUNDS_MAX = 3
 /** The share of that backoff after the first refusal of a shard at which a slot is arriving: it takes some 10 ms. */
 export const ARRIVING_BACKOFF = 0.2
 /** A node lets a request wait for its share for longer than this before it refuses it, ms: for a quarter of the default `timeout`. */
-export const HELD_BACK_MS_MIN: number = limits.operationTimeoutMsDefault / 5
+export const THROTTLED_MS_MIN: number = limits.operationTimeoutMsDefault / 5
 /** A node that has not accepted a connection after this long is given up, ms. */
 export const WELCOME_TIMEOUT_MS = 1_500
 /**

@@ -90,16 +90,16 @@ function counts({ cluster, ends }: ScenarioResult): Map<string, number> {
 
 const allowedCounts = { ok: [1], 'not-done': [0], unknown: [0, 1] } as const
 
-const share = (most: number): fc.Arbitrary<number> => fc.double({ min: 0, max: most, noNaN: true })
+const fraction = (most: number): fc.Arbitrary<number> => fc.double({ min: 0, max: most, noNaN: true })
 const stories = fc.record({
-  trouble: fc.record({ refusedEarly: share(1), hinted: share(1), misled: share(0.5) }),
+  trouble: fc.record({ refusedEarly: fraction(1), hinted: fraction(1), misled: fraction(0.5) }),
   fates: fc.record({
-    lost: share(0.15),
-    cut: share(0.1),
-    late: share(0.15),
-    slow: share(0.15),
-    twice: share(0.15),
-    leaderLost: share(0.05),
+    lost: fraction(0.15),
+    cut: fraction(0.1),
+    late: fraction(0.15),
+    slow: fraction(0.15),
+    twice: fraction(0.15),
+    leaderLost: fraction(0.05),
     sessionsLost: fc.constantFrom(0, 0, 0, 0.02),
   }),
   stepMs: fc.constantFrom(5, 50, 400),

@@ -97,7 +97,7 @@ function handOver(view: LeaderView, takers: readonly Named[], gathers: boolean):
   }
   if (best === undefined) return null
   const [to, { leads }] = best
-  const most = gathers ? gatheredAtOnce(view) : view.isDrained ? Infinity : shareOf(view, leads)
+  const most = gathers ? gatheredAtOnce(view) : view.isDrained ? Infinity : transferQuota(view, leads)
   const count = Math.max(1, Math.min(most, partOf(view), view.mostFor(to)))
   return { groups: groups.slice(0, count), to, relieves: false }
 }
@@ -119,7 +119,7 @@ const allLed = ({ own, others }: LeaderView): number =>
   [...others.values()].reduce((sum, { leads }) => sum + leads, own.leads)
 
 /** Returns how many may go to a node that leads `leads`. It is to end below the average, or it would pass on what it got. */
-function shareOf(view: LeaderView, leads: number): number {
+function transferQuota(view: LeaderView, leads: number): number {
   const average = allLed(view) / (view.others.size + 1)
   return Math.floor(Math.min(view.own.leads - average, average - leads) / 2)
 }

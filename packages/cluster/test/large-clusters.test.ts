@@ -34,11 +34,11 @@ function fewestCopies(map: ShardMap, plan: ClusterPlan, lost: ReadonlySet<DirId>
   // Zones of different sizes leave nodes with different shares.
   if (Object.keys(plan.labels).length > 0) return needed
   const total = SHARDS * plan.copies
-  const share = Math.floor(total / loads.size)
+  const allocation = Math.floor(total / loads.size)
   // The fullest nodes get the larger shares.
   const missing = [...loads.values()]
     .toSorted((one, other) => other - one)
-    .reduce((sum, load, at) => sum + Math.max(0, share + (at < total % loads.size ? 1 : 0) - load), 0)
+    .reduce((sum, load, at) => sum + Math.max(0, allocation + (at < total % loads.size ? 1 : 0) - load), 0)
   return Math.max(needed, missing)
 }
 

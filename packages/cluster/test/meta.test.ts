@@ -97,9 +97,9 @@ describe('placement', () => {
     const shards = [1, 2, 3, 4, 5, 6, 7, 8]
     const slots = placeSlots(shards)
     for (const shard of shards) {
-      const share = slots.filter((owner) => owner === shard).length
-      expect(share).toBeGreaterThan(2048 * 0.9)
-      expect(share).toBeLessThan(2048 * 1.1)
+      const allocation = slots.filter((owner) => owner === shard).length
+      expect(allocation).toBeGreaterThan(2048 * 0.9)
+      expect(allocation).toBeLessThan(2048 * 1.1)
     }
   })
 

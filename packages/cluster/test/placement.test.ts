@@ -12,14 +12,14 @@ describe('placement of 8 to 1,024 shards', () => {
   it('gives every shard its share of the slots, as evenly as a hash can', () => {
     fc.assert(
       fc.property(shardCounts, (count) => {
-        const shares = new Map<number, number>()
-        for (const shard of placeSlots(upTo(count))) shares.set(shard, (shares.get(shard) ?? 0) + 1)
+        const allocations = new Map<number, number>()
+        for (const shard of placeSlots(upTo(count))) allocations.set(shard, (allocations.get(shard) ?? 0) + 1)
         const fair = limits.slots / count
-        expect(shares.size).toBe(count)
+        expect(allocations.size).toBe(count)
         // Slots are independent draws: all shares are within five standard deviations, and even of 1,024 shards with 16 slots each none has
         // no slot.
-        for (const share of shares.values())
-          expect(Math.abs(share - fair)).toBeLessThan(5 * Math.sqrt(fair) + 1)
+        for (const allocation of allocations.values())
+          expect(Math.abs(allocation - fair)).toBeLessThan(5 * Math.sqrt(fair) + 1)
       }),
       { numRuns: runsOf(12) },
     )

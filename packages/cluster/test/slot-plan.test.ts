@@ -340,7 +340,7 @@ describe('slots', () => {
           for (const turn of turns) {
             const isAtRest = cluster.view.left === 0
             const refused = cluster.request(turn.change)
-            const { left, least, shards: shares } = cluster.view
+            const { left, least, shards: allocations } = cluster.view
             // From rest, each change moves as few slots as its result needs; named slots are moved whatever the shares.
             const isMinimal =
               !isAtRest ||
@@ -349,9 +349,9 @@ describe('slots', () => {
               Array.isArray((turn.change as { slots?: unknown }).slots)
             expect(isMinimal).toBe(true)
             // Nothing is planned for a shard that leaves.
-            expect(shares.every(({ state, slotsPlanned }) => state !== 'leaving' || slotsPlanned === 0)).toBe(
-              true,
-            )
+            expect(
+              allocations.every(({ state, slotsPlanned }) => state !== 'leaving' || slotsPlanned === 0),
+            ).toBe(true)
             for (let steps = 0; steps < turn.steps; steps += 1) {
               if (cluster.state.slots.moves.length === 0) cluster.step()
               if (steps % 2 === 0) cluster.begin()

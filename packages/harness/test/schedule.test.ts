@@ -18,7 +18,7 @@ const name = fc.stringMatching(/^[nc][1-9][0-9]{0,2}$/)
 const names = fc.array(name, { minLength: 1, maxLength: 5 })
 const count = fc.nat(100_000)
 const counts = fc.array(count, { minLength: 1, maxLength: 5 })
-const share = fc.nat(60_000).map((value) => value / 1000)
+const fraction = fc.nat(60_000).map((value) => value / 1000)
 const yesNo = fc.boolean()
 const ofNode = { node: name, for: count }
 const ofNodes = { nodes: names, for: count }
@@ -55,7 +55,7 @@ const faultArguments: Record<string, fc.Arbitrary<object>> = {
   'partition-deaf': fc.record({ node: name, ...manner }),
   'partition-ring': fc.record({ nodes: names, ...manner }),
   delay: fc.record({ ...ofNodes, extra: count }),
-  loss: fc.record({ ...ofNodes, share }),
+  loss: fc.record({ ...ofNodes, share: fraction }),
   cut: fc.record({ nodes: names }),
   'slow-link': fc.record({ from: name, to: name, for: count, extra: count }),
   'black-hole': fc.record({
@@ -67,14 +67,14 @@ const faultArguments: Record<string, fc.Arbitrary<object>> = {
     once: yesNo,
   }),
   swizzle: fc.record({ ...ofNodes, clog: counts, unclog: counts }),
-  clock: fc.record({ ...ofNode, rate: share, wall }),
+  clock: fc.record({ ...ofNode, rate: fraction, wall }),
   'leader-clock': fc.record({ ...ofNode, wall }),
   transfer: fc.record({ ...ofNode, groups: counts }),
   members: fc.record({ group: count, ...ofNodes, withdraw: fc.option(count) }),
   'client-crash': fc.record({ client: name, for: count }),
   'client-pause': fc.record({ client: name, for: count }),
   'client-sleep': fc.record({ client: name, for: count }),
-  'client-clock': fc.record({ client: name, for: count, rate: share, wall }),
+  'client-clock': fc.record({ client: name, for: count, rate: fraction, wall }),
   'client-cut': fc.record({ client: name, for: count, direction: fc.constantFrom('in', 'out', 'both') }),
   'client-disconnect': fc.record({ client: name, for: count }),
   'disk-slow': fc.record({ ...ofNode, 'up-to': count }),
@@ -89,7 +89,13 @@ const faultArguments: Record<string, fc.Arbitrary<object>> = {
   'bit-rot': fc.record({ ...ofNode, power: yesNo, store: yesNo, flips: count, chance: count, back: count }),
   wipe: fc.record({ ...ofNode, power: yesNo, back: count }),
   'old-copy': fc.record({ ...ofNode, lives: count, chance: count }),
-  storm: fc.record({ for: count, delay: share, loss: share, duplication: share, overtaking: share }),
+  storm: fc.record({
+    for: count,
+    delay: fraction,
+    loss: fraction,
+    duplication: fraction,
+    overtaking: fraction,
+  }),
 }
 
 const allKinds = Object.keys(faultArguments)

@@ -2,7 +2,7 @@
 import {
   type AdminRequest,
   type MapNode,
-  type CommandShare,
+  type CommandFlow,
   type MessageClient,
   type MessageListener,
   defaultShards,
@@ -238,8 +238,8 @@ class Node implements QuorateNode {
     return new BrokerClient(this.#running().broker, this.#access, token, listener)
   }
 
-  openShare(address: string, resume: () => void): CommandShare | null {
-    return this.#deps?.shares.openRedis(address, resume, (token) => this.tokenName(token)) ?? null
+  openShare(address: string, resume: () => void): CommandFlow | null {
+    return this.#deps?.fairQueuing.openRedis(address, resume, (token) => this.tokenName(token)) ?? null
   }
 
   tokenName(token: string): string | null {
@@ -400,7 +400,7 @@ class Node implements QuorateNode {
       tokenUses: this.#tokenUses,
       nearClients: deps.nearClients,
       watches: deps.watches,
-      shares: deps.shares,
+      fairQueuing: deps.fairQueuing,
       overloads: deps.overloads,
       hot,
       timers: this.#runtime.timers,
@@ -460,7 +460,7 @@ class Node implements QuorateNode {
     this.#deps?.router.close()
     this.#deps?.slotMover.close()
     this.#deps?.broker.close()
-    this.#deps?.shares.stop()
+    this.#deps?.fairQueuing.stop()
     this.#deps?.pairs.close()
     this.#deps?.replicas.close()
     this.#turn.stop()

@@ -1,6 +1,6 @@
 import type {
   Labels,
-  CommandShare,
+  CommandFlow,
   MessageClient,
   MessageListener,
   Operation,
@@ -170,7 +170,7 @@ export interface QuorateNode {
    * Opens the share of one connection of the port for Redis clients. Returns null while the node has not started.
    * @internal
    */
-  openShare(address: string, resume: () => void): CommandShare | null
+  openShare(address: string, resume: () => void): CommandFlow | null
   /** Returns the name of a token; null if this node does not know it. */
   tokenName(token: string): string | null
   /** Returns the clients that are connected to the client port. Redis clients are not included. */

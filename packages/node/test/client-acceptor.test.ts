@@ -12,7 +12,7 @@ import { TokenUses } from '../src/access/token-uses.ts'
 import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
 import type { ServedShard } from '../src/doors/service.ts'
 import { Turn } from '../src/turn.ts'
-import { bareShares } from './support/bare-shares.ts'
+import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
@@ -25,7 +25,7 @@ function acceptorOf(time: VirtualTime, shard: ServedShard | null, overloads = ne
   return new ClientAcceptor({
     nearClients: bareNearClients(),
     watches: noWatches,
-    shares: bareShares(),
+    fairQueuing: bareFairQueuing(),
     timers: time.timers,
     turn: new Turn(time.timers, (error) => {
       throw error

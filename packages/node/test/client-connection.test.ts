@@ -22,7 +22,7 @@ import type { ServedShard } from '../src/doors/service.ts'
 import type { Caller } from '../src/access/caller.ts'
 import type { NearCaller } from '../src/near/gate.ts'
 import { Turn } from '../src/turn.ts'
-import { bareShares } from './support/bare-shares.ts'
+import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
@@ -149,7 +149,7 @@ function connected(value?: Uint8Array): {
   const connection = new ClientConnection(wire, {
     nearClients: bareNearClients(),
     watches: noWatches,
-    shares: bareShares(),
+    fairQueuing: bareFairQueuing(),
     turn,
     service: {
       identity: () => ({ name: 'n1', boot: 1, clusterId: map.clusterId }),

@@ -86,14 +86,14 @@ describe('the leaders of a cluster', () => {
   })
 
   it('go together where nodes have time, and are spread from a node that has none left', async () => {
-    let share = 0.05
+    let fraction = 0.05
     const cluster = new TestCluster({
       shards: 6,
       settings: { balanceLeadersMs: 200 },
       // The work is where the leaders are. A status asks how busy its node is, so this reads the node's measures instead.
       busy: (name) => {
         const shards = cluster.machine(name).node?.measures()?.shards ?? []
-        return (shards.filter(({ group, role }) => group > 0 && role === 'leader').length / 6) * share
+        return (shards.filter(({ group, role }) => group > 0 && role === 'leader').length / 6) * fraction
       },
     })
     cluster.start()
@@ -104,7 +104,7 @@ describe('the leaders of a cluster', () => {
       const counts = leads(cluster)
       return Math.max(...counts) === 4 && counts.reduce((sum, count) => sum + count) === 6
     }
-    share = 1
+    fraction = 1
     await cluster.until('another one helps', () => isShared(), 120_000)
     // No node is busy any more, and none has time for the work of two.
     await cluster.run(60_000)

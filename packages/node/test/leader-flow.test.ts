@@ -56,9 +56,9 @@ class World {
     for (const until = this.nowMs + ms; this.nowMs < until;) {
       this.nowMs += TICK_MS
       for (const [node, leads] of this.counts().entries()) {
-        const share = (work * leads) / shards
-        this.peak = Math.max(this.peak, share)
-        this.#busyMs[node] = (this.#busyMs[node] ?? 0) + TICK_MS * Math.min(1, share)
+        const fraction = (work * leads) / shards
+        this.peak = Math.max(this.peak, fraction)
+        this.#busyMs[node] = (this.#busyMs[node] ?? 0) + TICK_MS * Math.min(1, fraction)
       }
       for (const balancer of this.#balancers) {
         this.#leaving = 0

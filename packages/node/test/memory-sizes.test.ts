@@ -29,7 +29,7 @@ describe('the memory of a node', () => {
     ]) {
       const sizes = ownMemorySizes(known)
       const memory = new Memory(storage, sizes)
-      memory.share(8)
+      memory.divideAmong(8)
       expect(memory.shardEntryBytes()).toBe(64 * MIB)
       expect(sizes.changedBytesMax).toBe(256 * MIB)
     }
@@ -53,12 +53,12 @@ describe('the memory of a node', () => {
 
   it('is shared evenly by the shards that are here now', () => {
     const memory = new Memory(storage, memorySizes(16 * GIB, GIB))
-    expect(memory.share(4)).toBe(true)
+    expect(memory.divideAmong(4)).toBe(true)
     expect(memory.shardEntryBytes()).toBe(GIB / 4)
-    expect(memory.share(4)).toBe(false)
-    expect(memory.share(2)).toBe(false)
+    expect(memory.divideAmong(4)).toBe(false)
+    expect(memory.divideAmong(2)).toBe(false)
     expect(memory.shardEntryBytes()).toBe(GIB / 2)
-    expect(memory.share(0)).toBe(false)
+    expect(memory.divideAmong(0)).toBe(false)
     expect(memory.shardEntryBytes()).toBe(GIB)
   })
 

@@ -71,7 +71,7 @@ function start(
       isFull: false,
       admission: 'open',
       shardEntryBytes: () => 0,
-      share: () => false,
+      divideAmong: () => false,
     },
     map: { nodeOf: () => 'peer', map: null, shardBytesMax: 0, bytesMax: 0 },
     peers: { send: (_node, { type }) => sent.push(type) },

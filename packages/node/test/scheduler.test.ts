@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { BACKLOG_BYTES, type RequestQueue, WAIT_MS_MAX } from '../src/shares/request-queue.ts'
 import { CAPACITY, CAPACITY_ALONE, QUANTUM } from '../src/shares/scheduler.ts'
-import { PERIOD_MS } from '../src/shares/shares.ts'
-import { bareShares } from './support/bare-shares.ts'
+import { PERIOD_MS } from '../src/shares/fair-queuing.ts'
+import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 
 interface Submission {
   readonly client: RequestQueue
@@ -23,15 +23,18 @@ class Bench {
   /** The requests that have begun and not ended, oldest first. */
   readonly open: Submission[] = []
   readonly #turn = new Set<() => void>()
-  readonly shares = bareShares({ now: () => this.now, turn: { at: (_, work) => void this.#turn.add(work) } })
+  readonly fairQueuing = bareFairQueuing({
+    now: () => this.now,
+    turn: { at: (_, work) => void this.#turn.add(work) },
+  })
 
   constructor() {
-    this.shares.tick(0)
+    this.fairQueuing.tick(0)
   }
 
   join(token: string | null = null): RequestQueue {
-    const client = this.shares.open('client:1')
-    client.share.useToken(token)
+    const client = this.fairQueuing.open('client:1')
+    client.flow.useToken(token)
     return client
   }
 
@@ -39,13 +42,13 @@ class Bench {
     const requested: Submission = { client, cost, requestedAt: this.now, ends: [], period: -1 }
     this.requested.push(requested)
     const begin = (): void => {
-      requested.period = client.share.begin(cost)
+      requested.period = client.flow.begin(cost)
       requested.ends.push('begun')
       this.begun.push(requested)
       this.open.push(requested)
     }
     const refuse = (): void => void requested.ends.push('refused')
-    if (client.share.mayBegin(cost)) begin()
+    if (client.flow.mayBegin(cost)) begin()
     else if (client.admits(bytes)) client.add({ cost, bytes, since: this.now, begin, refuse })
     else refuse()
     return requested
@@ -59,13 +62,13 @@ class Bench {
   }
 
   answer(at = 0): void {
-    for (const { client, cost, period } of this.open.splice(at, 1)) client.share.end(cost, period)
+    for (const { client, cost, period } of this.open.splice(at, 1)) client.flow.end(cost, period)
     this.#endTurn()
   }
 
   pass(ms: number): void {
     this.now += ms
-    this.shares.tick(this.now)
+    this.fairQueuing.tick(this.now)
     this.#endTurn()
   }
 
@@ -99,7 +102,7 @@ it('each request begins or is refused once, in the order of its client, and none
         assert(client !== undefined)
         if (next.do === 'ask') bench.sendRequest(client, next.cost, next.large ? BACKLOG_BYTES / 5 : 0)
         else if (next.do === 'answer') bench.answer(next.at)
-        else if (next.do === 'token') client.share.useToken(next.name)
+        else if (next.do === 'token') client.flow.useToken(next.name)
         else if (next.do === 'pass') {
           bench.pass(next.ms)
           assert(waiting().every(({ requestedAt }) => bench.now - requestedAt < WAIT_MS_MAX))
@@ -107,7 +110,7 @@ it('each request begins or is refused once, in the order of its client, and none
           client.close()
           clients[next.who] = bench.join()
         }
-        assert.equal(bench.shares.measures.waiting, waiting().length)
+        assert.equal(bench.fairQueuing.measures.waiting, waiting().length)
         assert(waiting().length === 0 || sum(bench.open) >= CAPACITY)
       }
       while (bench.open.length > 0) bench.answer()
@@ -143,7 +146,7 @@ it('nothing waits while the port has room, whoever else asks', () => {
   const [busy, light] = [bench.join(), bench.join()]
   for (let cost = 0; cost < CAPACITY; cost += 16) bench.sendRequest(cost % 1_024 === 0 ? light : busy, 16)
   expect(bench.begun).toEqual(bench.requested)
-  expect(bench.shares.measures).toEqual({ waiting: 0, tokens: [] })
+  expect(bench.fairQueuing.measures).toEqual({ waiting: 0, tokens: [] })
 })
 
 it('a client that is alone may have more under way, until another asks, and again a while after that', () => {
@@ -181,11 +184,11 @@ it('while they wait, tokens are served alike, and so are the clients of a token'
       const clients = costs.map((_, at) => bench.join(at === 0 ? 'one' : 'eight'))
       bench.greet(...clients)
       // Each client has more than its part under way, so that all its further requests wait for their turn.
-      for (const client of clients) client.share.begin(CAPACITY / 2)
+      for (const client of clients) client.flow.begin(CAPACITY / 2)
       for (const [at, client] of clients.entries())
         for (let cost = 0; cost < 10 * CAPACITY; cost += costs[at] ?? 1)
           bench.sendRequest(client, costs[at] ?? 1)
-      for (const client of clients) client.share.end(CAPACITY / 2, 1)
+      for (const client of clients) client.flow.end(CAPACITY / 2, 1)
       while (sum(bench.begun) < 16 * CAPACITY)
         for (let open = bench.open.length + 1; open > 0; open -= 1) bench.answer()
       const [one = 0, ...eight] = clients.map((client) =>
@@ -229,6 +232,6 @@ it.each([
     if (hasCompany) bench.sendRequest(light, 1)
     bench.pass(50)
   }
-  expect(greedy.share.heldMs).toBeGreaterThan(2_900)
-  expect(bench.shares.held.map(({ token }) => token)).toEqual(hasCompany ? ['batch'] : [])
+  expect(greedy.flow.heldMs).toBeGreaterThan(2_900)
+  expect(bench.fairQueuing.held.map(({ token }) => token)).toEqual(hasCompany ? ['batch'] : [])
 })

@@ -20,7 +20,7 @@ import { RequestBudget } from '../src/doors/native/request-budget.ts'
 import type { ServedShard } from '../src/doors/service.ts'
 import { RequestCounts } from '../src/report/request-counts.ts'
 import { Turn } from '../src/turn.ts'
-import { bareShares } from './support/bare-shares.ts'
+import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
 import { noWatches, unwatched } from './support/no-watches.ts'
@@ -68,7 +68,7 @@ function notify({ features, said = [] }: Options, ...requests: ClientRequest[]):
   const connection = new ClientConnection(wire, {
     nearClients: bareNearClients(),
     watches: noWatches,
-    shares: bareShares(),
+    fairQueuing: bareFairQueuing(),
     turn: new Turn(timers, (error) => {
       throw error
     }),

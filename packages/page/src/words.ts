@@ -16,8 +16,8 @@ export const counted = (count: number, noun: string): string => `${count} ${noun
 
 export const milliseconds = (value: number | null): string => (value === null ? '–' : `${short(value)} ms`)
 
-export const percent = (share: number | null): string =>
-  share === null ? '–' : `${Math.round(share * 100)} %`
+export const percent = (fraction: number | null): string =>
+  fraction === null ? '–' : `${Math.round(fraction * 100)} %`
 
 const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 

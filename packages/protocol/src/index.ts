@@ -110,7 +110,7 @@ export * from './pubsub/post.ts'
 export type * from './pubsub/message-client.ts'
 
 // Shares: what a door asks of its node.
-export * from './command-share.ts'
+export * from './command-flow.ts'
 export { formatKeyspaceEvents, keyspaceEvents, parseKeyspaceEvents } from './pubsub/keyspace-events.ts'
 
 // The shard map: which group has a slot, and which nodes host a group.

@@ -26,7 +26,7 @@ export const levels = {
   /** Published messages travel between nodes, which needs no plan. */
   messages: 6,
   /** Nodes accept `demand`, which needs no plan. */
-  shares: 7,
+  fairQueuing: 7,
   /** Nodes tell each other where they reach a member that has moved, which needs no plan. */
   sightings: 8,
   /** Published messages may be larger than a value, which needs no plan. */

@@ -7,7 +7,7 @@ export type Connect = (token: string | null) => Promise<Cache>
 /** A client stays for so long without a user: many programs connect anew for each request. */
 const KEEP_MS = 60_000
 
-interface Shared {
+interface PooledClient {
   readonly cache: Promise<Cache>
   users: number
   idle: NodeJS.Timeout | null
@@ -15,7 +15,7 @@ interface Shared {
 
 export class Caches {
   readonly #connect: Connect
-  readonly #shared = new Map<string | null, Shared>()
+  readonly #shared = new Map<string | null, PooledClient>()
   #isClosed = false
 
   constructor(connect: Connect) {
@@ -48,7 +48,7 @@ export class Caches {
     await Promise.all([...this.#shared].map(([token, shared]) => this.#end(token, shared)))
   }
 
-  async #end(token: string | null, shared: Shared): Promise<void> {
+  async #end(token: string | null, shared: PooledClient): Promise<void> {
     if (shared.idle !== null) clearTimeout(shared.idle)
     if (this.#shared.get(token) === shared) this.#shared.delete(token)
     await shared.cache.then(

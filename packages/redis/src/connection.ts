@@ -1,6 +1,6 @@
 // One connection: reads commands, and sends the answers in the same order (docs/internals/redis-port.md).
 import type { Socket } from 'node:net'
-import { type CommandShare, limits, type OpenShare, redisCommandCost } from '@quorate/protocol'
+import { type CommandFlow, limits, type OpenFlow, redisCommandCost } from '@quorate/protocol'
 import { requestOf } from './carry-out.ts'
 import { mayTakeSteps } from './commands/pubsub.ts'
 import { type ClientState, newClient } from './context.ts'
@@ -21,7 +21,7 @@ import { ReplyWriter } from './reply-writer.ts'
 import { Subscriber, type SubscriberDeps } from './subscriber.ts'
 
 export interface ConnectionDeps extends DispatcherDeps, SubscriberDeps {
-  readonly openShare: OpenShare
+  readonly openShare: OpenFlow
   /** Calls `run` after so many ms. */
   readonly after: (ms: number, run: () => void) => void
 }
@@ -64,7 +64,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   readonly #dispatcher: Dispatcher
   readonly #replies: ReplyWriter
   /** Null until a command counts and the node has started. */
-  #share: CommandShare | null = null
+  #flow: CommandFlow | null = null
   /** A command that is parsed and cannot begin yet. */
   #nextJob: Job | null = null
   /** The bytes of the last reply, by which the next ones are judged. */
@@ -109,7 +109,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
         clearTimeout(silence)
         this.subscriber.unsubscribeAll()
         this.subscriber.pushes.end()
-        this.#share?.close()
+        this.#flow?.close()
         this.#dispatcher.leave()
       })
   }
@@ -126,7 +126,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   get report(): ConnectionReport {
     const { address, since } = this.client
     const { underWay, answered: done } = this.#pipeline
-    return { address, since, token: this.token, underWay, done, heldMs: this.#share?.heldMs ?? 0 }
+    return { address, since, token: this.token, underWay, done, heldMs: this.#flow?.heldMs ?? 0 }
   }
 
   /** Does all that can be done without waiting. Every event of the connection leads here. */
@@ -154,7 +154,8 @@ export class Connection implements PipelineOwner, DispatcherOwner {
       const job = this.#nextJob ?? this.#parse(isStranger)
       if (job === null) break
       // An unauthenticated connection only gets errors, and must not count as a client. Commands of pub/sub only wait for other nodes.
-      const mayBegin = this.#pipeline.admits(job) && (isStranger || job.lane !== null || this.#takeShare(job))
+      const mayBegin =
+        this.#pipeline.admits(job) && (isStranger || job.lane !== null || this.#admitToFlow(job))
       this.#nextJob = mayBegin ? null : job
       if (!mayBegin) break
       this.#pipeline.add(job)
@@ -208,23 +209,23 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   }
 
   /** Counts the job in the connection's share. Returns false if it has to wait for the share. */
-  #takeShare(job: Job): boolean {
-    if (this.#share === null) {
-      this.#share = this.#deps.openShare(this.client.address, this.#resume)
-      if (this.#share === null) return true
-      this.#share.useToken(this.token)
+  #admitToFlow(job: Job): boolean {
+    if (this.#flow === null) {
+      this.#flow = this.#deps.openShare(this.client.address, this.#resume)
+      if (this.#flow === null) return true
+      this.#flow.useToken(this.token)
     }
-    if (!this.#share.mayBegin()) {
+    if (!this.#flow.mayBegin()) {
       this.#isSuspended = true
       return false
     }
     job.cost = redisCommandCost(job.request.words.length, job.request.bytes + this.#replyBytes)
-    job.period = this.#share.begin(job.cost)
+    job.period = this.#flow.begin(job.cost)
     return true
   }
 
   tokenChanged(token: string | null): void {
-    this.#share?.useToken(token)
+    this.#flow?.useToken(token)
   }
 
   start(job: Job): void {
@@ -239,7 +240,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   }
 
   finish(job: Job, reply: Reply): void {
-    if (job.cost > 0) this.#share?.end(job.cost, job.period)
+    if (job.cost > 0) this.#flow?.end(job.cost, job.period)
     this.#pipeline.finish(job, reply)
   }
 

@@ -83,12 +83,12 @@ function layoutOf(
     (one, other) => compare(one.name, other.name) || compare(one.dirId, other.dirId),
   )
   const serving = members.filter(({ dirId }) => hosts.has(dirId) && !leaving.includes(dirId))
-  const shares = sharesOf(serving.map((node) => !away.has(node)))
+  const assignments = assignSlots(serving.map((node) => !away.has(node)))
   const places = members.map((node) => ({
     id: node.dirId.padEnd(40, '0'),
     ...placeOf(node),
     isAway: away.has(node),
-    runs: shares[serving.indexOf(node)] ?? [],
+    runs: assignments[serving.indexOf(node)] ?? [],
   }))
   return {
     own: places[members.findIndex(({ clientAddress }) => clientAddress === ownAddress)],
@@ -103,20 +103,21 @@ const compare = (one: string, other: string): number => (one < other ? -1 : Numb
  * Returns the slots of each node. One that goes away leaves those of the others where they are, and gets its own again when it comes back.
  * `present`: who is there; if nobody seems to be, all count as present.
  */
-export function sharesOf(present: readonly boolean[]): readonly (readonly Run[])[] {
+export function assignSlots(present: readonly boolean[]): readonly (readonly Run[])[] {
   const takers = [...present.keys()].filter((at) => present[at] === true || !present.includes(true))
-  const shares: Run[][] = present.map(() => [])
+  const assignments: Run[][] = present.map(() => [])
   const give = (at: number, run: Run): void => {
-    const before = shares[at]?.at(-1)
+    const before = assignments[at]?.at(-1)
     if (run.last < run.first) return
-    if (before?.last === run.first - 1) shares[at]?.splice(-1, 1, { first: before.first, last: run.last })
-    else shares[at]?.push(run)
+    if (before?.last === run.first - 1)
+      assignments[at]?.splice(-1, 1, { first: before.first, last: run.last })
+    else assignments[at]?.push(run)
   }
   for (const [at, home] of split({ first: 0, last: limits.slots - 1 }, present.length).entries()) {
     if (takers.includes(at)) give(at, home)
     else for (const [index, part] of split(home, takers.length).entries()) give(takers[index] ?? 0, part)
   }
-  return shares
+  return assignments
 }
 
 /** Returns so many even parts of a run. */

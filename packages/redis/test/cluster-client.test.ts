@@ -1,10 +1,10 @@
 // Which clients of the port for cluster mode get a MOVED, and which slots they are told of. harness/test has the real libraries.
 import { expect, it } from 'vitest'
 import { ClusterClient } from '../src/cluster-client.ts'
-import { type Layout, sharesOf, slotsIn } from '../src/layout.ts'
+import { type Layout, assignSlots, slotsIn } from '../src/layout.ts'
 
 function layoutOf(...present: readonly boolean[]): Layout {
-  const places = sharesOf(present).map((runs, at) => ({
+  const places = assignSlots(present).map((runs, at) => ({
     id: '',
     host: `n${at + 1}`,
     port: 7460,

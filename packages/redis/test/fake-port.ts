@@ -9,7 +9,7 @@ import { redisCodec } from '../src/codec.ts'
 import { Connection, type ConnectionDeps } from '../src/connection.ts'
 import { PushWriter } from '../src/pushes.ts'
 import { Turns } from '../src/turns.ts'
-import { wholeShare } from './whole-share.ts'
+import { unthrottledFlow } from './unthrottled-flow.ts'
 
 export const TIMEOUT_MS = 900
 
@@ -38,7 +38,7 @@ export async function connectFake(cluster: FakeCluster, deps: Partial<Connection
       now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),
       pushWriter: new PushWriter(),
-      openShare: wholeShare,
+      openShare: unthrottledFlow,
       failed: (error: unknown) => expect.unreachable(String(error)),
       ...deps,
     } as unknown as ConnectionDeps,

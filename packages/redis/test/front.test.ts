@@ -4,7 +4,7 @@ import { connect, type Socket } from 'node:net'
 import type { Cache } from '@quorate/client'
 import { afterEach, expect, it, vi } from 'vitest'
 import { openRedisDoor, type RedisDoor, type RedisDoorOptions } from '../src/index.ts'
-import { wholeShare } from './whole-share.ts'
+import { unthrottledFlow } from './unthrottled-flow.ts'
 
 const ends: (() => unknown)[] = []
 afterEach(async () => {
@@ -23,7 +23,7 @@ async function talk(
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
     openMessages: () => expect.unreachable(),
-    openShare: wholeShare,
+    openShare: unthrottledFlow,
     ownAddress: '',
     placeOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,

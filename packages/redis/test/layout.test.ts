@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { clusterCommands } from '../src/commands/cluster.ts'
 import type { Context } from '../src/context.ts'
-import { type Layout, Layouts, type Run, sharesOf } from '../src/layout.ts'
+import { type Layout, Layouts, type Run, assignSlots } from '../src/layout.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
 
 const SLOTS = 16_384
@@ -110,16 +110,16 @@ describe('a client in cluster mode', () => {
 it('each slot is at one node that is there, and stays at its own as long as that is there', () => {
   fc.assert(
     fc.property(fc.array(fc.boolean(), { minLength: 1, maxLength: 40 }), (present) => {
-      const shares = sharesOf(present)
-      const all = shares.flat().toSorted((one, other) => one.first - other.first)
+      const assignments = assignSlots(present)
+      const all = assignments.flat().toSorted((one, other) => one.first - other.first)
       expect(all.map(({ first }) => first)).toEqual([0, ...all.slice(0, -1).map(({ last }) => last + 1)])
       expect(all.at(-1)?.last).toBe(SLOTS - 1)
-      const there = shares.filter((_, at) => present[at] || !present.includes(true))
+      const there = assignments.filter((_, at) => present[at] || !present.includes(true))
       const sizes = there.map(sum)
       expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(present.length)
-      const homes = sharesOf(present.map(() => true)).flat()
+      const homes = assignSlots(present.map(() => true)).flat()
       const isKept = homes.map(({ first, last }, at) =>
-        shares[at]?.some((run) => run.first <= first && run.last >= last),
+        assignments[at]?.some((run) => run.first <= first && run.last >= last),
       )
       expect(isKept.filter((_, at) => present[at])).not.toContain(false)
     }),

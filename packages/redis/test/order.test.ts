@@ -8,7 +8,7 @@ import { createFakeCluster, type FakeCluster } from '../../client/test/support/f
 import { fateful, MovingSlots } from '../../client/test/support/moving-slots.ts'
 import { refused } from '../../client/test/support/scripted.ts'
 import { connectFake, TIMEOUT_MS } from './fake-port.ts'
-import { wholeShare } from './whole-share.ts'
+import { unthrottledFlow } from './unthrottled-flow.ts'
 
 const RUNS = Number(process.env['REDIS_STREAMS'] ?? 30)
 const KEYS = ['a', 'b']
@@ -62,17 +62,17 @@ const sectionsIn = ({ received: requested }: FakeCluster): (readonly Command[])[
     request.type === 'write' && request.section.kind === 'commands' ? [request.section.commands] : [],
   )
 
-const share = (most: number) => fc.double({ min: 0, max: most, noNaN: true })
+const fraction = (most: number) => fc.double({ min: 0, max: most, noNaN: true })
 const troubles = fc.record({
   overloaded: fc.constantFrom(0, 0.2, 0.5),
   stepMs: fc.constantFrom(20, 400, 100_000),
-  moves: fc.record({ refusedEarly: share(1), hinted: share(1), misled: share(0.5) }),
+  moves: fc.record({ refusedEarly: fraction(1), hinted: fraction(1), misled: fraction(0.5) }),
   fates: fc.record({
     lost: fc.constantFrom(0, 0.1, 0.4),
-    cut: share(0.1),
+    cut: fraction(0.1),
     late: fc.constantFrom(0, 0.1, 0.3),
-    slow: share(0.15),
-    twice: share(0.15),
+    slow: fraction(0.15),
+    twice: fraction(0.15),
     leaderLost: fc.constantFrom(0, 0.1),
     sessionsLost: fc.constantFrom(0, 0, 0, 0.03),
   }),
@@ -242,7 +242,7 @@ test('a connection that is held back stops reading only beyond a bound, and lose
   const { socket, send, answers } = await connectFake(cluster, {
     openShare: (_, resume) => {
       held.resume = resume
-      return { ...wholeShare(), mayBegin: () => !held.isHeld }
+      return { ...unthrottledFlow(), mayBegin: () => !held.isHeld }
     },
   })
   const sets = Array.from({ length: 40 }, (_, at) => `SET key${at} ${'x'.repeat(1_000)}`)

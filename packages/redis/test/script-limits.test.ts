@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers'
 import type { Cache } from '@quorate/client'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { openRedisDoor } from '../src/door.ts'
-import { wholeShare } from './whole-share.ts'
+import { unthrottledFlow } from './unthrottled-flow.ts'
 
 /** Sends the commands to a port without a cluster, in one pipeline. Resolves with all replies. */
 async function send(commands: readonly (readonly string[])[], cache: Partial<Cache> = {}): Promise<string> {
@@ -13,7 +13,7 @@ async function send(commands: readonly (readonly string[])[], cache: Partial<Cac
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve(), ...cache } as Cache),
     openMessages: () => expect.unreachable(),
-    openShare: wholeShare,
+    openShare: unthrottledFlow,
     ownAddress: '',
     placeOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,

@@ -4,7 +4,7 @@ import { Duplex } from 'node:stream'
 import { expect, test } from 'vitest'
 import { Connection, type ConnectionDeps } from '../src/connection.ts'
 import { PushWriter } from '../src/pushes.ts'
-import { wholeShare } from './whole-share.ts'
+import { unthrottledFlow } from './unthrottled-flow.ts'
 
 /** Makes a socket on which a client has sent `bytes`. */
 function socketWith(bytes: string): { readonly socket: Socket; readonly answered: Promise<string> } {
@@ -38,7 +38,7 @@ test('is refused without a question to the node, as its library waits for an ans
   const deps = {
     caches,
     pushWriter,
-    openShare: wholeShare,
+    openShare: unthrottledFlow,
     admitsAnybody: () => false,
     now: () => 0,
     failed: () => {},

@@ -6,7 +6,7 @@ import { connect as dialSecure } from 'node:tls'
 import type { Cache } from '@quorate/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
 import { openRedisDoor, type RedisDoor } from '../src/index.ts'
-import { wholeShare } from './whole-share.ts'
+import { unthrottledFlow } from './unthrottled-flow.ts'
 
 /** Requests that reached the cluster. */
 const requested: string[] = []
@@ -31,7 +31,7 @@ beforeAll(async () => {
     port: 0,
     connect: () => Promise.resolve(cluster),
     openMessages: () => expect.unreachable(),
-    openShare: wholeShare,
+    openShare: unthrottledFlow,
     ownAddress: '',
     placeOf: () => ({ host: '127.0.0.1', port }),
     failed: () => undefined,

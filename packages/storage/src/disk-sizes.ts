@@ -34,8 +34,8 @@ export const DISK_BYTES_MIN: number = SEGMENTS * SEGMENT_BYTES_LEAST
 
 export function sizesOn(totalBytes: number): DiskSizes {
   const isLarge = totalBytes >= LARGE_BYTES
-  const share = 2 ** Math.floor(Math.log2(totalBytes / SEGMENTS))
-  const segmentBytes = isLarge ? SEGMENT_BYTES : Math.max(SEGMENT_BYTES_LEAST, share)
+  const scaledBytes = 2 ** Math.floor(Math.log2(totalBytes / SEGMENTS))
+  const segmentBytes = isLarge ? SEGMENT_BYTES : Math.max(SEGMENT_BYTES_LEAST, scaledBytes)
   return {
     isSmall: !isLarge,
     lowBytes: Math.min(LOW_SPACE_BYTES, Math.floor(totalBytes / 4 + Math.min(HELD_BYTES, totalBytes / 8))),

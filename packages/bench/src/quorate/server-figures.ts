@@ -58,7 +58,7 @@ export function writtenBetween(
 }
 
 export function busyBetween(before: readonly ProbeSample[], after: readonly ProbeSample[]): BusyFigures {
-  const share = (figure: keyof ProbeSample): number[] =>
+  const fraction = (figure: keyof ProbeSample): number[] =>
     after.map((sample, index) => {
       const earlier = before[index]
       return earlier === undefined
@@ -66,9 +66,9 @@ export function busyBetween(before: readonly ProbeSample[], after: readonly Prob
         : (sample[figure] - earlier[figure]) / (sample.atMs - earlier.atMs)
     })
   return {
-    eventLoopUtilization: share('loopActiveMs'),
-    cpu: share('cpuMs'),
-    gcShare: share('gcMs'),
+    eventLoopUtilization: fraction('loopActiveMs'),
+    cpu: fraction('cpuMs'),
+    gcShare: fraction('gcMs'),
     gcMaxMs: Math.max(...after.map(({ gcMaxMs }) => gcMaxMs)),
     residentMiB: after.map(({ residentBytes }) => Math.round(residentBytes / MIB)),
   }

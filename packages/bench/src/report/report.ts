@@ -73,8 +73,8 @@ export function aloneTable(results: Results, works: readonly Work[], systems: re
 
 /** Returns the median, the quartiles and the range. */
 function spreadOf(ratios: readonly number[]): string[] {
-  const between = (...shares: number[]): string =>
-    shares.map((share) => percentile(ratios, share).toFixed(3)).join(' to ')
+  const between = (...fractions: number[]): string =>
+    fractions.map((fraction) => percentile(ratios, fraction).toFixed(3)).join(' to ')
   return [median(ratios).toFixed(3), between(0.25, 0.75), between(0, 1)]
 }
 

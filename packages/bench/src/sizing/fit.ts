@@ -3,7 +3,7 @@
 /** Far more than four terms need. */
 const ROUNDS = 5_000
 /** A term is left out if it explains less than this share of every measurement. */
-const SHARE_MIN = 0.005
+const CONTRIBUTION_MIN = 0.005
 
 /**
  * Returns a factor for each column of `terms`, so that each row's sum is near its measurement. It minimises the squares of the relative
@@ -28,7 +28,9 @@ export function fit(terms: readonly (readonly number[])[], measured: readonly nu
       const step = (sum - sumOfProducts(products, factors)) / (products[at] || 1)
       factors[at] = Math.max(0, (factors[at] ?? 0) + step)
     })
-  return factors.map((factor, at) => (columns[at]?.some((term) => factor * term >= SHARE_MIN) ? factor : 0))
+  return factors.map((factor, at) =>
+    columns[at]?.some((term) => factor * term >= CONTRIBUTION_MIN) ? factor : 0,
+  )
 }
 
 export const sumOfProducts = (left: readonly number[], right: readonly number[]): number =>

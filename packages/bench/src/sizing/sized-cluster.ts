@@ -88,7 +88,7 @@ export class SizedCluster {
     const { cores, value } = await this.#coresDuring(() => client.measure(task, null))
     const operations = await client.drain()
     return {
-      cpuUs: cores.map((share) => (share * 1e6) / value.result.perSecond),
+      cpuUs: cores.map((fraction) => (fraction * 1e6) / value.result.perSecond),
       networkBytes: ((await this.#networkBytes()) - bytesBefore) / operations,
     }
   }

@@ -53,5 +53,5 @@ export function formulaTable(fitted: readonly Sized[], checked: readonly Sized[]
   return `${formatTable(header, rows)}\n\n${legend.join('\n')}`
 }
 
-const percent = (share: number): string =>
-  Number.isFinite(share) ? `${Math.round(share * 100) || 0} %` : '-'
+const percent = (fraction: number): string =>
+  Number.isFinite(fraction) ? `${Math.round(fraction * 100) || 0} %` : '-'

@@ -11,7 +11,7 @@ export interface LoadOptions {
   /** Operations under way at once, on each connection. */
   readonly concurrency: number
   /** The share of reads, from 0 to 1. */
-  readonly readShare: number
+  readonly readRatio: number
   readonly valueBytes: number
   readonly keys: number
   readonly prefix: string
@@ -96,7 +96,7 @@ export class Load {
 
   async #operate(cache: Cache, call: CallOptions, start: number): Promise<boolean> {
     const key = this.#key(Math.floor(Math.random() * this.#options.keys))
-    const reads = Math.random() < this.#options.readShare
+    const reads = Math.random() < this.#options.readRatio
     try {
       if (reads) await cache.getEntry(key, call)
       else await cache.set(key, this.#value, { ...call, ttl: ttlMs })

@@ -20,7 +20,7 @@ import { formatTable } from '../table.ts'
 import { letHeapGrow } from '../process-tuning.ts'
 import { type Progress, showProgress } from '../progress.ts'
 
-interface BenchOptions extends ClientOptions, Omit<LoadOptions, 'readShare'> {
+interface BenchOptions extends ClientOptions, Omit<LoadOptions, 'readRatio'> {
   readonly connections: number
   /** Share of reads, from 0 to 1. */
   readonly mix: number
@@ -79,7 +79,7 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
   const { timeout, connections, mix, seconds } = options
   const call = { timeout, signal: context.signal }
   letHeapGrow()
-  const load = new Load({ ...options, readShare: mix })
+  const load = new Load({ ...options, readRatio: mix })
   const caches: Cache[] = []
   let progress: Progress | null = null
   let result: LoadResult

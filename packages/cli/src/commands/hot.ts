@@ -72,7 +72,7 @@ function tables(reports: readonly HotReport[], color: boolean): string {
   const sum = (name: 'operations' | 'entries' | 'entriesSeen'): number =>
     reports.reduce((all, report) => all + report[name], 0)
   const operations = sum('operations')
-  const share = (count: number): string => `${((100 * count) / Math.max(1, operations)).toFixed(1)} %`
+  const percentOf = (count: number): string => `${((100 * count) / Math.max(1, operations)).toFixed(1)} %`
   // Each key is led by one node, and a prefix by many.
   const keys = summed(reports.flatMap((one) => one.busiestKeys.map((of) => [of.key, of.operations] as const)))
   const prefixes = summed(
@@ -85,11 +85,11 @@ function tables(reports: readonly HotReport[], color: boolean): string {
   const seconds = Math.max(...reports.map((report) => report.seconds))
   return [
     `${reports.map(({ node }) => node).join(', ')}: ${counted(operations, 'key')} read or written in ${seconds} s\n`,
-    table(['BUSIEST KEYS', 'OPERATIONS', 'SHARE'], keys, (count) => [String(count), share(count)], color),
+    table(['BUSIEST KEYS', 'OPERATIONS', 'SHARE'], keys, (count) => [String(count), percentOf(count)], color),
     table(
       ['BUSIEST PREFIXES', 'OPERATIONS', 'SHARE'],
       prefixes,
-      (count) => [String(count), share(count)],
+      (count) => [String(count), percentOf(count)],
       color,
     ),
     `${sum('entriesSeen')} of ${counted(sum('entries'), 'entry')} ${sum('entries') === 1 ? 'was' : 'were'} scanned to find the largest keys\n`,

@@ -58,14 +58,14 @@ export class ProgressMeter {
     const bytes = bytesDone + sumOf([...open.values()].map((move) => move.bytes))
     const moves = this.#done.size + open.size
     // Empty shards move too: then moves tell the pace.
-    const share = bytesDone > 0 ? bytesDone / bytes : this.#done.size / Math.max(1, moves)
+    const fraction = bytesDone > 0 ? bytesDone / bytes : this.#done.size / Math.max(1, moves)
     const elapsedMs = nowMs - this.#startMs
     return {
       moves,
       movesDone: this.#done.size,
       bytes,
       bytesDone,
-      secondsLeft: share === 0 ? null : Math.round((elapsedMs * (1 - share)) / share / 1000),
+      secondsLeft: fraction === 0 ? null : Math.round((elapsedMs * (1 - fraction)) / fraction / 1000),
       underWay: underWay.map(({ group }) => group),
       waits: waits ?? slots?.waits ?? null,
       ...this.#slotProgress(slots),
@@ -99,9 +99,9 @@ const barLength = 20
 /** Draws the bar for a terminal. */
 export function barOf(progress: MoveProgress): string {
   const { moves, movesDone, bytes, bytesDone, slots = 0, slotsDone = 0 } = progress
-  const share =
+  const fraction =
     bytes > 0 ? bytesDone / bytes : moves + slots > 0 ? (movesDone + slotsDone) / (moves + slots) : 1
-  const filled = Math.round(share * barLength)
+  const filled = Math.round(fraction * barLength)
   return `[${'#'.repeat(filled)}${'-'.repeat(barLength - filled)}] ${sentenceOf(progress)}${timeLeft(progress)}`
 }
 

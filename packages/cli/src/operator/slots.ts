@@ -7,8 +7,8 @@ import { counted } from './sizes.ts'
 type SlotsView = NonNullable<ClusterView['slots']>
 
 /** Two digits tell enough, also of few slots. */
-const percent = (share: number): string =>
-  `${share < 0.1 ? Number((share * 100).toPrecision(2)) : Math.round(share * 100)} %`
+const percent = (fraction: number): string =>
+  `${fraction < 0.1 ? Number((fraction * 100).toPrecision(2)) : Math.round(fraction * 100)} %`
 
 /** Says in sentences what moves, beside the least that could, and what becomes of the shards. */
 export function explainSlots({ slots }: Pick<ClusterView, 'slots'>): string[] {

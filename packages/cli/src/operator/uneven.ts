@@ -31,19 +31,19 @@ export function suggestSlotMove(shards: readonly ShardLoad[]): SlotSuggestion | 
 }
 
 function suggestBy(measure: Measure, shards: readonly ShardLoad[]): SlotSuggestion | null {
-  const shareOf = sharesBy(measure, shards)
-  const otherOf = sharesBy(measure === 'bytes' ? 'work' : 'bytes', shards)
-  const ratio = (one: ShardLoad): number => one[measure] / shareOf(one)
+  const expectedLoad = expectedLoadBy(measure, shards)
+  const otherOf = expectedLoadBy(measure === 'bytes' ? 'work' : 'bytes', shards)
+  const ratio = (one: ShardLoad): number => one[measure] / expectedLoad(one)
   const [giver] = shards.filter(({ slots }) => slots > 1).toSorted((one, other) => ratio(other) - ratio(one))
   if (giver === undefined || !(ratio(giver) >= RATIO_MIN)) return null
-  const surplus = giver[measure] - shareOf(giver)
+  const surplus = giver[measure] - expectedLoad(giver)
   if (surplus < SURPLUS_MIN[measure]) return null
   // A shard that has more than its share of the other kind would be the next to give slots away, perhaps the same ones.
   const isFree = (one: ShardLoad): boolean =>
-    one[measure] < shareOf(one) && one[measure === 'bytes' ? 'work' : 'bytes'] <= otherOf(one)
+    one[measure] < expectedLoad(one) && one[measure === 'bytes' ? 'work' : 'bytes'] <= otherOf(one)
   const [taker] = shards.filter(isFree).toSorted((one, other) => ratio(one) - ratio(other))
   if (taker === undefined) return null
-  const moved = Math.min(surplus, shareOf(taker) - taker[measure])
+  const moved = Math.min(surplus, expectedLoad(taker) - taker[measure])
   const slots = Math.min(giver.slots - 1, Math.max(1, Math.round((giver.slots * moved) / giver[measure])))
   const { shard: from } = giver
   const { shard: to } = taker
@@ -54,7 +54,7 @@ function suggestBy(measure: Measure, shards: readonly ShardLoad[]): SlotSuggesti
 }
 
 /** Returns what each shard would have if its weight alone decided. */
-function sharesBy(measure: Measure, shards: readonly ShardLoad[]): (shard: ShardLoad) => number {
+function expectedLoadBy(measure: Measure, shards: readonly ShardLoad[]): (shard: ShardLoad) => number {
   const all = shards.reduce((sum, one) => sum + one[measure], 0)
   const weights = shards.reduce((sum, { weight }) => sum + weight, 0)
   return ({ weight }) => (all * weight) / weights

@@ -19,13 +19,13 @@ export async function suggestSlots(
   await sleep(WATCHED_MS, undefined, { signal }).catch(() => undefined)
   const now = summariseShards(listNodes(await cache.status(call)))
   const seconds = (performance.now() - startedAt) / 1_000
-  const planned = new Map(view.slots?.shards.map((share) => [share.shard, share]))
+  const planned = new Map(view.slots?.shards.map((allocation) => [allocation.shard, allocation]))
   const loads = now.flatMap((shard): ShardLoad[] => {
     const { group, slots, bytes } = shard
-    const share = planned.get(group)
-    if (group === META_GROUP || share?.state === 'leaving') return []
+    const allocation = planned.get(group)
+    if (group === META_GROUP || allocation?.state === 'leaving') return []
     const work = workBetween(before.get(group), shard) / seconds
-    return [{ shard: group, slots, bytes, weight: share?.weight ?? 1, work }]
+    return [{ shard: group, slots, bytes, weight: allocation?.weight ?? 1, work }]
   })
   return suggestSlotMove(loads)
 }

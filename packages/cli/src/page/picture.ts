@@ -44,7 +44,7 @@ export function pictureOf(
       return {
         ...nodePicture(node, rates.get(node.id)),
         requestMs: isSameLife ? requestMs(earlier, node) : null,
-        busy: isSameLife && before !== null ? busyShare(earlier, node, now.atMs - before.atMs) : null,
+        busy: isSameLife && before !== null ? busyFraction(earlier, node, now.atMs - before.atMs) : null,
       }
     }),
   }
@@ -58,7 +58,7 @@ function requestMs(before: NodeStatus, now: NodeStatus): number | null {
 }
 
 /** Returns null for a node of an older version. */
-const busyShare = (
+const busyFraction = (
   { busyMs: from }: NodeStatus,
   { busyMs: to }: NodeStatus,
   passedMs: number,

@@ -122,8 +122,8 @@ export class ClusterAdmin implements Admin {
     let view: ClusterView | null = null
     try {
       for (;;) {
-        const { timeout, ...share } = span.share()
-        view = await this.view({ ...share, timeout: Math.min(timeout, SETTLED_SILENCE_MS) })
+        const { timeout, ...callOptions } = span.callOptions()
+        view = await this.view({ ...callOptions, timeout: Math.min(timeout, SETTLED_SILENCE_MS) })
         onProgress?.(view)
         if (isSettled(view)) return view
         await span.pause(SETTLED_POLL_MS, SETTLED_POLL_MS)

@@ -13,7 +13,7 @@ export interface SpanOptions {
 }
 
 /** The options of an operation inside the span. */
-export interface SpanShare {
+export interface ScopedCallOptions {
   readonly timeout: number
   readonly signal?: AbortSignal
 }
@@ -56,7 +56,7 @@ export class Span {
    * Returns the options for the next operation, with what is left of the deadline, and no more than `longestMs`.
    * @throws QuorateError `TIMEOUT`, `ABORTED` or `CLOSED`, `not-done`: that operation has not begun.
    */
-  share(longestMs: number = Number.POSITIVE_INFINITY): SpanShare {
+  callOptions(longestMs: number = Number.POSITIVE_INFINITY): ScopedCallOptions {
     this.check()
     const timeout = Math.min(this.remainingMs, longestMs)
     return this.#signal === undefined ? { timeout } : { timeout, signal: this.#signal }
@@ -97,7 +97,7 @@ export class Span {
     for (const end of this.#ends) end(this.#ended)
   }
 
-  /** Throws if nothing more may begin. @throws QuorateError as `share` does. */
+  /** Throws if nothing more may begin. @throws QuorateError as `callOptions` does. */
   check(): void {
     if (this.#ended !== null) throw this.#ended
     if (this.#signal?.aborted === true) throw this.#aborted()

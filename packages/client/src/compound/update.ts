@@ -35,7 +35,7 @@ export async function updateKey<V>(update: Update<V>, span: Span): Promise<Updat
   try {
     for (let attempt = 1; ; attempt += 1) {
       const beganAt = span.now
-      const seen = await access.see(span.share())
+      const seen = await access.see(span.callOptions())
       const value = await span.race(changed(update, seen.value, turn))
       if (value === undefined) return { applied: false, version: seen.version, value: seen.value }
       const written = await write(access, seen, value, options, span)
@@ -66,15 +66,16 @@ async function write(
   const isNew = seen.value === undefined
   if (isNew || evict !== undefined)
     return access.replace(seen, value, {
-      ...span.share(),
+      ...span.callOptions(),
       ttl: ttl ?? (isNew ? undefined : ttlLeft(seen)),
       evict,
     })
-  const written = await access.revalue(seen, value, span.share()).catch((error: unknown) => {
+  const written = await access.revalue(seen, value, span.callOptions()).catch((error: unknown) => {
     if (error instanceof QuorateError && error.code === 'MIXED_VERSIONS') return null
     throw error
   })
-  if (written === null) return access.replace(seen, value, { ...span.share(), ttl: ttl ?? ttlLeft(seen) })
+  if (written === null)
+    return access.replace(seen, value, { ...span.callOptions(), ttl: ttl ?? ttlLeft(seen) })
   return written.applied && ttl !== undefined ? prolong(access, written, value, ttl, span) : written
 }
 
@@ -87,10 +88,10 @@ async function prolong(
   span: Span,
 ): Promise<Pick<ConditionalResult, 'applied' | 'version'>> {
   try {
-    const touched = await access.touch(written, ttl, span.share())
+    const touched = await access.touch(written, ttl, span.callOptions())
     // The old time to live ended in between. Otherwise somebody has changed the value since, which came after this update.
     if (!touched.applied && touched.version === 0)
-      return await access.replace({ version: 0 }, value, { ...span.share(), ttl })
+      return await access.replace({ version: 0 }, value, { ...span.callOptions(), ttl })
     return { applied: true, version: touched.applied ? touched.version : written.version }
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error

@@ -18,7 +18,7 @@ import { Session } from '../calls/session.ts'
 import { isStaleRead } from '../calls/user-body.ts'
 import {
   ARRIVING_BACKOFF,
-  HELD_BACK_MS_MIN,
+  THROTTLED_MS_MIN,
   OUTAGE_PAUSE_MS,
   PROMPT_RETRIES_MAX,
   SESSION_POLL_MS,
@@ -372,7 +372,7 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
 
   /** An older node gives no reason. Its refusal of a request that has waited for its share comes late and names no leader. */
   #mayBeTooLarge({ sentAt }: Request, { reason }: Failure, leader: string | null): boolean {
-    if (reason === undefined) return leader !== null || this.now - sentAt < HELD_BACK_MS_MIN
+    if (reason === undefined) return leader !== null || this.now - sentAt < THROTTLED_MS_MIN
     return reason === 'read_too_large' || reason === 'slow_client' || reason === 'near_invalidation'
   }
 
@@ -417,22 +417,22 @@ export class Calls implements LinksOwner, DeadlinesOwner, OpenCallOwner, Outages
     return call.session !== null && call.unrefused > 0 ? !settles : isKnown
   }
 
-  /** Begins the next attempt, at once or after a backoff, if it was the newest that ended. `share` is as in `#backOff`. */
-  #retry(call: Call, request: Request, isPrompt: boolean, share: number = 1): void {
+  /** Begins the next attempt, at once or after a backoff, if it was the newest that ended. `fraction` is as in `#backOff`. */
+  #retry(call: Call, request: Request, isPrompt: boolean, fraction: number = 1): void {
     if (call.request !== request || call.phase !== 'attempt') return
     call.request = null
     traceRetry(call, call.lastFailure?.code ?? null)
-    if (!isPrompt || call.promptRetries >= PROMPT_RETRIES_MAX) return this.#backOff(call, share)
+    if (!isPrompt || call.promptRetries >= PROMPT_RETRIES_MAX) return this.#backOff(call, fraction)
     call.promptRetries += 1
     this.#attempt(call)
   }
 
   /** Lets the call wait before its next attempt: for the usual time, or a share of it. */
-  #backOff(call: Call, share: number = 1): void {
+  #backOff(call: Call, fraction: number = 1): void {
     call.phase = 'backoff'
     this.drafts.isolate(call)
     call.promptRetries = 0
-    const pauseMs = share * backoffMs(call, this.links.failedRounds, this.#runtime.random.next())
+    const pauseMs = fraction * backoffMs(call, this.links.failedRounds, this.#runtime.random.next())
     this.deadlines.pause(call, Math.min(this.now + pauseMs, call.deadlineAt))
   }
 

@@ -76,7 +76,7 @@ export async function getOrSet<V>(fill: Fill<V>, span: Span): Promise<V> {
 /** Reads the key. Resolves with null if the cluster does not answer in time, and the caller may do without it. */
 async function tryRead<V>(access: SeenKey<V>, times: FillTimes, span: Span): Promise<Seen<V> | null> {
   try {
-    return await access.see(span.share(times.patienceMs))
+    return await access.see(span.callOptions(times.patienceMs))
   } catch (error) {
     if (times.mayDoWithout && isAway(error) && span.remainingMs > 0) return null
     throw error

@@ -68,11 +68,11 @@ export class Revalidations {
     const heldAt = span.now
     try {
       const leaseUntil = seen.t + leaseMs + random.next()
-      const taken = await revalidation.lease.hold({ version: 0 }, { leaseMs, leaseUntil }, span.share())
+      const taken = await revalidation.lease.hold({ version: 0 }, { leaseMs, leaseUntil }, span.callOptions())
       if (!taken.applied) return false
       lease = new Lease(revalidation.lease, { version: taken.version, leaseUntil }, times, timers)
       // Another client may have loaded the value between the read that found it stale and the lease.
-      const now = await access.see(span.share())
+      const now = await access.see(span.callOptions())
       if (now.version !== seen.version) return true
       // The answers took so long that the lease is over, and another client may have it.
       if (span.now - heldAt >= leaseMs) return false
@@ -94,7 +94,7 @@ export class Revalidations {
   async #replace<V>(seen: Seen<V>, value: V, revalidation: Revalidation<V>, span: Span): Promise<void> {
     const { key, access, times } = revalidation
     try {
-      await access.replace(seen, value, { ...span.share(), ttl: times.ttl })
+      await access.replace(seen, value, { ...span.callOptions(), ttl: times.ttl })
     } catch (error) {
       if (!isUnkeepable(error)) throw error
       this.#events.emit('error', { error: notKept(key, error) })

@@ -165,8 +165,8 @@ export function fateful(
     const { section, requestId } = received
     const group: FakeGroup = cluster.group(received.group)
     let left = random.next()
-    const is = (share: number): boolean => {
-      left -= share
+    const is = (probability: number): boolean => {
+      left -= probability
       return left < 0
     }
     if (is(fates.leaderLost))

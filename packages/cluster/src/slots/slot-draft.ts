@@ -26,7 +26,7 @@ export class SlotDraft {
     const coming = new Map(shards.map((shard) => [shard, weight]))
     const after = bestPlaces(coming)
     for (const shard of shards) this.weights.set(shard, weight)
-    const count = this.#shareOf(weight * shards.length)
+    const count = this.#slotQuota(weight * shards.length)
     const all = this.#slots(() => true)
     const order = ranked(all, (slot) => (after.ranks[slot] as number) / (before.ranks[slot] as number))
     for (const slot of order.slice(0, count)) this.owners[slot] = after.shards[slot] as number
@@ -62,7 +62,7 @@ export class SlotDraft {
     if (others.size === 0) return
     const { ranks } = bestPlaces(others)
     const value = (slot: number): number => rankOf(slot, shard, weight) / (ranks[slot] as number)
-    const surplus = own.length - this.#shareOf(weight)
+    const surplus = own.length - this.#slotQuota(weight)
     if (surplus > 0) this.#spread(ranked(own, value).slice(-surplus), others)
     else {
       const foreign = this.#slots((owner) => owner !== shard)
@@ -87,7 +87,7 @@ export class SlotDraft {
   }
 
   /** Returns how many slots belong to shards that have this weight together. */
-  #shareOf(weight: number): number {
+  #slotQuota(weight: number): number {
     let all = 0
     for (const one of this.weights.values()) all += one
     return Math.round((this.owners.length * weight) / all)

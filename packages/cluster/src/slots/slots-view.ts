@@ -3,7 +3,7 @@ import {
   type GroupId,
   META_GROUP,
   type ShardMap,
-  type ShardShare,
+  type ShardAllocation,
   type SlotPlan,
   type SlotsView,
 } from '@quorate/protocol'
@@ -19,7 +19,7 @@ export function slotsView(
   const owners = plannedOwners(map, plan)
   const now = countsOf(map.slots)
   const later = countsOf(owners)
-  const shards = sharesOf(map, plan, now, later)
+  const shards = allocationsOf(map, plan, now, later)
   const ordered = plan.orders.reduce((sum, { slots }) => sum + slots.length, 0)
   let left = 0
   for (const [slot, owner] of owners.entries()) if (owner !== map.slots[slot]) left += 1
@@ -41,13 +41,13 @@ export function slotsView(
   }
 }
 
-function sharesOf(
+function allocationsOf(
   { groups }: ShardMap,
   { weights, leaving, lastShard }: SlotPlan,
   now: ReadonlyMap<GroupId, number>,
   later: ReadonlyMap<GroupId, number>,
-): ShardShare[] {
-  const share = (shard: GroupId, state: ShardShare['state']): ShardShare => ({
+): ShardAllocation[] {
+  const allocation = (shard: GroupId, state: ShardAllocation['state']): ShardAllocation => ({
     shard,
     state,
     weight: state === 'leaving' ? 0 : (weights[shard] ?? 1),
@@ -56,14 +56,17 @@ function sharesOf(
   })
   const open = groups
     .filter(({ group }) => group !== META_GROUP)
-    .map(({ group }) => share(group, leaving.includes(group) ? 'leaving' : 'open'))
+    .map(({ group }) => allocation(group, leaving.includes(group) ? 'leaving' : 'open'))
   // Those below the last one that are not in the map were retired, or never had a slot ordered to them.
   const last = groups.at(-1)?.group ?? META_GROUP
   const planned = [...later.keys()].filter((shard) => shard > last && shard <= lastShard)
-  return [...open, ...planned.toSorted((one, other) => one - other).map((shard) => share(shard, 'planned'))]
+  return [
+    ...open,
+    ...planned.toSorted((one, other) => one - other).map((shard) => allocation(shard, 'planned')),
+  ]
 }
 
-function spreadOf(shards: readonly ShardShare[]): [number, number] {
+function spreadOf(shards: readonly ShardAllocation[]): [number, number] {
   const slots = shards.reduce((sum, { slotsPlanned }) => sum + slotsPlanned, 0)
   const all = shards.reduce((sum, { weight }) => sum + weight, 0)
   const ratios = shards

@@ -109,10 +109,10 @@ interface Rule {
   readonly effect: string
 }
 
-const share = (part: number): string =>
-  part >= 1
+const randomMatch = (probability: number): string =>
+  probability >= 1
     ? ''
-    : `numgen random mod ${RANDOM_MODULUS} < ${Math.min(RANDOM_MODULUS - 1, Math.ceil(part * RANDOM_MODULUS))}`
+    : `numgen random mod ${RANDOM_MODULUS} < ${Math.min(RANDOM_MODULUS - 1, Math.ceil(probability * RANDOM_MODULUS))}`
 
 function rulesOf({ cut, loss = 0, resets = 0 }: Impairment): Rule[] {
   const reset = { verdict: 'reject with tcp reset', effect: 'packets reset' }
@@ -124,8 +124,8 @@ function rulesOf({ cut, loss = 0, resets = 0 }: Impairment): Rule[] {
           { matches: '', verdict: 'reject', effect: 'packets refused' },
         ]
       : []),
-    ...(loss > 0 ? [{ matches: share(loss), verdict: 'drop', effect: 'packets lost' }] : []),
-    ...(resets > 0 ? [{ matches: `ip protocol tcp ${share(resets)}`, ...reset }] : []),
+    ...(loss > 0 ? [{ matches: randomMatch(loss), verdict: 'drop', effect: 'packets lost' }] : []),
+    ...(resets > 0 ? [{ matches: `ip protocol tcp ${randomMatch(resets)}`, ...reset }] : []),
   ]
 }
 

@@ -15,7 +15,7 @@ import {
 import { type Effect, effectOf, type Fault, fault, type FaultContext, virtualFault } from './fault.ts'
 import { names, shuffledNodes } from './victims.ts'
 
-const ONE_MACHINE_SHARE = 0.5
+const ONE_MACHINE_PROBABILITY = 0.5
 const ofLink = { from: processName, to: processName, for: milliseconds }
 
 /** As between continents: leases, elections and timeouts have to bear it. */
@@ -80,7 +80,9 @@ export const bandwidth: Fault = fault({
 /** Draws the machines whose links are hurt: one, or all. */
 async function drawLinks(context: FaultContext): Promise<{ nodes: string[]; for: number }> {
   const { random } = context
-  const nodes = random.chance(ONE_MACHINE_SHARE) ? (await shuffledNodes(context)).slice(0, 1) : names(context)
+  const nodes = random.chance(ONE_MACHINE_PROBABILITY)
+    ? (await shuffledNodes(context)).slice(0, 1)
+    : names(context)
   return { nodes, for: random.wholeBetween(200, 4_000) }
 }
 
@@ -101,7 +103,7 @@ async function impair(
   return effectOf(`${what}, to and from ${nodes.join(', ')}`, nodes, await network.impair(links, impairment))
 }
 
-const percent = (share: number): string => `${(share * 100).toFixed(1)} %`
+const percent = (fraction: number): string => `${(fraction * 100).toFixed(1)} %`
 
 export const slowLink: Fault = fault({
   name: 'slow-link',

@@ -16,8 +16,8 @@ import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
 import { names, shuffledNodes } from './victims.ts'
 
-const REJECT_SHARE = 0.25
-const FLAPPING_SHARE = 0.2
+const REJECT_PROBABILITY = 0.25
+const FLAPPING_PROBABILITY = 0.2
 const FLAP_MS = [100, 1_000] as const
 const FLAPS = 6
 /** Some links are quiet: a cut of a flapping partition stays for up to so long, until it has met something. */
@@ -157,9 +157,14 @@ function partition<Given extends Arguments>(shape: PartitionShape<Given>): Fault
       const { random } = context
       const given = shape.draw(await shuffledNodes(context), random)
       if (shape.cut(given, names(context)).links.length === 0) return null
-      const flaps = random.chance(FLAPPING_SHARE) ? FLAPS : 0
+      const flaps = random.chance(FLAPPING_PROBABILITY) ? FLAPS : 0
       const flap = Array.from({ length: flaps }, () => random.wholeBetween(...FLAP_MS))
-      return { ...given, for: random.wholeBetween(200, 5_000), reject: random.chance(REJECT_SHARE), flap }
+      return {
+        ...given,
+        for: random.wholeBetween(200, 5_000),
+        reject: random.chance(REJECT_PROBABILITY),
+        flap,
+      }
     },
     strike: async (context, given) => {
       const { lab } = context

@@ -1,7 +1,7 @@
 // Whom a fault hits.
 import type { FaultContext } from './fault.ts'
 
-const LEADER_SHARE = 0.5
+const LEADER_PROBABILITY = 0.5
 
 export const names = ({ lab }: FaultContext): string[] => lab.machines.map(({ name }) => name)
 
@@ -28,7 +28,7 @@ export async function busiestLeader({ operator }: FaultContext): Promise<string 
 
 /** Resolves with the busiest leader half of the time, and else with null. */
 export async function oftenLeader(context: FaultContext): Promise<string | null> {
-  return context.random.chance(LEADER_SHARE) ? busiestLeader(context) : null
+  return context.random.chance(LEADER_PROBABILITY) ? busiestLeader(context) : null
 }
 
 /** Resolves with all nodes in an order drawn by chance, often with the busiest leader first. Links need no claim. */

@@ -73,8 +73,10 @@ export function formatRecoveries(faults: readonly FaultRecord[]): string[] {
   return formatQuantiles(recoveriesOf(faults), [0.5, 1])
 }
 
-function formatQuantiles(lengthsMs: readonly number[], shares: readonly number[]): string[] {
-  return shares.map((share) => (lengthsMs.length === 0 ? '-' : formatLength(percentile(lengthsMs, share))))
+function formatQuantiles(lengthsMs: readonly number[], quantiles: readonly number[]): string[] {
+  return quantiles.map((quantile) =>
+    lengthsMs.length === 0 ? '-' : formatLength(percentile(lengthsMs, quantile)),
+  )
 }
 
 function groupBy<Key>(

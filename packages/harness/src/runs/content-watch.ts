@@ -12,7 +12,7 @@ const BLOCK_BYTES = 512
 
 export interface Watched {
   /** The highest share of its limit that any replica held at a look. */
-  readonly share: number
+  readonly fillRatio: number
   readonly samples: number
   /** The longest time between two looks. */
   readonly gapMs: number
@@ -23,7 +23,7 @@ export interface Watched {
 
 export class ContentWatch {
   readonly #cluster: QuorateCluster
-  readonly #seen = { share: 0, samples: 0, gapMs: 0, residentMib: 0, diskMib: 0 }
+  readonly #seen = { fillRatio: 0, samples: 0, gapMs: 0, residentMib: 0, diskMib: 0 }
   readonly #ended: Promise<void>
   #isRunning = true
 
@@ -44,7 +44,7 @@ export class ContentWatch {
       const nextMs = performance.now() + POLL_MS
       for (const { shards } of await this.#cluster.statuses())
         for (const { bytes, bytesMax } of shards)
-          if (bytesMax > 0) this.#seen.share = Math.max(this.#seen.share, bytes / bytesMax)
+          if (bytesMax > 0) this.#seen.fillRatio = Math.max(this.#seen.fillRatio, bytes / bytesMax)
       this.#seen.gapMs = Math.max(this.#seen.gapMs, performance.now() - sampledAtMs)
       sampledAtMs = performance.now()
       this.#seen.samples += 1

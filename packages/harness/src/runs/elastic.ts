@@ -104,11 +104,12 @@ function isPlaced(answers: readonly NodeStatus[], shards: number, hosts: readonl
   const groups = judgeGroups(statuses).filter(({ group }) => group !== META_GROUP)
   const live = groups.flatMap(({ replicas }) => replicas.filter(({ state }) => state === 'live'))
   if (live.length !== shards * COPIES || live.some(({ node }) => !hosts.includes(node))) return false
-  const share = Math.floor(live.length / hosts.length)
+  const replicasPerNode = Math.floor(live.length / hosts.length)
   const whole = groups.filter(
     ({ leader }) => leader?.voters.length === COPIES && leader.learners.length === 0,
   )
   return (
-    whole.length === shards && hosts.every((name) => live.filter(({ node }) => node === name).length >= share)
+    whole.length === shards &&
+    hosts.every((name) => live.filter(({ node }) => node === name).length >= replicasPerNode)
   )
 }

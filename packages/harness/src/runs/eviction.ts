@@ -171,12 +171,14 @@ class Accesses {
 const percent = (part: number): string => `${(100 * part).toFixed(1)} %`
 
 /** Prints what the nodes held, and returns what is wrong. */
-function judgeContent({ share, samples, gapMs, residentMib, diskMib }: Watched): string[] {
+function judgeContent({ fillRatio, samples, gapMs, residentMib, diskMib }: Watched): string[] {
   printLine(
-    `peak replica size: ${share.toFixed(3)} of its limit in ${samples} samples, at most ${gapMs.toFixed(0)} ms apart`,
+    `peak replica size: ${fillRatio.toFixed(3)} of its limit in ${samples} samples, at most ${gapMs.toFixed(0)} ms apart`,
   )
   printLine(`peak per node: ${residentMib} MiB resident, ${diskMib} MiB on disk`)
-  return share > BYTES_ABOVE_LIMIT ? [`a replica held more than ${BYTES_ABOVE_LIMIT} times its limit`] : []
+  return fillRatio > BYTES_ABOVE_LIMIT
+    ? [`a replica held more than ${BYTES_ABOVE_LIMIT} times its limit`]
+    : []
 }
 
 /**

@@ -106,7 +106,7 @@ function report(what: string, [own = [], other]: readonly number[][]): void {
 }
 
 function spreadOf(times: readonly number[]): string {
-  const [least, median, most] = [0, 0.5, 1].map((share) => percentile(times, share).toFixed(1))
+  const [least, median, most] = [0, 0.5, 1].map((quantile) => percentile(times, quantile).toFixed(1))
   return `${median} us (${least} to ${most})`
 }
 

@@ -56,7 +56,9 @@ export const pageCost: NamedRun = checkRun({
 })
 
 function spreadOf(figures: readonly number[], digits: number): string {
-  const [lowest, median, highest] = [0, 0.5, 1].map((share) => percentile(figures, share).toFixed(digits))
+  const [lowest, median, highest] = [0, 0.5, 1].map((quantile) =>
+    percentile(figures, quantile).toFixed(digits),
+  )
   return `${median} (${lowest} to ${highest})`
 }
 

@@ -25,7 +25,7 @@ import { redisAnswers } from './redis-answers.ts'
 import { redisPackages } from './redis-packages.ts'
 import { redisSuite } from './redis-suite.ts'
 import { shardChanges } from './shards.ts'
-import { shareFigures } from './shares/shares.ts'
+import { fairnessBenchmark } from './shares/fairness.ts'
 import { slowClock } from './slow-clock.ts'
 import { upgrade } from './upgrade.ts'
 import { watchFigures } from './watch/watch.ts'
@@ -55,7 +55,7 @@ const checks = [
   nearControls,
   slowClock,
   lockFigures,
-  shareFigures,
+  fairnessBenchmark,
   files,
   fuzzRun,
 ]

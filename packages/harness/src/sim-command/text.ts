@@ -76,10 +76,10 @@ function describeNear(results: readonly SeedResult[]): string[] {
   const reads = `${sum(({ relaxed }) => relaxed.fromMemory)} of ${sum(({ relaxed }) => relaxed.lease)} lease reads from memory`
   const line = `${reads}, ${sum(({ gateWaits }) => gateWaits)} answers waited for an invalidation`
   if (results.length === 1) return [`near caches: ${line}`]
-  const share = Math.min(...near.map(({ relaxed }) => relaxed.fromMemory / Math.max(1, relaxed.lease)))
+  const hitRatio = Math.min(...near.map(({ relaxed }) => relaxed.fromMemory / Math.max(1, relaxed.lease)))
   const waits = Math.min(...near.map(({ gateWaits }) => gateWaits))
   return [
-    `near caches in ${near.length} runs: ${line}; minimum per run: ${Math.floor(100 * share)} % and ${waits}`,
+    `near caches in ${near.length} runs: ${line}; minimum per run: ${Math.floor(100 * hitRatio)} % and ${waits}`,
   ]
 }
 

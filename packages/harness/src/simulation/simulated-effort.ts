@@ -7,13 +7,13 @@ const CPUS = 4
 
 export function simulatedEffort(seed: number, name: string, nowMs: () => number): Effort {
   const random = new SeededRandom(seed, `${name}/effort`)
-  let [fromMs, busyMs, share] = [nowMs(), 0, 0]
+  let [fromMs, busyMs, utilization] = [nowMs(), 0, 0]
   const pass = (): void => {
     for (let now = nowMs(); now > fromMs;) {
       const untilMs = Math.min(now, (Math.floor(fromMs / SPAN_MS) + 1) * SPAN_MS)
-      busyMs += share * (untilMs - fromMs)
+      busyMs += utilization * (untilMs - fromMs)
       fromMs = untilMs
-      if (fromMs % SPAN_MS === 0) share = random.chance(0.5) ? 0 : random.next()
+      if (fromMs % SPAN_MS === 0) utilization = random.chance(0.5) ? 0 : random.next()
     }
   }
   return {
@@ -23,7 +23,7 @@ export function simulatedEffort(seed: number, name: string, nowMs: () => number)
     },
     freeCpus: () => {
       pass()
-      return CPUS * (1 - share)
+      return CPUS * (1 - utilization)
     },
   }
 }

@@ -67,17 +67,17 @@ const SHARDS_MAX = 64
 const SPARES_MAX = 2
 
 /** A third of the runs is bounded to a few entries a shard, so that nearly every write evicts. */
-const BOUNDED_SHARE = 1 / 3
+const BOUNDED_PROBABILITY = 1 / 3
 const SHARD_BYTES = [350, 650] as const
 /** On more shards than this, all keys of the workload would find room. */
 const BOUNDED_SHARDS_MAX = 2
 
 /** For a workload that does not say otherwise. */
-const WORKLOAD_SHARE = 0.1
+const WORKLOAD_PROBABILITY = 0.1
 const WORKLOAD_CLIENTS = 2
 
 /** In half of the runs nodes are replaced within seconds, so that members change by plans, by faults and by both at once. */
-const HEALING_SHARE = 0.5
+const HEALING_PROBABILITY = 0.5
 const REPLACE_AFTER_MS = [1_000, 8_000] as const
 
 const OPERATOR_PAUSE_MS_MEAN = [1_000, 6_000] as const
@@ -85,11 +85,11 @@ const SLOT_PAUSE_MS_MEAN = [1_500, 6_000] as const
 /** Longer than any write of a simulated client may take. */
 const RETIRE_MS = 12_000
 
-const NEAR_SHARE = 0.25
+const NEAR_PROBABILITY = 0.25
 const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
 
 /** One run in ten has tiny limits, and so meets boundaries on every step. */
-const TINY_SHARE = 0.1
+const TINY_PROBABILITY = 0.1
 
 /** Draws the plan of a run. Whatever the wishes do not name is drawn as without them. */
 export function planRun(seed: number, wishes: RunWishes = {}): RunPlan {
@@ -97,7 +97,7 @@ export function planRun(seed: number, wishes: RunWishes = {}): RunPlan {
   const sized = wishes.shards === undefined ? drawn : withShards(drawn, wishes.shards)
   const plan = wishes.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
   const near = new SeededRandom(seed, 'near-caches')
-  const isNear = near.chance(NEAR_SHARE) || wishes.near === true
+  const isNear = near.chance(NEAR_PROBABILITY) || wishes.near === true
   const whole = isNear
     ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
     : plan
@@ -109,7 +109,7 @@ export function drawWorkloads(seed: number, plan: RunPlan, wishes: RunWishes = {
   const wished = [...(wishes.cache === true ? [fills] : []), ...(wishes.workloads ?? [])]
   const drawn = workloads
     .filter(({ name, simulated }) =>
-      new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_SHARE),
+      new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_PROBABILITY),
     )
     .filter((workload) => workload.overloads !== true && (plan.maxBytes === 0 || judgesEvictions(workload)))
   // A run knows its workloads by name, so a module takes the place of a drawn workload of the same name.
@@ -125,7 +125,7 @@ const judgesEvictions = ({ simulated }: Workload): boolean => simulated?.judgesE
 function drawPlan(random: SeededRandom, wishes: RunWishes): RunPlan {
   const { cache = false, relocations = false, plans = false, workloads: wished = [] } = wishes
   const enabled = swarmFaults.filter(() => random.chance(0.5))
-  const tiny = random.chance(TINY_SHARE)
+  const tiny = random.chance(TINY_PROBABILITY)
   const nodes = random.chance(0.25) ? 5 : 3
   const spares = 1 + random.below(SPARES_MAX)
   const plan: Omit<RunPlan, 'maxBytes'> = {
@@ -149,10 +149,10 @@ function drawPlan(random: SeededRandom, wishes: RunWishes): RunPlan {
     climate: random.chance(0.5) ? fairClimate : poorClimate(random),
     durationMs: DURATION_MS,
   }
-  const isBounded = (random.chance(BOUNDED_SHARE) || cache) && wished.every(judgesEvictions)
+  const isBounded = (random.chance(BOUNDED_PROBABILITY) || cache) && wished.every(judgesEvictions)
   const shards = isBounded ? Math.min(plan.shards, BOUNDED_SHARDS_MAX) : plan.shards
   const maxBytes = isBounded ? shards * Math.floor(random.between(...SHARD_BYTES)) : 0
-  const heals = random.chance(HEALING_SHARE) || plans
+  const heals = random.chance(HEALING_PROBABILITY) || plans
   const settings = heals
     ? { ...plan.settings, replaceAfterMs: random.between(...REPLACE_AFTER_MS) }
     : plan.settings

@@ -20,7 +20,7 @@ export interface Climate {
 export const fairClimate: Climate = { delayMsMean: 0.5, loss: 0, duplication: 0, overtakingMs: 0 }
 
 /** The share of frames that get the extra delay of an overtaking climate. */
-const HELD_BACK_SHARE = 0.1
+const REORDER_PROBABILITY = 0.1
 
 /** Links that one fault has impaired. Several may hurt one link at a time. */
 export class Hurt {
@@ -157,7 +157,7 @@ export class Weather {
 
   #holdBack(): number {
     const { overtakingMs } = this.climate
-    return overtakingMs > 0 && this.#random.chance(HELD_BACK_SHARE)
+    return overtakingMs > 0 && this.#random.chance(REORDER_PROBABILITY)
       ? this.#random.exponential(overtakingMs)
       : 0
   }

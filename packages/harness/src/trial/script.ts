@@ -81,7 +81,7 @@ export class Steps {
     const took = this.#history
       .slice(from)
       .flatMap(({ callMs, returnMs }) => (returnMs === null ? [] : [returnMs - callMs]))
-    const at = (share: number): string => `${percentile(took, share).toFixed(1)} ms`
+    const at = (quantile: number): string => `${percentile(took, quantile).toFixed(1)} ms`
     const summary = `${seconds} s; ${took.length} operations, p50 ${at(0.5)}, p99 ${at(0.99)}, longest ${at(1)}`
     printLine(`${what}: ${summary}`)
     return { p99Ms: percentile(took, 0.99), summary }

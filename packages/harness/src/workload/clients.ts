@@ -17,7 +17,7 @@ import {
 
 const THINK_MS = 10
 /** The share of its linearizable reads that a client with a near cache makes by lease instead. */
-const LEASE_SHARE = 0.75
+const LEASE_FRACTION = 0.75
 
 export interface ClientsOptions {
   /** Default: as many as the run asks for. */
@@ -241,7 +241,7 @@ export class ClientGroup implements Clients {
     plan: ShortPlan,
   ): Promise<Operation> {
     const isLease =
-      process.isNear && plan.f === 'get' && plan.how === undefined && process.random.chance(LEASE_SHARE)
+      process.isNear && plan.f === 'get' && plan.how === undefined && process.random.chance(LEASE_FRACTION)
     const planned: PlannedOperation = {
       argument: null,
       expectedVersion: null,

@@ -10,16 +10,16 @@ import type { Step } from './worker.ts'
 import type { Workload } from './workload.ts'
 
 /** Four in five runs have reads by lease, and four in five stale ones. */
-const RELAXED_SHARE = 0.8
+const RELAXED_PROBABILITY = 0.8
 /** Only a leader can give an answer of the smallest age. The greatest age is one that a follower keeps through an election. */
 const MAX_AGE_MS_MIN = 20
 const MAX_AGE_MS_MAX = 5_000
 
-const LONG_VALUES_SHARE = 0.3
+const LONG_VALUES_PROBABILITY = 0.3
 /** Such a value has memory of its own, and exceeds a segment of the log and a chunk of a snapshot as the harness sets them. */
 const LONG_LENGTH = 140_000
 
-const SCANS_SHARE = 0.5
+const SCANS_PROBABILITY = 0.5
 
 /** One for each of the first three nodes. */
 const LOYAL_CLIENTS = 3
@@ -37,8 +37,8 @@ export const combined: Workload = {
     const { random } = context
     const shape = { ...registerShape, reads: drawReadMix(random) }
     // The limit of a cluster that evicts is less than one long value.
-    const hasLongValues = random.chance(LONG_VALUES_SHARE) && context.evictions === undefined
-    const hasScans = random.chance(SCANS_SHARE)
+    const hasLongValues = random.chance(LONG_VALUES_PROBABILITY) && context.evictions === undefined
+    const hasScans = random.chance(SCANS_PROBABILITY)
     const values = LongValues.amongShortOnes(hasLongValues ? LONG_LENGTH : 0)
     const load = await startKeyed(context, 'combined', shape, { values, hasPositions: true })
     await Promise.all([joinLoyalClients(load), hasScans && joinScanners(load)])
@@ -64,8 +64,8 @@ function joinLoyalClients(load: KeyedLoad): Promise<Clients> {
 }
 
 function drawReadMix(random: SeededRandom): ReadMix {
-  const lease = random.chance(RELAXED_SHARE) ? random.between(0.1, 0.5) : 0
-  const stale = random.chance(RELAXED_SHARE) ? random.between(0.1, 0.5) : 0
+  const lease = random.chance(RELAXED_PROBABILITY) ? random.between(0.1, 0.5) : 0
+  const stale = random.chance(RELAXED_PROBABILITY) ? random.between(0.1, 0.5) : 0
   const limited = random.next()
   const maxAgeMs = MAX_AGE_MS_MIN * (MAX_AGE_MS_MAX / MAX_AGE_MS_MIN) ** random.next()
   return { lease, stale, limited, maxAgeMs }

@@ -12,7 +12,7 @@ const KEYS_PER_CLIENT = 2 / 3
 /** In one client, where they share what one of them loads. */
 const CALLERS = 2
 /** The share of loads during whose lease the client crashes. */
-const CRASH_SHARE = 0.03
+const CRASH_PROBABILITY = 0.03
 /** Loading behind a stale value, which no caller waits for, is over within this time: two timeouts. */
 const BEHIND_MS_MAX = 10_000
 /** The longest lease that a loader may have left is over by then. */
@@ -30,7 +30,8 @@ export const fills: Workload = {
     const step = (worker: Worker): Promise<void> => {
       const { random } = worker
       const plan = drawFill(random.pick(keys), calls.nextValue(), random)
-      if (plan.f === 'fill' && random.chance(CRASH_SHARE)) worker.crashAfter(random.between(0, plan.lease))
+      if (plan.f === 'fill' && random.chance(CRASH_PROBABILITY))
+        worker.crashAfter(random.between(0, plan.lease))
       return calls.run(worker, plan)
     }
     const bursts = {

@@ -9,7 +9,7 @@ import type { Tally, WorkloadContext } from './workload.ts'
 const GAP_MS_MEAN = 600
 /** Faults heal this soon after `stop`, and no timer outlives the run for longer. */
 const POLL_MS = 100
-const PREFERRED_SHARE = 0.7
+const PREFERRED_PROBABILITY = 0.7
 /** A real node's clock may run at three times its rate, and a client's clock may be four times slower than that. */
 const REAL_RATE_MIN = 0.75
 /** Every run has these faults, however short it is. */
@@ -58,7 +58,7 @@ export class HostFaults {
 
   #strike(fault: ClientFault): void {
     const { random, keepsTime } = this.#context
-    const preferred = random.chance(PREFERRED_SHARE) ? this.#preferred() : []
+    const preferred = random.chance(PREFERRED_PROBABILITY) ? this.#preferred() : []
     const living = (preferred.length > 0 ? preferred : [...this.hosts]).filter(({ isKilled }) => !isKilled)
     const context = { hosts: new Set(living), random }
     const drawn = fault.draw(context)

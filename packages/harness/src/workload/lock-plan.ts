@@ -22,16 +22,16 @@ const TTLS_MS = [1_000, 1_000, 1_000, 2_000, 4_000]
 const FORMS = ['handle', 'handle', 'callback', 'callback', 'lead'] as const
 /** Times of this range end before a grant, while it is under way, and after it. */
 const IMPATIENCE_MS = [1, 1_000] as const
-const TIMEOUT_SHARE = 0.25
-const ABORT_SHARE = 0.15
+const TIMEOUT_PROBABILITY = 0.25
+const ABORT_PROBABILITY = 0.15
 const SHORT_HOLD_MS = [1, 300] as const
 /** These holds need their renewals. */
-const LONG_SHARE = 0.06
+const LONG_HOLD_PROBABILITY = 0.06
 const LONG_HOLD_MS = [300, 1_500] as const
-const CRASH_SHARE = 0.02
+const CRASH_PROBABILITY = 0.02
 
 export function drawLockPlan(locks: readonly string[], random: SeededRandom): LockPlan {
-  const holdMs = random.chance(LONG_SHARE)
+  const holdMs = random.chance(LONG_HOLD_PROBABILITY)
     ? random.wholeBetween(...LONG_HOLD_MS)
     : random.wholeOfAnyScale(...SHORT_HOLD_MS)
   return {
@@ -40,8 +40,8 @@ export function drawLockPlan(locks: readonly string[], random: SeededRandom): Lo
     ttl: random.pick(TTLS_MS),
     holdMs,
     isCareful: random.chance(0.5),
-    ...(random.chance(TIMEOUT_SHARE) && { timeout: random.wholeOfAnyScale(...IMPATIENCE_MS) }),
-    ...(random.chance(ABORT_SHARE) && { abortAfterMs: random.wholeOfAnyScale(...IMPATIENCE_MS) }),
-    ...(random.chance(CRASH_SHARE) && { crashAfterMs: random.between(0, holdMs) }),
+    ...(random.chance(TIMEOUT_PROBABILITY) && { timeout: random.wholeOfAnyScale(...IMPATIENCE_MS) }),
+    ...(random.chance(ABORT_PROBABILITY) && { abortAfterMs: random.wholeOfAnyScale(...IMPATIENCE_MS) }),
+    ...(random.chance(CRASH_PROBABILITY) && { crashAfterMs: random.between(0, holdMs) }),
   }
 }

@@ -7,7 +7,7 @@ import type { WorkerClock } from './worker.ts'
 
 /** Room for every key of a workload, or for so few that the client drops copies which the leader still knows of. */
 const CACHE_BYTES = { ample: 16_777_216, scarce: 4_096 }
-const SCARCE_SHARE = 0.2
+const SMALL_CACHE_PROBABILITY = 0.2
 
 export class NearClients {
   /** The hosts of the clients that are at work. Faults choose among them. */
@@ -41,7 +41,7 @@ export class NearClients {
 /** Returns the options of a client on a host, with or without a near cache. */
 export function optionsOn({ runtime }: ClientHost, isNear: boolean): ConnectOptions {
   if (!isNear) return { runtime }
-  const nearCacheBytes = CACHE_BYTES[runtime.random.next() < SCARCE_SHARE ? 'scarce' : 'ample']
+  const nearCacheBytes = CACHE_BYTES[runtime.random.next() < SMALL_CACHE_PROBABILITY ? 'scarce' : 'ample']
   return { runtime, nearCacheBytes, consistency: 'lease' }
 }
 

@@ -51,7 +51,7 @@ export const overload: Workload = {
       ...load,
       judge: async () => {
         servedMs = await timeUntilServed(() => context.connect(), SERVED_MS_MAX, context.clock)
-        wasOverloaded = load.history.some(isRefusal) || (await hasHeldBack(context))
+        wasOverloaded = load.history.some(isRefusal) || (await hasThrottled(context))
         return load.judge()
       },
       lacks: (seen) => [
@@ -68,7 +68,7 @@ export const overload: Workload = {
 }
 
 /** Returns true if a node has held a client to its share for long. Clients that wait in turns may all be served in time. */
-async function hasHeldBack(context: WorkloadContext): Promise<boolean> {
+async function hasThrottled(context: WorkloadContext): Promise<boolean> {
   if (context.leaders === undefined) return false
   const client = await context.connect()
   const reports = isQuorate(client) ? await client.cache.status() : []

@@ -66,7 +66,7 @@ export const mixedShape: WorkloadShape = {
 }
 
 const BRIEF = 'brief-'
-const BRIEF_SHARE = 0.2
+const TTL_KEY_FRACTION = 0.2
 const TTL_MS_MAX = 3_000
 
 /** Returns whether a key of the workload expires, so that what holds of it depends on time. */
@@ -107,8 +107,13 @@ export class Planner {
   }
 
   #plain(): PlannedOperation {
-    const { registerKeys, counterKeys, briefKeys, briefShare = BRIEF_SHARE } = this.#shape
-    if (briefKeys !== undefined && this.#random.chance(briefShare)) return this.#brief(briefKeys)
+    const {
+      registerKeys,
+      counterKeys,
+      briefKeys,
+      briefShare: ttlKeyFraction = TTL_KEY_FRACTION,
+    } = this.#shape
+    if (briefKeys !== undefined && this.#random.chance(ttlKeyFraction)) return this.#brief(briefKeys)
     const f = this.#kind()
     if (f === 'incr') return { f, key: this.#counter(), argument: 1, expectedVersion: null }
     // One get in four reads a counter, if there are both kinds of keys.

@@ -16,8 +16,8 @@ import { lackUnless, withEvictions, type Workload, type WorkloadContext } from '
  * busy enough. A run has to tell `changesMin` changes; all watchers of a short seed may have drawn single keys.
  */
 const SIZES = {
-  real: { watchers: 50, resumers: 10, writers: 4, thinkMs: 50, readShare: 0.02, changesMin: 500 },
-  simulated: { watchers: 4, resumers: 1, writers: 2, thinkMs: 5, readShare: 0.1, changesMin: 1 },
+  real: { watchers: 50, resumers: 10, writers: 4, thinkMs: 50, readFraction: 0.02, changesMin: 500 },
+  simulated: { watchers: 4, resumers: 1, writers: 2, thinkMs: 5, readFraction: 0.1, changesMin: 1 },
 } as const
 
 /** After the last write, entries have to expire and slow watchers to catch up. The judge looks so often, with this pause before each look. */
@@ -34,7 +34,7 @@ export const watch: Workload = {
   start: async (context) => {
     const isReal = context.slowdown === 1
     const size = SIZES[isReal ? 'real' : 'simulated']
-    const [writer, watchers] = [new WatchWriter(), new Watchers(context, size.readShare)]
+    const [writer, watchers] = [new WatchWriter(), new Watchers(context, size.readFraction)]
     const bursts = { keys: () => watchedKeys }
     const writing = await context.repeat('watch-writer', writer.step, {
       count: size.writers,

@@ -14,7 +14,7 @@ const WATCH_MS_MEAN = 8_000
 /** A watcher that resumes stops after about this time, and stays away for up to `AWAY_MS_MAX`. */
 const RESUME_MS_MEAN = 4_000
 const AWAY_MS_MAX = 1_500
-const SLOW_SHARE = 0.25
+const SLOW_FRACTION = 0.25
 /** A slow watcher stands still for up to this time, about once in as much time. */
 const STALL_MS = 3_000
 const RECONNECT_MS = 500
@@ -42,17 +42,17 @@ export class Watchers {
   readonly failures: string[] = []
   readonly #context: WorkloadContext
   /** The share of events after which a watcher reads the key. */
-  readonly #readShare: number
+  readonly #readFraction: number
   /** All watchers are told the same, and a long run could not keep a copy for each. */
   readonly #interned = new Map<string, StreamEvent>()
   readonly #ending = new AbortController()
   #isDraining = false
 
-  constructor(context: WorkloadContext, readShare: number) {
+  constructor(context: WorkloadContext, readFraction: number) {
     // Every watch listens to this signal.
     setMaxListeners(0, this.#ending.signal)
     this.#context = context
-    this.#readShare = readShare
+    this.#readFraction = readFraction
   }
 
   /** Watches in the worker's client, until the watch's time is over or the workload ends. */
@@ -136,14 +136,14 @@ export class Watchers {
     // The loop below gets the same error.
     watch.ready.then(noteReady, () => {})
     const nextStall = (): number => clock.nowMs() + random.exponential(STALL_MS)
-    let stallAtMs = random.chance(SLOW_SHARE) ? nextStall() : Infinity
+    let stallAtMs = random.chance(SLOW_FRACTION) ? nextStall() : Infinity
     stream.listener = clock
     try {
       for await (const event of watch) {
         stream.received.push({ event: this.#shared(event), atMs: clock.nowMs() })
         if (this.#isDraining || (event.type !== 'set' && event.type !== 'gone')) continue
         if (clock.nowMs() >= untilMs) return event.cursor
-        if (run !== undefined && random.chance(this.#readShare)) {
+        if (run !== undefined && random.chance(this.#readFraction)) {
           await clock.sleep(MOMENT_MS)
           await run({ f: 'get', key: event.key })
         }

@@ -7,11 +7,13 @@ import { lackUnless, withEvictions, type Workload } from './workload.ts'
 const WINDOW_MS = 1_500
 const KEYS = ['window-0', 'window-1']
 /** The share of reads; all other operations count. */
-const GET_SHARE = 0.3
+const GET_FRACTION = 0.3
 
 const step: Step = ({ run, random }) => {
   const key = random.pick(KEYS)
-  return run(random.chance(GET_SHARE) ? { f: 'get', key } : { f: 'incr', key, argument: 1, ttl: WINDOW_MS })
+  return run(
+    random.chance(GET_FRACTION) ? { f: 'get', key } : { f: 'incr', key, argument: 1, ttl: WINDOW_MS },
+  )
 }
 
 export const windows: Workload = {

@@ -3,7 +3,7 @@
 const NS_PER_MS = 1_000_000
 const TICKS_MAX = 10
 /** The least room of a tick's label, as a share of the width. */
-const LABEL_SHARE = 0.065
+const LABEL_WIDTH_FRACTION = 0.065
 
 export interface Tick {
   /** 0 to 1. */
@@ -42,7 +42,7 @@ export function evenScale(moments: readonly number[], from: number, to: number):
   }
   const ticks: Tick[] = []
   for (const moment of known.slice(0, -1))
-    if (at(moment) - (ticks.at(-1)?.at ?? -1) >= LABEL_SHARE)
+    if (at(moment) - (ticks.at(-1)?.at ?? -1) >= LABEL_WIDTH_FRACTION)
       ticks.push({ at: at(moment), label: formatOffset(moment - from) })
   return { from, to, at, ticks }
 }

@@ -81,7 +81,7 @@ export function drawBars(bars: readonly Bar[], faults: readonly Fault[], scale: 
 }
 
 /** Returns the x of a share of the chart's width, 0 to 1. */
-const xOf = (share: number): number => Math.round((LABEL_WIDTH + share * CHART_WIDTH) * 10) / 10
+const xOf = (fraction: number): number => Math.round((LABEL_WIDTH + fraction * CHART_WIDTH) * 10) / 10
 
 function drawTimes({ from, ticks }: LaneScale, height: number): string {
   const drawn = ticks.map(

@@ -9,7 +9,7 @@ export interface SpaceReclaimerDeps {
 }
 
 /** A shard's files are written anew if at least this part of them is deleted: less would cost more than it brings. */
-const DELETED_PART = 1 / 16
+const DELETED_RATIO_MIN = 1 / 16
 
 export class Reclaimer {
   readonly #deps: SpaceReclaimerDeps
@@ -48,7 +48,7 @@ export class Reclaimer {
       for (const { group, bytes } of replicas.storedByShard()) {
         if (this.#isClosed) return
         const inFiles = await storage.store.fileBytes(group)
-        if (inFiles - bytes > inFiles * DELETED_PART) await storage.store.mergeFiles(group)
+        if (inFiles - bytes > inFiles * DELETED_RATIO_MIN) await storage.store.mergeFiles(group)
       }
     }
   }

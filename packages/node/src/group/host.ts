@@ -84,7 +84,10 @@ export interface ReplicaHost {
     QuietGroups<NodeReplica>,
     'missed' | 'stepped' | 'leaseVoidedAt' | 'hasCaughtUp' | 'staleAge'
   >
-  readonly memory: Pick<Memory, 'admission' | 'isFull' | 'mayStage' | 'note' | 'shardEntryBytes' | 'share'>
+  readonly memory: Pick<
+    Memory,
+    'admission' | 'isFull' | 'mayStage' | 'note' | 'shardEntryBytes' | 'divideAmong'
+  >
   readonly checkpoints: Checkpoints
   readonly snapshotTraffic: {
     /** Calls `start` once there is room for another snapshot. The function returned gives the place back, or stops waiting for one. */

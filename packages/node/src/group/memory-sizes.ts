@@ -21,7 +21,7 @@ const ENTRY_COST = 1.35
 /** The same for a changed one: it is in the batch of a checkpoint, too, in LevelDB, and in what is not collected yet. */
 const CHANGED_COST = 5
 /** The part for changed entries, before their cost. From 3 GiB of memory on they get as much as they ever need. */
-const CHANGED_PART = 0.1
+const DIRTY_FRACTION = 0.1
 const CHANGED_BYTES = { least: 24 * MIB, most: 256 * MIB }
 const ENTRY_BYTES_LEAST = 8 * MIB
 
@@ -39,7 +39,9 @@ export function neededBytes(requestedBytes: number = ENTRY_BYTES_LEAST): number 
 export function memorySizes(roomBytes: number, requestedBytes?: number): MemorySizes {
   const { least, most } = CHANGED_BYTES
   const besideEntries = (roomBytes - ENTRY_COST * (requestedBytes ?? ENTRY_BYTES_LEAST)) / CHANGED_COST
-  const changedBytesMax = Math.floor(Math.max(least, Math.min(most, roomBytes * CHANGED_PART, besideEntries)))
+  const changedBytesMax = Math.floor(
+    Math.max(least, Math.min(most, roomBytes * DIRTY_FRACTION, besideEntries)),
+  )
   if (requestedBytes !== undefined)
     return { entryBytesMax: requestedBytes, shardEntryBytesMax: requestedBytes, changedBytesMax }
   const left = (roomBytes - CHANGED_COST * changedBytesMax) / ENTRY_COST

@@ -54,7 +54,7 @@ export class Memory {
     Math.min(this.#sizes.shardEntryBytesMax, Math.floor(this.#sizes.entryBytesMax / this.#shards))
 
   /** Shares the memory for unchanged entries among so many shards. Returns true if that leaves less to each. */
-  share(shards: number): boolean {
+  divideAmong(shards: number): boolean {
     const before = this.shardEntryBytes()
     this.#shards = Math.max(1, shards)
     return this.shardEntryBytes() < before

@@ -18,7 +18,7 @@ import type { NodeContext } from '../context.ts'
 import { faultOfMessage, faultOfSnapshot, PeerFault } from '../heartbeat/peer-fault.ts'
 import { type ReplicaStart, type Hosted, hostReplica, type HostReplicaDeps } from './host-replica.ts'
 import { recoverReplica } from './recover.ts'
-import { MemoryShares } from './memory-shares.ts'
+import { MemoryQuotas } from './memory-quotas.ts'
 import { isMember, provesExclusion, removeReplica } from './removal.ts'
 import { Replica } from '../group/replica.ts'
 
@@ -30,7 +30,7 @@ export interface ReplicasDeps extends HostReplicaDeps, Pick<NodeContext, 'self' 
 export class Replicas {
   readonly #deps: ReplicasDeps
   readonly #hosted = new Map<GroupId, Hosted>()
-  readonly #shares: MemoryShares
+  readonly #quotas: MemoryQuotas
   /** Replicas that wait for a sync of the log. */
   readonly #waiting = new Set<Replica>()
   /** Replicas that were condemned before this start or by recovery. They are shown and say nothing, until the map drops them. */
@@ -48,7 +48,7 @@ export class Replicas {
 
   constructor(deps: ReplicasDeps) {
     this.#deps = deps
-    this.#shares = new MemoryShares(deps.host, this.#hosted)
+    this.#quotas = new MemoryQuotas(deps.host, this.#hosted)
   }
 
   get(group: GroupId): Hosted | undefined {
@@ -94,7 +94,7 @@ export class Replicas {
 
   /** Closes all replicas, as the node ends. */
   close(): void {
-    this.#shares.close()
+    this.#quotas.close()
     for (const { replica, shard, sender } of this.#hosted.values()) {
       replica.close()
       shard?.close()
@@ -253,7 +253,7 @@ export class Replicas {
     hosted?.replica.leave()
     hosted?.sender.stop()
     this.#hosted.delete(group)
-    this.#shares.changed()
+    this.#quotas.changed()
     this.#condemned.delete(group)
     if (group === META_GROUP) this.#deps.meta.left()
     const { replicas } = this.#deps.storage
@@ -349,7 +349,7 @@ export class Replicas {
     const { replica } = hosted
     replica.waitsForDisk = () => this.#waiting.add(replica)
     this.#hosted.set(group, hosted)
-    this.#shares.changed()
+    this.#quotas.changed()
     if (group === META_GROUP) this.#deps.meta.hosted(replica)
     this.#deps.host.quiet.stepped(replica)
     replica.apply.advance(start.recovered.commitIndex)

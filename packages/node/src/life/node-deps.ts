@@ -49,7 +49,7 @@ import { SlotMover } from '../moving/slot-mover.ts'
 import { NearClients } from '../near/near-clients.ts'
 import { Broker } from '../pubsub/broker.ts'
 import type { NodeSettings } from '../settings.ts'
-import { Shares } from '../shares/shares.ts'
+import { FairQueuing } from '../shares/fair-queuing.ts'
 import type { Turn } from '../turn.ts'
 import { Watches } from '../watch/watches.ts'
 import { AfterLoad } from './after-load.ts'
@@ -117,7 +117,7 @@ export class NodeDeps implements NodeContext {
   readonly listener: PeerListener
   readonly pairs: Pairs
   readonly broker: Broker
-  readonly shares: Shares
+  readonly fairQueuing: FairQueuing
 
   // Replicas and their state on disk.
   readonly reclaimer: Reclaimer
@@ -187,7 +187,7 @@ export class NodeDeps implements NodeContext {
     this.listener = new PeerListener(this)
     this.pairs = new Pairs(this)
     this.broker = new Broker(this, this.options.events)
-    this.shares = new Shares(this)
+    this.fairQueuing = new FairQueuing(this)
 
     this.reclaimer = new Reclaimer(this)
     this.checkpointer = new Checkpointer(this)
@@ -271,7 +271,7 @@ export class NodeDeps implements NodeContext {
     this.pairs.tick()
     this.joining.tick(now)
     this.broker.tick()
-    this.shares.tick(now)
+    this.fairQueuing.tick(now)
   }
 
   /** Called at each tick for each replica that waits for something; `skip` keeps the tick from its core. */

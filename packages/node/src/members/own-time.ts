@@ -25,8 +25,8 @@ export class OwnTime {
     if (this.#effort === undefined) return null
     const [busyMs, passed] = [this.#effort.busyMs(), now - this.#at]
     if (passed > 0) {
-      const share = Math.min(1, Math.max(0, (busyMs - this.#busyMs) / passed))
-      this.#busy += (share - this.#busy) * (1 - Math.exp(-passed / MEMORY_MS))
+      const busyRatio = Math.min(1, Math.max(0, (busyMs - this.#busyMs) / passed))
+      this.#busy += (busyRatio - this.#busy) * (1 - Math.exp(-passed / MEMORY_MS))
       this.#at = now
       this.#busyMs = busyMs
     }

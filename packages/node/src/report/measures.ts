@@ -42,7 +42,7 @@ export function nodeMeasures(
     },
     overloads: deps.overloads.byReason,
     near: deps.nearClients.measures,
-    shares: deps.shares.measures,
+    shares: deps.fairQueuing.measures,
     locks: lockFigures(deps),
     pubsub: deps.broker.measures,
     watches: { ...deps.watches.counts },

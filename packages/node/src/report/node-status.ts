@@ -147,7 +147,7 @@ export function nodeStatus(deps: NodeDeps, facts: NodeFacts): NodeStatus {
     ...(facts.certificates.length > 0 && { certificates: facts.certificates }),
     clients: clientsStatus(facts.clients),
     near: deps.nearClients.status,
-    heldClients: deps.shares.held,
+    heldClients: deps.fairQueuing.held,
     nodes: (deps.map.map?.nodes ?? []).map((node) => {
       const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
       return { ...node, heardMsAgo: lastContactAt === null ? null : Math.round(now - lastContactAt) }

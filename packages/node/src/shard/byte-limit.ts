@@ -12,10 +12,10 @@ export function byteLimitOf(
   { stats }: Pick<ShardState, 'stats'>,
 ): number {
   if (map.bytesMax === 0 || !slotsMayMove()) return map.shardBytesMax
-  return partOf(map.bytesMax, stats.slots, settings.shardBytesMin)
+  return quotaOf(map.bytesMax, stats.slots, settings.shardBytesMin)
 }
 
 /** Returns the part that slots have of what the cluster keeps. */
-export const partOf = (bytesMax: number, slots: number, shardBytesMin: number): number =>
+export const quotaOf = (bytesMax: number, slots: number, shardBytesMin: number): number =>
   // With less the largest section would find no room, however much is evicted.
   Math.max(1, shardBytesMin, Math.floor((bytesMax * slots) / limits.slots))

@@ -19,7 +19,7 @@ import type { Requester } from '../requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
 import { removedAtOnce } from './sweeper.ts'
 import type { Replica } from '../group/replica.ts'
-import { PINNED_PART, Shrinking } from './shrinking.ts'
+import { PINNED_FRACTION, Shrinking } from './shrinking.ts'
 import { VictimSource } from './victim-source.ts'
 
 /** Pause before the next search for victims, if there is more to look at: it may first have to take the mark off every entry. */
@@ -36,15 +36,15 @@ const LOCK_GROWTH = 33 + COMMAND_GROWTH
 /** The most that a lock can take. Its value has 66 bytes besides the holder's name. */
 const LOCK_BYTES_MAX = limits.keyBytes + 66 + limits.lockHolderBytes + LOCK_GROWTH
 /**
- * Part of the limit that is reserved for locks, on top of `PINNED_PART`, so that other pinned entries cannot stop an election. The state does
+ * Part of the limit that is reserved for locks, on top of `PINNED_FRACTION`, so that other pinned entries cannot stop an election. The state does
  * not count the bytes of locks, so each lock counts as the largest.
  */
-const LOCK_RESERVE_PART = 0.05
+const LOCK_RESERVE_FRACTION = 0.05
 
 /** Evictions begin above the limit and go on until the shard is so far below it, so that not every write causes one. */
 const SLACK = 1 / 32
 /** Part of the limit up to which pinned entries may grow by `replace`: the leader cannot know yet whether the replaced entry is pinned. */
-const GROWN_PART = 0.2
+const PINNED_GROWTH_FRACTION = 0.2
 
 /** The evictor spares at most this many remembered victims in a row. After that it evicts them too, as the shard has hardly any others. */
 const SPARED_MAX = 4_096
@@ -111,12 +111,13 @@ export class Evictor {
     const { bytes: held, pinnedBytes } = this.#state.stats
     const locks = kind === 'lock' ? 1 : 0
     const isReserved = locks > 0 && this.#reserveHolds(this.#pendingLocks + locks)
-    const pinnedPart = pins && !isReserved ? PINNED_PART : keeps && pinnedBytes > 0 ? GROWN_PART : Infinity
-    if (pinnedBytes + this.#pendingPinned + growth > limit * pinnedPart) return 'protected_entries'
+    const pinnedFraction =
+      pins && !isReserved ? PINNED_FRACTION : keeps && pinnedBytes > 0 ? PINNED_GROWTH_FRACTION : Infinity
+    if (pinnedBytes + this.#pendingPinned + growth > limit * pinnedFraction) return 'protected_entries'
     const ceiling = this.#shrinking.ceiling(limit, this.#state.stats)
     if (held + this.#pending + growth > ceiling) {
       // No room is made for a section that would not fit into an empty shard either.
-      if (growth <= ceiling - limit * PINNED_PART) this.#wanted = Math.max(this.#wanted, growth)
+      if (growth <= ceiling - limit * PINNED_FRACTION) this.#wanted = Math.max(this.#wanted, growth)
       this.maybeEvict()
       return 'eviction'
     }
@@ -140,7 +141,7 @@ export class Evictor {
   hasRoomForLock(bytes: number): boolean {
     const limit = this.#limit
     if (limit === 0 || this.#reserveHolds(1)) return true
-    return this.#state.stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_PART
+    return this.#state.stats.pinnedBytes + bytes + LOCK_GROWTH <= limit * PINNED_FRACTION
   }
 
   /** Evicts if that is necessary. Called when entries were applied, the role changed or a write was refused. */
@@ -183,7 +184,7 @@ export class Evictor {
   }
 
   #reserveHolds(newLocks: number): boolean {
-    return (this.#lockCount() + newLocks) * LOCK_BYTES_MAX <= this.#limit * LOCK_RESERVE_PART
+    return (this.#lockCount() + newLocks) * LOCK_BYTES_MAX <= this.#limit * LOCK_RESERVE_FRACTION
   }
 
   /** Returns how many bytes to evict. */

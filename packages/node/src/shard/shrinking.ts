@@ -2,13 +2,13 @@
 import { type LimitForecast, limits } from '@quorate/protocol'
 import type { ShardStats } from '@quorate/state-machine'
 import { fixed } from '../settings.ts'
-import { partOf } from './byte-limit.ts'
+import { quotaOf } from './byte-limit.ts'
 import { removedAtOnce } from './sweeper.ts'
 
 /** Part of the limit by which a shard may exceed it while evictions are under way. */
 export const HEADROOM = 0.25
 /** Part of the limit that entries with `evict: false` may take, so that there is always something to evict. */
-export const PINNED_PART = 0.1
+export const PINNED_FRACTION = 0.1
 /** Pause between two evictions while a shard shrinks, so that eight shards evict some 20,000 small entries a second. */
 export const SHRINK_PAUSE_MS = 100
 
@@ -47,10 +47,10 @@ export class Shrinking {
 /** Returns what would happen to a shard if the cluster kept `bytesMax`. */
 export function forecast(stats: ShardStats, bytesMax: number, shardBytesMin: number): LimitForecast {
   const { slots, bytes, keys, pinnedBytes } = stats
-  const needed = pinnedBytes / PINNED_PART
+  const needed = pinnedBytes / PINNED_FRACTION
   // A shard with few slots has more than their part.
   const maxBytesLeast = needed <= shardBytesMin ? 0 : Math.ceil(needed * (limits.slots / slots))
-  const limit = bytesMax === 0 ? Infinity : partOf(bytesMax, slots, shardBytesMin)
+  const limit = bytesMax === 0 ? Infinity : quotaOf(bytesMax, slots, shardBytesMin)
   const excess = Math.max(0, bytes - limit)
   const entries = Math.ceil(excess / Math.max(1, bytes / Math.max(1, keys)))
   const ms = (entries / removedAtOnce(stats, fixed.evictEntries)) * SHRINK_PAUSE_MS

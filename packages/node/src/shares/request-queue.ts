@@ -1,6 +1,6 @@
 // The requests of one connection that wait for its share, in their order (rule 31).
 import { limits } from '@quorate/protocol'
-import { type Port, Share } from './share.ts'
+import { type Port, Flow } from './flow.ts'
 
 /**
  * A request that has waited for so long is refused as OVERLOADED. After a third of its timeout the client would send the request again, and
@@ -17,7 +17,7 @@ export interface Queued {
   readonly bytes: number
   /** Monotonic ms. */
   readonly since: number
-  /** Must count the request with `Share.begin`. */
+  /** Must count the request with `Flow.begin`. */
   begin(): void
   /** The request has waited too long, no more may wait, or its connection has ended. */
   refuse(): void
@@ -37,7 +37,7 @@ interface Link {
 
 /** Invariant: between calls, the queue has requests exactly while its share is held back. */
 export class RequestQueue {
-  readonly share: Share
+  readonly flow: Flow
   readonly #port: Pick<Port, 'held'>
   readonly #backlog: Backlog
   #first: Link | null = null
@@ -45,17 +45,17 @@ export class RequestQueue {
   #bytes = 0
 
   constructor(port: Port, backlog: Backlog, address: string) {
-    this.share = new Share(port, address, () => this.#resume())
+    this.flow = new Flow(port, address, () => this.#resume())
     this.#port = port
     this.#backlog = backlog
   }
 
-  /** Returns false if a request of this size has to be refused instead of waiting. Called when `Share.mayBegin` has returned false. */
+  /** Returns false if a request of this size has to be refused instead of waiting. Called when `Flow.mayBegin` has returned false. */
   admits(bytes: number): boolean {
     if (this.#backlog.bytes + bytes <= BACKLOG_BYTES) return true
-    if (this.#bytes + bytes <= BACKLOG_BYTES * this.share.fraction) return true
-    this.#port.held.countsOf(this.share.token).refused += 1
-    if (this.#first === null) this.share.stopWaiting()
+    if (this.#bytes + bytes <= BACKLOG_BYTES * this.flow.fraction) return true
+    this.#port.held.countsOf(this.flow.token).refused += 1
+    if (this.#first === null) this.flow.stopWaiting()
     return false
   }
 
@@ -68,13 +68,13 @@ export class RequestQueue {
     } else this.#last.next = link
     this.#last = link
     this.#count(1, request.bytes)
-    this.#port.held.countsOf(this.share.token).waited += 1
+    this.#port.held.countsOf(this.flow.token).waited += 1
   }
 
   /** Refuses the requests that have waited too long. */
   expire(now: number): void {
     while (this.#first !== null && now - this.#first.request.since >= WAIT_MS_MAX) {
-      this.#port.held.countsOf(this.share.token).refused += 1
+      this.#port.held.countsOf(this.flow.token).refused += 1
       this.#take(this.#first).refuse()
     }
   }
@@ -85,7 +85,7 @@ export class RequestQueue {
   }
 
   #resume(): void {
-    while (this.#first !== null && this.share.mayBegin(this.#first.request.cost))
+    while (this.#first !== null && this.flow.mayBegin(this.#first.request.cost))
       this.#take(this.#first).begin()
   }
 
@@ -95,7 +95,7 @@ export class RequestQueue {
     if (next === null) {
       this.#last = null
       this.#backlog.queues.delete(this)
-      this.share.stopWaiting()
+      this.flow.stopWaiting()
     }
     return request
   }

@@ -4,7 +4,7 @@ import type { Effort, Timer, Timers } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 
 /** A node counts as busy if it worked for this share of the last sample. A sample is the time between waves, and is at least so long. */
-const BUSY_SHARE = 1 / 3
+const BUSY_FRACTION = 1 / 3
 const SAMPLE_MS = 50
 /** A pause is so many times as long as the wave before it. */
 const PAUSE_FACTOR_BUSY = 32
@@ -82,7 +82,7 @@ export class Pace {
     const betweenWavesMs = now - at - wavesMs
     if (betweenWavesMs < SAMPLE_MS) return
     const busyMs = this.#deps.effort?.busyMs() ?? 0
-    const isBusy = busyMs - before - wavesMs > BUSY_SHARE * betweenWavesMs
+    const isBusy = busyMs - before - wavesMs > BUSY_FRACTION * betweenWavesMs
     this.#factor = isBusy ? PAUSE_FACTOR_BUSY : PAUSE_FACTOR_IDLE
     this.#sample = { at: now, busyMs, wavesMs: 0 }
   }

@@ -166,7 +166,7 @@ export type TokenView = Pick<AccessToken, 'name' | 'rights' | 'prefixes'>
 
 /** Shards and their slots, now and after what was asked for. */
 export interface SlotsView {
-  readonly shards: readonly ShardShare[]
+  readonly shards: readonly ShardAllocation[]
   readonly underWay: readonly SlotMoveView[]
   /** Slots still to move. */
   readonly left: number
@@ -181,7 +181,7 @@ export interface SlotsView {
   readonly waits: string | null
 }
 
-export interface ShardShare {
+export interface ShardAllocation {
   readonly shard: GroupId
   /** `open`; `planned`: not open yet; `leaving`: retired some time after its last slot has moved. */
   readonly state: 'open' | 'planned' | 'leaving'

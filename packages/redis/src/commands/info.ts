@@ -3,7 +3,7 @@
 import process from 'node:process'
 import type { Context } from '../context.ts'
 import type { DoorFacts } from '../node-facts.ts'
-import { ownShare } from '../own-slots.ts'
+import { ownSlotFraction } from '../own-slots.ts'
 import { Refused } from './read-argument.ts'
 
 /** The version of Redis whose commands these are: clients look at it to know what they may ask for. */
@@ -41,7 +41,7 @@ const sections: Readonly<Record<string, (context: Context) => Lines>> = {
   // Any port tells clients of the slots.
   Cluster: () => ({ cluster_enabled: 1 }),
   Keyspace: (context) => {
-    const keys = Math.round(context.door.numbers().keys * ownShare(context))
+    const keys = Math.round(context.door.numbers().keys * ownSlotFraction(context))
     return keys === 0 ? {} : { db0: `keys=${keys},expires=0,avg_ttl=0` }
   },
 }

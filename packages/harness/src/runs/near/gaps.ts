@@ -29,7 +29,7 @@ export async function measureGaps(stage: Stage, { rounds }: Sizes): Promise<Figu
       for (let round = 0; round < rounds; round += 1) all.push(await measureRound(cluster, isNear, fault))
       for (const [at, what] of PROBES.entries()) {
         const gaps = all.map((round) => round[at] ?? NaN)
-        const [least, median, most] = [0, 0.5, 1].map((share) => written(percentile(gaps, share), ''))
+        const [least, median, most] = [0, 0.5, 1].map((quantile) => written(percentile(gaps, quantile), ''))
         figures.push({
           what: `${name}, ${isNear ? 'with' : 'without'} near caches: ${what}`,
           seen: `${median} ms (${least} to ${most})`,

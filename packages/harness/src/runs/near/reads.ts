@@ -13,7 +13,7 @@ const OBJECT = { id: 7, name: 'Ada Lovelace', isAdmin: false, roles: ['reader', 
 /** The median comes from a pass of its own, as looking at the clock twice costs a good part of a read. */
 const TIMED_PASSES = 5
 const READS_PER_SECOND_MIN = 1_000_000
-const SHARE_OF_LRU_MIN = 0.3
+const LRU_RATIO_MIN = 0.3
 
 type Read = (key: string) => Promise<unknown>
 
@@ -68,7 +68,7 @@ export async function measureReads(stage: Stage, { rounds, seconds }: Sizes): Pr
         atLeast(
           `${name}: rate relative to lru-cache`,
           median(all, 'perSecond') / median(local.rounds, 'perSecond'),
-          SHARE_OF_LRU_MIN,
+          LRU_RATIO_MIN,
           '',
         ),
       ),

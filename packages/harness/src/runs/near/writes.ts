@@ -13,7 +13,7 @@ const VALUE = 'x'.repeat(100)
 /** How much longer a write may take if one program remembers its key, and if many do. */
 const FACTOR_MAX = { one: 1.1, many: 2 }
 const COUNTING_CLIENTS = 8
-const COUNTER_SHARE_MIN = 0.95
+const COUNTER_RATIO_MIN = 0.95
 
 export async function measureWrites(stage: Stage, sizes: Sizes): Promise<Figure[]> {
   const cluster = await stage.cluster(true)
@@ -102,6 +102,6 @@ export async function measureCounter(stage: Stage, { rounds, seconds }: Sizes): 
   return [
     shown(`${COUNTING_CLIENTS} clients get and incr, with near caches`, withNear, '/s'),
     shown(`${COUNTING_CLIENTS} clients get and incr, without`, without, '/s'),
-    speed(atLeast('rate with near caches relative to without', withNear / without, COUNTER_SHARE_MIN, '')),
+    speed(atLeast('rate with near caches relative to without', withNear / without, COUNTER_RATIO_MIN, '')),
   ]
 }

@@ -19,7 +19,7 @@ import { Audience, type AudienceOrder } from './audience.ts'
 import { Site } from './site.ts'
 
 const PROBES = 10
-const OTHER_SHARD_SHARE_MIN = 0.95
+const OTHER_SHARD_RATIO_MIN = 0.95
 /** The rate of a new cluster doubles during its first ten seconds of load. */
 const WARM_SECONDS = 15
 
@@ -164,7 +164,7 @@ async function measureOtherShard(
   return [
     shown('writes to another shard', percentile(beside, 0.5), '/s'),
     shown('writes to another shard without watchers', percentile(alone, 0.5), '/s'),
-    speed(atLeast('rate with watchers relative to without', mean, OTHER_SHARD_SHARE_MIN, '')),
+    speed(atLeast('rate with watchers relative to without', mean, OTHER_SHARD_RATIO_MIN, '')),
     { what: 'its 95 % confidence interval', seen: `${written(least, '')} to ${written(most, '')}` },
   ]
 }

@@ -38,14 +38,14 @@ import type { TokenUses } from '../../access/token-uses.ts'
 import type { HotWatch } from '../../report/hot/hot-watch.ts'
 import type { ServedShard, Service } from '../service.ts'
 import type { Requester } from '../../requests.ts'
-import type { Shares } from '../../shares/shares.ts'
+import type { FairQueuing } from '../../shares/fair-queuing.ts'
 import type { Turn } from '../../turn.ts'
 import { onlyHere, OperatorRequests, type OperatorRequestsDeps } from './operator-requests.ts'
 import { Outbox, type Outgoing } from './outbox.ts'
 import { OwnSessions } from './own-sessions.ts'
 import { beginRead, ownCopyOf, type ClientRead, timeOf } from './read-request.ts'
 import { RequestBudget } from './request-budget.ts'
-import { type Arrival, groupOf, SharedRequests, type Ticket } from './shared-requests.ts'
+import { type Arrival, groupOf, RequestThrottle, type Ticket } from './request-throttle.ts'
 import { SlotHints } from './slot-hints.ts'
 import { WatchRequests, type WatchRequestsDeps } from './watch-requests.ts'
 import type { ClientReport, RequestKind } from '../../status.ts'
@@ -77,7 +77,7 @@ export interface ClientConnectionDeps extends LockRequestsDeps, NearRequestsDeps
   readonly frames: MapFrames
   readonly access: Pick<Access, 'callerOf'>
   readonly hot: Pick<HotWatch, 'counts'>
-  readonly shares: Pick<Shares, 'open'>
+  readonly fairQueuing: Pick<FairQueuing, 'open'>
 }
 
 export class ClientConnection {
@@ -88,7 +88,7 @@ export class ClientConnection {
   readonly #watches: WatchRequests
   readonly #operator: OperatorRequests
   readonly #budget: RequestBudget
-  readonly #shared: SharedRequests
+  readonly #throttle: RequestThrottle
   readonly #refusals: Refusals
   /** Null for a client that knows no hints. */
   #hints: SlotHints | null = null
@@ -115,7 +115,7 @@ export class ClientConnection {
     this.#watches = new WatchRequests(connection, this.#outbox, deps)
     this.#operator = new OperatorRequests(connection, this.#outbox, deps)
     this.#budget = new RequestBudget(CONNECTION_REQUESTS, deps.budget)
-    this.#shared = new SharedRequests(deps.shares.open(connection.remote), deps.service, {
+    this.#throttle = new RequestThrottle(deps.fairQueuing.open(connection.remote), deps.service, {
       begin: (arrival, ticket) => this.#begin(arrival, ticket),
       overloaded: (arrival) => this.#giveUp(arrival),
     })
@@ -132,7 +132,7 @@ export class ClientConnection {
       connectedMsAgo: Math.round(this.#deps.service.now() - this.#connectedAt),
       underWay: this.#budget.requests,
       done: this.#done,
-      heldMs: Math.round(this.#shared.share.heldMs),
+      heldMs: Math.round(this.#throttle.flow.heldMs),
     }
   }
 
@@ -200,7 +200,7 @@ export class ClientConnection {
     this.#caller = this.#admit()
     if (this.#caller === null) return
     if (!readsAlike(before, this.#caller)) this.#near?.client.endHolders()
-    this.#shared.share.useToken(this.#caller.name)
+    this.#throttle.flow.useToken(this.#caller.name)
     this.#locks?.checkAccess(this.#caller)
     this.#sessions.known(this.#caller)
     this.#watches.checkAccess(this.#caller)
@@ -210,7 +210,7 @@ export class ClientConnection {
   /** Called when the client is gone: later answers are dropped. */
   ended(): void {
     this.#outbox.close()
-    this.#shared.close()
+    this.#throttle.close()
     this.#locks?.closed()
     this.#copies?.close()
     this.#watches.close()
@@ -235,7 +235,7 @@ export class ClientConnection {
     if (clusterId === null || map === null || map.epoch === 0)
       return this.#refuse('NO_LEADER', 'this node has not joined a cluster yet')
     this.#caller = caller
-    this.#shared.share.useToken(caller.name)
+    this.#throttle.flow.useToken(caller.name)
     this.map.welcomed(map)
     if ((hello.features & FEATURE_PACKED_MAPS) !== 0) this.#slotForm = 'packed'
     if ((hello.features & FEATURE_SLOT_MOVES) !== 0) this.#hints = new SlotHints(this.#deps.service)
@@ -334,7 +334,7 @@ export class ClientConnection {
 
   #request(request: ClientRequest): void {
     const bytes = clientRequestBytes(request)
-    if (this.#budget.take(bytes)) this.#shared.arrive({ request, bytes, arrivedAt: this.#lastReceivedAt })
+    if (this.#budget.take(bytes)) this.#throttle.arrive({ request, bytes, arrivedAt: this.#lastReceivedAt })
     else this.#overloaded(request, this.#budget.reasonFor(bytes))
   }
 
@@ -358,10 +358,10 @@ export class ClientConnection {
     const kind = kindOf(type)
     const reply = (given: ClientReply): void => {
       this.#budget.giveBack(bytes)
-      if (ticket !== null) this.#shared.replied(ticket, type, given)
+      if (ticket !== null) this.#throttle.replied(ticket, type, given)
       if (given.type !== 'refused') this.#deps.counts.took(type, this.#deps.service.now() - arrivedAt)
       this.#reply(kind, given)
-      if (type === 'read' && this.#shared.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
+      if (type === 'read' && this.#throttle.shouldSendEarly && this.#outbox.isDrained) this.#sendReplies()
     }
     const refused = (code: Rejection): void =>
       reply({
@@ -440,7 +440,7 @@ export class ClientConnection {
 
   readonly #flush = (): void => {
     this.#sendReplies()
-    this.#shared.endReplied()
+    this.#throttle.endReplied()
   }
 
   /** Sends the replies that wait, behind the hints and grants that the client needs for them. */
@@ -449,7 +449,7 @@ export class ClientConnection {
     if (hints.length > 0) this.#outbox.send({ type: 'hints', hints })
     for (const grants of this.#sessions.takeGrants()) this.#outbox.send({ type: 'grants', grants })
     this.#outbox.flush()
-    this.#shared.repliesSent()
+    this.#throttle.repliesSent()
   }
 
   #refuse(code: PlainErrorCode, message: string): void {

@@ -62,7 +62,7 @@ export class HotWatch {
     const shards = ledShards(this.#deps)
     const sum = (name: 'keys' | 'bytes'): number => shards.reduce((all, shard) => all + shard[name], 0)
     // The sample stands for all entries.
-    const share = sample.bytes === 0 ? 0 : Math.max(1, sum('bytes') / sample.bytes)
+    const scale = sample.bytes === 0 ? 0 : Math.max(1, sum('bytes') / sample.bytes)
     return {
       seconds: Math.round(now() - begunAt) / 1000,
       shards: shards.map(({ group }) => group),
@@ -78,7 +78,7 @@ export class HotWatch {
       largestKeys: sample.largest(SHOWN).map(({ name, weight }) => ({ key: keyOf(name), bytes: weight })),
       largestPrefixes: sample.prefixes
         .top(SHOWN)
-        .map(({ name, weight }) => ({ prefix: keyOf(name), bytes: Math.round(weight * share) })),
+        .map(({ name, weight }) => ({ prefix: keyOf(name), bytes: Math.round(weight * scale) })),
     }
   }
 }

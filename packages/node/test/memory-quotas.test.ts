@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { Memory } from '../src/group/memory.ts'
 import { memorySizes } from '../src/group/memory-sizes.ts'
 import type { Hosted } from '../src/hosting/host-replica.ts'
-import { MemoryShares } from '../src/hosting/memory-shares.ts'
+import { MemoryQuotas } from '../src/hosting/memory-quotas.ts'
 import { VirtualProcess } from './support/virtual-process.ts'
 
 const MIB = 2 ** 20
@@ -16,7 +16,7 @@ it('idle shards let go of entries when another one comes, a little in each turn,
   const storage = { lowOnSpace: false, sizes: { waitingBytesMax: 256 * MIB } } as Storage
   const memory = new Memory(storage, memorySizes(Infinity, 120 * MIB))
   const hosted = new Map<number, Hosted>()
-  const shares = new MemoryShares({ memory, timers }, hosted)
+  const quotas = new MemoryQuotas({ memory, timers }, hosted)
   let calls = 0
   const host = (group: number, bytes: number): { bytes: number } => {
     const state = {
@@ -29,7 +29,7 @@ it('idle shards let go of entries when another one comes, a little in each turn,
       },
     }
     hosted.set(group, { shard: { state } } as unknown as Hosted)
-    shares.changed()
+    quotas.changed()
     return state
   }
   const one = host(1, 120 * MIB)
@@ -44,10 +44,10 @@ it('idle shards let go of entries when another one comes, a little in each turn,
   await time.run(1_000)
   expect([one.bytes, other.bytes]).toEqual([40 * MIB, 40 * MIB])
   hosted.delete(3)
-  shares.changed()
+  quotas.changed()
   expect(memory.shardEntryBytes()).toBe(60 * MIB)
   host(4, 0)
-  shares.close()
+  quotas.close()
   one.bytes = 100 * MIB
   await time.run(1_000)
   expect(one.bytes).toBe(100 * MIB)

@@ -17,7 +17,7 @@ export const redisCommandCost = (words: number, bytes: number): number =>
   REDIS_COMMAND_COST + Math.floor(words / 2) + Math.floor(bytes / BYTES_PER_UNIT)
 
 /** The share of one connection. */
-export interface CommandShare {
+export interface CommandFlow {
   /** For how long the connection has waited for its share, ms. */
   readonly heldMs: number
   /** Sets the secret that the connection has shown; null for none. */
@@ -33,4 +33,4 @@ export interface CommandShare {
 }
 
 /** Opens the share of a connection from this address. Returns null while the node has not started. */
-export type OpenShare = (address: string, resume: () => void) => CommandShare | null
+export type OpenFlow = (address: string, resume: () => void) => CommandFlow | null

@@ -22,7 +22,7 @@ import { type Load, loads } from './loads.ts'
 import { runSteadyLoad, ORDINARY_CLIENTS, type Served } from './ordinary-clients.ts'
 import { type Site, startSite } from './site.ts'
 
-const RATE_SHARE_MIN = 0.95
+const RATE_RATIO_MIN = 0.95
 /** A node of 66dfe779, which `--beside` may name, treats a client as alone only five seconds after the last request of another. */
 const ALONE_AFTER_MS = 5_500
 const ALONE_SECONDS = 1
@@ -46,7 +46,7 @@ interface Side {
   readonly alone: { readonly rate: number; readonly cpuUs: number }[]
 }
 
-export const shareFigures: NamedRun = checkRun({
+export const fairnessBenchmark: NamedRun = checkRun({
   name: 'shares',
   about: 'measure fair queuing: how one greedy client affects the p99 and rate of ten others',
   flags: {
@@ -199,7 +199,7 @@ function togetherFigures({ before, during }: Ordinary, after: Served): Figure[] 
       shown(`rate of ordinary clients ${when}`, median(rounds, 'rate'), '/s'),
     ),
     shown('p99 during, as a multiple of before', median(during, 'p99Ms') / before.p99Ms, ''),
-    atLeast('rate during, as a fraction of before', median(during, 'rate') / before.rate, RATE_SHARE_MIN, ''),
+    atLeast('rate during, as a fraction of before', median(during, 'rate') / before.rate, RATE_RATIO_MIN, ''),
     atMost('failed operations of ordinary clients', sum('failures'), 0, ''),
     shown('rate of the greedy client during', median(during, 'greedyRate'), '/s'),
     shown('failed operations of the greedy client', sum('greedyFailures'), ''),

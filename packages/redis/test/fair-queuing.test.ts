@@ -2,18 +2,18 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import type { Cache } from '@quorate/client'
-import type { CommandShare } from '@quorate/protocol'
+import type { CommandFlow } from '@quorate/protocol'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { openRedisDoor } from '../src/door.ts'
 
 test('a command waits for the share, which knows the token and ends with the connection', async () => {
-  const share = {
+  const flow = {
     heldMs: 7,
-    useToken: vi.fn<CommandShare['useToken']>(),
-    mayBegin: vi.fn<CommandShare['mayBegin']>(() => false),
-    begin: vi.fn<CommandShare['begin']>(() => 3),
-    end: vi.fn<CommandShare['end']>(),
-    close: vi.fn<CommandShare['close']>(),
+    useToken: vi.fn<CommandFlow['useToken']>(),
+    mayBegin: vi.fn<CommandFlow['mayBegin']>(() => false),
+    begin: vi.fn<CommandFlow['begin']>(() => 3),
+    end: vi.fn<CommandFlow['end']>(),
+    close: vi.fn<CommandFlow['close']>(),
   }
   const resumes: (() => void)[] = []
   const door = await openRedisDoor({
@@ -21,7 +21,7 @@ test('a command waits for the share, which knows the token and ends with the con
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
     openMessages: () => expect.unreachable(),
-    openShare: (_address, resume) => (resumes.push(resume), share),
+    openShare: (_address, resume) => (resumes.push(resume), flow),
     admitsAnybody: () => false,
     ownAddress: '',
     placeOf: () => ({ host: '127.0.0.1', port: 0 }),
@@ -32,14 +32,14 @@ test('a command waits for the share, which knows the token and ends with the con
   socket.write('AUTH secret\r\nECHO hello\r\n')
   // A stranger's command does not count.
   expect(await once(socket, 'data')).toEqual(['+OK\r\n'])
-  await vi.waitUntil(() => share.mayBegin.mock.calls.length > 0)
-  expect(share.useToken).toHaveBeenLastCalledWith('secret')
-  expect(share.begin).not.toHaveBeenCalled()
+  await vi.waitUntil(() => flow.mayBegin.mock.calls.length > 0)
+  expect(flow.useToken).toHaveBeenLastCalledWith('secret')
+  expect(flow.begin).not.toHaveBeenCalled()
   expect(door.clients()).toMatchObject([{ heldMs: 7, done: 1 }])
-  share.mayBegin.mockReturnValue(true)
+  flow.mayBegin.mockReturnValue(true)
   for (const resume of resumes) resume()
   expect(await once(socket, 'data')).toEqual(['$5\r\nhello\r\n'])
-  expect(share.end.mock.calls).toEqual([[share.begin.mock.calls[0]?.[0], 3]])
+  expect(flow.end.mock.calls).toEqual([[flow.begin.mock.calls[0]?.[0], 3]])
   socket.destroy()
-  await vi.waitUntil(() => share.close.mock.calls.length === 1)
+  await vi.waitUntil(() => flow.close.mock.calls.length === 1)
 })

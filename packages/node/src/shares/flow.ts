@@ -1,6 +1,6 @@
 // The share of one connection: its place in the scheduler of its port, and the time for which it was held back.
 import type { HeldClient } from '../status.ts'
-import type { HeldClients } from './held-clients.ts'
+import type { ThrottledClients } from './throttled-clients.ts'
 import { Client, type Scheduler } from './scheduler.ts'
 
 /** A client is named to operators when it was held back for a second within two. A burst does not get it named. */
@@ -11,9 +11,9 @@ const NAMED_WITHIN_MS = 2_000
 export interface Port {
   readonly protocol: HeldClient['protocol']
   readonly scheduler: Scheduler
-  readonly held: HeldClients
+  readonly held: ThrottledClients
   /** The connections that are held back. */
-  readonly waiting: Set<Share>
+  readonly waiting: Set<Flow>
   /** Monotonic ms. */
   readonly now: () => number
   /** Calls `Scheduler.serve` at the end of this turn, or of the next. */
@@ -22,7 +22,7 @@ export interface Port {
   isStopped: boolean
 }
 
-export class Share {
+export class Flow {
   /** For how long this connection was held back, ms. */
   heldMs = 0
   readonly #port: Port

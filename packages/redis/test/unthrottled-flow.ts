@@ -1,7 +1,7 @@
 // The share of a connection beside which nobody else asks.
-import type { CommandShare } from '@quorate/protocol'
+import type { CommandFlow } from '@quorate/protocol'
 
-export const wholeShare = (): CommandShare => ({
+export const unthrottledFlow = (): CommandFlow => ({
   heldMs: 0,
   useToken: () => {},
   mayBegin: () => true,

@@ -1,29 +1,29 @@
 // The shares of all clients of a node, at both of its ports (docs/internals/node.md, "Shares").
-import type { CommandShare } from '@quorate/protocol'
+import type { CommandFlow } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { HeldClient, ShareMeasures } from '../status.ts'
-import { HeldClients } from './held-clients.ts'
+import { ThrottledClients } from './throttled-clients.ts'
 import { type Backlog, RequestQueue } from './request-queue.ts'
 import { Scheduler } from './scheduler.ts'
-import { type Port, Share } from './share.ts'
+import { type Port, Flow } from './flow.ts'
 
 /** The length of the scheduler's periods. A request counts for one to two of them. */
 export const PERIOD_MS = 250
 
-export interface SharesParts extends Pick<NodeContext, 'now' | 'event'> {
+export interface FairQueuingDeps extends Pick<NodeContext, 'now' | 'event'> {
   readonly turn: Pick<NodeContext['turn'], 'at'>
 }
 
-export class Shares {
-  readonly #held: HeldClients
+export class FairQueuing {
+  readonly #held: ThrottledClients
   /** Each port has a scheduler of its own: a Redis command that is under way needs room at the other port. */
   readonly #native: Port
   readonly #redis: Port
   readonly #backlog: Backlog = { queues: new Set(), requests: 0, bytes: 0 }
   #periodEndsAt = -Infinity
 
-  constructor(deps: SharesParts) {
-    const held = new HeldClients(deps)
+  constructor(deps: FairQueuingDeps) {
+    const held = new ThrottledClients(deps)
     const portFor = (protocol: Port['protocol']): Port => {
       const scheduler = new Scheduler()
       const serve = (): void => scheduler.serve()
@@ -49,25 +49,25 @@ export class Shares {
   }
 
   /** `nameOf` returns the name of a token, or null if the node does not know it. */
-  openRedis(address: string, resume: () => void, nameOf: (token: string) => string | null): CommandShare {
-    const share = new Share(this.#redis, address, () => {
-      this.#held.countsOf(share.token).waited += 1
+  openRedis(address: string, resume: () => void, nameOf: (token: string) => string | null): CommandFlow {
+    const flow = new Flow(this.#redis, address, () => {
+      this.#held.countsOf(flow.token).waited += 1
       resume()
     })
     // The next command has not been read yet, so it is expected to be like the last one.
     let lastCost = 1
     return {
       get heldMs() {
-        return Math.round(share.heldMs)
+        return Math.round(flow.heldMs)
       },
-      useToken: (token) => share.useToken(token === null ? null : nameOf(token)),
-      mayBegin: () => share.mayBegin(lastCost),
+      useToken: (token) => flow.useToken(token === null ? null : nameOf(token)),
+      mayBegin: () => flow.mayBegin(lastCost),
       begin: (cost) => {
         lastCost = cost
-        return share.begin(cost)
+        return flow.begin(cost)
       },
-      end: (cost, period) => share.end(cost, period),
-      close: () => share.stopWaiting(),
+      end: (cost, period) => flow.end(cost, period),
+      close: () => flow.stopWaiting(),
     }
   }
 
@@ -77,7 +77,7 @@ export class Shares {
     for (const queue of this.#backlog.queues) queue.expire(now)
     for (const { scheduler, waiting, serveSoon } of [this.#native, this.#redis]) {
       if (isNewPeriod) scheduler.nextPeriod()
-      for (const share of waiting) share.noteHeld(now)
+      for (const flow of waiting) flow.noteHeld(now)
       if (scheduler.hasWaiting) serveSoon()
     }
   }
@@ -86,6 +86,6 @@ export class Shares {
     this.#native.isStopped = true
     this.#redis.isStopped = true
     for (const queue of this.#backlog.queues) queue.close()
-    for (const share of this.#redis.waiting) share.resume()
+    for (const flow of this.#redis.waiting) flow.resume()
   }
 }

@@ -7,7 +7,7 @@ import type { Hosted } from './host-replica.ts'
 /** Other work runs between two shards that let go of entries. */
 const PAUSE_MS = 1
 
-export class MemoryShares {
+export class MemoryQuotas {
   readonly #host: Pick<ReplicaHost, 'memory' | 'timers'>
   readonly #hosted: ReadonlyMap<GroupId, Hosted>
   #timer: Timer | null = null
@@ -21,7 +21,7 @@ export class MemoryShares {
   changed(): void {
     let shards = 0
     for (const { shard } of this.#hosted.values()) if (shard !== null) shards += 1
-    if (this.#host.memory.share(shards)) this.#letGo()
+    if (this.#host.memory.divideAmong(shards)) this.#letGo()
   }
 
   close(): void {

@@ -13,14 +13,14 @@ import { anyAdmin, type Denial } from '../src/access/access.ts'
 import type { Caller } from '../src/access/caller.ts'
 import { TokenUses } from '../src/access/token-uses.ts'
 import { ClientAcceptor } from '../src/doors/native/client-acceptor.ts'
-import { PROMPT_REFUSALS_MAX } from '../src/doors/native/shared-requests.ts'
+import { PROMPT_REFUSALS_MAX } from '../src/doors/native/request-throttle.ts'
 import type { ServedShard, Service } from '../src/doors/service.ts'
 import type { NodeEvent } from '../src/event.ts'
 import type { ReadRequest } from '../src/requests.ts'
 import { WAIT_MS_MAX } from '../src/shares/request-queue.ts'
 import { CAPACITY } from '../src/shares/scheduler.ts'
 import { Turn } from '../src/turn.ts'
-import { bareShares } from './support/bare-shares.ts'
+import { bareFairQueuing } from './support/bare-fair-queuing.ts'
 import { TestCluster } from './support/cluster.ts'
 import { emptyMap as map } from './support/empty-map.ts'
 import { bareNearClients } from './support/near-clients.ts'
@@ -39,9 +39,9 @@ function openNode() {
   const now = (): number => time.nowMs
   const turn = new Turn(time.timers, (error) => expect.fail(error.message))
   const events: NodeEvent[] = []
-  const shares = bareShares({ now, turn, event: (event) => events.push(event) })
+  const fairQueuing = bareFairQueuing({ now, turn, event: (event) => events.push(event) })
   const tick = (): void => {
-    shares.tick(now())
+    fairQueuing.tick(now())
     time.timers.after(limits.heartbeatMs, tick)
   }
   tick()
@@ -66,7 +66,7 @@ function openNode() {
   const callers = new Map<string | undefined, Caller | Denial>()
   const acceptor = new ClientAcceptor({
     service: service as Service,
-    shares,
+    fairQueuing,
     turn,
     timers: time.timers,
     nearClients: bareNearClients(),
@@ -110,7 +110,7 @@ function openNode() {
   reads.pop()?.answers([])
   return {
     time,
-    shares,
+    fairQueuing,
     events,
     callers,
     acceptor,
@@ -122,14 +122,14 @@ function openNode() {
 }
 
 it('a frame full of requests for another leader is refused over several turns, each request once', async () => {
-  const { time, greedy, shares } = openNode()
+  const { time, greedy, fairQueuing } = openNode()
   const section = { group: LED_ELSEWHERE, keys: [new Uint8Array(1)] }
   const requests = Array.from(
     { length: 10_000 },
     (_, requestId) => ({ type: 'read', requestId, section }) as const,
   )
   greedy.wire.frame(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
-  expect(requests.length - shares.measures.waiting).toBeLessThan(PROMPT_REFUSALS_MAX + CAPACITY)
+  expect(requests.length - fairQueuing.measures.waiting).toBeLessThan(PROMPT_REFUSALS_MAX + CAPACITY)
   await time.run(1)
   expect(greedy.replies).toMatchObject(requests.map(({ requestId }) => ({ requestId, code: 'NOT_LEADER' })))
 })
@@ -166,7 +166,7 @@ it('large requests begin one after the other with their own keys, while small on
 })
 
 it('requests that a shard does not answer stop counting, and those that have waited too long are refused', async () => {
-  const { time, shares, events, acceptor, shop, greedy, reads, begun } = openNode()
+  const { time, fairQueuing, events, acceptor, shop, greedy, reads, begun } = openNode()
   for (let id = 1; id <= 80; id += 1) greedy.read(id)
   for (let ms = 10; ms < WAIT_MS_MAX; ms += 10) {
     shop.read(100, 1)
@@ -184,11 +184,11 @@ it('requests that a shard does not answer stop counting, and those that have wai
   expect(refused.filter((reply) => 'reason' in reply)).toEqual([])
   const heldMs = expect.closeTo(WAIT_MS_MAX, -1) as number
   expect(acceptor.reports()).toMatchObject([{ heldMs: 0 }, { heldMs, underWay: begun().length }])
-  expect(shares.measures).toEqual({
+  expect(fairQueuing.measures).toEqual({
     waiting: 0,
     tokens: [{ token: 'batch', heldMs, waited: 78, refused: refused.length }],
   })
-  expect(shares.held).toMatchObject([{ address: 'batch:1', token: 'batch', protocol: 'quorate' }])
+  expect(fairQueuing.held).toMatchObject([{ address: 'batch:1', token: 'batch', protocol: 'quorate' }])
   expect(events).toEqual([{ code: 'client_held_back', by: 'batch', from: 'batch:1', protocol: 'quorate' }])
 })
 
@@ -203,7 +203,7 @@ it('a request that has waited needs the rights that its token has when it begins
 })
 
 it.each(['is revoked', 'hangs up'])('nothing more begins for a client that %s', async (how) => {
-  const { time, shares, callers, acceptor, greedy, reads, begun } = openNode()
+  const { time, fairQueuing, callers, acceptor, greedy, reads, begun } = openNode()
   for (const id of [1, 2, 3]) greedy.read(id)
   callers.set('batch', { code: 'NOT_ALLOWED', message: 'revoked' })
   if (how === 'is revoked') acceptor.checkAccess()
@@ -211,7 +211,7 @@ it.each(['is revoked', 'hangs up'])('nothing more begins for a client that %s', 
   reads[0]?.answers([])
   await time.run(1_000)
   expect(begun()).toEqual([1, 2])
-  expect(shares.measures.waiting).toBe(0)
+  expect(fairQueuing.measures.waiting).toBe(0)
 })
 
 it('a frame of many requests that are answered at once is spread over several turns', async () => {
@@ -229,24 +229,24 @@ it('a frame of many requests that are answered at once is spread over several tu
 })
 
 it.each(['room', 'stop'])('a Redis connection that fills its port is resumed after %s', async (cause) => {
-  const { time, shares } = openNode()
+  const { time, fairQueuing } = openNode()
   const resume = vi.fn<() => void>()
   const [other, pipeline] = [
-    shares.openRedis('other:1', resume, String),
-    shares.openRedis('pipeline:1', resume, String),
+    fairQueuing.openRedis('other:1', resume, String),
+    fairQueuing.openRedis('pipeline:1', resume, String),
   ]
   expect(other.mayBegin()).toBe(true)
   const periods: number[] = []
   while (pipeline.mayBegin()) periods.push(pipeline.begin(8))
   expect(periods).toHaveLength(CAPACITY / 8)
-  expect([other.mayBegin(), shares.measures.waiting]).toEqual([true, 1])
+  expect([other.mayBegin(), fairQueuing.measures.waiting]).toEqual([true, 1])
   await time.run(10)
   expect(resume).not.toHaveBeenCalled()
   if (cause === 'room') pipeline.end(8, periods[0] ?? 0)
-  else shares.stop()
+  else fairQueuing.stop()
   await time.run(1)
   expect(resume).toHaveBeenCalledOnce()
-  expect([pipeline.mayBegin(), pipeline.heldMs, shares.measures.waiting]).toEqual([true, 10, 0])
+  expect([pipeline.mayBegin(), pipeline.heldMs, fairQueuing.measures.waiting]).toEqual([true, 10, 0])
 })
 
 it('Redis clients may connect while the node starts, and have their shares afterwards', async () => {

@@ -10,7 +10,7 @@ import {
   requestCost,
 } from '@quorate/protocol'
 import type { RequestQueue } from '../../shares/request-queue.ts'
-import type { Share } from '../../shares/share.ts'
+import type { Flow } from '../../shares/flow.ts'
 import type { Service } from '../service.ts'
 import { ownCopyOf } from './read-request.ts'
 
@@ -48,8 +48,8 @@ export interface RequestHandler {
   overloaded(arrival: Arrival): void
 }
 
-export class SharedRequests {
-  readonly share: Share
+export class RequestThrottle {
+  readonly flow: Flow
   readonly #queue: RequestQueue
   readonly #service: Pick<Service, 'shard'>
   readonly #handler: RequestHandler
@@ -69,7 +69,7 @@ export class SharedRequests {
   #maySendEarly = true
 
   constructor(queue: RequestQueue, service: Pick<Service, 'shard'>, handler: RequestHandler) {
-    this.share = queue.share
+    this.flow = queue.flow
     this.#queue = queue
     this.#service = service
     this.#handler = handler
@@ -94,7 +94,7 @@ export class SharedRequests {
       return this.#handler.begin(arrival, null)
     }
     const cost = this.#costOf(arrival)
-    if (this.share.mayBegin(cost)) return this.#begin(arrival, cost)
+    if (this.flow.mayBegin(cost)) return this.#begin(arrival, cost)
     const keys = request.type === 'read' ? request.section.keys.length : 0
     const memory = bytes + WAITING_BYTES + keys * WAITING_KEY_BYTES
     if (!this.#queue.admits(memory)) return this.#handler.overloaded(arrival)
@@ -123,7 +123,7 @@ export class SharedRequests {
 
   /** Called at the end of a turn with replies. If requests ended at once, a client could fill a turn with any number of lease reads. */
   endReplied(): void {
-    for (const { cost, period } of this.#replied) this.share.end(cost, period)
+    for (const { cost, period } of this.#replied) this.flow.end(cost, period)
     this.#replied.length = 0
     this.#promptRefusals = 0
     this.#answeredCost = 0
@@ -137,7 +137,7 @@ export class SharedRequests {
 
   #begin(arrival: Arrival, cost: number): void {
     if (arrival.request.type === 'read') this.#unansweredCost += cost
-    this.#handler.begin(arrival, { cost, period: this.share.begin(cost) })
+    this.#handler.begin(arrival, { cost, period: this.flow.begin(cost) })
   }
 
   #expect(answer: Answer | undefined): void {

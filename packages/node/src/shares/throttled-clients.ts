@@ -3,7 +3,7 @@ import type { NodeContext } from '../context.ts'
 import type { HeldClient, HeldToken } from '../status.ts'
 import { RecentClients, TokenCounts } from '../client-records.ts'
 
-export class HeldClients {
+export class ThrottledClients {
   readonly #event: NodeContext['event']
   readonly #named: RecentClients<Omit<HeldClient, 'lastMsAgo'>>
   readonly #tokens = new TokenCounts((token) => ({ token, heldMs: 0, waited: 0, refused: 0 }))

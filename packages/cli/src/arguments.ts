@@ -20,7 +20,7 @@ export function parseAddress(text: string): string {
 }
 
 /** Parses an address that others can dial. */
-export function parsePlace(text: string): string {
+export function parseAdvertiseAddress(text: string): string {
   const address = parseAddress(text)
   if (isWildcard(address))
     throw new InvalidArgumentError(

@@ -10,7 +10,7 @@ import {
   parseEndpoints,
   parseOwnLabels,
   parsePatience,
-  parsePlace,
+  parseAdvertiseAddress,
   parseTtl,
   parseValue,
 } from '../src/arguments.ts'
@@ -64,10 +64,10 @@ test('addresses are read as people write them', () => {
 })
 
 test('what others are told to dial is a place with a port', () => {
-  expect(parsePlace('Cache.example:7400')).toBe('cache.example:7400')
+  expect(parseAdvertiseAddress('Cache.example:7400')).toBe('cache.example:7400')
   for (const everywhere of ['0.0.0.0:7400', '[::]:7400', ':7400', '[0:0:0:0:0:0:0:0]:7400'])
-    expect(() => parsePlace(everywhere)).toThrow(/wildcard address/)
-  expect(() => parsePlace('a:0')).toThrow(/has port 0/)
+    expect(() => parseAdvertiseAddress(everywhere)).toThrow(/wildcard address/)
+  expect(() => parseAdvertiseAddress('a:0')).toThrow(/has port 0/)
 })
 
 test('a node may be silent for 10 s at least, or for ever', () => {

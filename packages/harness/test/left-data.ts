@@ -124,7 +124,7 @@ export class LeftCluster {
       openMessages: (token, listener) => node.openMessages(token, listener),
       openShare: (address, resume) => node.openShare(address, resume),
       ownAddress: node.clientAddress,
-      placeOf: () => null,
+      endpointOf: () => null,
       failed: (error) => {
         throw error
       },

@@ -48,7 +48,7 @@ export async function startDoor({
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (address, resume) => node.openShare(address, resume),
     ownAddress: node.clientAddress,
-    placeOf: () => ({ host: '127.0.0.1', port }),
+    endpointOf: () => ({ host: '127.0.0.1', port }),
     failed: (error) => {
       throw error
     },

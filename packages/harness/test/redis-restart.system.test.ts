@@ -33,7 +33,7 @@ async function start(name: string): Promise<void> {
     port: ports.get(name) ?? 0,
     isCluster: true,
     ownAddress: name,
-    placeOf: (other) => ({ host: '127.0.0.1', port: ports.get(other.name) ?? 0 }),
+    endpointOf: (other) => ({ host: '127.0.0.1', port: ports.get(other.name) ?? 0 }),
     isAway: (other) => !doors.has(other),
     connect: connectAsThree,
     openMessages: (token, listener) => node.openMessages(token, listener),

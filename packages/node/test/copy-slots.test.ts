@@ -32,7 +32,7 @@ it.each([
     entries: async () => ({ entries: there, next: null }),
     picked: async (places: readonly unknown[]) => ({
       entries: there.slice(0, places.length),
-      places: places.length,
+      cursors: places.length,
     }),
     stage: async (entries: readonly StagedEntry[], absent: readonly Uint8Array[]) => {
       encodeSection({ kind: 'stage', group: 2, move: 1, entries, absent })

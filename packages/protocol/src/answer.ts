@@ -128,9 +128,9 @@ export function readAnswer(reader: ByteReader, previous: Position): Answer {
 
 function typeOf(answer: Answer): number {
   if (answer.type === 'refused') {
-    const place = refusalCodes.indexOf(answer.code)
-    assert.notEqual(place, -1, `${answer.code} is not a refusal code of the state machine`)
-    return REFUSED + place
+    const index = refusalCodes.indexOf(answer.code)
+    assert.notEqual(index, -1, `${answer.code} is not a refusal code of the state machine`)
+    return REFUSED + index
   }
   return resultCodeOf(answer.result)
 }

@@ -29,11 +29,11 @@ export interface ScannedEntry {
 export interface Page {
   readonly entries: readonly ScannedEntry[]
   /** Null if these were the last ones. */
-  readonly next: ScanPlace | null
+  readonly next: ScanCursor | null
 }
 
 /** The beginning of the next page. All slots before it are done. */
-export interface ScanPlace {
+export interface ScanCursor {
   readonly slot: number
   readonly after: Uint8Array
 }

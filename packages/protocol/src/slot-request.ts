@@ -3,7 +3,7 @@ import type { SlotSeal, StagedEntry } from './command.ts'
 import type { DirId } from './identity.ts'
 
 /** A place among the rows of a slot: behind the key `after`, or at the beginning if that is empty. */
-export interface SlotPlace {
+export interface SlotCursor {
   readonly slot: number
   readonly after: Uint8Array
 }
@@ -56,7 +56,7 @@ export type SlotRequest =
       readonly type: 'pick'
       readonly move: number
       readonly isFrozen: boolean
-      readonly places: readonly SlotPlace[]
+      readonly cursors: readonly SlotCursor[]
     }
 
 export type SlotAnswer =
@@ -82,8 +82,8 @@ export type SlotAnswer =
   | {
       readonly type: 'versions'
       readonly entries: readonly { readonly key: Uint8Array; readonly version: number }[]
-      readonly next: SlotPlace | null
+      readonly next: SlotCursor | null
     }
-  | { readonly type: 'entries'; readonly entries: readonly StagedEntry[]; readonly next: SlotPlace | null }
-  /** `places` says behind how many places was looked. */
-  | { readonly type: 'picked'; readonly entries: readonly StagedEntry[]; readonly places: number }
+  | { readonly type: 'entries'; readonly entries: readonly StagedEntry[]; readonly next: SlotCursor | null }
+  /** `cursors` says behind how many places was looked. */
+  | { readonly type: 'picked'; readonly entries: readonly StagedEntry[]; readonly cursors: number }

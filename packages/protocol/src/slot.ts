@@ -42,9 +42,9 @@ export function slotOfPrefix(prefix: Uint8Array): number | null {
 export function slotAt(bytes: Uint8Array, at: number, length: number): number {
   const end = at + length
   let crc = 0
-  for (let place = at; place < end; place += 1) {
-    const byte = bytes[place] ?? 0
-    if (byte === OPEN_BRACE) return slotOfTag(bytes, at, end, place)
+  for (let index = at; index < end; index += 1) {
+    const byte = bytes[index] ?? 0
+    if (byte === OPEN_BRACE) return slotOfTag(bytes, at, end, index)
     crc = ((crc << 8) ^ (table[(crc >> 8) ^ byte] ?? 0)) & 0xffff
   }
   return crc % limits.slots

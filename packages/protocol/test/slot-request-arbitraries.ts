@@ -42,7 +42,7 @@ const request: fc.Arbitrary<SlotRequest> = fc.oneof(
     type: fc.constant('pick' as const),
     move: positive,
     isFrozen: fc.boolean(),
-    places: fc.array(place, { minLength: 1, maxLength: 4 }),
+    cursors: fc.array(place, { minLength: 1, maxLength: 4 }),
   }),
 )
 
@@ -81,7 +81,7 @@ const answer: fc.Arbitrary<SlotAnswer> = fc.oneof(
   fc.record({
     type: fc.constant('picked' as const),
     entries: fc.array(stagedEntry, { maxLength: 4 }),
-    places: some,
+    cursors: some,
   }),
 )
 

@@ -54,7 +54,7 @@ export class ClusterClient {
     this.#proof.clear()
     if (this.#kind === 'unknown') this.#kind = this.#borrowed === null ? 'plain' : 'routing'
     if (this.#kind === 'plain') return null
-    const owner = layout.places.find(({ runs }) => hasSlot(runs, slot))
+    const owner = layout.endpoints.find(({ runs }) => hasSlot(runs, slot))
     if (owner === undefined || !this.#mayRedirect(slot, layout, now)) return null
     this.#borrowed = null
     return new Failure(`MOVED ${slot} ${owner.host}:${owner.port}`)
@@ -85,4 +85,4 @@ export class ClusterClient {
   }
 }
 
-const hasAbsence = ({ places }: Layout): boolean => places.some(({ isAway }) => isAway)
+const hasAbsence = ({ endpoints }: Layout): boolean => endpoints.some(({ isAway }) => isAway)

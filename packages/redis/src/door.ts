@@ -31,8 +31,8 @@ export interface RedisDoorOptions
   readonly tooSlow?: SubscriberDeps['tooSlow']
   /** Returns false while clients need a token. Missing: they need none. */
   readonly admitsAnybody?: () => boolean
-  /** Returns the address of a node for clients that are not in cluster mode. Default: `placeOf`. */
-  readonly plainPlaceOf?: TopologyDeps['placeOf']
+  /** Returns the address of a node for clients that are not in cluster mode. Default: `endpointOf`. */
+  readonly plainEndpointOf?: TopologyDeps['endpointOf']
   /** For clients in cluster mode, who ask each node for its own slots. Default false: each node answers for all. */
   readonly isCluster?: boolean
   readonly numbers?: () => NodeNumbers
@@ -50,12 +50,12 @@ export interface RedisDoorOptions
 
 /** Rejects with the error of the network. */
 export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoor> {
-  const { host, port, connect, tls = null, bound, ownAddress, placeOf, failed } = options
+  const { host, port, connect, tls = null, bound, ownAddress, endpointOf, failed } = options
   const { admitsAnybody = () => true, isAway = () => false } = options
-  const { plainPlaceOf = placeOf, isCluster = false, numbers = () => noNumbers, masters = [] } = options
+  const { plainEndpointOf = endpointOf, isCluster = false, numbers = () => noNumbers, masters = [] } = options
   const { missing = () => undefined, tooSlow = () => undefined, openMessages } = options
-  const layouts = new Layouts({ ownAddress, placeOf, isAway })
-  const plainLayouts = new Layouts({ ownAddress, placeOf: plainPlaceOf, isAway })
+  const layouts = new Layouts({ ownAddress, endpointOf, isAway })
+  const plainLayouts = new Layouts({ ownAddress, endpointOf: plainEndpointOf, isAway })
   const connections = new Set<Connection>()
   const deps = {
     caches: new Caches(connect),

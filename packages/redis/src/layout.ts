@@ -22,7 +22,7 @@ export const runsWithin = (runs: readonly Run[], range: Run): Run[] =>
     .map(({ first, last }) => ({ first: Math.max(first, range.first), last: Math.min(last, range.last) }))
     .filter(({ first, last }) => first <= last)
 
-export interface Place {
+export interface NodeEndpoint {
   /** 40 digits, as Redis has them. */
   readonly id: string
   readonly host: string
@@ -35,16 +35,16 @@ export interface Place {
 
 export interface Layout {
   /** Undefined if the map does not know the node that answers. */
-  readonly own: Place | undefined
+  readonly own: NodeEndpoint | undefined
   /** The same order at each node. */
-  readonly places: readonly Place[]
+  readonly endpoints: readonly NodeEndpoint[]
   /** How much the cluster keeps, in bytes; 0: no limit. */
   readonly bytesMax: number
 }
 
 export interface TopologyDeps {
   /** Returns where Redis clients reach a node. */
-  readonly placeOf: (node: Pick<MapNode, 'name' | 'clientAddress'>) => Pick<Place, 'host' | 'port'>
+  readonly endpointOf: (node: Pick<MapNode, 'name' | 'clientAddress'>) => Pick<NodeEndpoint, 'host' | 'port'>
   /** Returns true for the name of a node that was not heard lately. */
   readonly isAway: (name: string) => boolean
   /** The address of the node that answers, for clients of Quorate. */
@@ -72,7 +72,7 @@ export class Layouts {
 function layoutOf(
   { nodes, groups, leaving, bytesMax }: ShardMap,
   away: ReadonlySet<MapNode>,
-  { placeOf, ownAddress }: TopologyDeps,
+  { endpointOf, ownAddress }: TopologyDeps,
 ): Layout {
   const hosts = new Set(
     groups.flatMap(({ group, replicas }) => (group === 0 ? [] : replicas.map(({ node }) => node))),
@@ -84,15 +84,15 @@ function layoutOf(
   )
   const serving = members.filter(({ dirId }) => hosts.has(dirId) && !leaving.includes(dirId))
   const assignments = assignSlots(serving.map((node) => !away.has(node)))
-  const places = members.map((node) => ({
+  const endpoints = members.map((node) => ({
     id: node.dirId.padEnd(40, '0'),
-    ...placeOf(node),
+    ...endpointOf(node),
     isAway: away.has(node),
     runs: assignments[serving.indexOf(node)] ?? [],
   }))
   return {
-    own: places[members.findIndex(({ clientAddress }) => clientAddress === ownAddress)],
-    places,
+    own: endpoints[members.findIndex(({ clientAddress }) => clientAddress === ownAddress)],
+    endpoints,
     bytesMax,
   }
 }

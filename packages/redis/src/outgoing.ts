@@ -8,15 +8,15 @@ const MESSAGE_BYTES = 128
 
 export class Outgoing {
   /** The place in MULTI of the command that runs now. Slots commit in any order, but messages leave in the order of their commands. */
-  place: number
+  commandIndex: number
   readonly #outer: Outgoing | undefined
-  readonly #messages: { readonly message: PreparedMessage; readonly place: number }[] = []
+  readonly #messages: { readonly message: PreparedMessage; readonly commandIndex: number }[] = []
   #bytes = 0
 
   /** `outer` belongs to the MULTI or the script of which this transaction is one part. */
   constructor(outer?: Outgoing) {
     this.#outer = outer
-    this.place = outer?.place ?? 0
+    this.commandIndex = outer?.commandIndex ?? 0
   }
 
   get #allBytes(): number {
@@ -28,12 +28,12 @@ export class Outgoing {
     if (this.#allBytes + bytes + MESSAGE_BYTES > BYTES_MAX)
       throw new Refused(`ERR a transaction can publish at most ${BYTES_MAX} bytes`)
     this.#bytes += bytes + MESSAGE_BYTES
-    this.#messages.push({ message, place: this.place })
+    this.#messages.push({ message, commandIndex: this.commandIndex })
   }
 
   /** Sends the messages, or hands them to the outer transaction. */
   async release(): Promise<void> {
-    const messages = this.#messages.splice(0).toSorted((one, other) => one.place - other.place)
+    const messages = this.#messages.splice(0).toSorted((one, other) => one.commandIndex - other.commandIndex)
     if (this.#outer !== undefined) {
       for (const one of messages) this.#outer.#messages.push(one)
       this.#outer.#bytes += this.#bytes

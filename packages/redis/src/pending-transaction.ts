@@ -33,7 +33,7 @@ interface Held {
 
 type ReadOptions = Pick<OperationOptions, 'observer'>
 
-interface Place {
+interface KeyState {
   readonly key: Buffer
   /** Version of what was read, 0 for nothing; null if nobody has looked. */
   readonly seen: number | null
@@ -50,16 +50,16 @@ export class PendingTransaction implements Store {
   readonly #store: Store
   readonly #now: () => number
   readonly #memory: TransactionMemory
-  readonly #places = new Map<string, Place>()
+  readonly #states = new Map<string, KeyState>()
   /** The newest looks at the cluster. */
   readonly #reads: Map<string, KeyRead>
   /** Versions that the transaction gives: the cluster gives none below 1. */
   #lastVersion = 0
   #handledBytes = 0
-  /** Invariant: all keys of `#places` are in this slot. */
+  /** Invariant: all keys of `#states` are in this slot. */
   #slot: number | undefined
   /** The places as they were before the innermost `withRollback` changed them; undefined for a key that had none. */
-  #undo = new Map<string, Place | undefined>()
+  #undo = new Map<string, KeyState | undefined>()
 
   /** `reads`: what is known already, and not asked for again. Without `slot`, the first key decides it. */
   constructor(store: Store, now: () => number, memory: TransactionMemory, reads: KeyReads, slot?: number) {
@@ -82,16 +82,16 @@ export class PendingTransaction implements Store {
   /** Takes back the writes of `run` if it throws. Its reads stay conditions of the transaction, because its error depends on them. */
   async withRollback<Result>(run: () => Promise<Result>): Promise<Result> {
     const outer = this.#undo
-    const own = new Map<string, Place | undefined>()
+    const own = new Map<string, KeyState | undefined>()
     this.#undo = own
     try {
       const result = await run()
-      for (const [name, place] of own) if (!outer.has(name)) outer.set(name, place)
+      for (const [name, state] of own) if (!outer.has(name)) outer.set(name, state)
       return result
     } catch (error) {
-      for (const [name, place] of own)
-        if (place === undefined) this.#places.delete(name)
-        else this.#places.set(name, place)
+      for (const [name, state] of own)
+        if (state === undefined) this.#states.delete(name)
+        else this.#states.set(name, state)
       throw error
     } finally {
       this.#undo = outer
@@ -103,11 +103,11 @@ export class PendingTransaction implements Store {
     const changes: Change[] = []
     for (const [name, { key, version }] of watched) {
       if ((this.#reads.get(name)?.version ?? version) !== version) return null
-      if (!this.#places.has(name)) changes.push({ op: 'check', key, ...conditionOf(version) })
+      if (!this.#states.has(name)) changes.push({ op: 'check', key, ...conditionOf(version) })
     }
-    for (const [name, place] of this.#places) {
-      const seen = place.seen ?? watched.get(name)?.version ?? null
-      changes.push({ ...changeOf(place), ...(seen !== null && conditionOf(seen)) })
+    for (const [name, state] of this.#states) {
+      const seen = state.seen ?? watched.get(name)?.version ?? null
+      changes.push({ ...changeOf(state), ...(seen !== null && conditionOf(seen)) })
     }
     return changes
   }
@@ -152,19 +152,19 @@ export class PendingTransaction implements Store {
   async set(key: Buffer, value: unknown, options: StoreOptions = {}): Promise<ConditionalResult> {
     const { ttl, evict, signal: _, ...condition } = options
     const isBlind = Object.keys(condition).length === 0
-    const place = isBlind ? this.#placeOf(key) : await this.#load(key)
-    if (!holds(condition, place)) return lost(place)
-    return this.#change(place, { value, isKept: false, evict, life: this.#lifeOf(ttl) })
+    const state = isBlind ? this.#stateOf(key) : await this.#load(key)
+    if (!holds(condition, state)) return lost(state)
+    return this.#change(state, { value, isKept: false, evict, life: this.#lifeOf(ttl) })
   }
 
   del(key: Buffer): Promise<boolean>
   del(key: Buffer, condition: StoreOptions): Promise<ConditionalResult>
   async del(key: Buffer, condition?: StoreOptions): Promise<boolean | ConditionalResult> {
-    const place = { ...(await this.#load(key)), isDeleted: true }
-    const isThere = place.held !== null
-    this.#put(place)
-    if (condition !== undefined && !holds(condition, place)) return lost(place)
-    const done = isThere ? this.#change(place, null) : lost(place)
+    const state = { ...(await this.#load(key)), isDeleted: true }
+    const isThere = state.held !== null
+    this.#put(state)
+    if (condition !== undefined && !holds(condition, state)) return lost(state)
+    const done = isThere ? this.#change(state, null) : lost(state)
     return condition === undefined ? isThere : done
   }
 
@@ -176,20 +176,20 @@ export class PendingTransaction implements Store {
   }
 
   async touch(key: Buffer, ttl: number): Promise<boolean> {
-    const place = await this.#load(key)
-    if (place.held === null) return false
-    this.#change(place, { ...place.held, life: this.#lifeOf(ttl) })
+    const state = await this.#load(key)
+    if (state.held === null) return false
+    this.#change(state, { ...state.held, life: this.#lifeOf(ttl) })
     return true
   }
 
   async incr(key: Buffer, by: number): Promise<number> {
-    const place = await this.#load(key)
-    const { value = 0, life = this.#lifeOf() } = place.held ?? {}
+    const state = await this.#load(key)
+    const { value = 0, life = this.#lifeOf() } = state.held ?? {}
     if (typeof value !== 'number' || !Number.isSafeInteger(value))
       throw new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is not an integer')
     const sum = value + by
     if (!Number.isSafeInteger(sum)) throw new QuorateError('OVERFLOW', 'not-done', 'the sum is too large')
-    this.#change(place, { value: sum, isKept: false, life })
+    this.#change(state, { value: sum, isKept: false, life })
     return sum
   }
 
@@ -200,21 +200,21 @@ export class PendingTransaction implements Store {
   /** Nobody else changes the transaction: what a command has just read is still so. */
   async transact(changes: Iterable<Change>): Promise<Transacted> {
     for (const change of changes) {
-      const place = await this.#load(change.key as Buffer)
-      const { held } = place
-      if (change.op === 'del') await this.del(place.key)
+      const state = await this.#load(change.key as Buffer)
+      const { held } = state
+      if (change.op === 'del') await this.del(state.key)
       else if (change.op === 'set') {
         const { value, ttl, evict } = change
-        this.#change(place, {
+        this.#change(state, {
           value,
           isKept: false,
           evict: evict === false ? evict : undefined,
           life: this.#lifeOf(ttl),
         })
       } else if (held === null) continue
-      else if (change.op === 'replace') this.#change(place, { ...held, value: change.value, isKept: false })
-      else if (change.op === 'touch') this.#change(place, { ...held, life: this.#lifeOf(change.ttl) })
-      else if (change.op === 'persist') this.#change(place, { ...held, life: this.#lifeOf() })
+      else if (change.op === 'replace') this.#change(state, { ...held, value: change.value, isKept: false })
+      else if (change.op === 'touch') this.#change(state, { ...held, life: this.#lifeOf(change.ttl) })
+      else if (change.op === 'persist') this.#change(state, { ...held, life: this.#lifeOf() })
     }
     return { applied: true, version: this.#lastVersion }
   }
@@ -227,9 +227,9 @@ export class PendingTransaction implements Store {
   }
 
   /** Returns the place of a key without reading it. */
-  #placeOf(key: Buffer): Place {
+  #stateOf(key: Buffer): KeyState {
     this.#checkSlot(key)
-    return this.#places.get(nameOf(key)) ?? newPlace(key, null, null)
+    return this.#states.get(nameOf(key)) ?? newKeyState(key, null, null)
   }
 
   /** Reads the keys that are not known yet at once, instead of one by one. */
@@ -238,7 +238,7 @@ export class PendingTransaction implements Store {
     for (const key of keys) {
       this.#checkSlot(key)
       const name = nameOf(key)
-      if (!this.#places.has(name) && !this.#reads.has(name)) unknown.set(name, key)
+      if (!this.#states.has(name) && !this.#reads.has(name)) unknown.set(name, key)
     }
     for (const [name, seen] of await readSnapshot(this.#store, [...unknown.values()]))
       this.#remember(name, seen)
@@ -249,9 +249,9 @@ export class PendingTransaction implements Store {
     this.#reads.set(name, seen)
   }
 
-  async #load(key: Buffer): Promise<Place> {
+  async #load(key: Buffer): Promise<KeyState> {
     const name = nameOf(key)
-    const known = this.#places.get(name)
+    const known = this.#states.get(name)
     if (known !== undefined) return known
     this.#checkSlot(key)
     const seen = this.#reads.get(name) ?? (await readKey(this.#store, key))
@@ -259,24 +259,24 @@ export class PendingTransaction implements Store {
     const { entry, version } = seen
     const read =
       entry === undefined ? null : { value: entry.value, isKept: true, life: this.#lifeOf(entry.ttl) }
-    const place = newPlace(key, version, read)
-    this.#places.set(name, place)
-    return place
+    const state = newKeyState(key, version, read)
+    this.#states.set(name, state)
+    return state
   }
 
-  #change(place: Place, held: Held | null): ConditionalResult {
+  #change(state: KeyState, held: Held | null): ConditionalResult {
     const bytes = sizeOf(held)
-    this.#memory.hold(nameOf(place.key), bytes)
+    this.#memory.hold(nameOf(state.key), bytes)
     this.#handledBytes += bytes
     this.#lastVersion -= 1
-    this.#put({ ...place, held, version: this.#lastVersion })
+    this.#put({ ...state, held, version: this.#lastVersion })
     return { applied: true, version: this.#lastVersion }
   }
 
-  #put(place: Place): void {
-    const name = nameOf(place.key)
-    if (!this.#undo.has(name)) this.#undo.set(name, this.#places.get(name))
-    this.#places.set(name, place)
+  #put(state: KeyState): void {
+    const name = nameOf(state.key)
+    if (!this.#undo.has(name)) this.#undo.set(name, this.#states.get(name))
+    this.#states.set(name, state)
   }
 
   #lifeOf(ttl?: number): Life {
@@ -289,7 +289,7 @@ function sizeOf(held: Held | null): number {
   return typeof value === 'string' || value instanceof Uint8Array ? value.length : 0
 }
 
-const newPlace = (key: Buffer, seen: number | null, read: Held | null): Place => ({
+const newKeyState = (key: Buffer, seen: number | null, read: Held | null): KeyState => ({
   key,
   seen,
   read,
@@ -302,7 +302,7 @@ const newPlace = (key: Buffer, seen: number | null, read: Held | null): Place =>
  * Returns a change that leaves alone everything that is as it was: the time to live of a value that others write goes on by the clock of
  * the cluster.
  */
-function changeOf({ key, seen, read, held, isDeleted }: Place): Change {
+function changeOf({ key, seen, read, held, isDeleted }: KeyState): Change {
   if (held === null) return isDeleted && seen !== 0 ? { op: 'del', key } : { op: 'check', key }
   const { value, isKept, evict, life } = held
   const isSameLife = life === read?.life
@@ -317,12 +317,12 @@ function changeOf({ key, seen, read, held, isDeleted }: Place): Change {
 const conditionOf = (version: number): { readonly ifAbsent: true } | { readonly ifVersion: number } =>
   version === 0 ? { ifAbsent: true } : { ifVersion: version }
 
-const holds = ({ ifAbsent, ifPresent, ifVersion }: StoreOptions, { held, version }: Place): boolean =>
+const holds = ({ ifAbsent, ifPresent, ifVersion }: StoreOptions, { held, version }: KeyState): boolean =>
   (ifAbsent !== true || held === null) &&
   (ifPresent !== true || held !== null) &&
   (ifVersion === undefined || (held !== null && version === ifVersion))
 
-const lost = ({ held, version }: Place): ConditionalResult => ({
+const lost = ({ held, version }: KeyState): ConditionalResult => ({
   applied: false,
   version: held === null ? 0 : version,
   value: held?.value,

@@ -4,14 +4,14 @@ import { ClusterClient } from '../src/cluster-client.ts'
 import { type Layout, assignSlots, slotsIn } from '../src/layout.ts'
 
 function layoutOf(...present: readonly boolean[]): Layout {
-  const places = assignSlots(present).map((runs, at) => ({
+  const endpoints = assignSlots(present).map((runs, at) => ({
     id: '',
     host: `n${at + 1}`,
     port: 7460,
     isAway: !present[at],
     runs,
   }))
-  return { own: places[0], places, bytesMax: 0 }
+  return { own: endpoints[0], endpoints, bytesMax: 0 }
 }
 
 const [whole, reduced] = [layoutOf(true, true, true), layoutOf(true, true, false)]

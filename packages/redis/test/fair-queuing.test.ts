@@ -24,7 +24,7 @@ test('a command waits for the share, which knows the token and ends with the con
     openShare: (_address, resume) => (resumes.push(resume), flow),
     admitsAnybody: () => false,
     ownAddress: '',
-    placeOf: () => ({ host: '127.0.0.1', port: 0 }),
+    endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
   })
   onTestFinished(() => door.close())

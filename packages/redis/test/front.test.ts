@@ -25,7 +25,7 @@ async function talk(
     openMessages: () => expect.unreachable(),
     openShare: unthrottledFlow,
     ownAddress: '',
-    placeOf: () => ({ host: '127.0.0.1', port: 0 }),
+    endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
     ...options,
   })

@@ -34,7 +34,7 @@ function mapOf(count: number, change: Partial<ShardMap> = {}): ShardMap {
 function layoutsOf(own: number, away: ReadonlySet<string> = new Set()): Layouts {
   return new Layouts({
     ownAddress: address(own),
-    placeOf: ({ clientAddress }) => ({ host: clientAddress.split(':')[0] ?? '', port: 7450 }),
+    endpointOf: ({ clientAddress }) => ({ host: clientAddress.split(':')[0] ?? '', port: 7450 }),
     isAway: (name) => away.has(name),
   })
 }
@@ -74,7 +74,7 @@ describe('a client in cluster mode', () => {
     const before = layouts.of(map)
     away.add('n2')
     const meanwhile = layouts.of(map)
-    expect(meanwhile.places.map(({ runs }) => runs)).toEqual([
+    expect(meanwhile.endpoints.map(({ runs }) => runs)).toEqual([
       [{ first: 0, last: 8_190 }],
       [],
       [{ first: 8_191, last: SLOTS - 1 }],
@@ -87,8 +87,8 @@ describe('a client in cluster mode', () => {
   it('is not sent to nodes that leave or host no shard', () => {
     const map = mapOf(3)
     const groups = map.groups.map((group) => ({ ...group, replicas: group.replicas.slice(0, 2) }))
-    const { places } = layoutsOf(3).of({ ...map, groups, leaving: [map.nodes[0]?.dirId ?? ''] })
-    expect(places.map(({ runs }) => sum(runs))).toEqual([0, SLOTS, 0])
+    const { endpoints } = layoutsOf(3).of({ ...map, groups, leaving: [map.nodes[0]?.dirId ?? ''] })
+    expect(endpoints.map(({ runs }) => sum(runs))).toEqual([0, SLOTS, 0])
   })
 
   it('is told one place for a node that came back with an empty directory', () => {
@@ -98,8 +98,8 @@ describe('a client in cluster mode', () => {
       ...group,
       replicas: [...group.replicas, { incarnation: 99, node: fresh.dirId }],
     }))
-    const { places } = layoutsOf(1).of({ ...map, groups, nodes: [...map.nodes, fresh] })
-    expect(places.map(({ id, runs }) => [id.slice(0, 2), runs.length])).toEqual([
+    const { endpoints } = layoutsOf(1).of({ ...map, groups, nodes: [...map.nodes, fresh] })
+    expect(endpoints.map(({ id, runs }) => [id.slice(0, 2), runs.length])).toEqual([
       ['11', 1],
       ['ff', 1],
       ['33', 1],

@@ -15,7 +15,7 @@ function nodesOf(present: readonly boolean[]) {
     nodes: assignSlots(present).map((runs) =>
       modelClient(store, {
         clusterClient: new ClusterClient(),
-        layout: () => ({ own: { runs }, places: [] }) as unknown as Layout,
+        layout: () => ({ own: { runs }, endpoints: [] }) as unknown as Layout,
       }),
     ),
   }

@@ -15,7 +15,7 @@ async function send(commands: readonly (readonly string[])[], cache: Partial<Cac
     openMessages: () => expect.unreachable(),
     openShare: unthrottledFlow,
     ownAddress: '',
-    placeOf: () => ({ host: '127.0.0.1', port: 0 }),
+    endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
   })
   onTestFinished(() => door.close())

@@ -16,7 +16,7 @@ const map = {
 } as unknown as ShardMap
 const layout = new Layouts({
   ownAddress: 'n1:7400',
-  placeOf: ({ name }) => ({ host: name, port: 7450 }),
+  endpointOf: ({ name }) => ({ host: name, port: 7450 }),
   isAway: () => false,
 }).of(map)
 

@@ -33,7 +33,7 @@ beforeAll(async () => {
     openMessages: () => expect.unreachable(),
     openShare: unthrottledFlow,
     ownAddress: '',
-    placeOf: () => ({ host: '127.0.0.1', port }),
+    endpointOf: () => ({ host: '127.0.0.1', port }),
     failed: () => undefined,
   })
   port = Number(door.address.split(':').at(-1))

@@ -8,7 +8,7 @@ import { decodeContentRow } from './slots/slot-content.ts'
 import { isServed } from './slots/slot-owner.ts'
 import { SlotOwnership } from './slots/slot-ownership.ts'
 
-export type RowPlace = Pick<CheckpointRow, 'kind' | 'slot' | 'key'>
+export type RowPosition = Pick<CheckpointRow, 'kind' | 'slot' | 'key'>
 
 const noKey = new Uint8Array(0)
 
@@ -57,7 +57,7 @@ export class FrozenEntries {
    * Returns where the view should go on behind this row, the last one that was taken: sessions, and slots that are not copied, need not be
    * read. Null if it just goes on. Ends the copy if no slot is left.
    */
-  jumpFrom({ kind, slot }: RowPlace): RowPlace | null {
+  jumpFrom({ kind, slot }: RowPosition): RowPosition | null {
     if (this.isEnded || !this.isBegun || (kind === rowKind.entry && has(this.slots, slot))) return null
     let next = kind === rowKind.entry ? slot + 1 : 0
     while (next < limits.slots && !has(this.slots, next)) next += 1

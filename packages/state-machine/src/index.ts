@@ -16,7 +16,7 @@ export type {
 } from './replicated-state.ts'
 export { rowKind } from './rows/row-kind.ts'
 export { createScrub, type Scrub } from './scrub.ts'
-export { FrozenEntries, type RowPlace } from './frozen-entries.ts'
+export { FrozenEntries, type RowPosition } from './frozen-entries.ts'
 export type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 export type { CopiedEntry, CopiedPage, CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
 export type { EntryWalk, ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'

@@ -37,15 +37,15 @@ export const addLocate: AddCommand = (program, context, finish) => {
             summariseShards(listNodes(await cache.status(call))).map(({ group, leader }) => [group, leader]),
           )
           const map = cache.shardMap()
-          const places = keys.map((key, index): Location => {
+          const locations = keys.map((key, index): Location => {
             const slot = slots[index] ?? 0
             const shard = map.slots[slot] ?? 0
             return { key, slot, shard, leader: leaders.get(shard) ?? null, nodes: nodesOf(map, shard) }
           })
           await printList(context, options, {
-            records: places,
-            names: places.map(({ leader }) => leader ?? 'NONE'),
-            table: () => table(places, paintsOut(context, options)),
+            records: locations,
+            names: locations.map(({ leader }) => leader ?? 'NONE'),
+            table: () => table(locations, paintsOut(context, options)),
           })
           return exitCodes.done
         }),
@@ -53,8 +53,8 @@ export const addLocate: AddCommand = (program, context, finish) => {
     })
 }
 
-function table(places: readonly Location[], color: boolean): string {
-  const rows = places.map(({ key, slot, shard, leader, nodes }) => [
+function table(locations: readonly Location[], color: boolean): string {
+  const rows = locations.map(({ key, slot, shard, leader, nodes }) => [
     key,
     String(slot),
     String(shard),

@@ -32,9 +32,9 @@ export const addRecover: AddCommand = (program, context, finish) => {
       "recover shards from one stopped node after quorum is permanently lost; run on that node's machine",
     )
     .option('--unsafe', 'accept the loss of acknowledged writes')
-    .addOption(placeOption('--id <name>', 'name of the stopped node', 'QUORATE_ID', parseNodeName))
+    .addOption(requiredOption('--id <name>', 'name of the stopped node', 'QUORATE_ID', parseNodeName))
     .addOption(
-      placeOption('--data <dir>', 'data directory of the stopped node', 'QUORATE_DATA', parseDirectory),
+      requiredOption('--data <dir>', 'data directory of the stopped node', 'QUORATE_DATA', parseDirectory),
     )
     .requiredOption('--lost <nodes...>', 'nodes that will never return')
     .option('--shards <shards...>', 'only these shards; required if another node has a copy too')
@@ -53,7 +53,7 @@ export const addRecover: AddCommand = (program, context, finish) => {
     })
 }
 
-function placeOption(
+function requiredOption(
   flags: string,
   about: string,
   variable: string,

@@ -16,25 +16,25 @@ export interface ConfigFile {
   /** The settings by their paths, as `log.format`, each in the form that the flag would give. A setting that is left empty is missing. */
   readonly values: ReadonlyMap<string, unknown>
   /** Returns `FILE:LINE` of a setting. */
-  readonly place: (path: string) => string
+  readonly locationOf: (path: string) => string
 }
 
 /** @throws UsageError for a file that cannot be read, is not YAML, or names something that is no setting. */
 export function readConfigFile(file: string, settings: readonly Setting[]): ConfigFile {
   const values = new Map<string, unknown>()
-  const places = new Map<string, number>()
+  const lineNumbers = new Map<string, number>()
   const complaints: string[] = []
   let hint: string | undefined
   for (const entry of readEntries(file, settings)) {
     const complain = (words: string) => complaints.push(`${file}:${entry.line}: ${words}`)
     const setting = settings.find(({ path }) => plainName(path) === plainName(entry.name))
-    const before = setting === undefined ? undefined : places.get(setting.path)
+    const before = setting === undefined ? undefined : lineNumbers.get(setting.path)
     if (setting === undefined) {
       complain(`unknown key ${entry.name}`)
       hint ??= hintFor(entry.name, settings)
     } else if (before !== undefined) complain(`${setting.path} is set twice, first on line ${before}`)
     else {
-      places.set(setting.path, entry.line)
+      lineNumbers.set(setting.path, entry.line)
       try {
         if (entry.text !== '') values.set(setting.path, valueOf(setting, entry))
       } catch (error) {
@@ -44,7 +44,7 @@ export function readConfigFile(file: string, settings: readonly Setting[]): Conf
     }
   }
   if (complaints.length > 0) throw new UsageError(complaints.join('\n'), hint)
-  return { values, place: (path) => `${file}:${places.get(path) ?? 1}` }
+  return { values, locationOf: (path) => `${file}:${lineNumbers.get(path) ?? 1}` }
 }
 
 /**

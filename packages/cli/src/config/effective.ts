@@ -48,7 +48,7 @@ function effective(
   if (from === 'env') return { value: typed[attribute], source: `environment ${variable}` }
   const text = variable === null || !isSwitch(setting) ? undefined : process.env[variable]
   if (text !== undefined) return { value: switchOf(setting, text), source: `environment ${variable}` }
-  if (file?.values.has(path)) return { value: file.values.get(path), source: `file ${file.place(path)}` }
+  if (file?.values.has(path)) return { value: file.values.get(path), source: `file ${file.locationOf(path)}` }
   return { value: standard, source: standard === undefined ? 'not set' : 'default' }
 }
 

@@ -25,7 +25,7 @@ import {
   unevenLeaders,
   unservedShards,
 } from './shard-checks.ts'
-import { sharedPlaces } from './spread-checks.ts'
+import { sharedFailureDomains } from './spread-checks.ts'
 
 /** The names are stable, and findings of one level come in this order. `npm run fix` copies the comments to docs/operations/commands.md. */
 export const checks: Readonly<Record<string, Check>> = {
@@ -66,7 +66,7 @@ export const checks: Readonly<Record<string, Check>> = {
   /** A node that does not show the plan to this machine. */
   'plan is seen': hiddenPlan,
   /** Most copies of a shard in one zone, two on one machine, or nodes that share a machine unknown to the cluster. */
-  'copies are spread': sharedPlaces,
+  'copies are spread': sharedFailureDomains,
   /** A single copy, or fewer than three nodes. */
   'several copies': singleCopies,
   /** A cluster that does not heal automatically. */

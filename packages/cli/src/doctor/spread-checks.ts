@@ -3,18 +3,22 @@ import type { NodeView } from '@quorate/client'
 import { nodesOf } from '../ring.ts'
 import { type Check, type Facts, type Finding, shardsNamed, withPlan } from './finding.ts'
 
-interface Place {
+interface FailureDomain {
   readonly kind: 'zone' | 'host'
   readonly where: 'in' | 'on'
   /** Undefined where nothing tells. Nodes of `dev`, and others on loopback, stand nowhere: all of them are here. */
   readonly of: (node: NodeView) => string | undefined
 }
 
-const zones: Place = { kind: 'zone', where: 'in', of: ({ labels }) => labels['zone'] }
+const zones: FailureDomain = { kind: 'zone', where: 'in', of: ({ labels }) => labels['zone'] }
 /** Older nodes do not tell the machine. */
-const hosts: Place = { kind: 'host', where: 'on', of: ({ labels, machine }) => machine ?? labels['host'] }
+const hosts: FailureDomain = {
+  kind: 'host',
+  where: 'on',
+  of: ({ labels, machine }) => machine ?? labels['host'],
+}
 
-export const sharedPlaces: Check = withPlan(({ nodes }, facts) => [
+export const sharedFailureDomains: Check = withPlan(({ nodes }, facts) => [
   ...majorities(zones, nodes, facts),
   ...majorities(hosts, nodes, facts),
   ...pairsOnHost(nodes, facts),
@@ -22,9 +26,9 @@ export const sharedPlaces: Check = withPlan(({ nodes }, facts) => [
 ])
 
 /** A zone or machine with which a shard loses its majority. */
-function majorities(place: Place, nodes: readonly NodeView[], { map }: Facts): Finding[] {
-  const { kind, where } = place
-  const shared = crowding(place, nodes, map).filter(({ most, copies }) => copies > 1 && most * 2 > copies)
+function majorities(domain: FailureDomain, nodes: readonly NodeView[], { map }: Facts): Finding[] {
+  const { kind, where } = domain
+  const shared = crowding(domain, nodes, map).filter(({ most, copies }) => copies > 1 && most * 2 > copies)
   if (shared.length === 0) return []
   const isAll = shared.every(({ most, copies }) => most === copies)
   return [
@@ -35,7 +39,7 @@ function majorities(place: Place, nodes: readonly NodeView[], { map }: Facts): F
         ? `if that ${kind} fails, all copies fail with it`
         : `if that ${kind} fails, the remaining copies cannot form a majority`,
       // With two places, one always has most of three copies.
-      do: remedy(place, nodes, isAll ? 2 : 3),
+      do: remedy(domain, nodes, isAll ? 2 : 3),
     },
   ]
 }
@@ -87,10 +91,10 @@ interface Crowding {
   readonly isMoving: boolean
 }
 
-function crowding(place: Place, nodes: readonly NodeView[], map: Facts['map']): Crowding[] {
-  const places = new Map(nodes.map((node) => [node.name, place.of(node)]))
+function crowding(domain: FailureDomain, nodes: readonly NodeView[], map: Facts['map']): Crowding[] {
+  const domains = new Map(nodes.map((node) => [node.name, domain.of(node)]))
   return map.groups.map(({ group, change }) => {
-    const found = nodesOf(map, group).map((name) => places.get(name))
+    const found = nodesOf(map, group).map((name) => domains.get(name))
     const alike = found.map((one) => (one === undefined ? 1 : found.filter((other) => other === one).length))
     return { group, copies: found.length, most: Math.max(1, ...alike), isMoving: change != null }
   })
@@ -100,13 +104,13 @@ const named = (shared: readonly Crowding[], map: Facts['map']): string =>
   shared.length === map.groups.length ? 'each shard' : shardsNamed(shared.map(({ group }) => group))
 
 /** Says what to do if a better spread takes `needed` places. */
-function remedy(place: Place, nodes: readonly NodeView[], needed: number): string {
+function remedy(domain: FailureDomain, nodes: readonly NodeView[], needed: number): string {
   const count = (some: readonly NodeView[]): number =>
-    new Set(some.flatMap((node) => place.of(node) ?? [])).size
+    new Set(some.flatMap((node) => domain.of(node) ?? [])).size
   const lost = nodes.filter(({ state }) => state === 'lost')
   if (count(nodes.filter((node) => !lost.includes(node))) >= needed)
     return 'check whether the copies will be spread out: quorate rebalance plan'
-  const add = `add nodes ${place.where} another ${place.kind}`
+  const add = `add nodes ${domain.where} another ${domain.kind}`
   return count(nodes) >= needed
     ? `start ${lost.map(({ name }) => name).join(', ')} again, or ${add}; the copies are then spread again`
     : `${add}; set a node's location with "quorate node label"`

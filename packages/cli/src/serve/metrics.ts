@@ -164,7 +164,7 @@ function valuesOf(
   return read(measures).flatMap(({ labels, durations: { counts, sumMs } }) => {
     const upTo = (boundMs: number): number =>
       counts.reduce(
-        (sum, count, place) => ((durationBoundsMs[place] ?? Infinity) <= boundMs ? sum + count : sum),
+        (sum, count, index) => ((durationBoundsMs[index] ?? Infinity) <= boundMs ? sum + count : sum),
         0,
       )
     return [

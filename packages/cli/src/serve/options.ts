@@ -15,7 +15,7 @@ import {
   parseNodeName,
   parseOrigins,
   parseOwnLabels,
-  parsePlace,
+  parseAdvertiseAddress,
 } from '../arguments.ts'
 import { addSettings, type Setting } from '../config/setting.ts'
 import { parseHostNames } from './host-guard.ts'
@@ -97,7 +97,7 @@ function parseEvents(text: string): string {
 
 const parseNames = (text: string): string[] => text.split(',').map((name) => parseNodeName(name.trim()))
 
-const placeSettings: readonly Setting[] = [
+const nodeSettings: readonly Setting[] = [
   {
     path: 'id',
     flags: '--id <name>',
@@ -135,14 +135,14 @@ const placeSettings: readonly Setting[] = [
     flags: '--advertise <host:port>',
     description: 'address that clients dial, if it differs from --listen',
     variable: 'QUORATE_ADVERTISE',
-    parse: parsePlace,
+    parse: parseAdvertiseAddress,
   },
   {
     path: 'peerAdvertise',
     flags: '--peer-advertise <host:port>',
     description: 'address that other nodes dial, if it differs from --peer-listen',
     variable: 'QUORATE_PEER_ADVERTISE',
-    parse: parsePlace,
+    parse: parseAdvertiseAddress,
   },
   {
     path: 'http',
@@ -303,7 +303,7 @@ const tuningSettings: readonly Setting[] = settingNames.map((name) => ({
 }))
 
 export const serveSettings: readonly Setting[] = [
-  ...placeSettings,
+  ...nodeSettings,
   ...tlsSettings,
   ...webSettings,
   ...clusterSettings,

@@ -90,8 +90,8 @@ export class RecentEvents {
     return startedAt === this.#startedAt ? (one) => one.number > (number ?? 0) : () => true
   }
 
-  #drop(place: number): void {
-    for (const { time, level } of this.#kept.splice(place, 1)) {
+  #drop(index: number): void {
+    for (const { time, level } of this.#kept.splice(index, 1)) {
       this.#completeSince = Math.max(this.#completeSince, time)
       if (level === 'debug') this.#debug -= 1
     }

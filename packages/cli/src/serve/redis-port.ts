@@ -26,7 +26,7 @@ export interface RedisPortDeps {
   readonly log: (event: NodeEvent) => void
 }
 
-type PlaceOf = RedisDoorOptions['placeOf']
+type AddressResolver = RedisDoorOptions['endpointOf']
 
 /** Connections at one time, as Redis has it. The limit of open files may have room for less. */
 const CONNECTIONS_MAX = 10_000
@@ -35,18 +35,18 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisDoor> {
   const { address, isCluster = false, flags, node, log } = deps
   const { clientAddress } = node
   const { redisCluster, redisAdvertise = [], redisSentinel: masters = [] } = flags
-  const advertised = new Map(redisAdvertise.map((one) => [one.name, placeOf(one.address)]))
+  const advertised = new Map(redisAdvertise.map((one) => [one.name, parseHostPort(one.address)]))
   /** The ports of one node are as far apart as those of any other. */
-  const beside = (own: string): PlaceOf => {
-    const distance = placeOf(own).port - placeOf(clientAddress).port
+  const beside = (own: string): AddressResolver => {
+    const distance = parseHostPort(own).port - parseHostPort(clientAddress).port
     return (other) => {
-      const { host, port } = placeOf(other.clientAddress)
+      const { host, port } = parseHostPort(other.clientAddress)
       return { host, port: port + distance }
     }
   }
   // Other nodes may not have the port of --redis-cluster yet, so clients are led there only if --redis-advertise tells its addresses.
   const toPort = beside(address)
-  const placeOfNode: PlaceOf = (other) => advertised.get(other.name) ?? toPort(other)
+  const addressOfNode: AddressResolver = (other) => advertised.get(other.name) ?? toPort(other)
   const { tlsCert: cert, tlsKey: key, tlsOptional: isOptional = false } = flags
   const credentials = cert === undefined || key === undefined ? null : new Credentials({ cert, key })
   const refused = onceForEach((text) =>
@@ -59,10 +59,10 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisDoor> {
     failed: (from: string, reason: string) => refused(JSON.stringify({ from, reason })),
   }
   return openRedisDoor({
-    ...placeOf(address),
+    ...parseHostPort(address),
     ownAddress: clientAddress,
-    placeOf: placeOfNode,
-    ...(redisCluster !== undefined && !isCluster && { plainPlaceOf: toPort }),
+    endpointOf: addressOfNode,
+    ...(redisCluster !== undefined && !isCluster && { plainEndpointOf: toPort }),
     isCluster,
     masters,
     numbers: () => numbersOf(node.measures()),
@@ -131,7 +131,7 @@ function absenceOf(node: Pick<QuorateNode, 'measures'>): (name: string) => boole
   }
 }
 
-function placeOf(address: string): { readonly host: string; readonly port: number } {
+function parseHostPort(address: string): { readonly host: string; readonly port: number } {
   const { hostname, port } = new URL(`tcp://${address}`)
   return { host: hostname.replaceAll(/^\[|\]$/g, ''), port: Number(port) }
 }

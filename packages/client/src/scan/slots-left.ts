@@ -1,5 +1,5 @@
 // How far a scan has come: the slots that no page has shown yet, and the place at which it goes on.
-import { type GroupId, limits, QuorateError, type ScanPlace, slotOfPrefix } from '@quorate/protocol'
+import { type GroupId, limits, QuorateError, type ScanCursor, slotOfPrefix } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
 
 /** The first and the last slot of some in a row. */
@@ -13,7 +13,7 @@ const ALL_SLOTS: SlotRange = [0, limits.slots - 1]
  */
 export class SlotsLeft {
   readonly #slots: Uint8Array = new Uint8Array(limits.slots / 8)
-  #place: ScanPlace | null
+  #place: ScanCursor | null
 
   constructor(prefix: Uint8Array, [first, last]: SlotRange = ALL_SLOTS) {
     const only = slotOfPrefix(prefix)
@@ -24,7 +24,7 @@ export class SlotsLeft {
   }
 
   /** The place at which the scan goes on; null if everything has been shown. */
-  get place(): ScanPlace | null {
+  get place(): ScanCursor | null {
     return this.#place
   }
 
@@ -43,7 +43,7 @@ export class SlotsLeft {
    * Marks the slots that a page asked for as shown, up to `next`; null marks all of them.
    * @throws QuorateError `BAD_FRAME` if the page leads back: the scan could show entries twice, or never end.
    */
-  shown(requested: Uint8Array, next: ScanPlace | null): void {
+  shown(requested: Uint8Array, next: ScanCursor | null): void {
     if (next !== null && !this.#isAhead(requested, next))
       throw new QuorateError(
         'BAD_FRAME',
@@ -58,19 +58,19 @@ export class SlotsLeft {
   }
 
   /** Whether `next` lies in the slots asked for, and behind the present place. */
-  #isAhead(requested: Uint8Array, { slot, after }: ScanPlace): boolean {
+  #isAhead(requested: Uint8Array, { slot, after }: ScanCursor): boolean {
     const place = this.#place
     if (place === null || !hasSlot(requested, slot)) return false
     return slot === place.slot ? Buffer.compare(after, place.after) > 0 : slot > place.slot
   }
 
-  #first(): ScanPlace | null {
+  #first(): ScanCursor | null {
     const at = this.#slots.findIndex((byte) => byte !== 0)
     return at < 0 ? null : placeAt(at * 8 + Math.log2((this.#slots[at] ?? 0) & -(this.#slots[at] ?? 0)))
   }
 }
 
-const placeAt = (slot: number): ScanPlace => ({ slot, after: new Uint8Array(0) })
+const placeAt = (slot: number): ScanCursor => ({ slot, after: new Uint8Array(0) })
 
 function hasSlot(slots: Uint8Array, slot: number): boolean {
   return ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0

@@ -123,7 +123,7 @@ async function openPort(directory: string): Promise<number> {
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (address, resume) => node.openShare(address, resume),
     ownAddress: node.clientAddress,
-    placeOf: () => ({ host: HOST, port }),
+    endpointOf: () => ({ host: HOST, port }),
     failed: crash,
   })
   port = Number(door.address.split(':').at(-1))

@@ -1,6 +1,6 @@
 // Whole scans beside writes. Each key that a scan shows, or shows to be absent, counts as a read of it.
 import type { OperationEvent, Scanned } from '@quorate/client'
-import { QuorateError, type ScanPlace, slotOf } from '@quorate/protocol'
+import { QuorateError, type ScanCursor, slotOf } from '@quorate/protocol'
 import { cacheOf } from './cache-of.ts'
 import type { Clients } from './clients.ts'
 import type { Operation } from './history.ts'
@@ -88,7 +88,7 @@ async function scanKeys(
 }
 
 /** Takes the keys out of `left` that a page has covered: those of the slots that it was asked for, up to where the next one begins. */
-function takeCovered(left: Set<Key>, slots: Uint8Array, next: ScanPlace | null): Key[] {
+function takeCovered(left: Set<Key>, slots: Uint8Array, next: ScanCursor | null): Key[] {
   const isCovered = ({ slot, bytes }: Key): boolean =>
     ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0 &&
     (next === null || slot < next.slot || (slot === next.slot && Buffer.compare(bytes, next.after) <= 0))

@@ -104,14 +104,17 @@ export class LockKeeper {
 
   // Questions of clients.
 
-  acquire({ id, ttl, holder, place, waits }: Extract<LockWish, { type: 'acquire' }>, reply: LockReply): void {
+  acquire(
+    { id, ttl, holder, place: position, waits }: Extract<LockWish, { type: 'acquire' }>,
+    reply: LockReply,
+  ): void {
     const known = this.#line.get(id)
     // The question was overtaken, on a connection that the client has given up.
     if (known !== undefined && known.reply.number > reply.number) return
     const waiter: Waiter = known ?? {
       key: this.key,
       claim: { id, ttl, holder },
-      place,
+      position,
       waits,
       reply,
       isGone: false,
@@ -365,7 +368,7 @@ export class LockKeeper {
     if (isNext) return
     this.#unanswered.delete(waiter)
     if (this.#held?.claim.id === waiter.claim.id && this.#held.end === null) return this.#confirm(waiter)
-    if (waiter.waits) return waiter.reply.answer({ type: 'queued', place: waiter.place })
+    if (waiter.waits) return waiter.reply.answer({ type: 'queued', place: waiter.position })
     this.#remove(waiter)
     waiter.reply.answer({ type: 'ended' })
   }

@@ -65,7 +65,7 @@ export class LockTable implements KeeperTable {
   #adopting: Timer | null = null
   /** Monotonic ms. */
   #gathersUntil: number
-  #lastPlace = 0
+  #lastPosition = 0
   #hasEnded = false
 
   /** `ledSince` is when the replica began to serve its present slots as the leader, monotonic ms. */
@@ -93,7 +93,7 @@ export class LockTable implements KeeperTable {
     const keeper = this.#keeperOf(request.key, request.type === 'acquire' && request.place > 0)
     if (keeper === null) reply.refuse('MOVED')
     else if (request.type === 'release') keeper.release(request.id, reply)
-    else keeper.acquire({ ...request, place: request.place || this.#nextPlace() }, reply)
+    else keeper.acquire({ ...request, place: request.place || this.#nextPosition() }, reply)
   }
 
   /**
@@ -121,10 +121,10 @@ export class LockTable implements KeeperTable {
   }
 
   /** Returns a place behind all earlier ones. Places come from the leader's time, so those of different leaders and shards are in order, too. */
-  #nextPlace(): number {
+  #nextPosition(): number {
     const micros = Math.floor(this.#deps.shard.replica.leaderTime()) * 1_000
-    this.#lastPlace = Math.min(Math.max(this.#lastPlace + 1, micros), Number.MAX_SAFE_INTEGER)
-    return this.#lastPlace
+    this.#lastPosition = Math.min(Math.max(this.#lastPosition + 1, micros), Number.MAX_SAFE_INTEGER)
+    return this.#lastPosition
   }
 
   /** Returns null if the key's slot is not served here. `hasWaited`: the asker had a place at an earlier leader. */

@@ -29,7 +29,7 @@ const WAITER_BYTES = 768
 export interface Waiter {
   readonly key: Uint8Array
   readonly claim: LockClaim
-  readonly place: number
+  readonly position: number
   readonly waits: boolean
   /** Belongs to the newest question of the claim. */
   reply: LockReply

@@ -16,7 +16,7 @@ export class WaitingLine {
   get first(): Waiter | undefined {
     if (!this.#isSorted) {
       this.#compact()
-      this.#line.sort((one, other) => one.place - other.place)
+      this.#line.sort((one, other) => one.position - other.position)
       this.#isSorted = true
     }
     while (this.#line[this.#head]?.isGone === true) this.#head += 1
@@ -33,7 +33,7 @@ export class WaitingLine {
   }
 
   add(waiter: Waiter): void {
-    if (waiter.place < (this.#line.at(-1)?.place ?? 0)) this.#isSorted = false
+    if (waiter.position < (this.#line.at(-1)?.position ?? 0)) this.#isSorted = false
     this.#line.push(waiter)
     this.#byClaim.set(waiter.claim.id, waiter)
   }

@@ -22,7 +22,7 @@ const COPIED_ANEW_BYTES = 65_536
 
 export interface PickedEntries {
   readonly entries: readonly StagedEntry[]
-  readonly places: number
+  readonly cursors: number
 }
 
 export interface CopyDeps {
@@ -168,10 +168,10 @@ async function mend(
   if (!(await remove({ stage }, absent))) return false
   while (wanted.length > 0) {
     const found = await picked(wanted.slice(0, PICKED))
-    if (found === null || found.places === 0) return false
+    if (found === null || found.cursors === 0) return false
     // A row that is gone meanwhile shows at the next comparison, or with the seal.
     if (found.entries.length > 0 && !(await stage(found.entries, []))) return false
-    wanted.splice(0, found.places)
+    wanted.splice(0, found.cursors)
   }
   return true
 }

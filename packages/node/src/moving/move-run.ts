@@ -306,7 +306,7 @@ export class MoveRun {
       target,
       versions: (range) => querySource({ type: 'versions', move, isFrozen, ...range }, 'versions'),
       entries: (range) => querySource({ type: 'entries', move, isFrozen, ...range }, 'entries'),
-      picked: (places) => querySource({ type: 'pick', move, isFrozen, places }, 'picked'),
+      picked: (cursors) => querySource({ type: 'pick', move, isFrozen, cursors }, 'picked'),
       stage: async (entries, absent) => {
         const isServed = async (): Promise<boolean> => {
           const key = entries[0]?.key ?? absent[0]

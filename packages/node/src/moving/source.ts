@@ -40,7 +40,7 @@ export async function answerTarget(
 
 /** Returns true if this replica has the rows that are asked for. A follower may not have applied the freeze yet. */
 function isAt({ state }: MovingShard, request: Rows): boolean {
-  const slots = request.type === 'pick' ? request.places.map(({ slot }) => slot) : request.slots
+  const slots = request.type === 'pick' ? request.cursors.map(({ slot }) => slot) : request.slots
   return slots.every((slot) => {
     const { state: now, move } = state.slotOwner(slot)
     return request.isFrozen ? now === 'gone' && move === request.move : now === 'owned'
@@ -48,14 +48,14 @@ function isAt({ state }: MovingShard, request: Rows): boolean {
 }
 
 async function answerRows(shard: MovingShard, request: Rows): Promise<SlotAnswer> {
-  if (request.type === 'pick') return pick(shard, request.places)
+  if (request.type === 'pick') return pick(shard, request.cursors)
   const page = request.type === 'versions' ? await shard.versions(request) : await shard.entries(request)
   return page === null ? refused('NOT_HERE') : ({ type: request.type, ...page } as SlotAnswer)
 }
 
 async function pick(
   shard: MovingShard,
-  places: Extract<Rows, { readonly type: 'pick' }>['places'],
+  places: Extract<Rows, { readonly type: 'pick' }>['cursors'],
 ): Promise<SlotAnswer> {
   const entries: StagedEntry[] = []
   let bytes = 0
@@ -70,7 +70,7 @@ async function pick(
       bytes += stagedEntryBytes(entry)
     }
   }
-  return { type: 'picked', entries, places: visited }
+  return { type: 'picked', entries, cursors: visited }
 }
 
 async function step(

@@ -5,8 +5,8 @@ import type { RequestCount, RequestDurations, RequestKind, RequestOutcome } from
 
 const requestKinds: readonly RequestKind[] = ['read', 'write']
 const outcomes: readonly RequestOutcome[] = ['answered', 'unknown', ...errorCodes]
-const placeOf: ReadonlyMap<RequestOutcome, number> = new Map(
-  outcomes.map((outcome, place) => [outcome, place]),
+const indexByOutcome: ReadonlyMap<RequestOutcome, number> = new Map(
+  outcomes.map((outcome, index) => [outcome, index]),
 )
 
 export class RequestCounts {
@@ -34,9 +34,9 @@ export class RequestCounts {
 
   replied(kind: RequestKind, reply: ClientReply): void {
     const outcome = reply.type === 'answers' ? 'answered' : reply.type === 'open' ? 'unknown' : reply.code
-    const place = placeOf.get(outcome) ?? 0
+    const index = indexByOutcome.get(outcome) ?? 0
     const counts = this.#requests[kind]
-    counts[place] = (counts[place] ?? 0) + 1
+    counts[index] = (counts[index] ?? 0) + 1
     if (reply.type === 'answers') this.#operations[kind] += reply.answers.length
   }
 
@@ -49,7 +49,7 @@ export class RequestCounts {
   get requests(): RequestCount[] {
     return requestKinds.flatMap((kind) =>
       outcomes
-        .map((outcome, place) => ({ kind, outcome, count: this.#requests[kind][place] ?? 0 }))
+        .map((outcome, index) => ({ kind, outcome, count: this.#requests[kind][index] ?? 0 }))
         .filter(({ outcome, count }) => count > 0 || outcome === 'answered'),
     )
   }

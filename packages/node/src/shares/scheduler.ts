@@ -112,9 +112,9 @@ export class Scheduler {
 
   changeToken(client: Client, token: string): void {
     if (token === client.token) return
-    const places = [this.#active, this.#waiting].filter((place) => remove(place, client))
+    const indexes = [this.#active, this.#waiting].filter((index) => remove(index, client))
     client.token = token
-    for (const place of places) add(place, client)
+    for (const index of indexes) add(index, client)
   }
 
   nextPeriod(): void {
@@ -144,14 +144,14 @@ export class Scheduler {
   }
 }
 
-function add(place: ByToken, client: Client): void {
-  place.set(client.token, (place.get(client.token) ?? new Set<Client>()).add(client))
+function add(index: ByToken, client: Client): void {
+  index.set(client.token, (index.get(client.token) ?? new Set<Client>()).add(client))
 }
 
 /** Returns false if the connection was not there. */
-function remove(place: ByToken, client: Client): boolean {
-  const clients = place.get(client.token)
+function remove(index: ByToken, client: Client): boolean {
+  const clients = index.get(client.token)
   if (clients?.delete(client) !== true) return false
-  if (clients.size === 0) place.delete(client.token)
+  if (clients.size === 0) index.delete(client.token)
   return true
 }

@@ -22,11 +22,11 @@ let last: Packed | null = null
 export function packSlots(slots: Uint32Array, ids: readonly number[]): Uint8Array {
   if (written?.slots === slots && isSame(written.ids, ids)) return written.packed
   const width = widthFor(ids)
-  const places = new Map(ids.map((id, at) => [id, at + 1]))
+  const indexes = new Map(ids.map((id, at) => [id, at + 1]))
   const packed = Buffer.alloc((slots.length * width) / BYTE_BITS)
   let [bits, count, at] = [0, 0, 0]
   for (const group of slots) {
-    bits |= (places.get(group) ?? UNASSIGNED) << count
+    bits |= (indexes.get(group) ?? UNASSIGNED) << count
     for (count += width; count >= BYTE_BITS; count -= BYTE_BITS) {
       packed[at] = bits
       at += 1
@@ -50,9 +50,9 @@ export function readPackedSlots(reader: ByteReader, ids: readonly number[]): Uin
       bits |= (packed[at] ?? 0) << count
       at += 1
     }
-    const place = bits & mask
-    if (place > ids.length) reader.fail('a slot is assigned to an unknown group')
-    slots[slot] = place === 0 ? UNASSIGNED : (ids[place - 1] ?? UNASSIGNED)
+    const index = bits & mask
+    if (index > ids.length) reader.fail('a slot is assigned to an unknown group')
+    slots[slot] = index === 0 ? UNASSIGNED : (ids[index - 1] ?? UNASSIGNED)
     bits >>>= width
     count -= width
   }

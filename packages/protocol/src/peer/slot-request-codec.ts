@@ -7,7 +7,7 @@ import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import { decodeSlots, encodeSlots } from '../operator/slot-move.ts'
 import type { PeerFrame } from '../peer-frame.ts'
-import type { SlotAnswer, SlotPlace, SlotRequest, ReportedSlots } from '../slot-request.ts'
+import type { SlotAnswer, SlotCursor, SlotRequest, ReportedSlots } from '../slot-request.ts'
 import { decodeValue, encodeValue } from '../value.ts'
 
 type Frame<Type extends PeerFrame['type']> = Extract<PeerFrame, { type: Type }>
@@ -59,7 +59,7 @@ function requestFields(request: SlotRequest): Plain[] {
     case 'entries':
       return [move, request.isFrozen, encodeSlots(request.slots), request.after, request.limit]
     case 'pick':
-      return [move, request.isFrozen, request.places.map(placeFields)]
+      return [move, request.isFrozen, request.cursors.map(cursorFields)]
     case 'sizes':
     case 'freeze':
     case 'thaw':
@@ -85,9 +85,10 @@ function readRequest(type: SlotRequest['type'], array: readonly unknown[]): Slot
     const fields = new FieldReader(array, 3)
     const move = fields.positive()
     const isFrozen = fields.flag()
-    const places = fields.array()
-    if (places.length === 0 || places.length > limits.movedRows) fields.fail('number of cursors out of range')
-    return { type, move, isFrozen, places: places.map(readPlace) }
+    const cursors = fields.array()
+    if (cursors.length === 0 || cursors.length > limits.movedRows)
+      fields.fail('number of cursors out of range')
+    return { type, move, isFrozen, cursors: cursors.map(readCursor) }
   }
   if (type === 'own') {
     const fields = new FieldReader(array, 3)
@@ -118,7 +119,7 @@ function answerFields(answer: SlotAnswer): Plain[] {
     case 'entries':
       return [answer.entries.map(entryFields), nextFields(answer.next)]
     case 'picked':
-      return [answer.entries.map(entryFields), answer.places]
+      return [answer.entries.map(entryFields), answer.cursors]
     case 'told':
       return answer.reported.map(({ isServed, epoch, slots }) => [isServed, epoch, encodeSlots(slots)])
   }
@@ -153,7 +154,7 @@ function readAnswer(type: SlotAnswer['type'], array: readonly unknown[]): SlotAn
     }
     case 'picked': {
       const entries = rows(fields).map(readEntry)
-      return { type, entries, places: fields.natural(limits.movedRows) }
+      return { type, entries, cursors: fields.natural(limits.movedRows) }
     }
   }
 }
@@ -165,9 +166,9 @@ function readReportedSlots(array: unknown): ReportedSlots {
   return { isServed, epoch, slots: readSlots(fields) }
 }
 
-const placeFields = ({ slot, after }: SlotPlace): Plain[] => [slot, after]
+const cursorFields = ({ slot, after }: SlotCursor): Plain[] => [slot, after]
 
-const nextFields = (next: SlotPlace | null): Plain => (next === null ? null : placeFields(next))
+const nextFields = (next: SlotCursor | null): Plain => (next === null ? null : cursorFields(next))
 
 const entryFields = ({ key, version, value, expiresAt, pinned }: StagedEntry): Plain[] => [
   key,
@@ -177,15 +178,15 @@ const entryFields = ({ key, version, value, expiresAt, pinned }: StagedEntry): P
   pinned,
 ]
 
-function readPlace(array: unknown): SlotPlace {
+function readCursor(array: unknown): SlotCursor {
   const fields = new FieldReader(array, 2)
   return { slot: fields.natural(limits.slots - 1), after: readKey(fields, 0) }
 }
 
 /** Reads the end of a page: a place, or nil. */
-function readNext(fields: FieldReader): SlotPlace | null {
+function readNext(fields: FieldReader): SlotCursor | null {
   const next = fields.arrayOrNull()
-  return next === null ? null : readPlace(next)
+  return next === null ? null : readCursor(next)
 }
 
 function readEntry(array: unknown): StagedEntry {

@@ -31,9 +31,9 @@ function bitsIn(text: Buffer, [start, end, unit]: readonly Buffer[]): Bits {
   if (word !== 'BYTE' && word !== 'BIT') return syntaxError()
   const width = word === 'BIT' ? 1 : 8
   const length = (8 * text.length) / width
-  const placeIn = (at: number): number => Math.max(0, at < 0 ? length + at : at)
-  const to = Math.min(last === null || last === undefined ? length - 1 : placeIn(last), length - 1)
-  return { first: placeIn(first ?? 0) * width, last: (to + 1) * width - 1 }
+  const resolveIndex = (at: number): number => Math.max(0, at < 0 ? length + at : at)
+  const to = Math.min(last === null || last === undefined ? length - 1 : resolveIndex(last), length - 1)
+  return { first: resolveIndex(first ?? 0) * width, last: (to + 1) * width - 1 }
 }
 
 function countOf(text: Buffer, { first, last }: Bits): number {
@@ -51,7 +51,7 @@ function countOf(text: Buffer, { first, last }: Bits): number {
 }
 
 /** Returns the place of the first such bit; -1 if there is none. */
-function placeOf(text: Buffer, wanted: number, { first, last }: Bits): number {
+function findBit(text: Buffer, wanted: number, { first, last }: Bits): number {
   const other = wanted === 1 ? 0 : 0xff
   for (let at = first; at <= last;) {
     if ((at & 7) === 0 && at + 7 <= last && text[at >> 3] === other) at += 8
@@ -78,7 +78,7 @@ async function bitpos([key = NOTHING, bit, ...range]: readonly Buffer[], context
   // A missing key is zeros without an end, and so is what follows a text.
   if (text === null) return wanted === 0 ? 0 : -1
   const bits = bitsIn(text, range)
-  const found = placeOf(text, wanted, bits)
+  const found = findBit(text, wanted, bits)
   const isOpen = wanted === 0 && range.length < 2 && bits.first <= bits.last
   return found === -1 && isOpen ? 8 * text.length : found
 }

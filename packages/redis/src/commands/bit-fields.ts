@@ -35,8 +35,8 @@ function fieldIn(type: Buffer | undefined, offset: Buffer | undefined): Field {
     )
   const text = offset ?? NOTHING
   const isCounted = text[0] === 0x23
-  const place = integerIn(isCounted ? text.subarray(1) : text)
-  const at = place === null ? -1 : place * (isCounted ? bits : 1)
+  const index = integerIn(isCounted ? text.subarray(1) : text)
+  const at = index === null ? -1 : index * (isCounted ? bits : 1)
   if (at < 0 || at + bits > BITS_MAX) throw new Refused('ERR bit offset is not an integer or out of range')
   return { isSigned, bits, at }
 }

@@ -20,7 +20,7 @@ function writeBit(text: Buffer, at: number, isSet: boolean): void {
   text[at >>> 3] = isSet ? byte | mask : byte & ~mask
 }
 
-function placeOf(given: Buffer | undefined, bitsMax = BITS_MAX): number {
+function parseBitOffset(given: Buffer | undefined, bitsMax = BITS_MAX): number {
   const bit = given === undefined ? null : integerIn(given)
   if (bit === null || bit < 0 || bit >= bitsMax)
     throw new Refused('ERR bit offset is not an integer or out of range')
@@ -32,24 +32,24 @@ export const bitCommands: Commands = {
     keyAt: 0,
     arguments: [2, 2],
     run: async ([key = NOTHING, offset], context) => {
-      const place = placeOf(offset, REDIS_BITS_MAX)
+      const bitOffset = parseBitOffset(offset, REDIS_BITS_MAX)
       const value = await context.cache.get(keyOf(context, key))
-      return value === undefined ? 0 : bitAt(textOf(value), place)
+      return value === undefined ? 0 : bitAt(textOf(value), bitOffset)
     },
   },
   setbit: {
     keyAt: 0,
     arguments: [3, 3],
     run: ([key = NOTHING, offset, bit], context) => {
-      const place = placeOf(offset)
+      const bitOffset = parseBitOffset(offset)
       const wanted = bit?.toString('latin1')
       if (wanted !== '0' && wanted !== '1') throw new Refused('ERR bit is not an integer or out of range')
       return change<Reply>(context, key, (held) => {
         const before = held?.text ?? NOTHING
-        const text = Buffer.alloc(Math.max(before.length, (place >>> 3) + 1))
+        const text = Buffer.alloc(Math.max(before.length, (bitOffset >>> 3) + 1))
         before.copy(text)
-        writeBit(text, place, wanted === '1')
-        return { next: { text }, result: bitAt(before, place) }
+        writeBit(text, bitOffset, wanted === '1')
+        return { next: { text }, result: bitAt(before, bitOffset) }
       })
     },
   },

@@ -5,16 +5,16 @@ import { type Layout, slotsIn } from '../layout.ts'
 import { OK, Pairs, type Reply } from '../protocol/reply.ts'
 import { missing, Refused, wordOf } from './read-argument.ts'
 
-const slots = ({ places }: Layout): Reply =>
-  places
+const slots = ({ endpoints }: Layout): Reply =>
+  endpoints
     .flatMap(({ runs, host, port, id }) =>
       runs.map(({ first, last }) => [first, last, [host, port, id, []]] as const),
     )
     .toSorted(([one], [other]) => one - other)
 
 /** One shard for each node: clients see no others. */
-const shards = ({ places }: Layout): Reply =>
-  places.map(({ id, host, port, isAway, runs }) => {
+const shards = ({ endpoints }: Layout): Reply =>
+  endpoints.map(({ id, host, port, isAway, runs }) => {
     const node: readonly (readonly [Reply, Reply])[] = [
       ['id', id],
       ['port', port],
@@ -30,25 +30,25 @@ const shards = ({ places }: Layout): Reply =>
     ])
   })
 
-const nodes = ({ places, own }: Layout): Reply =>
-  places
-    .map((place) => {
-      const { id, host, port, isAway, runs } = place
-      const flags = `${place === own ? 'myself,' : ''}master${isAway ? ',fail' : ''}`
+const nodes = ({ endpoints, own }: Layout): Reply =>
+  endpoints
+    .map((endpoint) => {
+      const { id, host, port, isAway, runs } = endpoint
+      const flags = `${endpoint === own ? 'myself,' : ''}master${isAway ? ',fail' : ''}`
       const link = isAway ? 'disconnected' : 'connected'
       const served = runs.map(({ first, last }) => (first === last ? first : `${first}-${last}`))
       return `${[id, `${host}:${port}@${port}`, flags, '-', 0, 0, 0, link, ...served].join(' ')}\n`
     })
     .join('')
 
-const info = ({ places }: Layout): string => {
-  const served = slotsIn(places.flatMap(({ runs }) => runs))
+const info = ({ endpoints }: Layout): string => {
+  const served = slotsIn(endpoints.flatMap(({ runs }) => runs))
   return [
     `cluster_state:${served === limits.slots ? 'ok' : 'fail'}`,
     `cluster_slots_assigned:${served}`,
     `cluster_slots_ok:${served}`,
-    `cluster_known_nodes:${places.length}`,
-    `cluster_size:${places.filter(({ runs }) => runs.length > 0).length}`,
+    `cluster_known_nodes:${endpoints.length}`,
+    `cluster_size:${endpoints.filter(({ runs }) => runs.length > 0).length}`,
     '',
   ].join('\r\n')
 }

@@ -14,7 +14,7 @@ const reads = new Set(
 )
 
 /** First, last and step of the keys, as Redis counts them: the name is 0, and -1 the last argument. */
-function placesOf({ keyAt, keys }: Command): readonly [first: number, last: number, step: number] {
+function keyPositionsOf({ keyAt, keys }: Command): readonly [first: number, last: number, step: number] {
   if (keys === 'all') return [1, -1, 1]
   if (keys === 'all but the first') return [2, -1, 1]
   if (keys === 'first two') return [1, 2, 1]
@@ -24,14 +24,14 @@ function placesOf({ keyAt, keys }: Command): readonly [first: number, last: numb
 
 function described(name: string, command: Command): Reply {
   const [min, max] = command.arguments
-  const places = placesOf(command)
+  const keyPositions = keyPositionsOf(command)
   // The keys of scripts stand behind their number.
   const flags = [
     command.pubsub === undefined ? (reads.has(name) ? 'readonly' : 'write') : 'pubsub',
     ...(/^(?:eval|fcall)/.test(name) ? ['movablekeys'] : []),
   ]
   const arity = min === max ? min + 1 : -(min + 1)
-  return [name, arity, flags.map((flag) => new Status(flag)), ...places, [], [], [], []]
+  return [name, arity, flags.map((flag) => new Status(flag)), ...keyPositions, [], [], [], []]
 }
 
 export const describing = (known: () => Commands): Commands => ({

@@ -98,10 +98,10 @@ interface NamePage {
  * very many keys the cursor is the number of a scan that this node keeps.
  */
 async function pageFrom(context: Context, cursor: string, count: number, begin: Buffer): Promise<NamePage> {
-  const place = /^\d{1,15}$/.test(cursor) ? Number(cursor) : Number.NaN
-  if (!(place >= 0)) throw new Refused('ERR invalid cursor')
-  if (place >= limits.slots) {
-    const kept = context.cursors.take(String(place - limits.slots), context.cache, context.client.prefix)
+  const position = /^\d{1,15}$/.test(cursor) ? Number(cursor) : Number.NaN
+  if (!(position >= 0)) throw new Refused('ERR invalid cursor')
+  if (position >= limits.slots) {
+    const kept = context.cursors.take(String(position - limits.slots), context.cache, context.client.prefix)
     if (kept === null)
       throw new Refused(
         'ERR the cursor has expired or belongs to another node; restart the scan with cursor 0',
@@ -109,7 +109,7 @@ async function pageFrom(context: Context, cursor: string, count: number, begin: 
     return nextOf(context, kept, count)
   }
   const names: Buffer[] = []
-  let [first, width] = [place, 16]
+  let [first, width] = [position, 16]
   while (first < limits.slots && names.length < count) {
     const next = Math.min(limits.slots, first + width)
     const found = namesOf(context, begin, [first, next - 1])

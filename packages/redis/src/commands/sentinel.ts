@@ -1,12 +1,12 @@
 // Answers clients that ask Redis Sentinel where the server is. Each node names itself, as it answers for all keys; a client that has lost
 // its node asks the next one. Only names that the operator gave are known, as some libraries take any answer for a sentinel.
 import type { Commands, Context } from '../context.ts'
-import type { Place } from '../layout.ts'
+import type { NodeEndpoint } from '../layout.ts'
 import { Pairs, type Reply } from '../protocol/reply.ts'
 import { missing, Refused } from './read-argument.ts'
 
 /** `others` counts the nodes that are away too, as Sentinel counts all sentinels that it knows. */
-const state = (name: string, { id, host, port }: Place, flags: string, others: number): Pairs =>
+const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, others: number): Pairs =>
   new Pairs([
     ['name', name],
     ['ip', host],
@@ -23,8 +23,8 @@ function sentinel([part, given]: readonly Buffer[], { door, plainLayout }: Conte
   if (door.masters.length === 0) return missing("ERR unknown command 'sentinel', with args beginning with: ")
   const wanted = (part ?? '').toString('latin1').toLowerCase()
   const name = (given ?? '').toString()
-  const { own, places } = plainLayout()
-  const others = places.length - 1
+  const { own, endpoints } = plainLayout()
+  const others = endpoints.length - 1
   const isKnown = door.masters.includes(name)
   if (wanted === 'get-master-addr-by-name') return isKnown && own ? [own.host, String(own.port)] : null
   if (wanted === 'masters') return own ? door.masters.map((one) => state(one, own, 'master', others)) : []
@@ -33,9 +33,9 @@ function sentinel([part, given]: readonly Buffer[], { door, plainLayout }: Conte
     case 'master':
       return state(name, own, 'master', others)
     case 'sentinels':
-      return places
-        .filter((place) => place !== own && !place.isAway)
-        .map((place) => state(place.id, place, 'sentinel', others))
+      return endpoints
+        .filter((endpoint) => endpoint !== own && !endpoint.isAway)
+        .map((endpoint) => state(endpoint.id, endpoint, 'sentinel', others))
     case 'replicas':
     case 'slaves':
       return []

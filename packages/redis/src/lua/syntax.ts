@@ -58,7 +58,7 @@ const DEPTH_MAX = 64
 /** Operators that bind more strongly have the higher number. */
 const STRENGTH: Readonly<Record<string, number>> = Object.fromEntries(
   [['or'], ['and'], ['<', '>', '<=', '>=', '~=', '=='], ['..'], ['+', '-'], ['*', '/', '%']].flatMap(
-    (signs, place) => signs.map((sign) => [sign, place + 1] as const),
+    (signs, index) => signs.map((sign) => [sign, index + 1] as const),
   ),
 )
 const UNARY_STRENGTH = 7

@@ -42,7 +42,9 @@ export async function executeMulti(
   }
   const execution = new Execution(context, carrier)
   if (!(await execution.run(plan))) return NO_LIST
-  return commands.map((command, place) => joined(execution.repliesTo(place), carrier.definitionOf(command)))
+  return commands.map((command, commandIndex) =>
+    joined(execution.repliesTo(commandIndex), carrier.definitionOf(command)),
+  )
 }
 
 interface PartReply {
@@ -65,8 +67,8 @@ class Execution {
     this.#carrier = carrier
   }
 
-  repliesTo(place: number): readonly PartReply[] {
-    return this.#replies.get(place) ?? []
+  repliesTo(commandIndex: number): readonly PartReply[] {
+    return this.#replies.get(commandIndex) ?? []
   }
 
   /** Resolves with false if a watched key has changed. */
@@ -159,7 +161,7 @@ class Execution {
   }
 
   #runPart(part: Part, transaction: Transaction, context: Context): Promise<Reply> {
-    if (context.outgoing !== undefined) context.outgoing.place = part.place
+    if (context.outgoing !== undefined) context.outgoing.commandIndex = part.commandIndex
     const wide = this.#definitionOf(part)?.wide
     if (wide === undefined) return this.#carrier.run(part.command, context)
     return wide(ownKeysOf(transaction), part.command.slice(1), context)
@@ -198,8 +200,8 @@ class Execution {
   }
 
   #record(one: PartReply): void {
-    const known = this.#replies.get(one.part.place)
-    if (known === undefined) this.#replies.set(one.part.place, [one])
+    const known = this.#replies.get(one.part.commandIndex)
+    if (known === undefined) this.#replies.set(one.part.commandIndex, [one])
     else known.push(one)
   }
 

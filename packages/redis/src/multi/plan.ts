@@ -7,7 +7,7 @@ import { groupBySlot } from '../slots.ts'
 /** A command, or the part of a command that concerns one slot. */
 export interface Part {
   /** The position of the command in the MULTI. */
-  readonly place: number
+  readonly commandIndex: number
   readonly command: readonly Buffer[]
   /** The prefix of the database that is selected at this position. */
   readonly prefix: Buffer
@@ -47,10 +47,10 @@ export function planOf(commands: readonly (readonly Buffer[])[], prefix: Buffer,
   const planner = new Planner()
   const last: Part[] = []
   let selected = prefix
-  for (const [place, command] of commands.entries()) {
+  for (const [commandIndex, command] of commands.entries()) {
     const definition = carrier.definitionOf(command)
     const keys = storedKeys(selected, carrier.keysOf(command))
-    const part = { place, command, prefix: selected, keys }
+    const part = { commandIndex, command, prefix: selected, keys }
     if (definition?.wide !== undefined) planner.addWide(part)
     else if (keys.length > 0) for (const one of splitBySlot(part, definition)) planner.add(one)
     else if (definition?.pubsub === 'publish' || definition?.keys === 'counted') planner.addKeyless(part)

@@ -39,14 +39,14 @@ export interface ApplyContext {
 }
 
 /** A key of the log entry. */
-export interface KeyPlace {
+export interface HashedKey {
   readonly key: Uint8Array
   readonly hash: number
   readonly slot: number
 }
 
 /** Returns a copy. Memory comes before the store's answer, as an earlier command of the log entry may have changed the key. */
-export function knownEntry({ key, hash, slot }: KeyPlace, context: ApplyContext): Known {
+export function knownEntry({ key, hash, slot }: HashedKey, context: ApplyContext): Known {
   const inMemory = context.known.find(key, hash)
   return inMemory === undefined ? storedEntry(key, slot, context) : inMemory
 }
@@ -64,7 +64,7 @@ export function storedEntry(key: Uint8Array, slot: number, { known, fetched }: A
 
 /** Changes accounts, index and overlay together. */
 export function putEntry(
-  { key, hash, slot }: KeyPlace,
+  { key, hash, slot }: HashedKey,
   before: Known,
   after: Known,
   context: ApplyContext,

@@ -83,8 +83,8 @@ function applyCommands(
   session.answers.expect(cursor.count)
   const answers: Answer[] = []
   const { active } = context.known.overlay
-  for (let place = firstKey; cursor.next(); place++)
-    answers.push(applyCommand(cursor, keys.hash(place), keys.ref(place, active), session, context))
+  for (let keyIndex = firstKey; cursor.next(); keyIndex++)
+    answers.push(applyCommand(cursor, keys.hash(keyIndex), keys.ref(keyIndex, active), session, context))
   return answers
 }
 
@@ -144,16 +144,16 @@ function applyRare(
 }
 
 function executeAt(command: SingleCommand, hash: number, slot: number, context: ApplyContext): StoredResult {
-  const place = { key: command.key, hash, slot }
-  const before = knownEntry(place, context)
+  const hashedKey = { key: command.key, hash, slot }
+  const before = knownEntry(hashedKey, context)
   const { clock } = context
   // An expired entry is absent for every command, but it is counted and indexed until a sweep removes it.
   const seen = before !== null && isExpired(before.deadline, clock) ? null : before
   const execution = execute(command, seen, { version: context.lastVersion + 1, clock })
   if (execution.changed) {
     context.lastVersion += 1
-    putEntry(place, before, execution.entry, context)
-    reportChange(changeKinds[command.op], place, before, execution.entry, context)
+    putEntry(hashedKey, before, execution.entry, context)
+    reportChange(changeKinds[command.op], hashedKey, before, execution.entry, context)
   }
   return execution.result
 }

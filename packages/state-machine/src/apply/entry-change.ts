@@ -2,7 +2,7 @@
 import { isPlaceholder, PLACEHOLDER_BYTES } from '@quorate/protocol'
 import type { Known } from '../entries/entry.ts'
 import type { EntryChange, EntryContent } from '../replicated-state.ts'
-import type { ApplyContext, KeyPlace } from './apply-context.ts'
+import type { ApplyContext, HashedKey } from './apply-context.ts'
 
 /** The length of a placeholder with its tag. A value of another length need not be looked at. */
 export const TAGGED_PLACEHOLDER_BYTES: number = PLACEHOLDER_BYTES + 1
@@ -14,7 +14,7 @@ export const contentOf = (value: Uint8Array): EntryContent =>
 /** Reports the change that has just taken `context.lastVersion`. */
 export function reportChange(
   kind: EntryChange['kind'],
-  { key, slot }: KeyPlace,
+  { key, slot }: HashedKey,
   before: Known,
   after: Known,
   context: ApplyContext,

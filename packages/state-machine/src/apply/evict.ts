@@ -6,22 +6,22 @@ import { reportChange } from './entry-change.ts'
 
 export function evict(victims: readonly Victim[], context: ApplyContext): void {
   for (const { key, version } of victims) {
-    const place = { key, hash: context.known.hash(key), slot: slotOf(key) }
+    const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
     // Slots that have moved away, or are arriving, are not this shard's to change.
-    if (!context.slots.isServed(place.slot)) continue
-    const before = knownEntry(place, context)
+    if (!context.slots.isServed(hashedKey.slot)) continue
+    const before = knownEntry(hashedKey, context)
     if (before === null || before.version !== version || before.pinned) continue
     context.lastVersion += 1
     context.removals.push({
       cause: 'evicted',
-      slotEpoch: context.slots.epoch(place.slot),
+      slotEpoch: context.slots.epoch(hashedKey.slot),
       version: context.lastVersion,
       removedVersion: version,
       deadline: before.deadline,
       // The payload's memory is used again, so the key is copied.
       key: key.slice(),
     })
-    putEntry(place, before, null, context)
-    reportChange('evicted', place, before, null, context)
+    putEntry(hashedKey, before, null, context)
+    reportChange('evicted', hashedKey, before, null, context)
   }
 }

@@ -16,16 +16,16 @@ export function applyLock(
   context: ApplyContext,
 ): Answer {
   const { slots, clock } = context
-  const place = { key, hash: context.known.hash(key), slot: slotOf(key) }
+  const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
   const position = (): Answer['position'] => ({
-    epoch: slots.epoch(place.slot),
+    epoch: slots.epoch(hashedKey.slot),
     version: context.lastVersion,
     t: clock,
   })
   const applied = (result: Result): Answer => ({ type: 'applied', position: position(), result })
-  if (!slots.isServed(place.slot) || slots.epoch(place.slot) !== epoch)
+  if (!slots.isServed(hashedKey.slot) || slots.epoch(hashedKey.slot) !== epoch)
     return { type: 'refused', code: 'MOVED', position: position() }
-  const before = knownEntry(place, context)
+  const before = knownEntry(hashedKey, context)
   const found = before === null || isExpired(before.deadline, clock) ? 0 : before.version
   if (found !== version)
     return applied({ type: 'lost', version: found, value: null, valueOmitted: found > 0 })
@@ -33,8 +33,8 @@ export function applyLock(
   context.lastVersion += 1
   const value = claim === null ? null : encodeValue({ type: 'bytes', bytes: encodeLockValue(claim) })
   const after = value === null ? null : makeEntry(key, value, context.lastVersion, 0, true)
-  putEntry(place, before, after, context)
-  reportChange(after !== null ? 'set' : hasExpired ? 'expired' : 'deleted', place, before, after, context)
+  putEntry(hashedKey, before, after, context)
+  reportChange(after !== null ? 'set' : hasExpired ? 'expired' : 'deleted', hashedKey, before, after, context)
   return applied(
     after === null ? { type: 'deleted', existed: true } : { type: 'written', version: after.version },
   )

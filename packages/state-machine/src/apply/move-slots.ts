@@ -9,7 +9,7 @@ import {
 } from '@quorate/protocol'
 import { makeEntry } from '../entries/entry.ts'
 import type { SlotStep } from '../slots/slot-steps.ts'
-import { type ApplyContext, knownEntry, type KeyPlace, putEntry } from './apply-context.ts'
+import { type ApplyContext, knownEntry, type HashedKey, putEntry } from './apply-context.ts'
 
 /** Does one step to each slot for which the move may do it. */
 export function moveSlots(section: MoveSection, context: ApplyContext): Result {
@@ -56,9 +56,9 @@ function ownSlots({ move, slots, lastVersion }: MoveSection, context: ApplyConte
 /** Makes rows of slots that arrive as they are at the source: with their versions and deadlines, and without new ones. */
 export function stageRows({ move, entries, absent }: StageSection, context: ApplyContext): void {
   for (const { key, version, value, expiresAt, pinned } of entries) {
-    const place = placeOf(key, context)
-    if (!isIn('arriving', move, place, context)) continue
-    const before = knownEntry(place, context)
+    const hashedKey = toHashedKey(key, context)
+    if (!isIn('arriving', move, hashedKey, context)) continue
+    const before = knownEntry(hashedKey, context)
     const after = makeEntry(key, encodeValue(value), version, expiresAt, pinned)
     const isSame =
       before?.version === version &&
@@ -66,7 +66,7 @@ export function stageRows({ move, entries, absent }: StageSection, context: Appl
       before.pinned === pinned &&
       before.low === after.low &&
       before.high === after.high
-    if (!isSame) putEntry(place, before, after, context)
+    if (!isSame) putEntry(hashedKey, before, after, context)
   }
   deleteRows(absent, 'arriving', move, context)
 }
@@ -89,24 +89,24 @@ function deleteRows(
 ): ReadonlySet<number> {
   const touched = new Set<number>()
   for (const key of keys) {
-    const place = placeOf(key, context)
-    if (!isIn(state, move, place, context)) continue
-    const before = knownEntry(place, context)
+    const hashedKey = toHashedKey(key, context)
+    if (!isIn(state, move, hashedKey, context)) continue
+    const before = knownEntry(hashedKey, context)
     if (before === null) continue
-    putEntry(place, before, null, context)
-    touched.add(place.slot)
+    putEntry(hashedKey, before, null, context)
+    touched.add(hashedKey.slot)
   }
   return touched
 }
 
-function placeOf(key: Uint8Array, { known }: ApplyContext): KeyPlace {
+function toHashedKey(key: Uint8Array, { known }: ApplyContext): HashedKey {
   return { key, hash: known.hash(key), slot: slotOf(key) }
 }
 
 function isIn(
   state: 'arriving' | 'gone',
   move: number,
-  { slot }: KeyPlace,
+  { slot }: HashedKey,
   { slots }: ApplyContext,
 ): boolean {
   const owner = slots.ownerOf(slot)

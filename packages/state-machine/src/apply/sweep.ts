@@ -15,8 +15,8 @@ export function sweep(limit: number, context: ApplyContext): void {
   )
   for (const { name, deadline } of found) {
     const key = nameKey(name)
-    const place = { key, hash: context.known.hash(key), slot: slotOf(key) }
-    const before = knownEntry(place, context)
+    const hashedKey = { key, hash: context.known.hash(key), slot: slotOf(key) }
+    const before = knownEntry(hashedKey, context)
     assert(
       before !== null && isExpired(before.deadline, clock),
       `group ${context.group}: indexed deadline ${deadline} has no matching entry`,
@@ -24,13 +24,13 @@ export function sweep(limit: number, context: ApplyContext): void {
     context.lastVersion += 1
     context.removals.push({
       cause: 'expired',
-      slotEpoch: context.slots.epoch(place.slot),
+      slotEpoch: context.slots.epoch(hashedKey.slot),
       version: context.lastVersion,
       removedVersion: before.version,
       deadline,
       key,
     })
-    putEntry(place, before, null, context)
-    reportChange('expired', place, before, null, context)
+    putEntry(hashedKey, before, null, context)
+    reportChange('expired', hashedKey, before, null, context)
   }
 }

@@ -2,13 +2,13 @@
 import type { Change, Command } from '@quorate/protocol'
 import { type Entry, isExpired, type Known, makeEntry } from '../entries/entry.ts'
 import type { StoredResult } from '../sessions/stored-answer.ts'
-import { type ApplyContext, type KeyPlace, knownEntry, putEntry } from './apply-context.ts'
+import { type ApplyContext, type HashedKey, knownEntry, putEntry } from './apply-context.ts'
 import { reportChange } from './entry-change.ts'
 import { changeKinds, execute, holds } from './execute.ts'
 
 interface LookedUpChange {
   readonly change: Change
-  readonly place: KeyPlace
+  readonly hashedKey: HashedKey
   readonly before: Known
   /** Null also for an entry that has expired. */
   readonly seen: Known
@@ -22,11 +22,11 @@ export function transact(
 ): StoredResult {
   const { clock } = context
   const found = changes.map((change): LookedUpChange => {
-    const place = { key: change.key, hash: context.known.hash(change.key), slot }
-    const before = knownEntry(place, context)
+    const hashedKey = { key: change.key, hash: context.known.hash(change.key), slot }
+    const before = knownEntry(hashedKey, context)
     return {
       change,
-      place,
+      hashedKey,
       before,
       seen: before !== null && isExpired(before.deadline, clock) ? null : before,
     }
@@ -34,16 +34,16 @@ export function transact(
   const failed = found.find(({ change, seen }) => !holds(change.condition, seen))
   if (failed !== undefined) return lost(failed.seen)
   const first = context.lastVersion + 1
-  for (const { change, place, before, seen } of found) {
+  for (const { change, hashedKey, before, seen } of found) {
     if (change.op === 'check') continue
     const execution = execute(change, seen, { version: context.lastVersion + 1, clock })
     if (!execution.changed) continue
     context.lastVersion += 1
     const { entry } = execution
     const isKept = change.op === 'set' && change.keeps === true && entry !== null && seen !== null
-    const after = isKept ? withLifeOf(seen, place.key, entry) : entry
-    putEntry(place, before, after, context)
-    reportChange(changeKinds[change.op], place, before, after, context, context.lastVersion > first)
+    const after = isKept ? withLifeOf(seen, hashedKey.key, entry) : entry
+    putEntry(hashedKey, before, after, context)
+    reportChange(changeKinds[change.op], hashedKey, before, after, context, context.lastVersion > first)
   }
   return { type: 'written', version: context.lastVersion }
 }

@@ -224,7 +224,7 @@ export class DeadlineIndex {
   #add(text: string, isServed: boolean): void {
     this.#mark(text, true)
     if (!this.#isInWindow(text)) this.#active.later.push(text)
-    else if (isServed) this.#window.splice(this.#place(text), 0, text)
+    else if (isServed) this.#window.splice(this.#lowerBound(text), 0, text)
     else this.#putAside(text, slotOfDeadline(text))
   }
 
@@ -235,9 +235,9 @@ export class DeadlineIndex {
       return
     }
     if (!this.#isInWindow(text)) return
-    const place = this.#place(text)
-    assert(this.#window[place] === text, `deadline ${deadlineOf(text)} of a key is not in the index`)
-    this.#window.splice(place, 1)
+    const position = this.#lowerBound(text)
+    assert(this.#window[position] === text, `deadline ${deadlineOf(text)} of a key is not in the index`)
+    this.#window.splice(position, 1)
   }
 
   #mark(text: string, isMember: boolean): void {
@@ -298,7 +298,7 @@ export class DeadlineIndex {
   }
 
   /** Returns the place in the window at which a text is, or would be. */
-  #place(text: string): number {
+  #lowerBound(text: string): number {
     let low = 0
     let high = this.#window.length
     while (low < high) {

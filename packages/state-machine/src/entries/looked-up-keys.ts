@@ -41,14 +41,14 @@ export class LookedUpKeys {
     this.#count += 1
   }
 
-  hash(place: number): number {
-    return this.#hashes[place] ?? 0
+  hash(index: number): number {
+    return this.#hashes[index] ?? 0
   }
 
   /**
    * Returns the key's record in `table`; 0 if it had none, or was looked up in another table. A put may have superseded the record since.
    */
-  ref(place: number, table: EntryTable): number {
-    return table === this.#table ? (this.#refs[place] ?? 0) : 0
+  ref(index: number, table: EntryTable): number {
+    return table === this.#table ? (this.#refs[index] ?? 0) : 0
   }
 }

@@ -93,8 +93,8 @@ export class RecordArena {
     return this.keyAt(ref) + rounded(this.keyLength(ref))
   }
 
-  #word(ref: number, place: number): number {
-    return this.chunk(ref).words[(ref & UNIT_MASK) * 2 + place] ?? 0
+  #word(ref: number, index: number): number {
+    return this.chunk(ref).words[(ref & UNIT_MASK) * 2 + index] ?? 0
   }
 
   version(ref: number): number {
@@ -154,10 +154,10 @@ export class RecordArena {
   }
 
   setVisited(ref: number, visited: boolean): void {
-    const place = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
+    const index = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
     const { words } = this.chunk(ref)
-    const word = words[place] ?? 0
-    words[place] = visited ? word | VISITED : word & ~VISITED
+    const word = words[index] ?? 0
+    words[index] = visited ? word | VISITED : word & ~VISITED
   }
 
   hasOwnChunk(ref: number): boolean {
@@ -228,15 +228,15 @@ export class RecordArena {
   fillAbsent(ref: number): void {
     this.fill(ref, 0, 0, 0, 0, 0, false)
     const { words } = this.chunk(ref)
-    const place = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
-    words[place] = ((words[place] ?? 0) & ~VISITED) | ABSENT
+    const index = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
+    words[index] = ((words[index] ?? 0) & ~VISITED) | ABSENT
   }
 
   /** Marks a record that is not to be found any more. Returns whether its memory was freed. */
   supersede(ref: number): boolean {
-    const place = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
+    const index = (ref & UNIT_MASK) * 2 + KEY_AND_FLAGS
     const { words } = this.chunk(ref)
-    words[place] = (words[place] ?? 0) | SUPERSEDED
+    words[index] = (words[index] ?? 0) | SUPERSEDED
     if (!this.hasOwnChunk(ref)) return false
     const number = ref >>> UNIT_BITS
     this.#chunks[number] = noChunk

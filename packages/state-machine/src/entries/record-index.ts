@@ -28,10 +28,10 @@ export class RecordIndex {
   find(hash: number, records: RecordArena, bytes: Uint8Array, at: number, length: number): number {
     const { slots } = this.#segmentOf(hash)
     const last = slots.length - 2
-    for (let place = (hash << 1) & last; ; place = (place + 2) & last) {
-      const ref = slots[place + 1] ?? 0
+    for (let index = (hash << 1) & last; ; index = (index + 2) & last) {
+      const ref = slots[index + 1] ?? 0
       if (ref === 0) return 0
-      if (slots[place] === hash && records.hasKey(ref, bytes, at, length)) return ref
+      if (slots[index] === hash && records.hasKey(ref, bytes, at, length)) return ref
     }
   }
 
@@ -50,9 +50,9 @@ export class RecordIndex {
   replace(hash: number, before: number, after: number): void {
     const { slots } = this.#segmentOf(hash)
     const last = slots.length - 2
-    for (let place = (hash << 1) & last; slots[place + 1] !== 0; place = (place + 2) & last) {
-      if (slots[place + 1] !== before) continue
-      slots[place + 1] = after
+    for (let index = (hash << 1) & last; slots[index + 1] !== 0; index = (index + 2) & last) {
+      if (slots[index + 1] !== before) continue
+      slots[index + 1] = after
       return
     }
   }
@@ -101,17 +101,17 @@ const noSegment: Segment = segment(FIRST_SLOTS, 0)
 function put(into: Segment, hash: number, ref: number): void {
   const { slots } = into
   const last = slots.length - 2
-  let place = (hash << 1) & last
-  while (slots[place + 1] !== 0) place = (place + 2) & last
-  slots[place] = hash
-  slots[place + 1] = ref
+  let index = (hash << 1) & last
+  while (slots[index + 1] !== 0) index = (index + 2) & last
+  slots[index] = hash
+  slots[index + 1] = ref
   into.count += 1
 }
 
 function move({ slots }: Segment, to: (hash: number) => Segment): void {
-  for (let place = 0; place < slots.length; place += 2) {
-    const ref = slots[place + 1] ?? 0
-    const hash = slots[place] ?? 0
+  for (let index = 0; index < slots.length; index += 2) {
+    const ref = slots[index + 1] ?? 0
+    const hash = slots[index] ?? 0
     if (ref !== 0) put(to(hash), hash, ref)
   }
 }

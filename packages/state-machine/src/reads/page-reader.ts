@@ -4,7 +4,7 @@ import {
   type Page,
   type ScannedEntry,
   scannedEntryBytes,
-  type ScanPlace,
+  type ScanCursor,
   type ScanSection,
   stagedEntryBytes,
   startsWith,
@@ -85,7 +85,7 @@ export class PageReader {
     }
     return {
       entries,
-      next: placeBehind(rows, isWhole) ?? (end === limits.slots ? null : { slot: end, after: noKey }),
+      next: cursorAfter(rows, isWhole) ?? (end === limits.slots ? null : { slot: end, after: noKey }),
     }
   }
 
@@ -105,7 +105,7 @@ export class PageReader {
       bytes += copied.value === undefined ? key.length : stagedEntryBytes({ key, value: copied.value })
       if (entries.length === limit || bytes >= bytesMax) return { entries, next: { slot, after: key } }
     }
-    return { entries, next: placeBehind(rows, isWhole) }
+    return { entries, next: cursorAfter(rows, isWhole) }
   }
 
   /** Plans the next page of a copy; null if the store has no rows for it. */
@@ -183,7 +183,7 @@ export class PageReader {
 const noKey = new Uint8Array(0)
 
 /** Returns where the next page begins if the store has more rows; else null. */
-function placeBehind(rows: WalkedEntries['rows'], isWhole: boolean): ScanPlace | null {
+function cursorAfter(rows: WalkedEntries['rows'], isWhole: boolean): ScanCursor | null {
   const last = isWhole ? undefined : rows.at(-1)
   return last === undefined ? null : { slot: last.slot, after: new Uint8Array(last.key) }
 }

@@ -11,7 +11,7 @@ import { isServed } from '../slots/slot-owner.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
 import type { Moment } from './moment.ts'
 import { absent, type ReadResult, resultOfEntry, resultOfRecord } from './read-result.ts'
-import type { ReadPlace, ReadStep, ReadTicket } from './shard-read.ts'
+import type { KeyLookup, ReadStep, ReadTicket } from './shard-read.ts'
 
 /** The most that one read fetches, by the average size of entries. It is several frames, as entries differ in size. */
 const FETCHED_BYTES_MAX = 16 * limits.frameBytes
@@ -30,8 +30,8 @@ export class PointReads {
   }
 
   begin(keys: readonly Uint8Array[], t: number): ReadStep {
-    const places: ReadPlace[] = []
-    const missing: ReadPlace[] = []
+    const lookups: KeyLookup[] = []
+    const missing: KeyLookup[] = []
     let bytes = 0
     for (const key of keys) {
       const hash = this.#known.hash(key)
@@ -39,20 +39,20 @@ export class PointReads {
       if (result?.type === 'entry') bytes += valueLength(result.value)
       // Every value is a copy.
       if (bytes > limits.frameBytes) return { type: 'tooLarge' }
-      const place = { key, hash, slot: slotOf(key), result }
-      places.push(place)
-      if (result === undefined && this.#slots.isServed(place.slot)) missing.push(place)
+      const lookup = { key, hash, slot: slotOf(key), result }
+      lookups.push(lookup)
+      if (result === undefined && this.#slots.isServed(lookup.slot)) missing.push(lookup)
     }
-    if (missing.length === 0) return this.#answerAll(places, t)
+    if (missing.length === 0) return this.#answerAll(lookups, t)
     const { count, bytes: held } = this.#slots.totals
     if (missing.length > 1 && missing.length * (held / count) > FETCHED_BYTES_MAX) return { type: 'tooLarge' }
     const ticket: ReadTicket = {
       owner: this,
       t,
-      places,
+      lookups,
       missing,
       releases: this.#now.releases,
-      owners: places.map(({ slot }) => this.#slots.ownerOf(slot)),
+      owners: lookups.map(({ slot }) => this.#slots.ownerOf(slot)),
     }
     return {
       type: 'fetch',
@@ -76,13 +76,13 @@ export class PointReads {
       rows.length === ticket.missing.length,
       `expected ${ticket.missing.length} rows, got ${rows.length}`,
     )
-    const { t, places } = ticket
+    const { t, lookups } = ticket
     const isCurrent =
       ticket.releases === this.#now.releases &&
-      places.every(({ slot }, at) => this.#slots.ownerOf(slot) === ticket.owners[at])
+      lookups.every(({ slot }, at) => this.#slots.ownerOf(slot) === ticket.owners[at])
     if (!isCurrent)
       return this.begin(
-        places.map(({ key }) => key),
+        lookups.map(({ key }) => key),
         t,
       )
     const fetched = new Map<string, ReadResult>()
@@ -95,27 +95,27 @@ export class PointReads {
       this.#known.hot.remember(key, hash, known)
     }
     return this.#answerAll(
-      places.map((place) => {
-        const dirty = this.#known.findDirty(place.key, place.hash)
-        const clean = place.result ?? fetched.get(keyName(place.key))
-        return { ...place, result: dirty === undefined ? clean : resultOfEntry(dirty) }
+      lookups.map((lookup) => {
+        const dirty = this.#known.findDirty(lookup.key, lookup.hash)
+        const clean = lookup.result ?? fetched.get(keyName(lookup.key))
+        return { ...lookup, result: dirty === undefined ? clean : resultOfEntry(dirty) }
       }),
       t,
     )
   }
 
   /** An entry that is still unknown belongs to a slot that is not served. */
-  #answerAll(places: readonly ReadPlace[], wanted: number): ReadStep {
+  #answerAll(lookups: readonly KeyLookup[], wanted: number): ReadStep {
     // The clock may have passed `wanted` while the read waited for a tick. Entries that expired since may have been swept, so the answer
     // must not claim an earlier time.
     const { clock, lastVersion: version } = this.#now
     const t = Math.max(wanted, clock)
-    for (const { slot, result = absent } of places)
+    for (const { slot, result = absent } of lookups)
       if (hasExpired(result, t) && !hasExpired(result, clock) && this.#slots.isServed(slot))
         return { type: 'tick', t }
     const answers: Answer[] = []
     let position: Position | null = null
-    for (const { slot, result = absent } of places) {
+    for (const { slot, result = absent } of lookups) {
       const { state, epoch } = this.#slots.ownerOf(slot)
       if (position === null || position.epoch !== epoch) position = { epoch, version, t }
       answers.push(

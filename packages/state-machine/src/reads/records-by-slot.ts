@@ -5,16 +5,16 @@
 import { limits, slotAt } from '@quorate/protocol'
 import type { EntryTable } from '../entries/entry-table.ts'
 
-const FIRST_PLACES = 256
+const INITIAL_CAPACITY = 256
 
 export class RecordsBySlot {
   readonly #table: EntryTable
   /** Place + 1 of the newest record of each slot; 0 = none. */
   readonly #newest: Int32Array = new Int32Array(limits.slots)
   // References by place.
-  #refs: Int32Array = new Int32Array(FIRST_PLACES)
+  #refs: Int32Array = new Int32Array(INITIAL_CAPACITY)
   /** Place + 1 of the slot's record before; 0 = none. */
-  #before: Int32Array = new Int32Array(FIRST_PLACES)
+  #before: Int32Array = new Int32Array(INITIAL_CAPACITY)
   #used = 0
   /** The last indexed record, in the order of the arena. */
   #last = 0
@@ -31,8 +31,8 @@ export class RecordsBySlot {
     this.#continue()
     const { records } = this.#table
     const refs: number[] = []
-    for (let place = this.#newest[slot] ?? 0; place !== 0; place = this.#before[place - 1] ?? 0) {
-      const ref = this.#refs[place - 1] ?? 0
+    for (let index = this.#newest[slot] ?? 0; index !== 0; index = this.#before[index - 1] ?? 0) {
+      const ref = this.#refs[index - 1] ?? 0
       // A freed chunk has no key.
       if (records.keyLength(ref) > 0 && !records.isSuperseded(ref)) refs.push(ref)
     }
@@ -46,11 +46,11 @@ export class RecordsBySlot {
     const grown = this.#growing
     if (grown !== 0)
       for (let ref = records.next(grown); records.areTogether(ref, grown); ref = records.next(ref))
-        this.#place(ref)
-    for (let ref = records.next(this.#last); ref !== 0; ref = records.next(ref)) this.#place(ref)
+        this.#add(ref)
+    for (let ref = records.next(this.#last); ref !== 0; ref = records.next(ref)) this.#add(ref)
   }
 
-  #place(ref: number): void {
+  #add(ref: number): void {
     const { records } = this.#table
     if (ref >>> 0 > this.#last >>> 0) this.#last = ref
     if (records.isGrowing(ref)) this.#growing = ref

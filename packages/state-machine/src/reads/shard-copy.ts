@@ -7,7 +7,7 @@
  *
  * A page shows its part of the slots as it was at one moment: that of the call that returned it.
  */
-import type { ScanPlace, StagedEntry } from '@quorate/protocol'
+import type { ScanCursor, StagedEntry } from '@quorate/protocol'
 import type { EntryWalk } from './shard-scan.ts'
 
 export interface CopyRequest {
@@ -30,7 +30,7 @@ export interface CopiedPage {
   /** In the order of slots, and of keys within one. Also expired ones. At least one, if there is any. */
   readonly entries: readonly CopiedEntry[]
   /** Where the next page begins; null if these were the last ones. */
-  readonly next: ScanPlace | null
+  readonly next: ScanCursor | null
 }
 
 export type CopyStep =

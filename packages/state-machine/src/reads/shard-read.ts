@@ -28,16 +28,16 @@ export interface ReadTicket {
   /** The state object that made the ticket. After an installation there is another one, with other rows. */
   readonly owner: object
   readonly t: number
-  readonly places: readonly ReadPlace[]
+  readonly lookups: readonly KeyLookup[]
   /** The places whose rows were requested, in that order. */
-  readonly missing: readonly ReadPlace[]
+  readonly missing: readonly KeyLookup[]
   /** Must not have changed when the rows arrive. */
   readonly releases: number
   /** Owners of the places' slots. Must be the same then: rows of a slot that was not served were not requested. */
   readonly owners: readonly SlotOwner[]
 }
 
-export interface ReadPlace {
+export interface KeyLookup {
   readonly key: Uint8Array
   readonly hash: number
   readonly slot: number

@@ -17,9 +17,9 @@ import {
 
 /** Numbers per answer: sequence (0 = free), epoch, version, t. */
 const STRIDE = 4
-const FIRST_PLACES = 16
+const INITIAL_CAPACITY = 16
 /** A session without stored answers keeps no more places than this. */
-const IDLE_PLACES = 32
+const IDLE_CAPACITY = 32
 
 export class AnswerWindow {
   #ring: Float64Array = noRing
@@ -38,7 +38,7 @@ export class AnswerWindow {
   }
 
   get(sequence: number): Applied | Moved | undefined {
-    const at = this.#placeOf(sequence)
+    const at = this.#offsetOf(sequence)
     if (at >= 0) return this.#written(at)
     return this.#others.size === 0 ? undefined : this.#others.get(sequence)?.answer
   }
@@ -80,7 +80,7 @@ export class AnswerWindow {
     // The client names `to`, which may be huge; there are at most as many answers as the window has.
     if (to - from < this.size) for (let sequence = from; sequence <= to; sequence++) this.#remove(sequence)
     else for (const sequence of this.#unsorted()) if (sequence <= to) this.#remove(sequence)
-    if (this.#inRing === 0 && this.#ring.length > IDLE_PLACES * STRIDE) this.#ring = noRing
+    if (this.#inRing === 0 && this.#ring.length > IDLE_CAPACITY * STRIDE) this.#ring = noRing
   }
 
   /** Returns the sequences, ascending. */
@@ -118,7 +118,7 @@ export class AnswerWindow {
   }
 
   #remove(sequence: number): void {
-    const at = this.#placeOf(sequence)
+    const at = this.#offsetOf(sequence)
     if (at >= 0) {
       this.#ring[at] = 0
       this.#inRing -= 1
@@ -136,7 +136,7 @@ export class AnswerWindow {
   }
 
   /** Returns the place in the ring; -1 if the answer is not there. */
-  #placeOf(sequence: number): number {
+  #offsetOf(sequence: number): number {
     if (this.#inRing === 0) return -1
     const at = this.#ringAt(sequence)
     return this.#ring[at] === sequence ? at : -1
@@ -154,7 +154,7 @@ export class AnswerWindow {
   #makeRoom(sequence: number): boolean {
     if (this.#ring.length === 0)
       this.#ring = new Float64Array(
-        STRIDE * 2 ** Math.ceil(Math.log2(Math.max(this.#expected, FIRST_PLACES))),
+        STRIDE * 2 ** Math.ceil(Math.log2(Math.max(this.#expected, INITIAL_CAPACITY))),
       )
     for (;;) {
       const there = this.#ring[this.#ringAt(sequence)]

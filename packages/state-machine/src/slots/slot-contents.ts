@@ -7,7 +7,7 @@ import { assert, broken } from '../assert.ts'
 import { addHash, emptySum, type Hash, type HashSum, subtractHash } from '../hash.ts'
 import { hashContent, noContent, type SlotContent } from './slot-content.ts'
 
-const FIRST_PLACES = 16
+const INITIAL_CAPACITY = 16
 
 // Fields of a place, float64 each. Those that a write touches stand side by side and first: memory begins 16 bytes behind a cache line, and
 // the last two are in the next one.
@@ -36,32 +36,32 @@ const FROZEN_NUMBERS = 5
 
 export class SlotContents {
   /** Place + 1 by slot, 0 = none. An idle shard without entries has no such array. */
-  #places: Uint16Array = new Uint16Array(0)
+  #indexBySlot: Uint16Array = new Uint16Array(0)
   #used = 0
   // Slots by place.
-  #slots: Uint16Array = new Uint16Array(FIRST_PLACES)
-  #fields: Float64Array = new Float64Array(FIELDS * FIRST_PLACES)
+  #slots: Uint16Array = new Uint16Array(INITIAL_CAPACITY)
+  #fields: Float64Array = new Float64Array(FIELDS * INITIAL_CAPACITY)
   readonly #sum: HashSum = emptySum()
   readonly #dirty: number[] = []
   readonly #unsummed: number[] = []
   #frozen: FrozenContents | null = null
 
   has(slot: number): boolean {
-    const place = (this.#places[slot] ?? 0) - 1
-    return place >= 0 && this.#field(place, COUNT) > 0
+    const index = (this.#indexBySlot[slot] ?? 0) - 1
+    return index >= 0 && this.#field(index, COUNT) > 0
   }
 
   /** Returns what a slot holds. */
   of(slot: number): SlotContent {
-    const place = (this.#places[slot] ?? 0) - 1
-    return place < 0 ? noContent(slot) : this.#content(place)
+    const index = (this.#indexBySlot[slot] ?? 0) - 1
+    return index < 0 ? noContent(slot) : this.#content(index)
   }
 
   /** Changes a slot's content by these differences; those of the hash are modulo 2^32. */
   change(slot: number, count: number, bytes: number, low: number, high: number, pinned = 0): void {
-    const place = this.#placeOf(slot)
+    const index = this.#indexFor(slot)
     const fields = this.#fields
-    const at = FIELDS * place
+    const at = FIELDS * index
     const countAfter = (fields[at + COUNT] ?? 0) + count
     const bytesAfter = (fields[at + BYTES] ?? 0) + bytes
     fields[at + COUNT] = countAfter
@@ -69,18 +69,18 @@ export class SlotContents {
     fields[at + PINNED] = (fields[at + PINNED] ?? 0) + pinned
     fields[at + LOW] = ((fields[at + LOW] ?? 0) + low) >>> 0
     fields[at + HIGH] = ((fields[at + HIGH] ?? 0) + high) >>> 0
-    if (fields[at + FLAGS] !== (DIRTY | UNSUMMED)) this.#mark(place)
-    if (countAfter > 0 ? bytesAfter <= 0 : !this.#isEmpty(place))
+    if (fields[at + FLAGS] !== (DIRTY | UNSUMMED)) this.#mark(index)
+    if (countAfter > 0 ? bytesAfter <= 0 : !this.#isEmpty(index))
       broken(`slot ${slot}: inconsistent totals (${bytesAfter} bytes in ${countAfter} entries)`)
   }
 
   /** Returns slots of the bitmap (bit `slot & 7` of byte `slot >> 3`) below `end` that hold entries, ascending, at most `limit`. */
   filledIn(slots: Uint8Array, end: number, limit: number): number[] {
     const filled: number[] = []
-    const last = Math.min(end, this.#places.length)
+    const last = Math.min(end, this.#indexBySlot.length)
     for (let slot = 0; slot < last && filled.length < limit; slot += 1) {
-      const place = (this.#places[slot] ?? 0) - 1
-      if (place >= 0 && this.#field(place, COUNT) > 0 && ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0)
+      const index = (this.#indexBySlot[slot] ?? 0) - 1
+      if (index >= 0 && this.#field(index, COUNT) > 0 && ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0)
         filled.push(slot)
     }
     return filled
@@ -88,31 +88,31 @@ export class SlotContents {
 
   /** Returns the first slot at or above `slot` that holds entries, with their average size in bytes; null if there is none. */
   nextFilled(slot: number): { readonly slot: number; readonly averageBytes: number } | null {
-    for (let next = slot; next < this.#places.length; next++) {
-      const place = (this.#places[next] ?? 0) - 1
-      const count = place < 0 ? 0 : this.#field(place, COUNT)
-      if (count > 0) return { slot: next, averageBytes: this.#field(place, BYTES) / count }
+    for (let next = slot; next < this.#indexBySlot.length; next++) {
+      const index = (this.#indexBySlot[next] ?? 0) - 1
+      const count = index < 0 ? 0 : this.#field(index, COUNT)
+      if (count > 0) return { slot: next, averageBytes: this.#field(index, BYTES) / count }
     }
     return null
   }
 
   /** Adds a content that the store already holds, so it counts as unchanged. */
   restore({ slot, count, bytes, pinnedBytes, low, high }: SlotContent): void {
-    const place = this.#placeOf(slot)
-    this.#fields.set([count, bytes, pinnedBytes, low, high, UNSUMMED, 0, 0], FIELDS * place)
-    this.#unsummed.push(place)
+    const index = this.#indexFor(slot)
+    this.#fields.set([count, bytes, pinnedBytes, low, high, UNSUMMED, 0, 0], FIELDS * index)
+    this.#unsummed.push(index)
   }
 
   /** Returns the sum over the slots that hold entries; only those that changed since the last call are computed. */
   hash(): Hash {
     const fields = this.#fields
     const summed = { low: 0, high: 0 }
-    for (const place of this.#unsummed) {
-      const at = FIELDS * place
+    for (const index of this.#unsummed) {
+      const at = FIELDS * index
       summed.low = fields[at + SUMMED_LOW] ?? 0
       summed.high = fields[at + SUMMED_HIGH] ?? 0
       subtractHash(this.#sum, summed)
-      const hash = this.#field(place, COUNT) > 0 ? hashContent(this.#content(place)) : noHash
+      const hash = this.#field(index, COUNT) > 0 ? hashContent(this.#content(index)) : noHash
       addHash(this.#sum, hash)
       fields[at + SUMMED_LOW] = hash.low
       fields[at + SUMMED_HIGH] = hash.high
@@ -126,11 +126,11 @@ export class SlotContents {
     assert(this.#frozen === null, 'slot contents: frozen twice')
     const slots = new Uint16Array(this.#dirty.length)
     const numbers = new Float64Array(FROZEN_NUMBERS * slots.length)
-    for (const [at, place] of this.#dirty.entries()) {
-      slots[at] = this.#slots[place] ?? 0
-      const { count, bytes, low, high, pinnedBytes } = this.#content(place)
+    for (const [at, index] of this.#dirty.entries()) {
+      slots[at] = this.#slots[index] ?? 0
+      const { count, bytes, low, high, pinnedBytes } = this.#content(index)
       numbers.set([count, bytes, low, high, pinnedBytes], FROZEN_NUMBERS * at)
-      this.#fields[FIELDS * place + FLAGS] = this.#field(place, FLAGS) & ~DIRTY
+      this.#fields[FIELDS * index + FLAGS] = this.#field(index, FLAGS) & ~DIRTY
     }
     this.#dirty.length = 0
     this.#frozen = { slots, numbers }
@@ -155,42 +155,42 @@ export class SlotContents {
     this.#frozen = null
   }
 
-  #field(place: number, field: number): number {
-    return this.#fields[FIELDS * place + field] ?? 0
+  #field(index: number, field: number): number {
+    return this.#fields[FIELDS * index + field] ?? 0
   }
 
-  #content(place: number): SlotContent {
+  #content(index: number): SlotContent {
     return {
-      slot: this.#slots[place] ?? 0,
-      count: this.#field(place, COUNT),
-      bytes: this.#field(place, BYTES),
-      pinnedBytes: this.#field(place, PINNED),
-      low: this.#field(place, LOW),
-      high: this.#field(place, HIGH),
+      slot: this.#slots[index] ?? 0,
+      count: this.#field(index, COUNT),
+      bytes: this.#field(index, BYTES),
+      pinnedBytes: this.#field(index, PINNED),
+      low: this.#field(index, LOW),
+      high: this.#field(index, HIGH),
     }
   }
 
-  #isEmpty(place: number): boolean {
-    for (let field = COUNT; field <= HIGH; field++) if (this.#field(place, field) !== 0) return false
+  #isEmpty(index: number): boolean {
+    for (let field = COUNT; field <= HIGH; field++) if (this.#field(index, field) !== 0) return false
     return true
   }
 
-  #mark(place: number): void {
-    const flags = this.#field(place, FLAGS)
-    if ((flags & DIRTY) === 0) this.#dirty.push(place)
-    if ((flags & UNSUMMED) === 0) this.#unsummed.push(place)
-    this.#fields[FIELDS * place + FLAGS] = DIRTY | UNSUMMED
+  #mark(index: number): void {
+    const flags = this.#field(index, FLAGS)
+    if ((flags & DIRTY) === 0) this.#dirty.push(index)
+    if ((flags & UNSUMMED) === 0) this.#unsummed.push(index)
+    this.#fields[FIELDS * index + FLAGS] = DIRTY | UNSUMMED
   }
 
-  #placeOf(slot: number): number {
-    const place = (this.#places[slot] ?? 0) - 1
-    if (place >= 0) return place
-    if (this.#places.length === 0) this.#places = new Uint16Array(limits.slots)
+  #indexFor(slot: number): number {
+    const index = (this.#indexBySlot[slot] ?? 0) - 1
+    if (index >= 0) return index
+    if (this.#indexBySlot.length === 0) this.#indexBySlot = new Uint16Array(limits.slots)
     if (this.#used === this.#slots.length) this.#grow()
     const next = this.#used
     this.#used += 1
     this.#slots[next] = slot
-    this.#places[slot] = next + 1
+    this.#indexBySlot[slot] = next + 1
     return next
   }
 

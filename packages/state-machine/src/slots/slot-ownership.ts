@@ -27,7 +27,7 @@ export class SlotOwnership {
   /** How many slots have the history, by place. */
   readonly #counts: number[] = [limits.slots]
   /** The place in `#owners`, by slot. */
-  readonly #places: Uint16Array = new Uint16Array(limits.slots)
+  readonly #indexBySlot: Uint16Array = new Uint16Array(limits.slots)
   #owned = 0
   #gone = 0
   /** Null while it is not computed: a step of a move changes it, and few ask for it. */
@@ -57,7 +57,7 @@ export class SlotOwnership {
   }
 
   ownerOf(slot: number): SlotOwner {
-    return this.#owners[this.#places[slot] ?? 0] ?? untouched
+    return this.#owners[this.#indexBySlot[slot] ?? 0] ?? untouched
   }
 
   /** Returns all slots in this state, ascending. */
@@ -65,15 +65,16 @@ export class SlotOwnership {
     const isIn = this.#owners.map((owner) => owner.state === state)
     const slots: number[] = []
     for (let slot = 0; slot < limits.slots; slot += 1)
-      if (isIn[this.#places[slot] ?? 0] === true) slots.push(slot)
+      if (isIn[this.#indexBySlot[slot] ?? 0] === true) slots.push(slot)
     return slots
   }
 
   /** Returns all slots with the history of this one, ascending: those that the same steps of the same moves have touched. */
   slotsLike(slot: number): number[] {
-    const place = this.#places[slot]
+    const index = this.#indexBySlot[slot]
     const slots: number[] = []
-    for (let other = 0; other < limits.slots; other += 1) if (this.#places[other] === place) slots.push(other)
+    for (let other = 0; other < limits.slots; other += 1)
+      if (this.#indexBySlot[other] === index) slots.push(other)
     return slots
   }
 
@@ -81,7 +82,10 @@ export class SlotOwnership {
   firstStrange(bitmap: Uint8Array): number {
     const served = this.#owners.map(({ state }) => isServed(state))
     for (let slot = 0; slot < limits.slots; slot += 1)
-      if (((bitmap[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0 && served[this.#places[slot] ?? 0] !== true)
+      if (
+        ((bitmap[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0 &&
+        served[this.#indexBySlot[slot] ?? 0] !== true
+      )
         return slot
     return limits.slots
   }
@@ -131,37 +135,37 @@ export class SlotOwnership {
   }
 
   #assign(owner: SlotOwner, slots: readonly number[]): void {
-    const place = this.#placeOf(owner)
+    const index = this.#indexFor(owner)
     for (const slot of slots) {
-      const before = this.#places[slot] ?? 0
+      const before = this.#indexBySlot[slot] ?? 0
       const { state } = this.ownerOf(slot)
       this.#owned += Number(owner.state === 'owned') - Number(state === 'owned')
       this.#gone += Number(owner.state === 'gone') - Number(state === 'gone')
       this.#counts[before] = (this.#counts[before] ?? 0) - 1
-      this.#counts[place] = (this.#counts[place] ?? 0) + 1
-      this.#places[slot] = place
+      this.#counts[index] = (this.#counts[index] ?? 0) + 1
+      this.#indexBySlot[slot] = index
     }
   }
 
-  #placeOf(owner: SlotOwner): number {
+  #indexFor(owner: SlotOwner): number {
     const known = this.#owners.findIndex((other) => sameOwner(other, owner))
     if (known >= 0) return known
     // The first place stays that of untouched slots.
     const free = this.#counts.indexOf(0, 1)
-    const place = free < 0 ? this.#owners.length : free
-    this.#owners[place] = owner
-    this.#counts[place] = 0
-    return place
+    const index = free < 0 ? this.#owners.length : free
+    this.#owners[index] = owner
+    this.#counts[index] = 0
+    return index
   }
 
   /** Encodes the ownership. Equal ownership has one encoding, with histories in the order of their first slots. */
   encode(): Uint8Array {
     const slotsOf = new Map<number, number[]>()
     for (let slot = 0; slot < limits.slots; slot++) {
-      const place = this.#places[slot] ?? 0
-      if (place === 0) continue
-      const slots = slotsOf.get(place)
-      if (slots === undefined) slotsOf.set(place, [slot])
+      const index = this.#indexBySlot[slot] ?? 0
+      if (index === 0) continue
+      const slots = slotsOf.get(index)
+      if (slots === undefined) slotsOf.set(index, [slot])
       else slots.push(slot)
     }
     const slotLists = [...slotsOf.values()]

@@ -143,6 +143,6 @@ export class MapPushes {
 }
 
 function spreadMs({ nodes }: ShardMap, self: string): number {
-  const place = nodes.findIndex(({ name }) => name === self)
-  return (SPREAD_MS * Math.max(0, place)) / nodes.length
+  const index = nodes.findIndex(({ name }) => name === self)
+  return (SPREAD_MS * Math.max(0, index)) / nodes.length
 }

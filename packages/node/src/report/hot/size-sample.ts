@@ -1,6 +1,6 @@
 // Looks at entries of the shards that this node leads, from a random slot on. Keys are spread over slots by their hashes, so that the first
 // thousands of entries are like all others.
-import { type Answer, type GroupId, limits, type ScannedEntry, type ScanPlace } from '@quorate/protocol'
+import { type Answer, type GroupId, limits, type ScannedEntry, type ScanCursor } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES } from '@quorate/state-machine'
 import type { NodeContext } from '../../context.ts'
@@ -93,9 +93,9 @@ export class SizeSample {
       keys: [],
       scan: { group: part.group, slots: part.slots, after: part.after, prefix: none, limit: PAGE_ENTRIES },
       answers: ([answer]) => {
-        const place = this.#take(answer)
-        if (place !== null)
-          this.#left.push({ ...part, slots: bitsFrom(part.slots, place.slot), after: place.after })
+        const cursor = this.#take(answer)
+        if (cursor !== null)
+          this.#left.push({ ...part, slots: bitsFrom(part.slots, cursor.slot), after: cursor.after })
         ended()
       },
       // The shard is led elsewhere by now, or has given slots away, or has too much to do.
@@ -103,7 +103,7 @@ export class SizeSample {
     })
   }
 
-  #take(answer: Answer | undefined): ScanPlace | null {
+  #take(answer: Answer | undefined): ScanCursor | null {
     if (answer?.type !== 'applied' || answer.result.type !== 'page' || this.#hasEnded) return null
     for (const entry of answer.result.entries) this.#add(entry)
     return answer.result.next

@@ -72,7 +72,7 @@ export const slowUnitTests: readonly string[] = [
   'node/test/node-watchdogs.test.ts',
   'node/test/old-meta.test.ts',
   'node/test/peer-link.test.ts',
-  'node/test/quiet-groups.test.ts',
+  'node/test/quiescence.test.ts',
   'node/test/readiness.test.ts',
   'node/test/recovered-slots.test.ts',
   'node/test/scrubber.test.ts',

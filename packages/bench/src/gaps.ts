@@ -8,7 +8,7 @@ import { shardsLed } from './quorate/cluster.ts'
 import type { Results } from './report/results.ts'
 
 /** How long writes flow before a kill. */
-const CALM_MS = 500
+const WARMUP_MS = 500
 /** How long the shards are watched at least. One that stands still shows it within this time. */
 const WATCHED_MS_MIN = 2_000
 const BACK_MS_MAX = 60_000
@@ -28,7 +28,7 @@ export async function measureGaps(
 ): Promise<void> {
   for (let run = 1; run <= kills; run++) {
     const pulse = await Pulse.start(cluster.endpoints, shards)
-    await sleep(CALM_MS)
+    await sleep(WARMUP_MS)
     const led = await shardsLed(cluster)
     const groups = led.reduce((most, one) => (one.length > most.length ? one : most))
     const busiest = cluster.machines[led.indexOf(groups)]

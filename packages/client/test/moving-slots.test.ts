@@ -133,7 +133,7 @@ test('H2, H12, H13: whatever moves and whatever is lost, an operation happens at
   expect(seen.dials / RUNS).toBeLessThan(15)
 })
 
-const calm: Fates = { lost: 0, cut: 0, late: 0, slow: 0, twice: 0, leaderLost: 0, sessionsLost: 0 }
+const noFaults: Fates = { lost: 0, cut: 0, late: 0, slow: 0, twice: 0, leaderLost: 0, sessionsLost: 0 }
 
 test('64 callers of a key whose slot moves see no error, and need neither a map nor a connection for it', async () => {
   const random = createSeededRandom(5)
@@ -145,7 +145,7 @@ test('64 callers of a key whose slot moves see no error, and need neither a map 
   const runtime = { ...cluster.runtime, network: observed.network }
   const cache = await time.until(connect(cluster.addresses, { runtime }))
   const moving = new MovingSlots(cluster, slots, random, { refusedEarly: 0.5, hinted: 1, misled: 0 })
-  cluster.script = fateful(cluster, moving, random, calm)
+  cluster.script = fateful(cluster, moving, random, noFaults)
   const slot = must(slots[0])
   const endAt = time.nowMs + 4_000
   const move = (): void => {
@@ -199,7 +199,7 @@ describe('while the slot of a key moves', () => {
     const cache = await cluster.time.until(connect(cluster.addresses, { runtime }))
     const random = createSeededRandom(3)
     const moving = new MovingSlots(cluster, [slot], random, { refusedEarly: 0, hinted: 1, misled: 0 })
-    cluster.script = fateful(cluster, moving, random, calm)
+    cluster.script = fateful(cluster, moving, random, noFaults)
     return { cluster, cache, observed, go: (to) => moving.go(slot, to) }
   }
 

@@ -256,8 +256,12 @@ describe('a change of members', () => {
           }
           let cancelled = false
           let joint = false
-          const calm = Array.from({ length: 12 }, (_, leader) => ({ leader, drop: false, cancel: false }))
-          for (const { leader, drop, cancel } of [...turns, ...calm]) {
+          const faultFree = Array.from({ length: 12 }, (_, leader) => ({
+            leader,
+            drop: false,
+            cancel: false,
+          }))
+          for (const { leader, drop, cancel } of [...turns, ...faultFree]) {
             cancelled ||= cancel
             const { configuration } = model
             // A group leaves its joint configuration without a command.

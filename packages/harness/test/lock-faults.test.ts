@@ -1,7 +1,7 @@
 // Wrong clocks, pauses and late answers do not leave a program with a lock that another has (rule 30).
 import { expect, test } from 'vitest'
 import { holdWithSlowClock } from '../src/simulation/lock-scene.ts'
-import { calmWorld, holding, NAME, programIn, queue, timeUntilEnd, TTL } from './lock-world.ts'
+import { faultFreeWorld, holding, NAME, programIn, queue, timeUntilEnd, TTL } from './lock-world.ts'
 
 /** Less than any frame takes. */
 const INSTANT_MS = 0.01
@@ -44,7 +44,7 @@ test('a jump of the log clock ends no lock', async () => {
 })
 
 test('a program that hears of its grant too late waits for another turn', async () => {
-  const near = await calmWorld()
+  const near = await faultFreeWorld()
   const [late, other] = [await programIn(near), await programIn(near)]
   await near.wait(late.cache.lock(NAME, () => {}))
   const taken = late.cache.lock(NAME, { ttl: 1_000 }, ({ token }) => token)

@@ -15,16 +15,16 @@ export interface Wait {
   endedAt: number
 }
 
-let calm: Promise<NearWorld> | null = null
+let faultFree: Promise<NearWorld> | null = null
 
 /** Returns the one cluster of all tests that hurt no node, as a start takes longer than most of them. */
-export const calmWorld = (): Promise<NearWorld> => (calm ??= NearWorld.start())
+export const faultFreeWorld = (): Promise<NearWorld> => (faultFree ??= NearWorld.start())
 
 /** Starts a program that ends with the test, and leaves no lock behind. */
 export async function programIn(near: NearWorld): Promise<Program> {
   const program = await near.program()
   onTestFinished(async () => {
-    if (near !== (await calm) || !program.process.alive) return
+    if (near !== (await faultFree) || !program.process.alive) return
     program.process.resume()
     await near.wait(program.cache.close())
   })
@@ -35,7 +35,7 @@ export async function programIn(near: NearWorld): Promise<Program> {
 export async function holding(
   options?: Parameters<typeof NearWorld.start>[0],
 ): Promise<{ near: NearWorld; holder: Program; other: Program; lock: Lock }> {
-  const near = await (options === undefined ? calmWorld() : NearWorld.start(options))
+  const near = await (options === undefined ? faultFreeWorld() : NearWorld.start(options))
   const [holder, other] = [await programIn(near), await programIn(near)]
   return { near, holder, other, lock: await near.wait(holder.cache.lock(NAME, { ttl: TTL })) }
 }

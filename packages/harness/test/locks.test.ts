@@ -3,7 +3,7 @@ import type { LockContext } from '@quorate/client'
 import { encodeLockValue } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import {
-  calmWorld,
+  faultFreeWorld,
   programIn,
   holding,
   lineUp,
@@ -75,7 +75,7 @@ describe('a holder', () => {
   })
 
   test.each(['del', 'set'] as const)('loses the lock to a %s by hand, and its call rejects', async (op) => {
-    const near = await calmWorld()
+    const near = await faultFreeWorld()
     const [holder, other] = [await programIn(near), await programIn(near)]
     const ended = holder.cache.lock(NAME, { ttl: TTL }, untilAborted).catch((error: unknown) => error)
     await near.pass(500)
@@ -89,7 +89,7 @@ describe('a holder', () => {
   })
 
   test('gives the lock back if its work throws, and when its client closes', async () => {
-    const near = await calmWorld()
+    const near = await faultFreeWorld()
     const [holder, other] = [await programIn(near), await programIn(near)]
     const failing = holder.cache.lock(NAME, () => Promise.reject(new Error('no luck')))
     await expect(near.wait(failing)).rejects.toThrow('no luck')
@@ -260,7 +260,7 @@ test('a lock is granted only when no near cache shows it as free (rule 28)', asy
 })
 
 test('lead runs the work again after a lost lead, and ends with its signal or an error of the work', async () => {
-  const near = await calmWorld()
+  const near = await faultFreeWorld()
   const [one, other] = [await programIn(near), await programIn(near)]
   const stop = new AbortController()
   const tokens: number[] = []
@@ -283,7 +283,7 @@ test('lead runs the work again after a lost lead, and ends with its signal or an
 })
 
 test('invalid arguments are refused before anything is sent', async () => {
-  const { cache } = await programIn(await calmWorld())
+  const { cache } = await programIn(await faultFreeWorld())
   const invalid = [
     { ttl: 999 },
     { ttl: 1_000.5 },

@@ -14,7 +14,7 @@ import { type Flaw, type Flaws, MemoryStore } from './memory-store.ts'
 const OPERATIONS = 800
 const CLIENTS = 16
 const BUDGET_MS = 60_000
-const calm: Surroundings = { faults: [], leaders: [] }
+const noFaults: Surroundings = { faults: [], leaders: [] }
 
 /** Returns a flaw that meets one operation in four of this kind. */
 function sometimes(f: PlannedOperation['f'], flaw: Flaw): Flaws {
@@ -151,7 +151,7 @@ async function findings(workload: Workload, flaws: Flaws): Promise<readonly stri
   check()
   await time.until(load.stop())
   const violations = await time.until(load.judge())
-  return [...violations, ...(load.lacks?.(calm) ?? [])].map(({ message }) => message)
+  return [...violations, ...(load.lacks?.(noFaults) ?? [])].map(({ message }) => message)
 }
 
 it('each workload has a store that it finds', () => {

@@ -2,7 +2,7 @@
 import type { PairHeartbeat } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
-import type { QuietReplica } from '../src/heartbeat/quiet-replica.ts'
+import type { QuiescibleReplica } from '../src/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './support/plain-beat.ts'
 
 const LEADER = 11
@@ -16,13 +16,13 @@ function receiving(term = TERM): {
 } {
   const raft = { role: 'follower', leader: LEADER, currentTerm: TERM, durableTerm: TERM, commitIndex: 100 }
   const replica = { group: 1, incarnation: SELF, condition: 'live', installing: false, raft }
-  const whole = { ...replica, step: () => {}, catchUp: () => {} } as unknown as QuietReplica
+  const whole = { ...replica, step: () => {}, catchUp: () => {} } as unknown as QuiescibleReplica
   const receiver = new HeartbeatReceiver({
     replicaOf: () => whole,
     now: () => 0,
     sentAt: () => 0,
     hosts: () => true,
-    attend: () => {},
+    startTicking: () => {},
   })
   const ledSet = [{ group: 1, term, leader: LEADER, receiver: SELF }]
   let sequence = 0

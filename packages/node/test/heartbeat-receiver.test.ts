@@ -4,7 +4,7 @@ import type { Raft } from '@quorate/raft'
 import { describe, expect, it } from 'vitest'
 import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
 import { AGE_UNKNOWN } from '../src/heartbeat/led-groups.ts'
-import type { HeartbeatInput, QuietReplica } from '../src/heartbeat/quiet-replica.ts'
+import type { HeartbeatInput, QuiescibleReplica } from '../src/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './support/plain-beat.ts'
 
 const GROUP = 1
@@ -30,7 +30,7 @@ class Follower {
   readonly receiver: HeartbeatReceiver
 
   constructor() {
-    const replica: QuietReplica = {
+    const replica: QuiescibleReplica = {
       group: GROUP,
       incarnation: SELF,
       raft: this.raft as Partial<Raft> as Raft,
@@ -44,7 +44,7 @@ class Follower {
       now: () => this.now,
       sentAt: () => this.sentAt,
       hosts: () => true,
-      attend: () => {},
+      startTicking: () => {},
     })
   }
 
@@ -68,7 +68,7 @@ describe('a heartbeat', () => {
     expect(follower.hear(2)).toEqual([GROUP])
     follower.raft.durableTerm = 3
     expect(follower.hear(3)).toEqual([])
-    expect(follower.receiver.hushed(GROUP)).toBe(true)
+    expect(follower.receiver.isQuiesced(GROUP)).toBe(true)
   })
 
   it('that arrives again or late is no sign of life and has no answer (rule 5)', () => {
@@ -82,7 +82,7 @@ describe('a heartbeat', () => {
     expect(follower.steps).toHaveLength(steps)
     follower.now += 1
     follower.receiver.noticeSilence()
-    expect(follower.receiver.hushed(GROUP)).toBe(false)
+    expect(follower.receiver.isQuiesced(GROUP)).toBe(false)
   })
 
   it('D4: tells how old a state may be, with the time in which nobody has confirmed its leader', () => {

@@ -3,7 +3,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { noPlan } from '@quorate/cluster'
 import type { PeerFrame } from '@quorate/protocol'
 import { LeaderBalancer } from '../src/members/leader-balancer.ts'
-import { Idleness } from '../src/heartbeat/idleness.ts'
+import { IdleDetector } from '../src/heartbeat/idle-detector.ts'
 import type { Hosted } from '../src/hosting/host-replica.ts'
 import { TestCluster } from './support/cluster.ts'
 
@@ -15,7 +15,7 @@ it('a node that has much to apply says nothing of what it leads, so that nothing
   const replica = { group: 1, isLeader: false, isBehind: true }
   let now = 0
   let passes = 0
-  const idleness = new Idleness()
+  const idleness = new IdleDetector()
   const balancer = new LeaderBalancer({
     self: 'n1',
     settings: { balanceLeadersMs: 100 },
@@ -42,7 +42,7 @@ it('a node that has much to apply says nothing of what it leads, so that nothing
   }
   expect([poll(), poll()]).toEqual([0, 0])
   replica.isBehind = false
-  idleness.disturb()
+  idleness.recordActivity()
   expect([poll(), poll()]).toEqual([1, 2])
   // The balancer does not look again while nothing happens, as there may be a thousand replicas.
   expect(passes).toBe(2)

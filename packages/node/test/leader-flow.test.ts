@@ -4,7 +4,7 @@ import type { LeaderRule } from '@quorate/protocol'
 import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import type { Replica } from '../src/group/replica.ts'
-import { Idleness } from '../src/heartbeat/idleness.ts'
+import { IdleDetector } from '../src/heartbeat/idle-detector.ts'
 import type { Hosted } from '../src/hosting/host-replica.ts'
 import { type BalancerDeps, LeaderBalancer } from '../src/members/leader-balancer.ts'
 
@@ -35,7 +35,7 @@ class World {
   readonly #options: WorldOptions
   readonly #busyMs: number[]
   readonly #balancers: LeaderBalancer[]
-  readonly #idleness = new Idleness()
+  readonly #idleness = new IdleDetector()
   #leaving = 0
 
   constructor(options: WorldOptions) {
@@ -121,7 +121,7 @@ class World {
         if (this.#options.refusing?.has(to) === true) return
         this.leaders[shard] = to
         this.moves[shard] = (this.moves[shard] ?? 0) + 1
-        this.#idleness.disturb()
+        this.#idleness.recordActivity()
       },
     }
     return replica as unknown as Replica

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { type Led, PairHeartbeats } from '../src/heartbeat/pair-heartbeats.ts'
-import type { Missed } from '../src/heartbeat/quiet-replica.ts'
+import type { Missed } from '../src/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './support/plain-beat.ts'
 
 const led = (group: number, term = 1, commitIndex = 5, capped = false): Led => ({
@@ -27,11 +27,11 @@ class Sender {
   now = 0
   round = 0
   readonly stepped: (Missed & { readonly group: number })[] = []
-  readonly attended: number[] = []
+  readonly ticking: number[] = []
   readonly pairs = new PairHeartbeats({
     now: () => this.now,
     catchUp: (group) => this.catchUp(group),
-    attend: (group) => void this.attended.push(group),
+    startTicking: (group) => void this.ticking.push(group),
   })
 
   catchUp(group: number): void {
@@ -138,7 +138,7 @@ describe('pair heartbeats', () => {
     sender.pairs.lead(2, [led(2)])
     sender.pairs.answered('p', answerTo(before))
     expect(sender.rounds(2)).toEqual([])
-    expect(sender.pairs.hushed(2, 1)).toBe(false)
+    expect(sender.pairs.isQuiesced(2, 1)).toBe(false)
   })
 
   it('step a leader with the first confirmation, and with the newest one when it is next stepped', () => {
@@ -146,7 +146,7 @@ describe('pair heartbeats', () => {
     sender.pairs.lead(1, [led(1)])
     for (let beats = 0; beats < 5; beats += 1) sender.pairs.answered('p', answerTo(sender.beat()))
     expect(sender.rounds(1)).toEqual([1])
-    expect(sender.pairs.hushed(1, 1)).toBe(true)
+    expect(sender.pairs.isQuiesced(1, 1)).toBe(true)
     sender.catchUp(1)
     sender.catchUp(1)
     expect(sender.rounds(1)).toEqual([1, 5])
@@ -158,8 +158,8 @@ describe('pair heartbeats', () => {
     for (let beats = 0; beats < 3; beats += 1) sender.pairs.answered('p', answerTo(sender.beat()))
     for (let beats = 0; beats < 2; beats += 1) sender.pairs.answered('p', answerTo(sender.beat(), [1]))
     expect(sender.rounds(1)).toEqual([1, 3])
-    expect(sender.attended).toEqual([1])
-    expect(sender.pairs.hushed(1, 1)).toBe(false)
+    expect(sender.ticking).toEqual([1])
+    expect(sender.pairs.isQuiesced(1, 1)).toBe(false)
     sender.pairs.answered('p', answerTo(sender.beat()))
     expect(sender.rounds(1)).toEqual([1, 3, 6])
   })
@@ -170,11 +170,11 @@ describe('pair heartbeats', () => {
     for (let beats = 0; beats < 3; beats += 1) sender.pairs.answered('p', answerTo(sender.beat()))
     sender.now += 599
     sender.pairs.noticeSilence()
-    expect(sender.pairs.hushed(1, 1)).toBe(true)
+    expect(sender.pairs.isQuiesced(1, 1)).toBe(true)
     sender.now += 1
     sender.pairs.noticeSilence()
     expect(sender.rounds(1)).toEqual([1, 3])
-    expect([sender.pairs.hushed(1, 1), sender.attended]).toEqual([false, [1]])
+    expect([sender.pairs.isQuiesced(1, 1), sender.ticking]).toEqual([false, [1]])
   })
 
   it('B15: repeat a commit index until it is answered, and all of them after a reconnect', () => {

@@ -39,13 +39,13 @@ class Side {
     const { timers } = this.process
     const now = (): number => this.process.clock.monotonicMs()
     const nothing = (): void => {}
-    this.heartbeats = new PairHeartbeats({ now, catchUp: nothing, attend: nothing })
+    this.heartbeats = new PairHeartbeats({ now, catchUp: nothing, startTicking: nothing })
     const receiver = new HeartbeatReceiver({
       replicaOf: () => undefined,
       now,
       sentAt: (peer, _boot, sequence) => this.heartbeats.sentAt(peer, sequence),
       hosts: () => true,
-      attend: nothing,
+      startTicking: nothing,
     })
     this.heard = new PeerHealth(dirId, this.process.clock)
     this.pairs = new Pairs({
@@ -79,15 +79,15 @@ class Side {
   }
 
   #quiet(receiver: HeartbeatReceiver): PeerTransportDeps['quiet'] {
-    const isCalm = (): boolean => this.rests
+    const isIdle = (): boolean => this.rests
     return {
       receiver,
       heartbeats: this.heartbeats,
-      beforeBeat: () => ({ confirmedAge: 0, isCalm: isCalm() }),
+      beforeBeat: () => ({ confirmedAge: 0, isIdle: isIdle() }),
       confirmed: () => {},
       seats: [],
-      get isCalm() {
-        return isCalm()
+      get isIdle() {
+        return isIdle()
       },
     }
   }
@@ -184,8 +184,8 @@ describe('a pair of nodes', () => {
     expect(await world.heartbeats()).toEqual([5, 5])
     expect(await world.answers()).toEqual([0, 0])
     // One leads the rhythm, and is answered at once. The other hears of its last heartbeat with the next one.
-    expect(world.a.confirmedAge(B)).toBeLessThanOrEqual(limits.restingHeartbeatMs)
-    expect(world.b.confirmedAge(A)).toBeLessThanOrEqual(2 * limits.restingHeartbeatMs)
+    expect(world.a.confirmedAge(B)).toBeLessThanOrEqual(limits.idleHeartbeatMs)
+    expect(world.b.confirmedAge(A)).toBeLessThanOrEqual(2 * limits.idleHeartbeatMs)
     expect(world.a.heard.isFit(B)).toBe(true)
   })
 

@@ -42,12 +42,12 @@ class World extends TestCluster {
   }
 
   /** Waits until no move is open for a second. Orders for a shard that is lost stand for ever. */
-  async atRest(): Promise<void> {
-    for (let left = 400, calm = 0; left > 0 && calm < 10; left -= 1) {
+  async settledPolls(): Promise<void> {
+    for (let left = 400, idle = 0; left > 0 && idle < 10; left -= 1) {
       const node = this.leader(0)?.node
       if (node == null) throw new Error('nobody leads the meta group')
       const answer = await this.wait(node.operate({ do: 'view' }))
-      calm = answer.ok && answer.view?.slots?.underWay.length === 0 ? calm + 1 : 0
+      idle = answer.ok && answer.view?.slots?.underWay.length === 0 ? idle + 1 : 0
       await this.run(100)
     }
   }
@@ -188,7 +188,7 @@ it.each(Array.from({ length: SEEDS }, (_, at) => FIRST + at))(
     await world.run(dice.between(0, 500))
     expect(await recoverAll(world, lose(world, gone))).toContain(0)
     await world.allServed()
-    await world.atRest()
+    await world.settledPolls()
     const missing = await world.missing(keys)
     const named = world.named()
     expect(missing.filter((key) => !named.has(slotAt(key)))).toEqual([])
@@ -196,7 +196,7 @@ it.each(Array.from({ length: SEEDS }, (_, at) => FIRST + at))(
     const [from, to = from] = world.shards.filter((group) => world.slotsOf(group) >= 100)
     if (from === undefined || to === undefined) throw new Error('no shard is left')
     if (from !== to) await world.order(from, to, 100)
-    await world.atRest()
+    await world.settledPolls()
     await world.allServed()
   },
 )

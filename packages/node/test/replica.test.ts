@@ -38,7 +38,7 @@ interface World {
   readonly steps: Input[]
   readonly sent: string[]
   /** Returns how often the node was told to look at the replica in the next tick. */
-  readonly attended: () => number
+  readonly ticking: () => number
 }
 
 interface Holding {
@@ -53,13 +53,13 @@ function start(
 ): World {
   const steps: Input[] = []
   const sent: string[] = []
-  let attended = 0
+  let ticking = 0
   const host: Partial<ReplicaHost> = {
     flight: { ring: () => ({ record: () => {} }) } as unknown as ReplicaHost['flight'],
     fitness: { mayLead: true } as ReplicaHost['fitness'],
     quiet: {
       missed: () => [],
-      stepped: () => void (attended += 1),
+      stepped: () => void (ticking += 1),
     } as unknown as ReplicaHost['quiet'],
     now: () => 0,
     draw: () => 0,
@@ -100,7 +100,7 @@ function start(
     configuration,
     configurationIndex: 0,
   })
-  return { replica, steps, sent, attended: () => attended }
+  return { replica, steps, sent, ticking: () => ticking }
 }
 
 const receive = (replica: Replica, message: Message): void =>
@@ -155,14 +155,14 @@ it('is looked at again once it has applied what it had to wait for: something ma
     prefetch: () => [{ kind: 1, slot: 1, key: new Uint8Array(1) }],
     apply: () => ((state.appliedIndex = 1), []),
   }
-  const { replica, attended } = start(() => nothing, { state, log: [entry] })
+  const { replica, ticking } = start(() => nothing, { state, log: [entry] })
   replica.apply.advance(1)
   replica.apply.now()
-  const before = attended()
+  const before = ticking()
   expect(state.appliedIndex).toBe(0)
   await new Promise((resolve) => setImmediate(resolve))
   expect(state.appliedIndex).toBe(1)
-  expect(attended()).toBeGreaterThan(before)
+  expect(ticking()).toBeGreaterThan(before)
 })
 
 it.each([false, true])('rule 10: a vote leaves when it is on disk, unless that condemns: %s', (condemns) => {

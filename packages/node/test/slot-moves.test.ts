@@ -71,7 +71,7 @@ const slotsAt = (world: MovingWorld, group: number): number[] =>
   world.slots.filter((slot) => world.owners.get(slot) === group)
 
 const rest = async (world: MovingWorld, withinMs: number): Promise<void> => {
-  const inTime = await world.time.run(withinMs, () => world.isAtRest)
+  const inTime = await world.time.run(withinMs, () => world.isSettled)
   expect({ inTime, flaws: world.flaws() }).toEqual({ inTime: true, flaws: [] })
 }
 
@@ -87,7 +87,7 @@ describe('slots that move between shards', () => {
         await world.time.run(FAULTS_MS)
         expect(world.problems, `seed ${seed}`).toEqual([])
         world.heal()
-        await world.time.run(REST_MS, () => world.isAtRest)
+        await world.time.run(REST_MS, () => world.isSettled)
         // Late frames and entries may not change anything any more.
         await world.time.run(4_000)
         expect({ seed, moves: world.moves, flaws: world.flaws() }).toEqual({ seed, moves: [], flaws: [] })

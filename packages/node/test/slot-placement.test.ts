@@ -206,14 +206,14 @@ describe('the leader of the meta group', () => {
           const orders = [2, 4, 5].map((to, at) => ({ to, slots: slots.filter((slot) => slot % 3 === at) }))
           const cluster = new Cluster({ lastShard: 5, orders }, { movesAtOnce })
           const { state } = cluster
-          const calm = Array.from({ length: 60 }, (_, move) => ({
+          const faultless = Array.from({ length: 60 }, (_, move) => ({
             dies: false,
             move,
             accepted: limits.slots,
             returned: 0,
             ends: true,
           }))
-          for (const { dies, move, accepted, returned, ends } of [...turns, ...calm]) {
+          for (const { dies, move, accepted, returned, ends } of [...turns, ...faultless]) {
             if (dies) cluster.leader = new SlotPlacement(RETIRE_MS)
             for (let commands = 0; commands < 10 && cluster.next() !== null; commands += 1);
             expect(state.slots.moves.length).toBeLessThanOrEqual(movesAtOnce)

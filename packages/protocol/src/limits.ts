@@ -24,7 +24,7 @@ export const limits = {
   snapshotChunksAhead: 16,
   heartbeatMs: 50,
   /** The longest time between two heartbeats of a node at rest. */
-  restingHeartbeatMs: 250,
+  idleHeartbeatMs: 250,
   electionTimeoutMsMin: 300,
   electionTimeoutMsMax: 600,
   checkQuorumMs: 600,

@@ -192,8 +192,8 @@ export interface PairHeartbeat {
   readonly patient: boolean
   /** This heartbeat also answers the patient heartbeat `answers`: from a fit node, without exceptions. */
   readonly confirms: boolean
-  /** Nothing happens at the sender: its next heartbeat may take `restingHeartbeatMs`. */
-  readonly resting: boolean
+  /** Nothing happens at the sender: its next heartbeat may take `idleHeartbeatMs`. */
+  readonly idle: boolean
   /** All groups that the sender leads, present when `setNumber` is new to the receiver. */
   readonly ledSet: readonly LedGroup[] | null
   /** Commit indexes (capped by the receiver's matchIndex) that changed since the last heartbeat; all of them after a reconnect. */

@@ -257,7 +257,7 @@ const heartbeat: fc.Arbitrary<PeerFrame> = fc.oneof(
     wallMs: milliseconds,
     patient: fc.boolean(),
     confirms: fc.boolean(),
-    resting: fc.boolean(),
+    idle: fc.boolean(),
     ledSet: fc.option(
       fc.array(fc.record({ group, term, leader: positive, receiver: positive }), { maxLength: 4 }),
     ),

@@ -79,7 +79,7 @@ async function backUp(cluster: QuorateCluster, steps: Steps, { runs, calm, rate 
   const limit = rate === undefined ? [] : ['--rate', rate]
   const [before, during]: [number[], number[]] = [[], []]
   for (let run = 1; run <= runs; run += 1) {
-    before.push((await steps.calm(calm)).p99Ms)
+    before.push((await steps.baseline(calm)).p99Ms)
     const { p99Ms } = await steps.run(`backup ${run}`, [], () =>
       runQuorate(['backup', file, '--force', ...limit], cluster.endpoints),
     )

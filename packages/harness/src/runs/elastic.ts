@@ -62,7 +62,7 @@ export const elastic: NamedRun = scriptedRun({
     start: async (context, cluster) => ({
       ...(await startKeyed(context, 'elastic', { ...steadyShape, thinkMsMean: think })),
       play: async (steps) => {
-        await steps.calm(calm)
+        await steps.baseline(calm)
         const kills = new RandomKills(cluster.machines, steps, context.random, killEvery * 1_000)
         for (const { what, machines, act, hosts } of grow ? growing : comingAndGoing)
           await steps.run(what, machines, async () => {

@@ -34,7 +34,7 @@ export const shardChanges: NamedRun = scriptedRun({
       ...(await startKeyed(context, 'shards', steadyShape)),
       play: async (steps) => {
         const admin = await connect(cluster.endpoints)
-        await steps.calm(calm)
+        await steps.baseline(calm)
         const movers = new Movers(cluster, admin)
         const kills = new RandomKills(cluster.machines, steps, context.random, killEvery * 1_000, movers)
         for (const [what, changes] of plan(shards))

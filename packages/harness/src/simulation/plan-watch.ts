@@ -9,7 +9,7 @@ const SETTLED_POLLS_MIN = 6
 
 export class PlanWatch {
   readonly #cluster: SimulatedCluster
-  #atRest = 0
+  #settledPolls = 0
   #refusals = 0
   #flaws: readonly string[] = ['no node has reported the plan']
 
@@ -17,8 +17,8 @@ export class PlanWatch {
     this.#cluster = cluster
   }
 
-  get isAtRest(): boolean {
-    return this.#atRest >= SETTLED_POLLS_MIN
+  get isSettled(): boolean {
+    return this.#settledPolls >= SETTLED_POLLS_MIN
   }
 
   get flaws(): readonly string[] {
@@ -27,7 +27,7 @@ export class PlanWatch {
 
   /** Looks until the cluster is at rest. Lets replicas move again if somebody has paused that, however late his word has come. */
   poll(): void {
-    if (this.isAtRest) return
+    if (this.isSettled) return
     const running = this.#cluster.machines.filter((one) => one.running)
     const machine = running[this.#refusals % running.length]
     machine?.operate({ do: 'view' }, (answer) => {
@@ -46,6 +46,6 @@ export class PlanWatch {
       ...(view.paused ? ['the plan is paused'] : []),
       ...flawsOfPlacement(view, this.#cluster.statuses(), broken),
     ]
-    this.#atRest = this.#flaws.length === 0 ? this.#atRest + 1 : 0
+    this.#settledPolls = this.#flaws.length === 0 ? this.#settledPolls + 1 : 0
   }
 }

@@ -47,7 +47,7 @@ export async function carryOutPlan(cluster: SimulatedCluster, { shards }: RunPla
   const watch = new PlanWatch(cluster)
   watch.poll()
   const budgetMs = PLAN_BUDGET_MS + PLAN_BUDGET_MS_PER_SHARD * shards
-  if (!(await world.until(() => watch.isAtRest, budgetMs)))
+  if (!(await world.until(() => watch.isSettled, budgetMs)))
     world.fail(`the plan has not completed after ${budgetMs} ms: ${watch.flaws.join('; ')}`)
 }
 
@@ -56,7 +56,7 @@ export async function moveSlots(cluster: SimulatedCluster): Promise<void> {
   const { world } = cluster
   const watch = new SlotWatch(cluster)
   watch.poll()
-  if (!(await world.until(() => watch.isAtRest, SLOTS_BUDGET_MS)))
+  if (!(await world.until(() => watch.isSettled, SLOTS_BUDGET_MS)))
     world.fail(`slot moves have not completed after ${SLOTS_BUDGET_MS} ms: ${watch.lastReport}`)
   else if (!(await world.until(() => cluster.slotsOwned() === limits.slots, RECOVERY_BUDGET_MS)))
     world.fail(`the shards own ${cluster.slotsOwned()} slots in total, expected ${limits.slots}`)

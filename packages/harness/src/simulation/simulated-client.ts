@@ -23,7 +23,7 @@ const LOYAL_PAUSE_MS_MEAN = 200
  * The share of its turns that a loyal client uses while nobody is cut off. There is little to find then, and every answer that
  * another node leads costs a dozen events.
  */
-const LOYAL_CALM_SHARE = 0.08
+const PINNED_ACTIVITY_WHEN_CONNECTED = 0.08
 
 export interface SimulatedClient extends Required<ClientProcess> {
   connect(): Promise<QuorateWorkload | null>
@@ -71,7 +71,7 @@ export function createSimulatedClient(
     think: async (meanMs) => {
       if (only === undefined) return clock.sleep(random.exponential(meanMs * SLOWDOWN))
       do await clock.sleep(random.exponential(LOYAL_PAUSE_MS_MEAN))
-      while (world.weather.calm && !random.chance(LOYAL_CALM_SHARE))
+      while (world.weather.isFullyConnected && !random.chance(PINNED_ACTIVITY_WHEN_CONNECTED))
     },
     crash: () => {
       world.note(name, 'CRASH')

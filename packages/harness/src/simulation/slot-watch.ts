@@ -7,7 +7,7 @@ const POLL_MS = 500
 const hopeless = /cannot be opened/
 
 export class SlotWatch {
-  isAtRest = false
+  isSettled = false
   /** What was told last. */
   lastReport = 'nothing'
   readonly #cluster: SimulatedCluster
@@ -17,7 +17,7 @@ export class SlotWatch {
   }
 
   poll(): void {
-    if (this.isAtRest) return
+    if (this.isSettled) return
     const machine = this.#cluster.machines.find(({ running }) => running)
     machine?.operate({ do: 'view' }, (answer) => {
       if (!answer.ok || answer.view === null) return
@@ -34,6 +34,6 @@ export class SlotWatch {
   /** Nothing is told of slots where nobody has ever moved one. */
   #judge(slots: SlotsView | undefined): void {
     this.lastReport = JSON.stringify(slots)
-    this.isAtRest = slots === undefined || (slots.left === 0 && slots.underWay.length === 0)
+    this.isSettled = slots === undefined || (slots.left === 0 && slots.underWay.length === 0)
   }
 }

@@ -125,7 +125,7 @@ export class Weather {
   }
 
   /** Whether everybody can reach everybody, perhaps with losses. */
-  get calm(): boolean {
+  get isFullyConnected(): boolean {
     return this.#hurts.every(({ impairment }) => impairment.cut === undefined) && !this.holed
   }
 

@@ -50,7 +50,7 @@ export class Steps {
   }
 
   /** Does nothing for a while, to compare steps with. */
-  calm(seconds: number): Promise<Noticed> {
+  baseline(seconds: number): Promise<Noticed> {
     return this.#measure('baseline', () => sleep(seconds * 1_000))
   }
 

@@ -22,9 +22,9 @@ import { type Script, type ScriptedLoad, Steps } from './script.ts'
 const SERVED_TIMEOUT_MS = 60_000
 const SETTLE_TIMEOUT_MS = 60_000
 /** The share of a run before the first fault, and after the last one, in which rates are measured; and its bounds in ms. */
-const CALM_SHARE = 0.12
-const CALM_MS_MIN = 2_000
-const CALM_MS_MAX = 5_000
+const BASELINE_FRACTION = 0.12
+const BASELINE_MS_MIN = 2_000
+const BASELINE_MS_MAX = 5_000
 const FAILED_SHOWN_MAX = 5
 
 export interface TrialPlan {
@@ -84,16 +84,16 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   const scripted = await script?.start({ ...context, machines, record })
   if (scripted !== undefined) loads.push(scripted)
   const rate = new RateMeter(() => history.length, now)
-  const calmMs = calmOf(lengthMs)
-  await sleep(calmMs)
+  const baselineMs = baselineMsOf(lengthMs)
+  await sleep(baselineMs)
   // A mistake in a workload shows in its first steps.
   check()
   const before = rate.take()
   const steps = new Steps(script?.name ?? '', history, now)
-  const hurting = scripted?.play(steps) ?? faults.run(lengthMs - 2 * calmMs)
+  const hurting = scripted?.play(steps) ?? faults.run(lengthMs - 2 * baselineMs)
   await (near?.during(hurting) ?? hurting)
   const during = rate.take()
-  await sleep(calmMs)
+  await sleep(baselineMs)
   const rates = { before, during, after: rate.take() }
   const waitMs = isSlowByLoad(plan, faults.records) ? await untilServed() : 0
   if (waitMs > 0) progress(`without a fault all keys are served after ${waitMs.toFixed(0)} ms`)
@@ -152,8 +152,8 @@ function unexcused(history: readonly Operation[], load: ScriptedLoad): Violation
 
 const names = (items: readonly { readonly name: string }[]): string[] => items.map(({ name }) => name)
 
-const calmOf = (lengthMs: number): number =>
-  Math.min(CALM_MS_MAX, Math.max(CALM_MS_MIN, lengthMs * CALM_SHARE))
+const baselineMsOf = (lengthMs: number): number =>
+  Math.min(BASELINE_MS_MAX, Math.max(BASELINE_MS_MIN, lengthMs * BASELINE_FRACTION))
 
 const gatesOf = (plan: TrialPlan, seen: Pick<Gates, 'rates' | 'faults' | 'unknown' | 'waitMs'>): Finding[] =>
   checkGates({ ...plan, ...seen, nemeses: names(plan.nemeses), isAlwaysServed: isAlwaysServed(plan) })

@@ -7,8 +7,8 @@ import type { Timers } from '@quorate/runtime'
 import type { NodeEvent } from '../event.ts'
 import type { NodeSettings } from '../settings.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
-import type { QuietGroups } from '../heartbeat/quiet-groups.ts'
-import type { QuietReplica } from '../heartbeat/quiet-replica.ts'
+import type { Quiescence } from '../heartbeat/quiescence.ts'
+import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Journal } from '../journal.ts'
 import type { Memory } from './memory.ts'
@@ -32,7 +32,7 @@ export interface FlightTape {
 }
 
 /** A replica as the other parts of its node see it. */
-export interface NodeReplica extends QuietReplica {
+export interface NodeReplica extends QuiescibleReplica {
   /** The generation of rows in the store that is this replica's state. */
   readonly generation: number
   readonly state: ReplicatedState
@@ -81,7 +81,7 @@ export interface ReplicaHost {
   readonly peerHealth: Pick<PeerHealth, 'clockOf'>
   readonly rounds: Pick<ReadRounds, 'next' | 'wait' | 'ended'>
   readonly quiet: Pick<
-    QuietGroups<NodeReplica>,
+    Quiescence<NodeReplica>,
     'missed' | 'stepped' | 'leaseVoidedAt' | 'hasCaughtUp' | 'staleAge'
   >
   readonly memory: Pick<

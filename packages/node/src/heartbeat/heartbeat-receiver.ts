@@ -9,9 +9,9 @@ import {
 } from '@quorate/protocol'
 import { AGE_UNKNOWN } from './led-groups.ts'
 import { FirstCommits } from './first-commits.ts'
-import { REST_MS } from './pair-heartbeats.ts'
+import { IDLE_GRACE_MS } from './pair-heartbeats.ts'
 import { faultOfLed, PeerFault } from './peer-fault.ts'
-import type { Missed, QuietReplica } from './quiet-replica.ts'
+import type { Missed, QuiescibleReplica } from './quiescible-replica.ts'
 
 /** A group of a peer's led set, as this node follows it. */
 interface Following {
@@ -31,14 +31,14 @@ interface SenderState {
   setNumber: number
   set: Map<GroupId, Following>
   /** Groups of the set that are stepped at every heartbeat, because their replicas do not follow its leader, or not yet. */
-  readonly loud: Set<Following>
+  readonly unquiesced: Set<Following>
   /** Sequence of the newest heartbeat handled in this boot of the peer. */
   sequence: number
   /** Sequence of the newest heartbeat that spoke of the set known here, and the time it came. */
   receivedSequence: number
   receivedAt: number
   /** How much longer than usual the peer may take for its next heartbeat, as the newest one said. */
-  restMs: number
+  idleGraceMs: number
   /** Nothing came for the shortest election timeout, so that every group runs its own election timer. */
   silent: boolean
   /**
@@ -50,7 +50,7 @@ interface SenderState {
 }
 
 export interface ReceiverDeps {
-  readonly replicaOf: (group: GroupId) => QuietReplica | undefined
+  readonly replicaOf: (group: GroupId) => QuiescibleReplica | undefined
   /** Monotonic ms. */
   readonly now: () => number
   /** Returns when this node's heartbeat of that sequence left for the peer; null if it was of another boot or is forgotten. */
@@ -58,7 +58,7 @@ export interface ReceiverDeps {
   /** True if, by the shard map, the peer hosts that replica. A peer may speak only for its own replicas (F4). */
   readonly hosts: (peer: DirId, group: GroupId, replica: number) => boolean
   /** Lets the replica run its own election timer again. */
-  readonly attend: (replica: QuietReplica) => void
+  readonly startTicking: (replica: QuiescibleReplica) => void
 }
 
 /**
@@ -71,7 +71,7 @@ export interface ReceiverDeps {
  */
 export class HeartbeatReceiver {
   readonly #senders = new Map<DirId, SenderState>()
-  readonly #quiet = new Map<GroupId, Following>()
+  readonly #quiesced = new Map<GroupId, Following>()
   readonly #deps: ReceiverDeps
   readonly #firstCommits = new FirstCommits()
 
@@ -120,7 +120,7 @@ export class HeartbeatReceiver {
     if (sender.setNumber !== heartbeat.setNumber) return answer(Math.max(sender.setNumber, 0), [])
     sender.answeredSentAt = this.#deps.sentAt(peer, heartbeat.answersBoot, heartbeat.answers)
     sender.confirmedAge = heartbeat.confirmedAge
-    sender.restMs = heartbeat.resting ? REST_MS : 0
+    sender.idleGraceMs = heartbeat.idle ? IDLE_GRACE_MS : 0
     return answer(sender.setNumber, this.#applyHeartbeat(sender, heartbeat.commits))
   }
 
@@ -128,36 +128,36 @@ export class HeartbeatReceiver {
   lost(peer: DirId): void {
     const sender = this.#senders.get(peer)
     if (sender === undefined) return
-    sender.restMs = 0
+    sender.idleGraceMs = 0
     for (const following of sender.set.values()) this.#leaderLost(following)
     this.#senders.delete(peer)
   }
 
   /** Called when the replica's term, role, leader, condition or existence changed: the next heartbeat steps it again. */
   changed(group: GroupId): void {
-    const following = this.#quiet.get(group)
+    const following = this.#quiesced.get(group)
     if (following === undefined) return
     // An answer has confirmed the newest heartbeat to the leader, so the replica must know of it before anything else happens to it.
     if (following.from.receivedSequence > following.stepped) this.#deps.replicaOf(group)?.catchUp()
-    this.#beginLoud(following)
+    this.#unquiesce(following)
   }
 
   /** Returns the newest heartbeat of the leader's node if the replica was not stepped with it yet, else null. */
   missed(group: GroupId): Missed | null {
-    const following = this.#quiet.get(group)
+    const following = this.#quiesced.get(group)
     if (following === undefined || following.from.receivedSequence <= following.stepped) return null
     const { led, from } = following
     following.stepped = from.receivedSequence
     // A new commit index steps the replica when it comes, so that none is missed.
     return {
       input: { type: 'heartbeat', from: led.leader, term: led.term, commitIndex: 0 },
-      at: Math.min(this.#deps.now(), from.receivedAt + from.restMs),
+      at: Math.min(this.#deps.now(), from.receivedAt + from.idleGraceMs),
     }
   }
 
   /** True while the leader's node was heard within the shortest election timeout: the replica's own timer need not run. */
-  hushed(group: GroupId): boolean {
-    const following = this.#quiet.get(group)
+  isQuiesced(group: GroupId): boolean {
+    const following = this.#quiesced.get(group)
     return following !== undefined && !following.from.silent
   }
 
@@ -166,16 +166,17 @@ export class HeartbeatReceiver {
    * last heard.
    */
   noticeSilence(): void {
-    const { now, replicaOf, attend } = this.#deps
+    const { now, replicaOf, startTicking } = this.#deps
     for (const sender of this.#senders.values()) {
-      if (sender.silent || now() - sender.receivedAt < limits.electionTimeoutMsMin + sender.restMs) continue
+      if (sender.silent || now() - sender.receivedAt < limits.electionTimeoutMsMin + sender.idleGraceMs)
+        continue
       sender.silent = true
       for (const following of sender.set.values()) {
         const { group } = following.led
         const replica = replicaOf(group)
-        if (replica === undefined || this.#quiet.get(group) !== following) continue
+        if (replica === undefined || this.#quiesced.get(group) !== following) continue
         replica.catchUp()
-        attend(replica)
+        startTicking(replica)
       }
     }
   }
@@ -185,7 +186,7 @@ export class HeartbeatReceiver {
    * unknown (docs/internals/time.md, "The age of a stale read").
    */
   staleAge(group: GroupId, appliedIndex: number): number | null {
-    const following = this.#quiet.get(group)
+    const following = this.#quiesced.get(group)
     if (following === undefined || following.capped || appliedIndex < following.commitIndex) return null
     const { answeredSentAt, confirmedAge } = following.from
     if (answeredSentAt === null || confirmedAge === AGE_UNKNOWN) return null
@@ -207,24 +208,25 @@ export class HeartbeatReceiver {
       if (following === undefined) continue
       following.commitIndex = commitIndex
       following.capped = capped
-      if (this.#quiet.get(group) !== following) continue
+      if (this.#quiesced.get(group) !== following) continue
       this.#noteCommit(following)
       const replica = this.#deps.replicaOf(group)
       if (replica === undefined || commitIndex <= replica.raft.commitIndex) continue
       // The step below is for this heartbeat, so that it is not missed.
       following.stepped = sender.receivedSequence
-      this.#beginLoud(following)
+      this.#unquiesce(following)
     }
     const exceptions: GroupId[] = []
-    for (const following of sender.loud) if (!this.#step(following)) exceptions.push(following.led.group)
+    for (const following of sender.unquiesced)
+      if (!this.#step(following)) exceptions.push(following.led.group)
     return exceptions
   }
 
-  #beginLoud(following: Following): void {
+  #unquiesce(following: Following): void {
     const { group } = following.led
-    if (this.#quiet.get(group) !== following) return
-    this.#quiet.delete(group)
-    following.from.loud.add(following)
+    if (this.#quiesced.get(group) !== following) return
+    this.#quiesced.delete(group)
+    following.from.unquiesced.add(following)
   }
 
   /** Steps a replica with the heartbeat. Returns true if this confirms the group: same incarnation, and the same term, durable here. */
@@ -246,8 +248,8 @@ export class HeartbeatReceiver {
     if (raft.currentTerm !== led.term || raft.durableTerm !== led.term || isSilent(replica)) return false
     if (raft.role === 'follower' && raft.leader === led.leader && !installing) {
       following.stepped = from.receivedSequence
-      from.loud.delete(following)
-      this.#quiet.set(led.group, following)
+      from.unquiesced.delete(following)
+      this.#quiesced.set(led.group, following)
       this.#noteCommit(following)
     }
     return true
@@ -271,7 +273,7 @@ export class HeartbeatReceiver {
       }
       const following = { led, from: sender, commitIndex: 0, capped: true, stepped: 0 }
       sender.set.set(led.group, following)
-      sender.loud.add(following)
+      sender.unquiesced.add(following)
     }
     for (const following of before.values()) {
       const now = sender.set.get(following.led.group)
@@ -291,11 +293,11 @@ export class HeartbeatReceiver {
   /** Forgets a group of the set, after its replica was stepped with the heartbeat that it missed. */
   #forget(following: Following): void {
     const { group } = following.led
-    if (this.#quiet.get(group) === following) {
+    if (this.#quiesced.get(group) === following) {
       this.#deps.replicaOf(group)?.catchUp()
-      this.#quiet.delete(group)
+      this.#quiesced.delete(group)
     }
-    following.from.loud.delete(following)
+    following.from.unquiesced.delete(following)
   }
 }
 
@@ -304,18 +306,18 @@ const newSenderState = (peer: DirId, boot: number): SenderState => ({
   boot,
   setNumber: -1,
   set: new Map(),
-  loud: new Set(),
+  unquiesced: new Set(),
   sequence: 0,
   receivedSequence: 0,
   receivedAt: -Infinity,
-  restMs: 0,
+  idleGraceMs: 0,
   silent: false,
   answeredSentAt: null,
   confirmedAge: AGE_UNKNOWN,
 })
 
 /** True if the replica is condemned or removed: it says nothing, not even that it heard a heartbeat. */
-const isSilent = ({ condition }: QuietReplica): boolean =>
+const isSilent = ({ condition }: QuiescibleReplica): boolean =>
   condition === 'condemned' || condition === 'removed'
 
 const sameLed = (left: LedGroup, right: LedGroup): boolean =>

@@ -5,14 +5,14 @@ import type { Configuration } from '@quorate/raft'
 import type { Seat } from './fewest-peers.ts'
 import { FirstCommits } from './first-commits.ts'
 import type { Led, PairHeartbeats } from './pair-heartbeats.ts'
-import type { QuietReplica } from './quiet-replica.ts'
+import type { QuiescibleReplica } from './quiescible-replica.ts'
 
 /** Stands for `confirmedAge` when a leader does not know it. */
 export const AGE_UNKNOWN: number = Number.MAX_SAFE_INTEGER
 
 export interface LedGroupsDeps {
   readonly heartbeats: PairHeartbeats
-  readonly replicaOf: (group: GroupId) => QuietReplica | undefined
+  readonly replicaOf: (group: GroupId) => QuiescibleReplica | undefined
   readonly map: { nodeOf(group: GroupId, replica: number): DirId | null }
   readonly self: DirId
 }
@@ -54,11 +54,11 @@ export class LedGroups {
   }
 
   /** True if all members of the group have confirmed it lately (`PairHeartbeats`). */
-  hushed(group: GroupId): boolean {
+  isQuiesced(group: GroupId): boolean {
     const replica = this.#deps.replicaOf(group)
     // A group that changed since the last heartbeat may not be in the led sets yet, so nobody has confirmed it.
     if (replica === undefined || this.#dirty.has(group)) return false
-    return this.#deps.heartbeats.hushed(group, membersOf(replica.raft.configuration).length - 1)
+    return this.#deps.heartbeats.isQuiesced(group, membersOf(replica.raft.configuration).length - 1)
   }
 
   /** True if the replica has led since this process started, and has applied all that was committed then. */

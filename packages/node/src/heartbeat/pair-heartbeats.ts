@@ -8,7 +8,7 @@ import {
   type PairAnswer,
   type PairHeartbeat,
 } from '@quorate/protocol'
-import type { Missed } from './quiet-replica.ts'
+import type { Missed } from './quiescible-replica.ts'
 
 /** A group led here, as one peer has to know it. */
 export interface Led extends LedGroup {
@@ -42,7 +42,7 @@ interface Sent {
   readonly setNumber: number
   readonly commits: readonly { readonly record: LedRecord; readonly version: number }[]
   /** How much longer than usual the answer to the next one may take. */
-  readonly restMs: number
+  readonly idleGraceMs: number
 }
 
 interface Answered {
@@ -51,7 +51,7 @@ interface Answered {
   readonly sentAt: number
   /** Monotonic ms at which the answer came. */
   readonly at: number
-  readonly restMs: number
+  readonly idleGraceMs: number
 }
 
 interface Pair {
@@ -66,7 +66,7 @@ interface Pair {
   /** Records whose commit index the receiver is not known to have heard. */
   readonly unacknowledged: Set<LedRecord>
   /** Records that the peer's newest answer does not confirm. */
-  readonly loud: Set<LedRecord>
+  readonly unquiesced: Set<LedRecord>
   readonly sent: Map<number, Sent>
   /** Send times by sequence. The peer's own heartbeats name the sequence that they answer, which gives stale reads their age. */
   readonly sentAt: Map<number, number>
@@ -77,7 +77,7 @@ interface Pair {
  * By so much a heartbeat of a node at rest, and the answer to it, count as later than they came, as if the network had held them back:
  * timers leave the next ones as much time as under load.
  */
-export const REST_MS: number = limits.restingHeartbeatMs - limits.heartbeatMs
+export const IDLE_GRACE_MS: number = limits.idleHeartbeatMs - limits.heartbeatMs
 
 /** Heartbeats kept for their answers. Older ones are forgotten, and an answer to them confirms nothing. */
 const SENT_MAX = 256
@@ -88,7 +88,7 @@ export interface HeartbeatSenderDeps {
   /** Steps the group's replica with the confirmations that it missed, because they would be lost or something waits for them. */
   readonly catchUp: (group: GroupId) => void
   /** Lets the group's replica look at its own timers again. */
-  readonly attend: (group: GroupId) => void
+  readonly startTicking: (group: GroupId) => void
 }
 
 /**
@@ -144,11 +144,11 @@ export class PairHeartbeats {
     forget(pair.sent, pair.sequence - SENT_MAX)
     forget(pair.sentAt, pair.sequence - SENT_MAX)
     // Written out field by field: a spread would cost more than everything else here, twenty times a second for each peer.
-    const { answers, answersBoot, syncedLog, wallMs, confirmedAge, patient, confirms, resting } = about
-    const isNews = pair.confirmedSet !== pair.setNumber || records.length > 0 || pair.loud.size > 0
-    const rests = resting && !isNews
-    const restMs = rests ? REST_MS : 0
-    pair.sent.set(pair.sequence, { round, sentAt: now, setNumber: pair.setNumber, commits, restMs })
+    const { answers, answersBoot, syncedLog, wallMs, confirmedAge, patient, confirms, idle } = about
+    const isNews = pair.confirmedSet !== pair.setNumber || records.length > 0 || pair.unquiesced.size > 0
+    const staysIdle = idle && !isNews
+    const idleGraceMs = staysIdle ? IDLE_GRACE_MS : 0
+    pair.sent.set(pair.sequence, { round, sentAt: now, setNumber: pair.setNumber, commits, idleGraceMs })
     return {
       type: 'heartbeat',
       answers,
@@ -158,7 +158,7 @@ export class PairHeartbeats {
       confirmedAge,
       patient: patient && !isNews,
       confirms,
-      resting: rests,
+      idle: staysIdle,
       setNumber: pair.setNumber,
       sequence: pair.sequence,
       ledSet: pair.confirmedSet === pair.setNumber ? null : setOf(pair),
@@ -192,11 +192,11 @@ export class PairHeartbeats {
     for (const group of answer.exceptions)
       for (const record of pair.byGroup.get(group) ?? []) if (record.since <= sequence) this.#unvouch(record)
     const excepted = new Set(answer.exceptions)
-    const { round, sentAt, restMs } = sent
-    pair.answered = { sequence, round, sentAt, restMs, at: this.#deps.now() }
-    for (const record of pair.loud) {
+    const { round, sentAt, idleGraceMs } = sent
+    pair.answered = { sequence, round, sentAt, idleGraceMs, at: this.#deps.now() }
+    for (const record of pair.unquiesced) {
       if (record.since > sequence || excepted.has(record.led.group)) continue
-      pair.loud.delete(record)
+      pair.unquiesced.delete(record)
       record.vouched = true
       this.#deps.catchUp(record.led.group)
     }
@@ -209,7 +209,7 @@ export class PairHeartbeats {
     if (records === undefined) return none
     let missed: Missed[] | null = null
     for (const record of records) {
-      const { round, sentAt, at, sequence, restMs } = record.pair.answered
+      const { round, sentAt, at, sequence, idleGraceMs } = record.pair.answered
       if (!record.vouched || sequence <= record.steppedSequence) continue
       record.steppedSequence = sequence
       record.steppedSentAt = sentAt
@@ -217,14 +217,14 @@ export class PairHeartbeats {
       missed ??= []
       missed.push({
         input: { type: 'confirmed', from, term, round, sentAt },
-        at: Math.min(this.#deps.now(), at + restMs),
+        at: Math.min(this.#deps.now(), at + idleGraceMs),
       })
     }
     return missed === null ? none : missed.toSorted((left, right) => left.at - right.at)
   }
 
   /** True if all `peers` of the group confirm it, and each was heard within the time that CheckQuorum allows. */
-  hushed(group: GroupId, peers: number): boolean {
+  isQuiesced(group: GroupId, peers: number): boolean {
     const records = this.#records.get(group)
     return records !== undefined && records.length >= peers && records.every((record) => record.vouched)
   }
@@ -236,8 +236,9 @@ export class PairHeartbeats {
   noticeSilence(): void {
     const now = this.#deps.now()
     for (const pair of this.#pairs.values()) {
-      const { at, restMs } = pair.answered
-      if (now - at < limits.checkQuorumMs + restMs || pair.loud.size === pair.records.size) continue
+      const { at, idleGraceMs } = pair.answered
+      if (now - at < limits.checkQuorumMs + idleGraceMs || pair.unquiesced.size === pair.records.size)
+        continue
       for (const record of pair.records.values()) this.#unvouch(record)
     }
   }
@@ -267,7 +268,7 @@ export class PairHeartbeats {
    */
   delayOf(peer: DirId): number {
     const pair = this.#pairs.get(peer)
-    if (pair === undefined || pair.answered.sequence === 0 || pair.loud.size > 0) return Infinity
+    if (pair === undefined || pair.answered.sequence === 0 || pair.unquiesced.size > 0) return Infinity
     const [waiting] = pair.sent.values()
     const { at, sentAt } = pair.answered
     return Math.max(at - sentAt, waiting === undefined ? 0 : this.#deps.now() - waiting.sentAt)
@@ -280,7 +281,7 @@ export class PairHeartbeats {
 
   /** Groups that the newest answer of some peer does not confirm. */
   *unconfirmed(): Iterable<GroupId> {
-    for (const { loud } of this.#pairs.values()) for (const { led } of loud) yield led.group
+    for (const { unquiesced } of this.#pairs.values()) for (const { led } of unquiesced) yield led.group
   }
 
   /** Returns the send time of the newest heartbeat that `receiver` has confirmed for the group; -Infinity if there is none. */
@@ -328,14 +329,14 @@ export class PairHeartbeats {
     if (replaced !== undefined) this.#remove(replaced)
     pair.records.set(receiver, record)
     pair.byGroup.set(group, [...(pair.byGroup.get(group) ?? []), record])
-    pair.loud.add(record)
+    pair.unquiesced.add(record)
     pair.setChanged = true
     return record
   }
 
   #remove(record: LedRecord): void {
     const { pair, led } = record
-    pair.loud.delete(record)
+    pair.unquiesced.delete(record)
     pair.unacknowledged.delete(record)
     const left = (pair.byGroup.get(led.group) ?? []).filter((one) => one !== record)
     if (left.length === 0) pair.byGroup.delete(led.group)
@@ -350,8 +351,8 @@ export class PairHeartbeats {
     const { group } = record.led
     this.#deps.catchUp(group)
     record.vouched = false
-    record.pair.loud.add(record)
-    this.#deps.attend(group)
+    record.pair.unquiesced.add(record)
+    this.#deps.startTicking(group)
   }
 
   #pair(peer: DirId): Pair {
@@ -374,10 +375,10 @@ const newPair = (): Pair => ({
   setChanged: false,
   confirmedSet: -1,
   unacknowledged: new Set(),
-  loud: new Set(),
+  unquiesced: new Set(),
   sent: new Map(),
   sentAt: new Map(),
-  answered: { sequence: 0, round: 0, sentAt: -Infinity, at: -Infinity, restMs: 0 },
+  answered: { sequence: 0, round: 0, sentAt: -Infinity, at: -Infinity, idleGraceMs: 0 },
 })
 
 /** Gives the record a new version, so that an answer about an earlier one does not count, even if the values are the same again. */

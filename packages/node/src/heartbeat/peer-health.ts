@@ -10,8 +10,8 @@ interface PeerReport {
   /** Its newest clock that was read lately; null before there was one. */
   clock: ClockSample | null
   fitness: NodeFitness
-  /** True if its next heartbeat may take `restingHeartbeatMs`. */
-  rests: boolean
+  /** True if its next heartbeat may take `idleHeartbeatMs`. */
+  isIdle: boolean
 }
 
 /** Listens only to members, which `follow` names. */
@@ -34,7 +34,7 @@ export class PeerHealth {
     for (const dirId of this.#members.keys()) if (!members.has(dirId)) this.#members.delete(dirId)
     for (const dirId of members)
       if (!this.#members.has(dirId))
-        this.#members.set(dirId, { lastContactAt: -Infinity, clock: null, fitness: 'fit', rests: false })
+        this.#members.set(dirId, { lastContactAt: -Infinity, clock: null, fitness: 'fit', isIdle: false })
   }
 
   /**
@@ -50,9 +50,9 @@ export class PeerHealth {
       member.clock = { wallMs, receivedAt: lastContactAt }
   }
 
-  recordIdle(peer: DirId, rests: boolean): void {
+  recordIdle(peer: DirId, isIdle: boolean): void {
     const member = this.#members.get(peer)
-    if (member !== undefined) member.rests = rests
+    if (member !== undefined) member.isIdle = isIdle
   }
 
   recordEligibility(peer: DirId, fitness: NodeFitness): void {
@@ -113,7 +113,7 @@ export class PeerHealth {
   isFit(peer: DirId): boolean {
     const member = this.#members.get(peer)
     if (member?.fitness !== 'fit') return false
-    const patienceMs = member.rests ? limits.restingHeartbeatMs : limits.heartbeatMs
+    const patienceMs = member.isIdle ? limits.idleHeartbeatMs : limits.heartbeatMs
     return (
       this.#clock.monotonicMs() - member.lastContactAt <
       limits.electionTimeoutMsMin - limits.heartbeatMs + patienceMs

@@ -1,9 +1,9 @@
 // Gives ticks to the replicas that have something to wait for. A quiet replica gets none and costs nothing (decision 12).
 import type { GroupId } from '@quorate/protocol'
-import type { QuietReplica } from './quiet-replica.ts'
+import type { QuiescibleReplica } from './quiescible-replica.ts'
 
 /** The part of a replica that ticks use. */
-export interface Ticked extends Pick<QuietReplica, 'group' | 'raft' | 'condition' | 'installing'> {
+export interface Ticked extends Pick<QuiescibleReplica, 'group' | 'raft' | 'condition' | 'installing'> {
   step(input: { readonly type: 'tick' }): void
 }
 
@@ -13,7 +13,7 @@ export interface ReplicaTicksDeps<Replica extends Ticked> {
   /** True if this node still hosts the replica. */
   readonly hosts: (replica: Replica) => boolean
   /** True while the heartbeats between nodes watch whether the replica's leader, or its quorum, falls silent. */
-  readonly hushed: (replica: Replica) => boolean
+  readonly isQuiesced: (replica: Replica) => boolean
   /** Returns when `peer` last confirmed the group to the leader here, in monotonic ms; -Infinity if it does not. */
   readonly confirmedAt: (group: GroupId, peer: number) => number
   /** Called at each tick for each replica attended; `skip` keeps the tick from its core. */
@@ -23,24 +23,24 @@ export interface ReplicaTicksDeps<Replica extends Ticked> {
 /** A replica is attended from each of its steps on, until a tick finds that it waits for nothing. */
 export class ReplicaTicks<Replica extends Ticked> {
   readonly #deps: ReplicaTicksDeps<Replica>
-  readonly #attended = new Set<Replica>()
+  readonly #ticking = new Set<Replica>()
 
   constructor(deps: ReplicaTicksDeps<Replica>) {
     this.#deps = deps
   }
 
   get size(): number {
-    return this.#attended.size
+    return this.#ticking.size
   }
 
-  attend(replica: Replica): void {
-    this.#attended.add(replica)
+  startTicking(replica: Replica): void {
+    this.#ticking.add(replica)
   }
 
   tick(): void {
     const now = this.#deps.now()
-    for (const replica of this.#attended) {
-      if (!this.#deps.hosts(replica) || replica.condition !== 'live') this.#attended.delete(replica)
+    for (const replica of this.#ticking) {
+      if (!this.#deps.hosts(replica) || replica.condition !== 'live') this.#ticking.delete(replica)
       else if (this.#deps.checkReplica(replica) === 'tick' && !replica.installing) this.#tick(replica, now)
     }
   }
@@ -48,10 +48,10 @@ export class ReplicaTicks<Replica extends Ticked> {
   #tick(replica: Replica, now: number): void {
     const { raft, group } = replica
     const tickAt = raft.nextTickAt((peer) => this.#deps.confirmedAt(group, peer))
-    const at = Math.min(tickAt, this.#deps.hushed(replica) ? Infinity : raft.silentAt)
+    const at = Math.min(tickAt, this.#deps.isQuiesced(replica) ? Infinity : raft.silentAt)
     if (at <= now) return replica.step({ type: 'tick' })
     // A leader with uncommitted entries stays attended, as their progress is watched (progress-watch.ts).
     const settled = raft.role !== 'leader' || raft.commitIndex === raft.lastIndex
-    if (at === Infinity && settled) this.#attended.delete(replica)
+    if (at === Infinity && settled) this.#ticking.delete(replica)
   }
 }

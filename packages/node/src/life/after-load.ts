@@ -8,7 +8,7 @@ import type { Journal } from '../journal.ts'
 /** 32 MiB written to the log: less leaves little behind. */
 const LOAD_BYTES = 33_554_432
 /** Under a load the garbage goes by itself, and a collection now would be one too many. */
-const REST_MS = 5_000
+const IDLE_MS = 5_000
 
 export interface IdleGcDeps extends Pick<NodeContext, 'now'> {
   /** Null if this process knows nothing of its memory. */
@@ -23,11 +23,11 @@ export class AfterLoad {
   /** Bytes written up to the last collection. */
   #collectedAt = 0
   #lastBytes = 0
-  #restsSince: number
+  #idleSince: number
 
   constructor(deps: IdleGcDeps) {
     this.#deps = deps
-    this.#restsSince = deps.now()
+    this.#idleSince = deps.now()
   }
 
   /** Called at every heartbeat. */
@@ -37,10 +37,10 @@ export class AfterLoad {
     const bytes = journal.bytesWritten
     // A resting cluster writes a little, too.
     if (memory.bytes > 0 || bytes - this.#lastBytes > LOAD_BYTES / 32) {
-      this.#restsSince = now()
+      this.#idleSince = now()
       this.#lastBytes = bytes
     }
-    if (bytes - this.#collectedAt < LOAD_BYTES || now() - this.#restsSince < REST_MS) return
+    if (bytes - this.#collectedAt < LOAD_BYTES || now() - this.#idleSince < IDLE_MS) return
     this.#collectedAt = bytes
     processMemory.collect()
   }

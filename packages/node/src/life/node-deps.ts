@@ -24,8 +24,8 @@ import { Memory } from '../group/memory.ts'
 import type { MemorySizes } from '../group/memory-sizes.ts'
 import { ClockWatch } from '../heartbeat/clock-watch.ts'
 import { PeerHealth } from '../heartbeat/peer-health.ts'
-import { Idleness } from '../heartbeat/idleness.ts'
-import { QuietGroups } from '../heartbeat/quiet-groups.ts'
+import { IdleDetector } from '../heartbeat/idle-detector.ts'
+import { Quiescence } from '../heartbeat/quiescence.ts'
 import { ReadRounds } from '../heartbeat/read-rounds.ts'
 import { Replicas } from '../hosting/replicas.ts'
 import { Journal } from '../journal.ts'
@@ -109,11 +109,11 @@ export class NodeDeps implements NodeContext {
   readonly peerHealth: PeerHealth
   readonly nodes: NodeViews
   readonly clocks: ClockWatch
-  readonly idleness: Idleness
+  readonly idleness: IdleDetector
   readonly rounds: ReadRounds
   readonly greeting: Greeting
   readonly fitness: Fitness
-  readonly quiet: QuietGroups<NodeReplica>
+  readonly quiet: Quiescence<NodeReplica>
   readonly listener: PeerListener
   readonly pairs: Pairs
   readonly broker: Broker
@@ -179,11 +179,11 @@ export class NodeDeps implements NodeContext {
     this.peerHealth = new PeerHealth(this.self, this.clock)
     this.nodes = new NodeViews(this)
     this.clocks = new ClockWatch(this.clock)
-    this.idleness = new Idleness()
+    this.idleness = new IdleDetector()
     this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.beatIfDue))
     this.greeting = new Greeting(this)
     this.fitness = new Fitness(this)
-    this.quiet = new QuietGroups<NodeReplica>(this)
+    this.quiet = new Quiescence<NodeReplica>(this)
     this.listener = new PeerListener(this)
     this.pairs = new Pairs(this)
     this.broker = new Broker(this, this.options.events)
@@ -248,7 +248,7 @@ export class NodeDeps implements NodeContext {
    */
   late(): void {
     // Answers are late as well, so that peers must not hold theirs back until their next heartbeat.
-    this.idleness.disturb()
+    this.idleness.recordActivity()
     this.pairs.beat()
   }
 

@@ -91,7 +91,7 @@ export class InboundLink {
     if (channel === 'append') this.#awaitSync(inbound)
     // The caller's own question may be stuck behind what it sent before.
     // A heartbeat of a node at rest has an answer of its own, and a load is followed by a heartbeat.
-    const hasAnswer = frame.type === 'load' || (frame.type === 'heartbeat' && frame.resting)
+    const hasAnswer = frame.type === 'load' || (frame.type === 'heartbeat' && frame.idle)
     if (!hasAnswer && this.#deps.now() - inbound.reportedAt >= PROGRESS_MS) this.#sendProgress(inbound)
   }
 

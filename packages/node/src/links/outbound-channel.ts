@@ -21,7 +21,7 @@ const SLOWEST_PEER_BYTES_PER_MS = 4_194
 export const PROBE_MS: number = fixed.probeTicks * limits.heartbeatMs
 
 /** A peer at rest answers a heartbeat with its own next one, which is there by so many checks. */
-const RESTING_TICKS: number = Math.ceil(limits.restingHeartbeatMs / PROBE_MS)
+const IDLE_TICKS: number = Math.ceil(limits.idleHeartbeatMs / PROBE_MS)
 
 export type Welcome = Extract<PeerFrame, { readonly type: 'welcome' }>
 
@@ -93,7 +93,7 @@ export class OutboundChannel {
   send(frame: PeerFrame): void {
     const bytes = frame.type === 'map' ? encodeMap(frame) : encodePeerFrame(frame)
     this.#sent += bytes.length
-    if (frame.type === 'heartbeat' && frame.resting)
+    if (frame.type === 'heartbeat' && frame.idle)
       this.#beats.push({ sequence: frame.sequence, sent: this.#sent })
     this.#connection.send(bytes)
   }
@@ -115,11 +115,11 @@ export class OutboundChannel {
     // A frame can be answered only once it has arrived whole.
     const patienceMs =
       limits.electionTimeoutMsMax +
-      (this.#beats.length > 0 ? limits.restingHeartbeatMs : 0) +
+      (this.#beats.length > 0 ? limits.idleHeartbeatMs : 0) +
       Math.min(waiting, limits.frameBytes) / SLOWEST_PEER_BYTES_PER_MS
     if (this.#silentTicks * PROBE_MS >= patienceMs) return false
     const flows = this.#sent > this.#sentAtTick
-    const awaitsBeat = this.#beats.at(-1)?.sent === this.#sent && this.#silentTicks < RESTING_TICKS
+    const awaitsBeat = this.#beats.at(-1)?.sent === this.#sent && this.#silentTicks < IDLE_TICKS
     const shouldProbe = !flows && ((waiting > 0 && !awaitsBeat) || now - this.#spokeAt >= IDLE_PROBE_MS)
     if (shouldProbe) this.send({ type: 'probe', sent: this.#sent })
     if (flows || shouldProbe) this.#spokeAt = now

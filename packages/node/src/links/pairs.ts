@@ -13,13 +13,13 @@ import {
 import type { NodeContext } from '../context.ts'
 import type { Ticked } from '../heartbeat/replica-ticks.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
-import type { QuietGroups } from '../heartbeat/quiet-groups.ts'
-import type { QuietReplica } from '../heartbeat/quiet-replica.ts'
+import type { Quiescence } from '../heartbeat/quiescence.ts'
+import type { QuiescibleReplica } from '../heartbeat/quiescible-replica.ts'
 import type { Journal } from '../journal.ts'
 import { MissingPeers, type MissingPeersDeps } from './missing-peers.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
-import { Rest } from './rest.ts'
+import { IdleHeartbeatSchedule } from './idle-heartbeats.ts'
 import { Sightings } from './sightings.ts'
 import { type AcceptorDeps, type PeerCaller, PeerAcceptor } from './peer-acceptor.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
@@ -40,8 +40,8 @@ export interface PeerTransportDeps
   readonly journal: Pick<Journal, 'whenSynced' | 'syncedPosition'>
   readonly rounds: ReadRounds
   readonly quiet: Pick<
-    QuietGroups<QuietReplica & Ticked>,
-    'receiver' | 'heartbeats' | 'beforeBeat' | 'confirmed' | 'isCalm' | 'seats'
+    Quiescence<QuiescibleReplica & Ticked>,
+    'receiver' | 'heartbeats' | 'beforeBeat' | 'confirmed' | 'isIdle' | 'seats'
   >
   readonly peerHealth: PeerHealth
   /** The state of this node's disk, as peers are told. */
@@ -58,15 +58,15 @@ export class Pairs {
   readonly #missing: MissingPeers
   readonly #sightings = new Sightings(this, this.#peers)
   #stopped = false
-  readonly #rest: Rest
+  readonly #idleSchedule: IdleHeartbeatSchedule
   readonly #readQuorum: ReadQuorum
   /** True if the newest heartbeats said that nothing happens here. */
-  #wasCalm = false
+  #wasIdle = false
 
   constructor(deps: PeerTransportDeps) {
     this.#deps = deps
     const { now, listener, quiet } = deps
-    this.#rest = new Rest(now)
+    this.#idleSchedule = new IdleHeartbeatSchedule(now)
     this.#readQuorum = new ReadQuorum(deps, this.#peers, () => this.beat())
     this.acceptor = new PeerAcceptor(deps, {
       arrived: (caller) => {
@@ -138,7 +138,7 @@ export class Pairs {
   /** Sends a frame that has time to all peers: nodes at rest are not woken for it. */
   broadcastLater(frame: PeerFrame): void {
     for (const { link } of this.#peers.values())
-      if (this.#rest.isAnnounced) link.sendLater(frame)
+      if (this.#idleSchedule.isAnnounced) link.sendLater(frame)
       else link.send(frame)
   }
 
@@ -146,7 +146,7 @@ export class Pairs {
   tick(): void {
     for (const { link } of this.#peers.values()) link.tick(this.#deps.now())
     this.#missing.tick()
-    if (!this.#rest.lasts || !this.#deps.quiet.isCalm) this.beat()
+    if (!this.#idleSchedule.canSkipHeartbeat || !this.#deps.quiet.isIdle) this.beat()
   }
 
   /**
@@ -157,15 +157,15 @@ export class Pairs {
     if (this.#stopped) return
     const { rounds, quiet, clock, journal } = this.#deps
     const { receiver, heartbeats } = quiet
-    const { confirmedAge, isCalm } = quiet.beforeBeat()
+    const { confirmedAge, isIdle: isLocalIdle } = quiet.beforeBeat()
     const round = rounds.begin()
     // Answers to a calm node came with the next heartbeat. They do not tell who is fast.
-    if (forReads && !this.#wasCalm) this.#readQuorum.begin()
+    if (forReads && !this.#wasIdle) this.#readQuorum.begin()
     else this.#readQuorum.beginWhole()
-    this.#wasCalm = isCalm
-    const resting =
-      isCalm && !forReads && [...this.#peers.values()].every(({ link, mayRest }) => mayRest && link.ready)
-    let isIdleAnnounced = resting
+    this.#wasIdle = isLocalIdle
+    const idle =
+      isLocalIdle && !forReads && [...this.#peers.values()].every(({ link, isIdle }) => isIdle && link.ready)
+    let isIdleAnnounced = idle
     for (const [dirId, peer] of this.#peers) {
       if (!peer.link.ready || (forReads && heartbeats.lags(dirId)) || !this.#readQuorum.includes(dirId))
         continue
@@ -178,16 +178,16 @@ export class Pairs {
         syncedLog: journal.syncedPosition,
         wallMs: clock.wallMs(),
         confirmedAge,
-        patient: isCalm && peer.hasBeaten,
+        patient: isLocalIdle && peer.hasBeaten,
         // An answer to an earlier life of the peer would be useless to it.
         confirms: owed !== null && owed.boot === answersBoot && owed.sequence === answers,
-        resting,
+        idle,
       }
       const heartbeat = heartbeats.make(dirId, round, about)
-      isIdleAnnounced &&= heartbeat.resting
+      isIdleAnnounced &&= heartbeat.idle
       peer.link.send(heartbeat)
     }
-    this.#rest.began(isIdleAnnounced)
+    this.#idleSchedule.heartbeatsSent(isIdleAnnounced)
   }
 
   /** Begins a read round at the end of this turn if reads wait and none is in flight. */
@@ -206,7 +206,7 @@ export class Pairs {
   #add(node: MapNode): void {
     const { quiet, listener } = this.#deps
     const peer = new Peer(node, this.#deps, this.acceptor, ({ mapEpoch }) => {
-      this.#rest.end()
+      this.#idleSchedule.end()
       quiet.heartbeats.reconnected(node.dirId)
       listener.linked(node.dirId, mapEpoch)
       this.#sightings.met(node.dirId)
@@ -231,7 +231,7 @@ export class Pairs {
       heartbeat.wallMs,
       this.#sentAt(dirId, heartbeat.answersBoot, heartbeat.answers),
     )
-    peerHealth.recordIdle(dirId, heartbeat.resting)
+    peerHealth.recordIdle(dirId, heartbeat.idle)
     if (heartbeat.confirms) this.#confirmed(dirId, heartbeat)
     const answer = quiet.receiver.receive(dirId, boot, heartbeat, {
       wallMs: clock.wallMs(),
@@ -242,9 +242,9 @@ export class Pairs {
     if (known === undefined) return
     known.hasBeaten = true
     known.owed = hasTime(heartbeat, answer) ? answer : null
-    known.mayRest = heartbeat.patient
+    known.isIdle = heartbeat.patient
     if (known.owed === null) known.link.send(answer)
-    else if (heartbeat.resting && this.#rest.isNearlyOver) this.beat()
+    else if (heartbeat.idle && this.#idleSchedule.isNearlyDue) this.beat()
   }
 
   /** Handles a heartbeat that is also the answer to one of this node's. */

@@ -22,7 +22,7 @@ export class Peer {
   /** True once a heartbeat has come since the link is there: only then answers to this node's heartbeats may wait. */
   hasBeaten = false
   /** True if the peer, too, has nothing to do. */
-  mayRest = false
+  isIdle = false
   /** An answer that waits for the next heartbeat to the peer. */
   owed: PairAnswer | null = null
   readonly #deps: PeerDeps
@@ -110,7 +110,7 @@ export class Peer {
 
   #welcomed(): void {
     this.hasBeaten = false
-    this.mayRest = false
+    this.isIdle = false
     this.#refusals.clear()
     this.places.reached(this.link.address)
   }

@@ -4,7 +4,7 @@ import { type DirId, limits, META_GROUP, type NodeTime } from '@quorate/protocol
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
-import type { Idleness } from '../heartbeat/idleness.ts'
+import type { IdleDetector } from '../heartbeat/idle-detector.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { Pairs } from '../links/pairs.ts'
 import type { NodeSettings } from '../settings.ts'
@@ -20,7 +20,7 @@ export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort
   readonly plan: Pick<PlanHolder, 'record' | 'isDrained'>
   readonly nodes: Pick<NodeViews, 'isFit'>
   readonly replicas: Pick<Replicas, 'get' | 'all'>
-  readonly idleness: Pick<Idleness, 'disturbances'>
+  readonly idleness: Pick<IdleDetector, 'activityCount'>
   readonly pairs: Pick<Pairs, 'broadcastLater'>
 }
 
@@ -48,7 +48,7 @@ interface ReplicaScan {
   readonly since: ReadonlyMap<number, number>
   /** True if some replica here has a backlog to apply. */
   readonly someAreBehind: boolean
-  readonly disturbances: number
+  readonly activityCount: number
 }
 
 interface Load {
@@ -77,7 +77,7 @@ export class LeaderBalancer {
   /** True if a leadership began or ended here since the last tick. Then the peers are told at the next one. */
   #changed = false
   /** Nothing is handed over before. */
-  #restsUntil = 0
+  #pausedUntil = 0
   #underWay: { readonly to: DirId; readonly groups: readonly number[]; readonly endsAt: number } | null = null
   /** How many leaderships each node may get at once: twice as many as it has taken, as all wait if it does not take them. */
   readonly #most = new Map<DirId, number>()
@@ -117,7 +117,7 @@ export class LeaderBalancer {
     if (!someAreBehind && !isDrained) pairs.broadcastLater({ type: 'load', leads: led.length, time })
     if (!due) return
     this.#scheduleCheck(now)
-    if (this.#waitsForTransfer(now) || now < this.#restsUntil) return
+    if (this.#waitsForTransfer(now) || now < this.#pausedUntil) return
     const transfer = planTransfer({
       self,
       own: { leads: led.length, time, host: this.#machineOf(self) },
@@ -137,8 +137,8 @@ export class LeaderBalancer {
 
   /** Goes through all replicas once, as there may be a thousand, and not at all if nothing has happened. */
   #scanReplicas(now: number): ReplicaScan {
-    const { disturbances } = this.#deps.idleness
-    if (this.#last?.disturbances === disturbances) return this.#last
+    const { activityCount } = this.#deps.idleness
+    if (this.#last?.activityCount === activityCount) return this.#last
     const led: Replica[] = []
     let someAreBehind = false
     for (const { replica } of this.#deps.replicas.all()) {
@@ -147,7 +147,7 @@ export class LeaderBalancer {
     }
     const before = this.#last?.since
     const since = new Map(led.map(({ group }) => [group, before?.get(group) ?? now]))
-    this.#last = { led, since, someAreBehind, disturbances }
+    this.#last = { led, since, someAreBehind, activityCount }
     return this.#last
   }
 
@@ -215,7 +215,7 @@ export class LeaderBalancer {
 
   #begin({ groups, to, relieves }: PlannedTransfer, now: number): void {
     this.#underWay = { to, groups, endsAt: now + TRANSFER_MS }
-    if (relieves) this.#restsUntil = now + RELIEF_MS
+    if (relieves) this.#pausedUntil = now + RELIEF_MS
     for (const group of groups) {
       const replica = this.#deps.replicas.get(group)?.replica
       const voter = this.#deps.map.incarnationAt(group, to)

@@ -61,7 +61,7 @@ export class Placement {
   #activeNodes: readonly DirId[] = []
   #hasRoom = false
   /** The tick up to which nothing is planned, as the meta group has refused the newest command: it would refuse it again at once. */
-  #restsUntil = 0
+  #pausedUntil = 0
   /** The placement is planned once for each second of ticks, as a plan looks at all replicas. */
   #isDue = false
 
@@ -148,7 +148,7 @@ export class Placement {
 
   /** Returns the next command about members of groups; null if there is nothing to do now. */
   next(state: MetaState): MetaCommand | null {
-    if (this.#ticks < this.#restsUntil) return null
+    if (this.#ticks < this.#pausedUntil) return null
     const { map, plan } = state
     const views = this.#views(map)
     const stopped = planCancel(
@@ -190,7 +190,7 @@ export class Placement {
 
   /** Called when the newest command of `next` was applied. */
   applied({ map, refused }: MetaState): void {
-    if (refused !== null) this.#restsUntil = this.#ticks + PLAN_TICKS
+    if (refused !== null) this.#pausedUntil = this.#ticks + PLAN_TICKS
     const proposed = this.#proposed
     this.#proposed = null
     const change = map.groups.find(({ group }) => group === proposed?.group)?.change

@@ -1,6 +1,6 @@
 // Pair heartbeats in their simplest form: every group is stepped with every heartbeat and every answer, at once.
 import type { DirId, GroupId, LedGroup, PairAnswer, PairHeartbeat } from '@quorate/protocol'
-import type { QuietReplica } from '../../src/heartbeat/quiet-replica.ts'
+import type { QuiescibleReplica } from '../../src/heartbeat/quiescible-replica.ts'
 import { plainBeat } from './plain-beat.ts'
 
 interface Heard {
@@ -31,10 +31,10 @@ type Led = LedGroup & { readonly commitIndex: number }
 export class EagerPairs {
   readonly #heard = new Map<DirId, Heard>()
   readonly #pairs = new Map<DirId, Pair>()
-  readonly #replicas: ReadonlyMap<GroupId, QuietReplica>
+  readonly #replicas: ReadonlyMap<GroupId, QuiescibleReplica>
   readonly #nodeOf: (replica: number) => DirId
 
-  constructor(replicas: ReadonlyMap<GroupId, QuietReplica>, nodeOf: (replica: number) => DirId) {
+  constructor(replicas: ReadonlyMap<GroupId, QuiescibleReplica>, nodeOf: (replica: number) => DirId) {
     this.#replicas = replicas
     this.#nodeOf = nodeOf
   }

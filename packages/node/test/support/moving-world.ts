@@ -189,7 +189,7 @@ export class MovingWorld {
     return flaws
   }
 
-  get isAtRest(): boolean {
+  get isSettled(): boolean {
     return this.moves.length === 0
   }
 

@@ -9,5 +9,5 @@ export const plainBeat: Omit<PairHeartbeat, 'type' | 'setNumber' | 'sequence' | 
   confirmedAge: 0,
   patient: false,
   confirms: false,
-  resting: false,
+  idle: false,
 }

@@ -3,9 +3,9 @@
 import type { DirId, GroupId, PairAnswer, PairHeartbeat } from '@quorate/protocol'
 import { createRaft, type Effects, type Envelope, type Input, type Message, type Raft } from '@quorate/raft'
 import { ClockWatch } from '../../src/heartbeat/clock-watch.ts'
-import { Idleness } from '../../src/heartbeat/idleness.ts'
-import { QuietGroups } from '../../src/heartbeat/quiet-groups.ts'
-import type { QuietReplica } from '../../src/heartbeat/quiet-replica.ts'
+import { IdleDetector } from '../../src/heartbeat/idle-detector.ts'
+import { Quiescence } from '../../src/heartbeat/quiescence.ts'
+import type { QuiescibleReplica } from '../../src/heartbeat/quiescible-replica.ts'
 import { EagerPairs } from './eager-pairs.ts'
 import { plainBeat } from './plain-beat.ts'
 
@@ -28,7 +28,7 @@ const dirOf = (node: number): DirId => `n${node}`
 const nodeOf = (replica: number): number => replica % 10
 const replicaAt = (group: GroupId, node: number): number => group * 10 + node
 
-class TestReplica implements QuietReplica {
+class TestReplica implements QuiescibleReplica {
   readonly group: GroupId
   readonly incarnation: number
   readonly raft: Raft
@@ -102,7 +102,7 @@ class TestReplica implements QuietReplica {
 class TestNode {
   readonly id: number
   readonly replicas = new Map<GroupId, TestReplica>()
-  readonly quiet: QuietGroups<TestReplica> | null
+  readonly quiet: Quiescence<TestReplica> | null
   readonly eager: EagerPairs
   round = 0
   pausedUntil = 0
@@ -112,10 +112,10 @@ class TestNode {
     this.eager = new EagerPairs(this.replicas, (replica) => dirOf(nodeOf(replica)))
     const hosted = new Map<GroupId, { readonly replica: TestReplica }>()
     this.quiet = world.lazy
-      ? new QuietGroups<TestReplica>({
+      ? new Quiescence<TestReplica>({
           now: () => world.now,
           clocks: new ClockWatch({ monotonicMs: () => world.now, wallMs: () => world.now }),
-          idleness: new Idleness(),
+          idleness: new IdleDetector(),
           self: dirOf(id),
           boot: 1,
           replicas: { get: (group) => hosted.get(group), all: () => hosted.values() },
@@ -323,7 +323,7 @@ export class QuietWorld {
   }
 
   /** Checks the age that a replica tells: everything that was committed anywhere before that time must be applied there. */
-  #checkAge(quiet: QuietGroups<TestReplica>, replica: TestReplica): void {
+  #checkAge(quiet: Quiescence<TestReplica>, replica: TestReplica): void {
     const { group, incarnation, raft } = replica
     const age = quiet.staleAge(replica, raft.commitIndex)
     if (age === null) return

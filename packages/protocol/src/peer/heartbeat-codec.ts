@@ -12,7 +12,7 @@ const LED_GROUP_BYTES = 28
 const COMMIT_BYTES = 13
 /** `type u8`, four f64, `count u32`. */
 const ANSWER_BYTES = 38
-const heartbeatFlags = { hasLedSet: 1, patient: 2, confirms: 4, resting: 8 }
+const heartbeatFlags = { hasLedSet: 1, patient: 2, confirms: 4, idle: 8 }
 const HEARTBEAT_FLAGS = 15
 /** Values by their codes on the wire. */
 const fitnesses: readonly NodeFitness[] = ['fit', 'unfit', 'full', 'stopping']
@@ -34,7 +34,7 @@ export function encodeHeartbeat(frame: PairHeartbeat): Uint8Array {
     (ledSet === null ? 0 : heartbeatFlags.hasLedSet) |
       (frame.patient ? heartbeatFlags.patient : 0) |
       (frame.confirms ? heartbeatFlags.confirms : 0) |
-      (frame.resting ? heartbeatFlags.resting : 0),
+      (frame.idle ? heartbeatFlags.idle : 0),
     'flags',
   )
   if (ledSet !== null) writeLedSet(writer, ledSet)
@@ -71,7 +71,7 @@ export function decodeHeartbeat(bytes: Uint8Array): PairHeartbeat {
     wallMs,
     patient: (flags & heartbeatFlags.patient) !== 0,
     confirms: (flags & heartbeatFlags.confirms) !== 0,
-    resting: (flags & heartbeatFlags.resting) !== 0,
+    idle: (flags & heartbeatFlags.idle) !== 0,
     ledSet,
     commits,
   }

@@ -31,7 +31,7 @@ export interface WorldOptions {
 }
 
 /** The rate of heartbeats between nodes. */
-const CALM_TICK_MS = 50
+const SETTLE_TICK_MS = 50
 
 /** More messages than any calm exchange needs. */
 const ENDLESS = 20_000
@@ -255,7 +255,7 @@ export class World {
     while (this.now < end) {
       for (const id of this.hosts.keys()) this.heartbeat(id)
       this.exchange()
-      this.advance(CALM_TICK_MS)
+      this.advance(SETTLE_TICK_MS)
     }
     this.exchange()
   }

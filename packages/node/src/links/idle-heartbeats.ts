@@ -2,12 +2,12 @@
 import { limits } from '@quorate/protocol'
 
 /** The first tick behind this moment sends heartbeats, a tick before the longest time that peers were told. */
-const DUE_MS = limits.restingHeartbeatMs - 1.5 * limits.heartbeatMs
+const DUE_MS = limits.idleHeartbeatMs - 1.5 * limits.heartbeatMs
 
 /** Invariant: heartbeats wait only once every peer was told. */
-export class Rest {
+export class IdleHeartbeatSchedule {
   readonly #now: () => number
-  #beatAt = -Infinity
+  #lastSentAt = -Infinity
   #announced = false
 
   /** `now`: monotonic ms. */
@@ -21,8 +21,8 @@ export class Rest {
   }
 
   /** Called when heartbeats have left. `isAnnounced`: each of them said that the next one may take longer. */
-  began(isAnnounced: boolean): void {
-    this.#beatAt = this.#now()
+  heartbeatsSent(isAnnounced: boolean): void {
+    this.#lastSentAt = this.#now()
     this.#announced = isAnnounced
   }
 
@@ -32,12 +32,12 @@ export class Rest {
   }
 
   /** True if the heartbeats of this tick may wait. */
-  get lasts(): boolean {
-    return this.#announced && this.#now() - this.#beatAt < DUE_MS
+  get canSkipHeartbeat(): boolean {
+    return this.#announced && this.#now() - this.#lastSentAt < DUE_MS
   }
 
   /** True if the heartbeats of this node can follow now on one of a peer at rest. */
-  get isNearlyOver(): boolean {
-    return this.#announced && this.#now() - this.#beatAt >= limits.restingHeartbeatMs / 2
+  get isNearlyDue(): boolean {
+    return this.#announced && this.#now() - this.#lastSentAt >= limits.idleHeartbeatMs / 2
   }
 }

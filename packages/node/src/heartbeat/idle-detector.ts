@@ -4,25 +4,25 @@
 /** Clients that read at least once a second find leases and ages as fresh as under load. */
 const IDLE_MS = 1_000
 
-export class Idleness {
-  #disturbances = 0
+export class IdleDetector {
+  #activityCount = 0
   #seen = -1
   #since = 0
 
   /** Counts disturbances: while the number stays the same, no replica has changed. */
-  get disturbances(): number {
-    return this.#disturbances
+  get activityCount(): number {
+    return this.#activityCount
   }
 
   /** Called when a replica is stepped, or when a read asks how fresh its state or how certain its leader is. */
-  disturb(): void {
-    this.#disturbances += 1
+  recordActivity(): void {
+    this.#activityCount += 1
   }
 
   /** True if nothing has disturbed the node for `IDLE_MS`. Called at each heartbeat; `now` in monotonic ms. */
-  lasts(now: number): boolean {
-    if (this.#seen !== this.#disturbances) this.#since = now
-    this.#seen = this.#disturbances
+  isIdle(now: number): boolean {
+    if (this.#seen !== this.#activityCount) this.#since = now
+    this.#seen = this.#activityCount
     return now - this.#since >= IDLE_MS
   }
 }

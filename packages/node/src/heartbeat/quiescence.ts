@@ -5,19 +5,19 @@ import { ReplicaTicks, type Ticked } from './replica-ticks.ts'
 import type { ClockWatch } from './clock-watch.ts'
 import type { Seat } from './fewest-peers.ts'
 import { HeartbeatReceiver } from './heartbeat-receiver.ts'
-import type { Idleness } from './idleness.ts'
+import type { IdleDetector } from './idle-detector.ts'
 import { AGE_UNKNOWN, LedGroups } from './led-groups.ts'
 import { PairHeartbeats } from './pair-heartbeats.ts'
-import type { Missed, QuietReplica } from './quiet-replica.ts'
+import type { Missed, QuiescibleReplica } from './quiescible-replica.ts'
 
-type HeartbeatReplica = QuietReplica & Ticked
+type HeartbeatReplica = QuiescibleReplica & Ticked
 
 export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
   NodeContext,
   'self' | 'boot' | 'now'
 > {
   readonly clocks: ClockWatch
-  readonly idleness: Idleness
+  readonly idleness: IdleDetector
   readonly map: { nodeOf(group: GroupId, replica: number): DirId | null }
   readonly replicas: {
     get(group: GroupId): { readonly replica: Replica } | undefined
@@ -32,7 +32,7 @@ export interface QuiescenceDeps<Replica extends HeartbeatReplica> extends Pick<
  * followers, when they came. The newest of them are therefore stepped before anything else in the replica. They are stepped at once if the
  * replica would act on them: if they bring news, if reads wait, or if no more may come.
  */
-export class QuietGroups<Replica extends HeartbeatReplica> {
+export class Quiescence<Replica extends HeartbeatReplica> {
   readonly receiver: HeartbeatReceiver
   readonly heartbeats: PairHeartbeats
   readonly #deps: QuiescenceDeps<Replica>
@@ -45,35 +45,35 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
     this.#deps = deps
     const { now, map, self } = deps
     const replicaOf = this.#replicaOf
-    const attend = (group: GroupId): void => {
+    const startTicking = (group: GroupId): void => {
       const replica = replicaOf(group)
-      if (replica !== undefined) this.#ticks.attend(replica)
+      if (replica !== undefined) this.#ticks.startTicking(replica)
     }
     this.heartbeats = new PairHeartbeats({
       now,
-      attend,
+      startTicking,
       catchUp: (group) => replicaOf(group)?.catchUp(),
     })
     this.receiver = new HeartbeatReceiver({
       now,
       replicaOf,
       hosts: (peer, group, replica) => map.nodeOf(group, replica) === peer,
-      attend: (replica) => attend(replica.group),
+      startTicking: (replica) => startTicking(replica.group),
       sentAt: (peer, boot, sequence) => (boot === deps.boot ? this.heartbeats.sentAt(peer, sequence) : null),
     })
     this.#led = new LedGroups({ heartbeats: this.heartbeats, replicaOf, map, self })
     this.#ticks = new ReplicaTicks({
       now,
       hosts: (replica) => replicaOf(replica.group) === replica,
-      hushed: ({ raft, group }) =>
-        raft.role === 'leader' ? this.#led.hushed(group) : this.receiver.hushed(group),
+      isQuiesced: ({ raft, group }) =>
+        raft.role === 'leader' ? this.#led.isQuiesced(group) : this.receiver.isQuiesced(group),
       confirmedAt: (group, peer) => this.heartbeats.confirmedAt(group, peer),
       checkReplica: (replica) => deps.checkReplica(replica),
     })
   }
 
   /** Number of replicas that the next tick looks at. */
-  get attended(): number {
+  get tickingCount(): number {
     return this.#ticks.size
   }
 
@@ -83,8 +83,8 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   }
 
   stepped(replica: Replica): void {
-    this.#deps.idleness.disturb()
-    this.#ticks.attend(replica)
+    this.#deps.idleness.recordActivity()
+    this.#ticks.startTicking(replica)
     // A replica that ceases to lead is noted by `changed`.
     if (replica.raft.role === 'leader') this.#led.note(replica.group)
     if (replica.raft.readsWaiting > 0) this.#reading.add(replica)
@@ -92,7 +92,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
 
   /** Called when role, term, leader, condition or existence of the group's replica changed. */
   changed(group: GroupId): void {
-    this.#deps.idleness.disturb()
+    this.#deps.idleness.recordActivity()
     this.receiver.changed(group)
     this.#led.note(group)
   }
@@ -101,19 +101,19 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   mapChanged(): void {
     for (const { replica } of this.#deps.replicas.all()) {
       this.#led.note(replica.group)
-      this.#ticks.attend(replica)
+      this.#ticks.startTicking(replica)
     }
   }
 
   /**
-   * Brings the sets of led groups up to date before a heartbeat. `confirmedAge`: ms since the oldest confirmation among them. `isCalm`:
+   * Brings the sets of led groups up to date before a heartbeat. `confirmedAge`: ms since the oldest confirmation among them. `isIdle`:
    * nothing happens on this node, so that peers may answer with their own heartbeats.
    */
-  beforeBeat(): { readonly confirmedAge: number; readonly isCalm: boolean } {
+  beforeBeat(): { readonly confirmedAge: number; readonly isIdle: boolean } {
     const { now, clocks } = this.#deps
     this.#led.refresh()
     const confirmedAge = clocks.trustedAge(this.#led.confirmedAge(now())) ?? AGE_UNKNOWN
-    return { confirmedAge, isCalm: this.isCalm }
+    return { confirmedAge, isIdle: this.isIdle }
   }
 
   /** The quorums of the groups led here: the same list as long as they are the same. */
@@ -122,8 +122,8 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
   }
 
   /** True if nothing has happened on this node for a while. */
-  get isCalm(): boolean {
-    return this.#deps.idleness.lasts(this.#deps.now())
+  get isIdle(): boolean {
+    return this.#deps.idleness.isIdle(this.#deps.now())
   }
 
   /** Called when an answer came: steps the leaders in which reads wait for it. */
@@ -138,7 +138,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
 
   /** Returns a moment in monotonic ms: heartbeats that left up to then give no lease, as the process stalled or its clocks disagreed. */
   leaseVoidedAt(): number {
-    this.#deps.idleness.disturb()
+    this.#deps.idleness.recordActivity()
     return this.#deps.clocks.leaseVoidedAt()
   }
 
@@ -163,7 +163,7 @@ export class QuietGroups<Replica extends HeartbeatReplica> {
    * heartbeats, a leader from its confirmations (docs/internals/time.md, "The age of a stale read").
    */
   staleAge(replica: Replica, appliedIndex: number): number | null {
-    this.#deps.idleness.disturb()
+    this.#deps.idleness.recordActivity()
     const age = this.#ageOf(replica, appliedIndex)
     return age === null ? null : this.#deps.clocks.trustedAge(age)
   }

@@ -5,7 +5,7 @@ import type { Input, Raft } from '@quorate/raft'
 type Body<T> = T extends unknown ? Omit<T, 'now' | 'draw'> : never
 export type HeartbeatInput = Body<Extract<Input, { readonly type: 'heartbeat' | 'confirmed' | 'leaderLost' }>>
 
-export interface QuietReplica {
+export interface QuiescibleReplica {
   readonly group: GroupId
   readonly incarnation: number
   readonly raft: Raft

@@ -3,7 +3,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { readCsv } from '../src/files/csv-reader.ts'
 import type { Line } from '../src/files/entry.ts'
-import { lifeOf } from '../src/files/expiry.ts'
+import { parseExpiry } from '../src/files/expiry.ts'
 import { timeZoneNamed } from '../src/files/time-zone.ts'
 import { CLOCK, imported, msgpack, openStored } from './stored-cache.ts'
 
@@ -124,7 +124,7 @@ test.each([
   [{ expiresAt: -1, ttlMs: -1, ttlSeconds: '-1', ttl: -1 }, {}],
   [{ ttlSeconds: -2 }, { expiresAt: 0 }],
 ])('%j means %j', (given, expiry) => {
-  expect(lifeOf(given, undefined)).toEqual(expiry)
+  expect(parseExpiry(given, undefined)).toEqual(expiry)
 })
 
 test.each([
@@ -137,11 +137,11 @@ test.each([
   // Memcached means "never" by 0, and Redis "in less than a second".
   [{ ttlSeconds: 0 }, 'or -1 for no expiry'],
 ])('%j is refused', (given, message) => {
-  expect(() => lifeOf(given, undefined)).toThrow(message)
+  expect(() => parseExpiry(given, undefined)).toThrow(message)
 })
 
 test('a time without a zone follows the summer time of the named zone, and is refused where the clocks change', () => {
-  const inBerlin = (expiresAt: string) => lifeOf({ expiresAt }, timeZoneNamed('Europe/Berlin')).expiresAt
+  const inBerlin = (expiresAt: string) => parseExpiry({ expiresAt }, timeZoneNamed('Europe/Berlin')).expiresAt
   expect(inBerlin('2030-01-31 13:00:00')).toBe(NOON)
   expect(inBerlin('2030-07-31 14:00:00')).toBe(Date.UTC(2030, 6, 31, 12))
   expect(inBerlin('2030-03-31 03:00:00')).toBe(Date.UTC(2030, 2, 31, 1))

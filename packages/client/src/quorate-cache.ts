@@ -65,7 +65,7 @@ import { checkedBytes, withBuffers } from './values/buffers.ts'
 import { type Reading, withFrozen } from './values/kept-value.ts'
 import { isBytes } from './values/realm.ts'
 import { checkedOnUnreadable, decodedKey, reportUnreadable, withKey } from './api/unreadable.ts'
-import { existed, lifeOf, rawValue, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
+import { existed, expiryOf, rawValue, ShownAnswers, touched, transacted, written } from './shown-answers.ts'
 import { encodeUserValue, isBuiltIn, resolveCodec } from './values/value.ts'
 
 /** Shared default, so that a call without options allocates nothing. */
@@ -256,7 +256,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
             key: nameOf(key),
             value,
             version,
-            ...lifeOf(expiresAt, t),
+            ...expiryOf(expiresAt, t),
             ...(pinned && { evict: false }),
           }
         } catch (error) {

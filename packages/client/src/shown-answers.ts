@@ -25,7 +25,7 @@ export class ShownAnswers {
     const { version, expiresAt } = result
     const value = this.#decoded(result.value, kept)
     if (value === undefined) return undefined
-    const entry = { value, version, ...lifeOf(expiresAt, position.t) }
+    const entry = { value, version, ...expiryOf(expiresAt, position.t) }
     return typeof age === 'number' ? { ...entry, age } : entry
   }
 
@@ -64,7 +64,7 @@ export class ShownAnswers {
 }
 
 /** Returns when an entry expires, as its user sees it. `expiresAt` is 0 for never; `t` is the log time at which it was read. */
-export function lifeOf(expiresAt: number, t: number): Pick<Entry, 'expiresAt' | 'ttl'> {
+export function expiryOf(expiresAt: number, t: number): Pick<Entry, 'expiresAt' | 'ttl'> {
   return expiresAt === 0 ? { expiresAt: undefined } : { expiresAt, ttl: expiresAt - t }
 }
 

@@ -21,7 +21,7 @@ test('update writes what its function makes of the value, of a miss too, and not
 })
 
 /** Returns how long an entry of the fake cluster has to live, about, and whether it may be evicted. */
-function lifeOf({ cluster }: Scripted, key: string): { readonly ttl: number; readonly evict: boolean } {
+function expiryOf({ cluster }: Scripted, key: string): { readonly ttl: number; readonly evict: boolean } {
   const { expiresAt = 0, pinned = false } = must(cluster.group(1).entries.get(key))
   return {
     ttl: expiresAt === 0 ? 0 : Math.round((expiresAt - cluster.logTime()) / 1_000) * 1_000,
@@ -48,21 +48,21 @@ test.each(['today', 'mixed'])(
     await run(cache.set('lock', 1, { ttl: 60_000, evict: false }))
     await add()
     // An older node cannot say whether the entry may be evicted.
-    expect(lifeOf(scripted, 'lock')).toEqual({ ttl: 60_000, evict: isOlder })
+    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 60_000, evict: isOlder })
     await add({ evict: false })
-    expect(lifeOf(scripted, 'lock')).toEqual({ ttl: 60_000, evict: false })
+    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 60_000, evict: false })
     const { version } = await add({ ttl: 120_000 })
-    expect(lifeOf(scripted, 'lock')).toEqual({ ttl: 120_000, evict: isOlder })
+    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 120_000, evict: isOlder })
     expect((await run(cache.getEntry('lock')))?.version).toBe(version)
     await add({ ttl: 30_000, evict: true })
-    expect(lifeOf(scripted, 'lock')).toEqual({ ttl: 30_000, evict: true })
+    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 30_000, evict: true })
     await run(cache.persist('lock'))
     await add()
-    expect(lifeOf(scripted, 'lock')).toEqual({ ttl: 0, evict: true })
+    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 0, evict: true })
     expect(await run(cache.get('lock'))).toBe(6)
     await run(cache.del('lock'))
     await add({ ttl: 30_000, evict: false })
-    expect(lifeOf(scripted, 'lock')).toEqual({ ttl: 30_000, evict: false })
+    expect(expiryOf(scripted, 'lock')).toEqual({ ttl: 30_000, evict: false })
     await run(cache.close())
   },
 )
@@ -78,11 +78,11 @@ test('an entry that ends between the two writes of an update with a ttl is there
   })
   await run(cache.update<string[]>('cart', (cart = []) => [...cart, 'milk'], { ttl: 60_000 }))
   expect(await run(cache.get('cart'))).toEqual(['tea', 'milk'])
-  expect(lifeOf(scripted, 'cart').ttl).toBe(60_000)
+  expect(expiryOf(scripted, 'cart').ttl).toBe(60_000)
   const loading = cache.getOrSet('page', () => new Promise<string>(() => undefined)).catch(() => 'given up')
   await cluster.time.run(100)
   await run(cache.update('page', () => 'written'))
-  expect(lifeOf(scripted, 'page').ttl).toBe(0)
+  expect(expiryOf(scripted, 'page').ttl).toBe(0)
   await run(cache.close())
   expect(await loading).toBe('given up')
 })

@@ -80,7 +80,7 @@ export class Sessions {
     if (seen !== undefined && isAsRead(data.cookie, seen)) return this.#writeBack(id, data, seen)
     const left = leftOf(data.cookie) ?? this.#ttl
     if (left <= 0) return this.end(id)
-    const ttl = lifeOf(left)
+    const ttl = clampTtl(left)
     if (seen !== undefined) {
       const { applied, version } = await this.#entries.set(id, data, { ttl, ifPresent: true })
       if (applied) this.#see(id, data, version)
@@ -104,7 +104,7 @@ export class Sessions {
       await this.#entries.del(id, { ifVersion: seen.version })
       return
     }
-    const ttl = lifeOf(left)
+    const ttl = clampTtl(left)
     if (seen !== undefined && isSameCookie(data.cookie, seen.cookie)) {
       const { applied, version } = await this.#entries.touch(id, ttl, { ifVersion: seen.version })
       if (applied || version === 0) return
@@ -141,7 +141,7 @@ export class Sessions {
     const left = leftOf(data.cookie) ?? this.#ttl
     const write = async (ms: number, ifVersion: number): Promise<boolean> => {
       if (ms <= 0) return (await this.#entries.del(id, { ifVersion })).applied
-      const { applied, version } = await this.#entries.set(id, data, { ttl: lifeOf(ms), ifVersion })
+      const { applied, version } = await this.#entries.set(id, data, { ttl: clampTtl(ms), ifVersion })
       if (applied) this.#see(id, data, version)
       return applied
     }
@@ -186,7 +186,7 @@ export class Sessions {
       const { applied } = await this.#entries.set(id, { ...value, cookie }, { ttl, ifVersion })
       return applied
     }
-    const wanted = isSameCookie(cookie, value.cookie) ? ttl : lifeOf(ageOf(value.cookie) ?? this.#ttl)
+    const wanted = isSameCookie(cookie, value.cookie) ? ttl : clampTtl(ageOf(value.cookie) ?? this.#ttl)
     if (left >= wanted * NEARLY_ALL) return true
     const { applied } = await this.#entries.touch(id, wanted, { ifVersion })
     return applied
@@ -216,4 +216,4 @@ export class Sessions {
 /** Whether the cookie still names the end that it had when the session was read. Without an end its life begins anew with each use. */
 const isAsRead = (cookie: SessionCookie, { end }: Seen): boolean => end !== undefined && endOf(cookie) === end
 
-const lifeOf = (ms: number): number => Math.min(Math.max(1, Math.ceil(ms)), TEN_YEARS_MS)
+const clampTtl = (ms: number): number => Math.min(Math.max(1, Math.ceil(ms)), TEN_YEARS_MS)

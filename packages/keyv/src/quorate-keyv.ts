@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events'
 import { type Cache, isWriteRefused } from '@quorate/client'
 import { shownNow } from './envelope.ts'
 import { Generations } from './generations.ts'
-import { lifetimeOf } from './lifetime.ts'
+import { normalizeTtl } from './ttl.ts'
 import { eachInSlices, inSlices, SLICE_KEYS } from './in-slices.ts'
 import { Namespaces } from './namespaces.ts'
 import type { Place } from './place.ts'
@@ -165,10 +165,10 @@ export class QuorateKeyv extends EventEmitter {
 
   async #write(begun: Promise<number>, { key, value, ttl }: KeyvEntryToSet): Promise<void> {
     const [place, ...former] = this.#placesOf(key)
-    const lifetime = lifetimeOf(ttl)
+    const ttlMs = normalizeTtl(ttl)
     await Promise.all(former.map((one) => one.remove(begun)))
-    if (lifetime === 0) await place.remove(begun)
-    else await replace(place, begun, { value, lifetime })
+    if (ttlMs === 0) await place.remove(begun)
+    else await replace(place, begun, { value, ttlMs })
   }
 
   #placesOf(key: string): readonly [Place, ...Place[]] {
@@ -198,10 +198,10 @@ export class QuorateKeyv extends EventEmitter {
 async function replace(
   place: Place,
   generation: Promise<number>,
-  { value, lifetime }: { readonly value: unknown; readonly lifetime: number | undefined },
+  { value, ttlMs }: { readonly value: unknown; readonly ttlMs: number | undefined },
 ): Promise<void> {
   try {
-    await place.write(await generation, value, lifetime)
+    await place.write(await generation, value, ttlMs)
   } catch (error) {
     // The program hears of the refusal, whatever becomes of the deletion.
     if (isWriteRefused(error)) await place.remove(generation).catch(() => false)

@@ -194,7 +194,7 @@ function createChains(world: World): readonly { readonly chain: HostileChain; re
 }
 
 /** Returns whether the frame is a hello of n3 in a later life, which would shut out the chain of links in its name. */
-function isLaterLife(bytes: Uint8Array, dirId: string): boolean {
+function isLaterRun(bytes: Uint8Array, dirId: string): boolean {
   try {
     const frame = decodePeerFrame(bytes)
     return frame.type === 'hello' && frame.dirId === dirId && frame.boot >= FIRST_HOSTILE_BOOT
@@ -224,7 +224,7 @@ function attackAlone(world: World, target: string): [Alone, HostileCaller][] {
   }
   for (let left = inputs.peerBeforeHello; left > 0;) {
     const bytes = peerInput(world, target, random, true)
-    if (isLaterLife(bytes, dirId)) continue
+    if (isLaterRun(bytes, dirId)) continue
     left -= 1
     callers.push(['peer before hello', new HostileCaller(cluster, 'peer', target, [bytes])])
   }

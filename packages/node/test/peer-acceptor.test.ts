@@ -158,7 +158,7 @@ describe('a caller', () => {
   it('of the same boot in another life is an old copy, though nothing was heard of the life before but its hello, and stays one when it starts again (A11, rule 10)', async () => {
     const world = await listening()
     const first = await greeted(world, 7)
-    const copies = [await greeted(world, 1, { life: 2 }), await greeted(world, 8, { life: 2 })]
+    const copies = [await greeted(world, 1, { runId: 2 }), await greeted(world, 8, { runId: 2 })]
     expect(copies.map(({ control }) => control.refusal)).toEqual(['RESTORED', 'RESTORED'])
     // The node that was here first goes on, over a new link too.
     first.control.send(heartbeat(1))
@@ -166,9 +166,9 @@ describe('a caller', () => {
     expect(world.received).toEqual([heartbeat(1)])
     const again = await greeted(world, 9)
     // When the copy starts once more, it has the next boot, and a log that seems longer.
-    const restarted = { boot: 2, life: 3, earlierLives: [[1, 2, 0]], recoveredLog: 99 } as const
+    const restarted = { boot: 2, runId: 3, earlierRuns: [[1, 2, 0]], recoveredLog: 99 } as const
     const copy = await greeted(world, 1, restarted)
-    const next = await greeted(world, 1, { boot: 2, life: 4 })
+    const next = await greeted(world, 1, { boot: 2, runId: 4 })
     expect([again, copy, next].map(({ control }) => control.refusal)).toEqual([null, 'RESTORED', null])
   })
 
@@ -182,26 +182,26 @@ describe('a caller', () => {
   it('that is a member is known to this node also after a restart, and its old copy with it (A11, rule 10)', async () => {
     const world = await listening()
     world.members.add(A)
-    await greeted(world, 1, { boot: 3, life: 30 })
-    await greeted(world, 1, { boot: 3, life: 30 }, dirIdOf(7))
+    await greeted(world, 1, { boot: 3, runId: 30 })
+    await greeted(world, 1, { boot: 3, runId: 30 }, dirIdOf(7))
     await world.restart()
-    const copy = await greeted(world, 1, { boot: 3, life: 31 })
-    const older = await greeted(world, 1, { boot: 2, life: 20 })
-    const same = await greeted(world, 5, { boot: 3, life: 30 })
+    const copy = await greeted(world, 1, { boot: 3, runId: 31 })
+    const older = await greeted(world, 1, { boot: 2, runId: 20 })
+    const same = await greeted(world, 5, { boot: 3, runId: 30 })
     expect([copy, older, same].map(({ control }) => control.refusal)).toEqual(['RESTORED', 'RESTORED', null])
     // Nothing is kept of strangers, as there may be any number.
-    const stranger = await greeted(world, 1, { boot: 1, life: 1 }, dirIdOf(7))
+    const stranger = await greeted(world, 1, { boot: 1, runId: 1 }, dirIdOf(7))
     expect(stranger.control.refusal).toBe(null)
     expect(world.met?.length).toBeLessThan(100)
   })
 
   it('that has begun more lives than it tells is believed: the one in which it was met may be among them', async () => {
     const world = await listening()
-    await greeted(world, 1, { boot: 3, life: 30 })
-    const lives = (newest: number, count: number) =>
+    await greeted(world, 1, { boot: 3, runId: 30 })
+    const runIds = (newest: number, count: number) =>
       Array.from({ length: count }, (_, at) => [newest - at, 1, 0] as const)
-    const many = { boot: 300, earlierLives: lives(299, limits.earlierLives) }
-    const few = { boot: 300, earlierLives: lives(299, limits.earlierLives - 1) }
+    const many = { boot: 300, earlierRuns: runIds(299, limits.earlierRuns) }
+    const few = { boot: 300, earlierRuns: runIds(299, limits.earlierRuns - 1) }
     const [copy, original] = [await greeted(world, 1, few), await greeted(world, 1, many)]
     expect([copy, original].map(({ control }) => control.refusal)).toEqual(['RESTORED', null])
   })
@@ -216,7 +216,7 @@ describe('a caller', () => {
     const again = await greeted(world, 1, {
       boot: 3,
       recoveredLog: 99,
-      earlierLives: [
+      earlierRuns: [
         [2, 7, 49],
         [1, 1, 0],
       ],

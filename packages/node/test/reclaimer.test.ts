@@ -3,17 +3,17 @@ import { expect, it } from 'vitest'
 import { Reclaimer, type SpaceReclaimerDeps } from '../src/checkpoint/reclaimer.ts'
 
 /** Shards whose files hold 100 bytes each, of which so many are entries that live. Each merge frees the rest. */
-function worldOf(lives: readonly number[]) {
+function worldOf(ttls: readonly number[]) {
   const time = new VirtualTime()
-  const inFiles = new Map(lives.map((_, at) => [at + 1, 100]))
+  const inFiles = new Map(ttls.map((_, at) => [at + 1, 100]))
   const merged: number[] = []
   const world = { time, merged, isLow: true, missing: Infinity }
   const store = {
     fileBytes: async (group: number) => inFiles.get(group) ?? 0,
     mergeFiles: async (group: number) => {
       merged.push(group)
-      world.missing -= (inFiles.get(group) ?? 0) - (lives[group - 1] ?? 0)
-      inFiles.set(group, lives[group - 1] ?? 0)
+      world.missing -= (inFiles.get(group) ?? 0) - (ttls[group - 1] ?? 0)
+      inFiles.set(group, ttls[group - 1] ?? 0)
       if (world.missing <= 0) world.isLow = false
     },
   }
@@ -23,7 +23,7 @@ function worldOf(lives: readonly number[]) {
       return world.isLow
     },
   }
-  const replicas = { storedByShard: () => lives.map((bytes, at) => ({ group: at + 1, bytes })) }
+  const replicas = { storedByShard: () => ttls.map((bytes, at) => ({ group: at + 1, bytes })) }
   return { world, reclaimer: new Reclaimer({ storage, replicas } as unknown as SpaceReclaimerDeps) }
 }
 

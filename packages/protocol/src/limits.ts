@@ -86,7 +86,7 @@ export const limits = {
   /** Removed directories that the shard map remembers. */
   mapRemoved: 1024,
   /** The newest earlier lives of a directory that peers are told. */
-  earlierLives: 256,
+  earlierRuns: 256,
   /** A node's name, in UTF-8. */
   nameBytes: 255,
   /** `host:port`, in UTF-8. */

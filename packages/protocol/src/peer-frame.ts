@@ -113,7 +113,7 @@ export type PeerFrame =
   | { readonly type: 'slotAnswer'; readonly requestId: number; readonly answer: SlotAnswer }
 
 /** One process that used a data directory: its boot number, a number that it drew, and its `recoveredLog`. */
-export type Life = readonly [boot: number, life: number, recoveredLog: number]
+export type RunRecord = readonly [boot: number, life: number, recoveredLog: number]
 
 export interface PeerHello {
   readonly type: 'hello'
@@ -131,9 +131,9 @@ export interface PeerHello {
   readonly to: DirId | null
   readonly mapEpoch: number
   /** Drawn when the process began: two processes with one boot number run from two copies of a directory. */
-  readonly life: number
-  /** Earlier processes of this directory, newest first, at most `limits.earlierLives`. */
-  readonly earlierLives: readonly Life[]
+  readonly runId: number
+  /** Earlier processes of this directory, newest first, at most `limits.earlierRuns`. */
+  readonly earlierRuns: readonly RunRecord[]
   /** How far the sender's log could be read at its start. If a peer was told more in an earlier boot, the directory is an old copy. */
   readonly recoveredLog: number
   readonly channel: Channel

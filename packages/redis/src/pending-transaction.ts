@@ -17,7 +17,7 @@ import type { Store, StoreOptions, Watched } from './store.ts'
 import type { TransactionMemory } from './transaction-memory.ts'
 
 /** Ms to live from a moment on; `ttl` undefined for ever. */
-interface Life {
+interface Expiry {
   readonly ttl: number | undefined
   readonly since: number
 }
@@ -28,7 +28,7 @@ interface Held {
   readonly isKept: boolean
   /** The transaction's own value is to stay when memory runs short. */
   readonly evict?: false | undefined
-  readonly life: Life
+  readonly expiry: Expiry
 }
 
 type ReadOptions = Pick<OperationOptions, 'observer'>
@@ -133,7 +133,7 @@ export class PendingTransaction implements Store {
       return undefined
     }
     this.#handledBytes += sizeOf(held)
-    const { ttl, since } = held.life
+    const { ttl, since } = held.expiry
     if (ttl === undefined) return { value: held.value, version, expiresAt: undefined }
     const left = Math.max(1, ttl - (this.#now() - since))
     return { value: held.value, version, expiresAt: this.#now() + left, ttl: left }
@@ -154,7 +154,7 @@ export class PendingTransaction implements Store {
     const isBlind = Object.keys(condition).length === 0
     const state = isBlind ? this.#stateOf(key) : await this.#load(key)
     if (!holds(condition, state)) return lost(state)
-    return this.#change(state, { value, isKept: false, evict, life: this.#lifeOf(ttl) })
+    return this.#change(state, { value, isKept: false, evict, expiry: this.#expiryOf(ttl) })
   }
 
   del(key: Buffer): Promise<boolean>
@@ -178,18 +178,18 @@ export class PendingTransaction implements Store {
   async touch(key: Buffer, ttl: number): Promise<boolean> {
     const state = await this.#load(key)
     if (state.held === null) return false
-    this.#change(state, { ...state.held, life: this.#lifeOf(ttl) })
+    this.#change(state, { ...state.held, expiry: this.#expiryOf(ttl) })
     return true
   }
 
   async incr(key: Buffer, by: number): Promise<number> {
     const state = await this.#load(key)
-    const { value = 0, life = this.#lifeOf() } = state.held ?? {}
+    const { value = 0, expiry = this.#expiryOf() } = state.held ?? {}
     if (typeof value !== 'number' || !Number.isSafeInteger(value))
       throw new QuorateError('NOT_A_NUMBER', 'not-done', 'the value is not an integer')
     const sum = value + by
     if (!Number.isSafeInteger(sum)) throw new QuorateError('OVERFLOW', 'not-done', 'the sum is too large')
-    this.#change(state, { value: sum, isKept: false, life })
+    this.#change(state, { value: sum, isKept: false, expiry })
     return sum
   }
 
@@ -209,12 +209,12 @@ export class PendingTransaction implements Store {
           value,
           isKept: false,
           evict: evict === false ? evict : undefined,
-          life: this.#lifeOf(ttl),
+          expiry: this.#expiryOf(ttl),
         })
       } else if (held === null) continue
       else if (change.op === 'replace') this.#change(state, { ...held, value: change.value, isKept: false })
-      else if (change.op === 'touch') this.#change(state, { ...held, life: this.#lifeOf(change.ttl) })
-      else if (change.op === 'persist') this.#change(state, { ...held, life: this.#lifeOf() })
+      else if (change.op === 'touch') this.#change(state, { ...held, expiry: this.#expiryOf(change.ttl) })
+      else if (change.op === 'persist') this.#change(state, { ...held, expiry: this.#expiryOf() })
     }
     return { applied: true, version: this.#lastVersion }
   }
@@ -258,7 +258,7 @@ export class PendingTransaction implements Store {
     this.#remember(name, seen)
     const { entry, version } = seen
     const read =
-      entry === undefined ? null : { value: entry.value, isKept: true, life: this.#lifeOf(entry.ttl) }
+      entry === undefined ? null : { value: entry.value, isKept: true, expiry: this.#expiryOf(entry.ttl) }
     const state = newKeyState(key, version, read)
     this.#states.set(name, state)
     return state
@@ -279,7 +279,7 @@ export class PendingTransaction implements Store {
     this.#states.set(name, state)
   }
 
-  #lifeOf(ttl?: number): Life {
+  #expiryOf(ttl?: number): Expiry {
     return { ttl, since: this.#now() }
   }
 }
@@ -304,11 +304,11 @@ const newKeyState = (key: Buffer, seen: number | null, read: Held | null): KeySt
  */
 function changeOf({ key, seen, read, held, isDeleted }: KeyState): Change {
   if (held === null) return isDeleted && seen !== 0 ? { op: 'del', key } : { op: 'check', key }
-  const { value, isKept, evict, life } = held
-  const isSameLife = life === read?.life
-  if (isKept && isSameLife) return { op: 'check', key }
-  if (isSameLife) return { op: 'replace', key, value }
-  const { ttl } = life
+  const { value, isKept, evict, expiry } = held
+  const isSameExpiry = expiry === read?.expiry
+  if (isKept && isSameExpiry) return { op: 'check', key }
+  if (isSameExpiry) return { op: 'replace', key, value }
+  const { ttl } = expiry
   if (!isKept)
     return { op: 'set', key, value, ...(ttl !== undefined && { ttl }), ...(evict === false && { evict }) }
   return ttl === undefined ? { op: 'persist', key } : { op: 'touch', key, ttl }

@@ -29,13 +29,13 @@ export function quorateDriver(
 ): Driver<QuorateDriverOptions, Cache> {
   const items: Keyspace<StorageValue> = cache.keyspace<StorageValue>(`${base}:`, { bytes: 'buffer' })
   const set = async (key: string, value: unknown, options: TransactionOptions = {}): Promise<void> => {
-    const life = lifeOf(options['ttl'] ?? ttl)
-    if (life === 0) {
+    const ttlMs = toTtlMs(options['ttl'] ?? ttl)
+    if (ttlMs === 0) {
       await items.del(key)
       return
     }
     try {
-      await items.set(key, asStored(value), { ttl: life })
+      await items.set(key, asStored(value), { ttl: ttlMs })
     } catch (error) {
       // What is there is older than the value that was refused. The program hears of the refusal, whatever becomes of the deletion.
       if (isWriteRefused(error)) await items.del(key).catch(() => false)
@@ -105,7 +105,7 @@ const baseOf = (prefix = ''): string => (prefix === '' || prefix.endsWith(':') ?
  * Turns seconds into ms, rounded up; undefined for no end; 0 if the item is over already. As with other drivers, a ttl of 0 and one that
  * is no number mean no end. Nitro gives -1 for items that are not to be kept.
  */
-function lifeOf(ttl: unknown): number | undefined {
+function toTtlMs(ttl: unknown): number | undefined {
   const ms = Number(ttl ?? 0) * 1000
   if (ms === 0 || Object.is(ttl, Number.NaN) || ms > TEN_YEARS_MS) return undefined
   // Text that is no number becomes `NaN`, which the cache refuses.

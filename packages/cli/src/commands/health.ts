@@ -46,7 +46,7 @@ export const addHealth: AddCommand = (program, context, finish) => {
       const isPatient = command.getOptionValueSource('timeout') !== 'default'
       const patienceMs = isPatient ? timeout : probeTimeoutMs
       const health = await healthOfNode(address, patienceMs, context.signal, accessOf(options))
-      const shown = options.alive ? onlyLife(health) : health
+      const shown = options.alive ? livenessOnly(health) : health
       finish(await report(context, options, shown))
       const hint = connectHint(shown.checks.find(({ ok }) => !ok)?.detail ?? '', options)
       if (hint !== null && options.output === 'table') context.err(`hint: ${hint}\n`)
@@ -82,7 +82,7 @@ async function report(context: CliContext, options: ClientOptions, health: Healt
 }
 
 /** Keeps the check of life alone: whether the node is ready does not count. */
-function onlyLife({ verdict, checks }: Health): Health {
+function livenessOnly({ verdict, checks }: Health): Health {
   return { verdict: verdict === 'unhealthy' ? verdict : 'healthy', checks: checks.slice(0, 1) }
 }
 

@@ -2,7 +2,7 @@
 import { CsvError, type Options, parse } from 'csv-parse/sync'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { quoted } from './entry.ts'
-import { type Field, fieldOf, LIFE_FIELDS, suggestsLife } from './fields.ts'
+import { type Field, fieldOf, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 
 export interface LayoutFlags {
   readonly delimiter?: string | undefined
@@ -143,10 +143,10 @@ function columnsOf(names: readonly string[], note: (text: string) => void): Layo
     const field = fieldOf(name)
     if (field !== undefined) return field
     if (name === '') return 'unnamed'
-    if (suggestsLife(name))
+    if (resemblesExpiryField(name))
       throw new UsageError(
         `the column ${quoted(name)} looks like an expiry but is not recognized, so the entries would never expire`,
-        `rename it to ${LIFE_FIELDS} in the file or with --columns, or skip it with - in --columns`,
+        `rename it to ${EXPIRY_FIELDS} in the file or with --columns, or skip it with - in --columns`,
       )
     if (name !== '-') note(`the column ${quoted(name)} is ignored`)
     return 'other'

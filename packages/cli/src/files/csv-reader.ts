@@ -16,7 +16,7 @@ import {
 } from './csv-layout.ts'
 import { CellWarnings } from './csv-warnings.ts'
 import { type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
-import { lifeOf } from './expiry.ts'
+import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, type Field, fieldOf, isMissing } from './fields.ts'
 import { storedOf } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
@@ -212,7 +212,7 @@ class Rows {
       }
       return {
         stored: storedOf(value, codecOf(given, codec)),
-        ...lifeOf(given, timeZone),
+        ...parseExpiry(given, timeZone),
         ...evictOf(given, note),
       }
     })

@@ -15,7 +15,10 @@ const units = { expiresAt: '', ttlMs: 'ms', ttlSeconds: 's', ttl: '' } as const
 const expiryFields = Object.keys(units) as (keyof typeof units)[]
 
 /** Returns when the entry ends. A program that saves the client's entries writes both `expiresAt` and `ttl`. @throws UnfitError */
-export function lifeOf(given: Given, timeZone: TimeZone | undefined): Pick<FileEntry, 'expiresAt' | 'ttl'> {
+export function parseExpiry(
+  given: Given,
+  timeZone: TimeZone | undefined,
+): Pick<FileEntry, 'expiresAt' | 'ttl'> {
   const field = expiryFields.find((one) => !isMissing(given[one]) && !NEVER.test(textOf(given[one])))
   if (field === undefined) return {}
   const text = textOf(given[field])

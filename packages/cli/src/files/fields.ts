@@ -27,10 +27,10 @@ const byName = new Map<string, Field>(
 export const fieldOf = (name: string): Field | undefined => byName.get(name) ?? byName.get(plain(name))
 
 /** Whether an unknown name may mean a time to live. If such a field were ignored, its entries would never expire. */
-export const suggestsLife = (name: string): boolean =>
+export const resemblesExpiryField = (name: string): boolean =>
   /^p?ttl|ttl$|^exp$|expir|deadline|until|tolive|lifetime|maxage/.test(plain(name))
 
-export const LIFE_FIELDS = 'expiresAt, ttl, ttlMs or ttlSeconds'
+export const EXPIRY_FIELDS = 'expiresAt, ttl, ttlMs or ttlSeconds'
 
 /** An empty cell is missing, and so is NULL as databases write it. */
 const MISSING = new Set<unknown>([undefined, null, '', '\\N', 'NULL', 'null'])

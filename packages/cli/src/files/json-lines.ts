@@ -6,8 +6,8 @@ import { messageOf } from '@quorate/runtime'
 import { HintedError } from '../exit-code.ts'
 import { toJson } from '../output.ts'
 import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitError } from './entry.ts'
-import { lifeOf } from './expiry.ts'
-import { codecOf, evictOf, fieldOf, type Given, LIFE_FIELDS, suggestsLife } from './fields.ts'
+import { parseExpiry } from './expiry.ts'
+import { codecOf, evictOf, fieldOf, type Given, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 import { hasMoreElementsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
 import { LineSplitter } from './line-splitter.ts'
 import { exactly, type Notation, storedOf } from './stored-value.ts'
@@ -121,7 +121,7 @@ function lineIn(json: string, line: number, reading: JsonReading, rounded: (toke
       return {
         stored: storedOf(valueIn(given.value, codec, json, rounded), codec),
         version: typeof given.version === 'number' ? given.version : undefined,
-        ...lifeOf(given, reading.timeZone),
+        ...parseExpiry(given, reading.timeZone),
         ...evictOf(given, reading.note),
       }
     },
@@ -151,8 +151,8 @@ function takeMembers(members: object, given: Given, { note }: JsonReading): stri
   let fault: string | null = null
   for (const [name, member] of Object.entries(members)) {
     const field = fieldOf(name)
-    if (field === undefined && suggestsLife(name))
-      fault = `${quoted(name)} is not a known field: use ${LIFE_FIELDS}`
+    if (field === undefined && resemblesExpiryField(name))
+      fault = `${quoted(name)} is not a known field: use ${EXPIRY_FIELDS}`
     else if (field === undefined || field === 'type') note(`the field ${quoted(name)} is ignored`)
     else if (field in given) fault = `the line has "${field}" twice`
     else given[field] = member

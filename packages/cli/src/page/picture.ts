@@ -39,12 +39,11 @@ export function pictureOf(
       if (node.state === 'unreachable') return unreachableNode(node.id)
       const earlier = before?.nodes.find(({ id }) => id === node.id)
       // The counters of a node begin at 0 when it starts, so only two looks at the same life are compared.
-      const isSameLife =
-        earlier !== undefined && earlier.state !== 'unreachable' && earlier.boot === node.boot
+      const isSameRun = earlier !== undefined && earlier.state !== 'unreachable' && earlier.boot === node.boot
       return {
         ...nodePicture(node, rates.get(node.id)),
-        requestMs: isSameLife ? requestMs(earlier, node) : null,
-        busy: isSameLife && before !== null ? busyFraction(earlier, node, now.atMs - before.atMs) : null,
+        requestMs: isSameRun ? requestMs(earlier, node) : null,
+        busy: isSameRun && before !== null ? busyFraction(earlier, node, now.atMs - before.atMs) : null,
       }
     }),
   }

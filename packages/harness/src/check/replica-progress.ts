@@ -9,22 +9,22 @@ interface Committed {
 }
 
 /** Must not go back within one life of a node. After a restart memory may be behind. */
-const ofLife = ['firstIndex', 'commitIndex', 'appliedIndex', 'term'] as const
+const volatileFields = ['firstIndex', 'commitIndex', 'appliedIndex', 'term'] as const
 /** Durable, so it must not go back within one directory. */
 const ofDirectory = ['durableTerm', 'checkpointIndex'] as const
-type ProgressName = (typeof ofLife | typeof ofDirectory)[number]
+type ProgressName = (typeof volatileFields | typeof ofDirectory)[number]
 
 export class ReplicaProgress {
   readonly violations: Violation[] = []
   /** The highest values that each replica reported, by life and by directory. */
   readonly #known = new Map<string, Map<ProgressName, number>>()
   /** Lives of each node, counted here: an old copy of a directory counts its boots a second time. */
-  readonly #lives = new Map<string, number>()
+  readonly #runIds = new Map<string, number>()
   readonly #committed = new Map<number, Committed>()
 
   /** Notes that the node of this name has begun another life. */
   started(id: string): void {
-    this.#lives.set(id, (this.#lives.get(id) ?? 0) + 1)
+    this.#runIds.set(id, (this.#runIds.get(id) ?? 0) + 1)
   }
 
   /** `sound`: no fault has damaged the directory of this node. */
@@ -38,7 +38,7 @@ export class ReplicaProgress {
         )
       if (shard.state !== 'live') continue
       const directory = `${status.dirId}/${shard.group}/${shard.incarnation}`
-      this.#notBack(`${directory}/life ${this.#lives.get(status.id) ?? 0}`, status, shard, ofLife)
+      this.#notBack(`${directory}/life ${this.#runIds.get(status.id) ?? 0}`, status, shard, volatileFields)
       if (sound) this.#notBack(directory, status, shard, ofDirectory)
       this.#observeOrder(status, shard)
       if (sound) this.#observeLeader(status, shard)

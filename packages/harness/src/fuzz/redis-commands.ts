@@ -13,16 +13,16 @@ const SHORT_ARGUMENT_BYTES = 10
 /** An argument counts this much extra towards the size of an input. Each key takes its time, and the cap is for the whole input. */
 export const ARGUMENT_COST_BYTES = 100
 
-const LIFETIMES = 'EX number|PX number|EXAT number|PXAT number'
+const TTL_OPTIONS = 'EX number|PX number|EXAT number|PXAT number'
 
 /** Names; the fixed arguments; the groups of arguments that may follow any number of times. `|` separates alternatives. */
 const SIGNATURES: readonly (readonly [names: string, fixed: string, repeated?: string])[] = [
   ['get getdel strlen incr decr ttl pttl expiretime pexpiretime persist type', 'key'],
   ['mget del unlink exists touch watch', 'key', 'key'],
-  ['set', 'key text', `NX|XX|GET|KEEPTTL|IFEQ text|${LIFETIMES}`],
+  ['set', 'key text', `NX|XX|GET|KEEPTTL|IFEQ text|${TTL_OPTIONS}`],
   ['setnx getset append delifeq', 'key text'],
   ['setex psetex setrange', 'key number text'],
-  ['getex', 'key', `PERSIST|${LIFETIMES}`],
+  ['getex', 'key', `PERSIST|${TTL_OPTIONS}`],
   ['delex', 'key|key IFEQ text|key IFNE text'],
   ['mset msetnx', 'key text', 'key text'],
   ['rename renamenx', 'key key'],

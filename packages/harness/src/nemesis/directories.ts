@@ -20,7 +20,7 @@ const FOUND_MS_MAX = 60_000
 const REFUSAL_BUDGET_MS = 4_000
 const SETTLE_POLL_MS = 50
 /** Lives of the node between the copy and its return. */
-const LIVES_MAX = 2
+const RESTARTS_MAX = 2
 
 /** The damage must be found, by a refused start or a condemned replica, and is never served. */
 export const bitRot: Fault = fault({
@@ -101,20 +101,20 @@ export const oldCopy: Fault = virtualFault({
     const { lab, random } = context
     const node = lab.disks.damaged === null ? claimOne(context) : null
     if (node === null) return null
-    const lives = 1 + random.below(LIVES_MAX)
+    const lives = 1 + random.below(RESTARTS_MAX)
     return { node, lives, chance: random.below(CHANCE_MAX), for: random.wholeBetween(8_000, 12_000) }
   },
   strike: (context, { node, lives, chance }) => {
     const { lab, cluster } = context
     if (lab.disks.damaged !== null || !lab.disks.bearsLossOf(node)) return null
-    return liveOn(context, cluster.machine(node), lives, new SeededRandom(chance, 'lives'))
+    return restartThenRestoreCopy(context, cluster.machine(node), lives, new SeededRandom(chance, 'lives'))
   },
 })
 
-function liveOn(
+function restartThenRestoreCopy(
   context: VirtualContext,
   machine: SimulatedMachine,
-  lives: number,
+  restarts: number,
   random: SeededRandom,
 ): Effect {
   const { world, cluster } = context
@@ -122,15 +122,15 @@ function liveOn(
   machine.crash(random.chance(0.5))
   machine.damaged = true
   const copy = machine.copyDirectory()
-  let left = lives
+  let left = restarts
   let healed = false
   let putBack = false
-  const live = (): void => {
+  const startRun = (): void => {
     left -= 1
     cluster.restartNode(name)
-    world.process.schedule(random.between(500, 1_500), 'crash', last)
+    world.process.schedule(random.between(500, 1_500), 'crash', endRun)
   }
-  const last = (): void => {
+  const endRun = (): void => {
     if (healed || !machine.running) return
     // Waits until every peer has met the newest life. A peer that restarted may have forgotten it, and then nobody could
     // recognise the copy.
@@ -138,19 +138,19 @@ function liveOn(
       !world.weather.isFullyConnected ||
       !cluster.machines.every((other) => other === machine || other.hasRecentContactWith(name))
     )
-      return void world.process.schedule(SETTLE_POLL_MS, 'crash', last)
+      return void world.process.schedule(SETTLE_POLL_MS, 'crash', endRun)
     // The copy halts for good, and a plan may have shrunk a group to two voters since the fault began.
     if (left === 0 && !cluster.bearsLossOf(name))
-      return void world.process.schedule(SETTLE_POLL_MS, 'crash', last)
+      return void world.process.schedule(SETTLE_POLL_MS, 'crash', endRun)
     machine.crash(random.chance(0.5))
-    if (left > 0) return void world.process.schedule(random.between(20, 200), 'restart', live)
+    if (left > 0) return void world.process.schedule(random.between(20, 200), 'restart', startRun)
     machine.restoreDirectory(copy)
     putBack = true
     world.note(name, 'starts from an old copy of its directory')
     cluster.restartNode(name)
     expectRefusal(context, machine, 0)
   }
-  world.process.schedule(random.between(20, 200), 'restart', live)
+  world.process.schedule(random.between(20, 200), 'restart', startRun)
   return {
     proof: () => (putBack && machine.refused ? 'the node has halted' : null),
     heal: () => {

@@ -90,7 +90,7 @@ export class SimulatedMachine {
   #directories = 0
   #process: SimulatedProcess
   #started: QuorateNode | null = null
-  #life = 0
+  #runId = 0
 
   constructor(name: string, world: World, options: MachineOptions) {
     this.name = name
@@ -215,7 +215,7 @@ export class SimulatedMachine {
     const world = this.#world
     const process = new SimulatedProcess(name, world.time)
     this.#process = process
-    this.#life += 1
+    this.#runId += 1
     const { bootstrap, placeOf, shards, settings } = this.#options
     const node = createNode({
       name,
@@ -230,18 +230,18 @@ export class SimulatedMachine {
       runtime: {
         clock: process.clock,
         timers: process.timers,
-        random: new SeededRandom(world.seed, `${name}/${this.#life}`),
+        random: new SeededRandom(world.seed, `${name}/${this.#runId}`),
         disk: this.#disk.disk,
         network: createProcessNetwork(process, world.hub.networkFor(name), world),
-        effort: simulatedEffort(world.seed, `${name}/${this.#life}`, () => process.clock.monotonicMs()),
+        effort: simulatedEffort(world.seed, `${name}/${this.#runId}`, () => process.clock.monotonicMs()),
       },
       openStateStore: this.#states.open,
       log: ({ code, ...facts }) => {
         if (process.alive) world.note(name, `${code} ${JSON.stringify(facts)}`)
       },
     })
-    world.note(name, `start (run ${this.#life})`)
-    process.receive('start', this.#life, () => {
+    world.note(name, `start (run ${this.#runId})`)
+    process.receive('start', this.#runId, () => {
       node.start().then(
         () => {
           if (!process.alive) return

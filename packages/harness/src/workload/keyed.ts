@@ -1,7 +1,7 @@
 // Workloads in which each operation is about one key: clients draw operations by chance, and each key is judged by its model.
 import { checkCounters, totalCounters } from '../check/counters.ts'
 import { judgeHistory, operationsByKey } from '../check/judge.ts'
-import { checkLifetimes } from '../check/lifetime.ts'
+import { checkRealTimeTtls } from '../check/real-time-ttl.ts'
 import { checkLinearizable } from '../check/linearizable.ts'
 import { checkPresence } from '../check/presence.ts'
 import type { Violation } from '../check/violation.ts'
@@ -126,7 +126,7 @@ function judge(
     ...checkPresence(history, finalReads),
     ...counters,
     ...judgeHistory(history),
-    ...(keepsTime ? checkLifetimes(history, LATE_MS_MAX) : []),
+    ...(keepsTime ? checkRealTimeTtls(history, LATE_MS_MAX) : []),
   ]
 }
 

@@ -8,11 +8,11 @@ import {
   PROTOCOL_VERSION_MIN,
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import { readLives, writeLives } from './lives.ts'
+import { readRunIds, writeRunIds } from './run-ids.ts'
 import type { OwnIdentity } from './peer-acceptor.ts'
 
 /** Number of possible lives: so many that two never get the same by chance. */
-const LIVES = 2 ** 52
+const RUN_ID_RANGE = 2 ** 52
 
 export interface PeerHandshakeDeps extends Pick<NodeContext, 'storage' | 'random'> {
   identity(): OwnIdentity
@@ -21,7 +21,7 @@ export interface PeerHandshakeDeps extends Pick<NodeContext, 'storage' | 'random
 
 export class Greeting {
   readonly #deps: PeerHandshakeDeps
-  #life: Pick<PeerHello, 'life' | 'earlierLives'> | null = null
+  #runIds: Pick<PeerHello, 'runId' | 'earlierRuns'> | null = null
   #links = 0
 
   constructor(deps: PeerHandshakeDeps) {
@@ -29,7 +29,7 @@ export class Greeting {
   }
 
   get hasBegun(): boolean {
-    return this.#life !== null
+    return this.#runIds !== null
   }
 
   /**
@@ -38,16 +38,16 @@ export class Greeting {
    */
   async begin(): Promise<void> {
     const { storage, random } = this.#deps
-    const earlierLives = readLives(storage)
-    const life = Math.floor(random.next() * LIVES)
-    await writeLives(storage, [[storage.identity.boot, life, storage.recoveredPosition], ...earlierLives])
+    const earlierRuns = readRunIds(storage)
+    const runId = Math.floor(random.next() * RUN_ID_RANGE)
+    await writeRunIds(storage, [[storage.identity.boot, runId, storage.recoveredPosition], ...earlierRuns])
     await storage.spoken()
-    this.#life = { life, earlierLives }
+    this.#runIds = { runId, earlierRuns }
   }
 
   /** Returns the hello of a new link. Its three connections say the same, but for their channel. */
   hello(to: DirId | null): PeerHello {
-    if (this.#life === null) throw new Error('cannot send a hello before the run id is assigned')
+    if (this.#runIds === null) throw new Error('cannot send a hello before the run id is assigned')
     this.#links += 1
     return {
       type: 'hello',
@@ -57,7 +57,7 @@ export class Greeting {
       ...this.#deps.identity(),
       ...this.#deps.ownNode(),
       recoveredLog: this.#deps.storage.recoveredPosition,
-      ...this.#life,
+      ...this.#runIds,
       to,
       channel: 'control',
       link: this.#links,

@@ -1,7 +1,7 @@
 // Remembers the directories that called this node, so that an old copy of one is recognised (docs/internals/storage.md).
 import type { DirId, MapNode, PeerHello } from '@quorate/protocol'
 import type { PeerCaller, InboundLink } from './inbound-link.ts'
-import { MetLives, type PeerRunIdsDeps } from './met-lives.ts'
+import { PeerRunIds, type PeerRunIdsDeps } from './peer-run-ids.ts'
 
 /** Directories outside the shard map of which something is remembered, because they called. */
 export const STRANGERS_MAX = 1_024
@@ -15,7 +15,7 @@ export interface KnownPeer {
   /** How far its log was synced, as its heartbeats said. Never goes back, not even after a new boot. */
   syncedLog: number
   /** The life in which that boot was met. */
-  life: number
+  runId: number
   /** The newest link of this boot, null once it has ended; and its number. */
   link: InboundLink | null
   linkNumber: number
@@ -31,20 +31,20 @@ export class KnownPeers {
   /** The one that called longest ago comes first. */
   readonly #known = new Map<DirId, KnownPeer>()
   readonly #map: KnownPeersDeps['map']
-  readonly #lives: MetLives
+  readonly #runIdFile: PeerRunIds
 
   constructor(deps: KnownPeersDeps) {
     this.#map = deps.map
-    this.#lives = new MetLives(deps)
-    for (const [dirId, boot, life] of this.#lives.read())
-      this.#known.set(dirId, { boot, life, syncedLog: 0, link: null, linkNumber: 0, caller: null })
+    this.#runIdFile = new PeerRunIds(deps)
+    for (const [dirId, boot, runId] of this.#runIdFile.read())
+      this.#known.set(dirId, { boot, runId, syncedLog: 0, link: null, linkNumber: 0, caller: null })
   }
 
   /** Writes what is known of members to disk, for the next start of this node. */
   keep(): void {
     const members = [...this.#known].filter(([dirId]) => this.#isMember(dirId))
-    const lives = members.map(([dirId, { boot, life }]) => [dirId, boot, life] as const)
-    this.#lives.keep(lives.toSorted(([one], [other]) => (one < other ? -1 : 1)))
+    const runIds = members.map(([dirId, { boot, runId }]) => [dirId, boot, runId] as const)
+    this.#runIdFile.keep(runIds.toSorted(([one], [other]) => (one < other ? -1 : 1)))
   }
 
   get(dirId: DirId): KnownPeer | undefined {
@@ -57,11 +57,11 @@ export class KnownPeers {
 
   /** Notes a hello. Returns what is known of its sender, and the directory that had to be forgotten for it. */
   greeted(hello: PeerHello): { readonly known: KnownPeer; readonly forgotten: KnownPeer | null } {
-    const { dirId, boot, life } = hello
+    const { dirId, boot, runId } = hello
     const known = this.#known.get(dirId) ?? {
       boot,
       syncedLog: 0,
-      life,
+      runId,
       link: null,
       linkNumber: 0,
       caller: null,

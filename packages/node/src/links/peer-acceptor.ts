@@ -251,7 +251,7 @@ export class PeerAcceptor {
       event: this.#deps.event,
     })
     known.boot = hello.boot
-    known.life = hello.life
+    known.runId = hello.runId
     known.link = link
     known.linkNumber = hello.link
     return link
@@ -314,15 +314,14 @@ function decoded(bytes: Uint8Array): PeerFrame | null {
  * synced. Later starts prove nothing, as each makes the log of a copy longer.
  */
 function isOldCopy(hello: PeerHello, known: KnownPeer): boolean {
-  if (hello.boot === known.boot) return hello.life !== known.life
+  if (hello.boot === known.boot) return hello.runId !== known.runId
   if (hello.boot < known.boot) return true
-  const { earlierLives } = hello
-  const met = earlierLives.findIndex(([boot, life]) => boot === known.boot && life === known.life)
+  const { earlierRuns } = hello
+  const met = earlierRuns.findIndex(([boot, life]) => boot === known.boot && life === known.runId)
   // A directory names only its latest lives, and after very many starts the one in which it was met is no longer among them.
-  const isForgotten =
-    earlierLives.length >= limits.earlierLives && known.boot < (earlierLives.at(-1)?.[0] ?? 0)
+  const isForgotten = earlierRuns.length >= limits.earlierRuns && known.boot < (earlierRuns.at(-1)?.[0] ?? 0)
   if (met === -1) return !isForgotten
-  const recoveredLog = hello.earlierLives[met - 1]?.[2] ?? hello.recoveredLog
+  const recoveredLog = hello.earlierRuns[met - 1]?.[2] ?? hello.recoveredLog
   return recoveredLog < known.syncedLog
 }
 

@@ -22,7 +22,7 @@ interface Shard {
   /** States that some replica may still have, with entries that were never committed too. */
   past: Slots[]
   /** Counts recoveries: what an earlier leader remembered is gone. */
-  life: number
+  runId: number
 }
 
 /** A command to another shard's leader, from the leader of a move's target. */
@@ -54,7 +54,7 @@ export class RecoveredWorld {
   readonly #shards = new Map<GroupId, Shard>(
     ids.map((id) => {
       const slots = SLOTS.map(() => (id === 1 ? founded : untouched))
-      return [id, { slots, past: [slots], life: 0 }]
+      return [id, { slots, past: [slots], runId: 0 }]
     }),
   )
   #meta: SlotFields
@@ -150,7 +150,7 @@ export class RecoveredWorld {
     this.#doubts += 1
     const slots = old.map((owner) => stepSlot(owner, 'fence', limits.moveMax + this.#doubts) ?? owner)
     if (JSON.stringify(old) !== JSON.stringify(shard.slots)) this.reached.add('an old shard')
-    this.#shards.set(id, { slots, past: [slots], life: shard.life + 1 })
+    this.#shards.set(id, { slots, past: [slots], runId: shard.runId + 1 })
   }
 
   #recoverMeta(old: SlotFields): void {
@@ -224,13 +224,13 @@ export class RecoveredWorld {
     { id: move, from, to, slots: open }: SlotFields['slots']['moves'][number],
     mayFail: boolean,
   ): Action[] {
-    const { slots, life } = this.#shard(to)
+    const { slots, runId } = this.#shard(to)
     const actions: Action[] = []
     let isOver = open.length === 0
     for (const slot of SLOTS) {
       const owner = slots[slot] ?? untouched
       const phase = phaseOf(owner, move)
-      const nameOf = (step: SlotStep): string => `${to}.${life} ${step} ${move} ${slot}`
+      const nameOf = (step: SlotStep): string => `${to}.${runId} ${step} ${move} ${slot}`
       const sendRequest = (step: SlotStep): Action => {
         return () => void this.#sent.push({ to: from, step, move, slot, name: nameOf(step) })
       }

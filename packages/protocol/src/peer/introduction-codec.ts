@@ -3,7 +3,7 @@ import { FieldReader } from '../bytes/field-reader.ts'
 import { packFrame, unpackFrame } from '../bytes/plain-pack.ts'
 import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
-import type { Life, PeerFrame, PeerHello, PeerRefusal } from '../peer-frame.ts'
+import type { RunRecord, PeerFrame, PeerHello, PeerRefusal } from '../peer-frame.ts'
 import { channels } from './channel.ts'
 
 type Frame<Type extends PeerFrame['type']> = Extract<PeerFrame, { type: Type }>
@@ -26,8 +26,8 @@ export function encodePeerHello(frame: PeerHello): Uint8Array {
     frame.clusterId,
     frame.dirId,
     frame.boot,
-    frame.life,
-    frame.earlierLives,
+    frame.runId,
+    frame.earlierRuns,
     frame.name,
     frame.peerAddress,
     frame.clientAddress,
@@ -52,8 +52,8 @@ export function decodePeerHello(bytes: Uint8Array): PeerHello {
     clusterId: fields.identityOrNull(),
     dirId: fields.identity(),
     boot: fields.natural(),
-    life: fields.natural(),
-    earlierLives: readLives(fields),
+    runId: fields.natural(),
+    earlierRuns: readRuns(fields),
     name: fields.text(1, limits.nameBytes),
     peerAddress: fields.text(1, limits.addressBytes),
     clientAddress: fields.text(1, limits.addressBytes),
@@ -65,12 +65,12 @@ export function decodePeerHello(bytes: Uint8Array): PeerHello {
   }
 }
 
-function readLives(fields: FieldReader): readonly Life[] {
-  const lives = fields.array()
-  if (lives.length > limits.earlierLives) fields.fail('too many earlier run ids')
-  return lives.map((one) => {
-    const life = new FieldReader(one, 3)
-    return [life.natural(), life.natural(), life.natural()]
+function readRuns(fields: FieldReader): readonly RunRecord[] {
+  const runs = fields.array()
+  if (runs.length > limits.earlierRuns) fields.fail('too many earlier run ids')
+  return runs.map((one) => {
+    const run = new FieldReader(one, 3)
+    return [run.natural(), run.natural(), run.natural()]
   })
 }
 

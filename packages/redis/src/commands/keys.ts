@@ -5,7 +5,7 @@ import { ALWAYS, type Command, type Commands, type Context, keyOf } from '../con
 import { failureOf, failureOfSome } from '../failure-of.ts'
 import { deleteMany, readMany } from '../many-keys.ts'
 import { type Reply, Status } from '../protocol/reply.ts'
-import { ttlOf, type Unit } from './lifetime.ts'
+import { ttlOf, type Unit } from './ttl.ts'
 import { optionsOf, Refused } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
@@ -85,7 +85,7 @@ const expiring = (unit: Unit, command: string): Command => ({
 })
 
 /** Returns a command that tells when a key expires: -2 without a key, -1 for never. */
-const lifetime =
+const ttlCommand =
   (convert: (ttl: number, now: number) => number) =>
   async ([key = NOTHING]: readonly Buffer[], context: Context): Promise<Reply> => {
     const entry = await context.cache.getEntry(keyOf(context, key))
@@ -107,10 +107,10 @@ export const keyCommands: Commands = {
   pexpire: expiring('PX', 'pexpire'),
   expireat: expiring('EXAT', 'expireat'),
   pexpireat: expiring('PXAT', 'pexpireat'),
-  ttl: { keyAt: 0, arguments: [1, 1], run: lifetime((ttl) => ttl / 1_000) },
-  pttl: { keyAt: 0, arguments: [1, 1], run: lifetime((ttl) => ttl) },
-  expiretime: { keyAt: 0, arguments: [1, 1], run: lifetime((ttl, now) => (now + ttl) / 1_000) },
-  pexpiretime: { keyAt: 0, arguments: [1, 1], run: lifetime((ttl, now) => now + ttl) },
+  ttl: { keyAt: 0, arguments: [1, 1], run: ttlCommand((ttl) => ttl / 1_000) },
+  pttl: { keyAt: 0, arguments: [1, 1], run: ttlCommand((ttl) => ttl) },
+  expiretime: { keyAt: 0, arguments: [1, 1], run: ttlCommand((ttl, now) => (now + ttl) / 1_000) },
+  pexpiretime: { keyAt: 0, arguments: [1, 1], run: ttlCommand((ttl, now) => now + ttl) },
   persist: {
     keyAt: 0,
     arguments: [1, 1],

@@ -11,7 +11,7 @@ import { ScriptCache } from '../script-cache.ts'
 import { crossSlot } from '../slots.ts'
 import { integerIn } from '../values.ts'
 import { together } from '../together.ts'
-import { futureTtlOf } from './lifetime.ts'
+import { futureTtlOf } from './ttl.ts'
 import { integerOf, missing, notInteger, Refused, wordOf } from './read-argument.ts'
 
 type KnownScript = (key: Buffer, given: readonly Buffer[], context: Context) => Promise<Reply>
@@ -38,9 +38,9 @@ const countInWindow = (
 const knownScripts: Readonly<Record<string, KnownScript>> = {
   // redlock 4: lock, unlock, extend.
   e5a322e2634ef59a516e8ea150cb085afafee684: (key, [owner = NOTHING, ttl], context) => {
-    const lifetime = futureTtlOf('PX', ttl, context.now(), 'set')
+    const ttlMs = futureTtlOf('PX', ttl, context.now(), 'set')
     return change<Reply>(context, key, (held) =>
-      held === null ? { next: { text: owner, ttl: lifetime, ...stay(owner) }, result: 1 } : { result: 0 },
+      held === null ? { next: { text: owner, ttl: ttlMs, ...stay(owner) }, result: 1 } : { result: 0 },
     )
   },
   '0f0f23b9048b36752b5be114f357ba083449f908': (key, [owner = NOTHING], context) =>
@@ -48,10 +48,10 @@ const knownScripts: Readonly<Record<string, KnownScript>> = {
       held?.text.equals(owner) === true ? { next: null, result: 1 } : { result: 0 },
     ),
   ce46f80993d5dac20dd066eb301a4e37994bdbed: (key, [owner = NOTHING, ttl], context) => {
-    const lifetime = futureTtlOf('PX', ttl, context.now(), 'set')
+    const ttlMs = futureTtlOf('PX', ttl, context.now(), 'set')
     return change<Reply>(context, key, (held) =>
       held?.text.equals(owner) === true
-        ? { next: { text: owner, ttl: lifetime, ...stay(owner) }, result: 1 }
+        ? { next: { text: owner, ttl: ttlMs, ...stay(owner) }, result: 1 }
         : { result: 0 },
     )
   },

@@ -6,7 +6,7 @@ import { readMany } from '../many-keys.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
 import { stay, whileThereIsRoom } from '../room.ts'
 import { storedValueOf, textOf, TEXT_BYTES_MAX, valueOf } from '../values.ts'
-import { futureTtlOf, units } from './lifetime.ts'
+import { futureTtlOf, units } from './ttl.ts'
 import { integerOf, oneOf, optionsOf, Refused, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
@@ -58,11 +58,11 @@ async function set(
   // The moment has passed: Redis writes the value, and it is gone at once.
   const isOver = ttl !== undefined && ttl <= 0
   if (!options.has('GET') && unit !== 'KEEPTTL' && !isOver) {
-    const lifetime = ttl === undefined ? {} : { ttl }
-    if (wanted === 'NX') return setMissing(context, key, { text, ...lifetime, answers: [OK, null] })
+    const expiry = ttl === undefined ? {} : { ttl }
+    if (wanted === 'NX') return setMissing(context, key, { text, ...expiry, answers: [OK, null] })
     if (wanted === null) {
       const isLock = context.isInScript === true && ttl !== undefined
-      await context.cache.set(keyOf(context, key), valueOf(text), { ...lifetime, ...(isLock && stay(text)) })
+      await context.cache.set(keyOf(context, key), valueOf(text), { ...expiry, ...(isLock && stay(text)) })
       return OK
     }
   }
@@ -194,8 +194,8 @@ const setWith = (unit: 'EX' | 'PX', name: string): Command => ({
   arguments: [3, 3],
   direct: ([, ttl, text = NOTHING], now) => plainSet(text, futureTtlOf(unit, ttl, now(), name)),
   run: async ([key = NOTHING, ttl, text = NOTHING], context) => {
-    const lifetime = futureTtlOf(unit, ttl, context.now(), name)
-    await context.cache.set(keyOf(context, key), valueOf(text), { ttl: lifetime })
+    const expiry = futureTtlOf(unit, ttl, context.now(), name)
+    await context.cache.set(keyOf(context, key), valueOf(text), { ttl: expiry })
     return OK
   },
 })

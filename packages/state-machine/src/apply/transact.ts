@@ -41,7 +41,7 @@ export function transact(
     context.lastVersion += 1
     const { entry } = execution
     const isKept = change.op === 'set' && change.keeps === true && entry !== null && seen !== null
-    const after = isKept ? withLifeOf(seen, hashedKey.key, entry) : entry
+    const after = isKept ? keepTtlAndPin(seen, hashedKey.key, entry) : entry
     putEntry(hashedKey, before, after, context)
     reportChange(changeKinds[change.op], hashedKey, before, after, context, context.lastVersion > first)
   }
@@ -49,7 +49,7 @@ export function transact(
 }
 
 /** Returns the new entry with the deadline and the pin of the old one. */
-const withLifeOf = ({ deadline, pinned }: Entry, key: Uint8Array, { value, version }: Entry): Entry =>
+const keepTtlAndPin = ({ deadline, pinned }: Entry, key: Uint8Array, { value, version }: Entry): Entry =>
   makeEntry(key, value, version, deadline, pinned)
 
 /** Omits the value: a client that needs it has to read all keys of the transaction at one moment anyway. */

@@ -14,7 +14,10 @@ const EARLY_MS_MAX = limits.clockSkewMs + 1
 const LATE_MS_MAX = 60_000
 
 /** Checks that no key is gone more than the tolerated skew before its time, nor there so long after it. */
-export function checkLifetimes(history: readonly Operation[], lateMsMax: number = LATE_MS_MAX): Violation[] {
+export function checkRealTimeTtls(
+  history: readonly Operation[],
+  lateMsMax: number = LATE_MS_MAX,
+): Violation[] {
   return [...operationsByKey(history)].flatMap(([key, operations]) =>
     isBrief(key) ? checkKey(operations, lateMsMax) : [],
   )

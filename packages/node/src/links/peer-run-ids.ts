@@ -6,17 +6,17 @@ import { Packr } from 'msgpackr'
 import type { NodeContext } from '../context.ts'
 
 /** Name of the file in the data directory. */
-const MET_FILE = 'met'
+const PEER_RUN_IDS_FILE = 'met'
 const FORMAT = 1
 const packr = new Packr({ useRecords: false })
 
-export type MetLife = readonly [dirId: DirId, boot: number, life: number]
+export type PeerRunId = readonly [dirId: DirId, boot: number, life: number]
 
 export interface PeerRunIdsDeps extends Pick<NodeContext, 'halt'> {
   readonly storage: Pick<Storage, 'readFile' | 'writeFile'>
 }
 
-export class MetLives {
+export class PeerRunIds {
   readonly #deps: PeerRunIdsDeps
   #written: string | null = null
 
@@ -25,10 +25,10 @@ export class MetLives {
   }
 
   /** Reads the file. A damaged one counts as empty, as the members will be met again. Throws a `BadFrameError` if it has another format. */
-  read(): readonly MetLife[] {
+  read(): readonly PeerRunId[] {
     try {
-      const bytes = this.#deps.storage.readFile(MET_FILE)
-      return bytes === null ? [] : decodeMet(bytes)
+      const bytes = this.#deps.storage.readFile(PEER_RUN_IDS_FILE)
+      return bytes === null ? [] : decodePeerRunIds(bytes)
     } catch (error) {
       if (error instanceof DamageError) return []
       throw error
@@ -36,11 +36,11 @@ export class MetLives {
   }
 
   /** Writes the lives to be remembered from now on, if they have changed. */
-  keep(lives: readonly MetLife[]): void {
-    const serialized = JSON.stringify(lives)
+  keep(runIds: readonly PeerRunId[]): void {
+    const serialized = JSON.stringify(runIds)
     if (serialized === this.#written) return
     this.#written = serialized
-    this.#deps.storage.writeFile(MET_FILE, packr.pack([FORMAT, lives])).catch((error: Error) => {
+    this.#deps.storage.writeFile(PEER_RUN_IDS_FILE, packr.pack([FORMAT, runIds])).catch((error: Error) => {
       if (!isFull(error)) return this.#deps.halt(error)
       // A node with a full disk goes on, and writes the lives at the next opportunity. Until then the older ones recognise fewer copies.
       if (this.#written === serialized) this.#written = null
@@ -48,9 +48,9 @@ export class MetLives {
   }
 }
 
-function decodeMet(bytes: Uint8Array): readonly MetLife[] {
+function decodePeerRunIds(bytes: Uint8Array): readonly PeerRunId[] {
   const decoded: unknown = packr.unpack(bytes)
   if (!Array.isArray(decoded) || decoded[0] !== FORMAT || !Array.isArray(decoded[1]))
     throw new BadFrameError('the file "met" in the data directory has an unsupported format')
-  return decoded[1] as readonly MetLife[]
+  return decoded[1] as readonly PeerRunId[]
 }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { checkLifetimes } from '../src/check/lifetime.ts'
+import { checkRealTimeTtls } from '../src/check/real-time-ttl.ts'
 import type { Operation, OperationKind } from '../src/workload/history.ts'
 
 function operation(
@@ -32,7 +32,8 @@ const set = (ttl?: number): Operation =>
 const gone = (callMs: number, version = 3): Operation =>
   operation('get', version, [callMs, callMs + 10], { seen: { value: null, version: null } })
 const there = (callMs: number): Operation => operation('get', 3, [callMs, callMs + 10], {})
-const messages = (...history: Operation[]): string[] => checkLifetimes(history).map(({ message }) => message)
+const messages = (...history: Operation[]): string[] =>
+  checkRealTimeTtls(history).map(({ message }) => message)
 
 describe('a key with a time to live', () => {
   it('may be gone when it is over, or half a second before', () => {

@@ -1,9 +1,9 @@
 // What a node keeps of the lives that it has met if its disk does not take it.
 import { DiskError } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { type MetLife, MetLives } from '../src/links/met-lives.ts'
+import { type PeerRunId, PeerRunIds } from '../src/links/peer-run-ids.ts'
 
-const LIVES: readonly MetLife[] = [['a'.repeat(32), 2, 7]]
+const RUN_IDS: readonly PeerRunId[] = [['a'.repeat(32), 2, 7]]
 
 /** Keeps the same lives twice. `first` is the error of the first write, if it fails. */
 async function keptTwice(
@@ -11,7 +11,7 @@ async function keptTwice(
 ): Promise<{ readonly writes: number; readonly failures: Error[] }> {
   let writes = 0
   const failures: Error[] = []
-  const lives = new MetLives({
+  const runIds = new PeerRunIds({
     storage: {
       readFile: () => null,
       writeFile: async () => {
@@ -21,9 +21,9 @@ async function keptTwice(
     },
     halt: (error) => void failures.push(error),
   })
-  lives.keep(LIVES)
+  runIds.keep(RUN_IDS)
   await new Promise((resolve) => setImmediate(resolve))
-  lives.keep(LIVES)
+  runIds.keep(RUN_IDS)
   return { writes, failures }
 }
 

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { valueInCell } from '../src/files/csv-cells.ts'
 import { LINE_CHARACTERS_MAX } from '../src/files/entry.ts'
 import { roundedNumbersIn } from '../src/files/json-tokens.ts'
-import { LineSplitter } from '../src/files/line-splitter.ts'
+import { TextLineSplitter } from '../src/files/line-splitter.ts'
 import { imported, openStored } from './stored-cache.ts'
 
 const nested = (depth: number): string => `${'['.repeat(depth)}${']'.repeat(depth)}`
@@ -73,7 +73,7 @@ test('a text has the same lines, wherever it is cut into pieces', () => {
   const piece = fc.string({ unit: fc.constantFrom('a', '\r', '\n'), maxLength: 4 })
   fc.assert(
     fc.property(fc.array(piece), (pieces) => {
-      const splitter = new LineSplitter()
+      const splitter = new TextLineSplitter()
       const lines = pieces.flatMap((one) => splitter.take(one))
       expect([...lines, splitter.rest]).toEqual(pieces.join('').split(/\r\n|\n|\r/))
     }),

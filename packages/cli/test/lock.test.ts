@@ -6,7 +6,7 @@ import process from 'node:process'
 import { QuorateError } from '@quorate/protocol'
 import { describe, expect, test, vi } from 'vitest'
 import { claimPeriod } from '../src/lock/claim-period.ts'
-import { Job } from '../src/lock/job.ts'
+import { LockedJob } from '../src/lock/job.ts'
 import {
   JOBS_VARIABLE,
   type ProcessRow,
@@ -26,7 +26,7 @@ describe('the processes of a job', () => {
   function scans(...lists: ProcessRow[][]): number[][] {
     let rows: ProcessRow[] = []
     const table: ProcessTable = { find: () => undefined, list: () => rows, isMarked: (pid) => pid === 99 }
-    const job = new Job({ id: 'id', socket: null, wrapper, command }, true, table)
+    const job = new LockedJob({ id: 'id', socket: null, wrapper, command }, true, table)
     return lists.map((list) => {
       rows = list
       return job.scan().map(({ pid }) => pid)
@@ -74,7 +74,7 @@ describe('the processes of a job', () => {
     await Promise.all([member, stranger].map(({ stdout }) => once(stdout, 'data')))
     const self = table.find(process.pid) as ProcessRow
     expect(self).toMatchObject({ pid: process.pid, parent: process.ppid })
-    const job = new Job({ id, socket: null, wrapper: self, command: null }, false, table)
+    const job = new LockedJob({ id, socket: null, wrapper: self, command: null }, false, table)
     expect(job.scan().map(({ pid }) => pid)).toEqual([member.pid])
     await job.stop(100)
     await vi.waitFor(() => expect(member.signalCode).toBe('SIGKILL'), { timeout: 10_000 })

@@ -13,7 +13,7 @@ import type { Topology } from './route/topology.ts'
 import type { ClientRuntime } from './runtime.ts'
 import type { BytesAs } from './values/buffers.ts'
 import type { Codec } from './values/codec.ts'
-import type { Watches } from './watch/watches.ts'
+import type { WatchRegistry } from './watch/watch-registry.ts'
 
 export interface QuorateCacheOptions {
   readonly runtime: ClientRuntime
@@ -26,7 +26,7 @@ export interface QuorateCacheOptions {
   readonly waiters: Waiters
   readonly locks: Locks
   readonly queue: UpdateQueue
-  readonly watches: Watches
+  readonly watches: WatchRegistry
   readonly admin: Admin
   readonly codec: Codec
   readonly bytes: BytesAs

@@ -14,7 +14,7 @@ import type { StreamListener, StreamWish } from '../src/link/watch-link.ts'
 import { Events } from '../src/observe/events.ts'
 import { Topology } from '../src/route/topology.ts'
 import type { PageWish } from '../src/scan/page-call.ts'
-import { Watches, type WatchRegistryDeps } from '../src/watch/watches.ts'
+import { WatchRegistry, type WatchRegistryDeps } from '../src/watch/watch-registry.ts'
 
 const key = new TextEncoder().encode('k')
 const slot = slotOf(key)
@@ -66,7 +66,7 @@ class Scene {
       random: { next: () => 0 },
     }
     this.map(1, [1, 2, 3])
-    const watches = new Watches({
+    const watches = new WatchRegistry({
       runtime,
       links,
       topology: this.#topology,

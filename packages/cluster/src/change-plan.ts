@@ -16,7 +16,7 @@ import {
   type SlotPlan,
 } from '@quorate/protocol'
 import { sameMembers } from './members.ts'
-import { bad, integer, list, record, Refused, said } from './given-values.ts'
+import { bad, integer, list, record, PlanRefusedError, said } from './given-values.ts'
 import { tokensAfter } from './change-tokens.ts'
 import { changeSlotPlan, plannedShards, withoutSlotMoves } from './slots/change-slot-plan.ts'
 import type { SlotFields } from './slots/slot-fields.ts'
@@ -55,7 +55,7 @@ export function changePlan(
   try {
     return { plan: planAfter({ map, slots }, plan, change, shardBytesMin) }
   } catch (error) {
-    if (error instanceof Refused) return { code: error.code, message: error.message }
+    if (error instanceof PlanRefusedError) return { code: error.code, message: error.message }
     throw error
   }
 }
@@ -82,7 +82,7 @@ function planAfter(
     change.maxBytes === undefined
       ? null
       : faultOfMaxBytes(maxBytes, plannedShards(fields, slots), shardBytesMin)
-  if (fault !== null) throw new Refused('UNSAFE', fault)
+  if (fault !== null) throw new PlanRefusedError('UNSAFE', fault)
   return { ...result, level, drained, labels: withoutGone(map, result.labels), slots }
 }
 
@@ -162,7 +162,10 @@ function drainedAfter(map: ShardMap, plan: ClusterPlan, { drain = [], undrain = 
   )
   const isLeft = map.nodes.some(({ dirId }) => !drained.includes(dirId) && !map.leaving.includes(dirId))
   if (coming.length > 0 && !isLeft)
-    throw new Refused('UNSAFE', 'cannot drain every node: at least one must remain to host the shards')
+    throw new PlanRefusedError(
+      'UNSAFE',
+      'cannot drain every node: at least one must remain to host the shards',
+    )
   return drained
 }
 
@@ -189,7 +192,7 @@ const withoutGone = (map: ShardMap, labels: ClusterPlan['labels']): ClusterPlan[
 function ordered(given: unknown, map: ShardMap): ClusterPlan['moves'][number] {
   const { group, nodes: names } = record(given, 'a move')
   const known = map.groups.find((one) => one.group === group && group !== META_GROUP)
-  if (known === undefined) throw new Refused('UNKNOWN_SHARD', `there is no shard ${said(group)}`)
+  if (known === undefined) throw new PlanRefusedError('UNKNOWN_SHARD', `there is no shard ${said(group)}`)
   const nodes = list(names, 'nodes of a move').map((name) => nodeNamed(map, name).dirId)
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)
     bad(`a move of shard ${known.group} must list at least one node, without duplicates`)
@@ -200,7 +203,7 @@ function ordered(given: unknown, map: ShardMap): ClusterPlan['moves'][number] {
 function nodeNamed(map: ShardMap, name: unknown): MapNode {
   const node = map.nodes.find((one) => one.name === name || one.dirId === name)
   if (node !== undefined) return node
-  throw new Refused('UNKNOWN_NODE', `there is no node ${said(name)}`)
+  throw new PlanRefusedError('UNKNOWN_NODE', `there is no node ${said(name)}`)
 }
 
 function label(text: unknown): string {

@@ -1,7 +1,7 @@
 // Checks what operators ask for. It comes from clients, so that nothing is known of its form.
 import type { OperationRefusal } from '@quorate/protocol'
 
-export class Refused extends Error {
+export class PlanRefusedError extends Error {
   readonly code: OperationRefusal
 
   constructor(code: OperationRefusal, message: string) {
@@ -11,7 +11,7 @@ export class Refused extends Error {
 }
 
 export function bad(message: string): never {
-  throw new Refused('BAD_REQUEST', message)
+  throw new PlanRefusedError('BAD_REQUEST', message)
 }
 
 /** Not every value from JSON can be made a text: an object may have a field `toString`. */

@@ -1,7 +1,7 @@
 // Clusters in any state, for properties that have to hold in all of them.
 import type { ClusterPlan, Copies, Labels } from '@quorate/protocol'
 import fc from 'fast-check'
-import { dirId, mapOf, World } from './placement-world.ts'
+import { dirId, mapOf, PlacementWorld } from './placement-world.ts'
 
 export const factors = fc.constantFrom<Copies>(1, 3, 5)
 const someNodes = (most: number): fc.Arbitrary<number[]> => fc.uniqueArray(fc.nat(11), { maxLength: most })
@@ -48,7 +48,7 @@ export const anyWorld = fc
       labels,
       moves: given.orders.map(({ group, nodes }) => ({ group, nodes: nodes.map((one) => dirId(one + 1)) })),
     }
-    const world = new World(mapOf(given.nodes, given.shards.map(each), each(given.meta)), plan)
+    const world = new PlacementWorld(mapOf(given.nodes, given.shards.map(each), each(given.meta)), plan)
     if (given.machines !== null) world.standOn(given.machines)
     world.isUpgraded = given.isUpgraded
     for (const one of each(given.lost)) world.lost.add(dirId(one))

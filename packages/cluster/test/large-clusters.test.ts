@@ -2,7 +2,7 @@
 import type { ClusterPlan, DirId, ShardMap } from '@quorate/protocol'
 import { expect, it } from 'vitest'
 import type { PlannedMove } from '../src/index.ts'
-import { dirId, hostsOf, mapOf, shardsOf, upTo, World } from './placement-world.ts'
+import { dirId, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
 const NODES = 1_000
 const SHARDS = 3_334
@@ -72,7 +72,7 @@ it.each<readonly [string, number, Partial<ClusterPlan>, readonly DirId[], number
   ['5 copies take the place of 3', NODES, { copies: 5 }, [], 1.01],
 ])('a plan for 1,000 nodes and 10,000 replicas where %s copies little more than it must', (...given) => {
   const [name, founders, change, lost, ratio] = given
-  const world = new World(clusterOf(founders), change)
+  const world = new PlacementWorld(clusterOf(founders), change)
   for (const node of lost) world.lost.add(node)
   const { map, plan } = world
   // The time is printed and not judged: on a busy machine even the time of the processor doubles.

@@ -4,19 +4,19 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { placeReplicas } from '../src/index.ts'
 import { foundersAmong, machinesOf } from '../src/machines.ts'
-import { dirId, hostsOf, mapOf, shardsOf, upTo, World } from './placement-world.ts'
+import { dirId, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
 const SHARDS = 8
 
 /** A cluster as it is founded, with node 1 on the first of these machines, and so on. */
-const founded = (machines: readonly number[], plan: Partial<ClusterPlan> = {}): World => {
+const founded = (machines: readonly number[], plan: Partial<ClusterPlan> = {}): PlacementWorld => {
   const placed = placeReplicas(upTo(SHARDS), machines.length, plan.copies ?? 3)
   const shards = placed.map((hosts) => hosts.map((at) => at + 1))
-  return new World(mapOf(machines.length, shards, [1, 2, 3]), plan).standOn(machines)
+  return new PlacementWorld(mapOf(machines.length, shards, [1, 2, 3]), plan).standOn(machines)
 }
 
 /** Most copies of each shard on one machine. */
-const together = ({ map }: World, machines: readonly number[]): number[] =>
+const together = ({ map }: PlacementWorld, machines: readonly number[]): number[] =>
   shardsOf(map).map((group) => {
     const counts = new Map<number | undefined, number>()
     for (const node of hostsOf(group)) {

@@ -11,10 +11,10 @@ import {
   planPlacement,
 } from '../src/index.ts'
 import { anyWorld } from './any-world.ts'
-import { dirId, hostsOf, mapOf, World } from './placement-world.ts'
+import { dirId, hostsOf, mapOf, PlacementWorld } from './placement-world.ts'
 
 /** What a node knows if it hears what others hear. `gone`: nodes that are silent for so long that they are lost. */
-const viewsOf = ({ views }: World, change: Partial<CopyViews> = {}): CopyViews => ({
+const viewsOf = ({ views }: PlacementWorld, change: Partial<CopyViews> = {}): CopyViews => ({
   isPresent: views.isReachable,
   mayJoin: views.mayJoin,
   isLost: views.isLost,
@@ -36,8 +36,15 @@ interface Case {
   readonly views?: Partial<CopyViews>
 }
 
-function worldOf({ nodes = 4, shards = [three], meta = three, silent = [], wiped, plan }: Case): World {
-  const world = new World(mapOf(nodes, shards, meta), plan)
+function worldOf({
+  nodes = 4,
+  shards = [three],
+  meta = three,
+  silent = [],
+  wiped,
+  plan,
+}: Case): PlacementWorld {
+  const world = new PlacementWorld(mapOf(nodes, shards, meta), plan)
   for (const at of silent) world.silent.add(dirId(at))
   if (wiped !== undefined) world.wipe(...wiped)
   return world
@@ -107,7 +114,7 @@ describe('a missing copy of a shard', () => {
   })
 
   /** The silent nodes stay silent until they are lost. */
-  const laterOf = (world: World): PlacementViews => {
+  const laterOf = (world: PlacementWorld): PlacementViews => {
     world.plan = { ...world.plan, moves: [] }
     world.condemned.clear()
     world.remembered.clear()
@@ -157,11 +164,11 @@ describe('a missing copy of a shard', () => {
 })
 
 describe('a node that is to stop stays for a shard', () => {
-  const awaited = (world: World, change: Partial<CopyViews> = {}): number[] => {
+  const awaited = (world: PlacementWorld, change: Partial<CopyViews> = {}): number[] => {
     const membersOf: CopyViews['membersOf'] = (group) => world.underWay.get(group)?.hosts ?? null
     return copiesToAwait(world.map, world.plan, viewsOf(world, { membersOf, ...change }), dirId(1))
   }
-  const moving = (given: Case, nodes: readonly number[]): World => {
+  const moving = (given: Case, nodes: readonly number[]): PlacementWorld => {
     const world = worldOf(given)
     world.open({ group: 1, nodes: nodes.map(dirId), why: 'balance' })
     return world
@@ -207,6 +214,6 @@ describe('a node that is to stop stays for a shard', () => {
 
   it('and where it hosts nothing at all it goes at once', () => {
     const map: ShardMap = mapOf(4, [[2, 3, 4]], [2, 3, 4])
-    expect(awaited(new World(map))).toEqual([])
+    expect(awaited(new PlacementWorld(map))).toEqual([])
   })
 })

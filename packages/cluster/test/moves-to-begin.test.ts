@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { movesToBegin, type PlannedMove } from '../src/index.ts'
 import { anyWorld } from './any-world.ts'
-import { dirId, hostsOf, mapOf, World } from './placement-world.ts'
+import { dirId, hostsOf, mapOf, PlacementWorld } from './placement-world.ts'
 
 const to = (group: number, nodes: readonly number[]): PlannedMove => ({
   group,
@@ -12,8 +12,8 @@ const to = (group: number, nodes: readonly number[]): PlannedMove => ({
   why: 'balance',
 })
 
-const worldOf = (plan: Partial<ClusterPlan> = {}): World =>
-  new World(
+const worldOf = (plan: Partial<ClusterPlan> = {}): PlacementWorld =>
+  new PlacementWorld(
     mapOf(8, [
       [1, 2, 3],
       [1, 2, 3],
@@ -24,7 +24,7 @@ const worldOf = (plan: Partial<ClusterPlan> = {}): World =>
   )
 
 const beginOf = (
-  { map, plan }: World,
+  { map, plan }: PlacementWorld,
   moves: readonly PlannedMove[],
   isOverdue = (): boolean => false,
 ): number[] => movesToBegin(map, plan, moves, isOverdue).map(({ group }) => group)

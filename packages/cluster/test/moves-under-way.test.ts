@@ -3,7 +3,7 @@ import type { DirId } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, it } from 'vitest'
 import { movesToBegin, placeReplicas } from '../src/index.ts'
-import { dirId, fewestMoves, hostsOf, mapOf, shardsOf, upTo, World } from './placement-world.ts'
+import { dirId, fewestMoves, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
 const NODES = 7
 
@@ -26,7 +26,7 @@ const events = fc.array(
   { maxLength: 60 },
 )
 
-function begin(world: World): number {
+function begin(world: PlacementWorld): number {
   const { map, plan } = world
   const moves = movesToBegin(map, plan, world.next().moves, () => false)
   for (const move of moves) world.open(move)
@@ -36,7 +36,7 @@ function begin(world: World): number {
   return moves.length
 }
 
-function happen(world: World, what: string, at: number): void {
+function happen(world: PlacementWorld, what: string, at: number): void {
   const node = dirId((at % NODES) + 1)
   const open = [...world.underWay.keys()]
   const group = open[at % Math.max(1, open.length)]
@@ -57,7 +57,7 @@ it('moves are safe while nodes fail and come back, and lead to an even cluster i
   fc.assert(
     fc.property(events, fc.integer({ min: 1, max: 12 }), (given, shards) => {
       const hosts = placeReplicas(upTo(shards), NODES - 1, 3).map((some) => some.map((at) => at + 1))
-      const world = new World(mapOf(NODES, hosts))
+      const world = new PlacementWorld(mapOf(NODES, hosts))
       for (const { what, at } of given) happen(world, what, at)
       for (const one of [world.lost, world.silent, world.condemned]) one.clear()
       let rounds = 0

@@ -3,16 +3,16 @@ import { type Labels, META_GROUP } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { flawOf, type Spot, spotsOf } from '../src/spread.ts'
-import { dirId, hostsOf, mapOf, shardsOf, upTo, World } from './placement-world.ts'
+import { dirId, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
-const worldOf = (nodes: number, ...shards: readonly (readonly number[])[]): World =>
-  new World(mapOf(nodes, shards))
+const worldOf = (nodes: number, ...shards: readonly (readonly number[])[]): PlacementWorld =>
+  new PlacementWorld(mapOf(nodes, shards))
 
 const all = (numbers: readonly number[]): string[] => numbers.map(dirId).toSorted()
-const hostsNow = ({ map }: World, shard = 1): string[] => hostsOf(map.groups[shard]).toSorted()
+const hostsNow = ({ map }: PlacementWorld, shard = 1): string[] => hostsOf(map.groups[shard]).toSorted()
 
 /** Damages the replica of a shard on that node. */
-const damage = ({ map, condemned }: World, at: number, shard = 1): void => {
+const damage = ({ map, condemned }: PlacementWorld, at: number, shard = 1): void => {
   for (const { node, incarnation } of map.groups[shard]?.replicas ?? [])
     if (node === dirId(at)) condemned.add(incarnation)
 }
@@ -188,7 +188,7 @@ describe('copies of a shard', () => {
         const labelsOf = (host: number): Labels => ({ host: `h${host}`, zone: `z${zoneOf[host]}` })
         const labels = Object.fromEntries(upTo(nodes).map((at) => [dirId(at), labelsOf(hostOf[at - 1] ?? 0)]))
         const hosts = shards.map((some) => [...new Set(some.map((at) => (at % nodes) + 1))])
-        const world = new World(mapOf(nodes, hosts), { copies, labels })
+        const world = new PlacementWorld(mapOf(nodes, hosts), { copies, labels })
         world.settle()
         const spots = new Map(spotsOf(world.map.nodes, labels).map((spot, at) => [dirId(at + 1), spot]))
         const flaw = (some: readonly string[]): number =>

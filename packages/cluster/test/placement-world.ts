@@ -17,7 +17,7 @@ import { type PlacementPlan, type PlacementViews, type PlannedMove, planPlacemen
 export const dirId = (at: number): DirId =>
   (Math.imul(at, 2_654_435_761) >>> 0).toString(16).padStart(8, '0').repeat(4)
 
-/** Each node has a machine of its own until `World.standOn` says otherwise. */
+/** Each node has a machine of its own until `PlacementWorld.standOn` says otherwise. */
 const addressOf = (at: number, machine = at): string => `m${machine}:${at}`
 
 const nodeOf = (at: number): MapNode => ({
@@ -49,7 +49,7 @@ export function mapOf(
   return { ...empty, epoch: 1, nodes: upTo(nodes).map(nodeOf), nextIncarnation: incarnation, groups }
 }
 
-export class World {
+export class PlacementWorld {
   map: ShardMap
   plan: ClusterPlan
   readonly lost = new Set<DirId>()

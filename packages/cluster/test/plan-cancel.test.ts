@@ -1,10 +1,10 @@
 // Which changes of members are given up.
 import { expect, it } from 'vitest'
 import { planCancel } from '../src/index.ts'
-import { dirId, mapOf, World } from './placement-world.ts'
+import { dirId, mapOf, PlacementWorld } from './placement-world.ts'
 
 it('gives a change up that leads to a lost node, once it had time to end, and then chooses another node', () => {
-  const world = new World(mapOf(5, [[1, 2, 3]]))
+  const world = new PlacementWorld(mapOf(5, [[1, 2, 3]]))
   world.lost.add(dirId(2))
   const [move] = world.next().moves
   if (move === undefined) throw new Error('nothing is planned')
@@ -28,7 +28,7 @@ it('gives no change up that can end without the lost nodes, however long it copi
     [1, 2, 3, 4, 5],
     [1, 2, 3, 6, 7],
   ]
-  const world = new World(mapOf(7, shards), { copies: 5 })
+  const world = new PlacementWorld(mapOf(7, shards), { copies: 5 })
   world.full.add(dirId(7))
   for (const at of [4, 5]) world.lost.add(dirId(at))
   const [move] = world.next().moves
@@ -44,7 +44,7 @@ it('gives no change up that can end without the lost nodes, however long it copi
 })
 
 it('gives a change up whose new copy is damaged on arrival, and copies it anew', () => {
-  const world = new World(mapOf(4, [[1, 2, 3]]))
+  const world = new PlacementWorld(mapOf(4, [[1, 2, 3]]))
   world.lost.add(dirId(2))
   const [move] = world.next().moves
   if (move === undefined) throw new Error('nothing is planned')

@@ -4,12 +4,12 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { planMetaMembers } from '../src/index.ts'
 import { anyWorld } from './any-world.ts'
-import { dirId, hostsOf, mapOf, upTo, World } from './placement-world.ts'
+import { dirId, hostsOf, mapOf, upTo, PlacementWorld } from './placement-world.ts'
 
-const planOf = ({ map, plan, views }: World): string[] | null => planMetaMembers(map, plan, views)
+const planOf = ({ map, plan, views }: PlacementWorld): string[] | null => planMetaMembers(map, plan, views)
 
 /** Carries out plans until there is none. Returns the members. */
-function settle(world: World): string[] {
+function settle(world: PlacementWorld): string[] {
   let changes = 0
   for (let nodes = planOf(world); nodes !== null; nodes = planOf(world)) {
     // The meta group refuses a change to such a node, and would be asked for it again and again.
@@ -20,8 +20,8 @@ function settle(world: World): string[] {
   return hostsOf(world.map.groups[0]).toSorted()
 }
 
-const metaOf = (nodes: number, members: readonly number[]): World => {
-  const world = new World(mapOf(nodes, []))
+const metaOf = (nodes: number, members: readonly number[]): PlacementWorld => {
+  const world = new PlacementWorld(mapOf(nodes, []))
   if (members.length > 1) world.take({ group: META_GROUP, nodes: members.map(dirId), why: 'copies' })
   return world
 }

@@ -4,11 +4,11 @@ import { describe, expect, it } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { placeReplicas } from '../src/index.ts'
 import { anyWorld, factors } from './any-world.ts'
-import { dirId, fewestMoves, hostsOf, mapOf, shardsOf, upTo, World } from './placement-world.ts'
+import { dirId, fewestMoves, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
 /** A cluster as it is founded: shards on the nodes 1 to `nodes`, of which there may be more. */
-const founded = (nodes: number, shards: number, copies: number, all = nodes): World =>
-  new World(
+const founded = (nodes: number, shards: number, copies: number, all = nodes): PlacementWorld =>
+  new PlacementWorld(
     mapOf(
       all,
       placeReplicas(upTo(shards), nodes, copies).map((hosts) => hosts.map((at) => at + 1)),

@@ -21,7 +21,7 @@ import { bestPlaces } from '../src/slots/rendezvous.ts'
 const node: MapNode = { dirId: 'a'.repeat(32), name: 'n1', peerAddress: 'h:1', clientAddress: 'c:1' }
 
 /** A cluster of one node that changes its plan and carries it out by commands alone. */
-class Cluster {
+class SlotPlanCluster {
   readonly state: MetaState = MetaState.create('c'.repeat(32))
 
   constructor(shards: number) {
@@ -146,7 +146,7 @@ describe('slots', () => {
   it.each([1, 2, 8, 100])(
     'of %d shards go to a new one as its share, and back to where they were',
     (shards) => {
-      const cluster = new Cluster(shards)
+      const cluster = new SlotPlanCluster(shards)
       const { map } = cluster
       expect(cluster.request({ do: 'add' })).toBe(null)
       const { least, left, spread } = cluster.view
@@ -164,7 +164,7 @@ describe('slots', () => {
   )
 
   it('leave a shard that is removed, and no other', () => {
-    const cluster = new Cluster(8)
+    const cluster = new SlotPlanCluster(8)
     const { map } = cluster
     const own = cluster.counts().get(3)
     expect(cluster.request({ do: 'remove', shard: 3 })).toBe(null)
@@ -176,7 +176,7 @@ describe('slots', () => {
   })
 
   it('are halved by a split, and all together again after a merge', () => {
-    const cluster = new Cluster(3)
+    const cluster = new SlotPlanCluster(3)
     const { map } = cluster
     const own = cluster.counts().get(2) ?? 0
     cluster.request({ do: 'split', shard: 2 })
@@ -191,7 +191,7 @@ describe('slots', () => {
   })
 
   it('follow the weight of a shard, and come back with it', () => {
-    const cluster = new Cluster(8)
+    const cluster = new SlotPlanCluster(8)
     const { map } = cluster
     cluster.request({ do: 'weight', shard: 5, weight: 0.5 })
     cluster.finish()
@@ -205,7 +205,7 @@ describe('slots', () => {
   })
 
   it('are moved as ordered, by number or by name, and stay there when others move', () => {
-    const cluster = new Cluster(3)
+    const cluster = new SlotPlanCluster(3)
     const own = cluster.counts().get(1) ?? 0
     cluster.request({ do: 'move', from: 1, to: 2, slots: 100 })
     cluster.finish()
@@ -221,7 +221,7 @@ describe('slots', () => {
   })
 
   it('leave no trace of a shard that was to come and to go again, after a cancel', () => {
-    const cluster = new Cluster(3)
+    const cluster = new SlotPlanCluster(3)
     expect(cluster.request({ do: 'split', shard: 1 })).toBe(null)
     expect(cluster.request({ do: 'merge', shard: 4, into: 1 })).toBe(null)
     expect(cluster.request('cancel')).toBe(null)
@@ -230,7 +230,7 @@ describe('slots', () => {
   })
 
   it('stay where they are after a cancel, and shards that were not opened are forgotten', () => {
-    const cluster = new Cluster(2)
+    const cluster = new SlotPlanCluster(2)
     cluster.request({ do: 'add', count: 2 })
     for (let steps = 0; steps < 3; steps += 1) cluster.step()
     const { map } = cluster
@@ -249,7 +249,7 @@ describe('slots', () => {
     { do: 'weight', shard: 2, weight: 5 },
     { do: 'remove', shard: 3 },
   ])('are shared as before once the change %o is cancelled', (change) => {
-    const cluster = new Cluster(3)
+    const cluster = new SlotPlanCluster(3)
     cluster.request({ do: 'weight', shard: 3, weight: 2 })
     cluster.finish()
     const { view } = cluster
@@ -262,7 +262,7 @@ describe('slots', () => {
   })
 
   it('keep the weights by which they were moved if a cancel comes too late', () => {
-    const cluster = new Cluster(3)
+    const cluster = new SlotPlanCluster(3)
     cluster.request({ do: 'merge', shard: 1, into: 2 })
     while (cluster.map.slots.includes(1)) cluster.step()
     cluster.request('cancel')
@@ -271,7 +271,7 @@ describe('slots', () => {
   })
 
   it('never go to a shard that was to be removed before it was opened, whatever is asked next', () => {
-    const cluster = new Cluster(2)
+    const cluster = new SlotPlanCluster(2)
     cluster.request({ do: 'add' })
     cluster.request({ do: 'remove', shard: 3 })
     cluster.request({ do: 'weight', shard: 1, weight: 2 })
@@ -282,7 +282,7 @@ describe('slots', () => {
   })
 
   it('that still arrive at a shard which is to be removed by then leave it again', () => {
-    const cluster = new Cluster(2)
+    const cluster = new SlotPlanCluster(2)
     const { map } = cluster
     cluster.request({ do: 'add' })
     cluster.step()
@@ -298,7 +298,7 @@ describe('slots', () => {
   })
 
   it('that are gone from a shard let it be retired, also after a cancel', () => {
-    const cluster = new Cluster(3)
+    const cluster = new SlotPlanCluster(3)
     cluster.request({ do: 'merge', shard: 1, into: 2 })
     cluster.request({ do: 'remove', shard: 3 })
     while (cluster.map.slots.includes(1)) cluster.step()
@@ -336,7 +336,7 @@ describe('slots', () => {
           maxLength: 8,
         }),
         (shards, turns) => {
-          const cluster = new Cluster(shards)
+          const cluster = new SlotPlanCluster(shards)
           for (const turn of turns) {
             const isAtRest = cluster.view.left === 0
             const refused = cluster.request(turn.change)
@@ -370,7 +370,7 @@ describe('slots', () => {
   })
 
   it('of 1,024 shards are planned, and the test prints how long that takes', () => {
-    const cluster = new Cluster(1_000)
+    const cluster = new SlotPlanCluster(1_000)
     for (const change of [
       { do: 'add', count: 24 },
       { do: 'remove', shard: 7 },

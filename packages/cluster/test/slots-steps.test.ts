@@ -25,7 +25,7 @@ const first: readonly MetaCommand[] = [
   { type: 'addNode', node: node(2) },
 ]
 
-class Cluster {
+class SlotStepsCluster {
   readonly state: MetaState = MetaState.create('c'.repeat(32))
 
   constructor(commands: readonly MetaCommand[] = [...first, { type: 'plan', text: '{"level":2}' }]) {
@@ -109,7 +109,7 @@ function faultOfSlots({ map, slots }: Fields, after: MetaState): string | null {
 
 describe('the meta group', () => {
   it('moves slots from shard to shard in the map as they are reported, and forgets a move that has ended', () => {
-    const cluster = new Cluster()
+    const cluster = new SlotStepsCluster()
     const { state } = cluster
     const [one = 0, two = 0] = cluster.slotsOf(1, 2)
     expect(cluster.apply(cluster.move(1, 2))).toBe(null)
@@ -139,7 +139,7 @@ describe('the meta group', () => {
   })
 
   it('gives a slot that came back to nobody, though a late report about others names it', () => {
-    const cluster = new Cluster()
+    const cluster = new SlotStepsCluster()
     const [one = 0, two = 0] = cluster.slotsOf(1, 2)
     cluster.apply(cluster.move(1, 2))
     const move = cluster.state.appliedIndex
@@ -149,7 +149,7 @@ describe('the meta group', () => {
   })
 
   it('opens shards under ids that were never used, also after the newest one was retired', () => {
-    const cluster = new Cluster()
+    const cluster = new SlotStepsCluster()
     const { state } = cluster
     const ids = (): number[] => state.map.groups.map(({ group }) => group)
     expect(cluster.apply({ type: 'openShard', nodes: [dirId(1), dirId(2)] })).toBe(null)
@@ -164,7 +164,7 @@ describe('the meta group', () => {
     expect(restored(state).slots).toEqual(state.slots)
   })
 
-  it.each<readonly [string, (cluster: Cluster) => MetaCommand, string]>([
+  it.each<readonly [string, (cluster: SlotStepsCluster) => MetaCommand, string]>([
     [
       'slots of another shard',
       (cluster) => ({ ...cluster.move(2, 1), from: 1, to: 2 }) as MetaCommand,
@@ -183,7 +183,7 @@ describe('the meta group', () => {
     ['a shard on a stranger', () => ({ type: 'openShard', nodes: [dirId(7)] }), 'UNKNOWN_NODE'],
     ['a shard twice on a node', () => ({ type: 'openShard', nodes: [dirId(1), dirId(1)] }), 'DUPLICATE_NODE'],
   ])('refuses %s, and nothing changes', (_, command, code) => {
-    const cluster = new Cluster()
+    const cluster = new SlotStepsCluster()
     expect(cluster.apply(cluster.move(2, 3))).toBe(null)
     const { map, slots } = cluster.state
     expect(cluster.apply(command(cluster))).toBe(code)
@@ -192,7 +192,7 @@ describe('the meta group', () => {
   })
 
   it('retires no shard of which a move is open, also if it has no slot any more', () => {
-    const cluster = new Cluster()
+    const cluster = new SlotStepsCluster()
     const slots = cluster.slotsOf(1, limits.slots)
     cluster.apply({ type: 'moveSlots', from: 1, to: 2, slots, maxPauseMs: 0 })
     const move = cluster.state.appliedIndex
@@ -203,7 +203,7 @@ describe('the meta group', () => {
   })
 
   it('has at most 1,024 shards at a time', () => {
-    const cluster = new Cluster()
+    const cluster = new SlotStepsCluster()
     for (let shards = 3; shards < 1_024; shards += 1)
       expect(cluster.apply({ type: 'openShard', nodes: [dirId(1)] })).toBe(null)
     expect(cluster.apply({ type: 'openShard', nodes: [dirId(1)] })).toBe('TOO_MANY_SHARDS')
@@ -213,13 +213,13 @@ describe('the meta group', () => {
   })
 
   it('takes no command about slots before there is a plan, and keeps its state in the bytes of earlier versions', () => {
-    const cluster = new Cluster(first)
+    const cluster = new SlotStepsCluster(first)
     const hash = cluster.state.map
     expect(cluster.apply(cluster.move(1, 2))).toBe('NO_PLAN')
     expect(cluster.state.map).toBe(hash)
     // What versions that know no moves compute for the same commands.
-    expect(new Cluster(first).state.stateHash()).toBe('bf82a1763c9639bae56ae2ceedaf9eec')
-    const planned = new Cluster([...first, { type: 'plan', text: '{"paused":true}' }])
+    expect(new SlotStepsCluster(first).state.stateHash()).toBe('bf82a1763c9639bae56ae2ceedaf9eec')
+    const planned = new SlotStepsCluster([...first, { type: 'plan', text: '{"paused":true}' }])
     expect(planned.state.stateHash()).toBe('f298c32807484ecdfbbf426f89fb1eea')
     expect(planned.state.freeze()).toMatchObject({ changeCount: 2 })
     expect(planned.state.freeze().machine[0]).toBe(3)
@@ -231,7 +231,7 @@ describe('the meta group', () => {
   it.each([true, false])(
     'H5: gives no number again that a lost member may have given, with a plan (%s) and without',
     (hasPlan) => {
-      const cluster = new Cluster([
+      const cluster = new SlotStepsCluster([
         ...first,
         ...(hasPlan ? ([{ type: 'plan', text: '{"level":2}' }] as const) : []),
       ])
@@ -257,7 +257,7 @@ describe('the meta group', () => {
   )
 
   it('leaves numbers as they are where a node is struck out of a group that goes on', () => {
-    const cluster = new Cluster(first)
+    const cluster = new SlotStepsCluster(first)
     expect(cluster.apply({ type: 'banNodes', nodes: [dirId(2)], survivors: [] })).toBe(null)
     expect(cluster.state.map.epoch).toBe(cluster.state.appliedIndex)
     expect(cluster.state.freeze()).toMatchObject({ changeCount: 1 })
@@ -300,7 +300,7 @@ describe('the meta group', () => {
     const reached = new Set<string>()
     fc.assert(
       fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
-        const cluster = new Cluster()
+        const cluster = new SlotStepsCluster()
         const { state } = cluster
         const said: MetaCommand[] = []
         const groups = new Set(state.map.groups.map(({ group }) => group))

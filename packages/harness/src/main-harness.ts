@@ -8,7 +8,7 @@ import { report } from './command/report.ts'
 import { anyTrial } from './command/trial-run.ts'
 import { workloads } from './workload/workloads.ts'
 import { nemeses } from './nemesis/nemeses.ts'
-import { EXIT_USAGE, UsageError } from './process/refusal.ts'
+import { EXIT_USAGE, HarnessUsageError } from './process/refusal.ts'
 import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
 import { stores } from './store/stores.ts'
@@ -21,7 +21,7 @@ const program = new Command('quorate-harness')
 
 const run = addCommand(program, anyTrial).hook('preSubcommand', (parent, named) => {
   if (parent.options.some((option) => parent.getOptionValueSource(option.attributeName()) === 'cli'))
-    throw new UsageError(
+    throw new HarnessUsageError(
       `flags must follow the name of the run; see quorate-harness run ${named.name()} --help`,
     )
 })

@@ -8,7 +8,7 @@ import { checkout } from './install/package.ts'
 import { allJobs, FOREIGN_SUITE, plannedJobs } from './nightly/jobs.ts'
 import { runJob } from './nightly/run-job.ts'
 import { commandOf, type JobResult, summarize } from './nightly/summary.ts'
-import { EXIT_USAGE, UsageError } from './process/refusal.ts'
+import { EXIT_USAGE, HarnessUsageError } from './process/refusal.ts'
 import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
 
@@ -37,7 +37,7 @@ await runMain(async () => {
   const names = ['seeds', ...planned.map(({ name }) => name)]
   const unknown = only?.find((name) => !names.includes(name))
   if (unknown !== undefined)
-    throw new UsageError(`unknown job "${unknown}"; the jobs are ${names.toSorted().join(', ')}`)
+    throw new HarnessUsageError(`unknown job "${unknown}"; the jobs are ${names.toSorted().join(', ')}`)
   mkdirSync(out, { recursive: true })
   printLine(`--seed ${seed} --minutes ${minutes}`)
 

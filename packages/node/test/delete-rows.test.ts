@@ -1,7 +1,7 @@
 // What a move leaves in a shard is deleted page by page, while the store has all of it until the next checkpoint.
 import { slotOf } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { commandsEntry, foundFor, Replica } from '../../state-machine/test/support/replica.ts'
+import { commandsEntry, foundFor, StateTestReplica } from '../../state-machine/test/support/replica.ts'
 import { deleteRows } from '../src/moving/delete-rows.ts'
 import type { MovingShard } from '../src/shard/moving-shard.ts'
 
@@ -10,7 +10,7 @@ const keys = Array.from({ length: ROWS }, (_, at) => new TextEncoder().encode(`{
 const slots = keys.slice(0, 1).map(slotOf)
 
 it('rows of a slot are all deleted before the next checkpoint, and read about once', async () => {
-  const replica = new Replica(0)
+  const replica = new StateTestReplica(0)
   const group = replica.group
   const always = { type: 'always' } as const
   const value = { type: 'integer', integer: 1 } as const

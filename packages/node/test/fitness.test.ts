@@ -2,7 +2,7 @@
 import type { NodeFitness } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
 import { Fitness, type FitnessParts } from '../src/fitness/fitness.ts'
-import { fitnessFor } from '../src/links/pairs.ts'
+import { fitnessFor } from '../src/links/peer-transport.ts'
 import type { Replica } from '../src/group/replica.ts'
 
 type Said = NodeFitness | null

@@ -2,7 +2,7 @@
 import { type MetaCommand, type MetaState, planRecord } from '@quorate/cluster'
 import { type ClusterPlan, type DirId, emptyPlan, limits, planText, type ShardMap } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { dirId, mapOf, World } from '../../cluster/test/placement-world.ts'
+import { dirId, mapOf, PlacementWorld } from '../../cluster/test/placement-world.ts'
 import { REPORT_INTERVAL_TICKS } from '../src/members/findings.ts'
 import { Placement } from '../src/members/placement.ts'
 
@@ -15,7 +15,7 @@ const nodes = Array.from({ length: NODES }, (_, at) => at + 1)
 /** Node 1 decides, and every node tells it whom it misses. */
 class Leader {
   readonly placement: Placement
-  readonly world: World
+  readonly world: PlacementWorld
   /** Whom each node misses, by number. */
   readonly missing = new Map<number, readonly number[]>()
   /** Nodes of an older version. */
@@ -23,7 +23,7 @@ class Leader {
   #ticks = 0
 
   constructor(map: ShardMap, plan: Partial<ClusterPlan> = {}) {
-    this.world = new World(map, plan)
+    this.world = new PlacementWorld(map, plan)
     const isActive = (node: DirId): boolean => !this.#misses(1).includes(node)
     this.placement = new Placement({
       self: dirId(1),

@@ -2,12 +2,12 @@
 import type { MetaCommand, MetaState } from '@quorate/cluster'
 import { type DirId, emptyPlan } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { dirId, mapOf, upTo, World } from '../../cluster/test/placement-world.ts'
+import { dirId, mapOf, upTo, PlacementWorld } from '../../cluster/test/placement-world.ts'
 import { Placement } from '../src/members/placement.ts'
 
 const NODES = 20
 
-const stateOf = ({ map, plan }: World): MetaState =>
+const stateOf = ({ map, plan }: PlacementWorld): MetaState =>
   ({
     map,
     plan: { epoch: 1, text: '', plan: { ...emptyPlan, ...plan }, isReadable: true },
@@ -17,7 +17,7 @@ const stateOf = ({ map, plan }: World): MetaState =>
 it('moves of a plan begin one after the other, without another plan for each', () => {
   const drained = [dirId(6)]
   const shards = upTo(30).map(() => [6, 7, 8])
-  const world = new World(mapOf(NODES, shards, [1, 2, 3, 4, 5]), { drained, movesAtOnce: 2 })
+  const world = new PlacementWorld(mapOf(NODES, shards, [1, 2, 3, 4, 5]), { drained, movesAtOnce: 2 })
   let polls = 0
   const mayJoin = (_node: DirId): boolean => {
     polls += 1
@@ -53,7 +53,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
 
 it('the rest of a plan is not carried out once a node falls silent, as it may have been the copy that was relied on', () => {
   const shards = upTo(4).map(() => [1, 2, 3])
-  const world = new World(mapOf(4, shards, [1, 2, 3]), { movesAtOnce: 1 })
+  const world = new PlacementWorld(mapOf(4, shards, [1, 2, 3]), { movesAtOnce: 1 })
   const { isReachable, mayJoin } = world.views
   const placement = new Placement({
     self: dirId(1),

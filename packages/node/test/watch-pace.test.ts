@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest'
-import { Pace } from '../src/watch/pace.ts'
+import { WatchThrottle } from '../src/watch/throttle.ts'
 
 /** A node whose time passes only in `pass` and `wave`. */
 class FakeNode {
-  readonly #pace: Pace
+  readonly #pace: WatchThrottle
   readonly #endOfTurn: (() => void)[] = []
   #timer: { readonly ms: number; readonly fire: () => void } | null = null
   #now = 0
   #busyMs = 0
 
   constructor() {
-    this.#pace = new Pace({
+    this.#pace = new WatchThrottle({
       now: () => this.#now,
       effort: { busyMs: () => this.#busyMs },
       timers: {

@@ -256,9 +256,9 @@ test('a node refuses a stream beyond its limit', async () => {
 
 test('a change waits for the pause of the node, and leaves in a wave that the node times', async () => {
   const leader = await Leader.watched()
-  const { pace, counts } = leader.watches
-  const soon = vi.spyOn(pace, 'soon').mockImplementation(() => {})
-  const wave = vi.spyOn(pace, 'wave').mockImplementation(() => {})
+  const { throttle, counts } = leader.watches
+  const soon = vi.spyOn(throttle, 'soon').mockImplementation(() => {})
+  const wave = vi.spyOn(throttle, 'wave').mockImplementation(() => {})
   leader.set('a:1')
   expect(soon).toHaveBeenCalledOnce()
   soon.mock.calls[0]?.[0]()

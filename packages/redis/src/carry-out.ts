@@ -13,7 +13,7 @@ import { describing } from './commands/describe.ts'
 import { inspectingCommands } from './commands/inspect.ts'
 import { keyCommands } from './commands/keys.ts'
 import { pubsubCommands } from './commands/pubsub.ts'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 import { scanCommands } from './commands/scans.ts'
 import { scriptCommands } from './commands/scripts.ts'
 import { sentinelCommands } from './commands/sentinel.ts'
@@ -209,7 +209,7 @@ async function runCommand(request: Request, context: Context): Promise<Reply> {
   try {
     return (await request.definition?.run(request.given, context)) ?? null
   } catch (error) {
-    if (error instanceof Refused) return error.failure
+    if (error instanceof CommandError) return error.failure
     // A failed read ends the whole transaction.
     if (!(error instanceof QuorateError) || context.cache instanceof PendingTransaction) throw error
     return failureOf(error)

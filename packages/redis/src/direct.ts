@@ -5,7 +5,7 @@ import { QuorateError } from '@quorate/client'
 import type { CommandBody, RawClient, Result } from '@quorate/protocol'
 import { faultOf, redirection } from './carry-out.ts'
 import { overflow } from './commands/counters.ts'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 import { type Context, type Direct, keyOf } from './context.ts'
 import { failureOf, failureOfSome } from './failure-of.ts'
 import type { Job } from './pipeline.ts'
@@ -52,7 +52,7 @@ function directOf({ request, mayBeDirect }: Job, { now }: Context): Direct | nul
   try {
     return direct(request.given, now)
   } catch (error) {
-    if (error instanceof Refused) return null
+    if (error instanceof CommandError) return null
     throw error
   }
 }

@@ -1,6 +1,6 @@
 // The patterns of KEYS and SCAN.
 import { Glob } from '@quorate/protocol'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 
 /** No key is longer than 1 KiB, and each of its bytes may have a set in brackets. */
 const PATTERN_BYTES_MAX = 16_384
@@ -8,7 +8,7 @@ const PATTERN_BYTES_MAX = 16_384
 /** Returns a test for keys, as bytes. */
 export function matcherOf(pattern: Buffer): (key: Buffer) => boolean {
   if (pattern.length > PATTERN_BYTES_MAX)
-    throw new Refused(`ERR a pattern must not exceed ${PATTERN_BYTES_MAX} bytes`)
+    throw new CommandError(`ERR a pattern must not exceed ${PATTERN_BYTES_MAX} bytes`)
   const glob = new Glob(pattern)
   return (key) => glob.matches(key)
 }

@@ -2,7 +2,7 @@
 import type { Entry } from '@quorate/client'
 import type { Position } from '@quorate/protocol'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 import { Failure, REPLY_BYTES_MAX } from './protocol/reply.ts'
 import type { Store } from './store.ts'
 
@@ -62,7 +62,7 @@ export async function readSnapshot(
   const readOne = async (key: Buffer): Promise<void> => {
     const [name, seen] = [nameOf(key), await readKey(store, key)]
     if (withValues) bytes += seen.bytes - (reads.get(name)?.bytes ?? 0)
-    if (bytes > REPLY_BYTES_MAX) throw new Refused(valuesTooLarge)
+    if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
     reads.set(name, withValues ? seen : { ...seen, entry: seen.entry && { ...seen.entry, value: null } })
   }
   const readAll = async (some: readonly Buffer[]): Promise<void> => {

@@ -1,6 +1,6 @@
 // The messages of a transaction or a script. They leave after it has committed: it may run several times, and a subscriber may read its keys.
 import type { PreparedMessage } from '@quorate/protocol'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 
 /** 16 MiB for the messages of one transaction, where each message counts 128 bytes extra. */
 const BYTES_MAX = 16_777_216
@@ -26,7 +26,7 @@ export class Outgoing {
   /** @throws Refused */
   add(message: PreparedMessage, bytes: number): void {
     if (this.#allBytes + bytes + MESSAGE_BYTES > BYTES_MAX)
-      throw new Refused(`ERR a transaction can publish at most ${BYTES_MAX} bytes`)
+      throw new CommandError(`ERR a transaction can publish at most ${BYTES_MAX} bytes`)
     this.#bytes += bytes + MESSAGE_BYTES
     this.#messages.push({ message, commandIndex: this.commandIndex })
   }

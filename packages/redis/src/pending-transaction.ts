@@ -10,7 +10,7 @@ import {
   type Transacted,
 } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 import { haveOneMoment, type KeyRead, readKey, readSnapshot, type KeyReads, nameOf } from './key-read.ts'
 import { crossSlot } from './slots.ts'
 import type { Store, StoreOptions, Watched } from './store.ts'
@@ -194,7 +194,7 @@ export class PendingTransaction implements Store {
   }
 
   scan(): never {
-    throw new Refused('ERR database-wide commands are not supported in this transaction')
+    throw new CommandError('ERR database-wide commands are not supported in this transaction')
   }
 
   /** Nobody else changes the transaction: what a command has just read is still so. */
@@ -223,7 +223,7 @@ export class PendingTransaction implements Store {
   #checkSlot(key: Buffer): void {
     const slot = slotOf(key)
     this.#slot ??= slot
-    if (slot !== this.#slot) throw new Refused(crossSlot)
+    if (slot !== this.#slot) throw new CommandError(crossSlot)
   }
 
   /** Returns the place of a key without reading it. */

@@ -1,5 +1,5 @@
 // Repeats an attempt that other clients have disturbed by writing its keys.
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 import { Failure } from './protocol/reply.ts'
 
 const TIMEOUT_MS = 5_000
@@ -24,5 +24,5 @@ export async function retryOnConflict<Result>(
     if (result !== CONFLICT) return result
     if (conflicts === 0) endsAt = now() + TIMEOUT_MS
   }
-  throw new Refused(tryAgain)
+  throw new CommandError(tryAgain)
 }

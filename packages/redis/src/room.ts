@@ -1,7 +1,7 @@
 // Locks are never evicted, and so may fill only a part of a cluster. The cluster would try a write beyond this part until its deadline, and
 // then only say that it is busy.
 import { ABORT_IF_REFUSED, QuorateError, slotOf } from '@quorate/protocol'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 import type { Store } from './store.ts'
 
 /** Longer texts belong to caches: Django's `cache.add` is a SET with NX, too. */
@@ -34,7 +34,7 @@ export async function whileThereIsRoom<Result>(
     // The shard may be full because of this very write, whose answer is late.
     const isRefused = error instanceof QuorateError && error.outcome === 'not-done'
     if (!full.signal.aborted || !isRefused) throw error
-    throw new Refused(
+    throw new CommandError(
       'OOM locks and other non-evictable entries have reached their limit (10% of --max-bytes); nothing was done',
     )
   } finally {

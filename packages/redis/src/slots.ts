@@ -1,6 +1,6 @@
 // Sorts keys by their slots. Only the keys of one slot can be read or changed at one moment.
 import { slotOf } from '@quorate/protocol'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 import { Failure } from './protocol/reply.ts'
 
 export const crossSlot: Failure = new Failure("CROSSSLOT Keys in request don't hash to the same slot")
@@ -8,7 +8,8 @@ export const crossSlot: Failure = new Failure("CROSSSLOT Keys in request don't h
 /** Refuses keys that no single shard decides about. */
 export function checkSlots(keys: readonly Uint8Array[]): void {
   const [first] = keys
-  if (first !== undefined && keys.some((key) => slotOf(key) !== slotOf(first))) throw new Refused(crossSlot)
+  if (first !== undefined && keys.some((key) => slotOf(key) !== slotOf(first)))
+    throw new CommandError(crossSlot)
 }
 
 /** Returns the items of each slot, in their order. */

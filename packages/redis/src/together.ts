@@ -1,7 +1,7 @@
 // Runs commands as one transaction of the cluster, and runs them again if others have written their keys meanwhile (decision 32).
 import type { Change, OperationOptions, Transacted } from '@quorate/client'
 import { setTimeout as pause } from 'node:timers/promises'
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 import type { Context } from './context.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { readSnapshot, type KeyReads } from './key-read.ts'
@@ -24,7 +24,7 @@ export interface TransactionOptions {
 
 /**
  * Calls `run`, perhaps several times, so `run` must act only through the cache and the messages of its context. Resolves with the result of
- * the run that has committed, or with null if a watched key has changed. If `run` throws `Refused`, none of its writes and messages take
+ * the run that has committed, or with null if a watched key has changed. If `run` throws `CommandError`, none of its writes and messages take
  * effect, also within an outer transaction.
  * @throws Refused, only if nothing was done.
  */
@@ -58,7 +58,7 @@ export async function together<Result>(
   }).finally(() => memory.release())
 }
 
-type Attempt<Result> = { readonly result: Result; readonly outgoing: Outgoing } | Refused
+type Attempt<Result> = { readonly result: Result; readonly outgoing: Outgoing } | CommandError
 
 async function attempt<Result>(
   context: Context,
@@ -72,13 +72,13 @@ async function attempt<Result>(
       outgoing,
     }
   } catch (error) {
-    if (error instanceof Refused) return error
+    if (error instanceof CommandError) return error
     throw error
   }
 }
 
 async function finish<Result>(end: Attempt<Result>): Promise<Result> {
-  if (end instanceof Refused) throw end
+  if (end instanceof CommandError) throw end
   await end.outgoing.release()
   return end.result
 }

@@ -1,6 +1,6 @@
 // Bounds the values that the open transactions of one connection hold. A SETRANGE of 40 bytes makes a value of 1 MiB, and a MULTI or a
 // script may have thousands of them, long before the cluster refuses the transaction for its size.
-import { Refused } from './commands/read-argument.ts'
+import { CommandError } from './commands/read-argument.ts'
 
 /** 256 MiB, as for the operations of a client. */
 const HELD_BYTES_MAX = 268_435_456
@@ -25,7 +25,7 @@ export class TransactionMemory {
     const more = bytes - (this.#sizes.get(name) ?? 0)
     if (more <= 0) return
     if (this.#held.total + more > HELD_BYTES_MAX)
-      throw new Refused(
+      throw new CommandError(
         `ERR the open transactions of a connection can hold at most ${HELD_BYTES_MAX} bytes of values`,
       )
     this.#held.total += more

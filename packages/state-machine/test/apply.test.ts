@@ -4,7 +4,7 @@ import { encodeSection } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BadStateError, createShardState, rowKind } from '../src/index.ts'
-import { commandsEntry, foundAll, foundFor, GROUP, payloadOf, Replica } from './support/replica.ts'
+import { commandsEntry, foundAll, foundFor, GROUP, payloadOf, StateTestReplica } from './support/replica.ts'
 import { plain } from './support/plain.ts'
 
 const key = new TextEncoder().encode('k')
@@ -19,14 +19,14 @@ function incrSection(sequence: number, keys: readonly Uint8Array[] = [key]): Sec
   return { kind: 'commands', group: GROUP, session, ackedUpTo: 0, commands }
 }
 
-function started(hotBytesMax = 0): Replica {
-  const replica = new Replica(hotBytesMax)
+function started(hotBytesMax = 0): StateTestReplica {
+  const replica = new StateTestReplica(hotBytesMax)
   replica.append(commandsEntry(1_000, foundFor([key, otherKey], 1), open))
   return replica
 }
 
 /** Makes a replica whose store holds a key that its memory does not. */
-function forgetful(): Replica {
+function forgetful(): StateTestReplica {
   const replica = started(0)
   replica.append(commandsEntry(1_000, incrSection(1)))
   replica.checkpoint()
@@ -217,8 +217,8 @@ describe('what large values cost', () => {
   const large = 1_000 * KIB
   const keys = Array.from({ length: 6 }, (_, at) => new TextEncoder().encode(`large ${at}`))
 
-  function holding(hotBytesMax: number): Replica {
-    const replica = new Replica(hotBytesMax)
+  function holding(hotBytesMax: number): StateTestReplica {
+    const replica = new StateTestReplica(hotBytesMax)
     replica.append(commandsEntry(1_000, foundAll(1), open))
     for (const [at, one] of keys.entries())
       replica.append(commandsEntry(1_000, setSection(at + 1, one, large)))
@@ -271,7 +271,7 @@ describe('what large values cost', () => {
 
 describe('founding', () => {
   test('gives each slot its first epoch once', () => {
-    const replica = new Replica(0)
+    const replica = new StateTestReplica(0)
     expect(replica.read([key], 5)).toEqual([
       { type: 'refused', code: 'MOVED', position: { epoch: 0, version: 0, t: 5 } },
     ])

@@ -9,7 +9,7 @@ import {
   type Value,
 } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
-import { commandsEntry, foundAll, GROUP, Replica } from './support/replica.ts'
+import { commandsEntry, foundAll, GROUP, StateTestReplica } from './support/replica.ts'
 
 const never = Number.MAX_SAFE_INTEGER
 const condition = { type: 'always' } as const
@@ -26,13 +26,13 @@ const set = (key: string, value: number | Uint8Array, ttl = 0): Change => ({
 })
 const shown = (value: Value): number | string => (value.type === 'integer' ? value.integer : 'bytes')
 
-class Shard {
-  readonly replica: Replica
+class ChangesTestShard {
+  readonly replica: StateTestReplica
   now = 1_000
   #sequence = 0
 
   constructor(hotBytesMax = 1_048_576) {
-    this.replica = new Replica(hotBytesMax)
+    this.replica = new StateTestReplica(hotBytesMax)
     this.append({ kind: 'openSession', group: GROUP, notAfter: never }, foundAll(4))
     this.replica.isReported = true
   }
@@ -59,7 +59,7 @@ describe('the report of changes', () => {
   test('names each change of a log entry in the order of versions, and no command that changed nothing', () => {
     const key = bytesOf('a')
     expect(
-      new Shard().run(
+      new ChangesTestShard().run(
         set('a', 1),
         { ...set('a', 9), condition: { type: 'ifAbsent' } },
         { op: 'incr', key, by: 2 },
@@ -81,7 +81,9 @@ describe('the report of changes', () => {
   test('joins the changes of a transaction', () => {
     const absent = { op: 'del', key: bytesOf('{t}0'), condition }
     const changes = [absent, set('{t}a', 1), set('{t}b', 2)]
-    expect(new Shard().run(set('x', 0), { op: 'transact', key: absent.key, changes }, set('x', 0))).toEqual([
+    expect(
+      new ChangesTestShard().run(set('x', 0), { op: 'transact', key: absent.key, changes }, set('x', 0)),
+    ).toEqual([
       '2 set x: nothing@0 -> value@0 0',
       '3 set {t}a: nothing@0 -> value@0 1',
       '+4 set {t}b: nothing@0 -> value@0 2',
@@ -90,7 +92,7 @@ describe('the report of changes', () => {
   })
 
   test('knows the old value of each key of a transaction, also if only the store has it', () => {
-    const shard = new Shard(0)
+    const shard = new ChangesTestShard(0)
     shard.run(set('{t}a', 1), set('{t}b', 2))
     shard.replica.checkpoint()
     const changes = [set('{t}a', 3), set('{t}b', 4)]
@@ -101,7 +103,7 @@ describe('the report of changes', () => {
   })
 
   test('names expiry and eviction', () => {
-    const shard = new Shard()
+    const shard = new ChangesTestShard()
     shard.run(set('a', 1, 10), set('b', 2))
     shard.now += 10
     expect(shard.append({ kind: 'sweep', group: GROUP, limit: 10 })).toEqual([
@@ -113,7 +115,7 @@ describe('the report of changes', () => {
   })
 
   test.each(['memory', 'the store'])('tells a placeholder in %s from a value of its length', (place) => {
-    const shard = new Shard(0)
+    const shard = new ChangesTestShard(0)
     shard.run(set('a', placeholder), set('b', new Uint8Array(PLACEHOLDER_BYTES)))
     if (place === 'the store') shard.replica.checkpoint()
     expect(shard.run(set('a', 1), set('b', placeholder))).toEqual([
@@ -123,7 +125,7 @@ describe('the report of changes', () => {
   })
 
   test('is empty unless the host asks for it', () => {
-    const shard = new Shard()
+    const shard = new ChangesTestShard()
     expect(shard.run(set('a', 1))).toHaveLength(1)
     shard.replica.isReported = false
     expect(shard.run(set('a', 2))).toEqual([])

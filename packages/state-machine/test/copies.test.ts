@@ -1,15 +1,15 @@
 // Pages of a copy, by which slots are copied and purged (docs/internals/shards.md, "Moving slots").
 import { slotOf } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { commandsEntry, foundFor, GROUP, Replica } from './support/replica.ts'
+import { commandsEntry, foundFor, GROUP, StateTestReplica } from './support/replica.ts'
 
 const keys = Array.from({ length: 30 }, (_, at) => new TextEncoder().encode(`{t}${at + 10}`))
 const slots = keys.slice(0, 1).map(slotOf)
 const page = { slots, after: new Uint8Array(0), limit: 10, bytesMax: 1e6, values: false }
 
 /** Returns a shard with all keys in its last checkpoint, and their slot frozen by move 11. */
-function frozen(): Replica {
-  const replica = new Replica(0)
+function frozen(): StateTestReplica {
+  const replica = new StateTestReplica(0)
   replica.append(commandsEntry(1, foundFor(keys, 5)))
   replica.append(commandsEntry(1, { kind: 'openSession', group: GROUP, notAfter: 9 }))
   const commands = keys.map((key, at) => ({
@@ -29,7 +29,7 @@ function frozen(): Replica {
   return replica
 }
 
-const purge = (replica: Replica, found: readonly Uint8Array[]): unknown =>
+const purge = (replica: StateTestReplica, found: readonly Uint8Array[]): unknown =>
   replica.append(commandsEntry(1, { kind: 'purge', group: GROUP, move: 11, slots, keys: found }))
 
 test('a page has entries as long as there are any, also behind rows that were deleted since the last checkpoint', () => {

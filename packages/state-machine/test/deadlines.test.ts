@@ -5,8 +5,8 @@ import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { BadStateError, rowKind } from '../src/index.ts'
 import { deadlineSteps, manyKeys } from './support/deadline-steps.ts'
-import { commandsEntry, foundFor, GROUP, Replica } from './support/replica.ts'
-import { Run } from './support/run-scenario.ts'
+import { commandsEntry, foundFor, GROUP, StateTestReplica } from './support/replica.ts'
+import { ShardScenarioRun } from './support/run-scenario.ts'
 
 const key = new TextEncoder().encode('k')
 const other = new TextEncoder().encode('other')
@@ -33,12 +33,12 @@ const del: Body = { op: 'del', key, condition: always }
 const incr: Body = { op: 'incr', key, by: 1 }
 
 /** A shard with one session, driven one command or section at a time. */
-class Shard {
-  readonly replica: Replica
+class DeadlinesTestShard {
+  readonly replica: StateTestReplica
   #sequence = 0
 
   constructor(window = 2, stamp = 1_000) {
-    this.replica = new Replica(0, window)
+    this.replica = new StateTestReplica(0, window)
     this.replica.append(commandsEntry(stamp, open, foundFor([key, other, ...manyKeys], 4)))
   }
 
@@ -74,7 +74,7 @@ class Shard {
 
 /** Restarts a shard with one expired key; `entry` is the log entry that would sweep it. */
 function beforeSweep(window: number) {
-  const shard = new Shard(window)
+  const shard = new DeadlinesTestShard(window)
   shard.run(5_000, set(100))
   shard.replica.checkpoint()
   shard.replica.restart()
@@ -91,7 +91,7 @@ describe('a shard whose keys expire', () => {
         fc.constantFrom(1, 2, 5, 1_000),
         fc.constantFrom(0, 500),
         (steps, window, hot) => {
-          const run = new Run(hot, window, manyKeys)
+          const run = new ShardScenarioRun(hot, window, manyKeys)
           for (const step of steps) run.step(step)
           run.finish(manyKeys)
         },
@@ -103,7 +103,10 @@ describe('a shard whose keys expire', () => {
   test('H6: has the same state as every other one, whatever the clock of its machine and the history of its checkpoints', () => {
     fc.assert(
       fc.property(deadlineSteps, deadlineSteps, (steps, others) => {
-        const [one, two] = [new Run(0, 1, manyKeys), new Run(1_000_000, 1_000, manyKeys)]
+        const [one, two] = [
+          new ShardScenarioRun(0, 1, manyKeys),
+          new ShardScenarioRun(1_000_000, 1_000, manyKeys),
+        ]
         const hosts = others.filter((step) => step.do !== 'entry' && step.do !== 'read')
         for (const [at, step] of steps.entries()) {
           one.step(step)
@@ -118,7 +121,7 @@ describe('a shard whose keys expire', () => {
   })
 
   test('H7: keeps a key for exactly its time to live of log clock, from its application on', () => {
-    const shard = new Shard()
+    const shard = new DeadlinesTestShard()
     shard.run(5_000, set(1_000))
     expect(shard.expiresAt(5_999)).toBe(6_000)
     expect(shard.sweep(5_999)).toEqual([])
@@ -144,7 +147,7 @@ describe('a shard whose keys expire', () => {
       [{ ...set(0), condition: { type: 'ifAbsent' } } as Body, { type: 'written', version: 3 }],
     ]
     for (const [body, result] of bodies) {
-      const shard = new Shard()
+      const shard = new DeadlinesTestShard()
       expect(shard.run(5_000, set(100))).toMatchObject({ version: 2 })
       expect(shard.run(5_099, { ...del, condition: { type: 'ifVersion', version: 9 } })).toMatchObject({
         version: 2,
@@ -155,7 +158,7 @@ describe('a shard whose keys expire', () => {
   })
 
   test('H8: overwriting an expired entry begins anew, and the sweep of the old deadline spares it', () => {
-    const shard = new Shard()
+    const shard = new DeadlinesTestShard()
     shard.run(5_000, set(100))
     shard.replica.checkpoint()
     expect(shard.run(6_000, incr)).toMatchObject({ integer: 1, version: 3 })
@@ -169,7 +172,7 @@ describe('a shard whose keys expire', () => {
 
 describe('a deadline', () => {
   test('takes a version when it changes, and none when it does not', () => {
-    const shard = new Shard()
+    const shard = new DeadlinesTestShard()
     expect(shard.run(5_000, set(0))).toMatchObject({ type: 'written', version: 2 })
     expect(shard.run(5_000, persist)).toMatchObject({ type: 'touched', version: 2, at: 2 })
     expect(shard.run(5_000, touch(500))).toMatchObject({ type: 'touched', version: 3, at: 3 })
@@ -180,7 +183,7 @@ describe('a deadline', () => {
   })
 
   test('stays with incr, goes with a set without one, and is changed on a condition like all else', () => {
-    const shard = new Shard()
+    const shard = new DeadlinesTestShard()
     shard.run(5_000, set(500))
     shard.run(5_100, incr)
     expect(shard.expiresAt(5_100)).toBe(5_500)
@@ -191,7 +194,7 @@ describe('a deadline', () => {
   })
 
   test('H7: of a retry is that of the first application', () => {
-    const shard = new Shard()
+    const shard = new DeadlinesTestShard()
     const command = { ...set(500), sequence: 1, notAfter: never } as Command
     const section: Section = { kind: 'commands', group: GROUP, session, ackedUpTo: 0, commands: [command] }
     const first = shard.replica.append(commandsEntry(5_000, section))
@@ -200,7 +203,7 @@ describe('a deadline', () => {
   })
 
   test('never leaves the safe integers, whatever the stamp', () => {
-    const shard = new Shard(2, Number.MAX_SAFE_INTEGER - 6)
+    const shard = new DeadlinesTestShard(2, Number.MAX_SAFE_INTEGER - 6)
     shard.run(Number.MAX_SAFE_INTEGER - 5, set(limits.ttlMs))
     expect(shard.expiresAt(Number.MAX_SAFE_INTEGER - 5)).toBe(Number.MAX_SAFE_INTEGER)
   })
@@ -208,7 +211,7 @@ describe('a deadline', () => {
 
 describe('a sweep', () => {
   test('removes in (deadline, key) order, up to its limit, each with a version and a report', () => {
-    const shard = new Shard(1)
+    const shard = new DeadlinesTestShard(1)
     const names = ['k3', 'k1', 'k2', 'k0']
     for (const [at, name] of names.entries())
       shard.run(5_000, set(at < 2 ? 200 : 100, new TextEncoder().encode(name)))
@@ -250,21 +253,21 @@ describe('a sweep', () => {
     expect(state.stateHash()).toBe(hash)
     for (const bad of [Uint8Array.of(1, 2), new Uint8Array(9), new Uint8Array(9).fill(255)])
       expect(() =>
-        new Shard().replica.state.lookAhead()?.complete([{ key: bad, value: Uint8Array.of(1) }]),
+        new DeadlinesTestShard().replica.state.lookAhead()?.complete([{ key: bad, value: Uint8Array.of(1) }]),
       ).not.toThrow()
   })
 })
 
 describe('what a scan brings', () => {
   const nameAt = (at: number) => new TextEncoder().encode(`k${at}`)
-  const scanned = (shard: Shard) => {
+  const scanned = (shard: DeadlinesTestShard) => {
     const scan = shard.replica.state.lookAhead()
     if (scan === null) throw new Error('nothing to look for')
     return { scan, rows: shard.replica.scan(scan) }
   }
 
   test('is of no use once a checkpoint was released that it may not show', () => {
-    const shard = new Shard(9)
+    const shard = new DeadlinesTestShard(9)
     shard.run(5_000, set(100, nameAt(0)))
     shard.replica.checkpoint()
     shard.replica.restart()
@@ -277,7 +280,7 @@ describe('what a scan brings', () => {
   })
 
   test('is of no use once the window has moved on', () => {
-    const shard = new Shard(2)
+    const shard = new DeadlinesTestShard(2)
     for (let at = 0; at < 5; at += 1) shard.run(5_000, set(100 + at, nameAt(at)))
     shard.replica.checkpoint()
     shard.replica.restart()
@@ -295,7 +298,7 @@ describe('what a scan brings', () => {
 
 describe('a read', () => {
   test('of what expires between the log clock and its t waits for a tick, and then shows it gone at the same t', () => {
-    const shard = new Shard()
+    const shard = new DeadlinesTestShard()
     shard.run(5_000, set(100))
     const { state } = shard.replica
     expect(shard.expiresAt(5_099)).toBe(5_100)
@@ -307,7 +310,7 @@ describe('a read', () => {
   })
 
   test('that fetched its row waits for the tick too', () => {
-    const shard = new Shard()
+    const shard = new DeadlinesTestShard()
     shard.run(5_000, set(100))
     shard.replica.checkpoint()
     const { state } = shard.replica
@@ -318,7 +321,7 @@ describe('a read', () => {
   })
 
   test('whose tick came late is evaluated at the log clock: what it does not see has expired at its t', () => {
-    const shard = new Shard()
+    const shard = new DeadlinesTestShard()
     shard.run(5_000, set(100))
     shard.run(5_000, set(150, other))
     const { state } = shard.replica

@@ -11,14 +11,14 @@ import {
 } from '../src/index.ts'
 import { rowWriter } from '../src/rows/row-writer.ts'
 import { SlotOwnership } from '../src/slots/slot-ownership.ts'
-import { commandsEntry, GROUP, Replica } from './support/replica.ts'
+import { commandsEntry, GROUP, StateTestReplica } from './support/replica.ts'
 import { foundSome } from './support/scenario.ts'
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex')
 const open: Section = { kind: 'openSession', group: GROUP, notAfter: 9e9 }
 
-function small(): Replica {
-  const replica = new Replica(0)
+function small(): StateTestReplica {
+  const replica = new StateTestReplica(0)
   const key = new TextEncoder().encode('a')
   const value = { type: 'bytes', bytes: Uint8Array.of(0xab) } as const
   const set = {
@@ -39,7 +39,7 @@ function small(): Replica {
 }
 
 /** Returns head and rows of a checkpoint, as a host would keep them. */
-function checkpointOf(replica: Replica) {
+function checkpointOf(replica: StateTestReplica) {
   const { appliedIndex, appliedTerm, machine, changes } = replica.state.freeze()
   const rows: CheckpointRow[] = []
   for (const { kind, slot, key, value } of changes) {

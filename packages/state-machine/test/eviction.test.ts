@@ -5,19 +5,19 @@ import { addHash, hashOf, subtractHash } from '../src/hash.ts'
 import { createScrub, ENTRY_OVERHEAD_BYTES, rowKind } from '../src/index.ts'
 import { decodeMachineHead, encodeMachineHead } from '../src/machine-head.ts'
 import type { SlotState } from '../src/slots/slot-owner.ts'
-import { commandsEntry, foundAll, GROUP, Replica } from './support/replica.ts'
+import { commandsEntry, foundAll, GROUP, StateTestReplica } from './support/replica.ts'
 
 const never = Number.MAX_SAFE_INTEGER
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
 const textOf = (key: Uint8Array): string => new TextDecoder().decode(key)
 
 /** A shard with one session, written one key at a time. */
-class Shard {
-  readonly replica: Replica
+class EvictionTestShard {
+  readonly replica: StateTestReplica
   #sequence = 0
 
   constructor(hotBytesMax = 1_048_576) {
-    this.replica = new Replica(hotBytesMax)
+    this.replica = new StateTestReplica(hotBytesMax)
     const open: Section = { kind: 'openSession', group: GROUP, notAfter: never }
     this.replica.append(commandsEntry(1_000, open, foundAll(4)))
   }
@@ -93,7 +93,7 @@ class Shard {
 
 describe('an eviction', () => {
   test('rule 23: takes an entry at the version that was chosen; a newer write survives and nothing is reported', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     const key = bytesOf('k')
     const chosen = shard.set('k')
     const newer = shard.set('k')
@@ -104,7 +104,7 @@ describe('an eviction', () => {
   })
 
   test('takes the next version, so that a later write of the key is above it', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     const version = shard.set('k')
     shard.evict({ key: bytesOf('k'), version })
     expect(shard.replica.state.removals).toMatchObject([
@@ -114,7 +114,7 @@ describe('an eviction', () => {
   })
 
   test('never takes what was written with evict: false, also after touch, persist, incr, checkpoint and restart', () => {
-    const shard = new Shard(0)
+    const shard = new EvictionTestShard(0)
     const key = bytesOf('k')
     shard.set('k', { evict: false })
     for (const body of [{ op: 'incr', by: 1 }, { op: 'touch', ttl: 9_000 }, { op: 'persist' }] as const) {
@@ -130,7 +130,7 @@ describe('an eviction', () => {
   })
 
   test('of a slot that is not served takes nothing, of any size and in any order', () => {
-    const replica = new Replica(0)
+    const replica = new StateTestReplica(0)
     const victims = Array.from({ length: 1_000 }, (_, at) => ({ key: bytesOf(`k${at}`), version: at + 1 }))
     replica.append(commandsEntry(1_000, { kind: 'evict', group: GROUP, victims }))
     expect(replica.state.removals).toEqual([])
@@ -139,7 +139,7 @@ describe('an eviction', () => {
   test.each(['gone', 'arriving'] as const)(
     'of entries in slots that are %s takes, and chooses, nothing',
     (state) => {
-      const shard = new Shard()
+      const shard = new EvictionTestShard()
       const versions = ['a', 'b', 'c'].map((name) => shard.set(name))
       shard.restate(state)
       const strange = { keys: 0, bytes: 0, strangeBytes: 3 * (1 + 9 + 64) }
@@ -154,7 +154,7 @@ describe('an eviction', () => {
   )
 
   test('of entries in slots that are leaving takes them: until the freeze they are served here', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     const version = shard.set('k')
     shard.restate('leaving')
     expect(shard.chooseCold()).toEqual(['k'])
@@ -162,7 +162,7 @@ describe('an eviction', () => {
   })
 
   test('before a sweep in the same log entry leaves the sweep what it looked up', () => {
-    const shard = new Shard(0)
+    const shard = new EvictionTestShard(0)
     const versions = ['a', 'b', 'c', 'd', 'e'].map((name) => shard.set(name, { ttl: 10 }))
     shard.replica.checkpoint()
     shard.replica.restart()
@@ -176,7 +176,7 @@ describe('an eviction', () => {
 
 describe('the bytes of a shard', () => {
   test('are those of the entries that it holds, whatever these took the place of and however others went', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     const bytes = (...lengths: readonly number[]): void => {
       const expected = lengths.reduce((sum, length) => sum + 1 + 1 + length + ENTRY_OVERHEAD_BYTES, 0)
       expect(shard.replica.state.stats).toMatchObject({ keys: lengths.length, bytes: expected })
@@ -203,7 +203,7 @@ describe('the bytes of a shard', () => {
 
 describe('rows of pinned entries', () => {
   test('are scrubbed with the bytes that their slot says, and a pin that is lost shows', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     shard.set('a', { evict: false })
     shard.set('b')
     shard.replica.checkpoint()
@@ -225,7 +225,7 @@ describe('rows of pinned entries', () => {
 
 describe('the hand', () => {
   test('goes from the oldest to the newest and spares once what was read or written again', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     for (const name of ['a', 'b', 'c', 'd']) shard.set(name)
     expect(shard.has('a')).toBe(true)
     shard.set('b')
@@ -236,7 +236,7 @@ describe('the hand', () => {
   })
 
   test('never chooses what is pinned or deleted, or an older record of a key', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     shard.set('pinned', { evict: false })
     shard.set('deleted')
     shard.set('old')
@@ -252,7 +252,7 @@ describe('the hand', () => {
   })
 
   test('tells that it has been all the way round from that it has more to look at', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     const { state } = shard.replica
     shard.set('pinned', { evict: false })
     shard.set('a')
@@ -267,7 +267,7 @@ describe('the hand', () => {
   })
 
   test('stops at the bytes that are asked for', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     for (const name of ['a', 'b', 'c', 'd']) shard.set(name)
     expect(shard.choose(9, 75)).toEqual(['a', 'b'])
   })
@@ -275,7 +275,7 @@ describe('the hand', () => {
 
 describe('the cursor', () => {
   test('finds after a restart what nobody has used since, and leaves to the hand what somebody has', () => {
-    const shard = new Shard()
+    const shard = new EvictionTestShard()
     const names = Array.from({ length: 200 }, (_, at) => `{same}${1_000 + at}`)
     for (const name of names) shard.set(name)
     shard.set('pinned', { evict: false })

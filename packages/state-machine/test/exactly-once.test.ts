@@ -4,7 +4,7 @@ import { limits } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { plain } from './support/plain.ts'
-import { commandsEntry, foundFor, GROUP, Replica } from './support/replica.ts'
+import { commandsEntry, foundFor, GROUP, StateTestReplica } from './support/replica.ts'
 
 const counter = new TextEncoder().encode('counter')
 const list = new TextEncoder().encode('list')
@@ -33,8 +33,8 @@ function section(version: number, ackedUpTo: number, ...commands: Command[]): Se
   return { kind: 'commands', group: GROUP, session: { group: GROUP, version }, ackedUpTo, commands }
 }
 
-function started(hotBytesMax = 0): Replica {
-  const replica = new Replica(hotBytesMax)
+function started(hotBytesMax = 0): StateTestReplica {
+  const replica = new StateTestReplica(hotBytesMax)
   replica.append(commandsEntry(1_000, foundFor([counter, list], 1), open))
   return replica
 }
@@ -43,7 +43,7 @@ function codes(answers: readonly (readonly Answer[])[]): string[] {
   return answers.flat().map((answer) => (answer.type === 'refused' ? answer.code : answer.result.type))
 }
 
-function counted(replica: Replica): number {
+function counted(replica: StateTestReplica): number {
   const [answer] = replica.read([counter], 0)
   if (answer?.type !== 'applied' || answer.result.type !== 'entry') return 0
   return answer.result.value.type === 'integer' ? answer.result.value.integer : Number.NaN

@@ -3,8 +3,8 @@ import { limits, slotOf } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { BadStateError, type CheckpointRow, FrozenEntries, rowKind } from '../src/index.ts'
-import { commandsEntry, foundAll, foundFor, GROUP, Replica } from './support/replica.ts'
-import { Run } from './support/run-scenario.ts'
+import { commandsEntry, foundAll, foundFor, GROUP, StateTestReplica } from './support/replica.ts'
+import { ShardScenarioRun } from './support/run-scenario.ts'
 import { allKeys, allSteps } from './support/scenario.ts'
 
 const all = new Uint8Array(limits.slots / 8).fill(0xff)
@@ -18,7 +18,7 @@ const compared = (left: CheckpointRow, right: Pick<CheckpointRow, 'kind' | 'slot
   left.kind - right.kind || left.slot - right.slot || Buffer.compare(left.key, right.key)
 
 /** Copies a stored checkpoint as a node does, and tells how many rows it has read. */
-function copy({ storedRows, storedMachine }: Replica, wanted: Uint8Array, pageRows: number) {
+function copy({ storedRows, storedMachine }: StateTestReplica, wanted: Uint8Array, pageRows: number) {
   const left = storedRows.toSorted(compared)
   const frozen = new FrozenEntries(storedMachine ?? new Uint8Array(0), wanted)
   const entries = []
@@ -40,7 +40,7 @@ test('a copy has exactly the entries that were served, with versions, deadlines 
   const wantedKeys = fc.option(fc.subarray([...allKeys]), { nil: allKeys })
   fc.assert(
     fc.property(allSteps, fc.integer({ min: 1, max: 9 }), wantedKeys, (steps, pageRows, keys) => {
-      const run = new Run(0)
+      const run = new ShardScenarioRun(0)
       for (const step of steps) run.step(step)
       if (run.replica.checkpointOpen) run.replica.release()
       run.replica.checkpoint()
@@ -69,7 +69,7 @@ test('a copy has exactly the entries that were served, with versions, deadlines 
 })
 
 test('an empty shard has nothing to copy, and a few slots are copied without a look at the others', () => {
-  const replica = new Replica(0)
+  const replica = new StateTestReplica(0)
   replica.append(commandsEntry(1, foundAll(5)))
   replica.checkpoint()
   expect(copy(replica, all, 10).entries).toEqual([])
@@ -95,7 +95,7 @@ test('an empty shard has nothing to copy, and a few slots are copied without a l
 })
 
 test('a row that this package has not written ends the copy', () => {
-  const replica = new Replica(0)
+  const replica = new StateTestReplica(0)
   replica.append(commandsEntry(1, foundAll(5)))
   replica.checkpoint()
   const frozen = new FrozenEntries(replica.storedMachine ?? all, all)
@@ -109,7 +109,7 @@ test('a slot that has left, or is still on its way here, is not in a copy, thoug
   const [left = all, coming = all, own = all] = ['left', 'coming', 'own'].map((text) =>
     new TextEncoder().encode(text),
   )
-  const replica = new Replica(0)
+  const replica = new StateTestReplica(0)
   const textsIn = (): string[] => copy(replica, all, 2).entries.map(({ key }) => Buffer.from(key).toString())
   const step = (name: 'freeze' | 'thaw' | 'expect', key: Uint8Array): void => {
     const section = { kind: 'move', group: GROUP, step: name, move: 11, slots: [slotOf(key)] } as const

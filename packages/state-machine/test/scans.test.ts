@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ScanStep, ScanTicket, WalkedEntries } from '../src/index.ts'
 import { plain } from './support/plain.ts'
-import { commandsEntry, foundAll, GROUP, Replica } from './support/replica.ts'
-import { Run } from './support/run-scenario.ts'
+import { commandsEntry, foundAll, GROUP, StateTestReplica } from './support/replica.ts'
+import { ShardScenarioRun } from './support/run-scenario.ts'
 import { allKeys, allSteps, strangeKey, withMoves } from './support/scenario.ts'
 
 type ScanAction =
@@ -35,7 +35,7 @@ const scan: fc.Arbitrary<ScanAction> = fc
     return { do: 'scan', section: { ...section, after: fits ? after : text('') }, ahead }
   })
 
-class ScanRun extends Run {
+class ScanRun extends ShardScenarioRun {
   #waiting: {
     readonly ticket: ScanTicket
     readonly walked: WalkedEntries | null
@@ -187,7 +187,7 @@ test('a page of what expires between the log clock and its time has to wait for 
 
 /** Returns the keys of all pages. */
 function keysOf(
-  replica: Replica,
+  replica: StateTestReplica,
   prefix: string,
   limit: number,
   between: (pages: number) => void = () => {},
@@ -216,8 +216,8 @@ function keysOf(
   }
 }
 
-function filled(count: number): Replica {
-  const replica = new Replica(1_000_000)
+function filled(count: number): StateTestReplica {
+  const replica = new StateTestReplica(1_000_000)
   const open = { kind: 'openSession', group: GROUP, notAfter: Number.MAX_SAFE_INTEGER } as const
   replica.append(commandsEntry(1, open, foundAll(3)))
   for (let from = 0; from < count; from += 500) write(replica, from, Math.min(count, from + 500))
@@ -225,7 +225,7 @@ function filled(count: number): Replica {
 }
 
 let sequence = 0
-function write(replica: Replica, from: number, to: number, size = 5, ttl = 0): void {
+function write(replica: StateTestReplica, from: number, to: number, size = 5, ttl = 0): void {
   const session = { group: GROUP, version: 1 }
   const commands = Array.from({ length: to - from }, (_, at) => {
     sequence += 1

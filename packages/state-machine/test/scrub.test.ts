@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { type CheckpointRow, createScrub, rowKind } from '../src/index.ts'
-import { commandsEntry, foundFor, GROUP, Replica } from './support/replica.ts'
-import { Run } from './support/run-scenario.ts'
+import { commandsEntry, foundFor, GROUP, StateTestReplica } from './support/replica.ts'
+import { ShardScenarioRun } from './support/run-scenario.ts'
 import { allSteps } from './support/scenario.ts'
 
 const bytesOf = (text: string): Uint8Array => new TextEncoder().encode(text)
@@ -34,8 +34,8 @@ function setAll(text: string, from: number): Section {
 }
 
 /** Makes five entries in three slots, an owned slot without entries, and two sessions. */
-function written(): Replica {
-  const replica = new Replica(0)
+function written(): StateTestReplica {
+  const replica = new StateTestReplica(0)
   const open = { kind: 'openSession', group: GROUP, notAfter: never } as const
   replica.append(commandsEntry(1_000, open, open, foundFor([...keys, unused], 4)))
   replica.append(commandsEntry(1_001, setAll('first', 1)))
@@ -67,7 +67,7 @@ describe('a scrub', () => {
   test('G2: finds nothing in any checkpoint of any history, whatever the pages', () => {
     fc.assert(
       fc.property(allSteps, fc.integer({ min: 1, max: 9 }), (steps, pageRows) => {
-        const run = new Run(0)
+        const run = new ShardScenarioRun(0)
         for (const step of steps) {
           run.step(step)
           if (step.do !== 'release' && step.do !== 'write') continue

@@ -3,8 +3,8 @@ import type { Command } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
-import { Run } from './support/run-scenario.ts'
-import { commandsEntry, GROUP, Replica } from './support/replica.ts'
+import { ShardScenarioRun } from './support/run-scenario.ts'
+import { commandsEntry, GROUP, StateTestReplica } from './support/replica.ts'
 import { allKeys, allSteps, clientSteps, foundSome, strangeKey } from './support/scenario.ts'
 
 /** From a window of one, with which nearly every sweep asks the store, to one that holds everything. */
@@ -15,7 +15,7 @@ describe('a shard', () => {
   test('answers every command and read as the model of the rules does', () => {
     fc.assert(
       fc.property(clientSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
-        const run = new Run(hotBytesMax, window)
+        const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
         run.finish([...allKeys, strangeKey])
       }),
@@ -26,7 +26,7 @@ describe('a shard', () => {
   test('C11 E7 E8 rule 27: checkpoints, restarts, duplicates and delayed reads in any order change no answer and no state', () => {
     fc.assert(
       fc.property(allSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
-        const run = new Run(hotBytesMax, window)
+        const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
         run.finish([...allKeys, strangeKey])
       }),
@@ -39,7 +39,7 @@ describe('a shard', () => {
     const canonicals = new Map<string, string>()
     fc.assert(
       fc.property(allSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
-        const run = new Run(hotBytesMax, window)
+        const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
         for (const { canonical, hash } of run.states) {
           expect(hashes.get(canonical) ?? hash).toBe(hash)
@@ -58,7 +58,7 @@ describe('a shard', () => {
       [0, 1],
       [1, 0],
     ].map((order) => {
-      const replica = new Replica(0)
+      const replica = new StateTestReplica(0)
       replica.append(commandsEntry(1_000, foundSome(4)))
       replica.append(commandsEntry(1_000, { kind: 'openSession', group: GROUP, notAfter: 9e9 }))
       const commands = order.map((which, at): Command => {

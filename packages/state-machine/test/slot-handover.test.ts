@@ -2,12 +2,17 @@
 import { type Answer, type MoveStep, type SlotSeal, slotOf, type StagedEntry } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { GROUP } from './support/replica.ts'
-import { Run } from './support/run-scenario.ts'
+import { ShardScenarioRun } from './support/run-scenario.ts'
 
 const keys = ['{t}1', '{t}2', '{t}3', '{t}4'].map((key) => new TextEncoder().encode(key))
 const slots = keys.slice(0, 1).map(slotOf)
 
-function step(run: Run, name: MoveStep, move: number, seals: readonly SlotSeal[] = []): Answer | undefined {
+function step(
+  run: ShardScenarioRun,
+  name: MoveStep,
+  move: number,
+  seals: readonly SlotSeal[] = [],
+): Answer | undefined {
   const isAccept = seals.length > 0
   const [[answer] = []] = run.append(0, {
     kind: 'move',
@@ -30,19 +35,19 @@ describe('a slot that arrives', () => {
     expiresAt,
     pinned: false,
   })
-  const stage = (run: Run, ...entries: StagedEntry[]): unknown =>
+  const stage = (run: ShardScenarioRun, ...entries: StagedEntry[]): unknown =>
     run.append(0, { kind: 'stage', group: GROUP, move: 11, entries, absent: [] })
 
   /** Returns the seal of a slot with this entry. */
   function sealOf(sealed: StagedEntry): SlotSeal {
-    const run = new Run(0, 3, [])
+    const run = new ShardScenarioRun(0, 3, [])
     step(run, 'expect', 11)
     stage(run, sealed)
     return run.model.sealOf(slots[0] ?? 0)
   }
 
   test('rule 24: is served once its entries are those of the seal, and goes on from the version and clock of its source', () => {
-    const run = new Run(0, 3, [])
+    const run = new ShardScenarioRun(0, 3, [])
     step(run, 'expect', 11)
     stage(run, entry(40))
     // A copy from before the freeze has as many entries.
@@ -69,7 +74,7 @@ describe('a slot that is frozen and given back', () => {
   ])(
     'rule 22: has all its deadlines, with a window of %d and %s checkpoint meanwhile',
     (window, checkpoint) => {
-      const run = new Run(0, window, keys)
+      const run = new ShardScenarioRun(0, window, keys)
       const commands = keys.map((key, at) => {
         const [value, condition] = [{ type: 'integer', integer: at } as const, { type: 'always' } as const]
         return {

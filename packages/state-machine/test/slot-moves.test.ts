@@ -3,7 +3,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { deadlineSteps, manyKeys } from './support/deadline-steps.ts'
-import { Run } from './support/run-scenario.ts'
+import { ShardScenarioRun } from './support/run-scenario.ts'
 import { allKeys, allSteps, strangeKey, withMoves } from './support/scenario.ts'
 
 const RUNS = Number(process.env['SLOT_RUNS'] ?? 30)
@@ -12,7 +12,7 @@ const windows = fc.constantFrom(1, 2, 5, 1_000)
 const hotSizes = fc.constantFrom(0, 100, 400, 1_000_000)
 
 /** Returns how often each state of a slot was seen, for the test to know that it went everywhere. */
-function count(run: Run, seen: Map<string, number>): void {
+function count(run: ShardScenarioRun, seen: Map<string, number>): void {
   for (const { state } of Object.values(run.model.owners)) seen.set(state, (seen.get(state) ?? 0) + 1)
 }
 
@@ -23,7 +23,7 @@ test(
     const seen = new Map<string, number>()
     fc.assert(
       fc.property(withMoves(allSteps, keys), hotSizes, windows, (steps, hotBytesMax, window) => {
-        const run = new Run(hotBytesMax, window)
+        const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
         run.finish(keys)
         count(run, seen)
@@ -42,7 +42,7 @@ test(
     const seen = new Map<string, number>()
     fc.assert(
       fc.property(withMoves(deadlineSteps, manyKeys), hotSizes, windows, (steps, hotBytesMax, window) => {
-        const run = new Run(hotBytesMax, window, manyKeys)
+        const run = new ShardScenarioRun(hotBytesMax, window, manyKeys)
         for (const step of steps) run.step(step)
         run.finish(manyKeys)
         count(run, seen)

@@ -4,7 +4,7 @@ import type { Answer, Command, Section } from '@quorate/protocol'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { plain } from './support/plain.ts'
-import { commandsEntry, foundFor, GROUP, Replica } from './support/replica.ts'
+import { commandsEntry, foundFor, GROUP, StateTestReplica } from './support/replica.ts'
 
 const key = new TextEncoder().encode('requests')
 const TTL = 100
@@ -45,7 +45,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
 
 /** A replica, beside the count that it has to show. */
 class Counter {
-  readonly #replica = new Replica(0)
+  readonly #replica = new StateTestReplica(0)
   #clock = 1_000
   #deletions = 0
   #window = { count: 0, end: 0 }

@@ -1,7 +1,7 @@
 // Three nodes with a user's defaults and a probe in each, and what a benchmark asks of them.
 import { type Machine, QuorateCluster } from '@quorate/harness'
 import type { ProbeAnswers } from './probe.ts'
-import type { Secured } from './secured.ts'
+import type { BenchCredentials } from './secured.ts'
 
 const NODES = 3
 /** Long enough to found a thousand shards on a busy computer. */
@@ -16,7 +16,7 @@ interface ClusterPlan {
   /** Default: that of this build. */
   readonly launcher?: string
   readonly environment?: Readonly<Record<string, string>>
-  readonly secured?: Secured | undefined
+  readonly secured?: BenchCredentials | undefined
   /** Whether each node listens for Redis clients, on its port `redis`. */
   readonly redis?: boolean
 }

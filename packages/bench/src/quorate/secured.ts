@@ -9,7 +9,7 @@ import { dataDirectoryOf, type Flags, launcher, type Machine } from '@quorate/ha
 
 export type Access = Pick<ConnectOptions, 'tls' | 'token'>
 
-export class Secured {
+export class BenchCredentials {
   readonly #certificates: string
   readonly #secret = randomBytes(32).toString('base64url')
 

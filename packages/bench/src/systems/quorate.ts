@@ -12,7 +12,7 @@ import type { LoadKind, LoadTask } from '../measurement.ts'
 import { PROFILE_ENDING } from '../profile/recorder.ts'
 import { thisBuild } from '../quorate/build.ts'
 import { queryProbe, sampleAll, shardsLed, startCluster } from '../quorate/cluster.ts'
-import { Secured } from '../quorate/secured.ts'
+import { BenchCredentials } from '../quorate/secured.ts'
 import { busyBetween, nothingWritten, readLedger, writtenBetween } from '../quorate/server-figures.ts'
 import type { Loaded, System } from '../system.ts'
 
@@ -59,7 +59,7 @@ export class QuorateSystem implements System {
   ): Promise<QuorateSystem> {
     const baseline = name === 'baseline' ? options.against : undefined
     const build = baseline?.build ?? thisBuild()
-    const secured = name === 'quorate-tls' ? new Secured(directory) : undefined
+    const secured = name === 'quorate-tls' ? new BenchCredentials(directory) : undefined
     const cluster = await startCluster({
       directory,
       shards: baseline?.shards ?? options.shards,

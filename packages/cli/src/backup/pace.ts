@@ -8,7 +8,7 @@ export const ENTRY_BYTES_MIN = 1_000
 const BURST_BYTES = 524_288
 const WAIT_MS_MIN = 10
 
-export class Pace {
+export class EntryRateLimiter {
   readonly #bytesPerMs: number
   readonly #now: () => number
   /** When everything that has passed would have passed at this rate. */

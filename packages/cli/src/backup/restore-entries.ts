@@ -12,7 +12,7 @@ import {
 import type { Cache, CallOptions } from '../context.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, nothing, sizeOf } from './format.ts'
 import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
-import type { Pace } from './pace.ts'
+import type { EntryRateLimiter } from './pace.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
 import { isSavedLock, type LeftOut, type Selection } from './selection.ts'
 import { type ClusterRpc, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
@@ -175,7 +175,7 @@ export interface RestoreWork {
   readonly replaces: boolean
   /** The log clock of the cluster now, ms. */
   readonly clock: () => number
-  readonly pace: Pace
+  readonly pace: EntryRateLimiter
   readonly sleep: (ms: number) => Promise<void>
 }
 

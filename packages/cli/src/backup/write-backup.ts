@@ -4,7 +4,7 @@ import { BackupWriter } from './backup-writer.ts'
 import { copyCluster, type CopyStep } from './copy-cluster.ts'
 import type { Destination } from './destination.ts'
 import type { BackupHeader } from './format.ts'
-import type { Pace } from './pace.ts'
+import type { EntryRateLimiter } from './pace.ts'
 import type { Selection } from './selection.ts'
 import type { ClusterRpc } from './shard-leaders.ts'
 
@@ -24,7 +24,7 @@ export interface BackupWork {
   readonly patienceMs: number
   readonly header: BackupHeader
   readonly select: Selection
-  readonly pace: Pace
+  readonly pace: EntryRateLimiter
   readonly destination: Destination
 }
 

@@ -34,7 +34,7 @@ const ttlMs = 600_000
 const pauseMs = 50
 const fillConcurrency = 64
 
-export class Load {
+export class BenchLoadGenerator {
   readonly #options: LoadOptions
   readonly #value: string
   readonly #reads = new Latencies()

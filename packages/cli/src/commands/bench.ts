@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import { InvalidArgumentError, Option } from 'commander'
 import { integerBetween } from '../arguments.ts'
-import { Load, type LoadOptions, type LoadResult } from '../bench/load.ts'
+import { BenchLoadGenerator, type LoadOptions, type LoadResult } from '../bench/load.ts'
 import type { Percentiles } from '../bench/latencies.ts'
 import {
   addClientOptions,
@@ -79,7 +79,7 @@ async function bench(context: CliContext, options: BenchOptions): Promise<ExitCo
   const { timeout, connections, mix, seconds } = options
   const call = { timeout, signal: context.signal }
   letHeapGrow()
-  const load = new Load({ ...options, readRatio: mix })
+  const load = new BenchLoadGenerator({ ...options, readRatio: mix })
   const caches: Cache[] = []
   let progress: Progress | null = null
   let result: LoadResult

@@ -1,6 +1,6 @@
 // `quorate export FILE`
 import { type Destination, openFileDestination, outputDestination } from '../backup/destination.ts'
-import { Pace } from '../backup/pace.ts'
+import { EntryRateLimiter } from '../backup/pace.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
@@ -10,7 +10,7 @@ import { csvFormat } from '../files/csv-writer.ts'
 import { type ExportCounts, exportEntries, hasPinnedEntry } from '../files/export-entries.ts'
 import { addFileOptions, extensionOf, type FileFlags, formatOf } from '../files/format-options.ts'
 import { jsonLines } from '../files/json-lines.ts'
-import { Refusals } from '../files/refusals.ts'
+import { RefusalReporter } from '../files/refusals.ts'
 import { examples } from '../help.ts'
 import { counted, countLines, perSecond, readableBytes, readableTime } from '../operator/sizes.ts'
 import { printOne } from '../output.ts'
@@ -55,7 +55,7 @@ async function exportTo(
   call: CallOptions,
 ): Promise<ExitCode> {
   const { delimiter = extensionOf(file) === '.tsv' ? '\t' : ',', decimal } = options
-  const pace = new Pace(options.rate, () => performance.now())
+  const pace = new EntryRateLimiter(options.rate, () => performance.now())
   const source = { cache, call, selection: options, pace }
   const pinned = await pinnedEntriesOf(cache, call)
   const format =
@@ -65,7 +65,7 @@ async function exportTo(
   const destination =
     file === '-' ? standardOutput(context) : await openFileDestination(file, options.force === true)
   const counts: ExportCounts = { entries: 0, bytes: 0, locks: 0, leftOut: 0, refused: 0 }
-  const refusals = new Refusals(context, options.output)
+  const refusals = new RefusalReporter(context, options.output)
   const begunAt = performance.now()
   const rate = (): string => perSecond(counts.entries, performance.now() - begunAt)
   const line = (): string => `${counted(counts.entries, 'entry')}, ${readableBytes(counts.bytes)}, ${rate()}`

@@ -2,7 +2,7 @@
 import type { CodecName } from '@quorate/client'
 import { InvalidArgumentError } from 'commander'
 import { choiceOption, integerBetween, parseTtl } from '../arguments.ts'
-import { Pace } from '../backup/pace.ts'
+import { EntryRateLimiter } from '../backup/pace.ts'
 import { SavedGenerations } from '../backup/saved-generations.ts'
 import { selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
@@ -24,7 +24,7 @@ import {
   wantedEntries,
 } from '../files/import-entries.ts'
 import type { LastLines } from '../files/last-lines.ts'
-import { Refusals } from '../files/refusals.ts'
+import { RefusalReporter } from '../files/refusals.ts'
 import { codecNames } from '../files/stored-value.ts'
 import { type TimeZone, timeZoneNamed } from '../files/time-zone.ts'
 import { Warnings } from '../files/warnings.ts'
@@ -125,7 +125,7 @@ function parseTimeZone(text: string): TimeZone {
 }
 
 interface Surveyed extends ImportDeps {
-  readonly refusals: Refusals
+  readonly refusals: RefusalReporter
   readonly last: LastLines
   readonly begunAt: number
 }
@@ -143,7 +143,7 @@ async function importFrom(context: CliContext, options: ImportFlags, name: strin
     // An export that failed may leave an empty pipe, or an empty file behind `>`. That must not look like success.
     if (file.bytes === 0)
       throw new UsageError(`${name === '-' ? 'standard input' : name} is empty: nothing was done`)
-    const refusals = new Refusals(context, options.output)
+    const refusals = new RefusalReporter(context, options.output)
     const deps = {
       file,
       select: selectionOf(options),
@@ -181,7 +181,7 @@ async function write(
   const { replace = false, evict, ttl } = options
   const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
   const evictions = await countEvictions(cache, call)
-  const pace = new Pace(options.rate, () => performance.now())
+  const pace = new EntryRateLimiter(options.rate, () => performance.now())
   const begunAt = performance.now()
   const progress = reportProgress(context, () => progressOf(counts, performance.now() - begunAt))
   const writer = new EntryWriter({ cache, call, pace, generations, counts, refusals, replace, evict, ttl })

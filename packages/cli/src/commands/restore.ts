@@ -3,7 +3,7 @@ import { Option } from 'commander'
 import { keptBytes } from '../backup/kept-bytes.ts'
 import type { BackupHeader } from '../backup/format.ts'
 import { parseRate } from '../arguments.ts'
-import { Pace } from '../backup/pace.ts'
+import { EntryRateLimiter } from '../backup/pace.ts'
 import {
   checkBackup,
   type CheckedBackup,
@@ -141,7 +141,7 @@ async function restore(
     await withNodes(context, options, cache, async (cluster, patienceMs) => {
       const clock = await raiseVersions(cluster, checked, patienceMs)
       const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
-      const pace = new Pace(options.rate, () => performance.now())
+      const pace = new EntryRateLimiter(options.rate, () => performance.now())
       const { sleep } = cluster
       const replaces = options.replace === true
       await restoreEntries({ cache, call, source, checked, select, replaces, clock, pace, sleep }, counts)

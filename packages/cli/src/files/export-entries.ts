@@ -2,13 +2,13 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
 import type { Destination } from '../backup/destination.ts'
-import type { Pace } from '../backup/pace.ts'
+import type { EntryRateLimiter } from '../backup/pace.ts'
 import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import type { CallOptions } from '../context.ts'
 import { type ExportedEntry, type Format, type Stored, UnfitError } from './entry.ts'
 import { interrupted } from './entry-file.ts'
-import type { Refusals } from './refusals.ts'
+import type { RefusalReporter } from './refusals.ts'
 import { isLock, sizeOf } from './stored-value.ts'
 
 export interface ExportCounts {
@@ -28,14 +28,14 @@ export interface ExportSource {
   readonly cache: ScannedCache
   readonly call: CallOptions
   readonly selection: SelectionFlags
-  readonly pace: Pace
+  readonly pace: EntryRateLimiter
 }
 
 export interface ExportDeps extends ExportSource {
   readonly format: Format
   readonly destination: Destination
   readonly counts: ExportCounts
-  readonly refusals: Pick<Refusals, 'add'>
+  readonly refusals: Pick<RefusalReporter, 'add'>
 }
 
 /** An export collects this many characters for one write. */

@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { HintedError, UsageError } from '../exit-code.ts'
 import { decoderOf, iconvNameOf } from './encodings.ts'
 import { LINE_CHARACTERS_MAX } from './entry.ts'
-import { LineSplitter } from './line-splitter.ts'
+import { TextLineSplitter } from './line-splitter.ts'
 
 /** Returns the bytes of a file from its beginning, as often as it is called. */
 export type Chunks = () => AsyncIterable<Uint8Array>
@@ -79,7 +79,7 @@ function notDecoded(line: number, encoding: string): HintedError {
 /** A decoder does not say where it failed. This reads the file again, and goes byte by byte behind the `good` bytes. */
 async function lineOfFault(chunks: Chunks, encoding: string, good: number): Promise<number> {
   const decoder = decoderOf(encoding)
-  const splitter = new LineSplitter()
+  const splitter = new TextLineSplitter()
   let [line, read] = [1, 0]
   for await (const chunk of chunks()) {
     const step = read < good ? chunk.length : 1
@@ -148,7 +148,7 @@ async function firstLinesOf(chunks: Chunks): Promise<FirstLines> {
 
 /** Yields the lines of each chunk, with one character for each byte. Ends early at a line that no entry needs, which the readers refuse. */
 async function* byteLinesOf(chunks: Chunks): AsyncGenerator<string[]> {
-  const splitter = new LineSplitter()
+  const splitter = new TextLineSplitter()
   for await (const chunk of chunks()) {
     yield splitter.take(Buffer.from(chunk).toString('latin1'))
     if (splitter.rest.length > LINE_CHARACTERS_MAX) return

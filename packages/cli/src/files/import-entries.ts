@@ -3,14 +3,14 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { limits, QuorateError } from '@quorate/protocol'
 import { type KeyvOutcome, KeyvWriter } from '../backup/keyv-writer.ts'
-import type { Pace } from '../backup/pace.ts'
+import type { EntryRateLimiter } from '../backup/pace.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
 import type { KeySelection } from '../backup/selection.ts'
 import type { Cache, CallOptions } from '../context.ts'
 import type { FileEntry, Line } from './entry.ts'
 import { type EntryFile, interrupted } from './entry-file.ts'
 import { LastLines } from './last-lines.ts'
-import type { Refusals } from './refusals.ts'
+import type { RefusalReporter } from './refusals.ts'
 import { ShardClocks } from './shard-clocks.ts'
 import { isLock, sizeOf } from './stored-value.ts'
 
@@ -54,7 +54,7 @@ export interface ImportDeps {
   /** `surveyFile` fills this. */
   readonly generations: SavedGenerations
   readonly counts: ImportCounts
-  readonly refusals: Pick<Refusals, 'add'>
+  readonly refusals: Pick<RefusalReporter, 'add'>
 }
 
 type EntryLine = Extract<Line, { type: 'entry' }>
@@ -91,7 +91,7 @@ export interface EntryWriterDeps extends Pick<ImportDeps, 'generations' | 'count
   /** Its codec is `raw`. */
   readonly cache: Pick<Cache, 'set' | 'shardMap'>
   readonly call: CallOptions
-  readonly pace: Pace
+  readonly pace: EntryRateLimiter
   readonly replace: boolean
   readonly evict: boolean
   /** Takes the place of every entry's own deadline, ms. */

@@ -9,7 +9,7 @@ import { type Format, type Line, LINE_CHARACTERS_MAX, quoted, readLine, UnfitErr
 import { parseExpiry } from './expiry.ts'
 import { codecOf, evictOf, fieldOf, type Given, EXPIRY_FIELDS, resemblesExpiryField } from './fields.ts'
 import { hasMoreElementsThan, isInteger, roundedNumbersIn } from './json-tokens.ts'
-import { LineSplitter } from './line-splitter.ts'
+import { TextLineSplitter } from './line-splitter.ts'
 import { exactly, type Notation, storedOf } from './stored-value.ts'
 import type { TimeZone } from './time-zone.ts'
 
@@ -54,7 +54,7 @@ export async function* readJsonLines(
   texts: AsyncIterable<string>,
   reading: JsonReading,
 ): AsyncGenerator<Line[]> {
-  const splitter = new LineSplitter()
+  const splitter = new TextLineSplitter()
   let count = 0
   let hasRounded = false
   const rounded = (token: string): void => {

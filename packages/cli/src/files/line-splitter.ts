@@ -1,6 +1,6 @@
 // Splits a text that arrives in pieces into lines. It searches each piece once, so a long line takes linear time.
 
-export class LineSplitter {
+export class TextLineSplitter {
   /** The beginning of a line whose end has not come yet. */
   rest = ''
   /** Whether the last piece ended with a CR, which may be the first half of CRLF. */

@@ -18,7 +18,7 @@ export interface Refusal {
 const KEPT_MAX = 100
 
 /** Writes each refusal to standard error at once, so that no list grows in memory. A terminal gets only the first ones, at the end. */
-export class Refusals {
+export class RefusalReporter {
   readonly #context: Pick<CliContext, 'err' | 'screen'>
   readonly #output: OutputFormat
   readonly #kept: Refusal[] = []

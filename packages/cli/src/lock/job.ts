@@ -19,7 +19,7 @@ export interface JobIdentity extends Marks {
  * Node cannot adopt orphans or make a cgroup, so no single test finds every process. A process belongs to the job if it has one of the
  * job's marks, if its parent belongs to the job, or if a process of the job founded its process group.
  */
-export class Job {
+export class LockedJob {
   readonly #identity: JobIdentity
   readonly #table: ProcessTable
   /** The start times of the members at the last scan, by pid. A member stays one when its parent ends. */

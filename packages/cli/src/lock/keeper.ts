@@ -11,7 +11,7 @@ import type { Cache, CallOptions, CliContext } from '../context.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { formatError } from '../output.ts'
 import { claimPeriod } from './claim-period.ts'
-import { Job } from './job.ts'
+import { LockedJob } from './job.ts'
 import { KEEPER_SOCKET_FD, type LockRequest, type ToKeeper, type ToWrapper } from './messages.ts'
 import type { ProcessRow } from './process-table.ts'
 import { forwardedSignals } from './signals.ts'
@@ -29,7 +29,7 @@ const HOSTNAME_LENGTH_MAX = 64
 export async function runKeeper(context: CliContext): Promise<ExitCode> {
   // A service manager signals every process of a service. The lock must stay while the job shuts down.
   for (const signal of forwardedSignals) process.on(signal, () => {})
-  const wrapper = new Wrapper()
+  const wrapper = new WrapperChannel()
   const request = await wrapper.request
   if (request === null) return exitCodes.done
   const trust = request.ca === null ? {} : { tls: { ca: request.ca } }
@@ -57,7 +57,7 @@ export async function runKeeper(context: CliContext): Promise<ExitCode> {
 type SignalMessage = Extract<ToKeeper, { type: 'signal' }>
 
 /** The wrapper as the keeper sees it. Each promise also resolves when the wrapper dies. */
-class Wrapper {
+class WrapperChannel {
   readonly #messages = new EventEmitter()
   readonly #earlySignals: SignalMessage[] = []
   readonly #cancel = new AbortController()
@@ -85,7 +85,7 @@ class Wrapper {
   }
 
   /** Also passes on the signals that arrived together with the news of the command's start. */
-  forwardSignalsTo(job: Job): void {
+  forwardSignalsTo(job: LockedJob): void {
     const forward = ({ signal, wasSentToGroup }: SignalMessage): void => job.forward(signal, wasSentToGroup)
     for (const message of this.#earlySignals) forward(message)
     this.#messages.removeAllListeners('signal').on('signal', forward)
@@ -106,7 +106,7 @@ interface KeeperDeps {
   readonly context: CliContext
   readonly cache: Cache
   readonly call: CallOptions
-  readonly wrapper: Wrapper
+  readonly wrapper: WrapperChannel
   readonly request: LockRequest
 }
 
@@ -185,7 +185,7 @@ class Keeper {
   async #guard(lock: Lock, command: ProcessRow | null): Promise<ExitCode> {
     const { context, wrapper, request } = this.#deps
     const identity = { ...request.job, command }
-    const job = new Job(identity, true)
+    const job = new LockedJob(identity, true)
     const socket = watchSocket(identity.socket !== null)
     const dismissWatchdog = startWatchdog(identity)
     const lost = aborted(lock.signal)

@@ -2,7 +2,7 @@
 import process from 'node:process'
 import { binPath } from '../bin-path.ts'
 import { type ExitCode, exitCodes } from '../exit-code.ts'
-import { Job, type JobIdentity } from './job.ts'
+import { LockedJob, type JobIdentity } from './job.ts'
 import { WATCHDOG_ARGUMENT, WRAPPER_SOCKET_FD } from './messages.ts'
 import { startShell } from './shell.ts'
 
@@ -29,6 +29,6 @@ export function startWatchdog(job: JobIdentity): () => Promise<void> {
 }
 
 export async function runWatchdog(identity: string): Promise<ExitCode> {
-  await new Job(JSON.parse(identity) as JobIdentity).stop()
+  await new LockedJob(JSON.parse(identity) as JobIdentity).stop()
   return exitCodes.done
 }

@@ -14,7 +14,7 @@ import type { CliContext } from '../context.ts'
 import { type ExitCode, exitCodes, UsageError } from '../exit-code.ts'
 import { formatError } from '../output.ts'
 import { inheritedDescriptors, isUnderNohup } from './inheritance.ts'
-import { Job, type JobIdentity } from './job.ts'
+import { LockedJob, type JobIdentity } from './job.ts'
 import {
   KEEPER_ARGUMENT,
   KEEPER_SOCKET_FD,
@@ -187,7 +187,7 @@ class Wrapper {
     if (this.#state.phase !== 'started') throw new Error(`cannot take the lock: ${message}`)
     const loss = new QuorateError('LOCK_LOST', 'unknown', `the lock is lost: ${message}`)
     this.#context.err(formatError(loss, this.#flags.output))
-    await new Job(this.#job).stop()
+    await new LockedJob(this.#job).stop()
     return exitCodes.lockLost
   }
 

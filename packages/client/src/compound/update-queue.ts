@@ -15,11 +15,11 @@ export class UpdateQueue {
   readonly #rows = new Map<string, Row>()
 
   /** Resolves when all turns of the key before this one have passed. @throws QuorateError as the span does, if it ends before. */
-  async take(name: string, span: Span): Promise<Turn> {
+  async take(name: string, span: Span): Promise<UpdateTicket> {
     const row = this.#rows.get(name) ?? { last: Promise.resolve(), gaps: 0, gapMs: 0 }
     this.#rows.set(name, row)
     const before = row.last
-    const turn = new Turn(row)
+    const turn = new UpdateTicket(row)
     // An update that gives up early lets no later one past those before it.
     const own = Promise.all([before, turn.passed]).then(() => {
       if (row.last === own) this.#rows.delete(name)
@@ -40,7 +40,7 @@ export class UpdateQueue {
 }
 
 /** One change in the row of its key. */
-export class Turn {
+export class UpdateTicket {
   readonly passed: Promise<void>
   readonly #row: Row
   #pass = (): void => undefined

@@ -13,7 +13,7 @@ import {
 import type { ClientRuntime } from '../runtime.ts'
 import type { Seen, SeenKey } from './seen.ts'
 import type { Span } from './span.ts'
-import type { Turn, UpdateQueue } from './update-queue.ts'
+import type { UpdateTicket, UpdateQueue } from './update-queue.ts'
 
 export interface Update<V> {
   readonly name: string
@@ -116,7 +116,7 @@ const ttlLeft = ({ expiresAt, t }: Seen): number | undefined =>
 async function changed<V>(
   { change, timers }: Pick<Update<V>, 'change' | 'timers'>,
   value: V | undefined,
-  turn: Turn,
+  turn: UpdateTicket,
 ): Promise<V | undefined> {
   const timer = timers.after(UPDATE_TURN_MS, () => turn.pass())
   try {

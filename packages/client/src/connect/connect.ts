@@ -21,7 +21,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import { patientTimers } from '../time/patient-timers.ts'
 import { checkedBytes } from '../values/buffers.ts'
 import { resolveCodec } from '../values/value.ts'
-import { Watches } from '../watch/watches.ts'
+import { WatchRegistry } from '../watch/watch-registry.ts'
 import { findCluster } from './bootstrap.ts'
 import { createDefaultRuntime, processName } from './default-runtime.ts'
 import { parseTarget, type ConnectTarget } from './target.ts'
@@ -79,7 +79,7 @@ export async function connect(
     waiters,
     locks: new Locks({ runtime, topology, links: calls.links, events, timeoutMs, holder }),
     queue: new UpdateQueue(),
-    watches: new Watches({ runtime, topology, links: calls.links, operations, events }),
+    watches: new WatchRegistry({ runtime, topology, links: calls.links, operations, events }),
     admin: new ClusterAdmin({ runtime, links: calls.links, topology, spans, timeoutMs }),
     codec,
     bytes,

@@ -11,7 +11,7 @@ interface PendingRequest {
 }
 
 /** The questions to one node that are not answered yet. They leave as soon as the node takes them. */
-export class Questions {
+export class PendingAdminRequests {
   readonly #send: (frame: Uint8Array) => void
   readonly #pending = new Map<number, PendingRequest>()
   /** The features that the node told; null while it takes no questions. */

@@ -36,9 +36,9 @@ import type { LogTime } from '../time/not-after.ts'
 import { LATE_MS } from '../time/patient-timers.ts'
 import { claimFrames, Grants } from './grants.ts'
 import { LockChannel } from './lock-channel.ts'
-import { Outbox } from './outbox.ts'
+import { RequestBatcher } from './request-batcher.ts'
 import { frameOf, packFrames } from './pack.ts'
-import { type JsonRequest, Questions } from './admin-requests.ts'
+import { type JsonRequest, PendingAdminRequests } from './admin-requests.ts'
 import { faultOf } from './reply-fault.ts'
 import { WatchLink } from './watch-link.ts'
 
@@ -104,10 +104,10 @@ export class NodeLink implements Destination {
   #welcomeTimer: Timer
   /** Requests that were sent and not answered, by id. */
   readonly #pending = new Map<number, Request>()
-  readonly #adminRequests = new Questions((frame) => this.#connection.send(frame))
+  readonly #adminRequests = new PendingAdminRequests((frame) => this.#connection.send(frame))
   /** Callbacks of sessions that are being closed, by request id. */
   readonly #closingSessions = new Map<number, () => void>()
-  readonly #outbox = new Outbox(this)
+  readonly #batcher = new RequestBatcher(this)
   readonly #grants = new Grants()
   readonly #near: NearLink | null
   /** The holders that this link had when it ended. The next link to the node releases them. */
@@ -170,7 +170,7 @@ export class NodeLink implements Destination {
    * in `Request`.
    */
   enqueue(call: Call, group: GroupId, settles: boolean): Request {
-    const request = this.#outbox.add(call, group, settles)
+    const request = this.#batcher.add(call, group, settles)
     this.#armFlush()
     return request
   }
@@ -344,7 +344,7 @@ export class NodeLink implements Destination {
   }
 
   #armFlush(): void {
-    if (this.#flushArmed || this.#state !== 'ready' || this.#outbox.isEmpty) return
+    if (this.#flushArmed || this.#state !== 'ready' || this.#batcher.isEmpty) return
     this.#flushArmed = true
     this.#armedAt = this.#runtime.clock.monotonicMs()
     this.#runtime.timers.endOfTurn(this.#endOfTurn)
@@ -378,7 +378,7 @@ export class NodeLink implements Destination {
 
   #flush(): void {
     const mapEpoch = this.#topology.epoch
-    const wanted = this.#outbox.take()
+    const wanted = this.#batcher.take()
     for (const requests of packFrames(this.#scans ? wanted : this.#withoutScans(wanted))) {
       const sentAt = this.#runtime.clock.monotonicMs()
       this.#waitingSince ??= sentAt
@@ -449,7 +449,7 @@ export class NodeLink implements Destination {
 
   /** Ends the requests that have not left, and returns them with the calls that were in them. */
   #endQueued(): readonly (readonly [Request, readonly Call[]])[] {
-    return this.#outbox.take().map((request) => [request, this.end(request)] as const)
+    return this.#batcher.take().map((request) => [request, this.end(request)] as const)
   }
 
   #reportUnsent(

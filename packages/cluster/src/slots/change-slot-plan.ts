@@ -9,7 +9,7 @@ import {
   type ShardMap,
   type SlotPlan,
 } from '@quorate/protocol'
-import { bad, integer, list, record, Refused, said } from '../given-values.ts'
+import { bad, integer, list, record, PlanRefusedError, said } from '../given-values.ts'
 import { lastGroupOf, SHARDS_MAX } from './change-slots.ts'
 import type { SlotFields } from './slot-fields.ts'
 import { SlotDraft } from './slot-draft.ts'
@@ -42,7 +42,8 @@ export function changeSlotPlan(
   if (size + draft.leaving.size > SHARDS_MAX) bad(`a cluster can have at most ${SHARDS_MAX} shards`)
   const fault = size > before ? faultOfMaxBytes(maxBytes, size) : null
   // A cluster whose shards have less already was made so on purpose.
-  if (fault !== null && faultOfMaxBytes(maxBytes, before) === null) throw new Refused('UNSAFE', fault)
+  if (fault !== null && faultOfMaxBytes(maxBytes, before) === null)
+    throw new PlanRefusedError('UNSAFE', fault)
   return planOf(fields, plan, draft)
 }
 
@@ -87,7 +88,7 @@ const takers: {
     // Asked again, as nobody knew whether it had happened.
     if (draft.leaving.has(shard)) return
     known(shard, draft)
-    if (draft.slots.weights.size === 1) throw new Refused('UNSAFE', 'cannot remove the last shard')
+    if (draft.slots.weights.size === 1) throw new PlanRefusedError('UNSAFE', 'cannot remove the last shard')
     draft.slots.remove(shard)
     draft.leaving.add(shard)
   },
@@ -183,7 +184,7 @@ function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard 
 function known(shard: unknown, { slots, leaving }: SlotPlanDraft): GroupId {
   if (typeof shard === 'number' && slots.weights.has(shard)) return shard
   if (leaving.has(shard as GroupId)) return bad(`shard ${said(shard)} is being removed`)
-  throw new Refused('UNKNOWN_SHARD', `there is no shard ${said(shard)}`)
+  throw new PlanRefusedError('UNKNOWN_SHARD', `there is no shard ${said(shard)}`)
 }
 
 const checkedWeight = (weight: unknown): number =>

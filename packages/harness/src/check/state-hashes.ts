@@ -2,7 +2,7 @@
 import type { NodeStatus } from '@quorate/node'
 import type { Violation } from './violation.ts'
 
-export class StateHashes {
+export class StateHashChecker {
   readonly violations: Violation[] = []
   readonly #known = new Map<string, { readonly hash: string; readonly node: string }>()
   readonly #leaders = new Map<string, string>()

@@ -9,7 +9,7 @@ import { answersOf, checkPositioned, checkRealTime, type Positioned, sortByPosit
 import type { Violation } from './violation.ts'
 
 /** `end` null: no answer has told it yet. */
-interface Window {
+interface CounterWindow {
   readonly count: number
   readonly end: number | null
 }
@@ -24,7 +24,7 @@ function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
   const misplaced = [...checkPositioned('windows', operations), ...checkRealTime(ordered)]
   if (misplaced.length > 0) return misplaced
   const unknown = operations.filter(({ type, f }) => type === 'info' && f === 'incr')
-  let window: Window | null = null
+  let window: CounterWindow | null = null
   let explained = 0
   let last: Positioned | null = null
   for (const operation of ordered) {
@@ -45,9 +45,9 @@ function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
 /** Returns the window after the operation, and how many increments without an answer it must include; or what is wrong with the answer. */
 function follow(
   { f, seen, position: { t }, expiresAt }: Positioned,
-  window: Window | null,
+  window: CounterWindow | null,
   ttl: number,
-): { readonly window: Window | null; readonly unseen: number } | string {
+): { readonly window: CounterWindow | null; readonly unseen: number } | string {
   if (f === 'evict') return { window: null, unseen: 0 }
   const there = window !== null && (window.end === null || window.end > t) ? window : null
   const isKnown = there !== null && there.end !== null

@@ -5,7 +5,7 @@ import path from 'node:path'
 import { workloads } from '../workload/workloads.ts'
 import { nemeses } from '../nemesis/nemeses.ts'
 import { formatMatrix, type MatrixRow } from '../page/matrix-page.ts'
-import { UsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/refusal.ts'
 import { printLine } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
 import { recoveriesOf, type TrialResult } from '../trial/result.ts'
@@ -32,7 +32,7 @@ export const matrix: NamedRun = {
     const cells = planCells(names(workloads), names(nemeses)).filter(
       ({ workload, nemesis }) => only === undefined || workload === only || nemesis === only,
     )
-    if (cells.length === 0) throw new UsageError(`no workload or nemesis is named ${only}`)
+    if (cells.length === 0) throw new HarnessUsageError(`no workload or nemesis is named ${only}`)
     needPrograms(nemeses, install)
     return (await runMatrix(cells, out, time)) ? 0 : 1
   },

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { formatPage } from '../page/page.ts'
 import { readHistory, readResult } from '../trial/write-result.ts'
-import { UsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/refusal.ts'
 
 const PAGE = 'index.html'
 
@@ -11,7 +11,7 @@ const PAGE = 'index.html'
 export function report(directory: string): string {
   const result = readResult(directory)
   if (result === null)
-    throw new UsageError(`${directory} has no verdict.json: it does not contain a finished run`)
+    throw new HarnessUsageError(`${directory} has no verdict.json: it does not contain a finished run`)
   const file = path.join(directory, PAGE)
   writeFileSync(file, formatPage(result, readHistory(directory)))
   return file

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { UsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/refusal.ts'
 
 interface Plugin {
   readonly name: string
@@ -30,16 +30,16 @@ async function resolvePlugin<Kind extends Plugin>(
   const plugin = known.find((one) => one.name === name.toLowerCase())
   if (plugin !== undefined) return plugin
   const names = known.map((one) => one.name).join(', ')
-  throw new UsageError(
+  throw new HarnessUsageError(
     `unknown ${what} ${name}: use one of ${names}, or a module that exports one (./mine.mjs)`,
   )
 }
 
 async function importPlugin<Kind extends Plugin>(what: string, file: string): Promise<Kind> {
-  if (!existsSync(file)) throw new UsageError(`cannot load ${what} ${file}: no such file`)
+  if (!existsSync(file)) throw new HarnessUsageError(`cannot load ${what} ${file}: no such file`)
   const module = (await import(pathToFileURL(path.resolve(file)).href)) as Readonly<Record<string, unknown>>
   const plugin = module[what] ?? module['default']
   if (typeof plugin === 'object' && plugin !== null && 'name' in plugin && typeof plugin.name === 'string')
     return plugin as Kind
-  throw new UsageError(`${file} must export an object named ${what} with a "name" property`)
+  throw new HarnessUsageError(`${file} must export an object named ${what} with a "name" property`)
 }

@@ -6,7 +6,7 @@ import path from 'node:path'
 import type { RealLab } from '../lab/real-lab.ts'
 import { openLab, openPlainLab } from '../lab/open-lab.ts'
 import { type Nemesis, obstacleOf } from '../nemesis/fault.ts'
-import { NotHereError, UsageError } from '../process/refusal.ts'
+import { NotHereError, HarnessUsageError } from '../process/refusal.ts'
 import { printLine, progress } from '../process/report.ts'
 import { printResult } from '../trial/print-result.ts'
 import type { Verdict } from '../trial/result.ts'
@@ -27,9 +27,9 @@ export async function runOnce(request: RunRequest): Promise<Verdict> {
   for (const { name, needs = [] } of [...workloads, ...nemeses])
     for (const need of needs)
       if (!store.features.includes(need))
-        throw new UsageError(`${store.name} lacks the feature "${need}", which ${name} needs`)
+        throw new HarnessUsageError(`${store.name} lacks the feature "${need}", which ${name} needs`)
   if (request.hasNearCaches === true && !store.features.includes('quorate'))
-    throw new UsageError(`${store.name} has no near cache, which --near needs`)
+    throw new HarnessUsageError(`${store.name} has no near cache, which --near needs`)
   const out = request.out ?? mkdtempSync(path.join(tmpdir(), 'quorate-harness-'))
   progress(`${store.name}, seed ${seed}, results in ${out}`)
   const directory = path.join(out, 'lab')

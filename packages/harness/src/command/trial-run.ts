@@ -3,7 +3,7 @@ import { runInside } from '../lab/enter-namespaces.ts'
 import { workloads } from '../workload/workloads.ts'
 import { nemeses, nemesesAndFaults } from '../nemesis/nemeses.ts'
 import type { Nemesis } from '../nemesis/fault.ts'
-import { UsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/refusal.ts'
 import { printLine } from '../process/report.ts'
 import { quorateStore } from '../store/quorate.ts'
 import type { Store } from '../store/store.ts'
@@ -67,7 +67,7 @@ export const anyTrial: NamedRun = {
   flags,
   run: async (values: Values<typeof flags>) => {
     const [store, ...others] = await resolvePlugins('system', values.system, stores)
-    if (store === undefined || others.length > 0) throw new UsageError('--system takes one system')
+    if (store === undefined || others.length > 0) throw new HarnessUsageError('--system takes one system')
     return runWithNemeses({ ...values, store }, values, repeatCommand(values))
   },
 }

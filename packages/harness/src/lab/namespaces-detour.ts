@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process'
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Namespaces, ROUTER } from './namespaces.ts'
+import { type NetworkNamespaces, ROUTER } from './namespaces.ts'
 import { CLIENTS, type Link } from './network.ts'
 import type { Slowness } from './network-queue.ts'
 import { type Delays, SlowLinks } from './network-slow-links.ts'
@@ -41,7 +41,7 @@ export class Detour {
     })
   }
 
-  static async open(star: Namespaces): Promise<Detour> {
+  static async open(star: NetworkNamespaces): Promise<Detour> {
     const home = star.address(CLIENTS)
     const socket = createSocket('udp4')
     socket.bind(0, home)

@@ -3,7 +3,7 @@
 import type { Delays } from './network-slow-links.ts'
 import { type Impaired, type Impairment, isSlow, type Link, type Network } from './network.ts'
 import { Detour, DETOUR, DETOUR_MARK } from './namespaces-detour.ts'
-import { execute, type Namespaces } from './namespaces.ts'
+import { execute, type NetworkNamespaces } from './namespaces.ts'
 
 /** Random shares are counted in parts of this. */
 const RANDOM_MODULUS = 100_000
@@ -14,12 +14,12 @@ const ANSWER_MS_MAX = 3_000
 export class NamespacesNetwork implements Network {
   readonly kind = 'namespaces'
   readonly hasClients = true
-  readonly #star: Namespaces
+  readonly #star: NetworkNamespaces
   #faults = 0
   /** Made when a link has to be slow for the first time. */
   #detour: Promise<Detour> | null = null
 
-  constructor(star: Namespaces) {
+  constructor(star: NetworkNamespaces) {
     this.#star = star
   }
 

@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers'
 export const ROUTER = 'router'
 const DEVICE = 'eth0'
 
-export class Namespaces {
+export class NetworkNamespaces {
   readonly #directory: string
   /** The address of each place, by its name. */
   readonly #addresses = new Map<string, string>()
@@ -23,9 +23,9 @@ export class Namespaces {
   }
 
   /** Connects these places; `home` is the one where this process is. Has to be called in namespaces of their own. */
-  static async open(directory: string, home: string, names: readonly string[]): Promise<Namespaces> {
+  static async open(directory: string, home: string, names: readonly string[]): Promise<NetworkNamespaces> {
     mkdirSync(directory, { recursive: true })
-    const star = new Namespaces(directory, home)
+    const star = new NetworkNamespaces(directory, home)
     await star.#add(ROUTER)
     // A packet that took a detour comes from another device than its sender's, which `rp_filter` would not let pass.
     const settings =

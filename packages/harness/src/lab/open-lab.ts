@@ -4,7 +4,7 @@ import { openDisk } from './disk.ts'
 import { endWithThis, isInside } from './enter-namespaces.ts'
 import type { Address } from './machine.ts'
 import { type LabPlan, namesOf, type Place, RealLab } from './real-lab.ts'
-import { Namespaces } from './namespaces.ts'
+import { NetworkNamespaces } from './namespaces.ts'
 import { NamespacesNetwork } from './namespaces-network.ts'
 import { CLIENTS, noNetwork } from './network.ts'
 import { ProxiesNetwork } from './proxies.ts'
@@ -30,7 +30,7 @@ export function openPlainLab(needs: Omit<LabPlan, 'openDisk'>): Promise<RealLab>
 
 async function namespacesLab(plan: LabPlan): Promise<RealLab> {
   const names = namesOf(plan.nodes)
-  const star = await Namespaces.open(`${plan.directory}/network`, CLIENTS, names)
+  const star = await NetworkNamespaces.open(`${plan.directory}/network`, CLIENTS, names)
   const places = names.map((name): [string, Place] => {
     const addresses = plan.ports.map((port, at) => {
       const listen = `${star.address(name)}:${FIRST_PORT + at}`

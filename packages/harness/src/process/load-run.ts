@@ -4,7 +4,7 @@ import { createSeededRandom } from '@quorate/runtime'
 import type { Clients } from '../workload/clients.ts'
 import { openContext } from '../workload/context.ts'
 import type { Operation } from '../workload/history.ts'
-import { Planner, type WorkloadShape } from '../workload/plan.ts'
+import { OperationGenerator, type WorkloadShape } from '../workload/plan.ts'
 import { connectQuorate } from '../workload/quorate-client.ts'
 import type { Step } from '../workload/worker.ts'
 
@@ -29,9 +29,9 @@ export class LoadRun {
 
   async start(): Promise<void> {
     const { endpoints, clients, shape, name } = this.#options
-    const planners = new Map<string, Planner>()
+    const planners = new Map<string, OperationGenerator>()
     const step: Step = async ({ name: client, random, run }) => {
-      const planner = planners.get(client) ?? new Planner(client, shape, random)
+      const planner = planners.get(client) ?? new OperationGenerator(client, shape, random)
       planners.set(client, planner)
       const { key, seen } = await run(planner.next())
       if (seen !== null) planner.saw(key, seen)

@@ -4,7 +4,7 @@ export const EXIT_USAGE = 2
 export const EXIT_SKIPPED = 77
 
 /** What was asked for cannot be: the command ends with `EXIT_USAGE`. */
-export class UsageError extends Error {}
+export class HarnessUsageError extends Error {}
 
 /** This system lacks something: nothing is proved or disproved, and the command ends with `EXIT_SKIPPED`. */
 export class NotHereError extends Error {}

@@ -1,5 +1,5 @@
 // How a program reports: progress on stderr, the outcome on stdout, and an exit code.
-import { EXIT_SKIPPED, EXIT_USAGE, NotHereError, UsageError } from './refusal.ts'
+import { EXIT_SKIPPED, EXIT_USAGE, NotHereError, HarnessUsageError } from './refusal.ts'
 
 const EXIT_INTERRUPTED = 130
 
@@ -25,7 +25,7 @@ export async function runMain(main: () => Promise<number>): Promise<void> {
 
 /** Prints why a program has ended early; returns the exit code. */
 function explain(error: unknown): number {
-  if (error instanceof UsageError) {
+  if (error instanceof HarnessUsageError) {
     progress(error.message)
     return EXIT_USAGE
   }

@@ -4,7 +4,7 @@ import { amount, count, optional, repeatCommand, text, trialFlags } from '../com
 import type { NamedRun } from '../command/named-run.ts'
 import { defaultCaps, MIB } from '../fuzz/caps.ts'
 import { fuzz, type FuzzResult } from '../fuzz/fuzz.ts'
-import { UsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/refusal.ts'
 import { printLine, progress } from '../process/report.ts'
 import { formatTable } from '../process/table.ts'
 
@@ -26,7 +26,7 @@ export const fuzzRun: NamedRun = checkRun({
     const { targets } = await import('../fuzz/targets.ts')
     const chosen = targets.filter(({ name }) => wanted === undefined || name === wanted)
     if (chosen.length === 0)
-      throw new UsageError(`--target must be one of ${targets.map(({ name }) => name).join(', ')}`)
+      throw new HarnessUsageError(`--target must be one of ${targets.map(({ name }) => name).join(', ')}`)
     const endsAt = Date.now() + 1_000 * time
     const rows: string[][] = []
     const violations: string[] = []

@@ -7,7 +7,7 @@ import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { checkout, installInto, packPackage, runIn } from '../install/package.ts'
 import { writeTypeProjects } from '../install/type-projects.ts'
-import { UsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/refusal.ts'
 import { printLine } from '../process/report.ts'
 
 /** The commit that is checked out. */
@@ -94,7 +94,7 @@ export const install: NamedRun = checkRun({
   check: async (_, directory, [part = '']) => {
     const chosen = Object.entries(ways).filter(([name]) => name.includes(part))
     if (chosen.length === 0)
-      throw new UsageError(`no scenario matches; choose from: ${Object.keys(ways).join('; ')}`)
+      throw new HarnessUsageError(`no scenario matches; choose from: ${Object.keys(ways).join('; ')}`)
     const file = await packPackage(directory)
     const failures: string[] = []
     for (const [name, way] of chosen) {

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../command/check-run.ts'
 import { amount, count, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
-import { UsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/refusal.ts'
 import { printLine } from '../process/report.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
 import { atLeast, atMost, type Figure, formatFigures, missesOf } from './near/figure.ts'
@@ -30,7 +30,7 @@ export const lockFigures: NamedRun = checkRun({
   check: async ({ waiters, ...sizes }, directory) => {
     const crowds = waiters.split(',').map(Number)
     if (!crowds.every((size) => Number.isInteger(size) && size > 0))
-      throw new UsageError('--waiters must be positive integers, such as 10,100')
+      throw new HarnessUsageError('--waiters must be positive integers, such as 10,100')
     const cluster = await QuorateCluster.open({ nodes: 3, shards: 1, directory })
     const misses: string[] = []
     try {

@@ -9,7 +9,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { freePorts } from '../process/free-ports.ts'
-import { UsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/refusal.ts'
 import { printLine } from '../process/report.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
 
@@ -44,7 +44,7 @@ export const redisSuite: NamedRun = checkRun({
   check: async (_, directory, [given = '.']) => {
     const source = path.resolve(given)
     if (!existsSync(path.join(source, 'runtest')))
-      throw new UsageError(`${source} has no runtest script: pass the Redis 7.0.15 source directory`)
+      throw new HarnessUsageError(`${source} has no runtest script: pass the Redis 7.0.15 source directory`)
     const [port = 0] = await freePorts(1)
     const cluster = await QuorateCluster.open({
       nodes: 1,

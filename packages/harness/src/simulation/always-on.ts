@@ -4,7 +4,7 @@ import type { Evictions } from '../check/evictions.ts'
 import { GateWaits } from '../check/gate-waits.ts'
 import { ReplicaProgress } from '../check/replica-progress.ts'
 import { SlotOwners } from '../check/slot-owners.ts'
-import { StateHashes } from '../check/state-hashes.ts'
+import { StateHashChecker } from '../check/state-hashes.ts'
 import type { Violation } from '../check/violation.ts'
 import { WireRules } from '../check/wire-rules.ts'
 import type { Operation } from '../workload/history.ts'
@@ -31,7 +31,7 @@ export class AlwaysOn {
   readonly gateWaits: GateWaits = new GateWaits()
   readonly #world: World
   readonly #cluster: SimulatedCluster
-  readonly #hashes = new StateHashes()
+  readonly #hashes = new StateHashChecker()
   readonly #progress = new ReplicaProgress()
   readonly #wire = new WireRules()
   readonly #durable = new DurableQuorum()

@@ -10,7 +10,7 @@ import {
   type RunningClient,
 } from '../workload/clients.ts'
 import type { Operation } from '../workload/history.ts'
-import { NearClients } from '../workload/near-clients.ts'
+import { NearCacheHosts } from '../workload/near-clients.ts'
 import { isPlanned } from '../workload/plan.ts'
 import { type Load, type Tally, tallyOf, withEvictions, type WorkloadContext } from '../workload/workload.ts'
 import type { AlwaysOn } from './always-on.ts'
@@ -31,7 +31,7 @@ export class ClientFleet {
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #always: AlwaysOn
-  readonly #near: NearClients | undefined
+  readonly #near: NearCacheHosts | undefined
   readonly #groups: ClientGroup[] = []
   /** The group of each client that a fault has killed, and that was not replaced yet. */
   readonly #shortOfOne: ClientGroup[] = []
@@ -48,10 +48,10 @@ export class ClientFleet {
     this.#world = world
     this.#cluster = cluster
     this.#always = always
-    this.#near = hasNearCaches ? new NearClients(BURST_GAP_MS) : undefined
+    this.#near = hasNearCaches ? new NearCacheHosts(BURST_GAP_MS) : undefined
   }
 
-  get hosts(): NearClients['hosts'] {
+  get hosts(): NearCacheHosts['hosts'] {
     return this.#near?.hosts ?? new Set()
   }
 

@@ -1,7 +1,7 @@
 // Waits until the copies of a Quorate cluster are complete, or equal.
 import type { NodeStatus, ShardStatus } from '@quorate/node'
 import { type GroupHealth, judgeGroups } from '@quorate/protocol'
-import { StateHashes } from '../check/state-hashes.ts'
+import { StateHashChecker } from '../check/state-hashes.ts'
 import type { QuorateCluster } from './quorate-cluster.ts'
 
 /** Each look costs every node an answer. */
@@ -15,8 +15,8 @@ export async function compareCopies(
   cluster: QuorateCluster,
   nodes: number,
   timeoutMs: number,
-): Promise<StateHashes> {
-  const hashes = new StateHashes()
+): Promise<StateHashChecker> {
+  const hashes = new StateHashChecker()
   const isSettled = (statuses: readonly NodeStatus[]): boolean => {
     for (const status of statuses) hashes.observe(status)
     return statuses.length === nodes && judgeGroups(statuses).every(isLevel)

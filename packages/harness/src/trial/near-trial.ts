@@ -8,7 +8,7 @@ import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
 import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { Store } from '../store/store.ts'
 import { countRelaxed, type Operation } from '../workload/history.ts'
-import { NearClients } from '../workload/near-clients.ts'
+import { NearCacheHosts } from '../workload/near-clients.ts'
 import type { Finding, NearResult } from './result.ts'
 
 /** A key of a real workload is written up to 25 times a second. */
@@ -18,7 +18,7 @@ const FAULT_PAUSE_MS_MEAN = 4_000
 const POLL_MS = 1_000
 
 export class NearTrial {
-  readonly clients: NearClients = new NearClients(BURST_GAP_MS)
+  readonly clients: NearCacheHosts = new NearCacheHosts(BURST_GAP_MS)
   readonly #store: Pick<Store, 'statuses'>
   readonly #machines: readonly Machine[]
   readonly #random: SeededRandom

@@ -4,7 +4,7 @@ import type { ClientHost } from '../lab/client-host.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { type BurstOptions, Bursts } from './bursts.ts'
 import type { Operation } from './history.ts'
-import type { NearClients } from './near-clients.ts'
+import type { NearCacheHosts } from './near-clients.ts'
 import type { PlannedOperation } from './plan.ts'
 import {
   type ShortPlan,
@@ -50,7 +50,7 @@ export interface ClientWorld {
   /** Starts a process for a client. The world may give it another name than this one. */
   spawn(name: string, kind: ClientKind): ClientProcess
   /** Missing in a run without near caches. */
-  readonly near?: NearClients | undefined
+  readonly near?: NearCacheHosts | undefined
   record(operation: Operation): void
   /** Is told at once what a step rejected with. Its worker has ended then. */
   failed(error: unknown): void
@@ -195,7 +195,7 @@ export class ClientGroup implements Clients {
       near.add(process.host, this.#startBursts(client, near))
   }
 
-  #startBursts(client: RunningClient, { gapMs }: NearClients): Bursts | null {
+  #startBursts(client: RunningClient, { gapMs }: NearCacheHosts): Bursts | null {
     if (this.options.bursts === null) return null
     const worker = this.#workerOf(client, `${client.process.name}.burst`)
     const isRunning = (): boolean => !this.#isStopped && this.running.has(client)

@@ -8,7 +8,7 @@ import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { Store } from '../store/store.ts'
 import { ClientGroup, type ClientWorld } from './clients.ts'
 import type { Operation } from './history.ts'
-import { clockOn, type NearClients, optionsOn } from './near-clients.ts'
+import { clockOn, type NearCacheHosts, optionsOn } from './near-clients.ts'
 import { realClock } from './real-clock.ts'
 import type { WorkerClock, WorkloadClient } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
@@ -25,7 +25,7 @@ export interface ContextDeps {
   /** Only clients on a host have options. */
   readonly connect: (options?: ConnectOptions) => Promise<WorkloadClient>
   /** Missing in a run without near caches. */
-  readonly near?: NearClients | undefined
+  readonly near?: NearCacheHosts | undefined
   /** Takes note of an operation that has ended, for the history, the rates and the page. */
   readonly record: (operation: Operation) => void
 }

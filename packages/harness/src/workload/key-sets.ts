@@ -1,5 +1,5 @@
 // The keys of a workload. Clients leave them for new ones from time to time, so that no key has a history that is too long to judge.
-import { keysOf, Planner, type WorkloadShape } from './plan.ts'
+import { keysOf, OperationGenerator, type WorkloadShape } from './plan.ts'
 import type { Worker } from './worker.ts'
 import type { WorkloadContext } from './workload.ts'
 
@@ -14,7 +14,7 @@ interface KeySet {
   readonly keys: readonly string[]
   readonly sinceMs: number
   /** By the client. */
-  readonly planners: Map<string, Planner>
+  readonly planners: Map<string, OperationGenerator>
 }
 
 export class KeySets {
@@ -40,9 +40,9 @@ export class KeySets {
   }
 
   /** Returns what plans the operations of this client on the keys that are in use now. */
-  plannerOf({ name, random }: Pick<Worker, 'name' | 'random'>): Planner {
+  plannerOf({ name, random }: Pick<Worker, 'name' | 'random'>): OperationGenerator {
     const { shape, planners } = this.#newest()
-    const planner = planners.get(name) ?? new Planner(name, shape, random)
+    const planner = planners.get(name) ?? new OperationGenerator(name, shape, random)
     planners.set(name, planner)
     return planner
   }
@@ -53,7 +53,12 @@ export class KeySets {
     if (last !== undefined && nowMs - last.sinceMs < this.#lastMs) return last
     const { suffix = '' } = this.#shape
     const shape = { ...this.#shape, suffix: last === undefined ? suffix : `${suffix}-${this.#sets.length}` }
-    const next = { shape, keys: keysOf(shape), sinceMs: nowMs, planners: new Map<string, Planner>() }
+    const next = {
+      shape,
+      keys: keysOf(shape),
+      sinceMs: nowMs,
+      planners: new Map<string, OperationGenerator>(),
+    }
     this.#sets.push(next)
     return next
   }

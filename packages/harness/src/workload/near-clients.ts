@@ -9,7 +9,7 @@ import type { WorkerClock } from './worker.ts'
 const CACHE_BYTES = { ample: 16_777_216, scarce: 4_096 }
 const SMALL_CACHE_PROBABILITY = 0.2
 
-export class NearClients {
+export class NearCacheHosts {
   /** The hosts of the clients that are at work. Faults choose among them. */
   readonly hosts: Set<ClientHost> = new Set()
   /** Mean pause between two reads of a key in a burst, ms. A key has to be read several times between two writes. */

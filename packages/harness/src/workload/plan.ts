@@ -74,12 +74,12 @@ export function isBrief(key: string): boolean {
   return key.startsWith(BRIEF)
 }
 
-/** Returns whether a key is one that a `Planner` uses, so that a model of `quorate-check` fits its history. */
+/** Returns whether a key is one that a `OperationGenerator` uses, so that a model of `quorate-check` fits its history. */
 export function isPlanned(key: string): boolean {
   return isBrief(key) || key.startsWith('key-') || key.startsWith('counter-')
 }
 
-export class Planner {
+export class OperationGenerator {
   readonly #process: string
   readonly #shape: WorkloadShape
   readonly #random: SeededRandom

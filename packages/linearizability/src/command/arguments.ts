@@ -15,7 +15,7 @@ export interface CheckArguments {
   readonly steps: number
 }
 
-export class UsageError extends Error {
+export class CheckUsageError extends Error {
   override readonly name = 'UsageError'
 }
 
@@ -36,15 +36,15 @@ ${known}
 exit codes: 0 ok, 1 illegal, 2 wrong usage or input, 3 unknown`
 }
 
-/** Parses the command line. Returns null if the usage was asked for. Throws `UsageError`. */
+/** Parses the command line. Returns null if the usage was asked for. Throws `CheckUsageError`. */
 export function parseCheckArguments(args: readonly string[]): CheckArguments | null {
   const { values, positionals } = parse(args)
   if (values.help) return null
   const [history, ...more] = positionals
-  if (history === undefined || more.length > 0) throw new UsageError('expected exactly one history file')
-  if (values.model === undefined) throw new UsageError('--model is missing')
+  if (history === undefined || more.length > 0) throw new CheckUsageError('expected exactly one history file')
+  if (values.model === undefined) throw new CheckUsageError('--model is missing')
   const model = modelNamed(values.model)
-  if (model === undefined) throw new UsageError(`unknown model ${values.model}`)
+  if (model === undefined) throw new CheckUsageError(`unknown model ${values.model}`)
   return {
     history,
     model,
@@ -74,13 +74,13 @@ function parse(args: readonly string[]) {
       },
     })
   } catch (error) {
-    throw new UsageError(error instanceof Error ? error.message : String(error))
+    throw new CheckUsageError(error instanceof Error ? error.message : String(error))
   }
 }
 
 function positive(flag: string, text: string): number {
   const number = Number(text)
   if (!(number > 0 && Number.isFinite(number)))
-    throw new UsageError(`--${flag} must be a positive number, got ${text}`)
+    throw new CheckUsageError(`--${flag} must be a positive number, got ${text}`)
   return number
 }

@@ -8,7 +8,7 @@ import { formatJson } from '../report/json.ts'
 import { formatText } from '../report/text.ts'
 import { checkHistory } from '../verdict/check.ts'
 import type { Verdict } from '../verdict/verdict.ts'
-import { type CheckArguments, parseCheckArguments, usage, UsageError } from './arguments.ts'
+import { type CheckArguments, parseCheckArguments, usage, CheckUsageError } from './arguments.ts'
 
 export const EXIT_USAGE = 2
 /** An unknown verdict fails the command, as an illegal history does. */
@@ -26,7 +26,7 @@ export function runCheck(args: readonly string[], output: Output): number {
     output.out(usage())
     return 0
   } catch (error) {
-    if (error instanceof UsageError) output.error(`${error.message}\n\n${usage()}`)
+    if (error instanceof CheckUsageError) output.error(`${error.message}\n\n${usage()}`)
     else if (error instanceof HistoryError || isSystemError(error)) output.error(error.message)
     else throw error
     return EXIT_USAGE

@@ -8,7 +8,7 @@ export function placeRejecting(
   order: readonly ValueOperation[],
   rejecting: readonly ValueOperation[],
 ): ValueOperation[] | null {
-  const places = new Places(order)
+  const places = new InsertionPoints(order)
   const placed: { operation: ValueOperation; place: number }[] = []
   const byReturn = rejecting.toSorted((a, b) => a.return - b.return)
   const placeOf = new Map<ValueOperation, number>()
@@ -37,7 +37,7 @@ export function placeRejecting(
 }
 
 /** Place p is behind the first p operations. */
-class Places {
+class InsertionPoints {
   readonly #states: Int32Array
   /** For each place p, the first place behind it with another state. */
   readonly #nextChange: Int32Array

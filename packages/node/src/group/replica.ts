@@ -10,7 +10,7 @@ import { completeInput, type ReplicaInput } from './complete-input.ts'
 import { EntrySource } from './entry-source.ts'
 import type { FlightTape, NodeReplica, ReplicaHost } from './host.ts'
 import { LeaderClock } from './leader-clock.ts'
-import { Outgoing } from './outgoing.ts'
+import { RaftMessageSender } from './message-sender.ts'
 import { Proposals } from './proposals.ts'
 import type { ReplicaBehaviour, ReplicaDeps } from './replica-deps.ts'
 import { UnsyncedWrites } from './unsynced-writes.ts'
@@ -54,7 +54,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   /** Called when the replica begins to wait for a sync. Set by the part that reports syncs. */
   waitsForDisk: () => void = () => {}
   readonly #host: ReplicaHost
-  readonly #outgoing: Outgoing
+  readonly #sender: RaftMessageSender
   readonly #entries: EntrySource
   readonly #inputs: ReplicaInput[] = []
   readonly #unsynced = new UnsyncedWrites()
@@ -64,7 +64,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 
   constructor(host: ReplicaHost, deps: ReplicaDeps<State>) {
     this.#host = host
-    this.#outgoing = new Outgoing(host, this)
+    this.#sender = new RaftMessageSender(host, this)
     this.group = deps.group
     this.incarnation = deps.incarnation
     this.raft = deps.raft
@@ -195,7 +195,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     // The core hears of the sync first, so that the messages sent now are no older than what it says next.
     this.step({ type: 'persisted', number })
     // That step may have condemned the replica. Then the record of it must reach the disk before the replica says anything else.
-    for (const { after } of done) if (!this.#silenced()) this.#outgoing.send(after)
+    for (const { after } of done) if (!this.#silenced()) this.#sender.send(after)
   }
 
   /** True if condemned or closed: then messages that waited for the disk must not leave. */
@@ -337,7 +337,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     const written = this.#entries.entriesOf(effects)
     if (effects.dropped !== null) this.#dropped(effects.dropped)
     this.#persist(effects, written)
-    this.#outgoing.send(effects.send, written)
+    this.#sender.send(effects.send, written)
     for (const peer of effects.snapshotWanted) this.snapshotWanted(peer)
     for (const tag of effects.readsDropped) this.behaviour?.readsDropped(tag)
     for (const read of effects.reads) this.behaviour?.readsConfirmed(read.tag, read.index)
@@ -366,7 +366,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       return
     }
     if (sendAfterPersist.length > 0 && !this.#unsynced.delay(sendAfterPersist))
-      this.#outgoing.send(sendAfterPersist)
+      this.#sender.send(sendAfterPersist)
   }
 
   #dropped(reason: NonNullable<Effects['dropped']>): void {

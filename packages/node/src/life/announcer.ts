@@ -1,7 +1,7 @@
 // Announces new addresses: a node that was started at others than the map has asks to be entered again, as a joining one does.
 import type { MapNode } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import type { Pairs } from '../links/pairs.ts'
+import type { PeerTransport } from '../links/peer-transport.ts'
 import type { MapHolder } from '../members/map-holder.ts'
 import type { MetaGroup } from '../members/meta-group.ts'
 
@@ -10,7 +10,7 @@ const ANNOUNCE_MS = 250
 
 export interface AddressAnnouncerDeps extends Pick<NodeContext, 'self' | 'now'> {
   readonly map: Pick<MapHolder, 'node'>
-  readonly pairs: Pick<Pairs, 'broadcast'>
+  readonly pairs: Pick<PeerTransport, 'broadcast'>
   readonly meta: Pick<MetaGroup, 'join'>
   ownNode(): MapNode
 }

@@ -4,7 +4,7 @@ import { type MapNode, META_GROUP, type ShardMap } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import type { Pairs } from '../links/pairs.ts'
+import type { PeerTransport } from '../links/peer-transport.ts'
 import type { PeerCaller } from '../links/peer-acceptor.ts'
 import type { Founding } from '../members/controller.ts'
 import type { MapHolder } from '../members/map-holder.ts'
@@ -13,7 +13,7 @@ import { writeFounding } from './founding-file.ts'
 
 export interface ClusterJoinerDeps extends BootstrapDeps, Pick<NodeContext, 'storage'> {
   readonly map: Pick<MapHolder, 'map' | 'node' | 'offer'>
-  readonly pairs: Pick<Pairs, 'acceptor'>
+  readonly pairs: Pick<PeerTransport, 'acceptor'>
   readonly replicas: Pick<Replicas, 'knows' | 'create'>
   followMap(map: ShardMap): void
 }

@@ -30,7 +30,7 @@ import { ReadRounds } from '../heartbeat/read-rounds.ts'
 import { Replicas } from '../hosting/replicas.ts'
 import { Journal } from '../journal.ts'
 import { Greeting } from '../links/greeting.ts'
-import { Pairs } from '../links/pairs.ts'
+import { PeerTransport } from '../links/peer-transport.ts'
 import type { OwnIdentity } from '../links/peer-acceptor.ts'
 import { CopyWatch } from '../members/copy-watch.ts'
 import { FailureReports } from '../members/failure-reports.ts'
@@ -115,7 +115,7 @@ export class NodeDeps implements NodeContext {
   readonly fitness: Fitness
   readonly quiet: Quiescence<NodeReplica>
   readonly listener: PeerListener
-  readonly pairs: Pairs
+  readonly pairs: PeerTransport
   readonly broker: Broker
   readonly fairQueuing: FairQueuing
 
@@ -185,7 +185,7 @@ export class NodeDeps implements NodeContext {
     this.fitness = new Fitness(this)
     this.quiet = new Quiescence<NodeReplica>(this)
     this.listener = new PeerListener(this)
-    this.pairs = new Pairs(this)
+    this.pairs = new PeerTransport(this)
     this.broker = new Broker(this, this.options.events)
     this.fairQueuing = new FairQueuing(this)
 

@@ -1,5 +1,5 @@
 // Gives each frame of a peer to the part that handles it, and tells the parts when a peer connects. Heartbeats do not come here, as the
-// links answer them (links/pairs.ts).
+// links answer them (links/peer-transport.ts).
 import { planRecord } from '@quorate/cluster'
 import { type DirId, META_GROUP, type PeerFrame, type PeerRefusal } from '@quorate/protocol'
 import { asError } from '@quorate/runtime'
@@ -7,7 +7,7 @@ import type { DirectoryFormat } from '@quorate/storage'
 import type { NodeContext } from '../context.ts'
 import { PeerFault } from '../heartbeat/peer-fault.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import type { Pairs, PairsListener } from '../links/pairs.ts'
+import type { PeerTransport, PeerTransportListener } from '../links/peer-transport.ts'
 import type { PeerCaller } from '../links/peer-acceptor.ts'
 import type { LeaderBalancer } from '../members/leader-balancer.ts'
 import type { MapHolder } from '../members/map-holder.ts'
@@ -26,7 +26,7 @@ export interface PeerDispatcherDeps extends Pick<NodeContext, 'storage' | 'event
   readonly map: MapHolder
   readonly plan: PlanHolder
   readonly slotMoves: SlotMovesHolder
-  readonly pairs: Pairs
+  readonly pairs: PeerTransport
   readonly replicas: Replicas
   readonly joining: Joining
   readonly meta: MetaGroup
@@ -38,7 +38,7 @@ export interface PeerDispatcherDeps extends Pick<NodeContext, 'storage' | 'event
   readonly broker: Broker
 }
 
-export class PeerListener implements PairsListener {
+export class PeerListener implements PeerTransportListener {
   readonly #deps: PeerDispatcherDeps
 
   constructor(deps: PeerDispatcherDeps) {

@@ -2,7 +2,7 @@
 import { levels, META_GROUP } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import type { Pairs } from '../links/pairs.ts'
+import type { PeerTransport } from '../links/peer-transport.ts'
 import { REPORT_INTERVAL_TICKS } from './findings.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { MetaGroup } from './meta-group.ts'
@@ -15,7 +15,7 @@ export interface FailureReporterDeps extends Pick<NodeContext, 'self'> {
   readonly replicas: Pick<Replicas, 'condemnedGroups'>
   readonly meta: Pick<MetaGroup, 'replica'>
   readonly placement: Pick<Placement, 'failureReportReceived' | 'silences'>
-  readonly pairs: Pick<Pairs, 'send'>
+  readonly pairs: Pick<PeerTransport, 'send'>
 }
 
 /** How often it is told that nobody is silent any more. Some of that may be lost. */

@@ -6,7 +6,7 @@ import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
 import type { IdleDetector } from '../heartbeat/idle-detector.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import type { Pairs } from '../links/pairs.ts'
+import type { PeerTransport } from '../links/peer-transport.ts'
 import type { NodeSettings } from '../settings.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { NodeViews } from './node-views.ts'
@@ -21,7 +21,7 @@ export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort
   readonly nodes: Pick<NodeViews, 'isFit'>
   readonly replicas: Pick<Replicas, 'get' | 'all'>
   readonly idleness: Pick<IdleDetector, 'activityCount'>
-  readonly pairs: Pick<Pairs, 'broadcastLater'>
+  readonly pairs: Pick<PeerTransport, 'broadcastLater'>
 }
 
 /** Nodes tell their counts at every check. A count that was not repeated for so many checks is ignored. */

@@ -14,7 +14,7 @@ import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import type { Pairs } from '../links/pairs.ts'
+import type { PeerTransport } from '../links/peer-transport.ts'
 import { type ControllerDeps, MetaController } from './controller.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRequest, MembershipRefusedError } from './membership-request.ts'
@@ -26,7 +26,7 @@ export interface MetaGroupDeps extends ControllerDeps, Pick<NodeContext, 'self' 
   readonly slotMoves: SlotMovesHolder
   readonly nodes: NodeViews
   readonly replicas: Pick<Replicas, 'get' | 'leaderOf'>
-  readonly pairs: Pick<Pairs, 'send'>
+  readonly pairs: Pick<PeerTransport, 'send'>
 }
 
 export class MetaGroup {

@@ -3,11 +3,11 @@ import type { MetaState } from '@quorate/cluster'
 import { type DirId, LEVEL, LEVEL_MIN, type NodeFitness, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
-import type { Pairs } from '../links/pairs.ts'
+import type { PeerTransport } from '../links/peer-transport.ts'
 
 export interface NodeViewsDeps extends Pick<NodeContext, 'self'> {
   readonly peerHealth: Pick<PeerHealth, 'isActive' | 'isFit' | 'fitnessOf'>
-  readonly pairs: Pick<Pairs, 'levelOf'>
+  readonly pairs: Pick<PeerTransport, 'levelOf'>
 }
 
 export class NodeViews {

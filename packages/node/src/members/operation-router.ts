@@ -12,7 +12,7 @@ import { asError } from '@quorate/runtime'
 import { RpcClient } from '../rpc-client.ts'
 import type { NodeContext } from '../context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
-import type { Pairs } from '../links/pairs.ts'
+import type { PeerTransport } from '../links/peer-transport.ts'
 import { Waits } from '../waits.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type OperationExecutor, refusal } from './operation-executor.ts'
@@ -26,7 +26,7 @@ type OperationFrame = Extract<PeerFrame, { type: 'operate' | 'operated' }>
 export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' | 'timers' | 'halt'> {
   readonly map: Pick<MapHolder, 'map' | 'group' | 'hostsOf'>
   readonly replicas: Pick<Replicas, 'get'>
-  readonly pairs: Pick<Pairs, 'send'>
+  readonly pairs: Pick<PeerTransport, 'send'>
   readonly executor: Pick<OperationExecutor, 'carryOut'>
   readonly overloads: OverloadCounts
 }

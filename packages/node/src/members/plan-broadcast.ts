@@ -1,7 +1,7 @@
 // Sends the plan and the open moves of slots to every node, while this node leads the meta group.
 import type { MetaState } from '@quorate/cluster'
 import type { DirId, PeerFrame } from '@quorate/protocol'
-import type { Pairs } from '../links/pairs.ts'
+import type { PeerTransport } from '../links/peer-transport.ts'
 import type { MapHolder } from './map-holder.ts'
 import type { MetaGroup } from './meta-group.ts'
 import type { PlanHolder } from './plan-holder.ts'
@@ -12,7 +12,7 @@ export interface PlanBroadcastDeps {
   readonly plan: PlanHolder
   readonly slotMoves: SlotMovesHolder
   readonly meta: Pick<MetaGroup, 'replica'>
-  readonly pairs: Pick<Pairs, 'send'>
+  readonly pairs: Pick<PeerTransport, 'send'>
 }
 
 /** Ticks after which the plan is sent again to everybody: a node that has just started, or missed it, knows it then. */

@@ -1,7 +1,7 @@
 // Cuts records into the batches that frames carry.
 import { encodeWatchBatch, WATCH_RECORDS_BYTES_MAX, type WatchProgress } from '@quorate/protocol'
 import type { Batch } from './watcher.ts'
-import type { KeptRecord } from './window.ts'
+import type { KeptRecord } from './history-window.ts'
 
 /** A batch ends with the change, or the `transact`, that reaches so many bytes. */
 const BATCH_BYTES = 65_536

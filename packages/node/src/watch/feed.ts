@@ -12,10 +12,10 @@ import type { ShardState } from '@quorate/state-machine'
 import type { Replica } from '../group/replica.ts'
 import type { Gate } from '../near/gate.ts'
 import { batchesOf, isSameTransact } from './batches.ts'
-import { Topic, Topics } from './topics.ts'
+import { Topic, WatcherGroups } from './watcher-groups.ts'
 import type { WatchEnd, Watcher } from './watcher.ts'
 import type { Watches } from './watches.ts'
-import type { KeptRecord, Window } from './window.ts'
+import type { KeptRecord, HistoryWindow } from './history-window.ts'
 
 /** One turn replays about so many records of the window, some milliseconds of work; other watchers wait for the next turn (rule 20). */
 const REPLAY_STEPS = 20_000
@@ -25,8 +25,8 @@ const STEP_BYTES = 256
 export interface FeedDeps {
   readonly replica: Pick<Replica<ShardState>, 'group' | 'state' | 'leaderTime'>
   readonly gate: Pick<Gate, 'passAll'>
-  readonly window: Window
-  readonly watches: Pick<Watches, 'moveOf' | 'pace'>
+  readonly window: HistoryWindow
+  readonly watches: Pick<Watches, 'moveOf' | 'throttle'>
 }
 
 /** A watcher that is about to begin, with what the shard's state said when the head was taken. */
@@ -38,11 +38,11 @@ interface Joiner {
 
 export class Feed {
   readonly deps: FeedDeps
-  readonly #topics = new Topics()
-  /** All watchers that have not ended: those in `#topics`, in `#joining` and at the gate. */
+  readonly #watcherGroups = new WatcherGroups()
+  /** All watchers that have not ended: those in `#watcherGroups`, in `#joining` and at the gate. */
   readonly #watchers = new Set<Watcher>()
   readonly #joining = new Set<Watcher>()
-  /** Invariant: everything up to here has passed the gate, and has been sent to every watcher in `#topics`. */
+  /** Invariant: everything up to here has passed the gate, and has been sent to every watcher in `#watcherGroups`. */
   #delivered: WatchProgress
   #isAtGate = false
 
@@ -57,7 +57,7 @@ export class Feed {
 
   /** Null while no stream has begun. */
   get delivered(): WatchProgress | null {
-    return this.#topics.isEmpty ? null : this.#delivered
+    return this.#watcherGroups.isEmpty ? null : this.#delivered
   }
 
   join(watcher: Watcher): void {
@@ -69,7 +69,7 @@ export class Feed {
   leave(watcher: Watcher): void {
     this.#watchers.delete(watcher)
     this.#joining.delete(watcher)
-    this.#topics.remove(watcher)
+    this.#watcherGroups.remove(watcher)
   }
 
   end(why: WatchEnd): void {
@@ -79,7 +79,8 @@ export class Feed {
         bytes: encodeWatchBatch(this.#delivered, this.deps.replica.state.clock, []),
         changes: 0,
       }
-      for (const { watchers } of this.#topics.all()) for (const watcher of watchers) watcher.deliver(batch)
+      for (const { watchers } of this.#watcherGroups.all())
+        for (const watcher of watchers) watcher.deliver(batch)
     }
     for (const watcher of this.#watchers) watcher.end(why)
   }
@@ -87,7 +88,7 @@ export class Feed {
   /** Tells what is new at the end of the turn, or after the node's pause. */
   wake(): void {
     const isDue = this.#joining.size > 0 || (!this.isEmpty && isAfter(this.deps.window.head, this.#delivered))
-    if (isDue) this.deps.watches.pace.soon(this.#advance)
+    if (isDue) this.deps.watches.throttle.soon(this.#advance)
   }
 
   /** Only one stretch of the window is at the gate at a time, so that no change overtakes another (rule 28). */
@@ -98,7 +99,7 @@ export class Feed {
     this.#isAtGate = true
     this.deps.gate.passAll(() => {
       this.#isAtGate = false
-      this.deps.watches.pace.wave(() => this.#deliverUpTo(head))
+      this.deps.watches.throttle.wave(() => this.#deliverUpTo(head))
       this.#begin(joiners, head)
       this.wake()
     })
@@ -140,11 +141,12 @@ export class Feed {
     const { window } = this.deps
     const from = this.#delivered
     this.#delivered = head
-    if (this.#topics.isEmpty) return
+    if (this.#watcherGroups.isEmpty) return
     if (window.hasAllAfter(from))
-      for (const [{ watchers }, records] of this.#topics.wanting(window.between(from, head)))
+      for (const [{ watchers }, records] of this.#watcherGroups.wanting(window.between(from, head)))
         this.#send(watchers, records, head)
-    else for (const { watchers } of this.#topics.all()) for (const watcher of watchers) watcher.end('gap')
+    else
+      for (const { watchers } of this.#watcherGroups.all()) for (const watcher of watchers) watcher.end('gap')
   }
 
   #begin(joiners: readonly Joiner[], head: WatchProgress): void {
@@ -185,7 +187,7 @@ export class Feed {
     }
     this.#send([watcher], records, upTo)
     if (upTo !== head) watcher.end('more')
-    if (!watcher.hasEnded) this.#topics.add(watcher)
+    if (!watcher.hasEnded) this.#watcherGroups.add(watcher)
     return scanned + bytes / STEP_BYTES
   }
 

@@ -7,7 +7,7 @@ import type { Gates } from '../near/gates.ts'
 import { Feed } from './feed.ts'
 import type { WatchEnd, Watcher } from './watcher.ts'
 import { WINDOW_MS, WINDOWS_BYTES, type Watches } from './watches.ts'
-import { Window } from './window.ts'
+import { HistoryWindow } from './history-window.ts'
 
 export interface ShardWatchDeps {
   readonly host: Pick<ReplicaHost, 'turn' | 'now'>
@@ -21,7 +21,7 @@ const breaking: ReadonlySet<SlotChange['step']> = new Set(['found', 'fence', 'ow
 
 export class ShardWatch {
   readonly #deps: ShardWatchDeps
-  #window: Window | null = null
+  #window: HistoryWindow | null = null
   /** The part of the node's sum that is this window's. */
   #countedBytes = 0
   #feed: Feed | null = null
@@ -54,9 +54,9 @@ export class ShardWatch {
     if (!isArriving && !this.wantsChanges) return
     const now = host.now()
     if (isArriving) this.#arrivingAt = now
-    if (step !== undefined && breaking.has(step)) return this.#replace(Window.after(state))
+    if (step !== undefined && breaking.has(step)) return this.#replace(HistoryWindow.after(state))
     // A snapshot has replaced the state if the indexes do not follow each other.
-    if (this.#window?.head.index !== state.appliedIndex - 1) this.#replace(new Window(state))
+    if (this.#window?.head.index !== state.appliedIndex - 1) this.#replace(new HistoryWindow(state))
     this.#window?.applied(state, now)
     this.#trim(now)
     this.#feed?.wake()
@@ -120,7 +120,7 @@ export class ShardWatch {
     this.#countedBytes = bytes
   }
 
-  #replace(window: Window | null): void {
+  #replace(window: HistoryWindow | null): void {
     this.#endFeed('gap')
     this.#window = window
     this.#count(0)

@@ -2,7 +2,7 @@
 import { type GroupId, levels, limits, type SlotMove } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { WatchMeasures } from '../status.ts'
-import { Pace, type WatchThrottleDeps } from './pace.ts'
+import { WatchThrottle, type WatchThrottleDeps } from './throttle.ts'
 
 /** Five minutes: a window keeps a change for so long, and outlives the last watcher by as much, so that a program can restart. */
 export const WINDOW_MS = 300_000
@@ -26,7 +26,7 @@ export class Watches {
     gaps: 0,
     windowBytes: 0,
   }
-  readonly pace: Pace
+  readonly throttle: WatchThrottle
   readonly #deps: WatchesDeps
   /** The replicas that have a window, and the connections that have streams. */
   readonly #keepers = new Set<Ticked>()
@@ -38,7 +38,7 @@ export class Watches {
 
   constructor(deps: WatchesDeps) {
     this.#deps = deps
-    this.pace = new Pace(deps)
+    this.throttle = new WatchThrottle(deps)
   }
 
   /** False in a cluster in which nobody can have watched yet. */
@@ -83,7 +83,7 @@ export class Watches {
       this.#timer ??= this.#deps.timers.after(limits.watchProgressMs, this.#tick)
       return
     }
-    this.pace.stop()
+    this.throttle.stop()
     this.#timer?.cancel()
     this.#timer = null
   }

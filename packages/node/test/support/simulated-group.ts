@@ -3,7 +3,7 @@
 import { type Answer, encodeSection, type GroupId, type Section, type StagedEntry } from '@quorate/protocol'
 import type { VirtualTime } from '@quorate/runtime'
 import type { AppliedEntry, CopiedPage, ShardState } from '@quorate/state-machine'
-import { Replica } from '../../../state-machine/test/support/replica.ts'
+import { StateTestReplica } from '../../../state-machine/test/support/replica.ts'
 import {
   type MovingShard,
   PAGE_BYTES,
@@ -35,7 +35,7 @@ export class SimulatedGroup {
   readonly id: GroupId
   readonly log: AppliedEntry[] = []
   /** What all committed entries make: never behind, unlike replicas. */
-  readonly truth: Replica
+  readonly truth: StateTestReplica
   readonly replicas: readonly SimulatedReplica[]
   leader: SimulatedReplica | null = null
   term = 0
@@ -48,7 +48,7 @@ export class SimulatedGroup {
   constructor(id: GroupId, nodes: number, options: GroupOptions) {
     this.id = id
     this.options = options
-    this.truth = new Replica(HOT_BYTES, 3, id)
+    this.truth = new StateTestReplica(HOT_BYTES, 3, id)
     this.replicas = Array.from({ length: nodes }, () => new SimulatedReplica(this))
     this.elect(0)
   }
@@ -122,7 +122,7 @@ export class SimulatedGroup {
 }
 
 export class SimulatedReplica implements MovingShard {
-  readonly box: Replica
+  readonly box: StateTestReplica
   leads = false
   term = 0
   mayStage = true
@@ -132,7 +132,7 @@ export class SimulatedReplica implements MovingShard {
 
   constructor(group: SimulatedGroup) {
     this.#group = group
-    this.box = new Replica(HOT_BYTES, 3, group.id)
+    this.box = new StateTestReplica(HOT_BYTES, 3, group.id)
   }
 
   get group(): GroupId {

@@ -5,7 +5,7 @@ import { checkSlots } from '../slots.ts'
 import { together } from '../together.ts'
 import { textOf, valueOf } from '../values.ts'
 import { bitAt } from './bits.ts'
-import { integerOf, Refused, syntaxError, wordOf } from './read-argument.ts'
+import { integerOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 /** 256 MiB for the sources of one BITOP, which may name one key many times. */
@@ -73,7 +73,7 @@ async function bitcount([key = NOTHING, ...range]: readonly Buffer[], context: C
 
 async function bitpos([key = NOTHING, bit, ...range]: readonly Buffer[], context: Context): Promise<Reply> {
   const wanted = integerOf(bit)
-  if (wanted !== 0 && wanted !== 1) throw new Refused('ERR The bit argument must be 1 or 0.')
+  if (wanted !== 0 && wanted !== 1) throw new CommandError('ERR The bit argument must be 1 or 0.')
   const text = await textAt(context, key)
   // A missing key is zeros without an end, and so is what follows a text.
   if (text === null) return wanted === 0 ? 0 : -1
@@ -97,7 +97,7 @@ function bitop(
   const word = wordOf(name)
   if (!Object.hasOwn(operations, word)) return syntaxError()
   if (word === 'NOT' && sources.length !== 1)
-    throw new Refused('ERR BITOP NOT must be called with a single source key.')
+    throw new CommandError('ERR BITOP NOT must be called with a single source key.')
   checkSlots([target, ...sources].map((key) => keyOf(context, key)))
   return together<Reply>(context, async (own) => {
     const texts = await sourcesOf(own, sources)
@@ -117,7 +117,7 @@ async function sourcesOf(context: Context, names: readonly Buffer[]): Promise<Bu
     const text = (await textAt(context, name)) ?? NOTHING
     bytes += text.length
     if (bytes > SOURCE_BYTES_MAX)
-      throw new Refused(`ERR the source values exceed ${SOURCE_BYTES_MAX} bytes in total`)
+      throw new CommandError(`ERR the source values exceed ${SOURCE_BYTES_MAX} bytes in total`)
     texts.push(text)
   }
   return texts

@@ -4,7 +4,7 @@ import type { Commands, Context } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { integerIn } from '../values.ts'
 import { BITS_MAX } from './bits.ts'
-import { notInteger, Refused, syntaxError, wordOf } from './read-argument.ts'
+import { notInteger, CommandError, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 /** The node does nothing else during one command, and the widest field takes some microseconds. */
@@ -30,14 +30,15 @@ function fieldIn(type: Buffer | undefined, offset: Buffer | undefined): Field {
   const bits = Number(width)
   const isSigned = kind === 'i'
   if (bits < 1 || bits > (isSigned ? 64 : 63))
-    throw new Refused(
+    throw new CommandError(
       'ERR Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.',
     )
   const text = offset ?? NOTHING
   const isCounted = text[0] === 0x23
   const index = integerIn(isCounted ? text.subarray(1) : text)
   const at = index === null ? -1 : index * (isCounted ? bits : 1)
-  if (at < 0 || at + bits > BITS_MAX) throw new Refused('ERR bit offset is not an integer or out of range')
+  if (at < 0 || at + bits > BITS_MAX)
+    throw new CommandError('ERR bit offset is not an integer or out of range')
   return { isSigned, bits, at }
 }
 
@@ -52,14 +53,14 @@ function operationsIn(given: readonly Buffer[]): Operation[] {
     if (name === 'OVERFLOW') {
       const word = wordOf(given[at + 1])
       if (word !== 'WRAP' && word !== 'SAT' && word !== 'FAIL')
-        throw new Refused('ERR Invalid OVERFLOW type specified')
+        throw new CommandError('ERR Invalid OVERFLOW type specified')
       overflow = word
     } else if (name === 'GET' || isWrite) {
       const field = fieldIn(given[at + 1], given[at + 2])
       operations.push({ name, field, by: isWrite ? wholeIn(given[at + 3]) : 0n, overflow })
     } else return syntaxError()
     if (operations.length > OPERATIONS_MAX)
-      throw new Refused(`ERR BITFIELD takes at most ${OPERATIONS_MAX} operations`)
+      throw new CommandError(`ERR BITFIELD takes at most ${OPERATIONS_MAX} operations`)
     at += count
   }
   return operations
@@ -139,7 +140,7 @@ export const bitFieldCommands: Commands = {
     arguments: [1, Infinity],
     run: (given, context) => {
       if (operationsIn(given.slice(1)).some(({ name }) => name !== 'GET'))
-        throw new Refused('ERR BITFIELD_RO only supports the GET subcommand')
+        throw new CommandError('ERR BITFIELD_RO only supports the GET subcommand')
       return bitfield(given, context)
     },
   },

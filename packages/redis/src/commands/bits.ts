@@ -3,7 +3,7 @@ import { change } from '../change.ts'
 import { type Commands, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { integerIn, textOf } from '../values.ts'
-import { Refused } from './read-argument.ts'
+import { CommandError } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 /** Bits of the longest value here, and of the longest one in Redis. */
@@ -23,7 +23,7 @@ function writeBit(text: Buffer, at: number, isSet: boolean): void {
 function parseBitOffset(given: Buffer | undefined, bitsMax = BITS_MAX): number {
   const bit = given === undefined ? null : integerIn(given)
   if (bit === null || bit < 0 || bit >= bitsMax)
-    throw new Refused('ERR bit offset is not an integer or out of range')
+    throw new CommandError('ERR bit offset is not an integer or out of range')
   return bit
 }
 
@@ -43,7 +43,8 @@ export const bitCommands: Commands = {
     run: ([key = NOTHING, offset, bit], context) => {
       const bitOffset = parseBitOffset(offset)
       const wanted = bit?.toString('latin1')
-      if (wanted !== '0' && wanted !== '1') throw new Refused('ERR bit is not an integer or out of range')
+      if (wanted !== '0' && wanted !== '1')
+        throw new CommandError('ERR bit is not an integer or out of range')
       return change<Reply>(context, key, (held) => {
         const before = held?.text ?? NOTHING
         const text = Buffer.alloc(Math.max(before.length, (bitOffset >>> 3) + 1))

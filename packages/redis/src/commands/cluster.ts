@@ -3,7 +3,7 @@ import { limits, slotOf } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { type Layout, slotsIn } from '../layout.ts'
 import { OK, Pairs, type Reply } from '../protocol/reply.ts'
-import { missing, Refused, wordOf } from './read-argument.ts'
+import { missing, CommandError, wordOf } from './read-argument.ts'
 
 const slots = ({ endpoints }: Layout): Reply =>
   endpoints
@@ -64,7 +64,7 @@ function cluster(
   { layout, client, door, clusterClient }: Context,
 ): Reply {
   if (!door.isCluster && TAKES_ANY_ANSWER.test(`${client.library} ${client.name}`))
-    throw new Refused('ERR This instance has cluster support disabled')
+    throw new CommandError('ERR This instance has cluster support disabled')
   const wanted = wordOf(part)
   const [key] = given
   if (wanted === 'KEYSLOT' && key !== undefined) return slotOf(key)

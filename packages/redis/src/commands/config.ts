@@ -3,7 +3,7 @@ import { formatKeyspaceEvents, parseKeyspaceEvents } from '@quorate/protocol'
 import type { Commands, Context } from '../context.ts'
 import { matcherOf } from '../glob.ts'
 import { OK, Pairs, type Reply } from '../protocol/reply.ts'
-import { Refused, wordOf } from './read-argument.ts'
+import { CommandError, wordOf } from './read-argument.ts'
 
 const EVENTS = 'notify-keyspace-events'
 
@@ -21,13 +21,13 @@ async function config([part, ...given]: readonly Buffer[], { subscriber, client 
   }
   const [name, value] = given
   if (wanted !== 'SET' || lowerOf(name) !== EVENTS || given.length > 2)
-    throw new Refused(
+    throw new CommandError(
       'ERR CONFIG can only set notify-keyspace-events; other settings are startup options of the node',
     )
-  if (value === undefined) throw new Refused("ERR wrong number of arguments for 'config|set' command")
+  if (value === undefined) throw new CommandError("ERR wrong number of arguments for 'config|set' command")
   const events = parseKeyspaceEvents(value.toString('latin1'))
   if (events === null)
-    throw new Refused(
+    throw new CommandError(
       `ERR CONFIG SET failed (possibly related to argument '${EVENTS}') - Invalid event class character. Use 'Ag$lshzxeKEtmdn'.`,
     )
   await subscriber.client.setEvents(events)

@@ -4,20 +4,20 @@ import { type Commands, type Context, newClient, prefixOf } from '../context.ts'
 import type { ListedClient } from '../node-facts.ts'
 import { OK, Pairs, type Reply, Status } from '../protocol/reply.ts'
 import { info, modeOf, REDIS_VERSION } from './info.ts'
-import { databaseIn, missing, optionsOf, Refused, syntaxError, wordOf } from './read-argument.ts'
+import { databaseIn, missing, optionsOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
 
 /** Other programs read names in lists, where they end with a space. */
 function nameIn(given: Buffer | undefined): string {
   const name = (given ?? syntaxError()).toString()
   if (/[^!-~\u0080-\uFFFF]/.test(name))
-    throw new Refused('ERR Client names cannot contain spaces, newlines or special characters.')
+    throw new CommandError('ERR Client names cannot contain spaces, newlines or special characters.')
   return name
 }
 
 function hello([version, ...rest]: readonly Buffer[], { client, door }: Context): Reply {
   if (version !== undefined) {
     const wanted = version.toString('latin1')
-    if (wanted !== '2' && wanted !== '3') throw new Refused('NOPROTO unsupported protocol version')
+    if (wanted !== '2' && wanted !== '3') throw new CommandError('NOPROTO unsupported protocol version')
     for (let at = 0; at < rest.length; at += 1) {
       const option = wordOf(rest[at])
       // The door has read the token in front of this.
@@ -59,7 +59,7 @@ function kill(given: readonly Buffer[], { client, door }: Context): Reply {
   const [address] = given
   if (address !== undefined && given.length === 1) {
     const found = door.clients().find((one) => one.address === address.toString())
-    if (found === undefined) throw new Refused('ERR No such client')
+    if (found === undefined) throw new CommandError('ERR No such client')
     found.end()
     return OK
   }

@@ -5,7 +5,7 @@ import { type Command, type Commands, type Context, keyOf } from '../context.ts'
 import { Failure, type Reply } from '../protocol/reply.ts'
 import { integerIn } from '../values.ts'
 import { decimalIn, decimalText } from './decimal.ts'
-import { integerOf, notInteger, Refused } from './read-argument.ts'
+import { integerOf, notInteger, CommandError } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 
@@ -16,13 +16,13 @@ async function add(context: Context, name: Buffer, by: number): Promise<Reply> {
     return await context.cache.incr(keyOf(context, name), by)
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error
-    if (error.code === 'OVERFLOW') throw new Refused(overflow)
+    if (error.code === 'OVERFLOW') throw new CommandError(overflow)
     if (error.code !== 'NOT_A_NUMBER') throw error
   }
   // A client of Quorate may have written the digits as a string.
   return change<Reply>(context, name, (held) => {
     const sum = (held === null ? 0 : (integerIn(held.text) ?? notInteger())) + by
-    if (!Number.isSafeInteger(sum)) throw new Refused(overflow)
+    if (!Number.isSafeInteger(sum)) throw new CommandError(overflow)
     return { next: { text: Buffer.from(String(sum)) }, result: sum }
   })
 }

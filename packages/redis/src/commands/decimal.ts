@@ -1,5 +1,5 @@
 // Numbers with a point, added as people write them: 0.1 and 0.2 are 0.3. Redis keeps 17 digits behind the point, too.
-import { Refused } from './read-argument.ts'
+import { CommandError } from './read-argument.ts'
 
 const PLACES = 17
 /** Digits in front of the point that Redis's largest number has not. */
@@ -8,7 +8,7 @@ const NUMBER = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d{1,5}))?$/i
 const INFINITE = /^[+-]?inf(?:inity)?$/i
 
 const tooLarge = (): never => {
-  throw new Refused('ERR increment would produce NaN or Infinity')
+  throw new CommandError('ERR increment would produce NaN or Infinity')
 }
 
 /** Returns the number in units of its last place. @throws Refused */
@@ -17,7 +17,7 @@ export function decimalIn(text: Buffer): bigint {
   const [, sign, whole = '', part = '', exponent = '0'] = NUMBER.exec(digits) ?? []
   if (whole + part === '') {
     if (INFINITE.test(digits)) return tooLarge()
-    throw new Refused('ERR value is not a valid float')
+    throw new CommandError('ERR value is not a valid float')
   }
   if (whole.length + Number(exponent) > DIGITS_MAX) return tooLarge()
   const units = rounded(whole + part, whole.length + Number(exponent) + PLACES)

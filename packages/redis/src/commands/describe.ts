@@ -1,7 +1,7 @@
 // COMMAND: libraries in cluster mode ask for it to find the keys of a command, and so the node for it.
 import type { Command, Commands } from '../context.ts'
 import { Pairs, type Reply, Status } from '../protocol/reply.ts'
-import { missing, Refused } from './read-argument.ts'
+import { missing, CommandError } from './read-argument.ts'
 
 /** A description has a dozen values, and a name may be repeated. */
 const NAMES_MAX = 1_000
@@ -50,7 +50,8 @@ export const describing = (known: () => Commands): Commands => ({
         case 'docs':
           return new Pairs([])
         case 'info':
-          if (names.length > NAMES_MAX) throw new Refused(`ERR COMMAND INFO takes at most ${NAMES_MAX} names`)
+          if (names.length > NAMES_MAX)
+            throw new CommandError(`ERR COMMAND INFO takes at most ${NAMES_MAX} names`)
           return names.map((given) => {
             const name = given.toString('latin1').toLowerCase()
             const command = Object.hasOwn(commands, name) ? commands[name] : undefined

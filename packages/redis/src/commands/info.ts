@@ -4,7 +4,7 @@ import process from 'node:process'
 import type { Context } from '../context.ts'
 import type { DoorFacts } from '../node-facts.ts'
 import { ownSlotFraction } from '../own-slots.ts'
-import { Refused } from './read-argument.ts'
+import { CommandError } from './read-argument.ts'
 
 /** The version of Redis whose commands these are: clients look at it to know what they may ask for. */
 export const REDIS_VERSION = '7.0.15'
@@ -53,7 +53,7 @@ const ALL = new Set(['all', 'default', 'everything'])
 
 /** Returns the sections with these names, in any letter case; all of them without a name. */
 export function info(given: readonly Buffer[], context: Context): string {
-  if (given.length > NAMES_MAX) throw new Refused(`ERR INFO takes at most ${NAMES_MAX} names`)
+  if (given.length > NAMES_MAX) throw new CommandError(`ERR INFO takes at most ${NAMES_MAX} names`)
   const wanted = new Set(given.map((name) => name.toString('latin1').toLowerCase()))
   const isWanted = (name: string): boolean =>
     wanted.size === 0 || wanted.has(name.toLowerCase()) || [...wanted].some((one) => ALL.has(one))

@@ -2,7 +2,7 @@
 import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { integerIn, textOf } from '../values.ts'
-import { integerOf, missing, Refused, syntaxError, wordOf } from './read-argument.ts'
+import { integerOf, missing, CommandError, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 /** Bytes that an entry takes in a node besides its key and its value. */
@@ -55,7 +55,7 @@ export const inspectingCommands: Commands = {
     arguments: [2, 2],
     run: ([count = NOTHING, timeout], context) => {
       integerOf(count)
-      if (integerOf(timeout) < 0) throw new Refused('ERR timeout is negative')
+      if (integerOf(timeout) < 0) throw new CommandError('ERR timeout is negative')
       return copiesOf(context)
     },
   },

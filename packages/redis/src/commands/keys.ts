@@ -6,7 +6,7 @@ import { failureOf, failureOfSome } from '../failure-of.ts'
 import { deleteMany, readMany } from '../many-keys.ts'
 import { type Reply, Status } from '../protocol/reply.ts'
 import { ttlOf, type Unit } from './ttl.ts'
-import { optionsOf, Refused } from './read-argument.ts'
+import { optionsOf, CommandError } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 
@@ -51,12 +51,12 @@ const expire =
   (unit: Unit, command: string) =>
   async ([key = NOTHING, time, ...rest]: readonly Buffer[], context: Context): Promise<Reply> => {
     const options = optionsOf(rest, { NX: 'flag', XX: 'flag', GT: 'flag', LT: 'flag' } as const, (option) => {
-      throw new Refused(`ERR Unsupported option ${option}`)
+      throw new CommandError(`ERR Unsupported option ${option}`)
     })
     if (options.has('NX') && options.size > 1)
-      throw new Refused('ERR NX and XX, GT or LT options at the same time are not compatible')
+      throw new CommandError('ERR NX and XX, GT or LT options at the same time are not compatible')
     if (options.has('GT') && options.has('LT'))
-      throw new Refused('ERR GT and LT options at the same time are not compatible')
+      throw new CommandError('ERR GT and LT options at the same time are not compatible')
     const ttl = ttlOf(unit, time, context.now(), command)
     const name = keyOf(context, key)
     if (options.size === 0)

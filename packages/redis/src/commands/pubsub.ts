@@ -4,7 +4,7 @@ import type { Command, Commands, Context } from '../context.ts'
 import { failureOf } from '../failure-of.ts'
 import { hasSlot } from '../layout.ts'
 import { bufferOf, Confirmations, encodeReply, Pushes, type Reply, Status } from '../protocol/reply.ts'
-import { missing, Refused, wordOf } from './read-argument.ts'
+import { missing, CommandError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 const NAMES_PER_STEP = 500
@@ -117,7 +117,7 @@ async function inspect([part, ...given]: readonly Buffer[], context: Context): P
     case 'CHANNELS':
     case 'SHARDCHANNELS':
       if (given.length <= 1) return channels(kind, given[0], context)
-      throw new Refused(
+      throw new CommandError(
         `ERR unknown subcommand or wrong number of arguments for '${String(part)}'. Try PUBSUB HELP.`,
       )
     case 'NUMSUB':
@@ -126,7 +126,7 @@ async function inspect([part, ...given]: readonly Buffer[], context: Context): P
     case 'NUMPAT':
     case 'HELP':
       if (given.length > 0)
-        throw new Refused(`ERR wrong number of arguments for 'pubsub|${word.toLowerCase()}' command`)
+        throw new CommandError(`ERR wrong number of arguments for 'pubsub|${word.toLowerCase()}' command`)
       if (word === 'HELP') return HELP.map((line) => new Status(line))
       return (await context.subscriber.client.topics('pattern', null, scopeOf('pattern', context))).length
     default:

@@ -3,7 +3,7 @@ import { Failure, Missing } from '../protocol/reply.ts'
 import { integerIn } from '../values.ts'
 
 /** Ends a command before anything was done. */
-export class Refused extends Error {
+export class CommandError extends Error {
   /** The answer to the client. */
   readonly failure: Failure
 
@@ -15,16 +15,16 @@ export class Refused extends Error {
 }
 
 export const notInteger = (): never => {
-  throw new Refused('ERR value is not an integer or out of range')
+  throw new CommandError('ERR value is not an integer or out of range')
 }
 
 export const syntaxError = (): never => {
-  throw new Refused('ERR syntax error')
+  throw new CommandError('ERR syntax error')
 }
 
 /** Refuses a command, a part of one, or a script that Redis would carry out and this server cannot. */
 export const missing = (reason: string): never => {
-  throw new Refused(new Missing(reason))
+  throw new CommandError(new Missing(reason))
 }
 
 /** Returns the name of an option, or of a part of a command, in capitals: clients write both in any case. */
@@ -37,7 +37,7 @@ const DATABASES = 16
 
 export function databaseIn(given: Buffer | undefined): number {
   const database = integerOf(given)
-  if (database < 0 || database >= DATABASES) throw new Refused('ERR DB index is out of range')
+  if (database < 0 || database >= DATABASES) throw new CommandError('ERR DB index is out of range')
   return database
 }
 

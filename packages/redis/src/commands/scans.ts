@@ -8,7 +8,7 @@ import { ALL_SLOTS, hasSlot, runsWithin } from '../layout.ts'
 import { nameOf } from '../key-read.ts'
 import { belongsToNativeLock } from '../native-locks.ts'
 import { bufferOf, OK, type Reply } from '../protocol/reply.ts'
-import { integerOf, optionsOf, Refused, syntaxError, wordOf } from './read-argument.ts'
+import { integerOf, optionsOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 /** Keys that are deleted together where everything goes. */
@@ -99,11 +99,11 @@ interface NamePage {
  */
 async function pageFrom(context: Context, cursor: string, count: number, begin: Buffer): Promise<NamePage> {
   const position = /^\d{1,15}$/.test(cursor) ? Number(cursor) : Number.NaN
-  if (!(position >= 0)) throw new Refused('ERR invalid cursor')
+  if (!(position >= 0)) throw new CommandError('ERR invalid cursor')
   if (position >= limits.slots) {
     const kept = context.cursors.take(String(position - limits.slots), context.cache, context.client.prefix)
     if (kept === null)
-      throw new Refused(
+      throw new CommandError(
         'ERR the cursor has expired or belongs to another node; restart the scan with cursor 0',
       )
     return nextOf(context, kept, count)

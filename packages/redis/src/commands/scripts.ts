@@ -12,7 +12,7 @@ import { crossSlot } from '../slots.ts'
 import { integerIn } from '../values.ts'
 import { together } from '../together.ts'
 import { futureTtlOf } from './ttl.ts'
-import { integerOf, missing, notInteger, Refused, wordOf } from './read-argument.ts'
+import { integerOf, missing, notInteger, CommandError, wordOf } from './read-argument.ts'
 
 type KnownScript = (key: Buffer, given: readonly Buffer[], context: Context) => Promise<Reply>
 
@@ -103,14 +103,14 @@ class Scripts {
 
   run(hash: string, [count, ...rest]: readonly Buffer[], context: Context): Promise<Reply> {
     const many = integerOf(count)
-    if (many < 0) throw new Refused("ERR Number of keys can't be negative")
-    if (many > rest.length) throw new Refused("ERR Number of keys can't be greater than number of args")
+    if (many < 0) throw new CommandError("ERR Number of keys can't be negative")
+    if (many > rest.length) throw new CommandError("ERR Number of keys can't be greater than number of args")
     const [keys, given] = [rest.slice(0, many), rest.slice(many)]
     const [key = NOTHING] = keys
     const known = many === 1 && Object.hasOwn(knownScripts, hash) ? knownScripts[hash] : undefined
     if (known !== undefined) return known(key, given, context)
     const script = this.cache.get(hash)
-    if (script === undefined) throw new Refused('NOSCRIPT No matching script. Please use EVAL.')
+    if (script === undefined) throw new CommandError('NOSCRIPT No matching script. Please use EVAL.')
     const run = (allowanceBytes?: number): Promise<Reply> =>
       together<Reply>(context, (own) => {
         // A SELECT in a script is about that run alone.
@@ -139,10 +139,10 @@ class Scripts {
     const name = (command[0] ?? NOTHING).toString('latin1').toLowerCase()
     const isAboutKeys = !name.startsWith('eval') && this.#carrier.keysOf(command).length > 0
     if (!isAboutKeys && !keyless.has(name))
-      throw new Refused('ERR scripts on this server can only call commands that take keys')
+      throw new CommandError('ERR scripts on this server can only call commands that take keys')
     const reply = await this.#carrier.run(command, context)
     // Libraries recognise this error by its code, which the error of a script would hide.
-    if (reply === crossSlot) throw new Refused(crossSlot)
+    if (reply === crossSlot) throw new CommandError(crossSlot)
     return reply
   }
 }
@@ -154,7 +154,7 @@ export const scriptCommands = (carrier: Carrier): Commands => {
     try {
       scripts.cache.add(text)
     } catch (error) {
-      if (!(error instanceof Refused)) throw error
+      if (!(error instanceof CommandError)) throw error
     }
   }
   return {

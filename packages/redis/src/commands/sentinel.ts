@@ -3,7 +3,7 @@
 import type { Commands, Context } from '../context.ts'
 import type { NodeEndpoint } from '../layout.ts'
 import { Pairs, type Reply } from '../protocol/reply.ts'
-import { missing, Refused } from './read-argument.ts'
+import { missing, CommandError } from './read-argument.ts'
 
 /** `others` counts the nodes that are away too, as Sentinel counts all sentinels that it knows. */
 const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, others: number): Pairs =>
@@ -28,7 +28,7 @@ function sentinel([part, given]: readonly Buffer[], { door, plainLayout }: Conte
   const isKnown = door.masters.includes(name)
   if (wanted === 'get-master-addr-by-name') return isKnown && own ? [own.host, String(own.port)] : null
   if (wanted === 'masters') return own ? door.masters.map((one) => state(one, own, 'master', others)) : []
-  if (!isKnown || own === undefined) throw new Refused('ERR No such master with that name')
+  if (!isKnown || own === undefined) throw new CommandError('ERR No such master with that name')
   switch (wanted) {
     case 'master':
       return state(name, own, 'master', others)
@@ -40,7 +40,7 @@ function sentinel([part, given]: readonly Buffer[], { door, plainLayout }: Conte
     case 'slaves':
       return []
     default:
-      throw new Refused(`ERR Unknown sentinel subcommand '${String(part)}'`)
+      throw new CommandError(`ERR Unknown sentinel subcommand '${String(part)}'`)
   }
 }
 

@@ -8,7 +8,7 @@ import { Failure, OK, type Reply } from '../protocol/reply.ts'
 import { checkSlots, groupBySlot } from '../slots.ts'
 import { together } from '../together.ts'
 import { valueOf } from '../values.ts'
-import { databaseIn, optionsOf, Refused } from './read-argument.ts'
+import { databaseIn, optionsOf, CommandError } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 
@@ -19,7 +19,7 @@ interface Pair {
 
 /** The newest one of a key that comes twice. */
 function pairsOf(given: readonly Buffer[], context: Context, command: string): Pair[] {
-  if (given.length % 2 !== 0) throw new Refused(`ERR wrong number of arguments for '${command}' command`)
+  if (given.length % 2 !== 0) throw new CommandError(`ERR wrong number of arguments for '${command}' command`)
   const pairs = new Map<string, Pair>()
   for (let at = 0; at < given.length; at += 2) {
     const key = keyOf(context, given[at] ?? NOTHING)
@@ -71,11 +71,11 @@ const copied =
     const target = wish.database === undefined ? keyOf(context, to) : Buffer.concat([wish.database, to])
     checkSlots([source, target])
     const isSame = source.equals(target)
-    if (isSame && wish.refusesSame) throw new Refused('ERR source and destination objects are the same')
+    if (isSame && wish.refusesSame) throw new CommandError('ERR source and destination objects are the same')
     return together<Reply>(context, async ({ cache }) => {
       const entry = await cache.getEntry(source)
       if (entry === undefined) {
-        if (wish.refusesNothing) throw new Refused('ERR no such key')
+        if (wish.refusesNothing) throw new CommandError('ERR no such key')
         return 0
       }
       if (wish.keepsTarget && (await cache.getEntry(target)) !== undefined) return 0

@@ -7,7 +7,7 @@ import { OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
 import { stay, whileThereIsRoom } from '../room.ts'
 import { storedValueOf, textOf, TEXT_BYTES_MAX, valueOf } from '../values.ts'
 import { futureTtlOf, units } from './ttl.ts'
-import { integerOf, oneOf, optionsOf, Refused, syntaxError, wordOf } from './read-argument.ts'
+import { integerOf, oneOf, optionsOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
 
 const NOTHING = Buffer.alloc(0)
 
@@ -26,7 +26,7 @@ async function mget(names: readonly Buffer[], context: Context): Promise<Reply> 
     (index, value) => {
       const text = textOf(value)
       bytes += text.length
-      if (bytes > REPLY_BYTES_MAX) throw new Refused(valuesTooLarge)
+      if (bytes > REPLY_BYTES_MAX) throw new CommandError(valuesTooLarge)
       texts[index] = text
     },
   )
@@ -135,10 +135,10 @@ const edited =
 
 function withRange(text: Buffer, [offset, part = NOTHING]: readonly Buffer[]): Buffer {
   const from = integerOf(offset)
-  if (from < 0) throw new Refused('ERR offset is out of range')
+  if (from < 0) throw new CommandError('ERR offset is out of range')
   if (part.length === 0) return text
   if (from + part.length > TEXT_BYTES_MAX)
-    throw new Refused(`ERR string exceeds maximum allowed size (${TEXT_BYTES_MAX} bytes)`)
+    throw new CommandError(`ERR string exceeds maximum allowed size (${TEXT_BYTES_MAX} bytes)`)
   const next = Buffer.alloc(Math.max(text.length, from + part.length))
   text.copy(next)
   part.copy(next, from)
@@ -180,7 +180,7 @@ async function delex([key = NOTHING, ...rest]: readonly Buffer[], context: Conte
   const text = wanted === null ? null : options.get(wanted)
   if (!Buffer.isBuffer(text)) return Number(await context.cache.del(keyOf(context, key)))
   if (wanted !== 'IFEQ' && wanted !== 'IFNE')
-    throw new Refused('ERR DELEX does not support digests on this server; use IFEQ or IFNE')
+    throw new CommandError('ERR DELEX does not support digests on this server; use IFEQ or IFNE')
   return deleteIf(context, key, text, wanted === 'IFEQ')
 }
 

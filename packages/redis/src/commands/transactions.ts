@@ -6,7 +6,7 @@ import { executeMulti } from '../multi/execute.ts'
 import { Outgoing } from '../outgoing.ts'
 import { Failure, OK, type Reply } from '../protocol/reply.ts'
 import type { Store, Watched, WatchedKey } from '../store.ts'
-import { Refused } from './read-argument.ts'
+import { CommandError } from './read-argument.ts'
 
 const nobody: Watched = new Map()
 
@@ -17,13 +17,13 @@ const WATCHED_MAX = 10_000
 
 async function watch(names: readonly Buffer[], context: Context): Promise<Reply> {
   const { cache, client } = context
-  if (client.queue !== null) throw new Refused('ERR WATCH inside MULTI is not allowed')
+  if (client.queue !== null) throw new CommandError('ERR WATCH inside MULTI is not allowed')
   const { watched } = client
   const keys = new Map(names.map((name) => keyOf(context, name)).map((key) => [nameOf(key), key]))
   // A key is watched from the first time on.
   const added = [...keys].filter(([name]) => !watched.has(name))
   if (watched.size + added.length > WATCHED_MAX)
-    throw new Refused(`ERR a connection can watch at most ${WATCHED_MAX} keys`)
+    throw new CommandError(`ERR a connection can watch at most ${WATCHED_MAX} keys`)
   const seen = await Promise.all(
     added.map(async ([name, key]) => [name, await watchedKey(cache, key)] as const),
   )
@@ -58,7 +58,7 @@ async function unmark(cache: Store, key: Buffer, ifVersion: number): Promise<voi
 
 async function exec(context: Context, carrier: Carrier): Promise<Reply> {
   const { queue } = context.client
-  if (queue === null) throw new Refused('ERR EXEC without MULTI')
+  if (queue === null) throw new CommandError('ERR EXEC without MULTI')
   context.client.queue = null
   // Messages leave after the last slot has committed.
   const outgoing = new Outgoing()
@@ -75,7 +75,7 @@ export const transactionCommands = (carrier: Carrier): Commands => ({
   multi: {
     arguments: [0, 0],
     run: (_, { client }) => {
-      if (client.queue !== null) throw new Refused('ERR MULTI calls can not be nested')
+      if (client.queue !== null) throw new CommandError('ERR MULTI calls can not be nested')
       client.queue = { commands: [], bytes: 0, isSpoiled: false }
       return OK
     },
@@ -85,7 +85,7 @@ export const transactionCommands = (carrier: Carrier): Commands => ({
     arguments: [0, 0],
     run: (_, context) => {
       const { client } = context
-      if (client.queue === null) throw new Refused('ERR DISCARD without MULTI')
+      if (client.queue === null) throw new CommandError('ERR DISCARD without MULTI')
       client.queue = null
       unwatch(context)
       return OK

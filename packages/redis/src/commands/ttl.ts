@@ -1,5 +1,5 @@
 // Times to live, as the options and the commands of Redis give them.
-import { notInteger, Refused } from './read-argument.ts'
+import { notInteger, CommandError } from './read-argument.ts'
 
 /** Ten years, the longest that an entry lives without living for ever. */
 const TTL_MS_MAX = 315_360_000_000n
@@ -10,7 +10,7 @@ export type Unit = 'EX' | 'PX' | 'EXAT' | 'PXAT'
 export const units: readonly Unit[] = ['EX', 'PX', 'EXAT', 'PXAT']
 
 const invalid = (command: string): never => {
-  throw new Refused(`ERR invalid expire time in '${command}' command`)
+  throw new CommandError(`ERR invalid expire time in '${command}' command`)
 }
 
 function countIn(given: Buffer | undefined): bigint {

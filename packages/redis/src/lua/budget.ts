@@ -1,5 +1,5 @@
 // Counts the work and the memory of one run of a script, and ends the run at a limit (docs/operations/limits.md, "Sizes and counts").
-import { Refused } from '../commands/read-argument.ts'
+import { CommandError } from '../commands/read-argument.ts'
 
 /** Statements and turns of loops. A transaction has up to 1,000 keys. */
 const STEPS_MAX = 10_000
@@ -9,13 +9,13 @@ const OPERATIONS_MAX = 500_000
 const SCRIPT_DATA_BYTES_MAX = 134_217_728
 
 export const fail = (reason: string): never => {
-  throw new Refused(`ERR the script failed and nothing was done: ${reason}`)
+  throw new CommandError(`ERR the script failed and nothing was done: ${reason}`)
 }
 
 /** A run needs more than its allowance, which was less than the limit. It has changed nothing, and may begin again with more. */
 export class AllowanceExceeded extends Error {}
 
-export class Budget {
+export class ScriptBudget {
   readonly #allowanceBytes: number
   #steps = 0
   #operations = 0

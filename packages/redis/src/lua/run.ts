@@ -1,7 +1,7 @@
 // Carries a script out with the values of Lua: a text has a character for each byte, and what Redis does not find is false.
 import { Failure, NO_LIST, type Reply, REPLY_BYTES_MAX, Status } from '../protocol/reply.ts'
 import type { TimeSlice } from '../time-slice.ts'
-import { Budget, fail } from './budget.ts'
+import { ScriptBudget, fail } from './budget.ts'
 import type { Block, Callable, Expression, Script, Statement } from './syntax.ts'
 
 type Value = string | number | boolean | null | Status | List
@@ -36,20 +36,20 @@ const NUMBER = /^[ \t-\r]*[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?[ \t-\r]*
 /** Resolves with the answer of the script. @throws Refused */
 export async function runScript(script: Script, run: Run): Promise<Reply> {
   await run.slice.yieldIfOver()
-  const budget = new Budget(run.allowanceBytes)
-  const value = (await new Machine(script, run, budget).run(script.body)) ?? null
+  const budget = new ScriptBudget(run.allowanceBytes)
+  const value = (await new LuaInterpreter(script, run, budget).run(script.body)) ?? null
   budget.use(replyBytesOf(value))
   return replyOf(value)
 }
 
-class Machine {
+class LuaInterpreter {
   readonly #variables: Value[]
   readonly #lists: Readonly<Record<'KEYS' | 'ARGV', List>>
   readonly #call: Run['call']
   readonly #slice: TimeSlice
-  readonly #budget: Budget
+  readonly #budget: ScriptBudget
 
-  constructor({ slots }: Script, { keys, given, call, slice }: Run, budget: Budget) {
+  constructor({ slots }: Script, { keys, given, call, slice }: Run, budget: ScriptBudget) {
     this.#variables = Array.from({ length: slots }, () => null)
     this.#lists = { KEYS: listOf(keys.map(stringOf)), ARGV: listOf(given.map(stringOf)) }
     this.#call = call

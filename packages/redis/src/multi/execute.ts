@@ -2,7 +2,7 @@
 import { QuorateError } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { inBatches } from '../batches.ts'
-import { Refused } from '../commands/read-argument.ts'
+import { CommandError } from '../commands/read-argument.ts'
 import type { Carrier, Command, Context } from '../context.ts'
 import { failureOf, failureOfSome } from '../failure-of.ts'
 import { nameOf } from '../key-read.ts'
@@ -80,7 +80,7 @@ class Execution {
     const [watchedKey] = watchedKeys
     if (watchedKey !== undefined) {
       if (steps.length > 1)
-        throw new Refused(
+        throw new CommandError(
           'ERR a transaction with WATCH cannot contain database-wide commands such as KEYS or FLUSHDB',
         )
       checkSlots([...transactions.flatMap(keysOf), ...watchedKeys])
@@ -101,7 +101,7 @@ class Execution {
     try {
       return await this.#commit(transaction, slot)
     } catch (error) {
-      if (!(error instanceof Refused) || error.failure !== tryAgain) throw error
+      if (!(error instanceof CommandError) || error.failure !== tryAgain) throw error
       this.#fail(transaction, tryAgain)
       return true
     }
@@ -120,7 +120,7 @@ class Execution {
         await this.#runAlone(first, inDatabase(this.#context, first))
       else await this.#commit(transaction, boundSlotOf(transaction))
     } catch (error) {
-      if (error instanceof Refused) this.#fail(transaction, error.failure)
+      if (error instanceof CommandError) this.#fail(transaction, error.failure)
       else if (error instanceof QuorateError) this.#fail(transaction, failureOf(error))
       else throw error
     }
@@ -141,7 +141,7 @@ class Execution {
         const reply = await this.#runPart(part, transaction, inDatabase(context, part))
         const [bytes, values] = [bytesOf(reply), valuesOf(reply)]
         const excess = this.#count(bytes, values)
-        if (excess !== null) throw new Refused(excess)
+        if (excess !== null) throw new CommandError(excess)
         ownBytes += bytes
         ownValues += values
         replies.push({ part, reply })

@@ -1,6 +1,6 @@
 // Sorts the commands of a MULTI into one transaction for each slot (decision 32). It reads and writes nothing.
 import { slotOf } from '@quorate/protocol'
-import { databaseIn, Refused } from '../commands/read-argument.ts'
+import { databaseIn, CommandError } from '../commands/read-argument.ts'
 import { type Carrier, type Command, prefixOf } from '../context.ts'
 import { groupBySlot } from '../slots.ts'
 
@@ -44,7 +44,7 @@ type Definitions = Pick<Carrier, 'keysOf' | 'definitionOf'>
 
 /** `prefix` belongs to the database that is selected before the first command. @throws Refused */
 export function planOf(commands: readonly (readonly Buffer[])[], prefix: Buffer, carrier: Definitions): Plan {
-  const planner = new Planner()
+  const planner = new MultiPlanner()
   const last: Part[] = []
   let selected = prefix
   for (const [commandIndex, command] of commands.entries()) {
@@ -60,7 +60,7 @@ export function planOf(commands: readonly (readonly Buffer[])[], prefix: Buffer,
   return { steps: planner.finish(), last }
 }
 
-class Planner {
+class MultiPlanner {
   #step: Step = { transactions: [], wide: null }
   readonly #steps: Step[] = [this.#step]
   /** The transaction of each slot, with the index of the step of its newest part. */
@@ -78,7 +78,7 @@ class Planner {
     const step = this.#steps.length - 1
     const known = this.#slots.get(slot) ?? { transaction: this.#begin(slot), firstStep: step, step }
     if (step - known.firstStep > SPANNED_MAX)
-      throw new Refused(
+      throw new CommandError(
         `ERR at most ${SPANNED_MAX} database-wide commands (such as KEYS) are allowed between commands on the same slot; nothing was done`,
       )
     const { transaction } = known
@@ -144,7 +144,7 @@ function prefixAfter([name, database]: readonly Buffer[], prefix: Buffer): Buffe
     return prefixOf(databaseIn(database))
   } catch (error) {
     // The answer to the SELECT itself tells the error.
-    if (error instanceof Refused) return prefix
+    if (error instanceof CommandError) return prefix
     throw error
   }
 }

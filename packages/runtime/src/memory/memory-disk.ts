@@ -62,7 +62,7 @@ export interface MemoryDisk {
 
 /** Makes an empty disk. It is deterministic and depends on its options alone. */
 export function createMemoryDisk(options: MemoryDiskOptions = {}): MemoryDisk {
-  return new World(options, new MemoryNames())
+  return new InMemoryDisk(options, new MemoryNames())
 }
 
 interface PlannedFailure {
@@ -71,7 +71,7 @@ interface PlannedFailure {
   readonly code: string
 }
 
-class World implements MemoryDisk {
+class InMemoryDisk implements MemoryDisk {
   onBoundary: BoundaryHook | null = null
   onDurable: ((path: string, bytes: Uint8Array) => void) | null = null
   syncLatencyMs: readonly [min: number, max: number]
@@ -152,7 +152,7 @@ class World implements MemoryDisk {
     for (const directory of this.names.directories) names.directories.add(directory)
     for (const file of this.names.paths()) names.link(file, this.find(file).copy())
     names.settle()
-    return new World(options, names)
+    return new InMemoryDisk(options, names)
   }
 
   find(file: string): MemoryFile {
@@ -210,7 +210,7 @@ class World implements MemoryDisk {
   }
 }
 
-function memoryProcessDisk(world: World, isAlive: () => boolean): Disk {
+function memoryProcessDisk(world: InMemoryDisk, isAlive: () => boolean): Disk {
   const assertAlive = (): void => {
     if (!isAlive()) throw new DiskError('CRASHED', 'the process that used this disk is dead')
   }
@@ -280,7 +280,7 @@ function memoryProcessDisk(world: World, isAlive: () => boolean): Disk {
 }
 
 function memoryHandle(
-  world: World,
+  world: InMemoryDisk,
   file: string,
   content: MemoryFile,
   isAlive: () => boolean,

@@ -62,7 +62,7 @@ const isMet = (condition: Condition, before: ModelEntry | undefined): boolean =>
 export const nameOf = (key: Uint8Array): string => Buffer.from(key).toString('hex')
 const keyOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, 'hex'))
 
-export class Model {
+export class ShardModel {
   clock = 0
   lastVersion = 0
   isRemembered = false

@@ -2,7 +2,7 @@
 import type { Section } from '@quorate/protocol'
 import { ENTRY_OVERHEAD_BYTES } from '../../src/index.ts'
 import type { Policy } from './policies.ts'
-import { commandsEntry, foundAll, GROUP, Replica } from './replica.ts'
+import { commandsEntry, foundAll, GROUP, StateTestReplica } from './replica.ts'
 
 const KEY_BYTES = 8
 const VALUE_BYTES = 9
@@ -14,7 +14,7 @@ const never = Number.MAX_SAFE_INTEGER
 
 export function createQuoratePolicy(capacity: number): Policy {
   const bytesMax = capacity * (KEY_BYTES + VALUE_BYTES + ENTRY_OVERHEAD_BYTES)
-  const replica = new Replica(67_108_864)
+  const replica = new StateTestReplica(67_108_864)
   const run = (section: Section): void => {
     const { appliedIndex } = replica.state
     replica.apply({ ...commandsEntry(1, section), index: appliedIndex + 1, term: 1 })

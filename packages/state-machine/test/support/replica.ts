@@ -32,7 +32,7 @@ export interface DelayedRead {
   values: (Uint8Array | undefined)[]
 }
 
-export class Replica {
+export class StateTestReplica {
   readonly group: number
   state: ShardState
   isReported = false

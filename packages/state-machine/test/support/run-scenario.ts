@@ -2,17 +2,17 @@
 import { type Answer, type Section, slotOf, type Victim } from '@quorate/protocol'
 import { expect } from 'vitest'
 import type { AppliedEntry, CheckpointRow, ReadStep, RowScan } from '../../src/index.ts'
-import { Model, nameOf } from './model.ts'
+import { ShardModel, nameOf } from './model.ts'
 import { plain } from './plain.ts'
-import { type DelayedRead, foundFor, GROUP, payloadOf, Replica } from './replica.ts'
+import { type DelayedRead, foundFor, GROUP, payloadOf, StateTestReplica } from './replica.ts'
 import { allKeys, type Step } from './scenario.ts'
 
 /** Bytes that no version would write. */
 const garbage = Uint8Array.of(0xf7, 1, 2, 3)
 
-export class Run {
-  readonly model: Model
-  readonly replica: Replica
+export class ShardScenarioRun {
+  readonly model: ShardModel
+  readonly replica: StateTestReplica
   readonly states: { readonly canonical: string; readonly hash: string }[] = []
   readonly #answers: string[] = []
   readonly #sections: Section[] = []
@@ -29,8 +29,8 @@ export class Run {
     keys: readonly Uint8Array[] = allKeys,
     group = GROUP,
   ) {
-    this.model = new Model(group)
-    this.replica = new Replica(hotBytesMax, deadlineWindow, group)
+    this.model = new ShardModel(group)
+    this.replica = new StateTestReplica(hotBytesMax, deadlineWindow, group)
     const open: Section = { kind: 'openSession', group, notAfter: Number.MAX_SAFE_INTEGER }
     this.#entry('commands', 0, [open, open, foundFor(keys, 4, group)])
   }

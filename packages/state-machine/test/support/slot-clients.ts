@@ -4,7 +4,7 @@
  */
 import { type Section, slotOf } from '@quorate/protocol'
 import { expect } from 'vitest'
-import type { Run } from './run-scenario.ts'
+import type { ShardScenarioRun } from './run-scenario.ts'
 
 const text = (key: string): Uint8Array => new TextEncoder().encode(key)
 const never = Number.MAX_SAFE_INTEGER
@@ -69,14 +69,14 @@ export class Dice {
 }
 
 export class CountingClients {
-  readonly #shards: readonly Run[]
+  readonly #shards: readonly ShardScenarioRun[]
   readonly #clients: readonly Client[]
   readonly #dice: Dice
   readonly #reached: Set<string>
   /** Increments that were executed, and the newest version, by slot. */
   readonly #counts = new Map(slots.map((slot) => [slot, { count: 0, version: 0 }]))
 
-  constructor(shards: readonly Run[], old: number, dice: Dice, reached: Set<string>) {
+  constructor(shards: readonly ShardScenarioRun[], old: number, dice: Dice, reached: Set<string>) {
     this.#shards = shards
     this.#dice = dice
     this.#reached = reached

@@ -8,7 +8,7 @@ import { expect } from 'vitest'
 import { createScrub } from '../../src/index.ts'
 import { nameOf } from './model.ts'
 import { plain } from './plain.ts'
-import { Run } from './run-scenario.ts'
+import { ShardScenarioRun } from './run-scenario.ts'
 import { counterOf, CountingClients, Dice, type Event, othersOf, slots } from './slot-clients.ts'
 
 const text = (key: string): Uint8Array => new TextEncoder().encode(key)
@@ -37,7 +37,7 @@ interface Move {
 const arrivals = ['expect', 'freeze', 'copy', 'stage', 'repair', 'accept', 'drop', 'thaw', 'purge'] as const
 
 export class SlotWorld {
-  readonly shards: readonly Run[]
+  readonly shards: readonly ShardScenarioRun[]
   readonly moves: Move[] = []
   readonly #clients: CountingClients
   /** Rows that were copied, on their way. */
@@ -51,7 +51,7 @@ export class SlotWorld {
       { length: shards },
       // One shard has all slots. Their memories differ, so that each takes other ways.
       (_, at) =>
-        new Run(
+        new ShardScenarioRun(
           [0, 400, 1_000_000][at] ?? 0,
           [1, 3, 1_000][at],
           at === 0 ? slots.map(counterOf) : [],
@@ -70,7 +70,7 @@ export class SlotWorld {
     this.#check()
   }
 
-  #shard(at: number): Run {
+  #shard(at: number): ShardScenarioRun {
     const shard = this.shards[at]
     if (shard === undefined) throw new Error(`shard ${at}`)
     return shard
@@ -247,7 +247,7 @@ export class SlotWorld {
   }
 
   /** Writes other entries of a slot, some of which expire. Each has a session of its own, as no test asks what becomes of them. */
-  #write(shard: Run, at: number): void {
+  #write(shard: ShardScenarioRun, at: number): void {
     const key = othersOf(slots[this.#dice.below(slots.length)] ?? 0)[this.#dice.below(4)]
     if (key === undefined) return
     const [[opened] = []] = shard.append(0, { kind: 'openSession', group: at + 1, notAfter: never })
@@ -264,7 +264,7 @@ export class SlotWorld {
     )
   }
 
-  #scrub({ replica }: Run): void {
+  #scrub({ replica }: ShardScenarioRun): void {
     if (replica.storedMachine === null) return
     const scrub = createScrub(replica.group, replica.storedMachine)
     const rows = replica.storedRows.toSorted(

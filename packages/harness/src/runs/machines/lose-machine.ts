@@ -3,7 +3,7 @@ import { type Cache, connect } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { waitFor } from '../../lab/wait-for.ts'
 import { printLine } from '../../process/report.ts'
-import type { Site } from './site.ts'
+import type { MachineDeployment } from './site.ts'
 
 const TIMEOUT_MS = 20_000
 const WRITERS = 32
@@ -11,7 +11,7 @@ const WRITERS = 32
 const WRITES_EACH = 20
 
 /** Resolves with the violations. */
-export async function loseMachine(site: Site, cache: Cache): Promise<string[]> {
+export async function loseMachine(deployment: MachineDeployment, cache: Cache): Promise<string[]> {
   const { slots } = cache.shardMap()
   const acknowledged: string[] = []
   /** Acknowledged writes by shard, of those that began since this was replaced. */
@@ -33,11 +33,11 @@ export async function loseMachine(site: Site, cache: Cache): Promise<string[]> {
     }
   }
   const served = (): number => [...counts.values()].filter((count) => count >= WRITES_EACH).length
-  const untilServed = () => waitFor(() => served() === site.shards || null, TIMEOUT_MS)
+  const untilServed = () => waitFor(() => served() === deployment.shards || null, TIMEOUT_MS)
 
   const writers = Promise.all(Array.from({ length: WRITERS }, write))
   const wasServed = await untilServed()
-  await site.machines[0]?.kill()
+  await deployment.machines[0]?.kill()
   const killedMs = performance.now()
   counts = new Map()
   await untilServed()
@@ -45,19 +45,21 @@ export async function loseMachine(site: Site, cache: Cache): Promise<string[]> {
   isWriting = false
   await writers
 
-  printLine(`a machine died: ${served()} of ${site.shards} shards are served, after ${tookMs.toFixed()} ms`)
-  const lost = await missing(site, acknowledged)
+  printLine(
+    `a machine died: ${served()} of ${deployment.shards} shards are served, after ${tookMs.toFixed()} ms`,
+  )
+  const lost = await missing(deployment, acknowledged)
   printLine(`${lost.length} of ${acknowledged.length} acknowledged writes are lost`)
   return [
     ...(wasServed === null ? ['not all shards were served before the machine died'] : []),
-    ...(served() < site.shards ? [`${site.shards - served()} shards are not served`] : []),
+    ...(served() < deployment.shards ? [`${deployment.shards - served()} shards are not served`] : []),
     ...(lost.length > 0 ? [`acknowledged writes were lost, for example ${lost[0]}`] : []),
   ]
 }
 
 /** Reads the keys through a new client, which knows only the nodes that are left. */
-async function missing(site: Site, keys: readonly string[]): Promise<string[]> {
-  const cache = await connect(site.addresses(), { timeout: TIMEOUT_MS })
+async function missing(deployment: MachineDeployment, keys: readonly string[]): Promise<string[]> {
+  const cache = await connect(deployment.addresses(), { timeout: TIMEOUT_MS })
   try {
     const lost: string[] = []
     const left = keys.values()

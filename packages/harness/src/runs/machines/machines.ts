@@ -5,7 +5,7 @@ import { count } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { openLab } from '../../lab/open-lab.ts'
 import { loseMachine } from './lose-machine.ts'
-import { PORTS, Site } from './site.ts'
+import { PORTS, MachineDeployment } from './site.ts'
 
 export const sharedMachines: NamedRun = checkRun({
   name: 'machines',
@@ -15,10 +15,10 @@ export const sharedMachines: NamedRun = checkRun({
   check: async ({ shards }, directory) => {
     const lab = await openLab({ nodes: 3, ports: PORTS, directory, needsImages: false })
     try {
-      const site = new Site(lab.machines, 2, shards)
-      const cache = await site.start()
+      const deployment = new MachineDeployment(lab.machines, 2, shards)
+      const cache = await deployment.start()
       try {
-        return [...(await faultsOfRedisPorts(site)), ...(await loseMachine(site, cache))]
+        return [...(await faultsOfRedisPorts(deployment)), ...(await loseMachine(deployment, cache))]
       } finally {
         await cache.close()
       }
@@ -29,13 +29,13 @@ export const sharedMachines: NamedRun = checkRun({
 })
 
 /** Each node has to take a write on its Redis port, and to direct clients in cluster mode only to ports that exist. */
-async function faultsOfRedisPorts(site: Site): Promise<string[]> {
+async function faultsOfRedisPorts(deployment: MachineDeployment): Promise<string[]> {
   const faults: string[] = []
-  for (const address of site.addresses('redis')) {
+  for (const address of deployment.addresses('redis')) {
     const answer = await request(address, `SET ${address} 1`)
     if (answer !== '+OK') faults.push(`${address} answers SET with ${answer}`)
   }
-  const known = site.addresses('redisCluster')
+  const known = deployment.addresses('redisCluster')
   for (const address of known) {
     const answer = await request(address, 'CLUSTER SLOTS')
     const advertised = [...answer.matchAll(/"([\d.]+)", :(\d+)/g)].map(([, host, port]) => `${host}:${port}`)

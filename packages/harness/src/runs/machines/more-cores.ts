@@ -17,7 +17,7 @@ import { flagsOf } from '../../store/flags.ts'
 import { runQuorate } from '../../store/quorate-serve.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { loseMachine } from './lose-machine.ts'
-import { PORTS, Site } from './site.ts'
+import { PORTS, MachineDeployment } from './site.ts'
 
 const MACHINES = 3
 /** `--mix` of `quorate bench`. */
@@ -30,7 +30,7 @@ const LEADERS_TIMEOUT_MS = 90_000
 type Figures = Map<string, number[]>
 
 interface Contender {
-  readonly site: Site
+  readonly deployment: MachineDeployment
   readonly cache: Cache
   readonly figures: Figures
 }
@@ -50,12 +50,12 @@ export const moreCores: NamedRun = checkRun({
     const lab = await openLab({ nodes: 2 * MACHINES, ports: PORTS, directory, needsImages: false })
     const contenders: Contender[] = []
     const enter = async (nodesEach: 1 | 2): Promise<Contender> => {
-      const site = new Site(
+      const deployment = new MachineDeployment(
         lab.machines.slice((nodesEach - 1) * MACHINES, nodesEach * MACHINES),
         nodesEach,
         shards,
       )
-      const contender = { site, cache: await site.start(), figures: new Map() }
+      const contender = { deployment, cache: await deployment.start(), figures: new Map() }
       contenders.push(contender)
       await contender.cache.admin.apply({ leaders: 'even' })
       return contender
@@ -64,14 +64,14 @@ export const moreCores: NamedRun = checkRun({
       const [, two] = [await enter(1), await enter(2)]
       for (const contender of contenders) await untilAllLead(contender)
       await watchIdle(contenders, idle)
-      for (const { site } of contenders) await load(site, warm, new Map())
+      for (const { deployment } of contenders) await load(deployment, warm, new Map())
       for (let turn = 1; turn <= turns; turn += 1) {
         progress(`round ${turn} of ${turns}`)
-        for (const { site, figures } of turn % 2 === 1 ? contenders : contenders.toReversed())
-          await load(site, seconds, figures)
+        for (const { deployment, figures } of turn % 2 === 1 ? contenders : contenders.toReversed())
+          await load(deployment, seconds, figures)
       }
       printLine(table(contenders))
-      return await loseMachine(two.site, two.cache)
+      return await loseMachine(two.deployment, two.cache)
     } finally {
       await Promise.all(contenders.map(({ cache }) => cache.close()))
       await lab.dispose()
@@ -98,7 +98,7 @@ async function untilAllLead({ cache }: Contender): Promise<void> {
 
 async function watchIdle(contenders: readonly Contender[], seconds: number): Promise<void> {
   await Promise.all(
-    contenders.map(async ({ site: { pids }, figures }) => {
+    contenders.map(async ({ deployment: { pids }, figures }) => {
       const before = cpuMsOf(pids)
       await sleep(seconds * 1_000)
       const cpuMs = cpuMsOf(pids) - before
@@ -110,14 +110,14 @@ async function watchIdle(contenders: readonly Contender[], seconds: number): Pro
 }
 
 /** Runs `quorate bench` once for writes and once for reads, with 256 operations in flight, and adds its figures. */
-async function load(site: Site, seconds: number, figures: Figures): Promise<void> {
+async function load(deployment: MachineDeployment, seconds: number, figures: Figures): Promise<void> {
   const add = (title: string, value: number): void =>
     void figures.set(title, [...(figures.get(title) ?? []), value])
   for (const [kind, mix] of Object.entries(MIXES)) {
     const flags = flagsOf({ mix, seconds, keys: KEYS, connections: 1, concurrency: 256, output: 'json' })
-    const before = site.pids.map((pid) => cpuMsOf([pid]))
-    const printed = await runQuorate(['bench', ...flags], site.addresses())
-    const usedUs = site.pids.map((pid, at) => (cpuMsOf([pid]) - (before[at] ?? 0)) * 1_000)
+    const before = deployment.pids.map((pid) => cpuMsOf([pid]))
+    const printed = await runQuorate(['bench', ...flags], deployment.addresses())
+    const usedUs = deployment.pids.map((pid, at) => (cpuMsOf([pid]) - (before[at] ?? 0)) * 1_000)
     const { operations, operationsPerSecond } = JSON.parse(printed) as BenchResult
     add(`${kind} a second`, operationsPerSecond)
     add(`${kind}: CPU us/op, all nodes`, usedUs.reduce((sum, us) => sum + us) / operations)

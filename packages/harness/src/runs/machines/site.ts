@@ -16,7 +16,7 @@ const SPREAD_TIMEOUT_MS = 120_000
 
 const addressOf = (machine: Machine): string => machine.address('any').listen.replace(/:\d+$/, '')
 
-export class Site {
+export class MachineDeployment {
   readonly machines: readonly Machine[]
   readonly shards: number
   /** The instances of the unit on each machine. */

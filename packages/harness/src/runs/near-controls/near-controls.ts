@@ -6,7 +6,7 @@ import { redisPackage } from '../../answers/redis-server.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
-import { UsageError } from '../../process/refusal.ts'
+import { HarnessUsageError } from '../../process/refusal.ts'
 import { printLine } from '../../process/report.ts'
 import { etcd } from '../../store/etcd.ts'
 import type { Contender } from './contender.ts'
@@ -39,7 +39,7 @@ export const nearControls: NamedRun = checkRun({
     const wanted = only.split(',')
     const unknown = wanted.find((name) => !names.includes(name))
     if (unknown !== undefined)
-      throw new UsageError(`unknown store "${unknown}"; the stores are ${names.join(', ')}`)
+      throw new HarnessUsageError(`unknown store "${unknown}"; the stores are ${names.join(', ')}`)
     // All at once, as most of the time is spent waiting for etcd's lease.
     const trials = contenders
       .filter(({ name }) => wanted.includes(name))

@@ -3,7 +3,7 @@ import { redisPackage } from '../../answers/redis-server.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { amount, count, text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
-import { UsageError } from '../../process/refusal.ts'
+import { HarnessUsageError } from '../../process/refusal.ts'
 import { printLine, progress } from '../../process/report.ts'
 import { type Figure, formatFigures, missesOf } from './figure.ts'
 import { measureGaps } from './gaps.ts'
@@ -36,7 +36,9 @@ export const near: NamedRun = checkRun({
     const wanted = only.split(',')
     const unknown = wanted.find((name) => !Object.hasOwn(measurements, name))
     if (unknown !== undefined)
-      throw new UsageError(`unknown part "${unknown}"; the parts are ${Object.keys(measurements).join(', ')}`)
+      throw new HarnessUsageError(
+        `unknown part "${unknown}"; the parts are ${Object.keys(measurements).join(', ')}`,
+      )
     const stage = new Stage(directory)
     const misses: string[] = []
     try {

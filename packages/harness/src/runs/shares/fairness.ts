@@ -12,7 +12,7 @@ import { checkRun } from '../../command/check-run.ts'
 import { amount, count, optional, text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { OrderedProcess } from '../../process/ordered-process.ts'
-import { UsageError } from '../../process/refusal.ts'
+import { HarnessUsageError } from '../../process/refusal.ts'
 import { printLine } from '../../process/report.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { atLeast, atMost, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
@@ -20,7 +20,7 @@ import { type KeyValues, openConnections } from './connections.ts'
 import type { GreedyResult, GreedyOrder } from './greedy-client.ts'
 import { type Load, loads } from './loads.ts'
 import { runSteadyLoad, ORDINARY_CLIENTS, type Served } from './ordinary-clients.ts'
-import { type Site, startSite } from './site.ts'
+import { type FairnessCluster, startSite } from './site.ts'
 
 const RATE_RATIO_MIN = 0.95
 /** A node of 66dfe779, which `--beside` may name, treats a client as alone only five seconds after the last request of another. */
@@ -40,7 +40,7 @@ interface Sizes {
 
 /** One build under one load. */
 interface Side {
-  readonly site: Site
+  readonly cluster: FairnessCluster
   readonly greedy: OrderedProcess<GreedyOrder, GreedyResult>
   /** The rounds of the greedy client alone: operations a second, and the nodes' CPU for each operation in µs. */
   readonly alone: { readonly rate: number; readonly cpuUs: number }[]
@@ -61,23 +61,23 @@ export const fairnessBenchmark: NamedRun = checkRun({
   check: async ({ loads: listed, beside, ...sizes }, directory) => {
     const chosen = listed.split(',').map(loadNamed)
     const other = beside === undefined ? undefined : launcherOf(beside)
-    const sites: Site[] = []
+    const clusters: FairnessCluster[] = []
     const misses: string[] = []
     try {
-      sites.push(await startSite(path.join(directory, 'own')))
-      if (other !== undefined) sites.push(await startSite(path.join(directory, 'other'), other))
+      clusters.push(await startSite(path.join(directory, 'own')))
+      if (other !== undefined) clusters.push(await startSite(path.join(directory, 'other'), other))
       // In its first seconds a cluster stalls now and then, which would make the first "before" too high. These figures are dropped.
       for (const load of chosen.slice(0, 1))
-        await measure(sites, load, { ...sizes, rounds: 0, repeats: 1, seconds: WARM_SECONDS })
+        await measure(clusters, load, { ...sizes, rounds: 0, repeats: 1, seconds: WARM_SECONDS })
       for (const load of chosen) {
-        const [own = [], others] = await measure(sites, load, sizes)
+        const [own = [], others] = await measure(clusters, load, sizes)
         printLine(`${formatFigures(load.about, own)}\n`)
         const unjudged = others?.map(({ what, seen }) => ({ what, seen }))
         if (unjudged !== undefined) printLine(`${formatFigures(`the same with ${beside}`, unjudged)}\n`)
         misses.push(...missesOf(own).map((miss) => `with ${load.about}, ${miss}`))
       }
     } finally {
-      await Promise.all(sites.map((site) => site.end()))
+      await Promise.all(clusters.map((cluster) => cluster.end()))
     }
     return misses
   },
@@ -86,25 +86,25 @@ export const fairnessBenchmark: NamedRun = checkRun({
 function loadNamed(name: string): Load {
   const load = Object.hasOwn(loads, name) ? loads[name] : undefined
   if (load === undefined)
-    throw new UsageError(`--loads accepts ${Object.keys(loads).join(', ')}; got "${name}"`)
+    throw new HarnessUsageError(`--loads accepts ${Object.keys(loads).join(', ')}; got "${name}"`)
   return load
 }
 
 function launcherOf(checkout: string): string {
   const launcher = path.resolve(checkout, 'packages/cli/bin/quorate.js')
   if (!existsSync(launcher))
-    throw new UsageError(`--beside must be a checkout, but ${launcher} does not exist`)
+    throw new HarnessUsageError(`--beside must be a checkout, but ${launcher} does not exist`)
   return launcher
 }
 
 /** Resolves with the figures of each site. */
-async function measure(sites: readonly Site[], load: Load, sizes: Sizes): Promise<Figure[][]> {
+async function measure(clusters: readonly FairnessCluster[], load: Load, sizes: Sizes): Promise<Figure[][]> {
   const main = new URL('../../main-greedy-client.js', import.meta.url)
-  const sides = sites.map((site): Side => ({ site, greedy: new OrderedProcess(main), alone: [] }))
+  const sides = clusters.map((cluster): Side => ({ cluster, greedy: new OrderedProcess(main), alone: [] }))
   try {
     const rested = sleep(sizes.rounds > 0 ? ALONE_AFTER_MS : 0)
-    for (const { site, greedy } of sides) {
-      await greedy.request({ do: 'join', target: site.targetOf('greedy', load), load, nice: sizes.nice })
+    for (const { cluster, greedy } of sides) {
+      await greedy.request({ do: 'join', target: cluster.targetOf('greedy', load), load, nice: sizes.nice })
       await greedy.request({ do: 'ask', seconds: WARM_SECONDS })
     }
     await rested
@@ -117,10 +117,10 @@ async function measure(sites: readonly Site[], load: Load, sizes: Sizes): Promis
   }
 }
 
-async function measureAlone({ site, greedy, alone }: Side): Promise<void> {
-  const beforeMs = site.cpuMs()
+async function measureAlone({ cluster, greedy, alone }: Side): Promise<void> {
+  const beforeMs = cluster.cpuMs()
   const { operations, seconds } = await greedy.request({ do: 'ask', seconds: ALONE_SECONDS })
-  alone.push({ rate: operations / seconds, cpuUs: (1_000 * (site.cpuMs() - beforeMs)) / operations })
+  alone.push({ rate: operations / seconds, cpuUs: (1_000 * (cluster.cpuMs() - beforeMs)) / operations })
 }
 
 const median = <Name extends string>(rounds: readonly Record<Name, number>[], name: Name): number =>
@@ -154,12 +154,12 @@ async function measureTogether(
   const all: Ordinary[] = []
   try {
     for (const side of sides) {
-      const target = side.site.targetOf('ordinary', load)
+      const target = side.cluster.targetOf('ordinary', load)
       const clients = await openConnections(target, ORDINARY_CLIENTS)
       opened.push(...clients)
       const run = (time: number): Promise<Served> =>
         runSteadyLoad(clients, { keys: target.keys, rate, seconds: time })
-      await side.site.untilIdle()
+      await side.cluster.untilIdle()
       await run(ORDINARY_WARM_SECONDS)
       all.push({ side, run, before: await run(seconds), during: [] })
     }

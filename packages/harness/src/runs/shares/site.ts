@@ -18,7 +18,7 @@ const KEYS = 1_000
 /** Nodes are idle if together they use at most a tenth of a core for a second. */
 const IDLE = { spanMs: 1_000, cpuMs: 100, timeoutMs: 60_000 }
 
-export interface Site {
+export interface FairnessCluster {
   /** Returns where the greedy client or the ordinary ones connect under this load. */
   targetOf(who: 'greedy' | 'ordinary', load: Load): Target
   /** The CPU time of the three nodes so far. */
@@ -29,7 +29,7 @@ export interface Site {
 }
 
 /** `launcher` is `bin/quorate.js` of another build. */
-export async function startSite(directory: string, launcher?: string): Promise<Site> {
+export async function startSite(directory: string, launcher?: string): Promise<FairnessCluster> {
   mkdirSync(directory)
   const admin = { token: randomBytes(32).toString('base64url'), timeout: TIMEOUT_MS }
   const cluster = await QuorateCluster.open({

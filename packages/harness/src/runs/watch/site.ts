@@ -15,7 +15,7 @@ const OTHER_SHARD = 2
 const KEYS = 2_000
 const VALUE = 'x'.repeat(100)
 
-export class Site {
+export class WatchBenchCluster {
   readonly cluster: QuorateCluster
   readonly #cache: Cache
   /** The process that leads the watched shard. */
@@ -37,7 +37,7 @@ export class Site {
   }
 
   /** One node leads both shards, as in any cluster that is not busy, unless `isApart`. */
-  static async start(directory: string, isApart: boolean): Promise<Site> {
+  static async start(directory: string, isApart: boolean): Promise<WatchBenchCluster> {
     mkdirSync(directory)
     const cluster = await QuorateCluster.open({
       nodes: 3,
@@ -62,7 +62,7 @@ export class Site {
       return leaderIn(statuses)?.pid ?? NaN
     }
     await lead(OTHER_SHARD, isApart ? 'n2' : 'n1')
-    return new Site(cluster, cache, await lead(WATCHED_SHARD, 'n1'))
+    return new WatchBenchCluster(cluster, cache, await lead(WATCHED_SHARD, 'n1'))
   }
 
   cpuMs(): number {

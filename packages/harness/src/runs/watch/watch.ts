@@ -10,13 +10,13 @@ import { checkRun } from '../../command/check-run.ts'
 import { amount, count, text, toggle } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { OrderedProcess } from '../../process/ordered-process.ts'
-import { UsageError } from '../../process/refusal.ts'
+import { HarnessUsageError } from '../../process/refusal.ts'
 import { printLine } from '../../process/report.ts'
 import { pairedRatio } from '../../trial/paired-ratio.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { atLeast, type Figure, formatFigures, missesOf, shown, speed, written } from '../near/figure.ts'
 import { Audience, type AudienceOrder } from './audience.ts'
-import { Site } from './site.ts'
+import { WatchBenchCluster } from './site.ts'
 
 const PROBES = 10
 const OTHER_SHARD_RATIO_MIN = 0.95
@@ -32,8 +32,8 @@ interface Sizes {
 }
 
 interface Stage {
-  readonly watched: Site
-  readonly plain: Site
+  readonly watched: WatchBenchCluster
+  readonly plain: WatchBenchCluster
   readonly crowd: OrderedProcess<AudienceOrder, number[]>
   readonly probes: Audience
 }
@@ -54,10 +54,10 @@ export const watchFigures: NamedRun = checkRun({
   check: async ({ rates: listed, apart, ...sizes }, directory) => {
     const rates = listed.split(',').map(Number)
     if (!rates.every((rate) => rate > 0))
-      throw new UsageError(`--rates must be positive numbers, got "${listed}"`)
+      throw new HarnessUsageError(`--rates must be positive numbers, got "${listed}"`)
     const stage: Stage = {
-      watched: await Site.start(path.join(directory, 'watched'), apart),
-      plain: await Site.start(path.join(directory, 'plain'), apart),
+      watched: await WatchBenchCluster.start(path.join(directory, 'watched'), apart),
+      plain: await WatchBenchCluster.start(path.join(directory, 'plain'), apart),
       crowd: new OrderedProcess(new URL('../../main-watch-crowd.js', import.meta.url)),
       probes: new Audience(),
     }

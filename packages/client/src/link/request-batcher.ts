@@ -3,7 +3,7 @@ import type { GroupId, RelaxedRead } from '@quorate/protocol'
 import { type Call, type Destination, Request } from '../calls/call.ts'
 import type { Session } from '../calls/session.ts'
 
-export class Outbox {
+export class RequestBatcher {
   readonly #destination: Destination
   #requests: Request[] = []
   /** The newest request of each kind: commands by session and whether they settle, reads by group and consistency. */

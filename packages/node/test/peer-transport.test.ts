@@ -16,7 +16,7 @@ import { describe, expect, it } from 'vitest'
 import { PeerHealth } from '../src/heartbeat/peer-health.ts'
 import { HeartbeatReceiver } from '../src/heartbeat/heartbeat-receiver.ts'
 import { PairHeartbeats } from '../src/heartbeat/pair-heartbeats.ts'
-import { Pairs, type PeerTransportDeps } from '../src/links/pairs.ts'
+import { PeerTransport, type PeerTransportDeps } from '../src/links/peer-transport.ts'
 import { ReadRounds } from '../src/heartbeat/read-rounds.ts'
 import { Turn } from '../src/turn.ts'
 import { VirtualProcess } from './support/virtual-process.ts'
@@ -29,7 +29,7 @@ class Side {
   readonly disk: { reported: NodeFitness } = { reported: 'fit' }
   readonly process: VirtualProcess
   readonly heartbeats: PairHeartbeats
-  readonly pairs: Pairs
+  readonly pairs: PeerTransport
   readonly heard: PeerHealth
   readonly rounds = new ReadRounds(() => {})
   #links = 0
@@ -48,7 +48,7 @@ class Side {
       startTicking: nothing,
     })
     this.heard = new PeerHealth(dirId, this.process.clock)
-    this.pairs = new Pairs({
+    this.pairs = new PeerTransport({
       self: dirId,
       boot: 1,
       peerNetwork: world.hub.networkFor(dirId),

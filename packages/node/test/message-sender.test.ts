@@ -3,7 +3,7 @@ import type { PeerFrame } from '@quorate/protocol'
 import type { EntryMeta } from '@quorate/raft'
 import type { LogEntry } from '@quorate/storage'
 import { expect, test } from 'vitest'
-import { Outgoing } from '../src/group/outgoing.ts'
+import { RaftMessageSender } from '../src/group/message-sender.ts'
 import { EntrySource } from '../src/group/entry-source.ts'
 
 const entry = (index: number, term = 2): LogEntry => ({
@@ -36,9 +36,9 @@ function send(metas: readonly EntryMeta[], written: readonly LogEntry[]): readon
     },
   }
   const replica = { group: 1, incarnation: 7, condition: 'live', step: () => {}, condemn: () => {} }
-  const outgoing = new Outgoing(
-    host as unknown as ConstructorParameters<typeof Outgoing>[0],
-    replica as unknown as ConstructorParameters<typeof Outgoing>[1],
+  const outgoing = new RaftMessageSender(
+    host as unknown as ConstructorParameters<typeof RaftMessageSender>[0],
+    replica as unknown as ConstructorParameters<typeof RaftMessageSender>[1],
   )
   const message = {
     type: 'appendRequest',

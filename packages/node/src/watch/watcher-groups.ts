@@ -2,7 +2,7 @@
 import { slotOfFilter, type WatchFilter } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Watcher } from './watcher.ts'
-import type { KeptRecord } from './window.ts'
+import type { KeptRecord } from './history-window.ts'
 
 /** All watchers with the same filter. */
 export class Topic {
@@ -29,7 +29,7 @@ export class Topic {
   }
 }
 
-export class Topics {
+export class WatcherGroups {
   /** By the length of the name, then by the name. Invariant: no map, list or topic in here is empty. */
   readonly #byLength = new Map<number, Map<string, Topic[]>>()
 
@@ -41,19 +41,19 @@ export class Topics {
     const { filter } = watcher
     const name = keyName(filter.key)
     const named = this.#byLength.get(name.length) ?? new Map<string, Topic[]>()
-    const topics = named.get(name) ?? []
-    const topic = topics.find((one) => one.has(filter)) ?? new Topic(filter)
-    if (topic.watchers.size === 0) this.#byLength.set(name.length, named.set(name, [...topics, topic]))
+    const groups = named.get(name) ?? []
+    const topic = groups.find((one) => one.has(filter)) ?? new Topic(filter)
+    if (topic.watchers.size === 0) this.#byLength.set(name.length, named.set(name, [...groups, topic]))
     topic.watchers.add(watcher)
   }
 
   remove(watcher: Watcher): void {
     const name = keyName(watcher.filter.key)
     const named = this.#byLength.get(name.length)
-    const topics = named?.get(name)
-    if (named === undefined || topics === undefined) return
-    for (const { watchers } of topics) watchers.delete(watcher)
-    const left = topics.filter(({ watchers }) => watchers.size > 0)
+    const groups = named?.get(name)
+    if (named === undefined || groups === undefined) return
+    for (const { watchers } of groups) watchers.delete(watcher)
+    const left = groups.filter(({ watchers }) => watchers.size > 0)
     if (left.length > 0) named.set(name, left)
     else named.delete(name)
     if (named.size === 0) this.#byLength.delete(name.length)
@@ -66,8 +66,8 @@ export class Topics {
   /** Returns the records that each topic wants, in their order. Topics that want none are left out. */
   wanting(records: Iterable<KeptRecord>): Map<Topic, KeptRecord[]> {
     const sorted = new Map<Topic, KeptRecord[]>()
-    const offer = (topics: readonly Topic[], kept: KeptRecord): void => {
-      for (const topic of topics) {
+    const offer = (groups: readonly Topic[], kept: KeptRecord): void => {
+      for (const topic of groups) {
         if (!topic.wants(kept)) continue
         const wanted = sorted.get(topic)
         if (wanted === undefined) sorted.set(topic, [kept])

@@ -12,7 +12,7 @@ interface Speaker extends Pick<NodeReplica, 'group' | 'incarnation' | 'condition
   condemn(reason: string): void
 }
 
-export class Outgoing {
+export class RaftMessageSender {
   readonly #host: Pick<ReplicaHost, 'journal' | 'map' | 'peers'>
   readonly #replica: Speaker
 

@@ -19,7 +19,7 @@ export interface WatchThrottleDeps extends Pick<NodeContext, 'now'> {
   readonly turn: Pick<NodeContext['turn'], 'at'>
 }
 
-export class Pace {
+export class WatchThrottle {
   readonly #deps: WatchThrottleDeps
   /** Invariant: the timer runs exactly while this set is not empty. */
   readonly #waiting = new Set<() => void>()

@@ -36,7 +36,7 @@ export type WindowState = Pick<
 const bytesOf = (kept: KeptRecord): number =>
   kept.type === 'change' ? kept.memoryBytes : MOVE_BYTES + SLOT_BYTES * kept.slots.size
 
-export class Window {
+export class HistoryWindow {
   /** In the order of positions. The places before `#first` have been dropped, and are empty. */
   #records: (KeptRecord | undefined)[] = []
   #first = 0
@@ -57,8 +57,8 @@ export class Window {
   }
 
   /** Begins after the log entry that was just applied: no stream may go on from before it. */
-  static after(state: WindowState): Window {
-    const window = new Window(state)
+  static after(state: WindowState): HistoryWindow {
+    const window = new HistoryWindow(state)
     window.#floor = { version: state.lastVersion, index: state.appliedIndex }
     window.#head = { ...window.#head, ...window.#floor }
     window.#isWhole = false

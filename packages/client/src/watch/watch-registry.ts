@@ -19,7 +19,7 @@ export interface WatchRegistryDeps extends StreamDeps {
   readonly events: Pick<Events, 'on' | 'emit'>
 }
 
-export class Watches {
+export class WatchRegistry {
   readonly #deps: WatchRegistryDeps
   /** Each watch that has not ended, with the function that takes its listeners off. */
   readonly #runs = new Map<WatchRun, () => void>()

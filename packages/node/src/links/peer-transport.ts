@@ -25,7 +25,7 @@ import { type AcceptorDeps, type PeerCaller, PeerAcceptor } from './peer-accepto
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 
 /** Calls from the links to the node. */
-export interface PairsListener {
+export interface PeerTransportListener {
   arrived(caller: PeerCaller): void
   /** Called for every frame that is not about heartbeats. */
   received(caller: PeerCaller, frame: PeerFrame): void
@@ -46,12 +46,12 @@ export interface PeerTransportDeps
   readonly peerHealth: PeerHealth
   /** The state of this node's disk, as peers are told. */
   readonly fitness: { readonly reported: NodeFitness }
-  readonly listener: PairsListener
+  readonly listener: PeerTransportListener
 }
 
 const forLogs: ReadonlySet<PeerFrame['type']> = new Set(['messages', 'snapshotChunk'])
 
-export class Pairs {
+export class PeerTransport {
   readonly acceptor: PeerAcceptor
   readonly #deps: PeerTransportDeps
   readonly #peers = new Map<DirId, Peer>()

@@ -62,7 +62,7 @@ class Near {
   }
 }
 
-const recall = (number: number, key: string | Uint8Array | null, holder = 1): NearNotice => ({
+const invalidation = (number: number, key: string | Uint8Array | null, holder = 1): NearNotice => ({
   type: 'recall',
   number,
   holder,
@@ -118,16 +118,18 @@ test('a recall takes one key or all, and is confirmed once', () => {
   const keys = ['é', Uint8Array.of(0xe9), 'kept']
   const names = keys.map(nearName)
   for (const name of names) near.grant(name)
-  near.link.notice(recall(1, 'é'))
+  near.link.notice(invalidation(1, 'é'))
   expect(names.map((name) => near.read(name))).toEqual([null, 1, 1])
-  near.link.notice(recall(2, Uint8Array.of(0xe9)))
+  near.link.notice(invalidation(2, Uint8Array.of(0xe9)))
   expect(names.map((name) => near.read(name))).toEqual([null, null, 1])
-  near.link.notice(recall(3, null))
+  near.link.notice(invalidation(3, null))
   expect(near.read('kept')).toBeNull()
   near.link.confirm()
   near.link.confirm()
   expect(near.sent).toEqual([{ type: 'forgotten', upTo: 3 }])
-  expect(() => near.link.notice(recall(5, 'kept'))).toThrow('invalidation 5 arrived out of sequence, after 3')
+  expect(() => near.link.notice(invalidation(5, 'kept'))).toThrow(
+    'invalidation 5 arrived out of sequence, after 3',
+  )
 })
 
 test('the grant of a new leader keeps nothing alive that the leader before has granted', async () => {

@@ -330,7 +330,7 @@ const remembering: ClientRequest = {
   requestId: 1,
   how: { consistency: 'lease' },
   section: { group: OWN, keys: [bytes('k')] },
-  near: { versions: [0], remembers: true },
+  near: { versions: [0], wantsTracking: true },
 }
 
 it.each<[string, Partial<Caller>, number]>([
@@ -341,7 +341,7 @@ it.each<[string, Partial<Caller>, number]>([
   const { sendRequest, nearCallers, become } = connected()
   sendRequest([[remembering]])
   become({ ...anyAdmin, ...change })
-  expect(nearCallers).toMatchObject([{ remembers: true, client: { endings } }])
+  expect(nearCallers).toMatchObject([{ wantsTracking: true, client: { endings } }])
 })
 
 it('takes a renewal and a release of nothing, and ends a connection that confirms an unknown recall', () => {

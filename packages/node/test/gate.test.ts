@@ -22,7 +22,7 @@ function remembering(...keys: string[]): { world: GateWorld; near: TestNear } {
 /** Returns a follower whose shard has the mark, and has had the key "old" for long. */
 async function following(): Promise<GateWorld> {
   const world = new GateWorld()
-  world.state.isRemembered = true
+  world.state.isTracked = true
   world.applyEntry({ sets: ['old'] })
   await world.pass(2 * WAIT_MS)
   return world
@@ -51,7 +51,7 @@ describe('answers', () => {
   test('a key is recalled when its write arrives, and granted to nobody until the write is applied', () => {
     const { world, near } = remembering('k')
     const write = world.propose(['k'])
-    expect(near.recalled).toEqual(['k'])
+    expect(near.invalidated).toEqual(['k'])
     near.confirm()
     expect(isGranted(world.read('k', near))).toBe(false)
     world.commit()
@@ -64,7 +64,7 @@ describe('answers', () => {
     const write = world.propose(['k'])
     expect(isGranted(world.read('k', near))).toBe(true)
     world.commit()
-    expect([near.recalled, write.is]).toEqual([['k'], 'waiting'])
+    expect([near.invalidated, write.is]).toEqual([['k'], 'waiting'])
   })
 
   test('an answer that has waited brings no grant', () => {
@@ -94,7 +94,7 @@ describe('answers', () => {
   test('an evicted key is recalled', () => {
     const { world, near } = remembering('k')
     world.applyEntry({ evicts: ['k'] })
-    expect([near.recalled, world.read('k').is]).toEqual([['k'], 'waiting'])
+    expect([near.invalidated, world.read('k').is]).toEqual([['k'], 'waiting'])
   })
 
   test.each(['read', 'scan'] as const)('an expired key is recalled before a %s misses it', (kind) => {
@@ -104,7 +104,7 @@ describe('answers', () => {
     world.state.clock = 99
     expect(world[kind]('k').is).toBe('answered')
     world.state.clock = 100
-    expect([world[kind]('k').is, near.recalled]).toEqual(['waiting', ['k']])
+    expect([world[kind]('k').is, near.invalidated]).toEqual(['waiting', ['k']])
   })
 
   test('a transaction ties its slot until its recalls have ended', () => {
@@ -209,7 +209,7 @@ describe('holders', () => {
     const { world, near } = remembering('k')
     const evaluate = world.admit('secret', near)
     near.client.endHolders()
-    expect(near.recalled).toEqual([null])
+    expect(near.invalidated).toEqual([null])
     expect(evaluate()).toMatchObject({ is: 'answered', grant: undefined })
     expect(isGranted(world.read('k', near))).toBe(true)
   })
@@ -217,9 +217,9 @@ describe('holders', () => {
   test('a full table recalls its oldest keys', () => {
     const keys = Array.from({ length: 1_000 }, (_, at) => String(at).padEnd(800, '.'))
     const { world, near } = remembering(...keys)
-    expect(near.recalled.length).toBeGreaterThan(100)
-    expect(near.recalled.length).toBeLessThan(200)
-    expect(near.recalled).toEqual(keys.slice(0, near.recalled.length))
+    expect(near.invalidated.length).toBeGreaterThan(100)
+    expect(near.invalidated.length).toBeLessThan(200)
+    expect(near.invalidated).toEqual(keys.slice(0, near.invalidated.length))
     expect(world.write(keys.slice(0, 1)).is).toBe('waiting')
   })
 
@@ -231,7 +231,7 @@ describe('holders', () => {
     const near = world.near()
     const deps = { service, nearClients: world.clients } as unknown as NearRequestsDeps
     const requests = new NearRequests(near.client.connection, deps)
-    expect(requests.caller(true).remembers).toBe(false)
+    expect(requests.caller(true).wantsTracking).toBe(false)
     const { grant } = world.read('k', Object.assign(near, { client: requests.client }))
     requests.receive({ type: 'renew', renewal: 1, reads: 0 })
     reads[0]?.refused('NOT_LEADER')
@@ -249,7 +249,7 @@ describe('the mark', () => {
     const near = world.near()
     expect([isGranted(world.read('k', near)), isGranted(world.read('k', near))]).toEqual([false, false])
     world.commit()
-    expect([world.state.isRemembered, isGranted(world.read('k', near))]).toEqual([true, true])
+    expect([world.state.isTracked, isGranted(world.read('k', near))]).toEqual([true, true])
   })
 
   test('a new leader that finds the mark holds writes, misses and young hits for the whole wait', async () => {
@@ -285,7 +285,7 @@ describe('the mark', () => {
     world.elect()
     world.gate.applied([])
     expect(vacate(world, 'k').outcome.is).toBe('refused NOT_LEADER')
-    world.state.isRemembered = true
+    world.state.isTracked = true
     world.applyEntry()
     expect(world.write(['k']).is).toBe('waiting')
   })
@@ -295,7 +295,7 @@ describe('the mark', () => {
     let transfers = 0
     world.gate.handOver(() => (transfers += 1))
     world.commit()
-    expect([transfers, world.state.isRemembered]).toEqual([1, true])
+    expect([transfers, world.state.isTracked]).toEqual([1, true])
   })
 
   test('a hand-over grants nothing, and clears the mark when all holders have confirmed', () => {
@@ -307,7 +307,7 @@ describe('the mark', () => {
     near.confirm()
     expect([isGranted(world.read('k', near)), transfers]).toEqual([false, 1])
     world.commit()
-    expect(world.state.isRemembered).toBe(false)
+    expect(world.state.isTracked).toBe(false)
   })
 
   test('a hand-over with a silent holder goes ahead once, and leaves the mark', async () => {
@@ -318,7 +318,7 @@ describe('the mark', () => {
     expect(transfers).toBe(1)
     await world.pass(WAIT_MS)
     world.commit()
-    expect([transfers, world.state.isRemembered]).toEqual([1, true])
+    expect([transfers, world.state.isTracked]).toEqual([1, true])
   })
 
   test('the mark stays while a holder is renewed, and is cleared when the last one has been idle', async () => {
@@ -328,11 +328,11 @@ describe('the mark', () => {
       near.renew()
       world.commit()
     }
-    expect(world.state.isRemembered).toBe(true)
+    expect(world.state.isTracked).toBe(true)
     await world.pass(13_000)
     world.commit()
-    expect([world.state.isRemembered, near.recalled]).toEqual([false, [null]])
-    expect(world.gate.isRemembered(bytesOf('k'))).toBe(false)
+    expect([world.state.isTracked, near.invalidated]).toEqual([false, [null]])
+    expect(world.gate.isTracked(bytesOf('k'))).toBe(false)
   })
 })
 
@@ -340,7 +340,7 @@ describe('slots that leave', () => {
   test('a slot is frozen after its recalls, and nothing is granted until then', () => {
     const { world, near } = remembering('k', 'stays')
     const { proposed } = vacate(world, 'k')
-    expect([near.recalled, proposed.length]).toEqual([['k'], 0])
+    expect([near.invalidated, proposed.length]).toEqual([['k'], 0])
     near.confirm()
     expect([proposed.length, isGranted(world.read('k', near))]).toEqual([1, false])
     proposed[0]?.answers([])

@@ -195,7 +195,7 @@ export interface RaiseSection {
 export interface MarkSection {
   readonly kind: 'mark'
   readonly group: GroupId
-  readonly isRemembered: boolean
+  readonly isTracked: boolean
 }
 
 /**

@@ -8,7 +8,7 @@ export interface NearRead {
   /** For each key of the read the version that the client has; 0 if it has none. The answer leaves out a value of that version. */
   readonly versions: readonly number[]
   /** The client wants to remember the answers. Only a `lease` read may ask for that. */
-  readonly remembers: boolean
+  readonly wantsTracking: boolean
 }
 
 /** Comes with the answers to a read, and allows the client to remember some of them. It also renews the holder. */

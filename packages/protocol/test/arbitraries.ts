@@ -262,7 +262,7 @@ export const section: fc.Arbitrary<Section> = fc.oneof(
   },
   {
     weight: 1,
-    arbitrary: fc.record({ kind: fc.constant('mark' as const), group, isRemembered: fc.boolean() }),
+    arbitrary: fc.record({ kind: fc.constant('mark' as const), group, isTracked: fc.boolean() }),
   },
   {
     weight: 1,

@@ -99,17 +99,17 @@ const copyAnswer: fc.Arbitrary<CopyAnswer> = fc.oneof(
 
 const nearRead: fc.Arbitrary<ClientRequest> = fc
   .tuple(
-    fc.record({ requestId: natural, group, how: fc.option(relaxedRead), remembers: fc.boolean() }),
+    fc.record({ requestId: natural, group, how: fc.option(relaxedRead), wantsTracking: fc.boolean() }),
     fc.array(fc.tuple(key, natural), { minLength: 1, maxLength: 5 }),
   )
-  .map(([{ requestId, how, remembers, ...rest }, known]) => ({
+  .map(([{ requestId, how, wantsTracking, ...rest }, known]) => ({
     type: 'read',
     requestId,
     ...(how === null ? {} : { how }),
     section: { ...rest, keys: known.map(([one]) => one) },
     near: {
       versions: known.map(([, version]) => version),
-      remembers: remembers && how?.consistency === 'lease',
+      wantsTracking: wantsTracking && how?.consistency === 'lease',
     },
   }))
 

@@ -139,7 +139,7 @@ describe('validateSection', () => {
     { kind: 'found', group: 1, epoch: 9, slots: new Uint8Array(2048) },
     { kind: 'tick', group: 1 },
     { kind: 'sweep', group: 1, limit: 9 },
-    { kind: 'mark', group: 1, isRemembered: true },
+    { kind: 'mark', group: 1, isTracked: true },
     { kind: 'lock', group: 1, key: text('k'), epoch: 1, version: 3, claim: null, hasExpired: false },
     { kind: 'watched', group: 1, isWatched: true },
     { kind: 'raise', group: 1, versions: 4_294_967_296 },

@@ -15,8 +15,8 @@ export interface MachineHead {
   readonly entryBytes: number
   readonly slotHash: Hash
   readonly sessionHash: Hash
-  /** The mark of near caches (`ShardState.isRemembered`). */
-  readonly isRemembered: boolean
+  /** The mark of near caches (`ShardState.isTracked`). */
+  readonly isTracked: boolean
   readonly isWatched: boolean
 }
 
@@ -25,13 +25,13 @@ export interface MachineHead {
  * `isWatched`, both. No flipped bit turns one of them into another.
  */
 const MACHINE_FORMATS: readonly number[] = [1, 2, 4, 7]
-const REMEMBERED = 1
+const TRACKED = 1
 const WATCHED = 2
 const MACHINE_BYTES = 69
 
 export function encodeMachineHead(head: MachineHead): Uint8Array {
   const row = rowWriter(MACHINE_BYTES)
-  row.u8(MACHINE_FORMATS[(head.isRemembered ? REMEMBERED : 0) + (head.isWatched ? WATCHED : 0)] ?? 0)
+  row.u8(MACHINE_FORMATS[(head.isTracked ? TRACKED : 0) + (head.isWatched ? WATCHED : 0)] ?? 0)
   row.u32(head.group)
   row.number(head.clock)
   row.number(head.lastVersion)
@@ -61,7 +61,7 @@ export function decodeMachineHead(bytes: Uint8Array): MachineHead {
     entryBytes: row.number(),
     slotHash: { low: row.u32(), high: row.u32() },
     sessionHash: { low: row.u32(), high: row.u32() },
-    isRemembered: (bits & REMEMBERED) !== 0,
+    isTracked: (bits & TRACKED) !== 0,
     isWatched: (bits & WATCHED) !== 0,
   }
   row.end()

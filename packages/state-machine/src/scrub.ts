@@ -172,13 +172,13 @@ class ShardScrub implements Scrub {
   }
 
   #compareHead(machine: Uint8Array): void {
-    const { clock, lastVersion, isRemembered, isWatched } = decodeMachineHead(machine)
+    const { clock, lastVersion, isTracked, isWatched } = decodeMachineHead(machine)
     // Each head has one encoding, so equal bytes are equal heads.
     const rebuilt = encodeMachineHead({
       group: this.#group,
       clock,
       lastVersion,
-      isRemembered,
+      isTracked,
       isWatched,
       ...this.#totals,
     })

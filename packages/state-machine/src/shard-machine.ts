@@ -64,7 +64,7 @@ export class ShardMachine implements ShardState {
   #appliedTerm = 0
   #clock = 0
   #lastVersion = 0
-  #isRemembered = false
+  #isTracked = false
   #isWatched = false
   readonly #cursor: CommandCursor = new CommandCursor()
   readonly #keys: LookedUpKeys = new LookedUpKeys()
@@ -107,8 +107,8 @@ export class ShardMachine implements ShardState {
     return this.#lastVersion
   }
 
-  get isRemembered(): boolean {
-    return this.#isRemembered
+  get isTracked(): boolean {
+    return this.#isTracked
   }
 
   get isWatched(): boolean {
@@ -261,7 +261,7 @@ export class ShardMachine implements ShardState {
       stamp,
       clock: this.#clock,
       lastVersion: this.#lastVersion,
-      isRemembered: this.#isRemembered,
+      isTracked: this.#isTracked,
       isWatched: this.#isWatched,
       slotChange: null,
       slots: this.#slots,
@@ -277,7 +277,7 @@ export class ShardMachine implements ShardState {
     }
     const answers = applySections(prepared, context)
     this.#lastVersion = context.lastVersion
-    this.#isRemembered = context.isRemembered
+    this.#isTracked = context.isTracked
     this.#isWatched = context.isWatched
     this.#slotChange = context.slotChange
     this.#clock = context.clock
@@ -404,7 +404,7 @@ export class ShardMachine implements ShardState {
     const slots = this.#slots.hash()
     const sessions = this.#sessions.hash()
     // Without the mark the hash is that of releases that know no mark.
-    const numbers = [this.group, this.#clock, this.#lastVersion, ...(this.#isRemembered ? [1] : [])]
+    const numbers = [this.group, this.#clock, this.#lastVersion, ...(this.#isTracked ? [1] : [])]
     if (this.#isWatched) numbers.push(2)
     return hashText(hashOf([...numbers, slots.low, slots.high, sessions.low, sessions.high], []))
   }
@@ -421,7 +421,7 @@ export class ShardMachine implements ShardState {
       entryBytes: bytes,
       slotHash: this.#slots.hash(),
       sessionHash: this.#sessions.hash(),
-      isRemembered: this.#isRemembered,
+      isTracked: this.#isTracked,
       isWatched: this.#isWatched,
     }
   }
@@ -445,7 +445,7 @@ export class ShardMachine implements ShardState {
     this.#appliedTerm = checkpoint.appliedTerm
     this.#clock = head.clock
     this.#lastVersion = head.lastVersion
-    this.#isRemembered = head.isRemembered
+    this.#isTracked = head.isTracked
     this.#isWatched = head.isWatched
     // Each head has one encoding, so equal bytes are equal heads.
     const rebuilt = encodeMachineHead(this.#head())

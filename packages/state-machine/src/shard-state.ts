@@ -74,7 +74,7 @@ export interface ShardState extends ReplicatedState {
   /** What a slot holds, whatever its state: its seal, and `bytes` as in `stats`. */
   slotContent(slot: number): SlotSeal & { readonly bytes: number }
   /** The mark of near caches: a leader up to `appliedIndex` may have let clients remember keys (docs/internals/near-cache.md). */
-  readonly isRemembered: boolean
+  readonly isTracked: boolean
   /** Somebody watches the shard, or did lately, so its replicas keep their recent changes (docs/internals/watch.md). */
   readonly isWatched: boolean
   /** How many slots are `gone`: other shards have them, or are about to, and their rows are still here. */

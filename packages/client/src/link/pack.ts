@@ -66,6 +66,9 @@ function writeRequest(frame: RequestsWriter, request: Request, topology: Topolog
     frame.keys(requestId, group, calls, how)
   } else {
     const versions = calls.map(({ near }) => near?.known?.version ?? 0)
-    frame.nearKeys({ requestId, group }, calls, how, { versions, remembers: request.near === 'remembers' })
+    frame.nearKeys({ requestId, group }, calls, how, {
+      versions,
+      wantsTracking: request.near === 'remembers',
+    })
   }
 }

@@ -156,7 +156,7 @@ export class NearCache {
   }
 
   /** Takes back what this holding got for the key. The answer stays, as its version may still be the newest. */
-  recall(name: string, holding: Holding): void {
+  invalidate(name: string, holding: Holding): void {
     const kept = this.#kept.get(name)
     if (kept?.holding !== holding) return
     kept.holding = null

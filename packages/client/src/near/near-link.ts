@@ -32,8 +32,8 @@ export class NearLink {
   /** Renewals whose answers would still count, by their numbers. */
   readonly #renewals = new Map<number, Sent>()
   #lastRenewal = 0
-  #lastRecall = 0
-  #confirmedRecall = 0
+  #lastInvalidation = 0
+  #ackedInvalidation = 0
   /** When a holding was last granted something or read, monotonic ms. */
   #usedAt = -Infinity
   #timer: Timer | null = null
@@ -88,23 +88,23 @@ export class NearLink {
       if (sent !== undefined) holding?.renew(sent, notice.leaderTime)
       return
     }
-    if (notice.number !== this.#lastRecall + 1)
+    if (notice.number !== this.#lastInvalidation + 1)
       throw new QuorateError(
         'BAD_FRAME',
         'unknown',
-        `invalidation ${notice.number} arrived out of sequence, after ${this.#lastRecall}`,
+        `invalidation ${notice.number} arrived out of sequence, after ${this.#lastInvalidation}`,
       )
-    this.#lastRecall = notice.number
+    this.#lastInvalidation = notice.number
     if (holding === undefined) return
     if (notice.key === null) this.#end(holding)
-    else this.#cache.recall(nearName(notice.key), holding)
+    else this.#cache.invalidate(nearName(notice.key), holding)
   }
 
   /** Confirms the recalls that have come. It does not wait for the end of the turn, as other programs wait for this. */
   confirm(): void {
-    if (this.#confirmedRecall === this.#lastRecall) return
-    this.#confirmedRecall = this.#lastRecall
-    this.#send({ type: 'forgotten', upTo: this.#lastRecall })
+    if (this.#ackedInvalidation === this.#lastInvalidation) return
+    this.#ackedInvalidation = this.#lastInvalidation
+    this.#send({ type: 'forgotten', upTo: this.#lastInvalidation })
   }
 
   /** Ends all holdings, as recalls can no longer arrive. Returns the numbers of their holders. */

@@ -22,7 +22,7 @@ export function placeMemoryReads<One extends Operation>(operations: readonly One
   return operations.map((operation) => {
     const position = places.get(operation)
     if (position !== undefined) return { ...operation, position }
-    return operation.f === 'evict' ? lastingUntilRecalled(operation, lease) : operation
+    return operation.f === 'evict' ? extendUntilInvalidated(operation, lease) : operation
   })
 }
 
@@ -79,7 +79,7 @@ const isBelow = (left: OperationPosition, right: OperationPosition): boolean =>
  * An eviction is reported when a replica applies it, but a near cache has the entry until its recall ends. Nobody waits for an eviction, so
  * it may take effect that late, provided that no answer has shown it before: such an answer moves later reads behind the eviction.
  */
-function lastingUntilRecalled<One extends Operation>(eviction: One, reads: readonly Positioned[]): One {
+function extendUntilInvalidated<One extends Operation>(eviction: One, reads: readonly Positioned[]): One {
   const last = reads.findLast(({ position }) => position.version < (eviction.position?.version ?? 0))
   return last === undefined || last.callMs <= (eviction.returnMs ?? 0)
     ? eviction

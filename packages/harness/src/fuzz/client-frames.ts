@@ -146,7 +146,7 @@ export class FrameGenerator {
     return this.#chooser.pick<ClientRequest>([
       read,
       { ...read, how: { consistency: 'stale', maxAge: this.#chooser.pick([null, 0, 0.5, 2 ** 52]) } },
-      { ...read, how: { consistency: 'lease' }, near: { versions: keys.map(() => 1), remembers: true } },
+      { ...read, how: { consistency: 'lease' }, near: { versions: keys.map(() => 1), wantsTracking: true } },
     ])
   }
 

@@ -19,9 +19,9 @@ import type { Holder } from './holder.ts'
 import { Mark } from './mark.ts'
 import type { NearClient } from './near-client.ts'
 import type { NearClients } from './near-clients.ts'
-import { Recall, RecallTimer } from './recall.ts'
+import { Invalidation, InvalidationTimer } from './invalidation.ts'
 import type { RecentChanges } from './recent-changes.ts'
-import { ALL_SLOTS, RememberedKeys } from './remembered-keys.ts'
+import { ALL_SLOTS, TrackingTable } from './tracking-table.ts'
 
 /** 128 MiB for the tables of all shards, of which one node may lead all. A shard gets its even share, and at least 1 MiB. */
 const TABLES_BYTES = 134_217_728
@@ -32,7 +32,7 @@ const HELD_READ_BYTES = 33_554_432
 const IDLE_MS = 10_000
 const TIDY_MS = 1_000
 /** How long a hand-over waits for recalls. The other half of the 400 ms that a stopping node has is for the election. */
-const HAND_OVER_RECALL_MS = 200
+const TRANSFER_INVALIDATION_TIMEOUT_MS = 200
 
 export interface GateParts {
   readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'map' | 'now'>
@@ -45,7 +45,7 @@ export interface GateParts {
 export interface NearCaller {
   readonly client: NearClient
   /** The read asks to remember its answers, and all nodes know near caches. */
-  readonly remembers: boolean
+  readonly wantsTracking: boolean
 }
 
 export class Gate {
@@ -53,13 +53,13 @@ export class Gate {
   readonly #deps: GateParts
   readonly #electedAt: number
   readonly #mark: Mark
-  readonly #keys = new RememberedKeys()
-  readonly #timer: RecallTimer
+  readonly #keys = new TrackingTable()
+  readonly #timer: InvalidationTimer
   readonly #held: HeldAnswers
   /** The holders of this term that are not gone yet, and those that have gone since the last tidying. */
   readonly #holders = new Set<Holder>()
   /** Stands for the holders of earlier leaders; empty if the shard had no mark, and once their time is over. */
-  #inherited: readonly Recall[] = []
+  #inherited: readonly Invalidation[] = []
   /** Hand-overs and moves of slots that are under way. Nothing is granted meanwhile. */
   #closings = 0
   #heldReadBytes = 0
@@ -75,18 +75,18 @@ export class Gate {
     this.#electedAt = host.now()
     this.#wantedAt = this.#electedAt
     this.#mark = new Mark(replica)
-    this.#timer = new RecallTimer(host)
+    this.#timer = new InvalidationTimer(host)
     this.#held = new HeldAnswers(clients.now, clients.waits)
   }
 
   /** Called after each log entry, with the entries that expiry and eviction have removed in it. */
   applied(removals: readonly Removal[]): void {
     this.#findMark()
-    if (!this.#keys.isEmpty) for (const { key } of removals) this.#keys.recall(key)
+    if (!this.#keys.isEmpty) for (const { key } of removals) this.#keys.invalidate(key)
   }
 
-  isRemembered(key: Uint8Array): boolean {
-    return !this.#keys.isEmpty && this.#keys.isRemembered(key)
+  isTracked(key: Uint8Array): boolean {
+    return !this.#keys.isEmpty && this.#keys.isTracked(key)
   }
 
   /** Ends the term. Clients stop trusting their keys by themselves, as nobody renews them; the recalls only let them know sooner. */
@@ -105,10 +105,10 @@ export class Gate {
   #findMark(): void {
     const { state } = this.#deps.replica
     if (this.#mark.phase !== 'unknown' || state.appliedTerm !== this.term) return
-    this.#mark.found(state.isRemembered)
-    if (!state.isRemembered) return
+    this.#mark.found(state.isTracked)
+    if (!state.isTracked) return
     // Earlier leaders confirmed their last grants and renewals before this election.
-    const inherited = new Recall(null, this.#electedAt + limits.nearWaitMs)
+    const inherited = new Invalidation(null, this.#electedAt + limits.nearWaitMs)
     this.#inherited = [inherited]
     inherited.whenEnded(() => (this.#inherited = []))
     this.#timer.watch(inherited)
@@ -133,7 +133,7 @@ export class Gate {
       answers: (answers) => {
         this.#keys.writeEnded(written)
         this.#findMark()
-        this.#held.hold(ofOthers([...this.#recallNamed(commands), ...this.#inherited], client), {
+        this.#held.hold(ofOthers([...this.#invalidateKeysOf(commands), ...this.#inherited], client), {
           leave: () => requester.answers(answers),
           abandon: () => requester.open('LEADERSHIP_LOST'),
         })
@@ -145,31 +145,31 @@ export class Gate {
 
   /** Holds news of the log entry that was just applied, until no near cache has an old value of the keys that its commands have changed. */
   pass(commands: readonly (readonly Uint8Array[])[], news: HeldAnswer): void {
-    this.#held.hold([...this.#recallNamed(commands), ...this.#inherited], news)
+    this.#held.hold([...this.#invalidateKeysOf(commands), ...this.#inherited], news)
   }
 
   /**
    * Recalls the keys of commands that were just applied, and returns the recalls that their answers wait for. Whether a command has changed its
    * key does not matter: a lost condition, or the stored answer to a retry, shows the change of another command.
    */
-  #recallNamed(commands: readonly (readonly Uint8Array[])[]): Recall[] {
+  #invalidateKeysOf(commands: readonly (readonly Uint8Array[])[]): Invalidation[] {
     if (this.#keys.isEmpty) return []
     return commands.flatMap((keys) => {
-      for (const key of keys) this.#keys.recall(key)
+      for (const key of keys) this.#keys.invalidate(key)
       return this.#awaitedFor(keys)
     })
   }
 
   /** Returns the recalls that an operation on these keys waits for. Keys of one slot are seen at one moment, so their slot is tied. */
-  #awaitedFor(keys: readonly Uint8Array[]): Recall[] {
+  #awaitedFor(keys: readonly Uint8Array[]): Invalidation[] {
     const { clock } = this.#deps.replica.state
     const awaited = keys.map((key) => this.#keys.awaitedFor(key, clock))
     if (keys.length > 1 && awaited.some(({ length }) => length > 0)) {
       const slots = keys.map((key) => slotOf(key))
-      for (const [at, recalls] of awaited.entries()) {
+      for (const [at, invalidations] of awaited.entries()) {
         const slot = slots[at] ?? ALL_SLOTS
-        if (recalls.length > 0 && slots.indexOf(slot) !== slots.lastIndexOf(slot))
-          this.#keys.tie(slot, recalls)
+        if (invalidations.length > 0 && slots.indexOf(slot) !== slots.lastIndexOf(slot))
+          this.#keys.tie(slot, invalidations)
       }
     }
     return awaited.flat()
@@ -185,7 +185,7 @@ export class Gate {
     const { client } = caller
     const { endings } = client
     // The read was allowed by the rights that the client has now. It may lose them while the read waits for a round or for rows.
-    const current = (): NearCaller => (client.endings === endings ? caller : { client, remembers: false })
+    const current = (): NearCaller => (client.endings === endings ? caller : { client, wantsTracking: false })
     return { keys, scan, refused, answers: (answers) => this.#evaluated(read, answers, current()) }
   }
 
@@ -193,15 +193,15 @@ export class Gate {
   #evaluated(read: ReadRequest, answers: readonly Answer[], caller: NearCaller | null): void {
     // The read has waited for rows meanwhile, and may show changes of a later leader, whose holders nobody here knows.
     if (this.#hasEnded)
-      return this.#deps.replica.state.isRemembered ? read.refused('NOT_LEADER') : read.answers(answers)
+      return this.#deps.replica.state.isTracked ? read.refused('NOT_LEADER') : read.answers(answers)
     if (this.#mark.phase === 'clear' && caller === null) return read.answers(answers)
     const inherited = this.#inherited.length > 0 && answers.some(this.#isYoung) ? this.#inherited : []
     const awaited = this.#awaitedForRead(read)
     // A page ties its slots, and a slot that is leaving would not take the tie to its next shard.
     if (read.scan !== undefined && awaited.length > 0 && this.#closings > 0) return read.refused('not_ready')
-    const recalls = ofOthers([...awaited, ...inherited], caller?.client ?? null)
-    if (recalls.length > 0) return this.#holdRead(read, answers, recalls)
-    if (caller?.remembers !== true) return read.answers(answers)
+    const invalidations = ofOthers([...awaited, ...inherited], caller?.client ?? null)
+    if (invalidations.length > 0) return this.#holdRead(read, answers, invalidations)
+    if (caller?.wantsTracking !== true) return read.answers(answers)
     read.answers(answers, undefined, this.#grant(read.keys, answers, caller.client))
     // Only now, so that the recall of a key that was just granted travels after its grant.
     this.#keys.trim(this.#tableBytesMax)
@@ -214,20 +214,20 @@ export class Gate {
     return answer.result.type !== 'entry' || answer.result.version > recent.settledVersion(host.now())
   }
 
-  #awaitedForRead({ keys, scan }: ReadRequest): Recall[] {
+  #awaitedForRead({ keys, scan }: ReadRequest): Invalidation[] {
     if (this.#keys.isEmpty) return []
     if (scan === undefined) return this.#awaitedFor(keys)
-    const recalls = this.#keys.awaitedForScan(scan, this.#deps.replica.state.clock)
+    const invalidations = this.#keys.awaitedForScan(scan, this.#deps.replica.state.clock)
     // A page shows many slots at one moment. A write that comes after the page must not be answered before it.
-    this.#keys.tie(ALL_SLOTS, recalls)
-    return recalls
+    this.#keys.tie(ALL_SLOTS, invalidations)
+    return invalidations
   }
 
-  #holdRead(read: ReadRequest, answers: readonly Answer[], recalls: readonly Recall[]): void {
+  #holdRead(read: ReadRequest, answers: readonly Answer[], invalidations: readonly Invalidation[]): void {
     const bytes = answers.reduce((sum, answer) => sum + answerBytesMax(answer), 0)
     if (this.#heldReadBytes + bytes > HELD_READ_BYTES) return read.refused('near_invalidation')
     this.#heldReadBytes += bytes
-    this.#held.hold(recalls, {
+    this.#held.hold(invalidations, {
       // Nothing is granted: the keys may have changed meanwhile.
       leave: () => {
         this.#heldReadBytes -= bytes
@@ -268,8 +268,10 @@ export class Gate {
   /** Calls `leave` when no near cache contradicts any change that is applied by now; never, if the term ends first. */
   passAll(leave: () => void): void {
     if (this.#hasEnded) return
-    const recalls = this.#keys.isEmpty ? this.#inherited : [...this.#keys.awaitedForAll(), ...this.#inherited]
-    this.#held.hold(recalls, { leave, abandon: () => {} })
+    const invalidations = this.#keys.isEmpty
+      ? this.#inherited
+      : [...this.#keys.awaitedForAll(), ...this.#inherited]
+    this.#held.hold(invalidations, { leave, abandon: () => {} })
   }
 
   // Slots and the lead go elsewhere.
@@ -283,7 +285,7 @@ export class Gate {
     if (this.#mark.phase === 'clear') return propose(requester)
     this.#closings += 1
     const reopen = (): void => void (this.#closings -= 1)
-    this.#held.hold([...this.#keys.recallSlots(slots), ...this.#inherited], {
+    this.#held.hold([...this.#keys.invalidateSlots(slots), ...this.#inherited], {
       leave: () =>
         propose({
           answers: (answers) => (reopen(), requester.answers(answers)),
@@ -315,9 +317,9 @@ export class Gate {
       transfer()
       this.#closings -= 1
     }
-    const patience = this.#deps.host.timers.after(HAND_OVER_RECALL_MS, () => finish(false))
-    const recalls = [...this.#holders].map((holder) => holder.end())
-    this.#held.hold(recalls, { leave: () => finish(true), abandon: () => finish(false) })
+    const patience = this.#deps.host.timers.after(TRANSFER_INVALIDATION_TIMEOUT_MS, () => finish(false))
+    const invalidations = [...this.#holders].map((holder) => holder.end())
+    this.#held.hold(invalidations, { leave: () => finish(true), abandon: () => finish(false) })
   }
 
   // The mark.

@@ -29,7 +29,7 @@ export class Gates {
   applied(): void {
     const { host, replica, recent } = this.#deps
     const { state } = replica
-    if (state.isRemembered) recent.applied(state.lastVersion, host.now())
+    if (state.isTracked) recent.applied(state.lastVersion, host.now())
     this.#gate?.applied(state.removals)
   }
 

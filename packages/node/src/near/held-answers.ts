@@ -1,6 +1,6 @@
 // Answers that wait for recalls.
 import type { DurationCounts } from '@quorate/storage'
-import type { Recall, RecalledClient } from './recall.ts'
+import type { Invalidation, InvalidationTarget } from './invalidation.ts'
 
 /** Exactly one of the two functions is called, once. */
 export interface HeldAnswer {
@@ -14,8 +14,13 @@ export interface HeldAnswer {
  * Returns the recalls that an answer to this client has to wait for. Recalls of the client itself are not among them: they travel on the
  * same connection ahead of the answer, so the client has forgotten the key when it reads the answer.
  */
-export const ofOthers = (recalls: readonly Recall[], client: RecalledClient | null): Recall[] =>
-  recalls.filter((recall) => recall.isOpen && (client === null || recall.client !== client))
+export const ofOthers = (
+  invalidations: readonly Invalidation[],
+  client: InvalidationTarget | null,
+): Invalidation[] =>
+  invalidations.filter(
+    (invalidation) => invalidation.isOpen && (client === null || invalidation.client !== client),
+  )
 
 export class HeldAnswers {
   readonly #now: () => number
@@ -29,15 +34,15 @@ export class HeldAnswers {
   }
 
   /** Lets the answer leave when these recalls have ended, which may be at once. Recalls that begin later do not hold it. */
-  hold(recalls: readonly Recall[], answer: HeldAnswer): void {
-    const open = new Set(recalls.filter(({ isOpen }) => isOpen))
+  hold(invalidations: readonly Invalidation[], answer: HeldAnswer): void {
+    const open = new Set(invalidations.filter(({ isOpen }) => isOpen))
     if (open.size === 0) return answer.leave()
     const since = this.#now()
     let left = open.size
     this.#held.add(answer)
-    for (const recall of open) {
-      this.#blame(recall, since)
-      recall.whenEnded(() => {
+    for (const invalidation of open) {
+      this.#blame(invalidation, since)
+      invalidation.whenEnded(() => {
         left -= 1
         if (left > 0 || !this.#held.delete(answer)) return
         this.#waits.add(this.#now() - since)
@@ -53,9 +58,9 @@ export class HeldAnswers {
   }
 
   /** Tells the client of a recall, when it ends, how long the first answer has waited for it. */
-  #blame(recall: Recall, since: number): void {
-    if (recall.isAwaited) return
-    recall.isAwaited = true
-    recall.whenEnded(() => recall.client?.delayed(this.#now() - since))
+  #blame(invalidation: Invalidation, since: number): void {
+    if (invalidation.isAwaited) return
+    invalidation.isAwaited = true
+    invalidation.whenEnded(() => invalidation.client?.delayed(this.#now() - since))
   }
 }

@@ -1,11 +1,11 @@
 // A holder: one connection of a client at the leader of one shard, in one term.
 import { type GroupId, limits } from '@quorate/protocol'
-import { Recall, type RecalledClient, type RecallTimer } from './recall.ts'
+import { Invalidation, type InvalidationTarget, type InvalidationTimer } from './invalidation.ts'
 
 /** The connection of a holder. `NearClient` implements this. */
-export interface HolderClient extends RecalledClient {
+export interface HolderClient extends InvalidationTarget {
   /** Queues the recall among the replies. A null key stands for all keys. */
-  recall(recall: Recall, holder: Holder, key: Uint8Array | null): void
+  invalidation(invalidation: Invalidation, holder: Holder, key: Uint8Array | null): void
   ended(holder: Holder): void
 }
 
@@ -15,13 +15,13 @@ export class Holder {
   readonly client: HolderClient
   /** A renewal is under way. */
   isRenewing = false
-  readonly #timer: RecallTimer
+  readonly #timer: InvalidationTimer
   /** Until then the client may answer from memory without hearing from this node again, monotonic ms. Only grows. */
   #trustedUntil = -Infinity
   /** The recall of everything; null while the holder lives. Invariant: after it nothing is granted or renewed. */
-  #lastRecall: Recall | null = null
+  #lastInvalidation: Invalidation | null = null
 
-  constructor(id: number, group: GroupId, client: HolderClient, timer: RecallTimer) {
+  constructor(id: number, group: GroupId, client: HolderClient, timer: InvalidationTimer) {
     this.id = id
     this.group = group
     this.client = client
@@ -33,12 +33,12 @@ export class Holder {
   }
 
   get hasEnded(): boolean {
-    return this.#lastRecall !== null
+    return this.#lastInvalidation !== null
   }
 
   /** The holder has ended, and its client is known to answer from none of its keys. */
   get isGone(): boolean {
-    return this.#lastRecall?.isOpen === false
+    return this.#lastInvalidation?.isOpen === false
   }
 
   /** Notes that the client is about to get a grant or a renewal. The client counts from its question, which left before `now`. */
@@ -51,22 +51,22 @@ export class Holder {
    * Tells the client to forget a key. The recall of a holder whose time has run out ends at once. It is sent all the same, as the holder
    * may be renewed later, and the client reads the recall before that renewal.
    */
-  recall(key: Uint8Array): Recall {
-    return this.#lastRecall ?? this.#send(key)
+  invalidate(key: Uint8Array): Invalidation {
+    return this.#lastInvalidation ?? this.#send(key)
   }
 
   /** Tells the client to forget everything. The recall that is returned ends no earlier than the holder's other recalls. */
-  end(): Recall {
-    if (this.#lastRecall !== null) return this.#lastRecall
-    this.#lastRecall = this.#send(null)
+  end(): Invalidation {
+    if (this.#lastInvalidation !== null) return this.#lastInvalidation
+    this.#lastInvalidation = this.#send(null)
     this.client.ended(this)
-    return this.#lastRecall
+    return this.#lastInvalidation
   }
 
-  #send(key: Uint8Array | null): Recall {
-    const recall = new Recall(this.client, this.#trustedUntil)
-    this.#timer.watch(recall)
-    this.client.recall(recall, this, key)
-    return recall
+  #send(key: Uint8Array | null): Invalidation {
+    const invalidation = new Invalidation(this.client, this.#trustedUntil)
+    this.#timer.watch(invalidation)
+    this.client.invalidation(invalidation, this, key)
+    return invalidation
   }
 }

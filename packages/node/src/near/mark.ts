@@ -38,7 +38,7 @@ export class Mark {
       // The leader has lost its lead, and grants nothing any more.
       open: () => {},
     }
-    const bytes = encodeSection({ kind: 'mark', group, isRemembered: to === 'set' })
+    const bytes = encodeSection({ kind: 'mark', group, isTracked: to === 'set' })
     proposals.enqueue({ bytes, requester, isAlone: true })
   }
 }

@@ -2,7 +2,7 @@
 import type { GroupId, NearNotice } from '@quorate/protocol'
 import { Holder, type HolderClient } from './holder.ts'
 import type { NearClients } from './near-clients.ts'
-import type { Recall, RecallTimer } from './recall.ts'
+import type { Invalidation, InvalidationTimer } from './invalidation.ts'
 
 /** 1 MiB: with more than this unsent a connection gets no grants, as a recall would wait behind it. */
 const UNSENT_BYTES_MAX = 1_048_576
@@ -26,8 +26,8 @@ export class NearClient implements HolderClient {
   /** The holders that have not ended. */
   readonly #holders = new Map<GroupId, Holder>()
   /** Recalls that were open when they were sent, and are not confirmed yet; by their numbers, ascending. */
-  readonly #unconfirmed = new Map<number, { readonly recall: Recall; readonly holder: Holder }>()
-  #lastRecall = 0
+  readonly #unconfirmed = new Map<number, { readonly invalidation: Invalidation; readonly holder: Holder }>()
+  #lastInvalidation = 0
   #isClosed = false
 
   constructor(connection: NearConnection, all: NearClients) {
@@ -45,7 +45,7 @@ export class NearClient implements HolderClient {
    */
   get isTrusted(): boolean {
     const [oldest] = this.#unconfirmed.values()
-    return !this.#isClosed && (oldest === undefined || oldest.recall.dueAt > this.#all.now())
+    return !this.#isClosed && (oldest === undefined || oldest.invalidation.dueAt > this.#all.now())
   }
 
   get takesGrants(): boolean {
@@ -53,7 +53,7 @@ export class NearClient implements HolderClient {
   }
 
   /** Returns the client's holder at this shard. Makes one, with the recall timer of the shard's leader, if there is none. */
-  holderAt(group: GroupId, timer: RecallTimer): Holder {
+  holderAt(group: GroupId, timer: InvalidationTimer): Holder {
     const known = this.#holders.get(group)
     if (known !== undefined) return known
     const holder = new Holder(this.#all.drawId(), group, this, timer)
@@ -71,11 +71,11 @@ export class NearClient implements HolderClient {
 
   /** Ends the recalls up to this number. Returns false if the client names a recall that was never sent. */
   confirm(upTo: number): boolean {
-    if (upTo > this.#lastRecall) return false
-    for (const [number, { recall }] of this.#unconfirmed) {
+    if (upTo > this.#lastInvalidation) return false
+    for (const [number, { invalidation }] of this.#unconfirmed) {
       if (number > upTo) break
       this.#unconfirmed.delete(number)
-      recall.end()
+      invalidation.end()
     }
     return true
   }
@@ -86,7 +86,7 @@ export class NearClient implements HolderClient {
     for (const [number, sent] of this.#unconfirmed) {
       if (sent.holder !== holder) continue
       this.#unconfirmed.delete(number)
-      sent.recall.end()
+      sent.invalidation.end()
     }
   }
 
@@ -104,11 +104,11 @@ export class NearClient implements HolderClient {
 
   // Calls of the holders (`HolderClient`).
 
-  recall(recall: Recall, holder: Holder, key: Uint8Array | null): void {
-    this.#lastRecall += 1
+  invalidation(invalidation: Invalidation, holder: Holder, key: Uint8Array | null): void {
+    this.#lastInvalidation += 1
     this.#all.counts.recalls += 1
-    if (recall.isOpen) this.#unconfirmed.set(this.#lastRecall, { recall, holder })
-    this.connection.notify({ type: 'recall', number: this.#lastRecall, holder: holder.id, key })
+    if (invalidation.isOpen) this.#unconfirmed.set(this.#lastInvalidation, { invalidation, holder })
+    this.connection.notify({ type: 'recall', number: this.#lastInvalidation, holder: holder.id, key })
   }
 
   ended(holder: Holder): void {

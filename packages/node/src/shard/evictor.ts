@@ -47,7 +47,7 @@ const SLACK = 1 / 32
 const PINNED_GROWTH_FRACTION = 0.2
 
 /** The evictor spares at most this many remembered victims in a row. After that it evicts them too, as the shard has hardly any others. */
-const SPARED_MAX = 4_096
+const SKIPPED_MAX = 4_096
 
 export class Evictor {
   readonly #host: ReplicaHost
@@ -57,7 +57,7 @@ export class Evictor {
   readonly #gates: Pick<Gates, 'current'>
   readonly #lockCount: () => number
   /** Victims that were spared since the last one that no near cache had. */
-  #spared = 0
+  #skipped = 0
   /** The most bytes by which sections that are queued or in the log may make the shard grow. */
   #pending = 0
   #pendingPinned = 0
@@ -159,7 +159,7 @@ export class Evictor {
       removedAtOnce(this.#state.stats, fixed.evictEntries),
       Math.ceil(excess / averageBytes),
     )
-    this.#victims.choose(excess, count, (victims) => this.#chosen(victims && this.#spareRemembered(victims)))
+    this.#victims.choose(excess, count, (victims) => this.#chosen(victims && this.#skipTracked(victims)))
   }
 
   stop(): void {
@@ -200,11 +200,11 @@ export class Evictor {
   }
 
   /** Leaves out the victims that near caches have: their reads do not reach this node, so the most used entries would look unused. */
-  #spareRemembered(victims: readonly Victim[]): readonly Victim[] {
+  #skipTracked(victims: readonly Victim[]): readonly Victim[] {
     const gate = this.#gates.current
-    const others = victims.filter(({ key }) => gate?.isRemembered(key) !== true)
-    this.#spared = others.length > 0 ? 0 : this.#spared + victims.length
-    return this.#spared > Math.min(SPARED_MAX, this.#state.stats.keys) ? victims : others
+    const others = victims.filter(({ key }) => gate?.isTracked(key) !== true)
+    this.#skipped = others.length > 0 ? 0 : this.#skipped + victims.length
+    return this.#skipped > Math.min(SKIPPED_MAX, this.#state.stats.keys) ? victims : others
   }
 
   #chosen(victims: readonly Victim[] | null): void {

@@ -65,13 +65,13 @@ export class TestNear {
   }
 
   /** The keys of all recalls so far; null stands for all keys. */
-  get recalled(): (string | null)[] {
+  get invalidated(): (string | null)[] {
     return this.notices.flatMap((notice) =>
       notice.type === 'recall' ? [notice.key === null ? null : textOf(notice.key)] : [],
     )
   }
 
-  confirm(upTo: number = this.recalled.length): void {
+  confirm(upTo: number = this.invalidated.length): void {
     this.client.confirm(upTo)
   }
 
@@ -85,7 +85,7 @@ export class GateWorld {
   readonly time = new VirtualTime()
   readonly state = {
     appliedTerm: 0,
-    isRemembered: false,
+    isTracked: false,
     clock: 0,
     lastVersion: 0,
     removals: [] as { key: Uint8Array }[],
@@ -165,7 +165,7 @@ export class GateWorld {
     while (proposals.queued) {
       for (const { bytes, requester } of proposals.takeBatch()) {
         const { section } = decodeSection(bytes)
-        if (section.kind === 'mark') this.state.isRemembered = section.isRemembered
+        if (section.kind === 'mark') this.state.isTracked = section.isTracked
         const keys = (section.kind === 'commands' ? section.commands : [])
           .flatMap<{ key: Uint8Array }>((command) =>
             command.op === 'transact' ? command.changes : [command],
@@ -206,7 +206,7 @@ export class GateWorld {
   /** Admits a read, which asks to remember if it comes from a near cache. Returns the function that evaluates it. */
   admit(key: string, from: TestNear | null = null): () => Outcome {
     const outcome = new Outcome(from)
-    const caller = from === null ? null : { client: from.client, remembers: true }
+    const caller = from === null ? null : { client: from.client, wantsTracking: true }
     const { answers, refused } = outcome
     const read = this.gate.read({ keys: [bytesOf(key)], answers, refused }, caller)
     return () => (read.answers([this.#answer(key)]), outcome)

@@ -157,7 +157,7 @@ function writeRequest(writer: ByteWriter, request: ClientRequest): void {
   }
   if (request.type === 'scan') return writeScanSection(writer, request.section)
   const { how = null, near } = request
-  if (near !== undefined) writeNearHead(writer, how, near.remembers)
+  if (near !== undefined) writeNearHead(writer, how, near.wantsTracking)
   else if (how !== null) writeHow(writer, how)
   const { group, keys } = request.section
   if (keys.length === 0 || keys.length > limits.sectionCommands)
@@ -197,11 +197,11 @@ export function writeHow(writer: ByteWriter, how: RelaxedRead): void {
 }
 
 /** Writes what a near read has in front of its group. */
-export function writeNearHead(writer: ByteWriter, how: RelaxedRead | null, remembers: boolean): void {
-  assert.ok(!remembers || how?.consistency === 'lease', 'only a lease read may request key tracking')
+export function writeNearHead(writer: ByteWriter, how: RelaxedRead | null, wantsTracking: boolean): void {
+  assert.ok(!wantsTracking || how?.consistency === 'lease', 'only a lease read may request key tracking')
   if (how === null) writer.u8(LINEARIZABLE, 'consistency')
   else writeHow(writer, how)
-  writer.flag(remembers)
+  writer.flag(wantsTracking)
 }
 
 function decodeRequests(bytes: Uint8Array): ClientFrame {
@@ -241,10 +241,10 @@ function readRequest(reader: ByteReader): ClientRequest {
 function readNearRead(reader: ByteReader, requestId: number): ClientRequest {
   const consistency = reader.u8()
   const how = consistency === LINEARIZABLE ? null : readHow(reader, consistency)
-  const remembers = reader.flag()
-  if (remembers && consistency !== LEASE) reader.fail('only a lease read may request key tracking')
+  const wantsTracking = reader.flag()
+  if (wantsTracking && consistency !== LEASE) reader.fail('only a lease read may request key tracking')
   const section = readReadSection(reader)
-  const near = { versions: section.keys.map(() => reader.natural()), remembers }
+  const near = { versions: section.keys.map(() => reader.natural()), wantsTracking }
   return how === null
     ? { type: 'read', requestId, section, near }
     : { type: 'read', requestId, how, section, near }

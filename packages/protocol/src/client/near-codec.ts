@@ -7,7 +7,7 @@ import { limits } from '../limits.ts'
 import type { NearFrame, NearNotice } from '../near.ts'
 
 /** Types of replies that are notices. They follow the types in `server-frame-codec.ts`. */
-export const RECALL = 6
+export const INVALIDATION = 6
 export const RENEWED = 7
 /** A type and three numbers: as long as a notice can be without its key. */
 const NOTICE_BYTES = 25
@@ -63,7 +63,7 @@ export function writeNotice(writer: ByteWriter, notice: NearNotice): void {
   const { key } = notice
   if (key !== null && (key.length === 0 || key.length > limits.keyBytes))
     assert.fail(`key length out of range: ${key.length} bytes`)
-  writer.u8(RECALL, 'reply type')
+  writer.u8(INVALIDATION, 'reply type')
   writer.positive(notice.number, 'number')
   writer.positive(notice.holder, 'holder')
   writer.u16(key?.length ?? 0, 'key length')
@@ -71,7 +71,7 @@ export function writeNotice(writer: ByteWriter, notice: NearNotice): void {
 }
 
 /** Reads a notice after its type. */
-export function readNotice(reader: ByteReader, type: typeof RECALL | typeof RENEWED): NearNotice {
+export function readNotice(reader: ByteReader, type: typeof INVALIDATION | typeof RENEWED): NearNotice {
   const number = reader.positive()
   const holder = reader.positive()
   if (type === RENEWED) return { type: 'renewed', renewal: number, holder, leaderTime: reader.natural() }

@@ -135,13 +135,13 @@ export class RequestsWriter {
     { requestId, group }: { readonly requestId: number; readonly group: GroupId },
     drafts: readonly Draft[],
     how: RelaxedRead | null,
-    { versions, remembers }: NearRead,
+    { versions, wantsTracking }: NearRead,
   ): void {
     checkCount(drafts.length)
     assert.equal(versions.length, drafts.length, 'expected one version per key')
     this.#writer.u8(NEAR_READ, 'request type')
     this.#writer.natural(requestId, 'requestId')
-    writeNearHead(this.#writer, how, remembers)
+    writeNearHead(this.#writer, how, wantsTracking)
     this.#writer.u32(group, 'group')
     this.#writer.u16(drafts.length, 'keys')
     this.#writeDrafts(drafts)

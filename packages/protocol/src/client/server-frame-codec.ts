@@ -19,7 +19,7 @@ import { decodeCopied, encodeCopied } from './copy-codec.ts'
 import { decodeGrants, encodeGrants } from './grants-codec.ts'
 import { decodeHints, encodeHints } from './hints-codec.ts'
 import { decodeLockAnswers, encodeLockAnswers } from './lock-codec.ts'
-import { noticeBytesMax, readNotice, RECALL, RENEWED, writeNotice } from './near-codec.ts'
+import { noticeBytesMax, readNotice, INVALIDATION, RENEWED, writeNotice } from './near-codec.ts'
 import { unreachable } from '../unreachable.ts'
 import { decodeWatchNotice, encodeWatchNotice } from './watch-codec.ts'
 import type { WatchNotice } from '../watch.ts'
@@ -214,7 +214,7 @@ function decodeReplies(bytes: Uint8Array): ServerFrame {
 
 function readReply(reader: ByteReader): ClientReply | NearNotice {
   const type = reader.u8()
-  if (type === RECALL || type === RENEWED) return readNotice(reader, type)
+  if (type === INVALIDATION || type === RENEWED) return readNotice(reader, type)
   const requestId = reader.natural()
   switch (type) {
     case ANSWERS: {

@@ -253,7 +253,7 @@ function readBody(reader: ByteReader, kind: OtherSection['kind'], group: number)
     case 'watched':
       return { kind, group, isWatched: reader.flag() }
     case 'mark':
-      return { kind, group, isRemembered: reader.flag() }
+      return { kind, group, isTracked: reader.flag() }
     default:
       return unreachable(kind)
   }

@@ -124,7 +124,7 @@ function writeBody(writer: ByteWriter, section: Section): void {
       writer.flag(section.isWatched)
       return
     case 'mark':
-      writer.flag(section.isRemembered)
+      writer.flag(section.isTracked)
       return
     case 'raise':
       writer.positive(section.versions, 'versions')

@@ -17,7 +17,7 @@ export interface ApplyContext {
   /** The log clock with this log entry, ms. */
   clock: number
   lastVersion: number
-  isRemembered: boolean
+  isTracked: boolean
   isWatched: boolean
   /** A step of a move travels alone, so a log entry has at most one. */
   slotChange: SlotChange | null

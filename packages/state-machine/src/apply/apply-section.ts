@@ -58,7 +58,7 @@ function applySection(
     case 'lock':
       return [applyLock(section, context)]
     case 'mark':
-      context.isRemembered = section.isRemembered
+      context.isTracked = section.isTracked
       return [done(context)]
     case 'watched':
       context.isWatched = section.isWatched

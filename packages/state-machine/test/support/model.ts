@@ -65,7 +65,7 @@ const keyOf = (name: string): Uint8Array => new Uint8Array(Buffer.from(name, 'he
 export class ShardModel {
   clock = 0
   lastVersion = 0
-  isRemembered = false
+  isTracked = false
   isWatched = false
   entries: Record<string, ModelEntry> = {}
   /** Entries that the newest log entry swept and evicted. */
@@ -165,7 +165,7 @@ export class ShardModel {
       case 'lock':
         return [this.#lock(section)]
       case 'mark':
-        this.isRemembered = section.isRemembered
+        this.isTracked = section.isTracked
         return [this.#apply(0, { type: 'done' })]
       case 'watched':
         this.isWatched = section.isWatched
@@ -468,7 +468,7 @@ export class ShardModel {
     return plain({
       clock: this.clock,
       lastVersion: this.lastVersion,
-      isRemembered: this.isRemembered,
+      isTracked: this.isTracked,
       isWatched: this.isWatched,
       entries: sorted(this.entries),
       sessions: sorted(this.sessions),

@@ -158,7 +158,7 @@ export class ShardScenarioRun {
     const { state } = this.replica
     expect(state.clock).toBe(this.model.clock)
     expect(state.lastVersion).toBe(this.model.lastVersion)
-    expect(state.isRemembered).toBe(this.model.isRemembered)
+    expect(state.isTracked).toBe(this.model.isTracked)
     expect(state.isWatched).toBe(this.model.isWatched)
     expect(state.stats).toEqual({
       slots: Object.keys(this.model.slots).length,

@@ -177,7 +177,7 @@ const section: fc.Arbitrary<Section> = fc.oneof(
     claim: fc.option(fc.constant({ id: 'ab'.repeat(16), ttl: 1_000, holder: 'a' }), { freq: 3 }),
     hasExpired: fc.boolean(),
   }),
-  fc.record({ kind: fc.constant('mark' as const), group, isRemembered: fc.boolean() }),
+  fc.record({ kind: fc.constant('mark' as const), group, isTracked: fc.boolean() }),
   fc.record({ kind: fc.constant('watched' as const), group, isWatched: fc.boolean() }),
   {
     weight: 3,

@@ -32,10 +32,10 @@ async function writeRemembered(
   const writer = await leaseClient(cluster.endpoints, false)
   const programs = await Program.start(cluster.endpoints, { clients, processes: PROCESSES })
   await Promise.all(programs.map((program) => program.request({ do: 'remember', key: 'first' })))
-  const recalls = () => countOf(cluster, ({ near }) => near?.recalls)
+  const invalidations = () => countOf(cluster, ({ near }) => near?.recalls)
   const waits = () =>
     countOf(cluster, ({ near }) => near?.waits.counts.reduce((sum, count) => sum + count, 0))
-  const [recallsBefore, waitsBefore] = [await recalls(), await waits()]
+  const [invalidationsBefore, waitsBefore] = [await invalidations(), await waits()]
   const remembered: number[] = []
   const plain: number[] = []
   const endMs = performance.now() + writeSeconds * 1000
@@ -49,7 +49,7 @@ async function writeRemembered(
       plain.push(await timed(() => writer.set(`plain:${key}`, VALUE)))
     }
   } while (remembered.length < keys && performance.now() < endMs)
-  const [recalled, waited] = [(await recalls()) - recallsBefore, (await waits()) - waitsBefore]
+  const [invalidated, waited] = [(await invalidations()) - invalidationsBefore, (await waits()) - waitsBefore]
   await Promise.all([writer.close(), ...programs.map((program) => program.close())])
 
   const who = clients === 1 ? 'read by 1 program' : `read by ${clients} programs`
@@ -67,7 +67,7 @@ async function writeRemembered(
     // With fewer recalls the programs did not remember the keys, and the times above would be too good.
     atLeast(
       `${who}: invalidations per write, each acknowledged`,
-      recalled / remembered.length,
+      invalidated / remembered.length,
       0.95 * clients,
       '',
     ),

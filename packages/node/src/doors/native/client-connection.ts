@@ -322,7 +322,7 @@ export class ClientConnection {
     }
     const near = request.type === 'read' ? request.near : undefined
     const nearCaller = (near === undefined ? this.#near : this.#nearOf(caller))?.caller(
-      near?.remembers === true,
+      near?.wantsTracking === true,
     )
     beginRead(shard, own, nearCaller ?? null, {
       reply: end.reply,

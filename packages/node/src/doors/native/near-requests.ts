@@ -24,10 +24,10 @@ export class NearRequests {
   }
 
   /** Nothing is remembered while a node of the cluster is too old: as the next leader it would not wait for near caches. */
-  caller(remembers: boolean): NearCaller {
+  caller(wantsTracking: boolean): NearCaller {
     return {
       client: this.client,
-      remembers: remembers && this.#deps.service.levelRefusal(levels.nearCaches) === null,
+      wantsTracking: wantsTracking && this.#deps.service.levelRefusal(levels.nearCaches) === null,
     }
   }
 

@@ -2,15 +2,15 @@
 import type { Timer, Timers } from '@quorate/runtime'
 
 /** The client that a recall was sent to. */
-export interface RecalledClient {
+export interface InvalidationTarget {
   /** Called with the time for which answers have waited for a recall of this client, ms. */
   delayed(ms: number): void
 }
 
 /** While a recall is open, a client may still answer reads with an old value. It ends once: when the client confirms it, or at `dueAt`. */
-export class Recall {
+export class Invalidation {
   /** Null for the holders of earlier leaders, which this leader does not know and can only wait for. */
-  readonly client: RecalledClient | null
+  readonly client: InvalidationTarget | null
   /** From then on the client no longer trusts what it had when the recall was sent, monotonic ms. */
   readonly dueAt: number
   /** An answer waits for this recall, or has waited. */
@@ -18,7 +18,7 @@ export class Recall {
   /** Null once the recall has ended. */
   #listeners: (() => void)[] | null = []
 
-  constructor(client: RecalledClient | null, dueAt: number) {
+  constructor(client: InvalidationTarget | null, dueAt: number) {
     this.client = client
     this.dueAt = dueAt
   }
@@ -40,31 +40,31 @@ export class Recall {
   }
 }
 
-export interface RecallTimerParts {
+export interface InvalidationTimerDeps {
   readonly timers: Timers
   /** Monotonic ms. */
   now(): number
 }
 
 /** One timer for the open recalls of a shard. */
-export class RecallTimer {
-  readonly #deps: RecallTimerParts
-  readonly #open = new Set<Recall>()
+export class InvalidationTimer {
+  readonly #deps: InvalidationTimerDeps
+  readonly #open = new Set<Invalidation>()
   #timer: Timer | null = null
   /** When the timer fires; infinite while there is none. Invariant: no open recall is due earlier. */
   #firesAt = Infinity
   #isStopped = false
 
-  constructor(deps: RecallTimerParts) {
+  constructor(deps: InvalidationTimerDeps) {
     this.#deps = deps
   }
 
   /** Ends the recall when it is due, which may be at once. */
-  watch(recall: Recall): void {
-    if (recall.dueAt <= this.#deps.now()) return recall.end()
-    this.#open.add(recall)
-    recall.whenEnded(() => this.#open.delete(recall))
-    this.#arm(recall.dueAt)
+  watch(invalidation: Invalidation): void {
+    if (invalidation.dueAt <= this.#deps.now()) return invalidation.end()
+    this.#open.add(invalidation)
+    invalidation.whenEnded(() => this.#open.delete(invalidation))
+    this.#arm(invalidation.dueAt)
   }
 
   /** Ends no more recalls: the leader that waited for them leads no more. */
@@ -86,9 +86,9 @@ export class RecallTimer {
     this.#firesAt = Infinity
     const now = this.#deps.now()
     let next = Infinity
-    for (const recall of this.#open)
-      if (recall.dueAt <= now) recall.end()
-      else next = Math.min(next, recall.dueAt)
+    for (const invalidation of this.#open)
+      if (invalidation.dueAt <= now) invalidation.end()
+      else next = Math.min(next, invalidation.dueAt)
     this.#arm(next)
   }
 }

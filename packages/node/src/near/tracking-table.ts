@@ -2,7 +2,7 @@
 import { type ScanSection, slotOf } from '@quorate/protocol'
 import { keyName } from '@quorate/state-machine'
 import type { Holder } from './holder.ts'
-import type { Recall } from './recall.ts'
+import type { Invalidation } from './invalidation.ts'
 
 /** Memory that a remembered key takes beside its bytes, and that each of its holders adds. */
 const KEY_OVERHEAD_BYTES = 400
@@ -12,7 +12,7 @@ const HOLDER_BYTES = 40
 export const ALL_SLOTS = -1
 
 /** A key that is remembered, recalled or about to be written. Invariant: a key that is none of these is not in the table. */
-export interface RememberedKey {
+export interface TrackedKey {
   /** One character for each byte of the key. */
   readonly name: string
   readonly slot: number
@@ -20,21 +20,21 @@ export interface RememberedKey {
   readonly holders: Set<Holder>
   /** The deadline of the entry that the holders have, log time; 0 without one, and for a miss. */
   expiresAt: number
-  readonly recalls: Set<Recall>
+  readonly invalidations: Set<Invalidation>
   /** Sections that name the key, and wait to be applied. */
   writes: number
 }
 
-const bytesOf = ({ name, holders }: RememberedKey): number =>
+const bytesOf = ({ name, holders }: TrackedKey): number =>
   holders.size === 0 ? 0 : KEY_OVERHEAD_BYTES + name.length + holders.size * HOLDER_BYTES
 
-export class RememberedKeys {
+export class TrackingTable {
   /** By name, the oldest first. */
-  readonly #keys = new Map<string, RememberedKey>()
+  readonly #keys = new Map<string, TrackedKey>()
   /** The keys that have open recalls. */
-  readonly #recalled = new Set<RememberedKey>()
+  readonly #invalidating = new Set<TrackedKey>()
   /** By slot: open recalls that every answer about a key of the slot waits for. */
-  readonly #ties = new Map<number, Set<Recall>>()
+  readonly #ties = new Map<number, Set<Invalidation>>()
   /** No remembered entry expires before this log time. It may be too low. */
   #earliestDeadline = Infinity
   /** The sum of `bytesOf`. */
@@ -44,7 +44,7 @@ export class RememberedKeys {
     return this.#keys.size === 0 && this.#ties.size === 0
   }
 
-  isRemembered(key: Uint8Array): boolean {
+  isTracked(key: Uint8Array): boolean {
     return (this.#keys.get(keyName(key))?.holders.size ?? 0) > 0
   }
 
@@ -53,7 +53,7 @@ export class RememberedKeys {
     const name = keyName(key)
     let known = this.#keys.get(name)
     if (known === undefined) {
-      known = { name, slot: slotOf(key), holders: new Set(), expiresAt, recalls: new Set(), writes: 0 }
+      known = { name, slot: slotOf(key), holders: new Set(), expiresAt, invalidations: new Set(), writes: 0 }
       this.#keys.set(name, known)
     }
     if (known.writes > 0) return false
@@ -69,16 +69,16 @@ export class RememberedKeys {
    * Recalls the keys of a write before it is in the log, and grants them to nobody until `writeEnded`. The recalls then travel while the disks
    * sync. This only saves time: the write recalls its keys again when it is applied.
    */
-  writeBegins(keys: readonly Uint8Array[]): RememberedKey[] {
+  writeBegins(keys: readonly Uint8Array[]): TrackedKey[] {
     const written = this.isEmpty ? [] : keys.flatMap((key) => this.#keys.get(keyName(key)) ?? [])
     for (const known of written) {
       known.writes += 1
-      this.#recall(known)
+      this.#invalidate(known)
     }
     return written
   }
 
-  writeEnded(written: readonly RememberedKey[]): void {
+  writeEnded(written: readonly TrackedKey[]): void {
     for (const known of written) {
       known.writes -= 1
       this.#prune(known)
@@ -86,39 +86,39 @@ export class RememberedKeys {
   }
 
   /** Recalls a key that may have changed. */
-  recall(key: Uint8Array): void {
+  invalidate(key: Uint8Array): void {
     const known = this.#keys.get(keyName(key))
-    if (known !== undefined) this.#recall(known)
+    if (known !== undefined) this.#invalidate(known)
   }
 
   /**
    * Returns the recalls that an answer about this key has to wait for. An entry expires without a command, when the log clock passes its
    * deadline, so an expired one is recalled here: before the first answer can show that it is gone.
    */
-  awaitedFor(key: Uint8Array, clock: number): Recall[] {
+  awaitedFor(key: Uint8Array, clock: number): Invalidation[] {
     const known = this.#keys.get(keyName(key))
-    if (known !== undefined && hasExpired(known, clock)) this.#recall(known)
-    const own = known === undefined ? [] : [...known.recalls]
+    if (known !== undefined && hasExpired(known, clock)) this.#invalidate(known)
+    const own = known === undefined ? [] : [...known.invalidations]
     if (this.#ties.size === 0) return own
     return [...own, ...(this.#ties.get(slotOf(key)) ?? []), ...(this.#ties.get(ALL_SLOTS) ?? [])]
   }
 
   /** Does the same for all keys that a page of this scan can show. */
-  awaitedForScan({ slots, prefix }: ScanSection, clock: number): Recall[] {
-    this.#recallExpired(clock)
+  awaitedForScan({ slots, prefix }: ScanSection, clock: number): Invalidation[] {
+    this.#invalidateExpired(clock)
     const start = keyName(prefix)
     return this.#awaitedIn((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0, start)
   }
 
   /** Returns every open recall. */
-  awaitedForAll(): Recall[] {
+  awaitedForAll(): Invalidation[] {
     return this.#awaitedIn(() => true, '')
   }
 
   /** Recalls all keys of these slots. Returns every open recall in them. */
-  recallSlots(slots: readonly number[]): Recall[] {
+  invalidateSlots(slots: readonly number[]): Invalidation[] {
     const leaving = new Set(slots)
-    for (const known of this.#keys.values()) if (leaving.has(known.slot)) this.#recall(known)
+    for (const known of this.#keys.values()) if (leaving.has(known.slot)) this.#invalidate(known)
     return this.#awaitedIn((slot) => leaving.has(slot), '')
   }
 
@@ -126,13 +126,13 @@ export class RememberedKeys {
    * Makes answers about every key of the slot wait for these recalls, as if the slot were one key. An operation on several keys needs that:
    * after a `transact` of a and b, nobody may see the new b while a near cache still has the old a.
    */
-  tie(slot: number, recalls: readonly Recall[]): void {
-    for (const recall of recalls) {
+  tie(slot: number, invalidations: readonly Invalidation[]): void {
+    for (const invalidation of invalidations) {
       const tied = this.#ties.get(slot) ?? new Set()
-      if (tied.has(recall)) continue
-      this.#ties.set(slot, tied.add(recall))
-      recall.whenEnded(() => {
-        tied.delete(recall)
+      if (tied.has(invalidation)) continue
+      this.#ties.set(slot, tied.add(invalidation))
+      invalidation.whenEnded(() => {
+        tied.delete(invalidation)
         if (tied.size === 0) this.#ties.delete(slot)
       })
     }
@@ -142,7 +142,7 @@ export class RememberedKeys {
   trim(bytesMax: number): void {
     for (const known of this.#keys.values()) {
       if (this.#bytes <= bytesMax) return
-      this.#recall(known)
+      this.#invalidate(known)
     }
   }
 
@@ -156,31 +156,34 @@ export class RememberedKeys {
     }
   }
 
-  #awaitedIn(hasSlot: (slot: number) => boolean, prefix: string): Recall[] {
-    const keys = [...this.#recalled].filter(({ slot, name }) => hasSlot(slot) && name.startsWith(prefix))
+  #awaitedIn(hasSlot: (slot: number) => boolean, prefix: string): Invalidation[] {
+    const keys = [...this.#invalidating].filter(({ slot, name }) => hasSlot(slot) && name.startsWith(prefix))
     const ties = [...this.#ties].filter(([slot]) => slot === ALL_SLOTS || hasSlot(slot))
-    return [...keys.flatMap(({ recalls }) => [...recalls]), ...ties.flatMap(([, recalls]) => [...recalls])]
+    return [
+      ...keys.flatMap(({ invalidations }) => [...invalidations]),
+      ...ties.flatMap(([, invalidations]) => [...invalidations]),
+    ]
   }
 
-  #recallExpired(clock: number): void {
+  #invalidateExpired(clock: number): void {
     if (clock < this.#earliestDeadline) return
     this.#earliestDeadline = Infinity
     for (const known of this.#keys.values())
-      if (hasExpired(known, clock)) this.#recall(known)
+      if (hasExpired(known, clock)) this.#invalidate(known)
       else if (known.expiresAt > 0) this.#earliestDeadline = Math.min(this.#earliestDeadline, known.expiresAt)
   }
 
-  #recall(known: RememberedKey): void {
+  #invalidate(known: TrackedKey): void {
     if (known.holders.size === 0) return
     const key = Buffer.from(known.name, 'latin1')
     for (const holder of known.holders) {
-      const recall = holder.recall(key)
-      if (!recall.isOpen) continue
-      known.recalls.add(recall)
-      this.#recalled.add(known)
-      recall.whenEnded(() => {
-        known.recalls.delete(recall)
-        if (known.recalls.size === 0) this.#recalled.delete(known)
+      const invalidation = holder.invalidate(key)
+      if (!invalidation.isOpen) continue
+      known.invalidations.add(invalidation)
+      this.#invalidating.add(known)
+      invalidation.whenEnded(() => {
+        known.invalidations.delete(invalidation)
+        if (known.invalidations.size === 0) this.#invalidating.delete(known)
         this.#prune(known)
       })
     }
@@ -189,11 +192,10 @@ export class RememberedKeys {
     this.#prune(known)
   }
 
-  #prune(known: RememberedKey): void {
-    if (known.holders.size === 0 && known.recalls.size === 0 && known.writes === 0)
+  #prune(known: TrackedKey): void {
+    if (known.holders.size === 0 && known.invalidations.size === 0 && known.writes === 0)
       this.#keys.delete(known.name)
   }
 }
 
-const hasExpired = ({ expiresAt }: RememberedKey, clock: number): boolean =>
-  expiresAt > 0 && expiresAt <= clock
+const hasExpired = ({ expiresAt }: TrackedKey, clock: number): boolean => expiresAt > 0 && expiresAt <= clock

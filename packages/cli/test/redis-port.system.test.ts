@@ -35,7 +35,7 @@ async function open(
   ends.push(() => node.stop())
   await node.start()
   const events: NodeEvent[] = []
-  const door = await openRedisPort({
+  const redisServer = await openRedisPort({
     address: `127.0.0.1:${await freePort()}`,
     flags,
     node: {
@@ -47,8 +47,8 @@ async function open(
     },
     log: (event) => void events.push(event),
   })
-  ends.push(() => door.close())
-  return { port: Number(door.address.split(':').at(-1)), node, events }
+  ends.push(() => redisServer.close())
+  return { port: Number(redisServer.address.split(':').at(-1)), node, events }
 }
 
 /** Sends typed commands, and returns their answers as they came. */

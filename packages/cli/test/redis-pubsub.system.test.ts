@@ -21,7 +21,7 @@ const node = createNode({
 })
 const events: NodeEvent[] = []
 const sockets: Socket[] = []
-let door: Awaited<ReturnType<typeof openRedisPort>>
+let redisServer: Awaited<ReturnType<typeof openRedisPort>>
 let admin: Cache
 let everything = ''
 
@@ -30,7 +30,7 @@ const tokenFor = (name: string, rights: Right[], prefixes: string[] = []): Promi
 
 beforeAll(async () => {
   await node.start()
-  door = await openRedisPort({
+  redisServer = await openRedisPort({
     address: '127.0.0.1:0',
     flags: {},
     node,
@@ -42,13 +42,13 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const socket of sockets) socket.destroy()
   await admin.close()
-  await door.close()
+  await redisServer.close()
   await node.stop()
   rmSync(root, { recursive: true })
 })
 
 class Client {
-  readonly socket = dial(Number(door.address.split(':').at(-1)), '127.0.0.1')
+  readonly socket = dial(Number(redisServer.address.split(':').at(-1)), '127.0.0.1')
   #text = ''
   #marks = 0
 

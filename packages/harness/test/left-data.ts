@@ -8,7 +8,7 @@ import {
   type LockOptions,
 } from '@quorate/client'
 import { createNode, type QuorateNode } from '@quorate/node'
-import { openRedisDoor, redisCodec } from '@quorate/redis'
+import { openRedisServer, redisCodec } from '@quorate/redis'
 import { createRealRuntime, type Runtime } from '@quorate/runtime'
 import { createMemoryNetwork } from '@quorate/transport'
 import { Redis } from 'ioredis'
@@ -117,7 +117,7 @@ export class LeftCluster {
   /** Calls `use` with a Redis client of the first node. */
   async withRedis(use: (redis: Redis) => Promise<void>): Promise<void> {
     const [node = unused()] = this.nodes
-    const door = await openRedisDoor({
+    const server = await openRedisServer({
       host: '127.0.0.1',
       port: 0,
       connect: () => this.open({ codec: redisCodec }),
@@ -129,12 +129,12 @@ export class LeftCluster {
         throw error
       },
     })
-    const redis = new Redis(`redis://${door.address}`)
+    const redis = new Redis(`redis://${server.address}`)
     try {
       await use(redis)
     } finally {
       redis.disconnect()
-      await door.close()
+      await server.close()
     }
   }
 

@@ -3,17 +3,17 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import { redisPackage, startRedisServer } from '../src/answers/redis-server.ts'
 import { answersFile, replay } from '../src/answers/transcript.ts'
-import { startDoor } from './open-redis-door.ts'
+import { startTestServer } from './redis-test-server.ts'
 import { INSTALL_MS_MAX, skipWithout } from './skip.ts'
 
 const table = readFileSync(answersFile, 'utf8')
 
 it('the port answers each command of the table as Redis does, or differs as the table says', async () => {
-  const door = await startDoor()
+  const testServer = await startTestServer()
   try {
-    expect(await replay(table, door.port, 'port')).toBe(table)
+    expect(await replay(table, testServer.port, 'port')).toBe(table)
   } finally {
-    await door.close()
+    await testServer.close()
   }
 })
 

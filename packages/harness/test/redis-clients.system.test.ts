@@ -10,20 +10,20 @@ import { Cluster, Redis } from 'ioredis'
 import { Keyv } from 'keyv'
 import { createClient, createCluster } from 'redis'
 import * as vitest from 'vitest'
-import { type OpenDoor, startDoor } from './open-redis-door.ts'
+import { type TestRedisServer, startTestServer } from './redis-test-server.ts'
 import { INSTALL_MS_MAX, skipWithout } from './skip.ts'
 
 const { afterAll, assert, beforeAll, describe, expect, it } = vitest
 
-let door: OpenDoor
+let server: TestRedisServer
 beforeAll(async () => {
-  door = await startDoor()
+  server = await startTestServer()
 })
-afterAll(() => door.close())
+afterAll(() => server.close())
 
 describe.each([
-  ['alone', () => new Redis(door.port, '127.0.0.1')],
-  ['in cluster mode', () => new Cluster([{ host: '127.0.0.1', port: door.port }])],
+  ['alone', () => new Redis(server.port, '127.0.0.1')],
+  ['in cluster mode', () => new Cluster([{ host: '127.0.0.1', port: server.port }])],
 ] as const)('ioredis %s', (_, open) => {
   it('reads, writes and changes keys together', async () => {
     const redis = open()
@@ -41,8 +41,8 @@ describe.each([
 })
 
 describe.each([
-  ['alone', () => createClient({ url: `redis://${door.address}` })],
-  ['in cluster mode', () => createCluster({ rootNodes: [{ url: `redis://${door.address}` }] })],
+  ['alone', () => createClient({ url: `redis://${server.address}` })],
+  ['in cluster mode', () => createCluster({ rootNodes: [{ url: `redis://${server.address}` }] })],
 ] as const)('node-redis %s', (_, open) => {
   it('reads, writes and changes keys together', async () => {
     const redis = open()
@@ -60,7 +60,7 @@ it(
   async (context) => {
     skipWithout(context, { 'redis-tools': 'redis-cli' })
     const type = async (...words: readonly string[]): Promise<string> =>
-      (await promisify(execFile)('redis-cli', ['-c', '-p', String(door.port), ...words])).stdout.trim()
+      (await promisify(execFile)('redis-cli', ['-c', '-p', String(server.port), ...words])).stdout.trim()
     expect(await type('set', 'typed', 'é x')).toBe('OK')
     expect(await type('get', 'typed')).toBe('é x')
     expect(await type('cluster', 'keyslot', 'typed')).toMatch(/^\d+$/)
@@ -71,7 +71,7 @@ it(
 )
 
 it('connect-redis keeps sessions', async () => {
-  const client = createClient({ url: `redis://${door.address}` })
+  const client = createClient({ url: `redis://${server.address}` })
   await client.connect()
   const store = new RedisStore({ client, prefix: 'session:' })
   const session = { cookie: { originalMaxAge: 60_000 }, user: 'ada' } as never
@@ -89,7 +89,7 @@ it('connect-redis keeps sessions', async () => {
 })
 
 describe('Keyv over @keyv/redis', () => {
-  const store = (): never => createKeyv(`redis://${door.address}`).store as never
+  const store = (): never => createKeyv(`redis://${server.address}`).store as never
   keyvTestSuite(vitest, Keyv, store)
   keyvIteratorTests(vitest, Keyv, store)
 })
@@ -123,7 +123,7 @@ describe('the Redis driver of Bentocache', () => {
     test: test as never,
     group: group as never,
     createDriver: (options) => {
-      const config = { prefix: 'bento', ...options, connection: { host: '127.0.0.1', port: door.port } }
+      const config = { prefix: 'bento', ...options, connection: { host: '127.0.0.1', port: server.port } }
       return redisDriver(config).factory(config) as never
     },
   })

@@ -1,6 +1,6 @@
 // Locks are there until they end or are given back: those of Redis clients when memory runs short, and native locks when the cache is cleared.
 import { afterAll, beforeEach, expect, it } from 'vitest'
-import { startWithClients } from './open-redis-door.ts'
+import { startWithClients } from './redis-test-server.ts'
 
 const MAX_BYTES = 16 * 1_048_576
 const PAGE = 'x'.repeat(100_000)
@@ -11,10 +11,10 @@ const EXTEND =
 const LOCK_ALL = `for _, key in ipairs(KEYS) do if redis.call("exists", key) == 1 then return 0 end end
   for _, key in ipairs(KEYS) do redis.call("set", key, ARGV[1], "PX", ARGV[2]) end return #KEYS`
 
-const door = await startWithClients({ maxBytes: MAX_BYTES })
-const { redis, cache } = door
+const server = await startWithClients({ maxBytes: MAX_BYTES })
+const { redis, cache } = server
 beforeEach(async () => void (await redis.flushall()))
-afterAll(() => door.close())
+afterAll(() => server.close())
 
 /** Writes more than the cluster may keep. */
 async function fill(): Promise<void> {

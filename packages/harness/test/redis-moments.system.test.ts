@@ -3,7 +3,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { Cache } from '@quorate/client'
 import { createSeededRandom } from '@quorate/runtime'
 import { afterAll, beforeEach, describe, expect, it } from 'vitest'
-import { startWithClients } from './open-redis-door.ts'
+import { startWithClients } from './redis-test-server.ts'
 
 /** For a long proof: REDIS_STREAMS=10000 REDIS_SEED=7. */
 const SEED = Number(process.env['REDIS_SEED'] ?? 20_261_222)
@@ -42,14 +42,14 @@ const late = (cache: Cache): Cache => {
   })
 }
 
-const door = await startWithClients({ through: late })
-const { redis, other, cache } = door
+const server = await startWithClients({ through: late })
+const { redis, other, cache } = server
 beforeEach(async () => {
   beforeRead = noWriter
   isPunctual = false
   await redis.flushall()
 })
-afterAll(() => door.close())
+afterAll(() => server.close())
 
 describe('a transaction', () => {
   it(`that only reads shows no state that never was, while others write and delete (seed ${SEED})`, async () => {

@@ -3,17 +3,17 @@ import { once } from 'node:events'
 import net from 'node:net'
 import { Redis } from 'ioredis'
 import { afterAll, beforeEach, expect, it } from 'vitest'
-import { startDoor, startWithClients } from './open-redis-door.ts'
+import { startTestServer, startWithClients } from './redis-test-server.ts'
 
 const TOO_LARGE = 'x'.repeat(1_100_000)
-const door = await startWithClients()
-const { redis, other, cache } = door
+const server = await startWithClients()
+const { redis, other, cache } = server
 beforeEach(async () => void (await redis.flushall()))
-afterAll(() => door.close())
+afterAll(() => server.close())
 
 /** Sends bytes as they are, and returns what is answered until the connection ends. */
 async function answersTo(sent: string): Promise<string> {
-  const socket = net.connect({ port: door.port, host: '127.0.0.1', allowHalfOpen: true })
+  const socket = net.connect({ port: server.port, host: '127.0.0.1', allowHalfOpen: true })
   socket.end(sent)
   let seen = ''
   for await (const part of socket) seen += String(part)
@@ -110,7 +110,7 @@ it('answers that are too long together are refused, and end nothing else', async
 })
 
 it('a message may be larger than a value', async () => {
-  const subscriber = new Redis(door.port)
+  const subscriber = new Redis(server.port)
   await subscriber.subscribe('documents')
   const received = once(subscriber, 'message')
   expect(await redis.publish('documents', 'x'.repeat(3_145_728))).toBe(1)
@@ -122,7 +122,7 @@ it('a message may be larger than a value', async () => {
 })
 
 it('a port that closes answers what it has begun', async () => {
-  const own = await startDoor()
+  const own = await startTestServer()
   const client = new Redis(own.port, { retryStrategy: () => null })
   await client.set('n', 0)
   // All commands are about one key, so the last ones still wait when the first is answered.
@@ -161,7 +161,7 @@ it('a client hears of its commands what it wants, and can end others', async () 
     'GET s',
   ]
   expect(await answersTo(`${sent.join('\r\n')}\r\n`)).toBe(':2\r\n+OK\r\n$1\r\n3\r\n')
-  const idle = new Redis(door.port, { retryStrategy: () => null })
+  const idle = new Redis(server.port, { retryStrategy: () => null })
   const id = await idle.client('ID')
   const ended = new Promise((resolve) => void idle.once('end', resolve))
   expect(await redis.call('CLIENT', 'KILL', 'ID', String(id))).toBe(1)

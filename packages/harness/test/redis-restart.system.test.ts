@@ -1,7 +1,7 @@
 // Clients in cluster mode find all keys after a node has restarted. Three ports in front of one node play the three nodes.
 import { type Cache, connect } from '@quorate/client'
 import { createNode } from '@quorate/node'
-import { openRedisDoor, redisCodec, type RedisDoor } from '@quorate/redis'
+import { openRedisServer, redisCodec, type RedisServer } from '@quorate/redis'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
@@ -13,7 +13,7 @@ const NAMES = ['n1', 'n2', 'n3']
 const KEYS = Array.from({ length: 300 }, (_, at) => `key:${at}`)
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-restart-'))
 const node = createNode({ name: 'n1', dataDirectory: directory, shards: 1 })
-const doors = new Map<string, RedisDoor>()
+const servers = new Map<string, RedisServer>()
 const ports = new Map<string, number>()
 
 /** Connects a client whose map shows the three nodes. */
@@ -28,13 +28,13 @@ async function connectAsThree(): Promise<Cache> {
 }
 
 async function start(name: string): Promise<void> {
-  const door = await openRedisDoor({
+  const server = await openRedisServer({
     host: '127.0.0.1',
     port: ports.get(name) ?? 0,
     isCluster: true,
     ownAddress: name,
     endpointOf: (other) => ({ host: '127.0.0.1', port: ports.get(other.name) ?? 0 }),
-    isAway: (other) => !doors.has(other),
+    isAway: (other) => !servers.has(other),
     connect: connectAsThree,
     openMessages: (token, listener) => node.openMessages(token, listener),
     openShare: (address, resume) => node.openShare(address, resume),
@@ -42,14 +42,14 @@ async function start(name: string): Promise<void> {
       throw error
     },
   })
-  ports.set(name, Number(door.address.split(':').at(-1)))
-  doors.set(name, door)
+  ports.set(name, Number(server.address.split(':').at(-1)))
+  servers.set(name, server)
 }
 
 async function stop(name: string): Promise<void> {
-  const door = doors.get(name)
-  doors.delete(name)
-  await door?.close()
+  const server = servers.get(name)
+  servers.delete(name)
+  await server?.close()
 }
 
 beforeAll(async () => {

@@ -1,15 +1,15 @@
 // Keys are there for Redis clients whatever their values are.
 import { connect } from '@quorate/client'
 import { afterAll, expect, it } from 'vitest'
-import { startWithClients } from './open-redis-door.ts'
+import { startWithClients } from './redis-test-server.ts'
 
-const door = await startWithClients()
-const { redis, clientAddress } = door
+const server = await startWithClients()
+const { redis, clientAddress } = server
 const json = await connect(clientAddress, { codec: 'json' })
 const raw = await connect(clientAddress, { codec: 'raw' })
 afterAll(async () => {
   await Promise.all([json.close(), raw.close()])
-  await door.close()
+  await server.close()
 })
 
 it('keys of clients with other codecs are listed, counted, read, copied and deleted', async () => {

@@ -30,8 +30,8 @@ const acquire = (number: number): LockRequest => ({
 })
 
 /** Returns a door with room for two waiters, in front of a lock whose reads never end. */
-function openDoor(levelRefusal: ErrorCode | null = null): {
-  door: LockRequests
+function openHandler(levelRefusal: ErrorCode | null = null): {
+  handler: LockRequests
   keeper: LockKeeper
   answers: LockAnswer[]
 } {
@@ -51,24 +51,24 @@ function openDoor(levelRefusal: ErrorCode | null = null): {
   } as unknown as LockRequestsDeps
   const answers: LockAnswer[] = []
   const budget = new RequestBudget({ requests: 9, bytes: 100_000 })
-  const door = new LockRequests(
+  const handler = new LockRequests(
     { send: (frame) => void (frame.type === 'locks' && answers.push(...frame.answers)) },
     budget,
     new Refusals(new OverloadCounts()),
     deps,
   )
-  return { door, keeper, answers }
+  return { handler, keeper, answers }
 }
 
 test('every question needs the right to write the key, and a waiter that loses the right leaves the queue', () => {
-  const { door, keeper, answers } = openDoor()
+  const { handler, keeper, answers } = openHandler()
   const renew: LockRequest = { ...about, number: 2, type: 'renew', token: 5 }
   const release: LockRequest = { ...about, number: 3, type: 'release', id: 'ab'.repeat(16) }
-  expect(door.receive([acquire(1), renew, release], writer('other/'))).toBe(false)
-  expect(door.receive([acquire(4)], { ...writer('jobs/'), rights: new Set(['read']) })).toBe(false)
-  expect(door.receive([acquire(5)], writer('jobs/'))).toBe(true)
+  expect(handler.receive([acquire(1), renew, release], writer('other/'))).toBe(false)
+  expect(handler.receive([acquire(4)], { ...writer('jobs/'), rights: new Set(['read']) })).toBe(false)
+  expect(handler.receive([acquire(5)], writer('jobs/'))).toBe(true)
   expect(keeper.waiters).toBe(1)
-  door.checkAccess(writer('other/'))
+  handler.checkAccess(writer('other/'))
   expect(keeper.waiters).toBe(0)
   expect(answers).toMatchObject(
     [1, 2, 3, 4, 5].map((number) => ({ number, type: 'failed', code: 'NOT_ALLOWED' })),
@@ -76,8 +76,8 @@ test('every question needs the right to write the key, and a waiter that loses t
 })
 
 test('a waiter beyond the bound fails, a repeated question takes no room, and a closed connection leaves none behind', () => {
-  const { door, keeper, answers } = openDoor()
-  door.receive([acquire(1), acquire(2), { ...acquire(2), number: 3 }, acquire(4)], writer('jobs/'))
+  const { handler, keeper, answers } = openHandler()
+  handler.receive([acquire(1), acquire(2), { ...acquire(2), number: 3 }, acquire(4)], writer('jobs/'))
   expect([keeper.waiters, answers]).toMatchObject([
     2,
     [
@@ -89,12 +89,12 @@ test('a waiter beyond the bound fails, a repeated question takes no room, and a 
       },
     ],
   ])
-  door.closed()
+  handler.closed()
   expect(keeper.waiters).toBe(0)
 })
 
 test('no lock is taken while a node is too old', () => {
-  const { door, keeper, answers } = openDoor('MIXED_VERSIONS')
-  door.receive([acquire(1)], writer('jobs/'))
+  const { handler, keeper, answers } = openHandler('MIXED_VERSIONS')
+  handler.receive([acquire(1)], writer('jobs/'))
   expect([keeper.waiters, answers]).toMatchObject([0, [{ type: 'failed', code: 'MIXED_VERSIONS' }]])
 })

@@ -69,7 +69,7 @@ const group = (hosts: readonly number[], target: readonly number[] | null): MapG
 })
 
 /** A node `n1` with one client, whose map changes as the test says. */
-class Door {
+class MapPushServer {
   readonly time = new VirtualTime()
   readonly client = new MapAtClient()
   readonly got: string[] = []
@@ -113,60 +113,60 @@ class Door {
 
 describe('a client', () => {
   it('gets the first map at once, and then the newest after a second', async () => {
-    const door = new Door()
-    door.change([1, 2])
-    expect(door.got).toEqual([])
-    door.client.welcomed(door.map)
+    const server = new MapPushServer()
+    server.change([1, 2])
+    expect(server.got).toEqual([])
+    server.client.welcomed(server.map)
     for (const hosts of [
       [2, 3],
       [3, 4],
       [1, 4],
     ])
-      door.change(hosts)
-    await door.time.run(5_000)
-    expect(door.got).toEqual(['3 at 0', '5 at 1000'])
+      server.change(hosts)
+    await server.time.run(5_000)
+    expect(server.got).toEqual(['3 at 0', '5 at 1000'])
   })
 
   it('gets nothing for the steps of a change, and replies name no newer epoch than it has', async () => {
-    const door = new Door()
-    door.client.welcomed(door.map)
-    door.change([1, 2, 3, 4], [2, 3, 4])
-    door.change([1, 2, 3, 4], [2, 3, 4])
-    await door.time.run(5_000)
-    expect([door.got, door.client.epoch]).toEqual([[], 1])
-    door.change([2, 3, 4])
-    expect([door.got, door.client.epoch]).toEqual([['4 at 5000'], 4])
+    const server = new MapPushServer()
+    server.client.welcomed(server.map)
+    server.change([1, 2, 3, 4], [2, 3, 4])
+    server.change([1, 2, 3, 4], [2, 3, 4])
+    await server.time.run(5_000)
+    expect([server.got, server.client.epoch]).toEqual([[], 1])
+    server.change([2, 3, 4])
+    expect([server.got, server.client.epoch]).toEqual([['4 at 5000'], 4])
   })
 
   it('gets no map that it has from another node, and each that it lacks', async () => {
-    const door = new Door()
-    door.client.welcomed(door.map)
-    door.change([1, 2])
-    door.change([2, 3])
-    door.client.reported(3, door.map, 10)
-    await door.time.run(5_000)
-    expect(door.got).toEqual(['2 at 0'])
+    const server = new MapPushServer()
+    server.client.welcomed(server.map)
+    server.change([1, 2])
+    server.change([2, 3])
+    server.client.reported(3, server.map, 10)
+    await server.time.run(5_000)
+    expect(server.got).toEqual(['2 at 0'])
     // Nobody here knows what map 9 says, so that the next one may differ.
-    door.client.reported(9, door.map, 5_000)
-    door.map = { ...door.map, epoch: 9 }
-    door.change([2, 3])
-    await door.time.run(5_000)
-    expect(door.got.slice(1)).toEqual(['10 at 6000'])
+    server.client.reported(9, server.map, 5_000)
+    server.map = { ...server.map, epoch: 9 }
+    server.change([2, 3])
+    await server.time.run(5_000)
+    expect(server.got.slice(1)).toEqual(['10 at 6000'])
   })
 
   it('gets the map that it waits for when the node stops, and none later', async () => {
-    const door = new Door()
-    door.client.welcomed(door.map)
-    door.change([1, 2])
-    door.change([2, 3])
-    door.pushes.flush()
-    await door.time.run(5_000)
-    expect(door.got).toEqual(['2 at 0', '3 at 0'])
+    const server = new MapPushServer()
+    server.client.welcomed(server.map)
+    server.change([1, 2])
+    server.change([2, 3])
+    server.pushes.flush()
+    await server.time.run(5_000)
+    expect(server.got).toEqual(['2 at 0', '3 at 0'])
   })
 })
 
 it('a map is encoded once for all clients that read the same form', () => {
-  const { map } = new Door()
+  const { map } = new MapPushServer()
   const frames = new MapFrames()
   const one = frames.push(map, 'packed')
   expect(frames.push(map, 'runs')).not.toBe(one)

@@ -2,7 +2,7 @@
 import type { CommandBody } from '@quorate/protocol'
 import type { ClusterClient } from './cluster-client.ts'
 import type { Layout } from './layout.ts'
-import type { DoorFacts, KnownClient } from './node-facts.ts'
+import type { ServerInfo, KnownClient } from './node-facts.ts'
 import type { Outgoing } from './outgoing.ts'
 import type { Reply, Version } from './protocol/reply.ts'
 import type { Store, Watched } from './store.ts'
@@ -80,7 +80,7 @@ export interface Context {
   readonly layout: () => Layout
   /** Returns the addresses of this node and its peers for all other clients. */
   readonly plainLayout: () => Layout
-  readonly door: DoorFacts
+  readonly server: ServerInfo
   /** Wall clock, ms. */
   readonly now: () => number
 }

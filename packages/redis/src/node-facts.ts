@@ -45,7 +45,7 @@ export interface ListedClient extends KnownClient {
   readonly count: (kind: TopicKind) => number
 }
 
-export interface DoorFacts {
+export interface ServerInfo {
   /** True for a port whose clients ask each node for its own slots. */
   readonly isCluster: boolean
   readonly port: number

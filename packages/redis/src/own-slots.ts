@@ -4,5 +4,5 @@ import type { Context } from './context.ts'
 import { slotsIn } from './layout.ts'
 
 /** Returns which part of all keys a client is told of by this node. */
-export const ownSlotFraction = ({ door, layout }: Pick<Context, 'door' | 'layout'>): number =>
-  door.isCluster ? slotsIn(layout().own?.runs ?? []) / limits.slots : 1
+export const ownSlotFraction = ({ server, layout }: Pick<Context, 'server' | 'layout'>): number =>
+  server.isCluster ? slotsIn(layout().own?.runs ?? []) / limits.slots : 1

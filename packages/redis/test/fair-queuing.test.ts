@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import type { Cache } from '@quorate/client'
 import type { CommandFlow } from '@quorate/protocol'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { openRedisDoor } from '../src/door.ts'
+import { openRedisServer } from '../src/server.ts'
 
 test('a command waits for the share, which knows the token and ends with the connection', async () => {
   const flow = {
@@ -16,7 +16,7 @@ test('a command waits for the share, which knows the token and ends with the con
     close: vi.fn<CommandFlow['close']>(),
   }
   const resumes: (() => void)[] = []
-  const door = await openRedisDoor({
+  const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
@@ -27,15 +27,15 @@ test('a command waits for the share, which knows the token and ends with the con
     endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
   })
-  onTestFinished(() => door.close())
-  const socket = connect(Number(door.address.split(':').at(-1)), '127.0.0.1').setEncoding('latin1')
+  onTestFinished(() => server.close())
+  const socket = connect(Number(server.address.split(':').at(-1)), '127.0.0.1').setEncoding('latin1')
   socket.write('AUTH secret\r\nECHO hello\r\n')
   // A stranger's command does not count.
   expect(await once(socket, 'data')).toEqual(['+OK\r\n'])
   await vi.waitUntil(() => flow.mayBegin.mock.calls.length > 0)
   expect(flow.useToken).toHaveBeenLastCalledWith('secret')
   expect(flow.begin).not.toHaveBeenCalled()
-  expect(door.clients()).toMatchObject([{ heldMs: 7, done: 1 }])
+  expect(server.clients()).toMatchObject([{ heldMs: 7, done: 1 }])
   flow.mayBegin.mockReturnValue(true)
   for (const resume of resumes) resume()
   expect(await once(socket, 'data')).toEqual(['$5\r\nhello\r\n'])

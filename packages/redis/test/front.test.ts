@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, type Socket } from 'node:net'
 import type { Cache } from '@quorate/client'
 import { afterEach, expect, it, vi } from 'vitest'
-import { openRedisDoor, type RedisDoor, type RedisDoorOptions } from '../src/index.ts'
+import { openRedisServer, type RedisServer, type RedisServerOptions } from '../src/index.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 const ends: (() => unknown)[] = []
@@ -15,10 +15,10 @@ afterEach(async () => {
 /** Connects to a door of its own, says `words`, and returns the connection and what was answered, if there is something to wait for. */
 async function talk(
   words: string,
-  options: Partial<RedisDoorOptions>,
-): Promise<{ readonly door: RedisDoor; readonly socket: Socket; readonly answer: string }> {
+  options: Partial<RedisServerOptions>,
+): Promise<{ readonly server: RedisServer; readonly socket: Socket; readonly answer: string }> {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] })
-  const door = await openRedisDoor({
+  const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve() } as Cache),
@@ -29,9 +29,9 @@ async function talk(
     failed: () => undefined,
     ...options,
   })
-  const socket = connect(Number(door.address.split(':').at(-1)), '127.0.0.1')
+  const socket = connect(Number(server.address.split(':').at(-1)), '127.0.0.1')
   ends.push(
-    () => door.close(),
+    () => server.close(),
     () => socket.destroy(),
   )
   await once(socket, 'connect')
@@ -39,7 +39,7 @@ async function talk(
   const answer = words.endsWith('\n') ? String((await once(socket, 'data'))[0]) : ''
   // The connection is accepted once its timer has begun.
   if (answer === '') await vi.waitUntil(() => vi.getTimerCount() > 0)
-  return { door, socket: socket.resume(), answer }
+  return { server, socket: socket.resume(), answer }
 }
 
 const tls = { credentials: () => ({}), failed: () => undefined }
@@ -86,10 +86,10 @@ it('a client without TLS is told that it is needed', async () => {
 })
 
 it('the port tells who is connected, and how much he has asked', async () => {
-  const { door, socket } = await talk('PING\r\nAUTH secret\r\n', {})
+  const { server, socket } = await talk('PING\r\nAUTH secret\r\n', {})
   socket.write('ECHO again\r\n')
-  await vi.waitUntil(() => door.clients()[0]?.done === 3)
-  expect(door.clients()).toEqual([
+  await vi.waitUntil(() => server.clients()[0]?.done === 3)
+  expect(server.clients()).toEqual([
     {
       address: `127.0.0.1:${socket.localPort}`,
       since: expect.any(Number) as number,

@@ -40,7 +40,11 @@ function layoutsOf(own: number, away: ReadonlySet<string> = new Set()): Layouts 
 }
 
 function reported(part: string, layout: Layout): string {
-  const context = { layout: () => layout, client: { library: '', name: '' }, door: {} } as unknown as Context
+  const context = {
+    layout: () => layout,
+    client: { library: '', name: '' },
+    server: {},
+  } as unknown as Context
   const reply = clusterCommands['cluster']?.run([Buffer.from(part)], context)
   return encodeReply(reply as never, 2).toString()
 }

@@ -24,7 +24,7 @@ export function modelClient(store: ModelStore, deps: Partial<Context> = {}) {
     client: newClient(1, 'test', 0),
     subscriber: { onlyListens: false, client: { prepare } },
     turns: new Turns(),
-    door: { isCluster: false },
+    server: { isCluster: false },
     now: () => 0,
     ...deps,
   } as unknown as Context

@@ -3,12 +3,12 @@ import { connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import type { Cache } from '@quorate/client'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { openRedisDoor } from '../src/door.ts'
+import { openRedisServer } from '../src/server.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 /** Sends the commands to a port without a cluster, in one pipeline. Resolves with all replies. */
 async function send(commands: readonly (readonly string[])[], cache: Partial<Cache> = {}): Promise<string> {
-  const door = await openRedisDoor({
+  const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
     connect: () => Promise.resolve({ close: () => Promise.resolve(), ...cache } as Cache),
@@ -18,11 +18,11 @@ async function send(commands: readonly (readonly string[])[], cache: Partial<Cac
     endpointOf: () => ({ host: '127.0.0.1', port: 0 }),
     failed: () => undefined,
   })
-  onTestFinished(() => door.close())
+  onTestFinished(() => server.close())
   const encoded = commands.map(
     (words) => `*${words.length}\r\n${words.map((word) => `$${word.length}\r\n${word}\r\n`).join('')}`,
   )
-  return text(connect(Number(door.address.split(':').at(-1)), '127.0.0.1').end(encoded.join('')))
+  return text(connect(Number(server.address.split(':').at(-1)), '127.0.0.1').end(encoded.join('')))
 }
 
 const run = (script: string, given: readonly string[] = []): Promise<string> =>

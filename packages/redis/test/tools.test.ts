@@ -25,20 +25,20 @@ const messages: Pick<MessageClient, 'subscribers'> = {
   subscribers: async (_, channels, scope) => channels.map(() => (scope === 'node' ? 1 : 3)),
 }
 
-function contextOf(door: Partial<Context['door']> = {}): Context {
+function contextOf(server: Partial<Context['server']> = {}): Context {
   const client = newClient(7, '10.0.0.9:1234', 0)
-  const facts: Context['door'] = {
+  const facts: Context['server'] = {
     isCluster: false,
     port: 7450,
     numbers: () => ({ ...noNumbers, keys: 100 }),
     connections: () => 3,
     clients: () => [{ ...client, count: () => 0 }],
     masters: [],
-    ...door,
+    ...server,
   }
   const layouts = { layout: () => layout, plainLayout: () => layout }
   const subscriber = { count: () => 0, client: messages }
-  return { client, subscriber, door: facts, ...layouts, now: () => 5_000 } as unknown as Context
+  return { client, subscriber, server: facts, ...layouts, now: () => 5_000 } as unknown as Context
 }
 
 async function sendRequest(context: Context, ...words: readonly string[]): Promise<string> {

@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { connect as dialSecure } from 'node:tls'
 import type { Cache } from '@quorate/client'
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest'
-import { openRedisDoor, type RedisDoor } from '../src/index.ts'
+import { openRedisServer, type RedisServer } from '../src/index.ts'
 import { unthrottledFlow } from './unthrottled-flow.ts'
 
 /** Requests that reached the cluster. */
@@ -23,10 +23,10 @@ const cluster = new Proxy(
   },
 ) as Cache
 
-let door: RedisDoor
+let server: RedisServer
 let port = 0
 beforeAll(async () => {
-  door = await openRedisDoor({
+  server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
     connect: () => Promise.resolve(cluster),
@@ -36,10 +36,10 @@ beforeAll(async () => {
     endpointOf: () => ({ host: '127.0.0.1', port }),
     failed: () => undefined,
   })
-  port = Number(door.address.split(':').at(-1))
+  port = Number(server.address.split(':').at(-1))
 })
 beforeEach(() => void requested.splice(0))
-afterAll(() => door.close())
+afterAll(() => server.close())
 
 /** Sends each part once the one before was received, and returns what is answered until the connection ends. */
 async function answerTo(...parts: readonly (string | Buffer)[]): Promise<string> {

@@ -5,7 +5,7 @@ export { onceForEach, PageGuard, parseOrigin, shownName } from './page-guard.ts'
 export { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS } from './tls/chain.ts'
 export { Credentials, type CredentialsUse } from './tls/credentials.ts'
 export { NODE_URI } from './tls/node-names.ts'
-export { type Door, openDoor, openSecureDoor } from './websocket/door.ts'
+export { type HttpListener, createHttpListener, createHttpsListener } from './websocket/http-listener.ts'
 export { bearerOf, canBeBearer, createWebSocketNetwork } from './websocket/network.ts'
 export type {
   FailedHandshake,

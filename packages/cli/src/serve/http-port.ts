@@ -1,6 +1,6 @@
 // A port that answers HTTP: its limits, whom it refuses before it looks at a request, and the headers of all answers.
 import { messageOf, openSockets } from '@quorate/runtime'
-import { type NetworkTls, openDoor, openSecureDoor, type PageGuard } from '@quorate/transport'
+import { type NetworkTls, createHttpListener, createHttpsListener, type PageGuard } from '@quorate/transport'
 import type { IncomingHttpHeaders, IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import type { AddressInfo, Server } from 'node:net'
 import type { HostGuard } from './host-guard.ts'
@@ -64,12 +64,13 @@ export async function openHttpPort(deps: HttpPortDeps): Promise<HttpPort> {
         .catch((error: unknown) => send(request, response, failed(error)))
     },
   }
-  const door = tls === null ? openDoor(options, handlers) : openSecureDoor(options, handlers, tls)
-  openSockets.bound(door.front, { connectionsMax })
-  const bound = await listen(door.front, address)
+  const listener =
+    tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
+  openSockets.bound(listener.front, { connectionsMax })
+  const bound = await listen(listener.front, address)
   return {
     address: bound,
-    close: () => new Promise((resolve) => door.close(resolve)),
+    close: () => new Promise((resolve) => listener.close(resolve)),
   }
 }
 

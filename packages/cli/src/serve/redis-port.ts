@@ -3,10 +3,10 @@ import type { NodeEvent, NodeMeasures, QuorateNode } from '@quorate/node'
 import { limits, META_GROUP } from '@quorate/protocol'
 import {
   type NodeNumbers,
-  openRedisDoor,
+  openRedisServer,
   redisCodec,
-  type RedisDoor,
-  type RedisDoorOptions,
+  type RedisServer,
+  type RedisServerOptions,
 } from '@quorate/redis'
 import { messageOf, openSockets } from '@quorate/runtime'
 import { Credentials, onceForEach } from '@quorate/transport'
@@ -26,12 +26,12 @@ export interface RedisPortDeps {
   readonly log: (event: NodeEvent) => void
 }
 
-type AddressResolver = RedisDoorOptions['endpointOf']
+type AddressResolver = RedisServerOptions['endpointOf']
 
 /** Connections at one time, as Redis has it. The limit of open files may have room for less. */
 const CONNECTIONS_MAX = 10_000
 
-export function openRedisPort(deps: RedisPortDeps): Promise<RedisDoor> {
+export function openRedisPort(deps: RedisPortDeps): Promise<RedisServer> {
   const { address, isCluster = false, flags, node, log } = deps
   const { clientAddress } = node
   const { redisCluster, redisAdvertise = [], redisSentinel: masters = [] } = flags
@@ -58,7 +58,7 @@ export function openRedisPort(deps: RedisPortDeps): Promise<RedisDoor> {
     isOptional,
     failed: (from: string, reason: string) => refused(JSON.stringify({ from, reason })),
   }
-  return openRedisDoor({
+  return openRedisServer({
     ...parseHostPort(address),
     ownAddress: clientAddress,
     endpointOf: addressOfNode,

@@ -1,6 +1,6 @@
 // The answers in JSON of the port for operators. docs/operations/monitoring.md lists them; fields are only ever added.
 import type { QuorateNode } from '@quorate/node'
-import type { RedisDoor } from '@quorate/redis'
+import type { RedisServer } from '@quorate/redis'
 import { visibleJson } from '../visible.ts'
 import { logLevels } from './log-options.ts'
 import type { RecentEvents } from './recent-events.ts'
@@ -14,7 +14,7 @@ export interface ReportDeps {
   readonly hot: { answer(request: ReportRequest, deps: ReportDeps): Promise<Report> }
 }
 
-type RedisClient = ReturnType<RedisDoor['clients']>[number]
+type RedisClient = ReturnType<RedisServer['clients']>[number]
 
 /** Clients that one answer names. A node may have twenty thousand. */
 const clientsMax = 1000

@@ -6,7 +6,7 @@ import {
   type NodeSettings,
   type QuorateNode,
 } from '@quorate/node'
-import type { RedisDoor } from '@quorate/redis'
+import type { RedisServer } from '@quorate/redis'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { anyCodec } from '../any-codec.ts'
@@ -73,12 +73,14 @@ export async function serve(flags: ServeFlags, context: CliContext): Promise<Exi
   if (await isPoolSmall(context.launch)) log({ code: 'thread_pool_small', set: 'UV_THREADPOOL_SIZE=12' })
   const started = (): void => (flags.tokens === true ? adminToken.write() : undefined)
   const own = { ...processOf(context, flags, log), started }
-  const redisDoors: RedisDoor[] = []
-  const reports = { events, redisClients: () => redisDoors.flatMap((door) => door.clients()) }
+  const redisServers: RedisServer[] = []
+  const reports = { events, redisClients: () => redisServers.flatMap((server) => server.clients()) }
   const ports = [
     ...(http === undefined ? [] : [httpOf(http, flags, log, reports, (address) => (httpAddress = address))]),
-    ...(flags.redis === undefined ? [] : [redisOf(flags.redis, false, flags, log, redisDoors)]),
-    ...(flags.redisCluster === undefined ? [] : [redisOf(flags.redisCluster, true, flags, log, redisDoors)]),
+    ...(flags.redis === undefined ? [] : [redisOf(flags.redis, false, flags, log, redisServers)]),
+    ...(flags.redisCluster === undefined
+      ? []
+      : [redisOf(flags.redisCluster, true, flags, log, redisServers)]),
   ]
   return runNode(node, own, ports)
 }
@@ -116,21 +118,21 @@ const httpOf = (
   },
 })
 
-/** Opens a port for Redis clients, whose commands a client of this node carries out, and adds it to `doors`. */
+/** Opens a port for Redis clients, whose commands a client of this node carries out, and adds it to `servers`. */
 const redisOf = (
   address: string,
   isCluster: boolean,
   flags: ServeFlags,
   log: (event: NodeEvent) => void,
-  doors: RedisDoor[],
+  servers: RedisServer[],
 ): Port => ({
   code: 'redis_listening',
   closesFirst: true,
   open: async (node) => {
     const { openRedisPort } = await import('./redis-port.ts')
-    const door = await openRedisPort({ address, isCluster, flags, node, log })
-    doors.push(door)
-    return door
+    const server = await openRedisPort({ address, isCluster, flags, node, log })
+    servers.push(server)
+    return server
   },
 })
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { connect as connectSocket } from 'node:net'
 import { connect } from '@quorate/client'
-import { openRedisDoor, redisCodec } from '@quorate/redis'
+import { openRedisServer, redisCodec } from '@quorate/redis'
 import { Redis } from 'ioredis'
 import { MIB } from './caps.ts'
 import { bytesOf, type Chooser } from './chooser.ts'
@@ -116,7 +116,7 @@ function redisTarget(
 async function openPort(directory: string): Promise<number> {
   const node = await startLocalNode(directory)
   let port = 0
-  const door = await openRedisDoor({
+  const server = await openRedisServer({
     host: HOST,
     port,
     connect: () => connect(node.clientAddress, { codec: redisCodec }),
@@ -126,7 +126,7 @@ async function openPort(directory: string): Promise<number> {
     endpointOf: () => ({ host: HOST, port }),
     failed: crash,
   })
-  port = Number(door.address.split(':').at(-1))
+  port = Number(server.address.split(':').at(-1))
   return port
 }
 

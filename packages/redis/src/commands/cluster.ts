@@ -61,9 +61,9 @@ const TAKES_ANY_ANSWER = /\bSE\.Redis/i
 
 function cluster(
   [part, ...given]: readonly Buffer[],
-  { layout, client, door, clusterClient }: Context,
+  { layout, client, server, clusterClient }: Context,
 ): Reply {
-  if (!door.isCluster && TAKES_ANY_ANSWER.test(`${client.library} ${client.name}`))
+  if (!server.isCluster && TAKES_ANY_ANSWER.test(`${client.library} ${client.name}`))
     throw new CommandError('ERR This instance has cluster support disabled')
   const wanted = wordOf(part)
   const [key] = given

@@ -14,7 +14,7 @@ function nameIn(given: Buffer | undefined): string {
   return name
 }
 
-function hello([version, ...rest]: readonly Buffer[], { client, door }: Context): Reply {
+function hello([version, ...rest]: readonly Buffer[], { client, server }: Context): Reply {
   if (version !== undefined) {
     const wanted = version.toString('latin1')
     if (wanted !== '2' && wanted !== '3') throw new CommandError('NOPROTO unsupported protocol version')
@@ -32,7 +32,7 @@ function hello([version, ...rest]: readonly Buffer[], { client, door }: Context)
     ['version', REDIS_VERSION],
     ['proto', client.version],
     ['id', client.id],
-    ['mode', modeOf(door)],
+    ['mode', modeOf(server)],
     ['role', 'master'],
     ['modules', []],
   ])
@@ -55,10 +55,10 @@ function lineOf(client: ListedClient, now: number): string {
 }
 
 /** The old form names an address and ends any client; the new one has conditions, and spares the client that asks. */
-function kill(given: readonly Buffer[], { client, door }: Context): Reply {
+function kill(given: readonly Buffer[], { client, server }: Context): Reply {
   const [address] = given
   if (address !== undefined && given.length === 1) {
-    const found = door.clients().find((one) => one.address === address.toString())
+    const found = server.clients().find((one) => one.address === address.toString())
     if (found === undefined) throw new CommandError('ERR No such client')
     found.end()
     return OK
@@ -68,7 +68,7 @@ function kill(given: readonly Buffer[], { client, door }: Context): Reply {
   const [id, from, spared, type] = ['ID', 'ADDR', 'SKIPME', 'TYPE'].map((name) =>
     options.get(name)?.toString(),
   )
-  const ended = door
+  const ended = server
     .clients()
     .filter((one) => id === undefined || String(one.id) === id)
     .filter((one) => from === undefined || one.address === from)
@@ -87,7 +87,7 @@ function reply(given: Buffer | undefined, client: Context['client']): Reply {
 }
 
 function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
-  const { client, door, now } = context
+  const { client, server, now } = context
   switch (wordOf(part)) {
     case 'SETNAME':
       client.name = nameIn(rest[0])
@@ -109,7 +109,7 @@ function about([part, ...rest]: readonly Buffer[], context: Context): Reply {
     case 'REPLY':
       return reply(rest[0], client)
     case 'LIST':
-      return door
+      return server
         .clients()
         .filter((one) => wordOf(rest[0]) !== 'TYPE' || typeOf(one) === wordOf(rest[1]).toLowerCase())
         .map((one) => lineOf(one, now()))

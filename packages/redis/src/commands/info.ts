@@ -2,7 +2,7 @@
 // number.
 import process from 'node:process'
 import type { Context } from '../context.ts'
-import type { DoorFacts } from '../node-facts.ts'
+import type { ServerInfo } from '../node-facts.ts'
 import { ownSlotFraction } from '../own-slots.ts'
 import { CommandError } from './read-argument.ts'
 
@@ -11,37 +11,37 @@ export const REDIS_VERSION = '7.0.15'
 
 type Lines = Readonly<Record<string, string | number>>
 
-export const modeOf = ({ isCluster }: DoorFacts): string => (isCluster ? 'cluster' : 'standalone')
+export const modeOf = ({ isCluster }: ServerInfo): string => (isCluster ? 'cluster' : 'standalone')
 
 /** Sections as Redis has them, in its order. */
 const sections: Readonly<Record<string, (context: Context) => Lines>> = {
-  Server: ({ door }) => ({
+  Server: ({ server }) => ({
     redis_version: REDIS_VERSION,
-    redis_mode: modeOf(door),
+    redis_mode: modeOf(server),
     process_id: process.pid,
-    tcp_port: door.port,
+    tcp_port: server.port,
     uptime_in_seconds: Math.floor(process.uptime()),
   }),
-  Clients: ({ door }) => ({ connected_clients: door.connections(), blocked_clients: 0 }),
-  Memory: ({ door, layout }) => {
+  Clients: ({ server }) => ({ connected_clients: server.connections(), blocked_clients: 0 }),
+  Memory: ({ server, layout }) => {
     const { bytesMax } = layout()
     return {
-      used_memory: door.numbers().bytes,
+      used_memory: server.numbers().bytes,
       used_memory_rss: process.memoryUsage.rss(),
       maxmemory: bytesMax,
       maxmemory_policy: bytesMax === 0 ? 'noeviction' : 'allkeys-lru',
     }
   },
   Persistence: () => ({ loading: 0, aof_enabled: 1 }),
-  Stats: ({ door }) => {
-    const { hits, misses, evictions, expiries } = door.numbers()
+  Stats: ({ server }) => {
+    const { hits, misses, evictions, expiries } = server.numbers()
     return { expired_keys: expiries, evicted_keys: evictions, keyspace_hits: hits, keyspace_misses: misses }
   },
   Replication: () => ({ role: 'master', connected_slaves: 0 }),
   // Any port tells clients of the slots.
   Cluster: () => ({ cluster_enabled: 1 }),
   Keyspace: (context) => {
-    const keys = Math.round(context.door.numbers().keys * ownSlotFraction(context))
+    const keys = Math.round(context.server.numbers().keys * ownSlotFraction(context))
     return keys === 0 ? {} : { db0: `keys=${keys},expires=0,avg_ttl=0` }
   },
 }

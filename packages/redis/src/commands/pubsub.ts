@@ -84,11 +84,11 @@ const publish = (kind: ChannelMessage['kind']): Command => ({
  * Clients in cluster mode add up the answers of all nodes. On their port a node therefore counts only its own subscribers, and for sharded
  * channels all subscribers of the channels in its slots.
  */
-const scopeOf = (kind: TopicKind, { door }: Context): TopicScope =>
-  door.isCluster && kind !== 'sharded' ? 'node' : 'cluster'
+const scopeOf = (kind: TopicKind, { server }: Context): TopicScope =>
+  server.isCluster && kind !== 'sharded' ? 'node' : 'cluster'
 
-const answersFor = (kind: TopicKind, name: Uint8Array, { door, layout }: Context): boolean =>
-  !door.isCluster || kind !== 'sharded' || hasSlot(layout().own?.runs ?? [], slotOf(name))
+const answersFor = (kind: TopicKind, name: Uint8Array, { server, layout }: Context): boolean =>
+  !server.isCluster || kind !== 'sharded' || hasSlot(layout().own?.runs ?? [], slotOf(name))
 
 async function channels(kind: TopicKind, pattern: Buffer | undefined, context: Context): Promise<Reply> {
   const names = await context.subscriber.client.topics(kind, pattern ?? null, scopeOf(kind, context))

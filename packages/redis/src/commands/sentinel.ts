@@ -19,15 +19,16 @@ const state = (name: string, { id, host, port }: NodeEndpoint, flags: string, ot
     ['quorum', '1'],
   ])
 
-function sentinel([part, given]: readonly Buffer[], { door, plainLayout }: Context): Reply {
-  if (door.masters.length === 0) return missing("ERR unknown command 'sentinel', with args beginning with: ")
+function sentinel([part, given]: readonly Buffer[], { server, plainLayout }: Context): Reply {
+  if (server.masters.length === 0)
+    return missing("ERR unknown command 'sentinel', with args beginning with: ")
   const wanted = (part ?? '').toString('latin1').toLowerCase()
   const name = (given ?? '').toString()
   const { own, endpoints } = plainLayout()
   const others = endpoints.length - 1
-  const isKnown = door.masters.includes(name)
+  const isKnown = server.masters.includes(name)
   if (wanted === 'get-master-addr-by-name') return isKnown && own ? [own.host, String(own.port)] : null
-  if (wanted === 'masters') return own ? door.masters.map((one) => state(one, own, 'master', others)) : []
+  if (wanted === 'masters') return own ? server.masters.map((one) => state(one, own, 'master', others)) : []
   if (!isKnown || own === undefined) throw new CommandError('ERR No such master with that name')
   switch (wanted) {
     case 'master':

@@ -15,7 +15,7 @@ import { acceptCalls } from '../direct/pairing.ts'
 import { PageGuard } from '../page-guard.ts'
 import { bindSocket, type OtherSide } from './connection.ts'
 import { Dialler, nodeNamesOf } from './dial.ts'
-import { type DoorHandlers, openDoor, openSecureDoor } from './door.ts'
+import { type HttpHandlers, createHttpListener, createHttpsListener } from './http-listener.ts'
 import {
   type WebSocketNetworkOptions,
   type WebSocketSettings,
@@ -85,10 +85,11 @@ async function listen(
         attach(accept(connection))
       })
     },
-  } satisfies DoorHandlers
+  } satisfies HttpHandlers
   const { connectionsMax, tls } = settings
-  const door = tls === null ? openDoor(options, handlers) : openSecureDoor(options, handlers, tls)
-  const { front } = door
+  const httpListener =
+    tls === null ? createHttpListener(options, handlers) : createHttpsListener(options, handlers, tls)
+  const { front } = httpListener
   openSockets.bound(front, {
     connectionsMax,
     full: () => settings.connectionDropped({ address: bound, connectionsMax }),
@@ -103,7 +104,7 @@ async function listen(
     // not wait for the server's own `close` event, which comes after the last of them.
     close: () => {
       sockets.close()
-      door.close()
+      httpListener.close()
       return Promise.resolve()
     },
   }

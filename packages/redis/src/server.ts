@@ -11,7 +11,7 @@ import { PushWriter } from './pushes.ts'
 import type { SubscriberDeps } from './subscriber.ts'
 import { Turns } from './turns.ts'
 
-export interface RedisDoor {
+export interface RedisServer {
   /** The address as bound: with the real port after port 0. */
   readonly address: string
   /** Returns the clients that are connected now. */
@@ -20,7 +20,7 @@ export interface RedisDoor {
   close(): Promise<void>
 }
 
-export interface RedisDoorOptions
+export interface RedisServerOptions
   extends Omit<TopologyDeps, 'isAway'>, Partial<Pick<TopologyDeps, 'isAway'>> {
   readonly host: string
   readonly port: number
@@ -49,7 +49,7 @@ export interface RedisDoorOptions
 }
 
 /** Rejects with the error of the network. */
-export async function openRedisDoor(options: RedisDoorOptions): Promise<RedisDoor> {
+export async function openRedisServer(options: RedisServerOptions): Promise<RedisServer> {
   const { host, port, connect, tls = null, bound, ownAddress, endpointOf, failed } = options
   const { admitsAnybody = () => true, isAway = () => false } = options
   const { plainEndpointOf = endpointOf, isCluster = false, numbers = () => noNumbers, masters = [] } = options

@@ -9,7 +9,7 @@ import { RedisStore } from 'rate-limit-redis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { redisPackage, type RedisServer, startRedisServer } from '../src/answers/redis-server.ts'
 import { lackOf } from '../src/process/debian-package.ts'
-import { type OpenDoor, startDoor } from './open-redis-door.ts'
+import { type TestRedisServer, startTestServer } from './redis-test-server.ts'
 import { INSTALL_MS_MAX, skipWithout } from './skip.ts'
 
 interface Lock {
@@ -26,7 +26,7 @@ const Redlock = createRequire(import.meta.url)('redlock') as new (
 const SEED = Number(process.env['REDIS_SEED'] ?? 20_261_221)
 const STREAMS = Number(process.env['REDIS_STREAMS'] ?? 100)
 let original: RedisServer | undefined
-let door: OpenDoor
+let server: TestRedisServer
 let cache: Cache
 let [theirs, ours]: Redis[] = []
 beforeAll(async () => {
@@ -34,15 +34,15 @@ beforeAll(async () => {
     original = await startRedisServer()
     theirs = new Redis(original.port)
   }
-  door = await startDoor()
-  cache = await connect(door.clientAddress)
-  ours = new Redis(door.port)
+  server = await startTestServer()
+  cache = await connect(server.clientAddress)
+  ours = new Redis(server.port)
 }, INSTALL_MS_MAX)
 afterAll(async () => {
   theirs?.disconnect()
   ours?.disconnect()
   await cache.close()
-  await door.close()
+  await server.close()
   await original?.stop()
 })
 
@@ -175,7 +175,7 @@ describe('a Redis client', () => {
 
   it('changes a text that others change at the same time', async () => {
     await ours?.del('log')
-    const others = Array.from({ length: 5 }, () => new Redis(`redis://${door.address}`))
+    const others = Array.from({ length: 5 }, () => new Redis(`redis://${server.address}`))
     const appended = others.flatMap((one) => Array.from({ length: 20 }, () => one.append('log', 'x')))
     const lengths = await Promise.all(appended)
     for (const one of others) one.disconnect()
@@ -184,10 +184,10 @@ describe('a Redis client', () => {
   })
 
   it('changes several keys at one moment, if nobody has changed what it watches', async () => {
-    const other = new Redis(`redis://${door.address}`)
+    const other = new Redis(`redis://${server.address}`)
     await ours?.mset({ '{t}from': 10, '{t}to': 0 })
     const move = async (): Promise<boolean> => {
-      const mine = new Redis(`redis://${door.address}`)
+      const mine = new Redis(`redis://${server.address}`)
       try {
         await mine.watch('{t}from')
         const left = Number(await mine.get('{t}from'))

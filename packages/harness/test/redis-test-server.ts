@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { type Cache, connect } from '@quorate/client'
 import { createNode } from '@quorate/node'
-import { openRedisDoor, redisCodec } from '@quorate/redis'
+import { openRedisServer, redisCodec } from '@quorate/redis'
 import { Redis } from 'ioredis'
 
-export interface OpenDoor {
+export interface TestRedisServer {
   /** `host:port` for Redis clients, and for those of Quorate. */
   readonly address: string
   readonly clientAddress: string
@@ -16,23 +16,23 @@ export interface OpenDoor {
 }
 
 /** A door with clients, which end with it. */
-export interface DoorWithClients extends OpenDoor {
+export interface ServerWithClients extends TestRedisServer {
   readonly redis: Redis
   /** Has a connection of its own. */
   readonly other: Redis
   readonly cache: Cache
 }
 
-export interface DoorOptions {
+export interface TestServerOptions {
   /** Stands between the door and its client of Quorate. */
   readonly through?: (cache: Cache) => Cache
   readonly maxBytes?: number
 }
 
-export async function startDoor({
+export async function startTestServer({
   through = (cache) => cache,
   maxBytes,
-}: DoorOptions = {}): Promise<OpenDoor> {
+}: TestServerOptions = {}): Promise<TestRedisServer> {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-redis-door-'))
   const node = createNode({
     name: 'n1',
@@ -41,7 +41,7 @@ export async function startDoor({
   })
   await node.start()
   let port = 0
-  const door = await openRedisDoor({
+  const server = await openRedisServer({
     host: '127.0.0.1',
     port: 0,
     connect: async () => through(await connect(node.clientAddress, { codec: redisCodec })),
@@ -53,25 +53,25 @@ export async function startDoor({
       throw error
     },
   })
-  port = Number(door.address.split(':').at(-1))
+  port = Number(server.address.split(':').at(-1))
   return {
-    address: door.address,
+    address: server.address,
     clientAddress: node.clientAddress,
     port,
     close: async () => {
-      await door.close()
+      await server.close()
       await node.stop()
       rmSync(directory, { recursive: true, force: true })
     },
   }
 }
 
-export async function startWithClients(options: DoorOptions = {}): Promise<DoorWithClients> {
-  const door = await startDoor(options)
-  const cache = await connect(door.clientAddress)
-  const [redis, other] = [new Redis(door.port), new Redis(door.port)]
+export async function startWithClients(options: TestServerOptions = {}): Promise<ServerWithClients> {
+  const server = await startTestServer(options)
+  const cache = await connect(server.clientAddress)
+  const [redis, other] = [new Redis(server.port), new Redis(server.port)]
   return {
-    ...door,
+    ...server,
     redis,
     other,
     cache,
@@ -79,7 +79,7 @@ export async function startWithClients(options: DoorOptions = {}): Promise<DoorW
       redis.disconnect()
       other.disconnect()
       await cache.close()
-      await door.close()
+      await server.close()
     },
   }
 }

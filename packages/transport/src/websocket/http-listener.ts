@@ -14,13 +14,13 @@ import { shownText } from '../page-guard.ts'
 import { certificateRefusal } from '../tls/refusal.ts'
 import type { NetworkTls } from './options.ts'
 
-export interface DoorHandlers {
+export interface HttpHandlers {
   readonly request: RequestListener
   /** Without it, a request for an upgrade is one like others. */
   readonly upgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer) => void
 }
 
-export interface Door {
+export interface HttpListener {
   /** The server that is to listen. */
   readonly front: Front
   /** Stops listening, and ends what has not become a WebSocket. `ended` is called when the last connection is gone. */
@@ -33,13 +33,17 @@ const nameOf = ({ remoteAddress, remotePort }: Socket): string => `${remoteAddre
 /** The first byte of a TLS handshake (RFC 8446, 5.1). No HTTP request begins with it. */
 const TLS_HANDSHAKE = 22
 
-export function openDoor(options: ServerOptions, handlers: DoorHandlers): Door {
+export function createHttpListener(options: ServerOptions, handlers: HttpHandlers): HttpListener {
   const server = serving(createServer(options), handlers)
   return { front: server, close: (ended) => shut(server, ended) }
 }
 
 /** Opens a door for TLS. Others are let in if it is optional, and else are told what this port speaks. */
-export function openSecureDoor(options: ServerOptions, handlers: DoorHandlers, tls: NetworkTls): Door {
+export function createHttpsListener(
+  options: ServerOptions,
+  handlers: HttpHandlers,
+  tls: NetworkTls,
+): HttpListener {
   const { credentials, between, optional = false } = tls
   const handshakeTimeout = options.headersTimeout ?? 0
   let { context } = credentials
@@ -86,7 +90,7 @@ function reasonOf(error: Error & { readonly reason?: string }, { authorizationEr
   return typeof code === 'string' ? certificateRefusal(code) : (error.reason ?? error.message)
 }
 
-function serving<Kind extends Server>(server: Kind, { request, upgrade }: DoorHandlers): Kind {
+function serving<Kind extends Server>(server: Kind, { request, upgrade }: HttpHandlers): Kind {
   server.on('request', request)
   if (upgrade !== undefined) server.on('upgrade', upgrade)
   return server
@@ -98,7 +102,7 @@ function shut(server: Server, ended?: () => void): void {
 }
 
 const REFUSAL = 'this port speaks TLS only\n'
-const refusing: DoorHandlers = {
+const refusing: HttpHandlers = {
   request: (_, response) => {
     response.writeHead(400, { 'content-type': 'text/plain', connection: 'close' }).end(REFUSAL)
   },

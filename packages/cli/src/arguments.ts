@@ -125,16 +125,16 @@ export function parseNodeName(text: string): string {
 export const parseAge = (text: string): number => (/^0(?:ms|s|m)?$/.test(text) ? 0 : parseDuration(text))
 
 /** A node that restarts is silent for some seconds, and must not lose its replicas. */
-const PATIENCE_MS_MIN = 10_000
+const REPLACE_AFTER_MS_MIN = 10_000
 
 /** Parses how long a node may be silent: as `parseDuration`, or 0 for ever. */
-export function parsePatience(text: string): number {
-  const patienceMs = parseAge(text)
-  if (patienceMs > 0 && patienceMs < PATIENCE_MS_MIN)
+export function parseReplaceAfter(text: string): number {
+  const replaceAfterMs = parseAge(text)
+  if (replaceAfterMs > 0 && replaceAfterMs < REPLACE_AFTER_MS_MIN)
     throw new InvalidArgumentError(
       'Must be at least 10s, so that a restarting node is not replaced, or 0 to disable.',
     )
-  return patienceMs
+  return replaceAfterMs
 }
 
 /** Parses `250ms`, `5s`, `1m` into milliseconds. Refuses a bare number: half of its readers would take it for seconds. */

@@ -9,7 +9,7 @@ import {
   parseDuration,
   parseEndpoints,
   parseOwnLabels,
-  parsePatience,
+  parseReplaceAfter,
   parseAdvertiseAddress,
   parseTtl,
   parseValue,
@@ -71,9 +71,9 @@ test('what others are told to dial is a place with a port', () => {
 })
 
 test('a node may be silent for 10 s at least, or for ever', () => {
-  expect(['0', '10s', '5m'].map(parsePatience)).toEqual([0, 10_000, 300_000])
+  expect(['0', '10s', '5m'].map(parseReplaceAfter)).toEqual([0, 10_000, 300_000])
   for (const text of ['9999ms', '1s', '5'])
-    expect(() => parsePatience(text), text).toThrow(/^(?:Must be at least 10s|Expected)/)
+    expect(() => parseReplaceAfter(text), text).toThrow(/^(?:Must be at least 10s|Expected)/)
 })
 
 test('durations have a unit', () => {

@@ -160,7 +160,7 @@ test('each shard is in a backup as it was at one moment, though clients write, s
     context,
     { endpoints, timeout: 30_000 } as unknown as ClientOptions,
     cache,
-    async (nodes, patienceMs) =>
+    async (nodes, timeoutMs) =>
       writeBackup(
         {
           cluster: {
@@ -170,7 +170,7 @@ test('each shard is in a backup as it was at one moment, though clients write, s
               return nodes.request(address, query)
             },
           },
-          patienceMs,
+          timeoutMs,
           header: { format: FORMAT, cluster: cache.shardMap().clusterId, createdAt: '', quorate: '' },
           select: () => null,
           pace: new EntryRateLimiter(0, () => performance.now()),

@@ -98,7 +98,7 @@ class World {
   }
 }
 
-async function backupOf(world: World, patienceMs = 10_000): Promise<string[]> {
+async function backupOf(world: World, timeoutMs = 10_000): Promise<string[]> {
   const writer = new BackupWriter()
   const reader = new BackupReader()
   const kept: string[] = []
@@ -122,7 +122,7 @@ async function backupOf(world: World, patienceMs = 10_000): Promise<string[]> {
       world.map.slots.set(world.owners)
     },
   }
-  for await (const step of copyCluster(cluster, patienceMs)) {
+  for await (const step of copyCluster(cluster, timeoutMs)) {
     if (step.type === 'part') write(writer.part(step.part))
     else if (step.type === 'entries') write(writer.entries(step.entries))
     else write(step.type === 'partEnd' ? writer.endPart() : writer.abandonPart(step.why))

@@ -15,7 +15,7 @@ let cache: Cache
 const ports: number[] = []
 let httpPort: number
 /** A slow handshake has five seconds, and everything else that is hostile ends at once. The rest is for a busy machine. */
-const PATIENCE_MS = 40_000
+const TIMEOUT_MS = 40_000
 
 beforeAll(async () => {
   ports.push(await freePort(), await freePort())
@@ -106,7 +106,7 @@ test.concurrent.each(cases)(
         return seen.every(({ closed }) => closed) ? true : undefined
       },
       () => JSON.stringify(seen),
-      PATIENCE_MS,
+      TIMEOUT_MS,
     )
     expect(node.child.exitCode).toBe(null)
     expect(node.err()).not.toContain('"halted"')
@@ -145,7 +145,7 @@ test('a hundred sockets that are left half open on each port end by themselves',
       return silent.every(({ closed }) => closed) ? true : undefined
     },
     () => `${silent.filter(({ closed }) => !closed).length} of ${seen.length} are open`,
-    PATIENCE_MS,
+    TIMEOUT_MS,
   )
   expect(await cache.get('key')).toBe(1)
 })

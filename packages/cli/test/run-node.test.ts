@@ -80,8 +80,8 @@ test('a node that is asked to stop stops and exits 0', async () => {
 test('a stop waits until the node may leave, and no longer than until the next signal', async () => {
   const order: string[] = []
   const played = play({
-    leave: (patienceMs) => {
-      order.push(`leaves within ${patienceMs} ms`)
+    leave: (timeoutMs) => {
+      order.push(`leaves within ${timeoutMs} ms`)
       return forever
     },
     stop: async () => void order.push('stops'),

@@ -121,7 +121,7 @@ export const FILL_RENEWALS = 4
  */
 export const FILL_LOAD_MS = 20_000
 /** `getOrSet` waits its `timeout` divided by this for the cluster, and then loads without it: the rest is for the loader. */
-export const FILL_PATIENCE_PARTS = 3
+export const FILL_TIMEOUT_DIVISOR = 3
 /** How long a key shows that what was loaded for it could not be kept, ms. Each further load of such a value begins the time anew. */
 export const FILL_UNKEPT_MS = 10_000
 /**

@@ -89,11 +89,11 @@ test('an operation with a longer timeout sits out what others do not wait for', 
   const { cluster, cache } = await createScripted()
   stop(cluster)
   await timed(cluster, () => cache.get('key'))
-  const patient = cache.set('key', 'kept', { timeout: 60_000 })
+  const longRunning = cache.set('key', 'kept', { timeout: 60_000 })
   await cluster.time.run(20_000)
   expect((await timed(cluster, () => cache.get('key')))[0]).toBeLessThanOrEqual(FAST_MS)
   start(cluster)
-  await cluster.time.until(patient)
+  await cluster.time.until(longRunning)
   expect(await cluster.time.until(cache.get('key'))).toBe('kept')
 })
 
@@ -105,10 +105,10 @@ test('elections, a single dead node and short timeouts begin no outage', async (
   for (let round = 0; round < 20; round += 1) {
     for (const group of cluster.groups.values()) group.leader = null
     const electing = keys.map((key) => ending(cache.get(key, { timeout: 100 })))
-    const patient = keys.map((key) => cache.set(key, round))
+    const longRunning = keys.map((key) => cache.set(key, round))
     await cluster.time.run(400)
     for (const group of cluster.groups.values()) group.leader = cluster.node(1 + (round % 2)).address
-    await cluster.time.until(Promise.all([...electing, ...patient]))
+    await cluster.time.until(Promise.all([...electing, ...longRunning]))
     const [ms, end] = await timed(cluster, () => cache.get(keys[round] ?? ''))
     expect(end).toEqual({ ok: round })
     expect(ms).toBeLessThan(200)

@@ -163,11 +163,11 @@ test('an impatient operation does not close the connection that others wait on',
   const scripted = await createScripted({ latencyMs: 20 })
   const { cluster, cache } = scripted
   const hellos = cluster.nodes.map(({ helloCount }) => helloCount)
-  const patient = cache.set('patient', 1)
+  const longRunning = cache.set('patient', 1)
   await cluster.time.run(1)
   // An attempt waits for a third of 30 ms, less than an answer takes: such a short silence says nothing about the node.
   await cluster.time.until(ending(cache.set('impatient', 1, { timeout: 30 })))
-  await cluster.time.until(patient)
+  await cluster.time.until(longRunning)
   expect(cluster.nodes[0]?.helloCount).toBe(hellos[0])
   expect(scripted.events.find(({ key }) => Buffer.from(key).toString() === 'patient')).toMatchObject({
     outcome: 'ok',

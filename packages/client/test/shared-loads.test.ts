@@ -48,15 +48,15 @@ function faultsOf(loads: readonly Run[], calls: readonly Call[], loadMs: number)
     const faults: string[] = []
     const next = loads[at + 1]?.fromMs ?? Infinity
     const waiting = calls.filter((one) => one.fromMs + STEPS_MS < toMs && one.toMs > toMs + STEPS_MS)
-    const patient = waiting.filter((one) => one.toMs > toMs + PAUSE_MS)
+    const longRunning = waiting.filter((one) => one.toMs > toMs + PAUSE_MS)
     if (next < toMs) faults.push(`load ${at + 1} begins beside another`)
     if (isAborted && waiting.some((one) => one.client === client))
       faults.push(`load ${at} is aborted while somebody waits`)
-    if (isAborted && patient.length > 0 && next > toMs + PAUSE_MS)
+    if (isAborted && longRunning.length > 0 && next > toMs + PAUSE_MS)
       faults.push(`nobody loads after load ${at}`)
     if (!isAborted && next < Infinity) faults.push(`load ${at} was not kept`)
     if (!isAborted && Math.abs(toMs - fromMs - loadMs) > 1) faults.push(`load ${at} had another length`)
-    if (!isAborted && patient.some(({ end }) => end !== 'loaded'))
+    if (!isAborted && longRunning.some(({ end }) => end !== 'loaded'))
       faults.push(`somebody waits for load ${at} in vain`)
     return faults
   })

@@ -38,16 +38,16 @@ test('locks have a reserve; beyond it `lock` fails, a hand-over works, and `lead
   await timeUntilEnd(near, wait)
   expect(wait.error).toBeNull()
 
-  const [stop, impatient] = [new AbortController(), new AbortController()]
+  const [stop, stopEarly] = [new AbortController(), new AbortController()]
   const events: string[] = []
   const work = (): void => {
     events.push('leads')
     stop.abort()
   }
   const leading = other.cache.lead('cron', work, { signal: stop.signal })
-  void other.cache.lead('cron', work, { signal: impatient.signal }).then(() => events.push('stopped'))
+  void other.cache.lead('cron', work, { signal: stopEarly.signal }).then(() => events.push('stopped'))
   await near.pass(2_500)
-  impatient.abort()
+  stopEarly.abort()
   await near.pass(10)
   expect(events).toEqual(['stopped'])
   void taken[0]?.release()

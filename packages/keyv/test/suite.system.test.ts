@@ -21,9 +21,9 @@ const store = (): QuorateKeyv => new QuorateKeyv(cluster.cache)
 const BRIEF = /sets a value that expires|should return array values/
 const it = (name: string, run: vitest.TestFunction): void =>
   vitest.it(name, { retry: BRIEF.test(name) ? 3 : 0 }, run)
-const patient = { ...vitest, it: it as typeof vitest.it }
+const withLongTimeout = { ...vitest, it: it as typeof vitest.it }
 
-keyvTestSuite(patient, Keyv, store)
+keyvTestSuite(withLongTimeout, Keyv, store)
 keyvIteratorTests(vitest, Keyv, store)
 
 const keyvOf = (namespace: string): Keyv =>

@@ -156,23 +156,23 @@ class Node implements QuorateNode {
     }
   }
 
-  async leave(patienceMs: number): Promise<void> {
+  async leave(timeoutMs: number): Promise<void> {
     await this.#starting?.catch(() => {})
     const deps = this.#deps
     if (deps === null || !this.#goesOn()) return
     this.#isLeaving = true
     deps.fitness.leave()
     await handOver(deps.replicas.all(), this.#runtime)
-    await this.#stayForCopies(deps, patienceMs)
+    await this.#stayForCopies(deps, timeoutMs)
   }
 
   /** Waits until copies have come that take the place of this node's own (docs/internals/shards.md, "Rolling replacement"). */
-  async #stayForCopies({ copies, now, timers }: NodeDeps, patienceMs: number): Promise<void> {
+  async #stayForCopies({ copies, now, timers }: NodeDeps, timeoutMs: number): Promise<void> {
     const awaited = (): readonly number[] => (this.#goesOn() ? copies.awaited() : [])
-    const deadline = now() + patienceMs
+    const deadline = now() + timeoutMs
     let hasLogged = false
     for (let groups = awaited(); groups.length > 0 && now() < deadline; groups = awaited()) {
-      if (!hasLogged) this.#event({ code: 'stop_waits', groups, atMostMs: patienceMs })
+      if (!hasLogged) this.#event({ code: 'stop_waits', groups, atMostMs: timeoutMs })
       hasLogged = true
       await new Promise<void>((resolve) => {
         timers.after(REPLICA_POLL_MS, resolve)

@@ -142,10 +142,10 @@ export interface QuorateNode {
    */
   start(): Promise<void>
   /**
-   * Prepares a stop. The node reports that it is not ready, hands over its leaderships, and waits up to `patienceMs` for copies that are on
+   * Prepares a stop. The node reports that it is not ready, hands over its leaderships, and waits up to `timeoutMs` for copies that are on
    * their way to replace its own. `stop` ends the wait.
    */
-  leave(patienceMs: number): Promise<void>
+  leave(timeoutMs: number): Promise<void>
   /** Hands over leaderships if possible, syncs the log and closes everything. You can call it more than once. */
   stop(): Promise<void>
   /** Resolves with the reason if the node halts. It never rejects, and stays pending after an ordinary stop. */

@@ -35,7 +35,7 @@ export class RpcClient<Answer> {
   /** Sends one question to all of these nodes. Resolves with the first reply; with null if none comes in time, or the node stops. */
   async request(
     nodes: readonly DirId[],
-    patienceMs: number,
+    timeoutMs: number,
     frameOf: (requestId: number) => PeerFrame,
   ): Promise<Reply<Answer> | null> {
     this.#lastId += 1
@@ -44,7 +44,7 @@ export class RpcClient<Answer> {
       this.#open.set(requestId, { nodes, resolve })
     })
     for (const node of nodes) this.#sender.send(node, frameOf(requestId))
-    const first = await this.#waits.within(patienceMs, reply)
+    const first = await this.#waits.within(timeoutMs, reply)
     this.#open.delete(requestId)
     return first
   }

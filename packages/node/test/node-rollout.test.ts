@@ -14,19 +14,19 @@ vi.setConfig({ testTimeout: 240_000 })
 const SHARDS = [1, 2]
 const settings = { replaceAfterMs: 5_000 }
 /** As long as a program waits for a node before it gives up. */
-const PATIENCE_MS = 120_000
+const TIMEOUT_MS = 120_000
 
 const failing = (machine: Machine): string[] =>
   (machine.node?.readiness() ?? []).filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`)
 const isReady = (machine: Machine): boolean => machine.started && failing(machine).length === 0
 
 async function ready(cluster: TestCluster, machine: Machine): Promise<void> {
-  await cluster.until(`${machine.name} is ready`, () => isReady(machine), PATIENCE_MS)
+  await cluster.until(`${machine.name} is ready`, () => isReady(machine), TIMEOUT_MS)
 }
 
 /** Ends the node as a signal does. */
 async function end(cluster: TestCluster, machine: Machine): Promise<void> {
-  await cluster.wait(machine.node?.leave(PATIENCE_MS) ?? Promise.resolve(), PATIENCE_MS)
+  await cluster.wait(machine.node?.leave(TIMEOUT_MS) ?? Promise.resolve(), TIMEOUT_MS)
   await cluster.wait(machine.stop())
   machine.crash({ powerLoss: false })
 }
@@ -121,8 +121,8 @@ describe('a node that is stopped while another one gets its copies again', () =>
   it('goes at once if the others stop, too', async () => {
     const cluster = await refilling()
     const began = cluster.time.nowMs
-    const all = cluster.machines.flatMap(({ node }) => (node === null ? [] : [node.leave(PATIENCE_MS)]))
-    await cluster.wait(Promise.all(all), PATIENCE_MS)
+    const all = cluster.machines.flatMap(({ node }) => (node === null ? [] : [node.leave(TIMEOUT_MS)]))
+    await cluster.wait(Promise.all(all), TIMEOUT_MS)
     expect(cluster.time.nowMs - began).toBeLessThan(2_000)
   })
 
@@ -131,7 +131,7 @@ describe('a node that is stopped while another one gets its copies again', () =>
     cluster.isolate('n1')
     await cluster.run(1_000)
     const began = cluster.time.nowMs
-    await cluster.wait(cluster.machine('n1').node?.leave(PATIENCE_MS) ?? Promise.resolve(), PATIENCE_MS)
+    await cluster.wait(cluster.machine('n1').node?.leave(TIMEOUT_MS) ?? Promise.resolve(), TIMEOUT_MS)
     expect(cluster.time.nowMs - began).toBeLessThan(1_000)
   })
 })

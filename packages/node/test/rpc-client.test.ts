@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { RpcClient } from '../src/rpc-client.ts'
 import { Waits } from '../src/waits.ts'
 
-const PATIENCE_MS = 100
+const TIMEOUT_MS = 100
 const frameOf = (requestId: number): PeerFrame => ({ type: 'operate', requestId, json: '' })
 
 /** In the boot 0 the first question has the id 1. */
@@ -19,7 +19,7 @@ function start(boot = 0) {
 
 it('takes the first answer of a node that was asked this question', async () => {
   const { rpc, sent } = start()
-  const reply = rpc.request(['a', 'b'], PATIENCE_MS, frameOf)
+  const reply = rpc.request(['a', 'b'], TIMEOUT_MS, frameOf)
   expect(sent).toEqual([
     ['a', frameOf(1)],
     ['b', frameOf(1)],
@@ -33,23 +33,23 @@ it('takes the first answer of a node that was asked this question', async () => 
 
 it('ends a question in time, and does not take its late answer for that of the next one', async () => {
   const { rpc, time } = start()
-  expect(await time.until(rpc.request(['a'], PATIENCE_MS, frameOf))).toBe(null)
-  expect(time.nowMs).toBe(PATIENCE_MS)
-  const next = rpc.request(['a'], PATIENCE_MS, frameOf)
+  expect(await time.until(rpc.request(['a'], TIMEOUT_MS, frameOf))).toBe(null)
+  expect(time.nowMs).toBe(TIMEOUT_MS)
+  const next = rpc.request(['a'], TIMEOUT_MS, frameOf)
   rpc.answered('a', 1, 'late')
   expect(await time.until(next)).toBe(null)
 })
 
 it('does not take an answer to the process before for that of its own first question', async () => {
   const { rpc, time } = start(1)
-  const reply = rpc.request(['a'], PATIENCE_MS, frameOf)
+  const reply = rpc.request(['a'], TIMEOUT_MS, frameOf)
   rpc.answered('a', 1, 'to the process before')
   expect(await time.until(reply)).toBe(null)
 })
 
 it('ends all questions at once when the node stops', async () => {
   const { rpc, waits } = start()
-  const replies = ['a', 'b'].map((node) => rpc.request([node], PATIENCE_MS, frameOf))
+  const replies = ['a', 'b'].map((node) => rpc.request([node], TIMEOUT_MS, frameOf))
   waits.close()
   expect(await Promise.all(replies)).toEqual([null, null])
 })

@@ -3,7 +3,7 @@ import type { FoundKeys, KeyPicture, Picture } from './picture.ts'
 import type { EventsReport, HotReport } from './reports.ts'
 
 const TOKEN = 'quorate-token'
-const PATIENCE_MS = 10_000
+const REQUEST_TIMEOUT_MS = 10_000
 
 export type Answer =
   | { readonly kind: 'picture'; readonly picture: Picture }
@@ -61,7 +61,7 @@ function send(method: string, path: string): Promise<Response> {
   return fetch(path, {
     method,
     cache: 'no-store',
-    signal: AbortSignal.timeout(PATIENCE_MS),
+    signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
     headers: {
       ...(token === null ? {} : { authorization: `Bearer ${token}` }),
       ...(method === 'GET' || secret === undefined ? {} : { 'x-quorate-orders': secret }),

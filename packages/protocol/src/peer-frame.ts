@@ -189,7 +189,7 @@ export interface PairHeartbeat {
   readonly confirmedAge: number
   readonly wallMs: number
   /** Nobody waits for the answer: it may come as `confirms` in the receiver's next heartbeat. */
-  readonly patient: boolean
+  readonly allowsDelayedAck: boolean
   /** This heartbeat also answers the patient heartbeat `answers`: from a fit node, without exceptions. */
   readonly confirms: boolean
   /** Nothing happens at the sender: its next heartbeat may take `idleHeartbeatMs`. */

@@ -255,7 +255,7 @@ const heartbeat: fc.Arbitrary<PeerFrame> = fc.oneof(
     syncedLog: natural,
     confirmedAge: milliseconds,
     wallMs: milliseconds,
-    patient: fc.boolean(),
+    allowsDelayedAck: fc.boolean(),
     confirms: fc.boolean(),
     idle: fc.boolean(),
     ledSet: fc.option(

@@ -42,8 +42,8 @@ export function retryAppends(replica: Replica, leader: LeaderState): void {
     const lastTraffic = Math.max(progress.appendSentAt, progress.appendAnsweredAt)
     // A peer that does not even answer heartbeats is asked seldom: it may be gone for long.
     const live = isLive(progress, replica.now, replica.limits)
-    const patienceMs = live ? PROBE_RETRY_MS : replica.limits.electionTimeoutMsMax
-    if (state.kind === 'snapshot' || replica.now - lastTraffic < patienceMs) continue
+    const timeoutMs = live ? PROBE_RETRY_MS : replica.limits.electionTimeoutMsMax
+    if (state.kind === 'snapshot' || replica.now - lastTraffic < timeoutMs) continue
     if (state.kind === 'probe') {
       // The first probe carried entries. Until an answer comes, an empty append asks the same question.
       probe(replica, peer, progress, !state.asked)

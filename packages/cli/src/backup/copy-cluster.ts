@@ -15,8 +15,8 @@ export type CopyStep =
 /** A shard whose copies have ended so many times before they were whole ends the backup. */
 const ABANDONED_MAX = 5
 
-/** Ends with an error once no node has had anything to copy for `patienceMs`. */
-export async function* copyCluster(cluster: ClusterRpc, patienceMs: number): AsyncGenerator<CopyStep> {
+/** Ends with an error once no node has had anything to copy for `timeoutMs`. */
+export async function* copyCluster(cluster: ClusterRpc, timeoutMs: number): AsyncGenerator<CopyStep> {
   const copier = new Copier(cluster)
   let missing = noSlots().fill(0xff)
   while (!isEmpty(missing)) {
@@ -29,7 +29,7 @@ export async function* copyCluster(cluster: ClusterRpc, patienceMs: number): Asy
       copier.endedAt = cluster.now()
     }
     if (found) continue
-    if (cluster.now() - copier.endedAt >= patienceMs)
+    if (cluster.now() - copier.endedAt >= timeoutMs)
       throw copier.leaders.failure('some slots could not be copied')
     await cluster.sleep(PAUSE_MS)
   }

@@ -114,7 +114,7 @@ function savedOf({ key, value: tagged, version, expiresAt }: CopiedEntry): Saved
 export async function raiseVersions(
   cluster: ClusterRpc,
   { ahead, clock }: Pick<CheckedBackup, 'ahead' | 'clock'>,
-  patienceMs: number,
+  timeoutMs: number,
 ): Promise<() => number> {
   const leaders = new ShardLeaders(cluster)
   const lowest = Math.min(clock * VERSIONS_PER_MS + ahead, limits.moveMax)
@@ -137,7 +137,7 @@ export async function raiseVersions(
     }
     // Most shards are asked a second time, as their hosts have said by then who leads them.
     if (raised.size > before) continue
-    if (cluster.now() - raisedAt >= patienceMs)
+    if (cluster.now() - raisedAt >= timeoutMs)
       throw leaders.failure(
         `nothing was restored because the key versions of shard ${first.group} could not be raised`,
       )

@@ -7,14 +7,14 @@ import { networkOf, NodeLines } from './node-lines.ts'
 import type { ClusterRpc } from './shard-leaders.ts'
 
 /** A shard that nobody serves for so long ends a backup or a restore. */
-const PATIENCE_MS = 30_000
+const SHARD_TIMEOUT_MS = 30_000
 
 /** `cache` knows where the nodes are. */
 export async function withNodes<Result>(
   { signal }: Pick<CliContext, 'signal'>,
   options: ClientOptions,
   cache: Pick<Cache, 'shardMap'>,
-  work: (cluster: ClusterRpc, patienceMs: number) => Promise<Result>,
+  work: (cluster: ClusterRpc, timeoutMs: number) => Promise<Result>,
 ): Promise<Result> {
   const { endpoints, timeout } = options
   const network = networkOf(accessOf(options, endpoints), endpoints)
@@ -28,7 +28,7 @@ export async function withNodes<Result>(
     now: () => performance.now(),
   }
   try {
-    return await work(cluster, Math.max(PATIENCE_MS, timeout))
+    return await work(cluster, Math.max(SHARD_TIMEOUT_MS, timeout))
   } finally {
     lines.close()
   }

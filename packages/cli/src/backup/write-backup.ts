@@ -21,7 +21,7 @@ export interface BackupCounts {
 
 export interface BackupWork {
   readonly cluster: ClusterRpc
-  readonly patienceMs: number
+  readonly timeoutMs: number
   readonly header: BackupHeader
   readonly select: Selection
   readonly pace: EntryRateLimiter
@@ -32,7 +32,7 @@ export const noCounts = (): BackupCounts => ({ parts: 0, entries: 0, leftOut: 0,
 
 /** Changes `counts` as it goes on. Leaves no half file behind if it rejects. */
 export async function writeBackup(work: BackupWork, counts: BackupCounts): Promise<void> {
-  const { cluster, destination, header, patienceMs, pace } = work
+  const { cluster, destination, header, timeoutMs, pace } = work
   const writer = new BackupWriter()
   // A file that no restore would take is found now, and not when it is needed.
   const check = new BackupReader()
@@ -45,7 +45,7 @@ export async function writeBackup(work: BackupWork, counts: BackupCounts): Promi
     await write(writer.begin(header))
     // Pages that were written when their shard was lost have been counted.
     let ofPart = { entries: 0, leftOut: 0 }
-    for await (const step of copyCluster(cluster, patienceMs)) {
+    for await (const step of copyCluster(cluster, timeoutMs)) {
       if (step.type === 'part') ofPart = { entries: counts.entries, leftOut: counts.leftOut }
       else if (step.type === 'partEnd') counts.parts += 1
       else if (step.type === 'abandoned') Object.assign(counts, ofPart, { abandoned: counts.abandoned + 1 })

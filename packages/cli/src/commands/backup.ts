@@ -72,11 +72,11 @@ async function backup(
   const shards = cache.shardMap().groups.length - 1
   const progress = reportProgress(context, () => progressOf(counts, shards))
   try {
-    await withNodes(context, options, cache, (cluster, patienceMs) =>
+    await withNodes(context, options, cache, (cluster, timeoutMs) =>
       writeBackup(
         {
           cluster,
-          patienceMs,
+          timeoutMs,
           destination,
           header: {
             format: FORMAT,

@@ -43,9 +43,9 @@ export const addHealth: AddCommand = (program, context, finish) => {
           await withCache(context, options, (cache, call) => healthOfCluster(context, options, cache, call)),
         )
       const address = node === true ? ownAddress(process.env, endpoints[0] ?? '') : node
-      const isPatient = command.getOptionValueSource('timeout') !== 'default'
-      const patienceMs = isPatient ? timeout : probeTimeoutMs
-      const health = await healthOfNode(address, patienceMs, context.signal, accessOf(options))
+      const hasExplicitTimeout = command.getOptionValueSource('timeout') !== 'default'
+      const timeoutMs = hasExplicitTimeout ? timeout : probeTimeoutMs
+      const health = await healthOfNode(address, timeoutMs, context.signal, accessOf(options))
       const shown = options.alive ? livenessOnly(health) : health
       finish(await report(context, options, shown))
       const hint = connectHint(shown.checks.find(({ ok }) => !ok)?.detail ?? '', options)

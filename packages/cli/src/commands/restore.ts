@@ -138,8 +138,8 @@ async function restore(
   const counts = noCounts()
   const progress = reportProgress(context, () => progressOf(counts, checked))
   try {
-    await withNodes(context, options, cache, async (cluster, patienceMs) => {
-      const clock = await raiseVersions(cluster, checked, patienceMs)
+    await withNodes(context, options, cache, async (cluster, timeoutMs) => {
+      const clock = await raiseVersions(cluster, checked, timeoutMs)
       const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
       const pace = new EntryRateLimiter(options.rate, () => performance.now())
       const { sleep } = cluster

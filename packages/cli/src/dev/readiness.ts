@@ -12,7 +12,7 @@ import { showProgress } from '../progress.ts'
 const pollMs = 100
 const attemptTimeoutMs = 1000
 /** Forming a cluster takes about a second. After this long a person wants to know what is missing. */
-const patienceMs = 10_000
+const logIntervalMs = 10_000
 
 /** Resolves with true when the cluster serves, with false when `signal` is aborted. */
 export async function waitUntilServed(
@@ -24,7 +24,7 @@ export async function waitUntilServed(
   const call = { timeout: attemptTimeoutMs, signal, ...access }
   let missing: string | null = 'waiting for the nodes'
   const progress = showProgress(context, () => `starting: ${missing}`)
-  let speakAt = performance.now() + patienceMs
+  let speakAt = performance.now() + logIntervalMs
   try {
     while (!signal.aborted) {
       missing = await whatIsMissing(context, addresses, call)
@@ -32,7 +32,7 @@ export async function waitUntilServed(
       // A terminal shows the progress line all the time.
       if (performance.now() >= speakAt && !context.screen.errIsTerminal) {
         context.err(`still waiting: ${missing}\n`)
-        speakAt = performance.now() + patienceMs
+        speakAt = performance.now() + logIntervalMs
       }
       await sleep(pollMs, undefined, { signal }).catch(() => undefined)
     }

@@ -13,7 +13,7 @@ import { certificatesIn } from './tls-flags.ts'
 
 /** Nobody renews certificates of a cluster for trying out. */
 const DAYS = 3_650
-const PATIENCE_MS = 10_000
+const CONNECT_TIMEOUT_MS = 10_000
 
 export class Secured {
   /** For the program that starts the nodes: it may administer, and no more. */
@@ -40,7 +40,7 @@ export class Secured {
   /** Makes the token with which people use the cluster, once it serves. Returns what they have to type first. */
   async open({ connect, signal }: CliContext, addresses: readonly string[]): Promise<string> {
     if (!existsSync(this.#tokenFile)) {
-      const cache = await connect(addresses, { timeout: PATIENCE_MS, signal, ...this.access })
+      const cache = await connect(addresses, { timeout: CONNECT_TIMEOUT_MS, signal, ...this.access })
       // It is there if its file was lost.
       const { tokens = [] } = await cache.admin.view()
       if (tokens.some(({ name }) => name === 'dev')) await cache.admin.revokeToken('dev')

@@ -56,13 +56,13 @@ export async function fetchReports(
   context: CliContext,
   options: ReportOptions,
   path: string,
-  patienceMs: number = options.timeout,
+  timeoutMs: number = options.timeout,
 ): Promise<unknown[]> {
   const access = accessOf(options)
   const addresses = await addressesOf(context, options)
   const end = new AbortController()
   const abort = (): void => end.abort()
-  const timer = setTimeout(abort, patienceMs)
+  const timer = setTimeout(abort, timeoutMs)
   context.signal.addEventListener('abort', abort)
   try {
     const answers = await Promise.all(
@@ -76,7 +76,7 @@ export async function fetchReports(
     const failures = answers.flatMap((answer) => ('error' in answer ? [answer] : []))
     const lines = failures.map(({ error, address }) => {
       const why = end.signal.aborted
-        ? `no answer within ${patienceMs} ms`
+        ? `no answer within ${timeoutMs} ms`
         : (connectCodeOf(error, address) ?? messageOf(error))
       return `${address}: ${why}`
     })

@@ -5,7 +5,7 @@ import { type Command, InvalidArgumentError, Option } from 'commander'
 import {
   integerBetween,
   parseAge,
-  parsePatience,
+  parseReplaceAfter,
   parseAddress,
   parseAddresses,
   parseBootstrap,
@@ -277,7 +277,7 @@ const clusterSettings: readonly Setting[] = [
     description:
       'how long a node may be unreachable before its replicas are replaced; at least 10s, the same on all nodes; 0: no automatic moves at all',
     variable: 'QUORATE_REPLACE_AFTER',
-    parse: parsePatience,
+    parse: parseReplaceAfter,
     standard: 300_000,
     standardText: '5m',
   },

@@ -1,5 +1,5 @@
 // The options of `getOrSet`, and their checks.
-import { FILL_LEASE_MS, FILL_LEASE_MS_MAX, FILL_LEASE_PART, FILL_PATIENCE_PARTS } from '../limits.ts'
+import { FILL_LEASE_MS, FILL_LEASE_MS_MAX, FILL_LEASE_PART, FILL_TIMEOUT_DIVISOR } from '../limits.ts'
 import { argumentInvalid } from './argument-invalid.ts'
 import type { OperationOptions, TtlOption } from './options.ts'
 import { checkedTtl } from './ttl.ts'
@@ -53,7 +53,7 @@ export interface FillTimes {
   /** Whether the loader runs though the cluster does not answer. */
   readonly mayDoWithout: boolean
   /** How long each operation of the cluster may take, ms. */
-  readonly patienceMs: number
+  readonly requestTimeoutMs: number
   /** The lease is renewed while the load goes on. */
   readonly isRenewed: boolean
   /** Time to live that the entry is written with, the stale part included; undefined if none. */
@@ -72,8 +72,8 @@ export function fillTimes(options: GetOrSetOptions, timeoutMs: number): FillTime
   if (whenAway !== 'load' && whenAway !== 'fail')
     throw argumentInvalid(`whenAway must be "load" or "fail", got ${String(whenAway)}`)
   const mayDoWithout = whenAway === 'load'
-  const patienceMs = mayDoWithout ? timeoutMs / FILL_PATIENCE_PARTS : timeoutMs
-  const times = { timeoutMs, leaseMs, isRenewed: lease === undefined, mayDoWithout, patienceMs }
+  const requestTimeoutMs = mayDoWithout ? timeoutMs / FILL_TIMEOUT_DIVISOR : timeoutMs
+  const times = { timeoutMs, leaseMs, isRenewed: lease === undefined, mayDoWithout, requestTimeoutMs }
   if (stale === undefined || stale === 0) return { ...times, ttl, staleMs: 0 }
   if (ttl === undefined) throw argumentInvalid('staleWhileRevalidate requires a ttl')
   if (!Number.isSafeInteger(stale) || stale < 0)

@@ -1,7 +1,7 @@
 // Wakes calls that have waited long enough, and moves the deadlines of calls that could not leave as the program computed for long.
 import type { Clock, Timers } from '@quorate/runtime'
 import type { ClientRuntime } from '../runtime.ts'
-import { LATE_MS } from '../time/patient-timers.ts'
+import { LATE_MS } from '../time/stall-tolerant-timers.ts'
 import { Wheel } from '../time/wheel.ts'
 import { type Call, type CallAlarm, Pause, type Request } from './call.ts'
 

@@ -2,7 +2,7 @@
 import { type ErrorCode, QuorateError } from '@quorate/protocol'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
-import { LATE_MS } from '../time/patient-timers.ts'
+import { LATE_MS } from '../time/stall-tolerant-timers.ts'
 
 export interface SpanOptions {
   readonly runtime: Pick<ClientRuntime, 'clock' | 'timers' | 'random'>

@@ -18,7 +18,7 @@ import { Events } from '../observe/events.ts'
 import { QuorateCache } from '../quorate-cache.ts'
 import { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
-import { patientTimers } from '../time/patient-timers.ts'
+import { stallTolerantTimers } from '../time/stall-tolerant-timers.ts'
 import { checkedBytes } from '../values/buffers.ts'
 import { resolveCodec } from '../values/value.ts'
 import { WatchRegistry } from '../watch/watch-registry.ts'
@@ -45,7 +45,7 @@ export async function connect(
   const nearBytes = checkedNearBytes(options)
   const given = runtimeFor(options, wanted, addresses)
   const { clock, random, network } = given
-  const runtime = { clock, random, network, timers: patientTimers(given) }
+  const runtime = { clock, random, network, timers: stallTolerantTimers(given) }
   const events = new Events()
   const near = nearBytes === 0 ? null : new NearCache(nearBytes, clock)
   const calls = new Calls(runtime, topology, events, timeoutMs, near)

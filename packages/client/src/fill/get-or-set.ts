@@ -50,7 +50,7 @@ export async function getOrSet<V>(fill: Fill<V>, span: Span): Promise<V> {
       const isFree = seen === null ? !waiter.isLoading : leaseUntil <= seen.t && waiter.isFreeSince(readAt)
       if (isFree) {
         const load = new Load({ ...fill, waiter, isAborted: () => span.isAborted })
-        const loading = load.run(seen, readAt, Math.min(span.remainingMs, times.patienceMs))
+        const loading = load.run(seen, readAt, Math.min(span.remainingMs, times.requestTimeoutMs))
         const loaded = await span.race(loading, () => loadsTooLong(times.timeoutMs))
         if (loaded === 'late') continue
         if (loaded !== 'lost') return loaded.value
@@ -76,7 +76,7 @@ export async function getOrSet<V>(fill: Fill<V>, span: Span): Promise<V> {
 /** Reads the key. Resolves with null if the cluster does not answer in time, and the caller may do without it. */
 async function tryRead<V>(access: SeenKey<V>, times: FillTimes, span: Span): Promise<Seen<V> | null> {
   try {
-    return await access.see(span.callOptions(times.patienceMs))
+    return await access.see(span.callOptions(times.requestTimeoutMs))
   } catch (error) {
     if (times.mayDoWithout && isAway(error) && span.remainingMs > 0) return null
     throw error

@@ -107,11 +107,11 @@ export class Load<V> implements RunningLoad {
   async #keep(fence: Fence, value: V): Promise<V> {
     const { waiters, waiter, times } = this.#deps
     // A renewal of the lease may have to end first. The write goes on behind, and its condition tells whether it still may.
-    const patience = new Promise<null>((resolve) => {
-      this.#limit = waiters.runtime.timers.after(times.patienceMs, () => resolve(null))
+    const writeTimeout = new Promise<null>((resolve) => {
+      this.#limit = waiters.runtime.timers.after(times.requestTimeoutMs, () => resolve(null))
     })
     const write = waiters.held(this.#write(fence, value))
-    const kept = await waiter.writing(this.#number, value, Promise.race([write, patience]))
+    const kept = await waiter.writing(this.#number, value, Promise.race([write, writeTimeout]))
     this.#limit?.cancel()
     if (kept === null) waiter.ended(this.#number, () => value)
     waiter.wake()
@@ -124,9 +124,9 @@ export class Load<V> implements RunningLoad {
    */
   async #write(fence: Fence, value: V): Promise<{ readonly value: V } | null> {
     const { access, times } = this.#deps
-    const { patienceMs, ttl } = times
+    const { requestTimeoutMs, ttl } = times
     try {
-      const kept = await access.replace(await fence.end(), value, { timeout: patienceMs, ttl })
+      const kept = await access.replace(await fence.end(), value, { timeout: requestTimeoutMs, ttl })
       if (kept.applied) return { value }
       if (kept.value !== undefined) return { value: kept.value as V }
       if (kept.version > 0) this.#wakeAfter(fence.releaseTouched())

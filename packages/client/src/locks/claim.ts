@@ -69,7 +69,7 @@ export class Claim implements LockRequestOwner {
   }
 
   /** A waiter has to find a new leader before that leader hands the lock over. A first question can wait, and a busy node needs no repeats. */
-  get patienceMs(): number {
+  get attemptTimeoutMs(): number {
     return this.#place > 0 ? LOCK_SILENCE_MS : this.#deps.timeoutMs / ATTEMPTS_PER_DEADLINE
   }
 
@@ -105,7 +105,7 @@ export class Claim implements LockRequestOwner {
       const wish = (): LockWish => ({ type: 'release', id: this.#id })
       const requester = new LockRequester(this.#deps, {
         key: this.key,
-        patienceMs: this.patienceMs,
+        attemptTimeoutMs: this.attemptTimeoutMs,
         wish,
         answered: end,
       })

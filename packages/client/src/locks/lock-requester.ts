@@ -15,7 +15,7 @@ import { overloadCause } from '../calls/failures.ts'
 /** Earlier attempts stay open up to this number, so that a slow answer counts. */
 const OPEN_ATTEMPTS_MAX = 4
 /** A node that answers other questions gets so many times the usual patience. */
-const PATIENCE_ROUNDS = 4
+const TIMEOUT_ROUNDS = 4
 /** The backoff of a waiter doubles after so many backoffs: thousands of waiters must not keep a cluster from electing a leader. */
 const BACKOFFS_PER_ROUND = 4
 
@@ -33,7 +33,7 @@ export type Verdict = Exclude<LockOutcome, { type: 'refused' | 'turn' }>
 export interface LockRequestOwner {
   readonly key: Uint8Array
   /** The question is repeated at another node if its node has been silent for this long, ms. */
-  readonly patienceMs: number
+  readonly attemptTimeoutMs: number
   wish(): LockWish
   /** `sent` is when the answered question left, or a moment before. After any verdict but `queued` the inquiry rests until the next `ask`. */
   answered(verdict: Verdict, sent: Sent): void
@@ -88,7 +88,7 @@ export class LockRequester {
     channel.submit({ ...this.#owner.wish(), number, group, key }, (outcome) =>
       this.#answered(attempt, outcome),
     )
-    this.#await(attempt, runtime.clock.monotonicMs(), PATIENCE_ROUNDS)
+    this.#await(attempt, runtime.clock.monotonicMs(), TIMEOUT_ROUNDS)
   }
 
   stop(): void {
@@ -103,7 +103,7 @@ export class LockRequester {
   }
 
   #await(attempt: Attempt, since: number, rounds: number): void {
-    this.#after(this.#owner.patienceMs, () => {
+    this.#after(this.#owner.attemptTimeoutMs, () => {
       const { runtime, topology } = this.#deps
       if (attempt.channel.lastContactAt > since && rounds > 1)
         return this.#await(attempt, runtime.clock.monotonicMs(), rounds - 1)

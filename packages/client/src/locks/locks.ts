@@ -114,11 +114,11 @@ export class Locks implements LockAcquisitionDeps {
       const abandonAll = (): void => {
         for (const claim of this.claims) claim.abandon()
       }
-      const patience = this.runtime.timers.after(CLOSE_LEASES_MS, abandonAll)
+      const closeTimer = this.runtime.timers.after(CLOSE_LEASES_MS, abandonAll)
       const released = [...this.claims].map((claim) => claim.close())
       this.isClosed = true
       await Promise.all(released)
-      patience.cancel()
+      closeTimer.cancel()
     }
     this.isClosed = true
   }

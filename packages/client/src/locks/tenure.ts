@@ -15,7 +15,7 @@ import type { Renewals } from './renewals.ts'
 import { ageOf, trustMsOf } from './trust.ts'
 
 /** A renewal goes to another node after this part of the trusted time, so that a few attempts fit. */
-const PATIENCE_PART = 1 / 6
+const ATTEMPT_TIMEOUT_FRACTION = 1 / 6
 
 export interface HeldLockDeps extends LockRequesterDeps {
   readonly renewals: Renewals
@@ -33,7 +33,7 @@ export class Tenure implements LockRequestOwner {
   readonly key: Uint8Array
   readonly token: number
   readonly signal: AbortSignal
-  readonly patienceMs: number
+  readonly attemptTimeoutMs: number
   /** Resolves when the lock is not renewed any more. */
   readonly ended: Promise<void>
   readonly #deps: HeldLockDeps
@@ -61,7 +61,7 @@ export class Tenure implements LockRequestOwner {
       this.#check()
       this.#checkOuter()
     })
-    this.patienceMs = Math.min(LOCK_SILENCE_MS, this.#trustMs * PATIENCE_PART)
+    this.attemptTimeoutMs = Math.min(LOCK_SILENCE_MS, this.#trustMs * ATTEMPT_TIMEOUT_FRACTION)
     this.#requester = new LockRequester(deps, this)
     this.#stopRenewing = deps.renewals.add(this.#trustMs / LOCK_RENEWALS, () => {
       this.#check()

@@ -6,7 +6,7 @@ import { WebSocket } from 'ws'
 import { waitFor } from '../lab/wait-for.ts'
 import { endBrowser, startBrowser } from './browser.ts'
 
-const PATIENCE_MS = 30_000
+const TIMEOUT_MS = 30_000
 
 export interface Screen {
   readonly width: number
@@ -179,7 +179,7 @@ async function until<T>(
   poll: () => Promise<T | null>,
   seen: () => string = () => '',
 ): Promise<T> {
-  const found = await waitFor(poll, PATIENCE_MS)
-  if (found === null) throw new Error(`timed out after ${PATIENCE_MS} ms waiting until ${what}\n${seen()}`)
+  const found = await waitFor(poll, TIMEOUT_MS)
+  if (found === null) throw new Error(`timed out after ${TIMEOUT_MS} ms waiting until ${what}\n${seen()}`)
   return found
 }

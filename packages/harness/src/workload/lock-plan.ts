@@ -21,7 +21,7 @@ export interface LockPlan {
 const TTLS_MS = [1_000, 1_000, 1_000, 2_000, 4_000]
 const FORMS = ['handle', 'handle', 'callback', 'callback', 'lead'] as const
 /** Times of this range end before a grant, while it is under way, and after it. */
-const IMPATIENCE_MS = [1, 1_000] as const
+const TIMEOUT_MS = [1, 1_000] as const
 const TIMEOUT_PROBABILITY = 0.25
 const ABORT_PROBABILITY = 0.15
 const SHORT_HOLD_MS = [1, 300] as const
@@ -40,8 +40,8 @@ export function drawLockPlan(locks: readonly string[], random: SeededRandom): Lo
     ttl: random.pick(TTLS_MS),
     holdMs,
     isCareful: random.chance(0.5),
-    ...(random.chance(TIMEOUT_PROBABILITY) && { timeout: random.wholeOfAnyScale(...IMPATIENCE_MS) }),
-    ...(random.chance(ABORT_PROBABILITY) && { abortAfterMs: random.wholeOfAnyScale(...IMPATIENCE_MS) }),
+    ...(random.chance(TIMEOUT_PROBABILITY) && { timeout: random.wholeOfAnyScale(...TIMEOUT_MS) }),
+    ...(random.chance(ABORT_PROBABILITY) && { abortAfterMs: random.wholeOfAnyScale(...TIMEOUT_MS) }),
     ...(random.chance(CRASH_PROBABILITY) && { crashAfterMs: random.between(0, holdMs) }),
   }
 }

@@ -97,8 +97,8 @@ export class SnapshotSender {
     const outgoing = this.#outgoing.get(peer)
     if (outgoing === undefined) return false
     // After the last rows the receiver needs longer, as it builds a state from all of them.
-    const patienceMs = outgoing.complete ? fixed.snapshotSilentMs : fixed.progressTransferMs
-    return outgoing.identity === null || this.#host.now() - outgoing.storedAt < patienceMs
+    const timeoutMs = outgoing.complete ? fixed.snapshotSilentMs : fixed.progressTransferMs
+    return outgoing.identity === null || this.#host.now() - outgoing.storedAt < timeoutMs
   }
 
   answered(answer: SnapshotAnswer): void {

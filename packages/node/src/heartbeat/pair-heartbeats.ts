@@ -144,7 +144,7 @@ export class PairHeartbeats {
     forget(pair.sent, pair.sequence - SENT_MAX)
     forget(pair.sentAt, pair.sequence - SENT_MAX)
     // Written out field by field: a spread would cost more than everything else here, twenty times a second for each peer.
-    const { answers, answersBoot, syncedLog, wallMs, confirmedAge, patient, confirms, idle } = about
+    const { answers, answersBoot, syncedLog, wallMs, confirmedAge, allowsDelayedAck, confirms, idle } = about
     const isNews = pair.confirmedSet !== pair.setNumber || records.length > 0 || pair.unquiesced.size > 0
     const staysIdle = idle && !isNews
     const idleGraceMs = staysIdle ? IDLE_GRACE_MS : 0
@@ -156,7 +156,7 @@ export class PairHeartbeats {
       syncedLog,
       wallMs,
       confirmedAge,
-      patient: patient && !isNews,
+      allowsDelayedAck: allowsDelayedAck && !isNews,
       confirms,
       idle: staysIdle,
       setNumber: pair.setNumber,

@@ -113,10 +113,10 @@ export class PeerHealth {
   isFit(peer: DirId): boolean {
     const member = this.#members.get(peer)
     if (member?.fitness !== 'fit') return false
-    const patienceMs = member.isIdle ? limits.idleHeartbeatMs : limits.heartbeatMs
+    const intervalMs = member.isIdle ? limits.idleHeartbeatMs : limits.heartbeatMs
     return (
       this.#clock.monotonicMs() - member.lastContactAt <
-      limits.electionTimeoutMsMin - limits.heartbeatMs + patienceMs
+      limits.electionTimeoutMsMin - limits.heartbeatMs + intervalMs
     )
   }
 

@@ -113,11 +113,11 @@ export class OutboundChannel {
     this.#silentTicks = waiting === 0 || this.#advanced ? 0 : this.#silentTicks + 1
     this.#advanced = false
     // A frame can be answered only once it has arrived whole.
-    const patienceMs =
+    const timeoutMs =
       limits.electionTimeoutMsMax +
       (this.#beats.length > 0 ? limits.idleHeartbeatMs : 0) +
       Math.min(waiting, limits.frameBytes) / SLOWEST_PEER_BYTES_PER_MS
-    if (this.#silentTicks * PROBE_MS >= patienceMs) return false
+    if (this.#silentTicks * PROBE_MS >= timeoutMs) return false
     const flows = this.#sent > this.#sentAtTick
     const awaitsBeat = this.#beats.at(-1)?.sent === this.#sent && this.#silentTicks < IDLE_TICKS
     const shouldProbe = !flows && ((waiting > 0 && !awaitsBeat) || now - this.#spokeAt >= IDLE_PROBE_MS)

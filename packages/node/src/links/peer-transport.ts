@@ -178,7 +178,7 @@ export class PeerTransport {
         syncedLog: journal.syncedPosition,
         wallMs: clock.wallMs(),
         confirmedAge,
-        patient: isLocalIdle && peer.hasBeaten,
+        allowsDelayedAck: isLocalIdle && peer.hasBeaten,
         // An answer to an earlier life of the peer would be useless to it.
         confirms: owed !== null && owed.boot === answersBoot && owed.sequence === answers,
         idle,
@@ -242,7 +242,7 @@ export class PeerTransport {
     if (known === undefined) return
     known.hasBeaten = true
     known.owed = hasTime(heartbeat, answer) ? answer : null
-    known.isIdle = heartbeat.patient
+    known.isIdle = heartbeat.allowsDelayedAck
     if (known.owed === null) known.link.send(answer)
     else if (heartbeat.idle && this.#idleSchedule.isNearlyDue) this.beat()
   }
@@ -299,7 +299,7 @@ export class PeerTransport {
  * can stand for it.
  */
 const hasTime = (heartbeat: PairHeartbeat, answer: PairAnswer): boolean =>
-  heartbeat.patient &&
+  heartbeat.allowsDelayedAck &&
   answer.setNumber === heartbeat.setNumber &&
   answer.exceptions.length === 0 &&
   answer.fitness === 'fit'

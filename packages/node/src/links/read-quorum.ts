@@ -8,7 +8,7 @@ import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Peer } from './peer.ts'
 
 /** All peers are asked when an answer takes this much more than twice as long as the last one, ms. */
-const PATIENCE_MS = 2
+const HEDGE_MARGIN_MS = 2
 
 export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'timers'> {
   readonly rounds: Pick<ReadRounds, 'awaited'>
@@ -26,7 +26,7 @@ export class ReadQuorum {
   readonly #sendToAll: () => void
   #chosen: ReadonlySet<DirId> = new Set()
   #seats: readonly Seat[] | null = null
-  #patienceMs = 0
+  #hedgeDelayMs = 0
   /** True if the newest round does not ask all peers. */
   #isPartial = false
   #begunAt = 0
@@ -59,7 +59,7 @@ export class ReadQuorum {
     if (this.#seats !== quiet.seats || ![...this.#chosen].every((peer) => this.#isAvailable(peer)))
       this.#choose()
     this.#begunAt = now()
-    if (this.#isPartial) this.#hurryIn(this.#patienceMs)
+    if (this.#isPartial) this.#hurryIn(this.#hedgeDelayMs)
   }
 
   close(): void {
@@ -83,7 +83,7 @@ export class ReadQuorum {
     this.#isPartial = this.#chosen.size < ranked.length
     const slowest = Math.max(0, ...[...this.#chosen].map((peer) => delays.get(peer) ?? 0))
     // The next heartbeat asks all peers anyway.
-    this.#patienceMs = Math.min(PATIENCE_MS + 2 * slowest, limits.heartbeatMs)
+    this.#hedgeDelayMs = Math.min(HEDGE_MARGIN_MS + 2 * slowest, limits.heartbeatMs)
     this.close()
   }
 
@@ -91,7 +91,7 @@ export class ReadQuorum {
     this.#timer ??= this.#deps.timers.after(ms, () => {
       this.#timer = null
       if (!this.#isPartial || this.#deps.rounds.awaited === null) return
-      const left = this.#begunAt + this.#patienceMs - this.#deps.now()
+      const left = this.#begunAt + this.#hedgeDelayMs - this.#deps.now()
       if (left > 0) this.#hurryIn(left)
       else this.#sendToAll()
     })

@@ -42,10 +42,10 @@ export class Absence {
       }
       const ticks = (this.#silentTicks.get(node.dirId) ?? 0) + 1
       this.#silentTicks.set(node.dirId, ticks)
-      const patienceMs = isSuperseded(node, nodes)
+      const timeoutMs = isSuperseded(node, nodes)
         ? Math.min(SUPERSEDED_MS, this.#replaceAfterMs)
         : this.#replaceAfterMs
-      if (silent && ticks * limits.heartbeatMs >= patienceMs) this.#lost.add(node.dirId)
+      if (silent && ticks * limits.heartbeatMs >= timeoutMs) this.#lost.add(node.dirId)
     }
   }
 

@@ -148,8 +148,8 @@ export class OperationRouter {
   }
 
   async #forwardToLeader(leader: DirId, operation: Operation): Promise<OperationAnswer> {
-    const patienceMs = operation.do === 'view' ? VIEW_MS : ANSWER_MS
-    const reply = await this.#rpc.request([leader], patienceMs, frameOf(operation))
+    const timeoutMs = operation.do === 'view' ? VIEW_MS : ANSWER_MS
+    const reply = await this.#rpc.request([leader], timeoutMs, frameOf(operation))
     const answer = reply === null ? null : answerIn(reply.answer)
     if (answer !== null) return answer
     if (operation.do === 'view') return refusal('NO_LEADER', 'the leader did not answer')

@@ -14,7 +14,7 @@ import type { SlotRpcClient } from './slot-rpc-client.ts'
 /** Pause between two rounds. */
 const AGAIN_MS = 50
 /** Longest time for an answer: a shard that has no majority does not hold up the others for longer. */
-const PATIENCE_MS = 500
+const TIMEOUT_MS = 500
 
 type CensusView = Pick<MetaState, 'map' | 'plan' | 'slots'>
 
@@ -76,7 +76,7 @@ export class CensusRun {
     const isAll = slots.length === 0
     const assignSlots = async (shard: CountedShard): Promise<void> => {
       const request = { type: 'own', move, slots: owned.get(shard.group) ?? [], isAll } as const
-      const answer = await this.#rpc.request(shard.group, request, PATIENCE_MS, 0)
+      const answer = await this.#rpc.request(shard.group, request, TIMEOUT_MS, 0)
       if (answer?.type === 'holds' && isAll) this.#meta.report({ type: 'shardCounted', move, ...shard })
     }
     await Promise.all(shards.filter(({ group }) => reported.has(group)).map(assignSlots))
@@ -84,7 +84,7 @@ export class CensusRun {
 
   async #fence({ group, doubt }: CountedShard, move: number): Promise<void> {
     if (this.#reported.get(group)?.doubt === doubt) return
-    const answer = await this.#rpc.request(group, { type: 'fence', move, doubt }, PATIENCE_MS, 0)
+    const answer = await this.#rpc.request(group, { type: 'fence', move, doubt }, TIMEOUT_MS, 0)
     if (answer?.type === 'told') this.#reported.set(group, { doubt, slots: answer.reported })
   }
 }

@@ -21,7 +21,7 @@ import type { SlotRpcClient } from './slot-rpc-client.ts'
 /** Pause before a step is tried again, or the record is looked at again. */
 const AGAIN_MS = 25
 /** Longest time for an answer of the source, and for an entry of the target. */
-const PATIENCE_MS = 500
+const TIMEOUT_MS = 500
 /** Pause while the clocks of both shards differ too much. */
 const CLOCKS_AGAIN_MS = 1_000
 /** How often the source is asked whether it serves the slots still, while the target has no space for them. */
@@ -333,9 +333,9 @@ export class MoveRun {
   }
 
   /** Resolves with true once the target can take more rows; with false if it cannot in time, or the copy is over before that. */
-  async #waitForSpace(patienceMs: number = Infinity): Promise<boolean> {
+  async #waitForSpace(timeoutMs: number = Infinity): Promise<boolean> {
     const { now } = this.#deps
-    const until = now() + patienceMs
+    const until = now() + timeoutMs
     while (this.#goesOn && !this.#target.mayStage && now() < until) await this.#waits.pause(AGAIN_MS)
     return this.#goesOn && this.#target.mayStage
   }
@@ -449,8 +449,8 @@ export class MoveRun {
   #leftMs(): number {
     const { frozenAt, givesBack } = this.#progress
     const move = this.#record()
-    if (frozenAt === null || givesBack !== null || move === null) return PATIENCE_MS
-    return Math.min(PATIENCE_MS, frozenAt + move.maxPauseMs - this.#deps.now())
+    if (frozenAt === null || givesBack !== null || move === null) return TIMEOUT_MS
+    return Math.min(TIMEOUT_MS, frozenAt + move.maxPauseMs - this.#deps.now())
   }
 
   /** Resolves with null if the entry is not applied in time. It may still be, and then the next look at the slots shows it. */

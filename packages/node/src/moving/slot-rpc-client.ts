@@ -34,17 +34,17 @@ export class SlotRpcClient {
   async request(
     group: GroupId,
     request: SlotRequest,
-    patienceMs: number,
+    timeoutMs: number,
     attempt: number,
   ): Promise<SlotAnswer | null> {
     const { now, map } = this.#deps
-    const until = now() + patienceMs
+    const until = now() + timeoutMs
     const hosts = map.hostsOf(group)
     const leader = this.#leaders.get(group)
     let at = Math.max(0, hosts.indexOf(leader ?? ''))
     if ('isFrozen' in request && attempt > 0) {
       const other = hosts[(at + attempt) % hosts.length]
-      const answer = other === undefined ? null : await this.#queryNode(other, group, request, patienceMs / 2)
+      const answer = other === undefined ? null : await this.#queryNode(other, group, request, timeoutMs / 2)
       if (answer !== null && answer.type !== 'refused') return answer
     }
     for (let left = hosts.length + 1; left > 0 && now() < until; left -= 1) {
@@ -72,10 +72,10 @@ export class SlotRpcClient {
     node: DirId,
     group: GroupId,
     request: SlotRequest,
-    patienceMs: number,
+    timeoutMs: number,
   ): Promise<SlotAnswer | null> {
-    if (node === this.#deps.self) return this.#waits.within(patienceMs, this.#handleLocally(group, request))
-    const reply = await this.#rpc.request([node], patienceMs, (requestId) => ({
+    if (node === this.#deps.self) return this.#waits.within(timeoutMs, this.#handleLocally(group, request))
+    const reply = await this.#rpc.request([node], timeoutMs, (requestId) => ({
       type: 'slotRequest',
       requestId,
       group,

@@ -307,7 +307,7 @@ export class Gate {
     const finish = (isForgotten: boolean): void => {
       if (isOver) return
       isOver = true
-      patience.cancel()
+      timeout.cancel()
       if (this.#hasEnded) return
       if (isForgotten && this.#mark.phase === 'set') {
         // The entry need not be committed: the next leader gets the whole log before it campaigns, and commits it.
@@ -317,7 +317,7 @@ export class Gate {
       transfer()
       this.#closings -= 1
     }
-    const patience = this.#deps.host.timers.after(TRANSFER_INVALIDATION_TIMEOUT_MS, () => finish(false))
+    const timeout = this.#deps.host.timers.after(TRANSFER_INVALIDATION_TIMEOUT_MS, () => finish(false))
     const invalidations = [...this.#holders].map((holder) => holder.end())
     this.#held.hold(invalidations, { leave: () => finish(true), abandon: () => finish(false) })
   }

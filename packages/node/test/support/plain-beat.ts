@@ -7,7 +7,7 @@ export const plainBeat: Omit<PairHeartbeat, 'type' | 'setNumber' | 'sequence' | 
   syncedLog: 0,
   wallMs: 0,
   confirmedAge: 0,
-  patient: false,
+  allowsDelayedAck: false,
   confirms: false,
   idle: false,
 }

@@ -12,7 +12,7 @@ const LED_GROUP_BYTES = 28
 const COMMIT_BYTES = 13
 /** `type u8`, four f64, `count u32`. */
 const ANSWER_BYTES = 38
-const heartbeatFlags = { hasLedSet: 1, patient: 2, confirms: 4, idle: 8 }
+const heartbeatFlags = { hasLedSet: 1, allowsDelayedAck: 2, confirms: 4, idle: 8 }
 const HEARTBEAT_FLAGS = 15
 /** Values by their codes on the wire. */
 const fitnesses: readonly NodeFitness[] = ['fit', 'unfit', 'full', 'stopping']
@@ -32,7 +32,7 @@ export function encodeHeartbeat(frame: PairHeartbeat): Uint8Array {
   writer.milliseconds(frame.wallMs, 'wallMs')
   writer.u8(
     (ledSet === null ? 0 : heartbeatFlags.hasLedSet) |
-      (frame.patient ? heartbeatFlags.patient : 0) |
+      (frame.allowsDelayedAck ? heartbeatFlags.allowsDelayedAck : 0) |
       (frame.confirms ? heartbeatFlags.confirms : 0) |
       (frame.idle ? heartbeatFlags.idle : 0),
     'flags',
@@ -69,7 +69,7 @@ export function decodeHeartbeat(bytes: Uint8Array): PairHeartbeat {
     syncedLog,
     confirmedAge,
     wallMs,
-    patient: (flags & heartbeatFlags.patient) !== 0,
+    allowsDelayedAck: (flags & heartbeatFlags.allowsDelayedAck) !== 0,
     confirms: (flags & heartbeatFlags.confirms) !== 0,
     idle: (flags & heartbeatFlags.idle) !== 0,
     ledSet,

@@ -14,7 +14,7 @@ const DELAY_MS = 3000
 const READ_PAUSE_MS = 100
 /** A read that is answered within this time, over a link that is cut, came from the client's cache. */
 const CACHED_MS = 100
-const PATIENCE_MS = 60_000
+const TIMEOUT_MS = 60_000
 
 /** Resolves with the history. For `slowMs` before the cut, the server's messages need three seconds to the reader. */
 export async function takeSteps(server: ContenderServer, slowMs: number): Promise<readonly Step[]> {
@@ -40,7 +40,7 @@ export async function takeSteps(server: ContenderServer, slowMs: number): Promis
       const value = await within(CACHED_MS, reader.get(KEY))
       await trial.end()
       return value === 'old' ? true : null
-    }, PATIENCE_MS)
+    }, TIMEOUT_MS)
     if (isCached === null) throw new Error('the reader never answered from its cache')
 
     const reading = keepReading(recorder, reader, end.signal)
@@ -55,7 +55,7 @@ export async function takeSteps(server: ContenderServer, slowMs: number): Promis
     // Without this proof a client that never answers again would pass.
     const isBack = await waitFor(
       async () => ((await recorder.read(reader)) === 'new' ? true : null),
-      PATIENCE_MS,
+      TIMEOUT_MS,
     )
     if (isBack === null) throw new Error('the reader did not see the new value after the partition healed')
     end.abort()

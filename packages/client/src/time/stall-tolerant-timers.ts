@@ -13,7 +13,7 @@ export const LATE_MS: number = limits.heartbeatMs
  * "Stalls"): the answer that a callback would miss may have been waiting there for long. If there is none, the callback is only that one
  * turn later.
  */
-export function patientTimers({
+export function stallTolerantTimers({
   clock,
   timers,
 }: Pick<ClientRuntime, 'clock' | 'timers'>): ClientRuntime['timers'] {

@@ -22,7 +22,7 @@ test('the lists of the tiers name existing files of their kind', () => {
 })
 
 test.each([
-  ['node', 'unit', 'quick', 'slow', 'test/census.test.ts'],
+  ['node', 'unit', 'quick', 'slow', 'test/reconciliation.test.ts'],
   ['cli', 'system', 'slow', 'quick', 'test/kill-leader.system.test.ts'],
 ] as const)(
   'a file of %s:%s that the tier %s excludes is in the tier %s',

@@ -19,7 +19,7 @@ export interface BanCommand {
   readonly nodes: readonly DirId[]
   readonly survivors: readonly Survivor[]
   /** Slots may have moved. If the meta group is among the survivors, it has to ask all shards for theirs. */
-  readonly hasCensus?: true
+  readonly needsReconciliation?: true
   /**
    * The newest map that a living node acts by, if the meta group is among the survivors. It takes the place of what the survivor knows: nodes
    * delete copies that are in no map.
@@ -30,23 +30,29 @@ export interface BanCommand {
 /** First field of the encoded command. */
 const KIND = 16
 
-export const banArray = ({ nodes, survivors, hasCensus, map }: BanCommand): unknown[] => [
+export const banArray = ({ nodes, survivors, needsReconciliation, map }: BanCommand): unknown[] => [
   KIND,
   nodes,
   survivors.map(({ group, incarnation }) => [group, incarnation]),
-  ...(hasCensus || map ? [hasCensus === true] : []),
+  ...(needsReconciliation || map ? [needsReconciliation === true] : []),
   ...(map ? [encodeShardMap(map)] : []),
 ]
 
 /** Returns null for other kinds of commands. Throws a `BadFrameError` for one of this kind that is none. */
-export function banOf([kind, nodes, survivors, hasCensus, map]: readonly unknown[]): BanCommand | null {
+export function banOf([
+  kind,
+  nodes,
+  survivors,
+  needsReconciliation,
+  map,
+]: readonly unknown[]): BanCommand | null {
   if (kind !== KIND) return null
   if (!Array.isArray(nodes) || !nodes.every((node) => typeof node === 'string') || !Array.isArray(survivors))
     throw new BadFrameError('malformed banNodes command')
   const command: BanCommand = { type: 'banNodes', nodes, survivors: survivors.map(survivorOf) }
   return {
     ...command,
-    ...(hasCensus === true ? { hasCensus } : {}),
+    ...(needsReconciliation === true ? { needsReconciliation } : {}),
     ...(map instanceof Uint8Array ? { map: decodeShardMap(map) } : {}),
   }
 }

@@ -5,7 +5,7 @@ import type { BanCommand } from './ban-command.ts'
 import type { ChangeResult } from './change-members.ts'
 
 /** The banned directories never come back: peers refuse them, and what they hold is neither used nor deleted. */
-export function banNodes(map: ShardMap, { nodes, survivors, hasCensus }: BanCommand): ChangeResult {
+export function banNodes(map: ShardMap, { nodes, survivors, needsReconciliation }: BanCommand): ChangeResult {
   const banned = new Set(map.nodes.map(({ dirId }) => dirId).filter((dirId) => nodes.includes(dirId)))
   if (banned.size === 0) return { refused: 'UNKNOWN_NODE' }
   if (banned.size === map.nodes.length) return { refused: 'LAST_NODE' }
@@ -13,8 +13,8 @@ export function banNodes(map: ShardMap, { nodes, survivors, hasCensus }: BanComm
   const groups = map.groups.map((group) => remaining(group, banned, alone.get(group.group)))
   const left = groups.filter(({ replicas }) => replicas.length > 0)
   const shards = left.map(({ group }) => group).filter((group) => group !== META_GROUP)
-  const isCounted = hasCensus === true && alone.has(META_GROUP) && shards.length > 0
-  if (left.length < groups.length && !isCounted) return { refused: 'NOTHING_LEFT' }
+  const willReconcile = needsReconciliation === true && alone.has(META_GROUP) && shards.length > 0
+  if (left.length < groups.length && !willReconcile) return { refused: 'NOTHING_LEFT' }
   return {
     map: {
       ...map,

@@ -46,7 +46,12 @@ export {
   planRecord,
   saysLevel,
 } from './plan-record.ts'
-export { type Census, type CensusReport, type CountedShard, ownersFound } from './slots/census.ts'
+export {
+  type Reconciliation,
+  type ReconciliationReport,
+  type ReconcilingShard,
+  ownersFound,
+} from './slots/reconciliation.ts'
 export { lastGroupOf } from './slots/change-slots.ts'
 export {
   emptiedShards,

@@ -267,7 +267,7 @@ export class MetaState implements ReplicatedState {
     if (!isRecovered) return
     // Also where no node could be struck out: what this group has lost is lost all the same.
     this.#refused = null
-    const { map, slots } = recovered(this.#fields, this.#appliedIndex, command.hasCensus === true)
+    const { map, slots } = recovered(this.#fields, this.#appliedIndex, command.needsReconciliation === true)
     this.#fields.slots = slots
     this.#change(slots.epoch, map)
     // Nodes may have heard of newer ones that are lost. They take these in their place.

@@ -17,9 +17,9 @@ export interface ReportedSlots {
 }
 
 /** The leader of the meta group asks the leader of a shard in a census; `move` is its number. */
-export type CensusQuestion =
-  /** All earlier moves have ended: which slots are here? `doubt` is what the shard's recovery left in its state; 0 if it was not recovered. */
-  | { readonly type: 'fence'; readonly move: number; readonly doubt: number }
+export type ReconciliationRequest =
+  /** All earlier moves have ended: which slots are here? `recoveryId` is what the shard's recovery left in its state; 0 if it was not recovered. */
+  | { readonly type: 'fence'; readonly move: number; readonly recoveryId: number }
   /** These slots are the shard's. With `isAll` nothing else is, and what is left of it has to go. */
   | {
       readonly type: 'own'
@@ -30,7 +30,7 @@ export type CensusQuestion =
 
 /** All slots are ascending. */
 export type SlotRequest =
-  | CensusQuestion
+  | ReconciliationRequest
   /** How large are these slots, and what is the time? Its leader answers. */
   | { readonly type: 'sizes'; readonly move: number; readonly slots: readonly number[] }
   /** The leader of the source shall do this in its log. */

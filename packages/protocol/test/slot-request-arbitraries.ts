@@ -31,7 +31,7 @@ const request: fc.Arbitrary<SlotRequest> = fc.oneof(
     after: bytes(9),
     limit: some,
   }),
-  fc.record({ type: fc.constant('fence' as const), move: positive, doubt: natural }),
+  fc.record({ type: fc.constant('fence' as const), move: positive, recoveryId: natural }),
   fc.record({
     type: fc.constant('own' as const),
     move: positive,

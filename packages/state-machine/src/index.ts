@@ -21,7 +21,7 @@ export type { ReadStep, ReadTicket } from './reads/shard-read.ts'
 export type { CopiedEntry, CopiedPage, CopyRequest, CopyStep, CopyTicket } from './reads/shard-copy.ts'
 export type { EntryWalk, ScanStep, ScanTicket, WalkedEntries } from './reads/shard-scan.ts'
 export type { SlotOwner, SlotState } from './slots/slot-owner.ts'
-export { isDoubtful } from './slots/slot-steps.ts'
+export { awaitsReconciliation } from './slots/slot-steps.ts'
 export { HOT_BYTES_MAX } from './shard-machine.ts'
 export { createShardState, restoreShardState } from './create-shard-state.ts'
 export type {

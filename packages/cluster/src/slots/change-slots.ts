@@ -10,7 +10,7 @@ import {
   type SlotMove,
 } from '@quorate/protocol'
 import type { Refusal } from '../refusal.ts'
-import { changeCensus, refusedByCensus } from './change-census.ts'
+import { applyReconciliationReport, refusedByReconciliation } from './change-reconciliation.ts'
 import type { SlotCommand, SlotReport } from './slot-command.ts'
 import type { SlotFields, SlotResult } from './slot-fields.ts'
 
@@ -23,7 +23,7 @@ export function changeSlots(
   command: SlotCommand | SlotReport,
   number: number,
 ): SlotResult {
-  const waits = refusedByCensus(fields, command.type)
+  const waits = refusedByReconciliation(fields, command.type)
   const result = waits === null ? executed(fields, command, number) : { refused: waits }
   return 'refused' in result ? result : { ...result, slots: { ...result.slots, epoch: number } }
 }
@@ -61,7 +61,7 @@ function executed(fields: SlotFields, command: SlotCommand | SlotReport, id: num
     case 'shardRecovered':
     case 'slotsFound':
     case 'shardCounted':
-      return changeCensus(fields, command, id)
+      return applyReconciliationReport(fields, command, id)
   }
 }
 

@@ -1,6 +1,6 @@
 // Numbers after a recovery from one survivor (docs/operations/tasks.md, "When most copies are lost"). What the lost members knew last may be
 // gone, but numbers that they gave still stand in the logs of shards: one that was given twice would make two owners of a slot.
-import { censusOfAll } from './change-census.ts'
+import { fullReconciliation } from './change-reconciliation.ts'
 import { lastGroupOf } from './change-slots.ts'
 import type { SlotFields } from './slot-fields.ts'
 
@@ -16,14 +16,14 @@ export const numberOf = (index: number, recoveries: number): number => index + r
 export const recoveriesBefore = (number: number): number => Math.floor(number / NUMBERS_LEFT_OUT)
 
 /**
- * Returns what the recovered group goes on with. `index`: of the entry that says that it was recovered. `hasCensus`: slots may have moved, and
+ * Returns what the recovered group goes on with. `index`: of the entry that says that it was recovered. `needsReconciliation`: slots may have moved, and
  * it is not known where to.
  */
-export function recovered(fields: SlotFields, index: number, hasCensus: boolean): SlotFields {
+export function recovered(fields: SlotFields, index: number, needsReconciliation: boolean): SlotFields {
   const { map, slots } = fields
   const recoveries = slots.recoveries + 1
   const epoch = numberOf(index, recoveries)
-  const counted = hasCensus ? { moves: [], census: censusOfAll(map, epoch) } : {}
+  const reconciling = needsReconciliation ? { moves: [], reconciliation: fullReconciliation(map, epoch) } : {}
   return {
     map: { ...map, nextIncarnation: map.nextIncarnation + INCARNATIONS_LEFT_OUT },
     slots: {
@@ -31,7 +31,7 @@ export function recovered(fields: SlotFields, index: number, hasCensus: boolean)
       epoch,
       lastGroup: lastGroupOf(fields) + GROUPS_LEFT_OUT,
       recoveries,
-      ...counted,
+      ...reconciling,
     },
   }
 }

@@ -1,7 +1,7 @@
 // Commands of the meta group about shards and the slots that move between them, and how they are encoded.
 import { BadFrameError, decodeSlots, type DirId, encodeSlots, type GroupId, limits } from '@quorate/protocol'
 
-import type { CensusReport } from './census.ts'
+import type { ReconciliationReport } from './reconciliation.ts'
 
 /** Commands that the leader of the meta group plans. Only for nodes that told `FEATURE_SLOT_MOVES`: older ones would skip them. */
 export type SlotCommand =
@@ -31,7 +31,7 @@ export type SlotReport =
     }
   /** Nothing of the move is left to purge at either side. */
   | { readonly type: 'moveEnded'; readonly move: number }
-  | CensusReport
+  | ReconciliationReport
 
 /** First fields of the encoded commands. */
 const kinds = {
@@ -61,11 +61,11 @@ export function slotCommandArray(command: SlotCommand | SlotReport): unknown[] {
     case 'moveEnded':
       return [kind, command.move]
     case 'shardRecovered':
-      return [kind, command.group, command.doubt]
+      return [kind, command.group, command.recoveryId]
     case 'slotsFound':
       return [kind, command.move, command.group, encodeSlots(command.slots)]
     case 'shardCounted':
-      return [kind, command.move, command.group, command.doubt]
+      return [kind, command.move, command.group, command.recoveryId]
   }
 }
 
@@ -95,11 +95,11 @@ export function slotCommandOf([kind, first, second, third, fourth]: readonly unk
     case kinds.moveEnded:
       return { type: 'moveEnded', move: natural(first) }
     case kinds.shardRecovered:
-      return { type: 'shardRecovered', group: u32(first), doubt: natural(second) }
+      return { type: 'shardRecovered', group: u32(first), recoveryId: natural(second) }
     case kinds.slotsFound:
       return { type: 'slotsFound', move: natural(first), group: u32(second), slots: slotsOf(third) }
     case kinds.shardCounted:
-      return { type: 'shardCounted', move: natural(first), group: u32(second), doubt: natural(third) }
+      return { type: 'shardCounted', move: natural(first), group: u32(second), recoveryId: natural(third) }
     default:
       return null
   }

@@ -1,6 +1,6 @@
 // The open moves of slots as the meta group keeps them, and what it must remember to give no number twice: a row of its own, which is there
 // only once there was something to note.
-import { type Census, decodeCensus, encodeCensus } from './census.ts'
+import { type Reconciliation, decodeReconciliation, encodeReconciliation } from './reconciliation.ts'
 import {
   BadFrameError,
   decodeSlotMoves,
@@ -19,24 +19,36 @@ export interface SlotRecord {
   /** How often the group went on with one survivor, which may not know the last numbers that were given. */
   readonly recoveries: number
   /** Null unless a shard or this group was recovered, and it is not known yet whose the slots are. No slot moves meanwhile. */
-  readonly census: Census | null
+  readonly reconciliation: Reconciliation | null
 }
 
-export const noSlotRecord: SlotRecord = { epoch: 0, lastGroup: 0, moves: [], recoveries: 0, census: null }
+export const noSlotRecord: SlotRecord = {
+  epoch: 0,
+  lastGroup: 0,
+  moves: [],
+  recoveries: 0,
+  reconciliation: null,
+}
 
 /** `epoch f64 | lastGroup u32 | recoveries u32 | bytes of the census u32`, in front of the census and the moves. */
 const HEAD_BYTES = 20
 
-export function encodeSlotRecord({ epoch, lastGroup, moves, recoveries, census }: SlotRecord): Uint8Array {
-  const counted = encodeCensus(census)
+export function encodeSlotRecord({
+  epoch,
+  lastGroup,
+  moves,
+  recoveries,
+  reconciliation,
+}: SlotRecord): Uint8Array {
+  const reconciliationBytes = encodeReconciliation(reconciliation)
   const encoded = encodeSlotMoves(moves)
-  const bytes = Buffer.alloc(HEAD_BYTES + counted.length + encoded.length)
+  const bytes = Buffer.alloc(HEAD_BYTES + reconciliationBytes.length + encoded.length)
   bytes.writeDoubleLE(epoch)
   bytes.writeUInt32LE(lastGroup, 8)
   bytes.writeUInt32LE(recoveries, 12)
-  bytes.writeUInt32LE(counted.length, 16)
-  bytes.set(counted, HEAD_BYTES)
-  bytes.set(encoded, HEAD_BYTES + counted.length)
+  bytes.writeUInt32LE(reconciliationBytes.length, 16)
+  bytes.set(reconciliationBytes, HEAD_BYTES)
+  bytes.set(encoded, HEAD_BYTES + reconciliationBytes.length)
   return bytes
 }
 
@@ -46,7 +58,13 @@ export function decodeSlotRecord(bytes: Uint8Array): SlotRecord {
   const epoch = buffer.length > HEAD_BYTES ? buffer.readDoubleLE() : 0
   if (!Number.isSafeInteger(epoch) || epoch <= 0) throw new BadFrameError('malformed slot move row')
   const end = HEAD_BYTES + buffer.readUInt32LE(16)
-  const census = decodeCensus(buffer.subarray(HEAD_BYTES, end))
+  const reconciliation = decodeReconciliation(buffer.subarray(HEAD_BYTES, end))
   const moves = decodeSlotMoves(buffer.subarray(end))
-  return { epoch, lastGroup: buffer.readUInt32LE(8), moves, recoveries: buffer.readUInt32LE(12), census }
+  return {
+    epoch,
+    lastGroup: buffer.readUInt32LE(8),
+    moves,
+    recoveries: buffer.readUInt32LE(12),
+    reconciliation,
+  }
 }

@@ -22,7 +22,10 @@ const SEED_FLAGS = [[], ['--near', '--cache', '--moves', '--plans', '--slot-move
 const repetitions = (seed: number): Job[] => [
   tests('hostile-wire', 'node:unit', 'hostile-wire', { HOSTILE_BATCHES: 200, NODE_STREAM: seed }),
   tests('fill-leases', 'harness:unit', 'fill-leases', { FILL_CLIENTS: 1_000 }),
-  tests('census', 'node:unit', 'census.', { CENSUS_RUNS: 5_000, PROPERTY_SEED: seed }),
+  tests('reconciliation', 'node:unit', 'reconciliation.', {
+    RECONCILIATION_RUNS: 5_000,
+    PROPERTY_SEED: seed,
+  }),
   tests('recovered-slots', 'node:unit', 'recovered-slots', { RECOVERY_SEEDS: 20, RECOVERY_SEED: seed }),
   tests('slot-moves', 'node:unit', 'slot-moves', { SLOT_MOVES_RUNS: 100, SLOT_MOVES_SEED: seed }),
   tests('rollouts', 'node:unit', 'node-rollout', { ROLLOUT_SEEDS: 6 }),

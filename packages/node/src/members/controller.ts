@@ -91,7 +91,8 @@ export class MetaController implements ReplicaBehaviour {
   tick(): void {
     if (this.#replica.isLeader) {
       const { slots, plan } = this.#state
-      if (slots.census !== null && plan.plan.level < levels.slotMoves) this.#deps.meta.allowSlotMoves()
+      if (slots.reconciliation !== null && plan.plan.level < levels.slotMoves)
+        this.#deps.meta.allowSlotMoves()
       this.#deps.placement.tick(this.#state)
     } else this.#deps.placement.follow()
     this.#next()

@@ -1,7 +1,7 @@
 // Decides the next command about shards and slots, while this node leads the meta group. All but the waiting is decided from committed state,
 // so that any leader goes on where another one stopped.
 import {
-  type Census,
+  type Reconciliation,
   emptiedShards,
   lastGroupOf,
   type MetaCommand,
@@ -91,7 +91,7 @@ export class SlotPlacement {
   /** Says why slots wait that could move; null if nothing is in the way. */
   waits(state: SlotState, views: PlacementViews): string | null {
     const { plan } = state.plan
-    if (state.slots.census !== null) return waitsFor(state.slots.census)
+    if (state.slots.reconciliation !== null) return describeReconciliation(state.slots.reconciliation)
     if (plan.paused) return 'paused: no more slots move until rebalancing is resumed'
     if (lastGroupOf(state) < plan.slots.lastShard && placeShard(state.map, plan, views) === null)
       return `shard ${lastGroupOf(state) + 1} cannot be opened: not enough nodes are available for its replicas`
@@ -109,7 +109,7 @@ export class SlotPlacement {
   #next(state: SlotState, views: PlacementViews): MetaCommand | null {
     const { map, slots } = state
     const { plan } = state.plan
-    if (slots.census !== null) return null
+    if (slots.reconciliation !== null) return null
     const undone = slotMoveToUndo(map, slots.moves, plan)
     if (undone !== null) return { type: 'undoMove', move: undone }
     if (plan.paused) return null
@@ -142,7 +142,7 @@ export class SlotPlacement {
   }
 }
 
-function waitsFor({ shards, slots }: Census): string {
+function describeReconciliation({ shards, slots }: Reconciliation): string {
   const names = shards.map(({ group }) => group).join(', ')
   return slots.length === 0
     ? `recovery: reassigning slots to shards ${names}`

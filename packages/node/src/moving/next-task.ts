@@ -1,7 +1,7 @@
 // Decides what the leader of a move's target does next: from the record of the move, the slots in its own log, and what the source has said
 // (docs/internals/shards.md, "Moving slots").
 import type { SlotMove, SlotSeal } from '@quorate/protocol'
-import { isDoubtful, type SlotOwner } from '@quorate/state-machine'
+import { awaitsReconciliation, type SlotOwner } from '@quorate/state-machine'
 
 /** 1 MiB: slots of one batch hold about as much, or there is one slot in it. What clients change meanwhile is copied while they stand still. */
 const BATCH_BYTES = 1_048_576
@@ -83,7 +83,7 @@ type Phase =
 export function phaseOf(owner: SlotOwner, move: number): Phase {
   const { state, move: own, epoch, lastMove } = owner
   // What a recovered shard has accepted may never have been committed, and the source may serve the slot again.
-  if (isDoubtful(owner)) return 'other'
+  if (awaitsReconciliation(owner)) return 'other'
   if (epoch === move) return 'accepted'
   if (lastMove > move) return 'other'
   if (state === 'arriving') return own === move ? 'arriving' : 'other'

@@ -13,8 +13,8 @@ import { asError } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import type { MovingShard } from '../shard/moving-shard.ts'
 import { Waits } from '../waits.ts'
-import { answerCensus, doubtOf } from './answer-census.ts'
-import { CensusRun, type MetaAccess } from './census-run.ts'
+import { answerReconciliation, recoveryIdOf } from './answer-reconciliation.ts'
+import { ReconciliationRun, type MetaAccess } from './reconciliation-run.ts'
 import { MoveRun, type MoveRunDeps } from './move-run.ts'
 import { SlotRpcClient, type SlotRpcClientDeps } from './slot-rpc-client.ts'
 import { answerTarget, refused } from './source.ts'
@@ -54,7 +54,7 @@ export class SlotMover {
   readonly #waits: Waits
   readonly #rpc: SlotRpcClient
   readonly #running = new Map<number, Running>()
-  #census: CensusRun | null = null
+  #reconciliation: ReconciliationRun | null = null
   #recoveriesReportedAt = -Infinity
   #answering = 0
 
@@ -74,7 +74,8 @@ export class SlotMover {
     const meta = this.#deps.meta.leaderState
     // Older nodes take the questions for damage.
     const mayQuery = meta !== null && meta.plan.plan.level >= levels.slotMoves
-    if (this.#census === null && mayQuery && meta.slots.census !== null) this.#beginCensus()
+    if (this.#reconciliation === null && mayQuery && meta.slots.reconciliation !== null)
+      this.#beginReconciliation()
     this.#reportRecoveries()
   }
 
@@ -103,7 +104,7 @@ export class SlotMover {
       shard === null
         ? refused('NOT_LEADER')
         : request.type === 'fence' || request.type === 'own'
-          ? await answerCensus(shard, request, this.#deps.event)
+          ? await answerReconciliation(shard, request, this.#deps.event)
           : await answerTarget(shard, request)
     const isElsewhere = answer.type === 'refused' && answer.code === 'NOT_LEADER'
     return isElsewhere ? { ...answer, leader: this.#deps.replicas.leaderOf(group) } : answer
@@ -117,7 +118,7 @@ export class SlotMover {
     const target = this.#shard(move.to)
     if (target?.leads !== true || this.#waits.isClosed) return
     // A recovered shard does not know what it has accepted. It would say that the move has ended, and its source would keep the rows.
-    if (doubtOf(target) !== 0) return
+    if (recoveryIdOf(target) !== 0) return
     const run = new MoveRun(this.#deps, { move, target, rpc: this.#rpc, waits: this.#waits })
     this.#running.set(move.id, { run, reportedAt: -Infinity, reportedEnded: false })
     run
@@ -126,13 +127,13 @@ export class SlotMover {
       .catch((error: unknown) => this.#deps.halt(asError(error)))
   }
 
-  #beginCensus(): void {
+  #beginReconciliation(): void {
     const { meta, halt } = this.#deps
-    this.#census = new CensusRun(meta, this.#rpc, this.#waits)
-    this.#census
+    this.#reconciliation = new ReconciliationRun(meta, this.#rpc, this.#waits)
+    this.#reconciliation
       .run()
       .finally(() => {
-        this.#census = null
+        this.#reconciliation = null
       })
       .catch((error: unknown) => halt(asError(error)))
   }
@@ -144,8 +145,8 @@ export class SlotMover {
     this.#recoveriesReportedAt = now()
     for (const { shard } of replicas.all()) {
       if (shard?.moving.leads !== true) continue
-      const doubt = doubtOf(shard.moving)
-      if (doubt !== 0) meta.report({ type: 'shardRecovered', group: shard.moving.group, doubt })
+      const recoveryId = recoveryIdOf(shard.moving)
+      if (recoveryId !== 0) meta.report({ type: 'shardRecovered', group: shard.moving.group, recoveryId })
     }
   }
 

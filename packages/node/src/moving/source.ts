@@ -1,6 +1,6 @@
 // The source of a move answers its target. It remembers nothing between two questions: its log has all there is to know.
 import {
-  type CensusQuestion,
+  type ReconciliationRequest,
   type MoveStep,
   type SlotAnswer,
   type SlotRequest,
@@ -14,7 +14,7 @@ type Rows = Extract<SlotRequest, { readonly isFrozen: boolean }>
 
 export async function answerTarget(
   shard: MovingShard,
-  request: Exclude<SlotRequest, CensusQuestion>,
+  request: Exclude<SlotRequest, ReconciliationRequest>,
 ): Promise<SlotAnswer> {
   switch (request.type) {
     case 'versions':

@@ -184,7 +184,7 @@ export class UnsafeRecovery {
       type: 'banNodes',
       nodes: [...this.#lost],
       survivors: survivors.map(({ group, incarnation }) => ({ group, incarnation })),
-      ...(this.#doubt === null ? {} : { hasCensus: true }),
+      ...(this.#doubt === null ? {} : { needsReconciliation: true }),
       ...(meta === undefined ? {} : { map: withMember(this.map, meta.incarnation, this.#self) }),
     }
   }

@@ -1,7 +1,7 @@
 // Slots move between shards while shards and the meta group lose their newest entries, and everything that was ever sent comes late, again,
 // or never. The steps of slots and the commands of the meta group are the real ones; who sends what is written from the pages.
 import {
-  type CountedShard,
+  type ReconcilingShard,
   noSlotRecord,
   ownersFound,
   type SlotCommand,
@@ -117,7 +117,7 @@ export class RecoveredWorld {
   /** Returns what is still to be done; null if all slots are at rest. */
   #left(): string | null {
     const { map, slots } = this.#meta
-    if (slots.census !== null || slots.moves.length > 0) return `not ended: ${JSON.stringify(slots)}`
+    if (slots.reconciliation !== null || slots.moves.length > 0) return `not ended: ${JSON.stringify(slots)}`
     for (const slot of SLOTS)
       for (const id of ids) {
         const state = this.#shard(id).slots[slot]?.state
@@ -157,7 +157,10 @@ export class RecoveredWorld {
     if (old !== this.#meta) this.reached.add('an old meta group')
     this.#index += 1
     const { map, slots } = recovered(old, this.#index, true)
-    this.#meta = { map, slots: { ...slots, census: slots.census && { ...slots.census, slots: SLOTS } } }
+    this.#meta = {
+      map,
+      slots: { ...slots, reconciliation: slots.reconciliation && { ...slots.reconciliation, slots: SLOTS } },
+    }
     this.#metaPast = [this.#meta]
     // The others are lost. What they have sent may still arrive.
     this.#counters = []
@@ -174,8 +177,9 @@ export class RecoveredWorld {
   #goesOn(mayBegin = true): Action[] {
     const actions: Action[] = []
     for (const id of ids) {
-      const doubt = this.#doubtOf(id)
-      if (doubt > 0) actions.push(() => void this.#reports.push({ type: 'shardRecovered', group: id, doubt }))
+      const recoveryId = this.#doubtOf(id)
+      if (recoveryId > 0)
+        actions.push(() => void this.#reports.push({ type: 'shardRecovered', group: id, recoveryId }))
     }
     // Nodes carry out what they heard last, which may be long past.
     for (const { slots } of mayBegin ? [this.#meta, ...this.#metaPast.slice(-3)] : [this.#meta])
@@ -282,47 +286,47 @@ export class RecoveredWorld {
     const counters = mayFail ? this.#counters : this.#counters.slice(-1)
     for (const counter of counters) {
       if (counter === counters.at(-1)) actions.push(() => void (counter.view = this.#meta))
-      const { census } = counter.view.slots
-      if (census === null) continue
-      for (const shard of census.shards)
+      const { reconciliation } = counter.view.slots
+      if (reconciliation === null) continue
+      for (const shard of reconciliation.shards)
         actions.push(
-          () => this.#fence(counter, census.number, shard),
-          () => this.#own(counter, census.number, shard),
+          () => this.#fence(counter, reconciliation.number, shard),
+          () => this.#own(counter, reconciliation.number, shard),
         )
       actions.push(() => this.#find(counter))
     }
     return actions
   }
 
-  #fence({ reported }: Counter, number: number, { group, doubt }: CountedShard): void {
+  #fence({ reported }: Counter, number: number, { group, recoveryId }: ReconcilingShard): void {
     const known = this.#doubtOf(group)
-    if (known !== 0 && known !== doubt) return
+    if (known !== 0 && known !== recoveryId) return
     for (const slot of SLOTS) this.#propose(group, 'fence', number, slot)
     const slots = SLOTS.flatMap((slot): ReportedSlots[] => {
       const { state, epoch } = this.#shard(group).slots[slot] ?? untouched
       const isServed = state === 'owned'
       return isServed || (state === 'gone' && epoch > 0) ? [{ isServed, epoch, slots: [slot] }] : []
     })
-    reported.set(`${number} ${group} ${doubt}`, slots)
+    reported.set(`${number} ${group} ${recoveryId}`, slots)
   }
 
   #find({ view, reported }: Counter): void {
-    const { census } = view.slots
-    if (census === null) return
-    const current = census.shards.flatMap(({ group, doubt }) => {
-      const said = reported.get(`${census.number} ${group} ${doubt}`)
+    const { reconciliation } = view.slots
+    if (reconciliation === null) return
+    const current = reconciliation.shards.flatMap(({ group, recoveryId }) => {
+      const said = reported.get(`${reconciliation.number} ${group} ${recoveryId}`)
       return said === undefined ? [] : [[group, said] as const]
     })
-    for (const [group, slots] of ownersFound(census, view.map, new Map(current)))
-      this.#reports.push({ type: 'slotsFound', move: census.number, group, slots })
+    for (const [group, slots] of ownersFound(reconciliation, view.map, new Map(current)))
+      this.#reports.push({ type: 'slotsFound', move: reconciliation.number, group, slots })
   }
 
-  #own({ view, reported }: Counter, move: number, { group, doubt }: CountedShard): void {
-    const open = new Set(view.slots.census?.slots)
-    if (!reported.has(`${move} ${group} ${doubt}`)) return
+  #own({ view, reported }: Counter, move: number, { group, recoveryId }: ReconcilingShard): void {
+    const open = new Set(view.slots.reconciliation?.slots)
+    if (!reported.has(`${move} ${group} ${recoveryId}`)) return
     const own = SLOTS.filter((slot) => view.map.slots[slot] === group && !open.has(slot))
     if (!own.every((slot) => this.#propose(group, 'own', move, slot)) || open.size > 0) return
     for (const slot of SLOTS) if (!own.includes(slot)) this.#propose(group, 'purge', move, slot)
-    this.#reports.push({ type: 'shardCounted', move, group, doubt })
+    this.#reports.push({ type: 'shardCounted', move, group, recoveryId })
   }
 }

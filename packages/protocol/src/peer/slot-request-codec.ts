@@ -66,7 +66,7 @@ function requestFields(request: SlotRequest): Plain[] {
     case 'purge':
       return [move, encodeSlots(request.slots)]
     case 'fence':
-      return [move, request.doubt]
+      return [move, request.recoveryId]
     case 'own':
       return [move, encodeSlots(request.slots), request.isAll]
   }
@@ -98,7 +98,9 @@ function readRequest(type: SlotRequest['type'], array: readonly unknown[]): Slot
   }
   const fields = new FieldReader(array, 2)
   const move = fields.positive()
-  return type === 'fence' ? { type, move, doubt: fields.natural() } : { type, move, slots: readSlots(fields) }
+  return type === 'fence'
+    ? { type, move, recoveryId: fields.natural() }
+    : { type, move, slots: readSlots(fields) }
 }
 
 function answerFields(answer: SlotAnswer): Plain[] {

@@ -70,18 +70,18 @@ export function stepSlot(owner: SlotOwner, step: SlotStep, move: number): SlotOw
 }
 
 /** Returns true if this shard was recovered, and has not been told since whose its slots are. */
-export const isDoubtful = ({ lastMove }: SlotOwner): boolean => lastMove > limits.moveMax
+export const awaitsReconciliation = ({ lastMove }: SlotOwner): boolean => lastMove > limits.moveMax
 
 function fenced(owner: SlotOwner, move: number): SlotOwner | null {
   const { state, lastMove } = owner
-  const isDoubt = move > limits.moveMax
+  const isRecoveryFence = move > limits.moveMax
   if (lastMove === move) return owner
   // A later move, or a later census, has touched it. A recovery comes after everything that is in the log.
-  if (lastMove > move && !isDoubtful(owner)) return null
+  if (lastMove > move && !awaitsReconciliation(owner)) return null
   if (state === 'none') return { ...owner, lastMove: move }
   // The rows of a slot that was arriving were never served here.
   if (state === 'arriving') return { state: 'gone', move, epoch: 0, lastMove: move }
-  return state === 'gone' || isDoubt
+  return state === 'gone' || isRecoveryFence
     ? { ...owner, state: 'gone', move, lastMove: move }
     : { ...owner, lastMove: move }
 }

@@ -1,4 +1,4 @@
-// After a recovery without a quorum (docs/internals/shards.md, "Slots after a recovery"). For a long run: CENSUS_RUNS=100000.
+// After a recovery without a quorum (docs/internals/shards.md, "Slots after a recovery"). For a long run: RECONCILIATION_RUNS=100000.
 import { noPlan, noSlotRecord } from '@quorate/cluster'
 import {
   emptyShardMap,
@@ -12,13 +12,13 @@ import {
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
-import { answerCensus } from '../src/moving/answer-census.ts'
+import { answerReconciliation } from '../src/moving/answer-reconciliation.ts'
 import { decidedSlots, Progress } from '../src/moving/next-task.ts'
 import { SlotMover } from '../src/moving/slot-mover.ts'
 import { MovingWorld } from './support/moving-world.ts'
 import { RecoveredWorld } from './support/recovered-world.ts'
 
-const RUNS = Number(process.env['CENSUS_RUNS'] ?? 250)
+const RUNS = Number(process.env['RECONCILIATION_RUNS'] ?? 250)
 const STEPS = 300
 
 const all = Array.from({ length: limits.slots }, (_, slot) => slot)
@@ -102,7 +102,7 @@ test('a census begins once all nodes know its questions', async () => {
     foundedAt: 5,
   }
   const map = { ...emptyShardMap('c'.repeat(32)), groups: [group] }
-  const census = { number: 9, shards: [{ group: 1, doubt: 0 }], slots: [0] }
+  const reconciliation = { number: 9, shards: [{ group: 1, recoveryId: 0 }], slots: [0] }
   let level = levels.slotMoves - 1
   const part = new SlotMover({
     self: 'a',
@@ -118,7 +118,7 @@ test('a census begins once all nodes know its questions', async () => {
         return {
           map,
           plan: { ...noPlan, plan: { ...noPlan.plan, level } },
-          slots: { ...noSlotRecord, census },
+          slots: { ...noSlotRecord, reconciliation },
         }
       },
       report: () => {},
@@ -146,25 +146,27 @@ test('a recovered shard believes only a census that knows of its recovery, and t
   const sendRequest = async (request: SlotRequest): Promise<unknown> => {
     if (request.type !== 'fence' && request.type !== 'own') throw new Error('unreachable')
     let answer: unknown
-    answerCensus(shard, request, (event) => void world.events.push(event)).then(
+    answerReconciliation(shard, request, (event) => void world.events.push(event)).then(
       (given) => (answer = given),
       (error: unknown) => (answer = error),
     )
     await world.time.run(1_000, () => answer !== undefined)
     return answer
   }
-  const doubt = limits.moveMax + 7
-  group.write(fenceOf(1, doubt))
+  const recoveryId = limits.moveMax + 7
+  group.write(fenceOf(1, recoveryId))
   await world.time.run(100)
   shard.catchUp()
   expect(shard.state.slotOwner(first).state).toBe('gone')
 
-  for (const stale of [0, doubt - 1])
-    expect(await sendRequest({ type: 'fence', move: 20, doubt: stale })).toMatchObject({ code: 'NOT_HERE' })
+  for (const stale of [0, recoveryId - 1])
+    expect(await sendRequest({ type: 'fence', move: 20, recoveryId: stale })).toMatchObject({
+      code: 'NOT_HERE',
+    })
   expect(await sendRequest({ type: 'own', move: 20, slots: [first], isAll: false })).toMatchObject({
     type: 'refused',
   })
-  expect(await sendRequest({ type: 'fence', move: 30, doubt })).toEqual({
+  expect(await sendRequest({ type: 'fence', move: 30, recoveryId })).toEqual({
     type: 'told',
     told: [{ isServed: false, epoch: 5, slots: world.slots }],
   })

@@ -43,7 +43,7 @@ interface World {
 
 const ids: readonly Id[] = [1, 2, 3]
 /** Number of the census. */
-const CENSUS = 100
+const RECONCILIATION = 100
 
 const doubtOf = (id: Id): number => limits.moveMax + id
 
@@ -131,7 +131,7 @@ function* worldsAfter(world: World, recoveries: number, movesMax: number): Gener
 }
 
 /** A recovered meta group asks all shards for all slots. */
-const ofAll = { number: CENSUS, shards: ids.map((group) => ({ group, doubt: 0 })), slots: [0] }
+const ofAll = { number: RECONCILIATION, shards: ids.map((group) => ({ group, recoveryId: 0 })), slots: [0] }
 
 /** Returns the meta group's state in this world, with the census that begins now. */
 function counted({ recovered: shards, owner, move }: World, isMetaOld: boolean): SlotFields {
@@ -147,33 +147,37 @@ function counted({ recovered: shards, owner, move }: World, isMetaOld: boolean):
   const open = move?.record === 'open' ? [0] : []
   const moves = move === null ? [] : [{ ...move, slots: open, back: false, maxPauseMs: 1 }]
   const fields = { map, slots: { ...noSlotRecord, epoch: 1, moves } }
-  if (isMetaOld) return { map, slots: { ...fields.slots, moves: [], census: ofAll } }
+  if (isMetaOld) return { map, slots: { ...fields.slots, moves: [], reconciliation: ofAll } }
   return shards.reduce((before: SlotFields, id) => {
-    const result = changeSlots(before, { type: 'shardRecovered', group: id, doubt: doubtOf(id) }, CENSUS)
+    const result = changeSlots(
+      before,
+      { type: 'shardRecovered', group: id, recoveryId: doubtOf(id) },
+      RECONCILIATION,
+    )
     return 'refused' in result ? expect.fail(result.refused) : result
   }, fields)
 }
 
 /** Returns what is wrong with what comes of a census that begins now; null if nothing is. */
-function wrongAfterCensus(world: World, isMetaOld: boolean): string | null {
+function wrongAfterReconciliation(world: World, isMetaOld: boolean): string | null {
   const { copies, owner } = world
   const { map, slots } = counted(world, isMetaOld)
-  const { census } = slots
-  if (census === null) return 'no census'
+  const { reconciliation } = slots
+  if (reconciliation === null) return 'no census'
   const reported = new Map<GroupId, readonly ReportedSlots[]>()
   for (const id of ids) {
-    if (census.shards.every(({ group }) => group !== id)) continue
+    if (reconciliation.shards.every(({ group }) => group !== id)) continue
     const before = copies[id].owner
-    const { state, epoch } = stepSlot(before, 'fence', CENSUS) ?? before
+    const { state, epoch } = stepSlot(before, 'fence', RECONCILIATION) ?? before
     const isServed = state === 'owned'
     const isHere = isServed || (state === 'gone' && epoch > 0)
     reported.set(id, isHere ? [{ isServed, epoch, slots: [0] }] : [])
   }
-  const [found = owner] = ownersFound(census, map, reported).keys()
+  const [found = owner] = ownersFound(reconciliation, map, reported).keys()
   const problem = (what: string): string => `${what}: ${JSON.stringify({ world, isMetaOld, found })}`
   if (ids.some((id) => id !== found && copies[id].owner.state === 'owned')) return problem('two owners')
   // Otherwise the map is right, also if a source has not deleted its rows yet.
-  const isOpen = census.slots.length > 0
+  const isOpen = reconciliation.slots.length > 0
   // If the meta group was lost with the target of the move, nobody is left that knows more.
   if (isOpen && copies[found as Id].isPart) return isMetaOld ? null : problem('a part is served as the whole')
   const isNewer = ids.some((id) => copies[id].newest > copies[found as Id].newest)
@@ -188,7 +192,7 @@ it.each([
   const queue = [first]
   for (const world of queue) {
     for (const isMetaOld of world.recovered.length > 0 ? [false, true] : [true])
-      expect(wrongAfterCensus(world, isMetaOld)).toBeNull()
+      expect(wrongAfterReconciliation(world, isMetaOld)).toBeNull()
     for (const other of worldsAfter(world, recoveries, moves)) {
       const key = JSON.stringify(other)
       if (seen.has(key)) continue

@@ -1,40 +1,40 @@
 // A shard's part in a census: its leader says which slots are here, and is told which are its own (docs/internals/shards.md, "Slots after a
 // recovery").
 import {
-  type CensusQuestion,
+  type ReconciliationRequest,
   limits,
   type MoveStep,
   type SlotAnswer,
   type ReportedSlots,
 } from '@quorate/protocol'
-import { isDoubtful } from '@quorate/state-machine'
+import { awaitsReconciliation } from '@quorate/state-machine'
 import type { NodeEvent } from '../event.ts'
 import { moveSection, type MovingShard } from '../shard/moving-shard.ts'
 import { VERSIONS_PER_MS } from '../shard/version-raises.ts'
 import { deleteRows, isLeft } from './delete-rows.ts'
 import { refused } from './source.ts'
 
-type Own = Extract<CensusQuestion, { type: 'own' }>
+type Own = Extract<ReconciliationRequest, { type: 'own' }>
 
 const allSlots: readonly number[] = Array.from({ length: limits.slots }, (_, slot) => slot)
 
 /** Returns the number that the shard's recovery has left; 0 if it was not recovered, or has been told since what is its own. */
-export function doubtOf({ state }: Pick<MovingShard, 'state'>): number {
+export function recoveryIdOf({ state }: Pick<MovingShard, 'state'>): number {
   // A recovery marks all slots, and a census all of them again.
   const owner = state.slotOwner(0)
-  return isDoubtful(owner) ? owner.lastMove : 0
+  return awaitsReconciliation(owner) ? owner.lastMove : 0
 }
 
-export async function answerCensus(
+export async function answerReconciliation(
   shard: MovingShard,
-  request: CensusQuestion,
+  request: ReconciliationRequest,
   event: (event: NodeEvent) => void,
 ): Promise<SlotAnswer> {
   if (!shard.leads) return refused('NOT_LEADER')
   if (request.type === 'own') return (await own(shard, request, event)) ?? refused('OVERLOADED')
-  const doubt = doubtOf(shard)
+  const doubt = recoveryIdOf(shard)
   // This may be a census from before the newest recovery, as the one who asks does not know that.
-  if (doubt !== 0 && doubt !== request.doubt) return refused('NOT_HERE')
+  if (doubt !== 0 && doubt !== request.recoveryId) return refused('NOT_HERE')
   const { move } = request
   if (!(await propose(shard, 'fence', move, allSlots))) return refused('NOT_LEADER')
   return { type: 'told', reported: slotsHere(shard) }

@@ -12,24 +12,24 @@ import {
 } from '@quorate/protocol'
 
 /** A shard that has not finished the census. */
-export interface CountedShard {
+export interface ReconcilingShard {
   readonly group: GroupId
   /** The number that its recovery left in its state; 0 if it was not recovered. An answer from before that recovery counts for nothing. */
-  readonly doubt: number
+  readonly recoveryId: number
 }
 
-export interface Census {
+export interface Reconciliation {
   /** Number of the log entry that opened it. All moves with lower numbers have ended. */
   readonly number: number
-  readonly shards: readonly CountedShard[]
+  readonly shards: readonly ReconcilingShard[]
   /** Slots that no shard was given yet, ascending. The map is right about all others. */
   readonly slots: readonly number[]
 }
 
 /** Reports of shards, and decisions that follow from what they say. */
-export type CensusReport =
+export type ReconciliationReport =
   /** The shard was recovered, and serves nothing until it is told what is its own. */
-  | ({ readonly type: 'shardRecovered' } & CountedShard)
+  | ({ readonly type: 'shardRecovered' } & ReconcilingShard)
   /** The shard is the owner of these slots, ascending. */
   | {
       readonly type: 'slotsFound'
@@ -38,14 +38,14 @@ export type CensusReport =
       readonly slots: readonly number[]
     }
   /** The shard serves all that is its own, and has nothing else. */
-  | ({ readonly type: 'shardCounted'; readonly move: number } & CountedShard)
+  | ({ readonly type: 'shardCounted'; readonly move: number } & ReconcilingShard)
 
 /**
  * Returns the slots that can be given to a shard now. A shard that still serves a slot is its owner. Nobody else is as long as one shard
  * has not answered, as that one may be. Then it is the one that got the slot last; and the map's if no shard has anything of it.
  */
 export function ownersFound(
-  { shards, slots }: Pick<Census, 'shards' | 'slots'>,
+  { shards, slots }: Pick<Reconciliation, 'shards' | 'slots'>,
   map: Pick<ShardMap, 'slots'>,
   reported: ReadonlyMap<GroupId, readonly ReportedSlots[]>,
 ): ReadonlyMap<GroupId, number[]> {
@@ -75,21 +75,21 @@ const SERVED = limits.moveMax
 const HEAD_BYTES = 12
 const SHARD_BYTES = 12
 
-export function encodeCensus(census: Census | null): Uint8Array {
-  if (census === null) return new Uint8Array(0)
-  const { number, shards, slots } = census
+export function encodeReconciliation(reconciliation: Reconciliation | null): Uint8Array {
+  if (reconciliation === null) return new Uint8Array(0)
+  const { number, shards, slots } = reconciliation
   const head = Buffer.alloc(HEAD_BYTES + shards.length * SHARD_BYTES)
   head.writeDoubleLE(number)
   head.writeUInt32LE(shards.length, 8)
-  for (const [at, { group, doubt }] of shards.entries()) {
+  for (const [at, { group, recoveryId }] of shards.entries()) {
     head.writeUInt32LE(group, HEAD_BYTES + at * SHARD_BYTES)
-    head.writeDoubleLE(doubt, HEAD_BYTES + at * SHARD_BYTES + 4)
+    head.writeDoubleLE(recoveryId, HEAD_BYTES + at * SHARD_BYTES + 4)
   }
   return Buffer.concat([head, encodeSlots(slots)])
 }
 
-/** Throws a `BadFrameError` for anything that `encodeCensus` does not make. */
-export function decodeCensus(bytes: Buffer): Census | null {
+/** Throws a `BadFrameError` for anything that `encodeReconciliation` does not make. */
+export function decodeReconciliation(bytes: Buffer): Reconciliation | null {
   if (bytes.length === 0) return null
   const count = bytes.length < HEAD_BYTES ? 0 : bytes.readUInt32LE(8)
   const end = HEAD_BYTES + count * SHARD_BYTES
@@ -97,7 +97,7 @@ export function decodeCensus(bytes: Buffer): Census | null {
     throw new BadFrameError('slot reconciliation record is truncated or lists no shards')
   const shards = Array.from({ length: count }, (_, at) => ({
     group: bytes.readUInt32LE(HEAD_BYTES + at * SHARD_BYTES),
-    doubt: bytes.readDoubleLE(HEAD_BYTES + at * SHARD_BYTES + 4),
+    recoveryId: bytes.readDoubleLE(HEAD_BYTES + at * SHARD_BYTES + 4),
   }))
   return { number: bytes.readDoubleLE(), shards, slots: decodeSlots(bytes.subarray(end)) }
 }

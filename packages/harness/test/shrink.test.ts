@@ -74,7 +74,7 @@ function resultOf(given: SeedResult['schedule'], violations: readonly Violation[
     counts: { ok: 0, fail: 0, info: 0 },
     tally: {},
     relaxed: { lease: 0, fromMemory: 0, stale: 0, dated: 0 },
-    gateWaits: 0,
+    barrierWaits: 0,
     loadFromMs: 0,
     history: [],
     faults: {},

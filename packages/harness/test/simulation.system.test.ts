@@ -65,7 +65,7 @@ it('a workload of one’s own runs in the simulator as it is written for real pr
 })
 
 it('clients with near caches and holders of locks keep every promise while they stand still', () => {
-  expect(resultOf(1001).gateWaits).toBeGreaterThanOrEqual(20)
+  expect(resultOf(1001).barrierWaits).toBeGreaterThanOrEqual(20)
   expect(resultOf(1001).workloads['locks']).toBeGreaterThan(0)
 })
 

@@ -1,7 +1,7 @@
 // Makes the node's service for its client doors.
 import { STATUS_TEXT_BYTES, statusText } from './report/status-text.ts'
 import type { DirId, GroupId } from '@quorate/protocol'
-import { LevelGate } from './access/level-gate.ts'
+import { LevelCheck } from './access/level-check.ts'
 import type { Service } from './doors/service.ts'
 import { leftWith } from './shard/left-with.ts'
 import { VersionRaises } from './shard/version-raises.ts'
@@ -16,7 +16,7 @@ interface Reports {
 export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): Service {
   let hints = 0
   const raises = new VersionRaises()
-  const gate = new LevelGate(deps)
+  const levelCheck = new LevelCheck(deps)
   return {
     identity: () => ({ ...deps.identity(), name: deps.options.name }),
     map: () => deps.map.map,
@@ -33,7 +33,7 @@ export function clientService(deps: NodeDeps, { status, tokenUses }: Reports): S
       const tokens = withTokens ? tokenUses() : undefined
       return statusText(tokens === undefined ? shown : { ...shown, tokens }, STATUS_TEXT_BYTES)
     },
-    levelRefusal: (level) => gate.refusal(level),
+    levelRefusal: (level) => levelCheck.refusal(level),
     operate: async (json) => JSON.stringify(await deps.router.operateJson(json)),
     copyShard: (group, slots) => deps.shardCopies.open(group, slots),
     raiseVersions: async (group, ahead) => {

@@ -3,7 +3,7 @@ import type { ShardState } from '@quorate/state-machine'
 import { expect, it } from 'vitest'
 import type { ReplicaHost } from '../src/group/host.ts'
 import type { Replica } from '../src/group/replica.ts'
-import type { Gate } from '../src/near/gate.ts'
+import type { InvalidationBarrier } from '../src/near/invalidation-barrier.ts'
 import { HostedShard } from '../src/shard/hosted-shard.ts'
 
 it('a shard takes no part in moves before it has the slots that it is founded with, or it would never get them', async () => {
@@ -15,7 +15,12 @@ it('a shard takes no part in moves before it has the slots that it is founded wi
   }
   const replica = { group: 1, isLeader: true, proposals: { enqueue } } as unknown as Replica<ShardState>
   const host = { slotsMayMove: () => true, turn: { at: () => {} } } as unknown as ReplicaHost
-  const shard = new HostedShard(host, replica, { current: {} as unknown as Gate }, () => awaitsSlots)
+  const shard = new HostedShard(
+    host,
+    replica,
+    { current: {} as unknown as InvalidationBarrier },
+    () => awaitsSlots,
+  )
   const section: Section = {
     kind: 'move',
     group: 1,

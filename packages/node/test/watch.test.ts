@@ -40,7 +40,7 @@ class Leader {
   readonly watches: Watches
   readonly requests: WatchRequests
   readonly watch: ShardWatch
-  readonly gates: { current: object | null } = {
+  readonly barriers: { current: object | null } = {
     current: { term: 1, passAll: (leave: () => void) => leave() },
   }
   readonly wire = {
@@ -78,7 +78,7 @@ class Leader {
     this.watch = new ShardWatch({
       host: { turn, now },
       replica,
-      gates: this.gates,
+      barriers: this.barriers,
       watches: this.watches,
     } as unknown as ShardWatchDeps)
     const shard = { watch: this.watch, read: ({ answers }: ReadRequest) => answers([]) }
@@ -226,7 +226,7 @@ test('a leader that steps down tells a quiet stream how far it has come', async 
   const leader = await Leader.watched()
   leader.set('b')
   await leader.heard()
-  leader.gates.current = null
+  leader.barriers.current = null
   leader.watch.roleChanged()
   expect(await leader.heard()).toEqual(['NOT_LEADER'])
   expect(leader.origin).toMatchObject({ version: leader.state.lastVersion })

@@ -43,18 +43,18 @@ export function checkFloor(size: RunSize, floor: RunSize = runFloor): Violation[
     }))
 }
 
-const GATE_WAITS_MIN = 20
+const BARRIER_WAITS_MIN = 20
 
-/** Fails a run whose near caches did not matter. `gateWaits` is the number of answers that waited for a recall. */
+/** Fails a run whose near caches did not matter. `barrierWaits` is the number of answers that waited for a recall. */
 export function checkNearFloor(
   { lease, fromMemory }: Pick<RelaxedCounts, 'lease' | 'fromMemory'>,
-  gateWaits: number,
+  barrierWaits: number,
 ): Violation[] {
   const lacks = [
     (fromMemory === 0 || 3 * fromMemory < lease) &&
       `${fromMemory} of ${lease} lease reads came from memory, expected at least a third`,
-    gateWaits < GATE_WAITS_MIN &&
-      `${gateWaits} answers waited for an invalidation, expected at least ${GATE_WAITS_MIN}`,
+    barrierWaits < BARRIER_WAITS_MIN &&
+      `${barrierWaits} answers waited for an invalidation, expected at least ${BARRIER_WAITS_MIN}`,
   ]
   return lacks
     .filter((lack) => lack !== false)

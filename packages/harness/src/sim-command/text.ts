@@ -74,10 +74,10 @@ function describeNear(results: readonly SeedResult[]): string[] {
   const sum = (value: (result: SeedResult) => number): number =>
     near.reduce((all, one) => all + value(one), 0)
   const reads = `${sum(({ relaxed }) => relaxed.fromMemory)} of ${sum(({ relaxed }) => relaxed.lease)} lease reads from memory`
-  const line = `${reads}, ${sum(({ gateWaits }) => gateWaits)} answers waited for an invalidation`
+  const line = `${reads}, ${sum(({ barrierWaits }) => barrierWaits)} answers waited for an invalidation`
   if (results.length === 1) return [`near caches: ${line}`]
   const hitRatio = Math.min(...near.map(({ relaxed }) => relaxed.fromMemory / Math.max(1, relaxed.lease)))
-  const waits = Math.min(...near.map(({ gateWaits }) => gateWaits))
+  const waits = Math.min(...near.map(({ barrierWaits }) => barrierWaits))
   return [
     `near caches in ${near.length} runs: ${line}; minimum per run: ${Math.floor(100 * hitRatio)} % and ${waits}`,
   ]

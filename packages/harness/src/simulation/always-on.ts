@@ -1,7 +1,7 @@
 // Checks the invariants that hold at every moment of every run, on nodes, wire, disks and answers.
 import { DurableQuorum } from '../check/durable-quorum.ts'
 import type { Evictions } from '../check/evictions.ts'
-import { GateWaits } from '../check/gate-waits.ts'
+import { BarrierWaitCounter } from '../check/barrier-waits.ts'
 import { ReplicaProgress } from '../check/replica-progress.ts'
 import { SlotOwners } from '../check/slot-owners.ts'
 import { StateHashChecker } from '../check/state-hashes.ts'
@@ -28,7 +28,7 @@ const CHECK_INTERVAL_MS = 600
 const MOVE_CHECK_INTERVAL_MS = 20
 
 export class AlwaysOn {
-  readonly gateWaits: GateWaits = new GateWaits()
+  readonly barrierWaits: BarrierWaitCounter = new BarrierWaitCounter()
   readonly #world: World
   readonly #cluster: SimulatedCluster
   readonly #hashes = new StateHashChecker()
@@ -66,7 +66,7 @@ export class AlwaysOn {
       const status = machine.status()
       if (status === null) return
       this.#progress.observe(status, !machine.damaged)
-      this.gateWaits.observe(status)
+      this.barrierWaits.observe(status)
     }
     world.logSynced = (machine, bytes) => this.#durable.synced(machine, bytes)
     world.frameArrived = (from, to, bytes) => {
@@ -135,7 +135,7 @@ export class AlwaysOn {
       const status = machine.status()
       if (status === null) continue
       this.#hashes.observe(status)
-      this.gateWaits.observe(status)
+      this.barrierWaits.observe(status)
       this.#progress.observe(status, !machine.damaged)
       // A shard that gives slots away, or takes full ones, is above its limit until it has evicted.
       if (areSlotsAtRest) this.#evictions.observe(status)

@@ -55,7 +55,7 @@ export interface SeedResult {
   readonly tally: Tally
   readonly relaxed: RelaxedCounts
   /** How many answers waited at a gate for near caches, at least. */
-  readonly gateWaits: number
+  readonly barrierWaits: number
   readonly faults: Readonly<Record<string, number>>
   readonly hashesCompared: number
   /** How many acknowledged writes were looked for on the disks. */
@@ -193,7 +193,7 @@ class SeedRun {
       workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
       tally: this.#clients.tally(),
       relaxed: countRelaxed(called),
-      gateWaits: this.#always.gateWaits.total,
+      barrierWaits: this.#always.barrierWaits.total,
       faults: Object.fromEntries(this.#nemesis.counts),
       hashesCompared,
       durableJudged,
@@ -213,7 +213,7 @@ class SeedRun {
   #checkFloor(): Violation[] {
     const { histories } = this.#clients
     const reads = countRelaxed([...histories.values()].flat())
-    const near = this.#options.near === true ? checkNearFloor(reads, this.#always.gateWaits.total) : []
+    const near = this.#options.near === true ? checkNearFloor(reads, this.#always.barrierWaits.total) : []
     const size = {
       simulatedSeconds: this.#world.time.nowMs / 1000,
       // Other workloads, which a seed may or may not have, must not make up for this one, and neither must reads from memory.

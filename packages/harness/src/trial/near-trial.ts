@@ -2,7 +2,7 @@
 import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { checkNearFloor } from '../check/floor.ts'
-import { GateWaits } from '../check/gate-waits.ts'
+import { BarrierWaitCounter } from '../check/barrier-waits.ts'
 import type { Machine } from '../lab/machine.ts'
 import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
 import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
@@ -22,7 +22,7 @@ export class NearTrial {
   readonly #store: Pick<Store, 'statuses'>
   readonly #machines: readonly Machine[]
   readonly #random: SeededRandom
-  readonly #waits = new GateWaits()
+  readonly #waits = new BarrierWaitCounter()
   /** How many faults took effect, by kind. */
   readonly #faults: Record<string, number> = {}
 

@@ -12,7 +12,7 @@ import { workloadClient } from '../store/client.ts'
 import type { Store } from '../store/store.ts'
 import { countHistory, type Operation } from '../workload/history.ts'
 import { Faults } from './faults.ts'
-import { checkGates, type Gates } from './gates.ts'
+import { checkThresholds, type ThresholdInputs } from './thresholds.ts'
 import { LeaderWatch } from './leader-watch.ts'
 import { NearTrial } from './near-trial.ts'
 import { timeUntilServed } from './probe.ts'
@@ -106,12 +106,12 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   violations.push(...((await store.settle?.(machines, SETTLE_TIMEOUT_MS)) ?? []))
   const counts = countHistory(history)
   const seen = { faults: [...faults.records, ...steps.records], leaders: await leaders.end() }
-  const gated =
+  const missed =
     scripted === undefined
-      ? gatesOf(plan, { rates, faults: faults.records, unknown: counts.info, waitMs })
+      ? thresholdFindingsOf(plan, { rates, faults: faults.records, unknown: counts.info, waitMs })
       : unexcused(history, scripted).map((violation) => found(violation, beganMs))
   const nearEnd = await near?.end(history)
-  const lacking = [...gated, ...(nearEnd?.lacks ?? []), ...loads.flatMap((load) => load.lacks?.(seen) ?? [])]
+  const lacking = [...missed, ...(nearEnd?.lacks ?? []), ...loads.flatMap((load) => load.lacks?.(seen) ?? [])]
   const result: TrialResult = {
     verdict: verdictOf(violations, lacking),
     ...about,
@@ -155,8 +155,11 @@ const names = (items: readonly { readonly name: string }[]): string[] => items.m
 const baselineMsOf = (lengthMs: number): number =>
   Math.min(BASELINE_MS_MAX, Math.max(BASELINE_MS_MIN, lengthMs * BASELINE_FRACTION))
 
-const gatesOf = (plan: TrialPlan, seen: Pick<Gates, 'rates' | 'faults' | 'unknown' | 'waitMs'>): Finding[] =>
-  checkGates({ ...plan, ...seen, nemeses: names(plan.nemeses), isAlwaysServed: isAlwaysServed(plan) })
+const thresholdFindingsOf = (
+  plan: TrialPlan,
+  seen: Pick<ThresholdInputs, 'rates' | 'faults' | 'unknown' | 'waitMs'>,
+): Finding[] =>
+  checkThresholds({ ...plan, ...seen, nemeses: names(plan.nemeses), isAlwaysServed: isAlwaysServed(plan) })
 
 /** Returns whether the load may be why a recovery was slow: a store that is asked for too much also keeps the probe waiting. */
 const isSlowByLoad = ({ workloads, recoveryMsMax }: TrialPlan, faults: readonly FaultRecord[]): boolean =>

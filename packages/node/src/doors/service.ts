@@ -2,7 +2,7 @@
 // all.
 import type { BegunCopy, CopiedEntry, GroupId, RelaxedRead, SectionHeader, ShardMap } from '@quorate/protocol'
 import type { ShardLocks } from '../locks/shard-locks.ts'
-import type { NearCaller } from '../near/gate.ts'
+import type { NearCaller } from '../near/invalidation-barrier.ts'
 import type { NearClient } from '../near/near-client.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
 import type { ShardWatch } from '../watch/shard-watch.ts'

@@ -14,7 +14,7 @@ import type { Timer } from '@quorate/runtime'
 import { ENTRY_OVERHEAD_BYTES, type ShardState } from '@quorate/state-machine'
 import { fixed } from '../settings.ts'
 import type { ReplicaHost } from '../group/host.ts'
-import type { Gates } from '../near/gates.ts'
+import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { Requester } from '../requests.ts'
 import { byteLimitOf } from './byte-limit.ts'
 import { removedAtOnce } from './sweeper.ts'
@@ -54,7 +54,7 @@ export class Evictor {
   readonly #replica: Replica<ShardState>
   readonly #propose: () => void
   readonly #victims: VictimSource
-  readonly #gates: Pick<Gates, 'current'>
+  readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #lockCount: () => number
   /** Victims that were spared since the last one that no near cache had. */
   #skipped = 0
@@ -77,11 +77,11 @@ export class Evictor {
     host: ReplicaHost,
     replica: Replica<ShardState>,
     propose: () => void,
-    gates: Pick<Gates, 'current'>,
+    barriers: Pick<ShardBarriers, 'current'>,
     lockCount: () => number,
   ) {
     this.#lockCount = lockCount
-    this.#gates = gates
+    this.#barriers = barriers
     this.#host = host
     this.#replica = replica
     this.#propose = propose
@@ -201,8 +201,8 @@ export class Evictor {
 
   /** Leaves out the victims that near caches have: their reads do not reach this node, so the most used entries would look unused. */
   #skipTracked(victims: readonly Victim[]): readonly Victim[] {
-    const gate = this.#gates.current
-    const others = victims.filter(({ key }) => gate?.isTracked(key) !== true)
+    const barrier = this.#barriers.current
+    const others = victims.filter(({ key }) => barrier?.isTracked(key) !== true)
     this.#skipped = others.length > 0 ? 0 : this.#skipped + victims.length
     return this.#skipped > Math.min(SKIPPED_MAX, this.#state.stats.keys) ? victims : others
   }

@@ -4,26 +4,26 @@ import { asError } from '@quorate/runtime'
 import type { CopiedPage, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
-import type { Gates } from '../near/gates.ts'
+import type { ShardBarriers } from '../near/shard-barriers.ts'
 import type { Requester } from '../requests.ts'
 import { PAGE_BYTES, type MovingShard, type RowPage, type RowRange, type RowVersion } from './moving-shard.ts'
 
 export class HostedShard implements MovingShard {
   readonly #host: ReplicaHost
   readonly #replica: Replica<ShardState>
-  readonly #gates: Pick<Gates, 'current'>
+  readonly #barriers: Pick<ShardBarriers, 'current'>
   readonly #awaitsSlots: () => boolean
 
   /** `awaitsSlots` returns true until the shard has the slots that it is founded with. */
   constructor(
     host: ReplicaHost,
     replica: Replica<ShardState>,
-    gates: Pick<Gates, 'current'>,
+    barriers: Pick<ShardBarriers, 'current'>,
     awaitsSlots: () => boolean,
   ) {
     this.#host = host
     this.#replica = replica
-    this.#gates = gates
+    this.#barriers = barriers
     this.#awaitsSlots = awaitsSlots
   }
 
@@ -63,9 +63,9 @@ export class HostedShard implements MovingShard {
 
   propose(section: Section): Promise<Answer | null> {
     return new Promise((resolve) => {
-      const gate = this.#gates.current
+      const barrier = this.#barriers.current
       // A peer may ask for more than this cluster knows yet.
-      if (gate === null || !this.#host.slotsMayMove()) return resolve(null)
+      if (barrier === null || !this.#host.slotsMayMove()) return resolve(null)
       // A shard that has had anything to do with a slot is not founded any more.
       if (this.#awaitsSlots()) return resolve(null)
       const unknown = (): void => resolve(null)
@@ -80,7 +80,7 @@ export class HostedShard implements MovingShard {
       }
       // After these two steps another shard may come to serve the slots.
       if (section.kind === 'move' && (section.step === 'freeze' || section.step === 'fence'))
-        gate.vacate(section.slots, requester, propose)
+        barrier.vacate(section.slots, requester, propose)
       else propose(requester)
     })
   }

@@ -2,38 +2,38 @@
 import { type ChannelMessage, keyspaceEvents } from '@quorate/protocol'
 import type { EntryChange, ShardState } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
-import type { Gates } from '../near/gates.ts'
+import type { ShardBarriers } from '../near/shard-barriers.ts'
 import { notificationsOf } from './notifications.ts'
 
 const ANY_CHANNEL = keyspaceEvents.keyspace | keyspaceEvents.keyevent
 
 export class Notifier {
   readonly #host: Pick<ReplicaHost, 'broker'>
-  readonly #gates: Pick<Gates, 'current'>
+  readonly #barriers: Pick<ShardBarriers, 'current'>
   /** The notifications of log entries that wait at the gate, or behind such an entry. No recall takes longer than 600 ms. */
   readonly #held = new Set<{ readonly messages: readonly ChannelMessage[]; hasPassed: boolean }>()
 
-  constructor(host: Pick<ReplicaHost, 'broker'>, gates: Pick<Gates, 'current'>) {
+  constructor(host: Pick<ReplicaHost, 'broker'>, barriers: Pick<ShardBarriers, 'current'>) {
     this.#host = host
-    this.#gates = gates
+    this.#barriers = barriers
   }
 
   get wantsChanges(): boolean {
-    return (this.#host.broker.events & ANY_CHANNEL) !== 0 && this.#gates.current !== null
+    return (this.#host.broker.events & ANY_CHANNEL) !== 0 && this.#barriers.current !== null
   }
 
   /** Called after each log entry. */
   applied({ changes, clock, appliedTerm }: ShardState): void {
     if (changes.length === 0 || !this.wantsChanges) return
-    const gate = this.#gates.current
+    const barrier = this.#barriers.current
     // An earlier leader may have told of its own entries.
-    if (gate?.term !== appliedTerm) return
+    if (barrier?.term !== appliedTerm) return
     const { events } = this.#host.broker
     const messages = changes.flatMap((change) => notificationsOf(change, clock, events))
     if (messages.length === 0) return
     const held = { messages, hasPassed: false }
     this.#held.add(held)
-    gate.pass(keysByCommand(changes), {
+    barrier.pass(keysByCommand(changes), {
       leave: () => {
         held.hasPassed = true
         this.#release()

@@ -18,8 +18,8 @@ import { followRead, type ReadEnd } from './follow-read.ts'
 import { HostedShard } from './hosted-shard.ts'
 import type { ReplicaHost } from '../group/host.ts'
 import { ShardLocks } from '../locks/shard-locks.ts'
-import type { NearCaller } from '../near/gate.ts'
-import { Gates } from '../near/gates.ts'
+import type { NearCaller } from '../near/invalidation-barrier.ts'
+import { ShardBarriers } from '../near/shard-barriers.ts'
 import type { NearClient } from '../near/near-client.ts'
 import type { NearClients } from '../near/near-clients.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
@@ -68,7 +68,7 @@ export class Shard implements ReplicaBehaviour {
   readonly #hashes: StateHashes
   readonly #sweeper: Sweeper
   readonly #evictor: Evictor
-  readonly #gates: Gates
+  readonly #barriers: ShardBarriers
   readonly #notifier: Notifier
   #founding = false
   /** The shard has had slots, now or earlier. */
@@ -83,14 +83,19 @@ export class Shard implements ReplicaBehaviour {
   ) {
     this.#host = host
     this.replica = replica
-    this.#gates = new Gates(host, replica, nearClients)
-    this.moving = new HostedShard(host, replica, this.#gates, () => this.#foundingOf(host.map.map) !== null)
+    this.#barriers = new ShardBarriers(host, replica, nearClients)
+    this.moving = new HostedShard(
+      host,
+      replica,
+      this.#barriers,
+      () => this.#foundingOf(host.map.map) !== null,
+    )
     this.locks = new ShardLocks(host, this, this.moving)
-    this.#notifier = new Notifier(host, this.#gates)
-    this.watch = new ShardWatch({ host, replica, gates: this.#gates, watches })
+    this.#notifier = new Notifier(host, this.#barriers)
+    this.watch = new ShardWatch({ host, replica, barriers: this.#barriers, watches })
     this.#hashes = hashes
     this.#sweeper = new Sweeper(host, replica, this.#propose)
-    this.#evictor = new Evictor(host, replica, this.#propose, this.#gates, () => this.locks.count)
+    this.#evictor = new Evictor(host, replica, this.#propose, this.#barriers, () => this.locks.count)
   }
 
   get state(): ShardState {
@@ -134,10 +139,10 @@ export class Shard implements ReplicaBehaviour {
     client: NearClient | null = null,
   ): void {
     const { replica } = this
-    const gate = this.#gates.current
+    const barrier = this.#barriers.current
     const deletesOnly = header.deletesOnly || (header.kind !== 'commands' && !header.pins)
     if (replica.condition !== 'live') return requester.refused('REPLICA_STOPPED')
-    if (gate === null) return requester.refused('NOT_LEADER')
+    if (barrier === null) return requester.refused('NOT_LEADER')
     if (this.state.goneSlots > 0 && this.#haveGone(keysOf(bytes, header))) return requester.refused('MOVED')
     // An older replica could not read it in its log.
     if (header.settles && !this.#host.slotsMayMove()) return requester.refused('not_ready')
@@ -154,9 +159,9 @@ export class Shard implements ReplicaBehaviour {
       if (admitted !== null) this.#host.turn.at('propose', this.#propose)
       if (admitted?.type !== 'whole') return requester.refused('stored_answers')
     }
-    const gated = gate.write(bytes, header, requester, client)
-    const admitted = deletesOnly ? gated : this.#evictor.admit(header, gated)
-    if (typeof admitted === 'string') return gated.refused(admitted)
+    const behindBarrier = barrier.write(bytes, header, requester, client)
+    const admitted = deletesOnly ? behindBarrier : this.#evictor.admit(header, behindBarrier)
+    if (typeof admitted === 'string') return behindBarrier.refused(admitted)
     replica.proposals.enqueue({ bytes, requester: admitted })
     this.#host.turn.at('propose', this.#propose)
   }
@@ -204,13 +209,13 @@ export class Shard implements ReplicaBehaviour {
   /** Returns the read with its way through the gate. Refuses it and returns null if this replica cannot take it. */
   #admit(read: ReadRequest, nearRequester: NearCaller | null): ReadRequest | null {
     const { replica } = this
-    const gate = this.#gates.current
+    const barrier = this.#barriers.current
     const waiting = this.#reads.count + this.#ticks.count + this.#leases.count + this.#scans.count
     if (replica.condition !== 'live') read.refused('REPLICA_STOPPED')
-    else if (gate === null) read.refused('NOT_LEADER')
+    else if (barrier === null) read.refused('NOT_LEADER')
     else if (waiting >= READS_WAITING_MAX) read.refused('node_requests')
     else if (this.state.goneSlots > 0 && this.#haveGone(read.keys)) read.refused('MOVED')
-    else return gate.read(read, nearRequester)
+    else return barrier.read(read, nearRequester)
     return null
   }
 
@@ -227,13 +232,13 @@ export class Shard implements ReplicaBehaviour {
   }
 
   handOver(transfer: () => void): void {
-    const gate = this.#gates.current
-    if (gate === null) transfer()
-    else gate.handOver(transfer)
+    const barrier = this.#barriers.current
+    if (barrier === null) transfer()
+    else barrier.handOver(transfer)
   }
 
   roleChanged(): void {
-    this.#gates.roleChanged()
+    this.#barriers.roleChanged()
     this.locks.roleChanged()
     this.watch.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
@@ -258,7 +263,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   applied(entry: LogEntry): void {
-    this.#gates.applied()
+    this.#barriers.applied()
     this.locks.applied(entry.index)
     this.#notifier.applied(this.state)
     this.watch.applied()
@@ -276,7 +281,7 @@ export class Shard implements ReplicaBehaviour {
 
   ended(): void {
     this.locks.stop()
-    this.#gates.stop()
+    this.#barriers.stop()
     this.watch.stop()
     this.#sweeper.stop()
     this.#evictor.stop()
@@ -286,7 +291,7 @@ export class Shard implements ReplicaBehaviour {
   /** Stops the timers, as the node ends. */
   close(): void {
     this.locks.stop()
-    this.#gates.stop()
+    this.#barriers.stop()
     this.watch.stop()
     this.#sweeper.stop()
     this.#evictor.stop()

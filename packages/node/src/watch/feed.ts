@@ -10,7 +10,7 @@ import {
 } from '@quorate/protocol'
 import type { ShardState } from '@quorate/state-machine'
 import type { Replica } from '../group/replica.ts'
-import type { Gate } from '../near/gate.ts'
+import type { InvalidationBarrier } from '../near/invalidation-barrier.ts'
 import { batchesOf, isSameTransact } from './batches.ts'
 import { Topic, WatcherGroups } from './watcher-groups.ts'
 import type { WatchEnd, Watcher } from './watcher.ts'
@@ -24,7 +24,7 @@ const STEP_BYTES = 256
 
 export interface FeedDeps {
   readonly replica: Pick<Replica<ShardState>, 'group' | 'state' | 'leaderTime'>
-  readonly gate: Pick<Gate, 'passAll'>
+  readonly barrier: Pick<InvalidationBarrier, 'passAll'>
   readonly window: HistoryWindow
   readonly watches: Pick<Watches, 'moveOf' | 'throttle'>
 }
@@ -44,7 +44,7 @@ export class Feed {
   readonly #joining = new Set<Watcher>()
   /** Invariant: everything up to here has passed the gate, and has been sent to every watcher in `#watcherGroups`. */
   #delivered: WatchProgress
-  #isAtGate = false
+  #isAtBarrier = false
 
   constructor(deps: FeedDeps) {
     this.deps = deps
@@ -93,12 +93,12 @@ export class Feed {
 
   /** Only one stretch of the window is at the gate at a time, so that no change overtakes another (rule 28). */
   readonly #advance = (): void => {
-    if (this.#isAtGate || this.isEmpty) return
+    if (this.#isAtBarrier || this.isEmpty) return
     const { head } = this.deps.window
     const joiners = this.#takeJoiners(head)
-    this.#isAtGate = true
-    this.deps.gate.passAll(() => {
-      this.#isAtGate = false
+    this.#isAtBarrier = true
+    this.deps.barrier.passAll(() => {
+      this.#isAtBarrier = false
       this.deps.watches.throttle.wave(() => this.#deliverUpTo(head))
       this.#begin(joiners, head)
       this.wake()

@@ -3,7 +3,7 @@ import { encodeSection, isAfter, type WatchProgress } from '@quorate/protocol'
 import type { ShardState, SlotChange } from '@quorate/state-machine'
 import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
-import type { Gates } from '../near/gates.ts'
+import type { ShardBarriers } from '../near/shard-barriers.ts'
 import { Feed } from './feed.ts'
 import type { WatchEnd, Watcher } from './watcher.ts'
 import { WINDOW_MS, WINDOWS_BYTES, type Watches } from './watches.ts'
@@ -12,7 +12,7 @@ import { HistoryWindow } from './history-window.ts'
 export interface ShardWatchDeps {
   readonly host: Pick<ReplicaHost, 'turn' | 'now'>
   readonly replica: Replica<ShardState>
-  readonly gates: Pick<Gates, 'current'>
+  readonly barriers: Pick<ShardBarriers, 'current'>
   readonly watches: Watches
 }
 
@@ -64,16 +64,16 @@ export class ShardWatch {
 
   /** Takes a watcher after a linearizable read, so that the head of the window is not behind anything that the client knows. */
   join(watcher: Watcher): void {
-    const { host, replica, gates, watches } = this.#deps
+    const { host, replica, barriers, watches } = this.#deps
     const { state } = replica
-    const gate = gates.current
+    const barrier = barriers.current
     const window = this.#window
-    if (gate === null || state.appliedTerm !== gate.term) return watcher.end('NOT_LEADER')
+    if (barrier === null || state.appliedTerm !== barrier.term) return watcher.end('NOT_LEADER')
     this.#wantedAt = host.now()
     if (!state.isWatched) this.#propose(true)
     // No stream begins before all replicas will keep its changes. The client asks again.
     if (this.#isProposing || window?.head.index !== state.appliedIndex) return watcher.end('not_ready')
-    this.#feed ??= new Feed({ replica, gate, window, watches })
+    this.#feed ??= new Feed({ replica, barrier, window, watches })
     this.#feed.join(watcher)
   }
 
@@ -82,7 +82,7 @@ export class ShardWatch {
   }
 
   roleChanged(): void {
-    if (this.#feed?.deps.gate !== this.#deps.gates.current) this.#endFeed('NOT_LEADER')
+    if (this.#feed?.deps.barrier !== this.#deps.barriers.current) this.#endFeed('NOT_LEADER')
   }
 
   /** Called every second while there is a window. */

@@ -1,6 +1,6 @@
 // What the near cache of one client asks of this node beside its reads: renewals, confirmations of recalls, and releases.
 import { levels, type NearFrame } from '@quorate/protocol'
-import type { NearCaller } from '../../near/gate.ts'
+import type { NearCaller } from '../../near/invalidation-barrier.ts'
 import type { Holder } from '../../near/holder.ts'
 import { NearClient, type NearConnection } from '../../near/near-client.ts'
 import type { NearClients } from '../../near/near-clients.ts'

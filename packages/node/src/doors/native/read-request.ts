@@ -1,6 +1,6 @@
 // Hands the reads of clients to their shards.
 import type { Answer, ClientReply, ClientRequest, NearGrant, OverloadReason } from '@quorate/protocol'
-import type { NearCaller } from '../../near/gate.ts'
+import type { NearCaller } from '../../near/invalidation-barrier.ts'
 import type { ServedShard } from '../service.ts'
 import type { Rejection } from '../../overloads.ts'
 

@@ -11,8 +11,8 @@ import {
 } from '@quorate/protocol'
 import { createSeededRandom, VirtualTime } from '@quorate/runtime'
 import { Proposals } from '../../src/group/proposals.ts'
-import type { Gate, GateParts } from '../../src/near/gate.ts'
-import { Gates } from '../../src/near/gates.ts'
+import type { InvalidationBarrier, BarrierDeps } from '../../src/near/invalidation-barrier.ts'
+import { ShardBarriers } from '../../src/near/shard-barriers.ts'
 import { NearClient } from '../../src/near/near-client.ts'
 import { NearClients } from '../../src/near/near-clients.ts'
 import type { Requester } from '../../src/requests.ts'
@@ -81,7 +81,7 @@ export class TestNear {
   }
 }
 
-export class GateWorld {
+export class BarrierWorld {
   readonly time = new VirtualTime()
   readonly state = {
     appliedTerm: 0,
@@ -102,7 +102,7 @@ export class GateWorld {
     proposals: new Proposals(),
     proposeQueued: () => {},
   }
-  readonly #gates: Gates
+  readonly #barriers: ShardBarriers
 
   constructor() {
     const now = (): number => this.time.nowMs
@@ -110,17 +110,17 @@ export class GateWorld {
     // With so many shards each has the smallest table.
     const map = { map: { groups: { length: 1_000 } } }
     const host = { timers: this.time.timers, turn: { at: () => {} }, map, now }
-    this.#gates = new Gates(
-      host as unknown as GateParts['host'],
-      this.#replica as unknown as GateParts['replica'],
+    this.#barriers = new ShardBarriers(
+      host as unknown as BarrierDeps['host'],
+      this.#replica as unknown as BarrierDeps['replica'],
       this.clients,
     )
   }
 
-  get gate(): Gate {
-    const gate = this.#gates.current
-    if (gate === null) throw new Error('the replica does not lead')
-    return gate
+  get barrier(): InvalidationBarrier {
+    const barrier = this.#barriers.current
+    if (barrier === null) throw new Error('the replica does not lead')
+    return barrier
   }
 
   near(token: string | null = null): TestNear {
@@ -135,7 +135,7 @@ export class GateWorld {
   elect(): void {
     this.#replica.raft.currentTerm += 1
     this.#replica.isLeader = true
-    this.#gates.roleChanged()
+    this.#barriers.roleChanged()
   }
 
   lead(): this {
@@ -147,7 +147,7 @@ export class GateWorld {
   depose(): void {
     this.#replica.isLeader = false
     this.#replica.proposals.leadershipLost()
-    this.#gates.roleChanged()
+    this.#barriers.roleChanged()
   }
 
   /** Applies an entry that no client of this node waits for. */
@@ -156,7 +156,7 @@ export class GateWorld {
     for (const key of evicts) this.entries.delete(key)
     this.state.appliedTerm = this.#replica.raft.currentTerm
     this.state.removals = evicts.map((key) => ({ key: bytesOf(key) }))
-    this.#gates.applied()
+    this.#barriers.applied()
   }
 
   /** Applies all that was proposed. */
@@ -192,7 +192,7 @@ export class GateWorld {
     const bytes = encodeSection({ kind: 'commands', group: 1, session, ackedUpTo: 0, commands: [command] })
     const outcome = new Outcome(from)
     const header = validateSection(bytes, { origin: 'client' })
-    const requester = this.gate.write(bytes, header, outcome, from?.client ?? null)
+    const requester = this.barrier.write(bytes, header, outcome, from?.client ?? null)
     this.#replica.proposals.enqueue({ bytes, requester })
     return outcome
   }
@@ -208,7 +208,7 @@ export class GateWorld {
     const outcome = new Outcome(from)
     const caller = from === null ? null : { client: from.client, wantsTracking: true }
     const { answers, refused } = outcome
-    const read = this.gate.read({ keys: [bytesOf(key)], answers, refused }, caller)
+    const read = this.barrier.read({ keys: [bytesOf(key)], answers, refused }, caller)
     return () => (read.answers([this.#answer(key)]), outcome)
   }
 
@@ -222,7 +222,7 @@ export class GateWorld {
     const slots = new Uint8Array(limits.slots / 8).fill(255)
     const scan = { group: 1, slots, prefix: bytesOf(prefix), after: bytesOf(''), limit: 10 }
     const { answers, refused } = outcome
-    this.gate.read({ keys: [], scan, answers, refused }, null).answers([this.#answer('')])
+    this.barrier.read({ keys: [], scan, answers, refused }, null).answers([this.#answer('')])
     return outcome
   }
 

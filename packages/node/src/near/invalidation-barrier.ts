@@ -34,7 +34,7 @@ const TIDY_MS = 1_000
 /** How long a hand-over waits for recalls. The other half of the 400 ms that a stopping node has is for the election. */
 const TRANSFER_INVALIDATION_TIMEOUT_MS = 200
 
-export interface GateParts {
+export interface BarrierDeps {
   readonly host: Pick<ReplicaHost, 'timers' | 'turn' | 'map' | 'now'>
   readonly replica: Replica<ShardState>
   readonly clients: NearClients
@@ -48,9 +48,9 @@ export interface NearCaller {
   readonly wantsTracking: boolean
 }
 
-export class Gate {
+export class InvalidationBarrier {
   readonly term: number
-  readonly #deps: GateParts
+  readonly #deps: BarrierDeps
   readonly #electedAt: number
   readonly #mark: Mark
   readonly #keys = new TrackingTable()
@@ -68,7 +68,7 @@ export class Gate {
   #tidying: Timer | null = null
   #hasEnded = false
 
-  constructor(deps: GateParts) {
+  constructor(deps: BarrierDeps) {
     const { host, replica, clients } = deps
     this.#deps = deps
     this.term = replica.raft.currentTerm

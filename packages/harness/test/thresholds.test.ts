@@ -1,6 +1,6 @@
 // What a run of the harness has to show besides a legal history.
 import { expect, it } from 'vitest'
-import { checkGates, type Gates } from '../src/trial/gates.ts'
+import { checkThresholds, type ThresholdInputs } from '../src/trial/thresholds.ts'
 
 const fault = {
   nemesis: 'crash',
@@ -12,7 +12,7 @@ const fault = {
   recoveryMs: 400,
 }
 
-const good: Gates = {
+const good: ThresholdInputs = {
   clients: 8,
   nemeses: ['crash'],
   rates: { before: 400, during: 300, after: 390 },
@@ -24,10 +24,10 @@ const good: Gates = {
 }
 
 it('a run that served, was hurt and recovered passes', () => {
-  expect(checkGates(good)).toEqual([])
+  expect(checkThresholds(good)).toEqual([])
 })
 
-const bad: readonly (readonly [what: string, changed: Partial<Gates>, by: string])[] = [
+const bad: readonly (readonly [what: string, changed: Partial<ThresholdInputs>, by: string])[] = [
   ['served nothing before the faults', { rates: { before: 0, during: 0, after: 400 } }, 'rate'],
   ['hardly serves after healing', { rates: { before: 400, during: 300, after: 50 } }, 'rate'],
   ['was not hurt by each nemesis', { nemeses: ['crash', 'pause'] }, 'proof'],
@@ -38,15 +38,15 @@ const bad: readonly (readonly [what: string, changed: Partial<Gates>, by: string
 ]
 
 it.each(bad)('a run that %s fails', (_, changed, by) => {
-  expect(checkGates({ ...good, ...changed }).map((finding) => finding.by)).toEqual([by])
+  expect(checkThresholds({ ...good, ...changed }).map((finding) => finding.by)).toEqual([by])
 })
 
 it('what the load alone costs is no part of a recovery', () => {
   const faults = [{ ...fault, recoveryMs: 5_000 }]
-  expect(checkGates({ ...good, faults, waitMs: 2_000 })).toEqual([])
-  expect(checkGates({ ...good, faults, waitMs: 1_999 })).toHaveLength(1)
+  expect(checkThresholds({ ...good, faults, waitMs: 2_000 })).toEqual([])
+  expect(checkThresholds({ ...good, faults, waitMs: 1_999 })).toHaveLength(1)
 })
 
 it('outcomes may be unknown where faults may hurt a majority', () => {
-  expect(checkGates({ ...good, unknown: 9, isAlwaysServed: false })).toEqual([])
+  expect(checkThresholds({ ...good, unknown: 9, isAlwaysServed: false })).toEqual([])
 })

@@ -4,7 +4,7 @@ import { levels, type Operation, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { Rejection } from '../overloads.ts'
 
-export interface LevelGateParts extends Pick<NodeContext, 'now'> {
+export interface LevelCheckDeps extends Pick<NodeContext, 'now'> {
   readonly plan: { readonly record: PlanRecord }
   readonly router: { operate(operation: Operation): Promise<OperationAnswer> }
 }
@@ -12,14 +12,14 @@ export interface LevelGateParts extends Pick<NodeContext, 'now'> {
 /** An older node that is in the way is looked for again after so long. */
 const AGAIN_MS = 1_000
 
-export class LevelGate {
-  readonly #deps: LevelGateParts
+export class LevelCheck {
+  readonly #deps: LevelCheckDeps
   /** The levels that are being asked for. */
   readonly #raising = new Set<number>()
   /** By level: an older node may know one level and not the next. */
   readonly #refusedUntil = new Map<number, number>()
 
-  constructor(deps: LevelGateParts) {
+  constructor(deps: LevelCheckDeps) {
     this.#deps = deps
   }
 

@@ -1,28 +1,28 @@
 // What a replica of a shard does for near caches in all its roles: it notes what it has applied lately, and has a gate while it leads.
 import type { ShardState } from '@quorate/state-machine'
 import type { Replica } from '../group/replica.ts'
-import { Gate, type GateParts } from './gate.ts'
+import { InvalidationBarrier, type BarrierDeps } from './invalidation-barrier.ts'
 import type { NearClients } from './near-clients.ts'
 import { RecentChanges } from './recent-changes.ts'
 
-export class Gates {
-  readonly #deps: GateParts
-  #gate: Gate | null = null
+export class ShardBarriers {
+  readonly #deps: BarrierDeps
+  #barrier: InvalidationBarrier | null = null
 
-  constructor(host: GateParts['host'], replica: Replica<ShardState>, clients: NearClients) {
+  constructor(host: BarrierDeps['host'], replica: Replica<ShardState>, clients: NearClients) {
     this.#deps = { host, replica, clients, recent: new RecentChanges() }
   }
 
   /** The gate of the term in which the replica leads; null if it does not lead. */
-  get current(): Gate | null {
+  get current(): InvalidationBarrier | null {
     this.roleChanged()
-    return this.#gate
+    return this.#barrier
   }
 
   roleChanged(): void {
     const { isLeader, raft } = this.#deps.replica
-    if (!isLeader || this.#gate?.term !== raft.currentTerm) this.stop()
-    if (isLeader) this.#gate ??= new Gate(this.#deps)
+    if (!isLeader || this.#barrier?.term !== raft.currentTerm) this.stop()
+    if (isLeader) this.#barrier ??= new InvalidationBarrier(this.#deps)
   }
 
   /** Called after each log entry. */
@@ -30,12 +30,12 @@ export class Gates {
     const { host, replica, recent } = this.#deps
     const { state } = replica
     if (state.isTracked) recent.applied(state.lastVersion, host.now())
-    this.#gate?.applied(state.removals)
+    this.#barrier?.applied(state.removals)
   }
 
   stop(): void {
-    const gate = this.#gate
-    this.#gate = null
-    gate?.end()
+    const barrier = this.#barrier
+    this.#barrier = null
+    barrier?.end()
   }
 }

@@ -6,7 +6,7 @@ const RATE_PER_CLIENT_MIN = 0.25
 /** After healing, a store does at least this share of what it did before. */
 const RATE_KEPT_MIN = 0.25
 
-export interface Gates {
+export interface ThresholdInputs {
   readonly clients: number
   readonly nemeses: readonly string[]
   readonly rates: TrialResult['rates']
@@ -20,9 +20,9 @@ export interface Gates {
   readonly isAlwaysServed: boolean
 }
 
-export function checkGates(gates: Gates): Finding[] {
-  const { clients, nemeses, rates, faults, waitMs, unknown, isAlwaysServed } = gates
-  const recoveryMsMax = gates.recoveryMsMax + waitMs
+export function checkThresholds(inputs: ThresholdInputs): Finding[] {
+  const { clients, nemeses, rates, faults, waitMs, unknown, isAlwaysServed } = inputs
+  const recoveryMsMax = inputs.recoveryMsMax + waitMs
   const findings: Finding[] = []
   const find = (by: string, message: string): void => void findings.push({ by, message, operations: [] })
   const least = clients * RATE_PER_CLIENT_MIN

@@ -3,14 +3,14 @@ import { limits, slotOf } from '@quorate/protocol'
 import { describe, expect, test } from 'vitest'
 import { NearRequests, type NearRequestsDeps } from '../src/doors/native/near-requests.ts'
 import type { ReadRequest, Requester } from '../src/requests.ts'
-import { bytesOf, GateWorld, Outcome, type TestNear } from './support/gate-world.ts'
+import { bytesOf, BarrierWorld, Outcome, type TestNear } from './support/barrier-world.ts'
 
 const WAIT_MS = limits.nearWaitMs
 const isGranted = ({ grant }: Outcome): boolean => grant?.keys[0] === true
 
 /** Returns a leader whose mark is set, and a near cache that remembers these keys. */
-function remembering(...keys: string[]): { world: GateWorld; near: TestNear } {
-  const world = new GateWorld().lead()
+function remembering(...keys: string[]): { world: BarrierWorld; near: TestNear } {
+  const world = new BarrierWorld().lead()
   const near = world.near()
   world.applyEntry({ sets: keys })
   world.read('first', near)
@@ -20,8 +20,8 @@ function remembering(...keys: string[]): { world: GateWorld; near: TestNear } {
 }
 
 /** Returns a follower whose shard has the mark, and has had the key "old" for long. */
-async function following(): Promise<GateWorld> {
-  const world = new GateWorld()
+async function following(): Promise<BarrierWorld> {
+  const world = new BarrierWorld()
   world.state.isTracked = true
   world.applyEntry({ sets: ['old'] })
   await world.pass(2 * WAIT_MS)
@@ -29,9 +29,9 @@ async function following(): Promise<GateWorld> {
 }
 
 /** Asks to freeze the slot of the key. `proposed` has the requester of the freeze once the gate lets it into the log. */
-function vacate({ gate }: GateWorld, key: string): { outcome: Outcome; proposed: Requester[] } {
+function vacate({ barrier }: BarrierWorld, key: string): { outcome: Outcome; proposed: Requester[] } {
   const [outcome, proposed] = [new Outcome(), [] as Requester[]]
-  gate.vacate([slotOf(bytesOf(key))], outcome, (requester) => proposed.push(requester))
+  barrier.vacate([slotOf(bytesOf(key))], outcome, (requester) => proposed.push(requester))
   return { outcome, proposed }
 }
 
@@ -245,7 +245,7 @@ describe('holders', () => {
 
 describe('the mark', () => {
   test('nothing is granted until the mark is applied', () => {
-    const world = new GateWorld().lead()
+    const world = new BarrierWorld().lead()
     const near = world.near()
     expect([isGranted(world.read('k', near)), isGranted(world.read('k', near))]).toEqual([false, false])
     world.commit()
@@ -280,10 +280,10 @@ describe('the mark', () => {
   })
 
   test('a new leader looks for the mark only when it has applied the entries of its predecessors', () => {
-    const world = new GateWorld().lead()
+    const world = new BarrierWorld().lead()
     world.depose()
     world.elect()
-    world.gate.applied([])
+    world.barrier.applied([])
     expect(vacate(world, 'k').outcome.is).toBe('refused NOT_LEADER')
     world.state.isTracked = true
     world.applyEntry()
@@ -293,7 +293,7 @@ describe('the mark', () => {
   test('a leader that hands over during its own wait leaves the mark to its successor', async () => {
     const world = (await following()).lead()
     let transfers = 0
-    world.gate.handOver(() => (transfers += 1))
+    world.barrier.handOver(() => (transfers += 1))
     world.commit()
     expect([transfers, world.state.isTracked]).toEqual([1, true])
   })
@@ -301,7 +301,7 @@ describe('the mark', () => {
   test('a hand-over grants nothing, and clears the mark when all holders have confirmed', () => {
     const { world, near } = remembering('k')
     let transfers = 0
-    world.gate.handOver(() => (transfers += 1))
+    world.barrier.handOver(() => (transfers += 1))
     world.commit()
     expect([isGranted(world.read('k', world.near())), transfers]).toEqual([false, 0])
     near.confirm()
@@ -313,7 +313,7 @@ describe('the mark', () => {
   test('a hand-over with a silent holder goes ahead once, and leaves the mark', async () => {
     const { world } = remembering('k')
     let transfers = 0
-    world.gate.handOver(() => (transfers += 1))
+    world.barrier.handOver(() => (transfers += 1))
     await world.pass(201)
     expect(transfers).toBe(1)
     await world.pass(WAIT_MS)
@@ -332,7 +332,7 @@ describe('the mark', () => {
     await world.pass(13_000)
     world.commit()
     expect([world.state.isTracked, near.invalidated]).toEqual([false, [null]])
-    expect(world.gate.isTracked(bytesOf('k'))).toBe(false)
+    expect(world.barrier.isTracked(bytesOf('k'))).toBe(false)
   })
 })
 

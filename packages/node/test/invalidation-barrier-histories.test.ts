@@ -2,7 +2,7 @@
 import { limits } from '@quorate/protocol'
 import { expect, test } from 'vitest'
 import { Dice } from './support/dice.ts'
-import { GateWorld, Outcome, type TestNear } from './support/gate-world.ts'
+import { BarrierWorld, Outcome, type TestNear } from './support/barrier-world.ts'
 
 const KEYS = ['{t}a', '{t}b', 'c']
 const SEEDS = 80
@@ -19,7 +19,7 @@ interface Cache {
 class History {
   /** How often a trusted copy was checked, and how many answers have waited. */
   readonly counts = { copies: 0, waits: 0 }
-  readonly #world = new GateWorld().lead()
+  readonly #world = new BarrierWorld().lead()
   readonly #dice: Dice
   readonly #caches: Cache[] = []
   readonly #outcomes: Outcome[] = []
@@ -70,7 +70,7 @@ class History {
     else if (roll < 97) await world.pass(dice.pick([1, 50, 300, 601]))
     else if (roll < 98) this.#reconnect(cache)
     else if (roll < 99) this.#elect()
-    else world.gate.handOver(() => world.time.timers.after(1, () => this.#elect()))
+    else world.barrier.handOver(() => world.time.timers.after(1, () => this.#elect()))
   }
 
   #elect(): void {

@@ -2,7 +2,7 @@
 import { noPlan } from '@quorate/cluster'
 import type { OperationAnswer } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { LevelGate } from '../src/access/level-gate.ts'
+import { LevelCheck } from '../src/access/level-check.ts'
 
 it('asks once for it to be allowed, and says soon that a node is too old', async () => {
   let [requested, nowMs] = [0, 0]
@@ -12,20 +12,20 @@ it('asks once for it to be allowed, and says soon that a node is too old', async
     { ok: false, code: 'NO_LEADER', message: 'nobody decides' },
     { ok: false, code: 'MIXED_VERSIONS', message: 'n2 is older' },
   ]
-  const gate = new LevelGate({
+  const levelCheck = new LevelCheck({
     plan,
     router: { operate: async () => answers[requested++] ?? { ok: true, view: null } },
     now: () => nowMs,
   })
-  expect([gate.refusal(3), gate.refusal(3)]).toEqual(['not_ready', 'not_ready'])
+  expect([levelCheck.refusal(3), levelCheck.refusal(3)]).toEqual(['not_ready', 'not_ready'])
   expect(requested).toBe(1)
   await new Promise(setImmediate)
-  expect(gate.refusal(3)).toBe('not_ready')
+  expect(levelCheck.refusal(3)).toBe('not_ready')
   await new Promise(setImmediate)
-  expect([gate.refusal(3), requested]).toEqual(['MIXED_VERSIONS', 2])
+  expect([levelCheck.refusal(3), requested]).toEqual(['MIXED_VERSIONS', 2])
   nowMs = 2_000
-  expect([gate.refusal(3), requested]).toEqual(['not_ready', 3])
-  expect(gate.refusal(1)).toBe(null)
+  expect([levelCheck.refusal(3), requested]).toEqual(['not_ready', 3])
+  expect(levelCheck.refusal(1)).toBe(null)
   plan.record = recordOf(3)
-  expect(gate.refusal(3)).toBe(null)
+  expect(levelCheck.refusal(3)).toBe(null)
 })

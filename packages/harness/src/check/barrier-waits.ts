@@ -1,7 +1,7 @@
 // Counts the answers that have waited at a gate. A node counts from 0 after each start, so its status alone would lose most of them.
 import type { NodeStatus } from '@quorate/node'
 
-export class GateWaits {
+export class BarrierWaitCounter {
   /** A lower bound: it lacks the answers between the last look at a process and its end. */
   total = 0
   /** What each node said last, by its name. */

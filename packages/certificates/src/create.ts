@@ -25,7 +25,7 @@ export interface KeyPair {
   readonly key: string
 }
 
-export interface CertificateWish {
+export interface CertificateSpec {
   /** What people see, as `n1` or `web`. */
   readonly name: string
   /** Names and addresses at which the owner is reached. */
@@ -52,7 +52,7 @@ export async function createAuthority({
   name,
   days,
   authoritiesBelow = 0,
-}: Pick<CertificateWish, 'name' | 'days'> & { readonly authoritiesBelow?: number }): Promise<KeyPair> {
+}: Pick<CertificateSpec, 'name' | 'days'> & { readonly authoritiesBelow?: number }): Promise<KeyPair> {
   const keys = await makeKeys()
   const certificate = await X509CertificateGenerator.createSelfSigned({
     ...validFor(days),
@@ -67,7 +67,7 @@ export async function createAuthority({
 /** Makes a certificate that serves for both sides of a connection. */
 export async function createCertificate(
   authority: KeyPair,
-  { name, hosts, uris = [], days, uses = ['serverAuth', 'clientAuth'], isAuthority = false }: CertificateWish,
+  { name, hosts, uris = [], days, uses = ['serverAuth', 'clientAuth'], isAuthority = false }: CertificateSpec,
 ): Promise<KeyPair> {
   const issuer = new X509Certificate(authority.cert)
   const signingKey = await webcrypto.subtle.importKey(

@@ -1,1 +1,1 @@
-export { type CertificateWish, createAuthority, createCertificate, type KeyPair } from './create.ts'
+export { type CertificateSpec, createAuthority, createCertificate, type KeyPair } from './create.ts'

@@ -247,7 +247,7 @@ export class QuorateCache extends CountingCache implements Cache, RawClient {
       limit: checkedLimit(options.limit),
       slots: checkedSlots(options.slots),
       topology: this.#options.topology,
-      fetchPage: (wish) => this.#operations.page(wish, options),
+      fetchPage: (request) => this.#operations.page(request, options),
       show: ({ key, version, value: stored, expiresAt, pinned }, t) => {
         try {
           const value = this.#shown.valueOf(key, stored)

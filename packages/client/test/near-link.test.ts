@@ -43,12 +43,12 @@ class Near {
     const { holder = 1, group = 1, version = 1, expiresAt = 0, isStale = false, link = this.link } = given
     const how = isStale ? { consistency: 'stale', maxAge: null } : { consistency: 'lease' }
     const request = { group, how, sentAt: this.time.nowMs, sentAtWall: this.#clock.wallMs() } as Request
-    const wish = this.cache.wish(name, !isStale, this.time.nowMs)
+    const spec = this.cache.readOptions(name, !isStale, this.time.nowMs)
     const result = { type: 'entry', version, expiresAt, value: { type: 'integer', integer: 1 } } as const
     const answer = { type: 'applied', position: { epoch: 1, version, t: 1_000 }, result } as const
     const grant = holder === null ? {} : { grant: { holder, keys: [true] } }
     const reply = { type: 'answers', requestId: 1, leaderTime: 1_000, answers: [answer], ...grant } as const
-    return () => void link.answered(wish, answer, reply, request, link.granted(reply, request))
+    return () => void link.answered(spec, answer, reply, request, link.granted(reply, request))
   }
 
   grant(name: string, given: Given = {}): void {

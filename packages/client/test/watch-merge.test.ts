@@ -10,10 +10,10 @@ import {
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
 import type { Watch, WatchOptions, WatchTarget } from '../src/index.ts'
-import type { StreamListener, StreamWish } from '../src/link/watch-link.ts'
+import type { StreamListener, StreamSpec } from '../src/link/watch-link.ts'
 import { Events } from '../src/observe/events.ts'
 import { Topology } from '../src/route/topology.ts'
-import type { PageWish } from '../src/scan/page-call.ts'
+import type { ScanPageRequest } from '../src/scan/page-call.ts'
 import { WatchRegistry, type WatchRegistryDeps } from '../src/watch/watch-registry.ts'
 
 const key = new TextEncoder().encode('k')
@@ -39,7 +39,7 @@ function moved(type: WatchedMove['type'], other: number, version: number, move =
 class Scene {
   readonly time = new VirtualTime()
   readonly watch: Watch
-  readonly open = new Map<number, { wish: StreamWish; listener: StreamListener }>()
+  readonly open = new Map<number, { spec: StreamSpec; listener: StreamListener }>()
   isReady = false
   /** A scan finds the key at this version, in one page of shard 1. */
   pageVersion = 0
@@ -50,9 +50,9 @@ class Scene {
 
   constructor(target: WatchTarget, options: WatchOptions = {}, clusterId = 'c') {
     this.#clusterId = clusterId
-    const open = (wish: StreamWish, listener: StreamListener): (() => void) => {
-      this.open.set(wish.group, { wish, listener })
-      return () => void this.open.delete(wish.group)
+    const open = (spec: StreamSpec, listener: StreamListener): (() => void) => {
+      this.open.set(spec.group, { spec, listener })
+      return () => void this.open.delete(spec.group)
     }
     const links = {
       to: () => ({ watches: { open } }),
@@ -71,7 +71,7 @@ class Scene {
       links,
       topology: this.#topology,
       events: this.#events,
-      operations: { page: async (wish: PageWish) => this.#page(wish) },
+      operations: { page: async (spec: ScanPageRequest) => this.#page(spec) },
     } as unknown as WatchRegistryDeps)
     this.watch = watches.open(target, options, () => 'value') as Watch
     this.watch.ready.then(
@@ -80,7 +80,7 @@ class Scene {
     )
   }
 
-  #page({ sectionFor }: PageWish): object {
+  #page({ sectionFor }: ScanPageRequest): object {
     const version = this.pageVersion
     return { page: { entries: [set(version)], next: null }, section: sectionFor(1), t: 0, version }
   }
@@ -99,11 +99,11 @@ class Scene {
   }
 
   begin(group: number, version: number, serves: (slot: number) => boolean, index = version): void {
-    const { wish, listener } = this.open.get(group) ?? expect.fail(`no stream of ${group}`)
+    const { spec, listener } = this.open.get(group) ?? expect.fail(`no stream of ${group}`)
     const served = new Uint8Array(limits.slots / 8)
     for (let one = 0; one < limits.slots; one += 1)
       if (serves(one)) served[one >> 3] = (served[one >> 3] ?? 0) | (1 << (one & 7))
-    listener.begun({ version, index, move: 0 }, wish.filter.isPrefix ? served : null)
+    listener.begun({ version, index, move: 0 }, spec.filter.isPrefix ? served : null)
   }
 
   map(epoch: number, groups: readonly number[]): void {
@@ -155,7 +155,7 @@ test('a watch of one key stays with the source if the move is undone, and leaves
   void scene.loop()
   scene.send(1, set(1), moved('left', 2, 1))
   await scene.reported()
-  expect(scene.open.get(2)?.wish.origin).toEqual({ type: 'arrival', move: MOVE })
+  expect(scene.open.get(2)?.spec.origin).toEqual({ type: 'arrival', move: MOVE })
   scene.send(1, moved('arrived', 1, 1), set(2))
   expect([await scene.reported(), [...scene.open.keys()]]).toEqual([[1, 2], [1]])
   scene.send(1, moved('left', 3, 2, MOVE + 2))
@@ -205,7 +205,7 @@ test('a stream asks for no more while its loop does not read, and a gap is told 
   expect(scene.open.size).toBe(0)
   void scene.loop()
   expect(await scene.reported()).toEqual([1, 2])
-  expect(scene.open.get(1)?.wish.origin).toEqual({ type: 'after', version: 2, index: 2 })
+  expect(scene.open.get(1)?.spec.origin).toEqual({ type: 'after', version: 2, index: 2 })
   scene.end(1, 'gap')
   expect(await scene.reported()).toEqual([1, 2])
   scene.begin(1, 9, () => true)
@@ -214,7 +214,7 @@ test('a stream asks for no more while its loop does not read, and a gap is told 
 
 test('a cursor of another cluster leads to a gap', async () => {
   const { cursor } = (await Scene.ready({ key: 'k' })).watch
-  expect(new Scene({ key: 'k' }, { cursor }).open.get(1)?.wish.origin.type).toBe('after')
+  expect(new Scene({ key: 'k' }, { cursor }).open.get(1)?.spec.origin.type).toBe('after')
   const other = new Scene({ key: 'k' }, { cursor }, 'another')
   void other.loop()
   other.beginAll()

@@ -1,6 +1,6 @@
 // What a seed draws for its run, with and without the kinds of faults that somebody has to ask for.
 import { expect, it } from 'vitest'
-import { drawWorkloads, planRun, type RunWishes } from '../src/simulation/swarm.ts'
+import { drawWorkloads, planRun, type RunOverrides } from '../src/simulation/swarm.ts'
 import { fills } from '../src/workload/fills.ts'
 import { transfers } from '../src/workload/transfers.ts'
 
@@ -30,8 +30,8 @@ it('near caches change nothing else of a plan, and some seeds have them unasked'
   expect([58, 59, 576, 1_270, 6_186].filter(hasNear)).toEqual([])
 })
 
-const mixOf = (seed: number, wishes?: RunWishes): string[] =>
-  drawWorkloads(seed, planRun(seed, wishes), wishes).map(({ workload }) => workload.name)
+const mixOf = (seed: number, overrides?: RunOverrides): string[] =>
+  drawWorkloads(seed, planRun(seed, overrides), overrides).map(({ workload }) => workload.name)
 
 it('every seed has `combined`, and draws its own mix of the workloads that do something else', () => {
   for (const seed of SEEDS) expect(mixOf(seed)[0]).toBe('combined')
@@ -50,17 +50,17 @@ it('a cluster that evicts has fills if it was asked for, and no workload that ca
 })
 
 it('a workload that is asked for runs once in every seed, on a cluster that keeps everything if it needs one', () => {
-  const wishes = { workloads: [transfers] }
+  const overrides = { workloads: [transfers] }
   for (const seed of SEEDS) {
-    expect(planRun(seed, wishes).maxBytes).toBe(0)
-    expect(mixOf(seed, wishes).filter((name) => name === 'transfers')).toHaveLength(1)
+    expect(planRun(seed, overrides).maxBytes).toBe(0)
+    expect(mixOf(seed, overrides).filter((name) => name === 'transfers')).toHaveLength(1)
   }
 })
 
 it('a module takes the place of a drawn workload of the same name', () => {
   const copy = { ...fills }
-  const wishes = { cache: true, workloads: [copy] }
-  const named = drawWorkloads(1, planRun(1, wishes), wishes).filter(
+  const overrides = { cache: true, workloads: [copy] }
+  const named = drawWorkloads(1, planRun(1, overrides), overrides).filter(
     ({ workload }) => workload.name === 'fills',
   )
   expect(named).toHaveLength(1)

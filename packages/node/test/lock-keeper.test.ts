@@ -58,8 +58,8 @@ class Scene {
   }
 
   acquire(name: number): LockOutcome[] {
-    const wish = { type: 'acquire', ...claimOf(name), place: name, waits: true } as const
-    return this.sendRequest((reply) => this.keeper.acquire(wish, reply))
+    const spec = { type: 'acquire', ...claimOf(name), place: name, waits: true } as const
+    return this.sendRequest((reply) => this.keeper.acquire(spec, reply))
   }
 
   /** Answers the read at this place among those that are open, with the lock as it is now. */

@@ -178,7 +178,7 @@ export {
   lockClaimIn,
   type LockOutcome,
   type LockRequest,
-  type LockWish,
+  type LockRequestBody,
 } from './lock.ts'
 export { directoryFormatOf, LEVEL, LEVEL_MIN, levelIn, levels, peerFeatures } from './levels.ts'
 

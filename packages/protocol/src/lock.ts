@@ -15,7 +15,7 @@ export interface LockClaim {
   readonly holder: string
 }
 
-export type LockWish =
+export type LockRequestBody =
   /** `place` is the place in the queue that a leader has named before; 0 if none has. Repeating an `acquire` does no harm. */
   | ({ readonly type: 'acquire'; readonly place: number; readonly waits: boolean } & LockClaim)
   | { readonly type: 'renew'; readonly token: number }
@@ -23,7 +23,7 @@ export type LockWish =
   | { readonly type: 'release'; readonly id: string }
 
 /** `number` grows over all connections of a client, so that a leader can tell which of two questions is newer. */
-export type LockRequest = LockWish & {
+export type LockRequest = LockRequestBody & {
   readonly number: number
   readonly group: GroupId
   readonly key: Uint8Array

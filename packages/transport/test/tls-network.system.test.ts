@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect as connectPlain } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { type CertificateWish, createAuthority, createCertificate, type KeyPair } from '@quorate/certificates'
+import { type CertificateSpec, createAuthority, createCertificate, type KeyPair } from '@quorate/certificates'
 import type { Connection, Listener, Network, TlsOptions } from '@quorate/runtime'
 import { afterAll, afterEach, describe, expect, it } from 'vitest'
 import { networkConformance } from '../src/conformance.ts'
@@ -15,8 +15,8 @@ const directory = mkdtempSync(path.join(tmpdir(), 'quorate-tls-'))
 const authority = await createAuthority({ name: 'test', days: 2 })
 const stranger = await createAuthority({ name: 'test', days: 2 })
 const loopback = ['localhost', '127.0.0.1']
-const certified = (wish: Partial<CertificateWish> = {}, by = authority): Promise<KeyPair> =>
-  createCertificate(by, { name: 'n1', hosts: loopback, uris: ['quorate:node:n1'], days: 1, ...wish })
+const certified = (overrides: Partial<CertificateSpec> = {}, by = authority): Promise<KeyPair> =>
+  createCertificate(by, { name: 'n1', hosts: loopback, uris: ['quorate:node:n1'], days: 1, ...overrides })
 const node = await certified()
 const client = await certified({ name: 'web', uris: [] })
 

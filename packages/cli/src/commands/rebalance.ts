@@ -17,7 +17,7 @@ import {
   type ChangeOptions,
   explainMoves,
   printPlan,
-  type Wish,
+  type ClusterChangeRequest,
 } from '../operator/change.ts'
 import { waitForMoves } from '../operator/follow.ts'
 import { leftToMove, type OperatorOverview, fetchOverview } from '../operator/overview.ts'
@@ -48,7 +48,7 @@ export const addRebalance: AddCommand = (program, context, finish) => {
       finish(await showStatus(context, options))
     })
   addSet(group, context, finish)
-  const simple: readonly (readonly [string, string, (before: OperatorOverview) => Wish])[] = [
+  const simple: readonly (readonly [string, string, (before: OperatorOverview) => ClusterChangeRequest])[] = [
     [
       'pause',
       'stop starting new moves; running moves will finish',
@@ -65,11 +65,11 @@ export const addRebalance: AddCommand = (program, context, finish) => {
       (before) => ({ change: { moves: [] }, explain: () => explainCancel(before) }),
     ],
   ]
-  for (const [name, description, wishFrom] of simple)
+  for (const [name, description, buildRequest] of simple)
     addChangeOptions(group.command(name))
       .description(description)
       .action(async (options: ChangeOptions) => {
-        finish(await changeCluster(context, options, wishFrom))
+        finish(await changeCluster(context, options, buildRequest))
       })
 }
 
@@ -110,7 +110,7 @@ const addPlan: AddCommand = (group, context, finish) => {
       finish(
         await withCache(context, options, async (cache, call) => {
           const before = await fetchOverview(cache, call)
-          const { change, explain } = await wishFor(context, before, options, cache, call)
+          const { change, explain } = await buildMoveRequest(context, before, options, cache, call)
           const after = { ...before, view: await cache.admin.plan(change, call) }
           await printPlan(context, options, after, change, explain(after))
           const isIdle = leftToMove(after.view) === 0
@@ -126,7 +126,7 @@ interface Wanted {
 }
 
 /** Returns the moves that were typed; if none were, those that the cluster needs: of replicas first, of slots if all replicas are in place. */
-async function wishFor(
+async function buildMoveRequest(
   context: CliContext,
   before: OperatorOverview,
   options: MoveOptions,
@@ -181,7 +181,7 @@ const addApply: AddCommand = (group, context, finish) => {
         await changeCluster(context, options, (before, cache, call) => {
           if (file !== undefined && options.move.length > 0)
             throw new UsageError('specify a plan file or --move, not both')
-          if (file === undefined) return wishFor(context, before, options, cache, call)
+          if (file === undefined) return buildMoveRequest(context, before, options, cache, call)
           const plan = readPlan(file)
           return { ...plan, explain: plan.change.shards === undefined ? explainMoves : explainOfSlots }
         }),

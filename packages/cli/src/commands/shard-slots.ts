@@ -21,8 +21,8 @@ const SHARDS_MAX = 1_024
 export const addShardSlots: AddCommand = (shard, context, finish) => {
   const change = async (options: SlotOptions, shards: ShardChange): Promise<void> => {
     const { maxPause } = options
-    const wish = { shards, ...(maxPause === undefined ? {} : { maxPauseMs: maxPause }) }
-    finish(await changeCluster(context, options, () => ({ change: wish, explain })))
+    const request = { shards, ...(maxPause === undefined ? {} : { maxPauseMs: maxPause }) }
+    finish(await changeCluster(context, options, () => ({ change: request, explain })))
   }
   const command = (usage: string): Command =>
     addChangeOptions(shard.command(usage)).option(

@@ -26,7 +26,7 @@ export interface ChangeOptions extends ClientOptions, ConfirmOptions {
   readonly wait?: true
 }
 
-export interface Wish {
+export interface ClusterChangeRequest {
   readonly change: PlanChange
   /** The change is refused if the cluster is not as it was when a plan with this basis was made. */
   readonly basis?: string
@@ -48,11 +48,21 @@ export function addChangeOptions(command: Command): Command {
 export function changeCluster(
   context: CliContext,
   options: ChangeOptions,
-  wishFor: (before: OperatorOverview, cache: Cache, call: CallOptions) => Wish | Promise<Wish>,
+  buildRequest: (
+    before: OperatorOverview,
+    cache: Cache,
+    call: CallOptions,
+  ) => ClusterChangeRequest | Promise<ClusterChangeRequest>,
 ): Promise<ExitCode> {
   return withCache(context, options, async (cache, call) => {
     const before = await fetchOverview(cache, call)
-    const { change, basis, isHarmless = false, name = null, ...wish } = await wishFor(before, cache, call)
+    const {
+      change,
+      basis,
+      isHarmless = false,
+      name = null,
+      ...request
+    } = await buildRequest(before, cache, call)
     const condition = basis === undefined ? {} : { basis }
     const after = { ...before, view: await cache.admin.plan(change, call) }
     if (basis !== undefined && basis !== after.view.basis)
@@ -60,7 +70,7 @@ export function changeCluster(
         hint: 'create a new plan with: quorate rebalance plan -o json',
       })
     const isNew = change.moves !== undefined || differs(before.view, after.view)
-    const explained = wish.explain?.(after) ?? [
+    const explained = request.explain?.(after) ?? [
       ...explainLimit(after.view),
       ...explainMoves(after),
       ...explainStay(after.view),

@@ -28,7 +28,7 @@ import type { UserBody } from './user-body.ts'
 const KEYS_NAMED_MAX = 10
 
 /** What a read of a client with a near cache tells the node. */
-export interface NearWish {
+export interface NearReadOptions {
   /** The name of the key in the near cache. */
   readonly name: string
   /** The entry that the cache had when the call began. The call keeps it, as the cache may drop it before the node says "unchanged". */
@@ -56,7 +56,7 @@ export abstract class Call implements DraftOwner {
   /** How a read may be relaxed; null for a linearizable read, and for writes. */
   how: RelaxedRead | null = null
   /** Null for writes, and for reads that do not use a near cache. */
-  near: NearWish | null = null
+  near: NearReadOptions | null = null
   chunk: DraftChunk = NO_DRAFT.chunk
   offset = 0
   length = 0

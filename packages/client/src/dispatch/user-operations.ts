@@ -19,7 +19,7 @@ import { copyOf, nearName } from '../near/near-cache.ts'
 import type { Events } from '../observe/events.ts'
 import { commandChannel, traced } from '../observe/tracing.ts'
 import type { Topology } from '../route/topology.ts'
-import { PageCall, type PageEnd, type PageWish } from '../scan/page-call.ts'
+import { PageCall, type PageEnd, type ScanPageRequest } from '../scan/page-call.ts'
 import { pageIn, type ShownPage } from '../scan/scan.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { isBytes } from '../values/realm.ts'
@@ -240,7 +240,7 @@ export class UserOperations implements CallOwner {
   #describeRead(call: UserCall, key: Key, { how, isNear }: ReadBody, now: number): void {
     call.how = how
     if (isNear && this.#memory !== null)
-      call.near = this.#memory.cache.wish(nearName(key), how?.consistency === 'lease', now)
+      call.near = this.#memory.cache.readOptions(nearName(key), how?.consistency === 'lease', now)
   }
 
   #enter(call: UserCall, group: GroupId, batch: Batch): void {
@@ -298,15 +298,17 @@ export class UserOperations implements CallOwner {
   }
 
   /** Asks for one page of a scan. Ends as `run` does. */
-  page(wish: PageWish, options: OperationOptions): Promise<ShownPage> {
-    if (!commandChannel.hasSubscribers) return this.#page(wish, options)
-    return traced(wish.prefix, 'scan', options, (_prefix, tracedOptions) => this.#page(wish, tracedOptions))
+  page(request: ScanPageRequest, options: OperationOptions): Promise<ShownPage> {
+    if (!commandChannel.hasSubscribers) return this.#page(request, options)
+    return traced(request.prefix, 'scan', options, (_prefix, tracedOptions) =>
+      this.#page(request, tracedOptions),
+    )
   }
 
-  async #page(wish: PageWish, options: OperationOptions): Promise<ShownPage> {
+  async #page(request: ScanPageRequest, options: OperationOptions): Promise<ShownPage> {
     const { signal } = options
     const { now } = this.#calls
-    const call = new PageCall(wish, now, checkedTimeout(options.timeout, this.#timeoutMs))
+    const call = new PageCall(request, now, checkedTimeout(options.timeout, this.#timeoutMs))
     const refusal = signal?.aborted === true ? aborted(signal) : this.#refusal(0, false)
     const end =
       refusal === null ? await this.#endOf(call, signal) : { failure: refusal, outcome: 'not-done' as const }
@@ -314,7 +316,7 @@ export class UserOperations implements CallOwner {
     if ('failure' in end) {
       this.#notifyObservers(
         options,
-        failedEvent('scan', wish.prefix, end.failure.code, end.outcome, attempts),
+        failedEvent('scan', request.prefix, end.failure.code, end.outcome, attempts),
       )
       throw errorOf(end.failure, end.outcome)
     }
@@ -325,7 +327,7 @@ export class UserOperations implements CallOwner {
     const section = call.sectionFor(group)
     const event = {
       op: 'scan',
-      key: wish.prefix,
+      key: request.prefix,
       outcome: 'ok',
       code: null,
       group,

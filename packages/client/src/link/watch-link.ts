@@ -16,7 +16,7 @@ import type { ClientRuntime } from '../runtime.ts'
 /** A node is given up when so many of its signs of life in a row are missing. Counted in timers, so that a stall here blames no node. */
 const MISSED_MAX = 3
 
-export type StreamWish = Omit<Extract<WatchRequest, { type: 'watch' }>, 'type' | 'stream'>
+export type StreamSpec = Omit<Extract<WatchRequest, { type: 'watch' }>, 'type' | 'stream'>
 
 /** Hears of one stream. Nothing follows `ended`. */
 export interface StreamListener {
@@ -33,7 +33,7 @@ export interface WatchLinkOwner {
 }
 
 interface Opened {
-  readonly wish: StreamWish
+  readonly spec: StreamSpec
   readonly listener: StreamListener
   hasBegun: boolean
 }
@@ -54,11 +54,11 @@ export class WatchLink {
   }
 
   /** Asks for a stream, as soon as the node takes requests. Returns a function that ends it; the listener then hears no more. */
-  open(wish: StreamWish, listener: StreamListener): () => void {
+  open(spec: StreamSpec, listener: StreamListener): () => void {
     this.#lastStream += 1
     const stream = this.#lastStream
-    this.#streams.set(stream, { wish, listener, hasBegun: false })
-    if (this.#knowsWatches !== null) this.#sendWatch(stream, wish)
+    this.#streams.set(stream, { spec, listener, hasBegun: false })
+    if (this.#knowsWatches !== null) this.#sendWatch(stream, spec)
     this.#arm()
     return () => {
       if (this.#take(stream) !== undefined && this.#knowsWatches === true)
@@ -68,7 +68,7 @@ export class WatchLink {
 
   welcomed(features: number): void {
     this.#knowsWatches = (features & FEATURE_WATCHES) !== 0
-    for (const [stream, { wish }] of this.#streams) this.#sendWatch(stream, wish)
+    for (const [stream, { spec }] of this.#streams) this.#sendWatch(stream, spec)
   }
 
   notice(notice: WatchNotice): void {
@@ -89,19 +89,19 @@ export class WatchLink {
       this.#take(stream)?.listener.ended(code === 'NOT_ALLOWED' ? code : 'CANNOT_CONNECT', null)
   }
 
-  #sendWatch(stream: number, wish: StreamWish): void {
+  #sendWatch(stream: number, spec: StreamSpec): void {
     if (this.#knowsWatches === false) {
       // Never before `open` has returned.
       this.#timers.endOfTurn(() => this.#take(stream)?.listener.ended('MIXED_VERSIONS', null))
       return
     }
-    this.#owner.send(encodeClientFrame({ type: 'watch', stream, ...wish }))
+    this.#owner.send(encodeClientFrame({ type: 'watch', stream, ...spec }))
   }
 
   #progress(shards: readonly (WatchProgress & { readonly group: GroupId })[]): void {
     const byGroup = new Map(shards.map((shard) => [shard.group, shard]))
-    for (const { wish, listener, hasBegun } of this.#streams.values()) {
-      const upTo = byGroup.get(wish.group)
+    for (const { spec, listener, hasBegun } of this.#streams.values()) {
+      const upTo = byGroup.get(spec.group)
       if (hasBegun && upTo !== undefined) listener.progress(upTo)
     }
   }

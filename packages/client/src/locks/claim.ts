@@ -1,5 +1,5 @@
 // One wish to hold one lock once: it waits, holds, and gives back (docs/internals/locks.md).
-import { type LockWish, QuorateError } from '@quorate/protocol'
+import { type LockRequestBody, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { LockSettings } from '../api/lock.ts'
 import { clientClosed, explain, REPLACED_HINT, timedOut } from '../calls/failures.ts'
@@ -73,7 +73,7 @@ export class Claim implements LockRequestOwner {
     return this.#place > 0 ? LOCK_SILENCE_MS : this.#deps.timeoutMs / ATTEMPTS_PER_DEADLINE
   }
 
-  wish(): LockWish {
+  buildRequest(): LockRequestBody {
     const { ttl, holder, timeout } = this.#settings
     return { type: 'acquire', id: this.#id, ttl, holder, place: this.#place, waits: timeout > 0 }
   }
@@ -102,11 +102,11 @@ export class Claim implements LockRequestOwner {
         claims.delete(this)
         resolve()
       }
-      const wish = (): LockWish => ({ type: 'release', id: this.#id })
+      const buildRequest = (): LockRequestBody => ({ type: 'release', id: this.#id })
       const requester = new LockRequester(this.#deps, {
         key: this.key,
         attemptTimeoutMs: this.attemptTimeoutMs,
-        wish,
+        buildRequest,
         answered: end,
       })
       const timer = runtime.timers.after(timeoutMs, end)

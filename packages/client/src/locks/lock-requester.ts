@@ -1,5 +1,11 @@
 // Puts one question about a lock to the leader of its shard, wherever that is, until the leader answers.
-import { type CodeWithReason, type GroupId, type LockOutcome, type LockWish, slotOf } from '@quorate/protocol'
+import {
+  type CodeWithReason,
+  type GroupId,
+  type LockOutcome,
+  type LockRequestBody,
+  slotOf,
+} from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { Failure } from '../calls/outcome.ts'
 import { backoffMs, reactionTo } from '../calls/refusal.ts'
@@ -34,7 +40,7 @@ export interface LockRequestOwner {
   readonly key: Uint8Array
   /** The question is repeated at another node if its node has been silent for this long, ms. */
   readonly attemptTimeoutMs: number
-  wish(): LockWish
+  buildRequest(): LockRequestBody
   /** `sent` is when the answered question left, or a moment before. After any verdict but `queued` the inquiry rests until the next `ask`. */
   answered(verdict: Verdict, sent: Sent): void
 }
@@ -85,7 +91,7 @@ export class LockRequester {
     this.#newest = attempt
     this.#attempts.push(attempt)
     this.#forgetAllBut(OPEN_ATTEMPTS_MAX)
-    channel.submit({ ...this.#owner.wish(), number, group, key }, (outcome) =>
+    channel.submit({ ...this.#owner.buildRequest(), number, group, key }, (outcome) =>
       this.#answered(attempt, outcome),
     )
     this.#await(attempt, runtime.clock.monotonicMs(), TIMEOUT_ROUNDS)
@@ -169,7 +175,8 @@ export class LockRequester {
     this.#promptRetries = 0
     this.#backoffs += 1
     // A holder has no time to lose.
-    const crowded = this.#owner.wish().type === 'renew' ? 0 : Math.ceil(this.#backoffs / BACKOFFS_PER_ROUND)
+    const crowded =
+      this.#owner.buildRequest().type === 'renew' ? 0 : Math.ceil(this.#backoffs / BACKOFFS_PER_ROUND)
     this.#after(backoffMs({ crowded }, links.failedRounds, runtime.random.next()), () => this.send())
   }
 

@@ -1,5 +1,5 @@
 // The time in which a claim holds its lock: renews the lock, and aborts the holder's signal before anybody else can get it.
-import { type LockWish, QuorateError } from '@quorate/protocol'
+import { type LockRequestBody, QuorateError } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import { LOCK_RENEWALS, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
@@ -77,7 +77,7 @@ export class Tenure implements LockRequestOwner {
     return this.#loss
   }
 
-  wish(): LockWish {
+  buildRequest(): LockRequestBody {
     return { type: 'renew', token: this.token }
   }
 

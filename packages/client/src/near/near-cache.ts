@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer'
 import { type GroupId, isPlaceholder, ownCopy } from '@quorate/protocol'
 import type { Key } from '../api/options.ts'
-import type { NearWish } from '../calls/call.ts'
+import type { NearReadOptions } from '../calls/call.ts'
 import type { AppliedAnswer } from '../calls/outcome.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { HeapSizes } from '../values/heap-size.ts'
@@ -106,7 +106,7 @@ export class NearCache {
   }
 
   /** Returns what a read that goes to a node tells it. */
-  wish(name: string, isLease: boolean, now: number): NearWish {
+  readOptions(name: string, isLease: boolean, now: number): NearReadOptions {
     const kept = this.#kept.get(name)
     if (kept === undefined) return { name, known: null, remembers: isLease }
     kept.isUsed = true

@@ -10,7 +10,7 @@ import {
   QuorateError,
 } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
-import type { NearWish, Request } from '../calls/call.ts'
+import type { NearReadOptions, Request } from '../calls/call.ts'
 import { isStaleRead } from '../calls/user-body.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { Holding, type Sent } from './holding.ts'
@@ -63,7 +63,7 @@ export class NearLink {
 
   /** Keeps the answer to one read, and returns it with the value that the node has left out. `holding` is null unless this key was granted. */
   answered(
-    { name, known }: NearWish,
+    { name, known }: NearReadOptions,
     given: Answer,
     { age }: Answers,
     request: Request,

@@ -5,7 +5,7 @@ import type { AppliedAnswer, Failure } from '../calls/outcome.ts'
 import type { Topology } from '../route/topology.ts'
 
 /** Which page is wanted. */
-export interface PageWish {
+export interface ScanPageRequest {
   readonly prefix: Uint8Array
   /** The slot at which the scan goes on. */
   readonly slot: number
@@ -19,13 +19,13 @@ export type PageEnd =
 
 export class PageCall extends Call {
   readonly end: Promise<PageEnd>
-  readonly #wish: PageWish
+  readonly #request: ScanPageRequest
   readonly #sections = new Map<GroupId, ScanSection>()
   #settle: (end: PageEnd) => void = () => undefined
 
-  constructor(wish: PageWish, now: number, timeoutMs: number) {
+  constructor(request: ScanPageRequest, now: number, timeoutMs: number) {
     super('scan', now, timeoutMs)
-    this.#wish = wish
+    this.#request = request
     this.alone = true
     this.end = new Promise((resolve) => {
       this.#settle = resolve
@@ -34,17 +34,17 @@ export class PageCall extends Call {
 
   /** Returns the same request for all attempts at one group: any of them may be answered, and the answer must fit what is known here. */
   sectionFor(group: GroupId): ScanSection {
-    const section = this.#sections.get(group) ?? this.#wish.sectionFor(group)
+    const section = this.#sections.get(group) ?? this.#request.sectionFor(group)
     this.#sections.set(group, section)
     return section
   }
 
   override target(): string {
-    return ` all keys with the prefix ${quotedKey(this.#wish.prefix)}`
+    return ` all keys with the prefix ${quotedKey(this.#request.prefix)}`
   }
 
   groupIn(topology: Topology): GroupId {
-    return topology.groupOf(this.#wish.slot)
+    return topology.groupOf(this.#request.slot)
   }
 
   applied(answer: AppliedAnswer, group: GroupId): void {

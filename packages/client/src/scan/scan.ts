@@ -1,7 +1,7 @@
 // Goes through all entries whose keys begin with a prefix, page by page.
 import { limits, type Page, type Result, type ScannedEntry, type ScanSection } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
-import type { PageWish } from './page-call.ts'
+import type { ScanPageRequest } from './page-call.ts'
 import { type SlotRange, SlotsLeft } from './slots-left.ts'
 
 /** A page, with the request that it answers. */
@@ -21,7 +21,7 @@ export interface ScanWalk<Shown> {
   /** How many entries to show at most. */
   readonly limit: number
   readonly topology: Topology
-  readonly fetchPage: (wish: PageWish) => Promise<ShownPage>
+  readonly fetchPage: (request: ScanPageRequest) => Promise<ShownPage>
   /** Returns what the user sees of an entry that was read at `t`; undefined if it is not one of the user's entries. */
   readonly show: (entry: ScannedEntry, t: number) => Shown | undefined
 }

@@ -9,7 +9,7 @@ import {
   type WatchFilter,
 } from '@quorate/protocol'
 import type { Topology } from '../route/topology.ts'
-import type { PageWish } from '../scan/page-call.ts'
+import type { ScanPageRequest } from '../scan/page-call.ts'
 import type { ShownPage } from '../scan/scan.ts'
 import { SlotsLeft } from '../scan/slots-left.ts'
 
@@ -35,7 +35,7 @@ export class CurrentEntries {
   }
 
   /** Returns the page to ask for; null if all have come. */
-  wish(topology: Topology): PageWish | null {
+  nextPageRequest(topology: Topology): ScanPageRequest | null {
     const { place } = this.#left
     if (place === null || this.#isDone) return null
     const { key: prefix, isPrefix } = this.#filter

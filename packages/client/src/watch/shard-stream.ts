@@ -221,8 +221,8 @@ export class ShardStream implements StreamListener {
       return this.#subscribeLater()
     }
     this.#address = address
-    const wish = { group: this.group, filter: this.#owner.filter, origin: this.#received, credit }
-    this.#cancel = links.to(address).watches.open(wish, this)
+    const spec = { group: this.group, filter: this.#owner.filter, origin: this.#received, credit }
+    this.#cancel = links.to(address).watches.open(spec, this)
   }
 
   #subscribeLater(): void {

@@ -12,7 +12,7 @@ import { isBytes } from '../values/realm.ts'
 import { checkedOnUnreadable } from '../api/unreadable.ts'
 import { parseCursor } from './cursor.ts'
 import type { StreamDeps } from './shard-stream.ts'
-import { WatchRun, type WatchWish } from './watch-run.ts'
+import { WatchRun, type WatchSpec } from './watch-run.ts'
 
 export interface WatchRegistryDeps extends StreamDeps {
   readonly operations: Pick<UserOperations, 'page'>
@@ -30,7 +30,7 @@ export class WatchRegistry {
   }
 
   /** @throws QuorateError `ARGUMENT_INVALID` or `KEY_INVALID`, `not-done`. */
-  open(target: WatchTarget<Key>, options: WatchOptions, valueOf: WatchWish['valueOf']): Watch<unknown, Key> {
+  open(target: WatchTarget<Key>, options: WatchOptions, valueOf: WatchSpec['valueOf']): Watch<unknown, Key> {
     const { name, isPrefix } = checkedTarget(target)
     const { current = false, renewals = false, signal } = options
     if (typeof current !== 'boolean' || typeof renewals !== 'boolean')
@@ -45,7 +45,7 @@ export class WatchRegistry {
     const onUnreadableEntry = onUnreadableChange ?? (filter.isPrefix ? emit : undefined)
     const run = new WatchRun(
       { filter, current, cursor, keyOf, valueOf, onUnreadableEntry, onUnreadableChange },
-      { ...this.#deps, page: (wish, abort) => operations.page(wish, { signal: abort }), ended: this.#ended },
+      { ...this.#deps, page: (spec, abort) => operations.page(spec, { signal: abort }), ended: this.#ended },
     )
     const aborted = (): void =>
       run.stop(new QuorateError('ABORTED', 'not-done', 'the watch was aborted', { cause: signal?.reason }))

@@ -13,7 +13,7 @@ import type { Watch, WatchEvent } from '../api/watch.ts'
 import { errorOf } from '../calls/failures.ts'
 import { isFinal } from '../calls/refusal.ts'
 import { BACKOFF_MS_MAX } from '../limits.ts'
-import type { PageWish } from '../scan/page-call.ts'
+import type { ScanPageRequest } from '../scan/page-call.ts'
 import type { ShownPage } from '../scan/scan.ts'
 import { decodedKey, type OnUnreadable, reportUnreadable } from '../api/unreadable.ts'
 import { CurrentEntries } from './current-entries.ts'
@@ -28,12 +28,12 @@ const POLL_MS = 1_000
 const RECORDS_BETWEEN_PAGES = 4_000
 
 export interface WatchRunDeps extends StreamDeps {
-  readonly page: (wish: PageWish, signal: AbortSignal) => Promise<ShownPage>
+  readonly page: (spec: ScanPageRequest, signal: AbortSignal) => Promise<ShownPage>
   /** Called once, when the watch has ended. */
   readonly ended: (run: WatchRun) => void
 }
 
-export interface WatchWish {
+export interface WatchSpec {
   readonly filter: WatchFilter
   readonly current: boolean
   readonly cursor: Cursor | null
@@ -63,7 +63,7 @@ interface Scan {
 export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   readonly ready: Promise<void>
   readonly filter: WatchFilter
-  readonly #wish: WatchWish
+  readonly #spec: WatchSpec
   readonly #deps: WatchRunDeps
   /** Null once `ready` is settled. */
   #readiness: Settlers<void> | null = null
@@ -86,11 +86,11 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   /** The cursor at the end. */
   #lastCursor: string | null = null
 
-  constructor(wish: WatchWish, deps: WatchRunDeps) {
-    this.#wish = wish
+  constructor(spec: WatchSpec, deps: WatchRunDeps) {
+    this.#spec = spec
     this.#deps = deps
-    this.filter = wish.filter
-    this.#given = wish.cursor
+    this.filter = spec.filter
+    this.#given = spec.cursor
     this.ready = new Promise((resolve, reject) => (this.#readiness = { resolve, reject }))
     // The iteration throws the same error, and most programs only iterate.
     this.ready.catch(() => undefined)
@@ -209,7 +209,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     if (state === 'ready') {
       this.#start = null
       streams.trail.reset(streams.all.map(({ cursor }) => cursor))
-      if (this.#wish.current) {
+      if (this.#spec.current) {
         const entries = new CurrentEntries(this.filter)
         this.#scan = {
           entries,
@@ -257,7 +257,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       return { type: 'gap' }
     }
     for (let next = scan?.entries.take() ?? null; next !== null; next = scan?.entries.take() ?? null) {
-      const event = this.#eventOf(next.entry, next.t, this.#wish.onUnreadableEntry)
+      const event = this.#eventOf(next.entry, next.t, this.#spec.onUnreadableEntry)
       if (event !== null || this.#end !== null) return event
     }
     for (;;) {
@@ -274,7 +274,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
       const { record, t } = taken
       if (scan !== null) scan.passed += 1
       if ('slots' in record || scan?.entries.isNewerThanScan(record) === false) continue
-      const event = this.#eventOf(record, t, this.#wish.onUnreadableChange)
+      const event = this.#eventOf(record, t, this.#spec.onUnreadableChange)
       if (event !== null || this.#end !== null) return event
     }
   }
@@ -282,9 +282,9 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
   /** Asks for the next page. After the last one, returns `current` once every stream has passed its pages: from there a cursor needs no scan. */
   #goOn(scan: Scan, streams: MergedStreams): AnyWatchEvent | null {
     scan.passed = 0
-    const wish = scan.entries.wish(this.#deps.topology)
-    if (wish !== null) {
-      void this.#fetchPage(scan, wish)
+    const spec = scan.entries.nextPageRequest(this.#deps.topology)
+    if (spec !== null) {
+      void this.#fetchPage(scan, spec)
       return null
     }
     const { all } = streams
@@ -296,10 +296,10 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     return { type: 'current' }
   }
 
-  async #fetchPage(scan: Scan, wish: PageWish): Promise<void> {
+  async #fetchPage(scan: Scan, spec: ScanPageRequest): Promise<void> {
     scan.isFetching = true
     try {
-      scan.entries.shown(await this.#deps.page(wish, scan.abort.signal))
+      scan.entries.shown(await this.#deps.page(spec, scan.abort.signal))
     } catch (error) {
       if (this.#scan !== scan) return
       if (!(error instanceof QuorateError) || isFinal(error.code)) return this.failed(error)
@@ -323,18 +323,18 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     try {
       return 'why' in change ? this.#goneEvent(change) : this.#setEvent(change, t)
     } catch (error) {
-      reportUnreadable(error, decodedKey(change.key, this.#wish.keyOf) ?? change.key, onUnreadable)
+      reportUnreadable(error, decodedKey(change.key, this.#spec.keyOf) ?? change.key, onUnreadable)
       return null
     }
   }
 
   #setEvent({ key, version, value: stored, expiresAt }: ScannedEntry, t: number): AnyWatchEvent | null {
-    const value = this.#wish.valueOf(key, stored)
+    const value = this.#spec.valueOf(key, stored)
     if (value === undefined) return null
     const cursor = this.#holdCursor()
     return {
       type: 'set',
-      key: this.#wish.keyOf(key),
+      key: this.#spec.keyOf(key),
       value,
       version,
       ...(expiresAt === 0 ? {} : { ttl: Math.max(1, expiresAt - t) }),
@@ -348,7 +348,7 @@ export class WatchRun implements Watch<unknown, Key>, StreamOwner {
     const cursor = this.#holdCursor()
     return {
       type: 'gone',
-      key: this.#wish.keyOf(key),
+      key: this.#spec.keyOf(key),
       version,
       why,
       get cursor() {

@@ -24,7 +24,7 @@ import type { ObservedMessage } from './observed-message.ts'
 import { carryOutPlan, converge, heal, moveSlots } from './recovery.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 import { wallMsAt } from './simulated-process.ts'
-import { drawWorkloads, planRun, type RunPlan, type RunWishes } from './swarm.ts'
+import { drawWorkloads, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
 import { Trace, type TraceLine } from './trace.ts'
 import { World } from './world.ts'
 
@@ -71,7 +71,7 @@ export interface SeedResult {
   readonly history: readonly Operation[]
 }
 
-export interface RunOptions extends RunWishes {
+export interface RunOptions extends RunOverrides {
   /** Gets every readable line of the run. */
   readonly sink?: ((line: TraceLine) => void) | undefined
   /** Gets every message between nodes that decides something. It makes a run slower, but does not change it. */

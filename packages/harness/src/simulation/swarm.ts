@@ -32,7 +32,7 @@ export interface RunPlan {
 }
 
 /** What a run shall have, whatever its seed draws. */
-export interface RunWishes {
+export interface RunOverrides {
   /** How long load and faults last, in simulated seconds. */
   readonly seconds?: number | undefined
   /** The number of shards, in place of the one that the seed draws. */
@@ -92,28 +92,29 @@ const CLIENT_FAULT_PAUSE_MS_MEAN = [400, 1_200] as const
 const TINY_PROBABILITY = 0.1
 
 /** Draws the plan of a run. Whatever the wishes do not name is drawn as without them. */
-export function planRun(seed: number, wishes: RunWishes = {}): RunPlan {
-  const drawn = drawPlan(new SeededRandom(seed, 'plan'), wishes)
-  const sized = wishes.shards === undefined ? drawn : withShards(drawn, wishes.shards)
-  const plan = wishes.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
+export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
+  const drawn = drawPlan(new SeededRandom(seed, 'plan'), overrides)
+  const sized = overrides.shards === undefined ? drawn : withShards(drawn, overrides.shards)
+  const plan =
+    overrides.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
   const near = new SeededRandom(seed, 'near-caches')
-  const isNear = near.chance(NEAR_PROBABILITY) || wishes.near === true
+  const isNear = near.chance(NEAR_PROBABILITY) || overrides.near === true
   const whole = isNear
     ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
     : plan
-  return wishes.seconds === undefined ? whole : withDuration(whole, wishes.seconds * 1_000)
+  return overrides.seconds === undefined ? whole : withDuration(whole, overrides.seconds * 1_000)
 }
 
 /** Draws the workloads of a run. Each has a stream of chance of its own, so that a new workload changes only the seeds that draw it. */
-export function drawWorkloads(seed: number, plan: RunPlan, wishes: RunWishes = {}): DrawnWorkload[] {
-  const wished = [...(wishes.cache === true ? [fills] : []), ...(wishes.workloads ?? [])]
+export function drawWorkloads(seed: number, plan: RunPlan, overrides: RunOverrides = {}): DrawnWorkload[] {
+  const requested = [...(overrides.cache === true ? [fills] : []), ...(overrides.workloads ?? [])]
   const drawn = workloads
     .filter(({ name, simulated }) =>
       new SeededRandom(seed, `draw/${name}`).chance(simulated?.share ?? WORKLOAD_PROBABILITY),
     )
     .filter((workload) => workload.overloads !== true && (plan.maxBytes === 0 || judgesEvictions(workload)))
   // A run knows its workloads by name, so a module takes the place of a drawn workload of the same name.
-  const byName = new Map([combined, ...drawn, ...wished].map((workload) => [workload.name, workload]))
+  const byName = new Map([combined, ...drawn, ...requested].map((workload) => [workload.name, workload]))
   return [...byName.values()].map((workload) => ({
     workload,
     clients: workload === combined ? plan.clients : (workload.simulated?.clients ?? WORKLOAD_CLIENTS),
@@ -122,8 +123,8 @@ export function drawWorkloads(seed: number, plan: RunPlan, wishes: RunWishes = {
 
 const judgesEvictions = ({ simulated }: Workload): boolean => simulated?.judgesEvictions === true
 
-function drawPlan(random: SeededRandom, wishes: RunWishes): RunPlan {
-  const { cache = false, relocations = false, plans = false, workloads: wished = [] } = wishes
+function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
+  const { cache = false, relocations = false, plans = false, workloads: requested = [] } = overrides
   const enabled = swarmFaults.filter(() => random.chance(0.5))
   const tiny = random.chance(TINY_PROBABILITY)
   const nodes = random.chance(0.25) ? 5 : 3
@@ -149,7 +150,7 @@ function drawPlan(random: SeededRandom, wishes: RunWishes): RunPlan {
     climate: random.chance(0.5) ? fairClimate : poorClimate(random),
     durationMs: DURATION_MS,
   }
-  const isBounded = (random.chance(BOUNDED_PROBABILITY) || cache) && wished.every(judgesEvictions)
+  const isBounded = (random.chance(BOUNDED_PROBABILITY) || cache) && requested.every(judgesEvictions)
   const shards = isBounded ? Math.min(plan.shards, BOUNDED_SHARDS_MAX) : plan.shards
   const maxBytes = isBounded ? shards * Math.floor(random.between(...SHARD_BYTES)) : 0
   const heals = random.chance(HEALING_PROBABILITY) || plans

@@ -4,7 +4,7 @@ import {
   type LockClaim,
   lockClaimIn,
   type LockSection,
-  type LockWish,
+  type LockRequestBody,
   type OverloadReason,
   type Result,
 } from '@quorate/protocol'
@@ -105,7 +105,7 @@ export class LockKeeper {
   // Questions of clients.
 
   acquire(
-    { id, ttl, holder, place: position, waits }: Extract<LockWish, { type: 'acquire' }>,
+    { id, ttl, holder, place: position, waits }: Extract<LockRequestBody, { type: 'acquire' }>,
     reply: LockReply,
   ): void {
     const known = this.#line.get(id)

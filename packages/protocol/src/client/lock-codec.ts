@@ -12,7 +12,7 @@ import {
   type LockOutcome,
   type LockRequest,
   type LockRequestsFrame,
-  type LockWish,
+  type LockRequestBody,
 } from '../lock.ts'
 import { readLockKey, writeLockKey } from '../section/lock-section.ts'
 import { readCode, writeCode } from '../overload.ts'
@@ -48,12 +48,12 @@ export function decodeLockRequests(bytes: Uint8Array): LockRequestsFrame {
   const requests = readList(bytes, (reader): LockRequest => {
     const type = requestTypes[reader.u8() - 1] ?? reader.fail('unknown lock request type')
     const head = { number: reader.positive(), group: reader.u32(), key: new Uint8Array(readLockKey(reader)) }
-    return { ...head, ...readWish(reader, type) }
+    return { ...head, ...readRequestBody(reader, type) }
   })
   return { type: 'locks', requests }
 }
 
-function readWish(reader: ByteReader, type: LockWish['type']): LockWish {
+function readRequestBody(reader: ByteReader, type: LockRequestBody['type']): LockRequestBody {
   if (type === 'renew') return { type, token: reader.positive() }
   const id = reader.identity()
   if (type === 'release') return { type, id }

@@ -64,30 +64,30 @@ const msetnx = (given: readonly Buffer[], context: Context): Promise<Reply> => {
 
 /** Returns a command that writes what one key has under another one, with its time to live. */
 const copied =
-  (wishOf: (rest: readonly Buffer[]) => Wish) =>
+  (specOf: (rest: readonly Buffer[]) => CopySpec) =>
   ([from = NOTHING, to = NOTHING, ...rest]: readonly Buffer[], context: Context): Promise<Reply> => {
-    const wish = wishOf(rest)
+    const spec = specOf(rest)
     const source = keyOf(context, from)
-    const target = wish.database === undefined ? keyOf(context, to) : Buffer.concat([wish.database, to])
+    const target = spec.database === undefined ? keyOf(context, to) : Buffer.concat([spec.database, to])
     checkSlots([source, target])
     const isSame = source.equals(target)
-    if (isSame && wish.refusesSame) throw new CommandError('ERR source and destination objects are the same')
+    if (isSame && spec.refusesSame) throw new CommandError('ERR source and destination objects are the same')
     return together<Reply>(context, async ({ cache }) => {
       const entry = await cache.getEntry(source)
       if (entry === undefined) {
-        if (wish.refusesNothing) throw new CommandError('ERR no such key')
+        if (spec.refusesNothing) throw new CommandError('ERR no such key')
         return 0
       }
-      if (wish.keepsTarget && (await cache.getEntry(target)) !== undefined) return 0
+      if (spec.keepsTarget && (await cache.getEntry(target)) !== undefined) return 0
       if (!isSame) {
         await cache.set(target, entry.value, entry.ttl === undefined ? {} : { ttl: entry.ttl })
-        if (wish.moves) await cache.del(source)
+        if (spec.moves) await cache.del(source)
       }
-      return wish.done
+      return spec.done
     })
   }
 
-interface Wish {
+interface CopySpec {
   readonly done: Reply
   readonly moves: boolean
   readonly keepsTarget: boolean

@@ -5,7 +5,7 @@ import {
   type PeerFrame,
   type ChannelMessage,
   parseKeyspaceEvents,
-  type Post,
+  type BusMessage,
 } from '@quorate/protocol'
 import type { EntryChange } from '@quorate/state-machine'
 import { expect, test } from 'vitest'
@@ -13,7 +13,7 @@ import { anyAdmin } from '../src/access/access.ts'
 import { Broker, type BrokerDeps } from '../src/pubsub/broker.ts'
 import { BrokerClient } from '../src/pubsub/broker-client.ts'
 import { mayList, mayReceive, maySubscribe } from '../src/pubsub/channel-rights.ts'
-import { PostStream } from '../src/pubsub/post-stream.ts'
+import { BusStream } from '../src/pubsub/bus-stream.ts'
 import { notificationsOf } from '../src/shard/notifications.ts'
 import { OverloadCounts } from '../src/overloads.ts'
 
@@ -99,12 +99,17 @@ test.each([
   ['has restarted', 2],
 ])('the topics of a peer that %s are forgotten over many turns', (_, boot) => {
   const { broker, turn } = world()
-  const posts = names(300).map((name): Post => ({ type: 'topic', kind: 'channel', name, count: 1 }))
+  const busMessages = names(300).map((name): BusMessage => ({
+    type: 'topic',
+    kind: 'channel',
+    name,
+    count: 1,
+  }))
   const known = (): number => [...broker.topics.all('channel')].length
-  broker.office.received('peer', 1, { type: 'posts', stream: 1, sequence: 1, posts })
+  broker.bus.received('peer', 1, { type: 'posts', stream: 1, sequence: 1, busMessages })
   while (turn());
   expect(known()).toBe(300)
-  broker.office.received('peer', boot, { type: 'posts', stream: 2, sequence: 1, posts: [] })
+  broker.bus.received('peer', boot, { type: 'posts', stream: 2, sequence: 1, busMessages: [] })
   turn()
   expect(known()).toBeGreaterThan(250)
   while (turn());
@@ -126,10 +131,10 @@ test('a message of 3 MiB fits a frame beside smaller messages, and a larger one 
   void client.publish(messageOf(3_145_728))
   while (turn());
   const frames = (sent as PeerFrame[]).map((frame) => decodePeerFrame(encodePeerFrame(frame)))
-  const posts = frames.flatMap((frame) => (frame.type === 'posts' ? frame.posts : []))
-  expect(posts.flatMap((post) => (post.type === 'message' ? post.message.payload.length : []))).toEqual([
-    130_000, 3_145_728,
-  ])
+  const busMessages = frames.flatMap((frame) => (frame.type === 'posts' ? frame.busMessages : []))
+  expect(
+    busMessages.flatMap((message) => (message.type === 'message' ? message.message.payload.length : [])),
+  ).toEqual([130_000, 3_145_728])
   await expect(client.publish(messageOf(3_145_729))).rejects.toThrow(
     'a message must not exceed 3145728 bytes',
   )
@@ -143,7 +148,9 @@ test('a node that takes only 1 MiB never gets a larger message', async () => {
   const published = broker.publish(large)
   while (turn());
   expect(
-    (sent as { posts: Post[] }[]).flatMap(({ posts }) => posts).filter(({ type }) => type === 'message'),
+    (sent as { busMessages: BusMessage[] }[])
+      .flatMap(({ busMessages }) => busMessages)
+      .filter(({ type }) => type === 'message'),
   ).toEqual([])
   expect(await published).toBe(0)
 })
@@ -178,7 +185,7 @@ test.each([
 })
 
 test('a stream keeps 1 MiB in flight, repeats it unchanged, and gives a silent peer up', () => {
-  const stream = new PostStream(1)
+  const stream = new BusStream(1)
   const sequences = (): number[] => stream.take().map(({ sequence }) => sequence)
   for (let count = 0; count < 4; count += 1) stream.put({ type: 'message', message: messageOf(600_000) })
   expect([sequences(), sequences()]).toEqual([[1, 2], []])

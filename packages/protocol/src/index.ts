@@ -106,7 +106,7 @@ export type * from './slot-request.ts'
 export { decodeConfiguration, encodeConfiguration } from './configuration.ts'
 
 // Pub/sub: what nodes post to each other, and what a door asks of its node.
-export * from './pubsub/post.ts'
+export * from './pubsub/bus-message.ts'
 export type * from './pubsub/message-client.ts'
 
 // Shares: what a door asks of its node.

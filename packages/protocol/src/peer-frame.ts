@@ -1,7 +1,7 @@
 import type { Configuration, Message } from '@quorate/raft'
 import type { ClusterId, DirId, GroupId } from './identity.ts'
 import type { SlotMove } from './operator/slot-move.ts'
-import type { PostFrame } from './pubsub/post.ts'
+import type { BusFrame } from './pubsub/bus-message.ts'
 import type { ShardMap } from './shard-map.ts'
 import type { SlotAnswer, SlotRequest } from './slot-request.ts'
 
@@ -57,7 +57,7 @@ export type PeerFrame =
       readonly clientAddress: string
     }
   | SnapshotFrame
-  | PostFrame
+  | BusFrame
   | {
       readonly type: 'stateHash'
       readonly group: GroupId

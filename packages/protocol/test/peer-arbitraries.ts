@@ -23,7 +23,7 @@ import {
   shardMap,
   U32_MAX,
 } from './arbitraries.ts'
-import { postFrame } from './post-arbitraries.ts'
+import { busFrame } from './bus-arbitraries.ts'
 import { slotFrame } from './slot-request-arbitraries.ts'
 
 const milliseconds = fc.oneof(natural, fc.double({ min: 0, max: 2 ** 50, noNaN: true }).map(Math.abs))
@@ -278,7 +278,7 @@ export const peerFrame: fc.Arbitrary<PeerFrame> = fc.oneof(
   { weight: 8, arbitrary: rarePeerFrame },
   { weight: 2, arbitrary: heartbeat },
   { weight: 2, arbitrary: slotFrame },
-  { weight: 2, arbitrary: postFrame },
+  { weight: 2, arbitrary: busFrame },
   {
     weight: 4,
     arbitrary: fc.record({

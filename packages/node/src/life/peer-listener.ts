@@ -102,7 +102,7 @@ export class PeerListener implements PeerTransportListener {
         return
       case 'posts':
       case 'posted':
-        if (this.#isMember(peer)) deps.broker.office.received(peer, caller.hello.boot, frame)
+        if (this.#isMember(peer)) deps.broker.bus.received(peer, caller.hello.boot, frame)
         return
       case 'hello':
       case 'welcome':

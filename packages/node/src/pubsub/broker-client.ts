@@ -17,7 +17,7 @@ import { type Caller, readsAlike } from '../access/caller.ts'
 import type { Broker } from './broker.ts'
 import { mayList, mayPublish, mayReceive, maySetEvents, maySubscribe } from './channel-rights.ts'
 import type { Job } from './jobs.ts'
-import { topicPost } from './post-office.ts'
+import { topicMessage } from './cluster-bus.ts'
 import { idOf, type Receiver, type Topic } from './topics.ts'
 
 /** Bounds a connection's subscriptions of one kind, and the names in one call, because the node checks them all in one turn. */
@@ -78,7 +78,7 @@ export class BrokerClient implements MessageClient {
   }
 
   subscribe(kind: TopicKind, names: readonly Uint8Array[]): number[] {
-    const { topics, office, subscribers } = this.#broker
+    const { topics, bus, subscribers } = this.#broker
     const own = this.#own[kind]
     const caller = this.#caller()
     checkCount(this.#broker, names.length)
@@ -93,20 +93,20 @@ export class BrokerClient implements MessageClient {
     return names.map((name) => {
       if (own.has(idOf(name))) return own.size
       const topic = topics.join(kind, name, this.#receiver)
-      office.broadcast(topicPost(topic))
+      bus.broadcast(topicMessage(topic))
       return own.set(topic.id, topic).size
     })
   }
 
   unsubscribe(kind: TopicKind, names: readonly Uint8Array[]): number[] {
-    const { topics, office, subscribers } = this.#broker
+    const { topics, bus, subscribers } = this.#broker
     const own = this.#own[kind]
     const counts = names.map((name) => {
       const topic = own.get(idOf(name))
       if (topic === undefined) return own.size
       own.delete(topic.id)
       topics.leave(topic, this.#receiver)
-      office.broadcast(topicPost(topic))
+      bus.broadcast(topicMessage(topic))
       return own.size
     })
     if (topicKinds.every((one) => this.count(one) === 0)) subscribers.delete(this)
@@ -205,7 +205,7 @@ export class BrokerClient implements MessageClient {
     for (const ofKind of topics)
       for (const topic of ofKind) {
         this.#broker.topics.leave(topic, receiver)
-        this.#broker.office.broadcast(topicPost(topic))
+        this.#broker.bus.broadcast(topicMessage(topic))
         yield
       }
   }

@@ -12,9 +12,9 @@ import type { NodeContext } from '../context.ts'
 import type { PubSubMeasures } from '../status.ts'
 import { EventSetting } from './event-setting.ts'
 import { type Job, Jobs } from './jobs.ts'
-import { PostOffice, type PostOfficeParts, type PostTargets } from './post-office.ts'
-import type { PostPeer } from './post-peer.ts'
-import { postBytes } from './post-stream.ts'
+import { ClusterBus, type ClusterBusDeps, type BusTargets } from './cluster-bus.ts'
+import type { BusPeer } from './bus-peer.ts'
+import { busMessageBytes } from './bus-stream.ts'
 import { type Topic, Topics } from './topics.ts'
 import type { OverloadCounts } from '../overloads.ts'
 
@@ -27,8 +27,8 @@ const START_TICKS = 1_000 / limits.heartbeatMs
 /** Subscribers that get a message between two looks at the clock. */
 const RECEIVERS_PER_STEP = 64
 
-export interface BrokerDeps extends PostOfficeParts, Pick<NodeContext, 'now' | 'clock'> {
-  readonly pairs: PostOfficeParts['pairs'] & { levelOf(peer: DirId): number | null }
+export interface BrokerDeps extends ClusterBusDeps, Pick<NodeContext, 'now' | 'clock'> {
+  readonly pairs: ClusterBusDeps['pairs'] & { levelOf(peer: DirId): number | null }
   readonly overloads: OverloadCounts
 }
 
@@ -41,18 +41,18 @@ interface Delivery {
 interface Spread extends Delivery {
   /** The message went to a peer whose topics were not known. */
   readonly isBlind: boolean
-  readonly confirmed: Promise<PostPeer[]>
+  readonly confirmed: Promise<BusPeer[]>
 }
 
-const bytesOf = (message: ChannelMessage): number => postBytes({ type: 'message', message })
+const bytesOf = (message: ChannelMessage): number => busMessageBytes({ type: 'message', message })
 const isLarge = ({ payload }: ChannelMessage): boolean => payload.length > limits.valueBytes
 const stops = (): QuorateError => new QuorateError('CLOSED', 'unknown', 'the node is stopping')
 
-export class Broker implements PostTargets {
+export class Broker implements BusTargets {
   readonly topics: Topics = new Topics()
   readonly jobs: Jobs
   readonly setting: EventSetting
-  readonly office: PostOffice
+  readonly bus: ClusterBus
   readonly counts: Record<Exclude<keyof PubSubMeasures, 'subscriptions' | 'waitingBytes'>, number> = {
     published: 0,
     notifications: 0,
@@ -76,13 +76,13 @@ export class Broker implements PostTargets {
     this.#deps = deps
     this.jobs = new Jobs(deps)
     this.setting = new EventSetting(events)
-    this.office = new PostOffice(deps, this)
-    if (events !== 0) this.office.open()
+    this.bus = new ClusterBus(deps, this)
+    if (events !== 0) this.bus.open()
   }
 
   /** The keyspace events that are switched on. */
   get events(): number {
-    return this.setting.current(this.office.peers)
+    return this.setting.current(this.bus.peers)
   }
 
   get measures(): PubSubMeasures {
@@ -90,17 +90,17 @@ export class Broker implements PostTargets {
   }
 
   get #waitingBytes(): number {
-    return this.#earlyBytes + this.jobs.bytes + this.office.bytes
+    return this.#earlyBytes + this.jobs.bytes + this.bus.bytes
   }
 
   tick(): void {
     this.#ticks += 1
-    this.office.tick()
+    this.bus.tick()
     this.#endStart()
   }
 
   linksChanged(): void {
-    this.office.followLinks()
+    this.bus.followLinks()
     this.#endStart()
   }
 
@@ -111,7 +111,7 @@ export class Broker implements PostTargets {
 
   close(): void {
     this.#isClosed = true
-    this.office.close()
+    this.bus.close()
     for (const reject of this.#unfinished) reject(stops())
   }
 
@@ -169,20 +169,20 @@ export class Broker implements PostTargets {
 
   subscribersOf(topics: readonly Topic[], scope: TopicScope): number {
     const here = topics.reduce((sum, { receivers }) => sum + receivers.size, 0)
-    const peers = scope === 'node' ? [] : this.office.reached
+    const peers = scope === 'node' ? [] : this.bus.reached
     return peers.reduce((sum, peer) => sum + peer.subscribersOf(topics), here)
   }
 
   /** Resolves when every peer within reach has carried out this node's posts so far. */
   async settled(): Promise<void> {
     await this.run(nothing())
-    await this.office.confirmedBy(this.office.reached)
+    await this.bus.confirmedBy(this.bus.reached)
   }
 
   /** Resolves when the peers that have just come within reach have told their topics and their setting. */
   async informed(): Promise<void> {
     await this.run(nothing())
-    const peers = await this.office.confirmedBy(this.office.reached.filter(({ isCurrent }) => !isCurrent))
+    const peers = await this.bus.confirmedBy(this.bus.reached.filter(({ isCurrent }) => !isCurrent))
     // Their posts have arrived before their confirmations, and wait among the jobs.
     if (peers.length > 0) await this.run(nothing())
   }
@@ -195,14 +195,14 @@ export class Broker implements PostTargets {
     }
     const order = this.setting.next(events, clock.wallMs())
     this.setting.offer(order)
-    this.office.broadcast(order)
+    this.bus.broadcast(order)
     await this.settled()
   }
 
   /** Runs a client's job after all jobs before it. */
   run<Result>(job: Job<Result>, bytes = 0): Promise<Result> {
     if (this.#isClosed) return Promise.reject(stops())
-    this.office.open()
+    this.bus.open()
     const unfinished = this.#unfinished
     return new Promise((resolve, reject) => {
       function* answer(): Job {
@@ -223,7 +223,7 @@ export class Broker implements PostTargets {
     const { topics, here } = yield* this.deliver(message)
     const peers = this.#forward(message, topics)
     const isBlind = peers.some(({ isCurrent }) => !isCurrent)
-    return { topics, here, isBlind, confirmed: this.office.confirmedBy(peers) }
+    return { topics, here, isBlind, confirmed: this.bus.confirmedBy(peers) }
   }
 
   *#notify(message: ChannelMessage): Job {
@@ -231,25 +231,25 @@ export class Broker implements PostTargets {
   }
 
   /** Posts the message to the peers that may have subscribers, and returns these peers. */
-  #forward(message: ChannelMessage, topics: readonly Topic[]): PostPeer[] {
-    const wanting = this.office.reached.filter((peer) => !peer.isCurrent || peer.subscribersOf(topics) > 0)
+  #forward(message: ChannelMessage, topics: readonly Topic[]): BusPeer[] {
+    const wanting = this.bus.reached.filter((peer) => !peer.isCurrent || peer.subscribersOf(topics) > 0)
     // An older peer may have connected since the message was admitted. It would end the link.
     const peers = isLarge(message)
       ? wanting.filter(({ dirId, boot }) => this.#deps.pairs.linkedBoot(dirId, levels.largeMessages) === boot)
       : wanting
-    for (const peer of peers) this.office.put(peer, { type: 'message', message })
+    for (const peer of peers) this.bus.put(peer, { type: 'message', message })
     return peers
   }
 
   #hasPeerBelow(level: number): boolean {
-    return this.office.members.some((peer) => (this.#deps.pairs.levelOf(peer) ?? level) < level)
+    return this.bus.members.some((peer) => (this.#deps.pairs.levelOf(peer) ?? level) < level)
   }
 
   #endStart(): void {
     if (this.#early === null) return
     const { map, pairs } = this.#deps
     const isLinked = (peer: DirId): boolean => pairs.linkedBoot(peer, 0) !== null
-    if (this.#ticks < START_TICKS && (map.map === null || !this.office.members.every(isLinked))) return
+    if (this.#ticks < START_TICKS && (map.map === null || !this.bus.members.every(isLinked))) return
     for (const [job, bytes] of this.#early) this.jobs.add(job, bytes)
     this.#early = null
     this.#earlyBytes = 0

@@ -1,20 +1,20 @@
 // The keyspace events that are switched on. Every leader has to know them, although a library sends `CONFIG SET` to one node only.
-import type { Post } from '@quorate/protocol'
+import type { BusMessage } from '@quorate/protocol'
 
-type EventsPost = Extract<Post, { type: 'events' }>
+type EventsMessage = Extract<BusMessage, { type: 'events' }>
 
 export class EventSetting {
   /** This node's own setting, from `--redis-notify`. */
   readonly #own: number
   /** The newest order that this node has heard of. An order is the post for a `CONFIG SET`. */
-  #order: EventsPost | null = null
+  #order: EventsMessage | null = null
 
   constructor(own: number) {
     this.#own = own
   }
 
   /** The posts with which a stream begins. */
-  get posts(): EventsPost[] {
+  get initialMessages(): EventsMessage[] {
     return [{ type: 'events', stamp: 0, events: this.#own }, ...(this.#order === null ? [] : [this.#order])]
   }
 
@@ -27,12 +27,12 @@ export class EventSetting {
   }
 
   /** Returns an order that wins over all known orders. The wall clock ranks it against orders that this node has not heard of. */
-  next(events: number, wallMs: number): EventsPost {
+  next(events: number, wallMs: number): EventsMessage {
     return { type: 'events', stamp: Math.max(Math.floor(wallMs), (this.#order?.stamp ?? 0) + 1), events }
   }
 
   /** Returns true if the order is now the newest. All nodes break a tie alike. */
-  offer(order: EventsPost): boolean {
+  offer(order: EventsMessage): boolean {
     const { stamp, events } = this.#order ?? { stamp: 0, events: 0 }
     if (order.stamp < stamp || (order.stamp === stamp && order.events <= events)) return false
     this.#order = order

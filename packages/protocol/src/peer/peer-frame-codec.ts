@@ -34,7 +34,7 @@ import {
   encodeSlotAnswer,
   encodeSlotRequest,
 } from './slot-request-codec.ts'
-import { decodePosted, decodePosts, encodePostFrame } from './post-codec.ts'
+import { decodeBusAck, decodeBusMessages, encodeBusFrame } from './bus-codec.ts'
 import { decodeProbe, decodeProgress, encodeProbe, encodeProgress } from './progress-codec.ts'
 import {
   decodeSnapshotAnswer,
@@ -116,7 +116,7 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
       return encodeSlotAnswer(frame)
     case 'posts':
     case 'posted':
-      return encodePostFrame(frame)
+      return encodeBusFrame(frame)
     default:
       return unreachable(frame)
   }
@@ -177,9 +177,9 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
     case peerFrameTypes.slotAnswer:
       return decodeSlotAnswer(bytes)
     case peerFrameTypes.posts:
-      return decodePosts(bytes)
+      return decodeBusMessages(bytes)
     case peerFrameTypes.posted:
-      return decodePosted(bytes)
+      return decodeBusAck(bytes)
     default:
       throw new BadFrameError('unknown peer frame type')
   }

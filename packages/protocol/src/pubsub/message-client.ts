@@ -1,5 +1,5 @@
 // The interface between a node and a door that offers pub/sub. Methods throw, or reject with, a QuorateError whose outcome is `not-done`.
-import type { ChannelMessage, TopicKind } from './post.ts'
+import type { ChannelMessage, TopicKind } from './bus-message.ts'
 
 /** Calls from the node to one connection. They must not throw. */
 export interface MessageListener {

@@ -150,7 +150,7 @@ export class World {
       const matchIndex = raft.matchIndexOf(peer)
       if (matchIndex === null) continue
       const commitIndex = Math.min(raft.commitIndex, matchIndex)
-      this.#post(id, peer, {
+      this.#enqueue(id, peer, {
         kind: 'heartbeat',
         term: raft.currentTerm,
         commitIndex,
@@ -231,7 +231,7 @@ export class World {
         this.step(to, { type: 'heartbeat', from, term, commitIndex })
         // A follower confirms only a durable term, and only to the leader of that term.
         if (raft.currentTerm === term && raft.durableTerm === term && raft.leader === from) {
-          this.#post(to, from, { kind: 'confirmed', term, round, sentAt })
+          this.#enqueue(to, from, { kind: 'confirmed', term, round, sentAt })
         }
         return
       }
@@ -335,10 +335,10 @@ export class World {
 
   #sendSnapshot(host: Host, peer: number): void {
     // The checkpoint on disk covers what is compacted, so that one is sent.
-    this.#post(host.id, peer, { kind: 'snapshot', snapshot: host.disk.checkpoint })
+    this.#enqueue(host.id, peer, { kind: 'snapshot', snapshot: host.disk.checkpoint })
   }
 
-  #post(from: number, to: number, parcel: Parcel): void {
+  #enqueue(from: number, to: number, parcel: Parcel): void {
     if (this.hosts.has(to)) this.packets.push({ from, to, parcel })
   }
 
@@ -348,7 +348,7 @@ export class World {
       const payloads = entries.map(
         ({ index }) => entryAt(host.log, index)?.payload ?? broken(`${host.id} has no bytes of ${index}`),
       )
-      this.#post(host.id, to, { kind: 'message', message, payloads })
+      this.#enqueue(host.id, to, { kind: 'message', message, payloads })
     }
   }
 

@@ -1,14 +1,14 @@
 // One process of a peer as pub/sub knows it: the stream to it, the stream from it, and the topics that it has subscribers for.
-import type { DirId, Post, PostFrame } from '@quorate/protocol'
+import type { DirId, BusMessage, BusFrame } from '@quorate/protocol'
 import type { Job } from './jobs.ts'
-import type { PostStream } from './post-stream.ts'
+import type { BusStream } from './bus-stream.ts'
 import type { Topic, Topics } from './topics.ts'
 
-export class PostPeer {
+export class BusPeer {
   readonly dirId: DirId
   readonly boot: number
   /** The stream to the peer; null while the peer is out of reach. */
-  out: PostStream | null = null
+  out: BusStream | null = null
   /** The stream from the peer: its number, the last frame that was accepted, and the last frame that was carried out. */
   readonly in = { stream: 0, accepted: 0, done: 0 }
   /** The peer waits for a `posted`. */
@@ -36,7 +36,7 @@ export class PostPeer {
   }
 
   /** Returns true for the next frame of the stream, or the first frame of a newer stream. No frame is accepted twice or out of order. */
-  accepts({ stream, sequence }: PostFrame): boolean {
+  accepts({ stream, sequence }: BusFrame): boolean {
     if (stream > this.in.stream && sequence === 1) Object.assign(this.in, { stream, accepted: 0, done: 0 })
     if (stream !== this.in.stream || sequence !== this.in.accepted + 1) return false
     this.in.accepted = sequence
@@ -44,7 +44,7 @@ export class PostPeer {
   }
 
   /** Records the peer's new count of subscribers for a topic. */
-  updateTopic({ kind, name, count }: Extract<Post, { type: 'topic' }>): void {
+  updateTopic({ kind, name, count }: Extract<BusMessage, { type: 'topic' }>): void {
     const found = this.#topics.find(kind, name)
     const known = found !== undefined && this.#counts.has(found) ? found : null
     if (count > 0) this.#counts.set(known ?? this.#topics.peerJoined(kind, name), count)

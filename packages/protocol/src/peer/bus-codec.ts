@@ -6,47 +6,53 @@ import { checkedFrame } from '../frame-length.ts'
 import { peerFrameTypes } from '../frame-types.ts'
 import { limits } from '../limits.ts'
 import { KEYSPACE_EVENTS_MAX } from '../pubsub/keyspace-events.ts'
-import { type Post, type PostFrame, TOPIC_BYTES_MAX, type TopicKind, topicKinds } from '../pubsub/post.ts'
+import {
+  type BusMessage,
+  type BusFrame,
+  TOPIC_BYTES_MAX,
+  type TopicKind,
+  topicKinds,
+} from '../pubsub/bus-message.ts'
 import { unreachable } from '../unreachable.ts'
 
-const postTypes = { message: 1, topic: 2, events: 3, current: 4 } as const
+const busMessageTypes = { message: 1, topic: 2, events: 3, current: 4 } as const
 /** `type u8, stream pos, sequence, count u32`. */
 const HEADER_BYTES = 21
 
-export function encodePostFrame(frame: PostFrame): Uint8Array {
+export function encodeBusFrame(frame: BusFrame): Uint8Array {
   const writer = new ByteWriter(HEADER_BYTES)
   writer.u8(peerFrameTypes[frame.type], 'frame type')
   writer.positive(frame.stream, 'stream')
   if (frame.type === 'posted') writer.natural(frame.sequence, 'sequence')
   else {
     writer.positive(frame.sequence, 'sequence')
-    writer.u32(frame.posts.length, 'messages')
-    for (const post of frame.posts) writePost(writer, post)
+    writer.u32(frame.busMessages.length, 'messages')
+    for (const busMessage of frame.busMessages) writeBusMessage(writer, busMessage)
   }
   return checkedFrame(writer.finish())
 }
 
-export function decodePosts(bytes: Uint8Array): PostFrame {
+export function decodeBusMessages(bytes: Uint8Array): BusFrame {
   const reader = new ByteReader(bytes, 1)
   const [stream, sequence] = [reader.positive(), reader.positive()]
-  const posts: Post[] = []
-  for (let left = reader.u32(); left > 0; left -= 1) posts.push(readPost(reader))
+  const busMessages: BusMessage[] = []
+  for (let left = reader.u32(); left > 0; left -= 1) busMessages.push(readBusMessage(reader))
   reader.end()
-  return { type: 'posts', stream, sequence, posts }
+  return { type: 'posts', stream, sequence, busMessages }
 }
 
-export function decodePosted(bytes: Uint8Array): PostFrame {
+export function decodeBusAck(bytes: Uint8Array): BusFrame {
   const reader = new ByteReader(bytes, 1)
   const [stream, sequence] = [reader.positive(), reader.natural()]
   reader.end()
   return { type: 'posted', stream, sequence }
 }
 
-function writePost(writer: ByteWriter, post: Post): void {
-  writer.u8(postTypes[post.type], 'message type')
-  switch (post.type) {
+function writeBusMessage(writer: ByteWriter, busMessage: BusMessage): void {
+  writer.u8(busMessageTypes[busMessage.type], 'message type')
+  switch (busMessage.type) {
     case 'message': {
-      const { kind, channel, key, payload } = post.message
+      const { kind, channel, key, payload } = busMessage.message
       writer.u8(topicKinds.indexOf(kind), 'kind')
       writeName(writer, channel, TOPIC_BYTES_MAX)
       writeName(writer, key ?? new Uint8Array(0), limits.keyBytes)
@@ -55,22 +61,22 @@ function writePost(writer: ByteWriter, post: Post): void {
       return writer.raw(payload)
     }
     case 'topic':
-      writer.u8(topicKinds.indexOf(post.kind), 'kind')
-      writeName(writer, post.name, TOPIC_BYTES_MAX)
-      return writer.u32(post.count, 'subscribers')
+      writer.u8(topicKinds.indexOf(busMessage.kind), 'kind')
+      writeName(writer, busMessage.name, TOPIC_BYTES_MAX)
+      return writer.u32(busMessage.count, 'subscribers')
     case 'events':
-      writer.natural(post.stamp, 'stamp')
-      return writer.u16(post.events, 'events')
+      writer.natural(busMessage.stamp, 'stamp')
+      return writer.u16(busMessage.events, 'events')
     case 'current':
-      return writer.positive(post.stream, 'stream')
+      return writer.positive(busMessage.stream, 'stream')
     default:
-      return unreachable(post)
+      return unreachable(busMessage)
   }
 }
 
-function readPost(reader: ByteReader): Post {
+function readBusMessage(reader: ByteReader): BusMessage {
   switch (reader.u8()) {
-    case postTypes.message: {
+    case busMessageTypes.message: {
       const kind = readKind(reader)
       if (kind === 'pattern') return reader.fail('cannot publish to a pattern')
       const channel = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
@@ -78,18 +84,18 @@ function readPost(reader: ByteReader): Post {
       const payload = readBytes(reader, reader.u32(), limits.publishedBytes)
       return { type: 'message', message: { kind, channel, payload, key: key.length === 0 ? null : key } }
     }
-    case postTypes.topic: {
+    case busMessageTypes.topic: {
       const kind = readKind(reader)
       const name = readBytes(reader, reader.u16(), TOPIC_BYTES_MAX)
       return { type: 'topic', kind, name, count: reader.u32() }
     }
-    case postTypes.events: {
+    case busMessageTypes.events: {
       const [stamp, events] = [reader.natural(), reader.u16()]
       if (stamp > limits.logTimeMsMax || events > KEYSPACE_EVENTS_MAX)
         reader.fail('keyspace event flags or stamp out of range')
       return { type: 'events', stamp, events }
     }
-    case postTypes.current:
+    case busMessageTypes.current:
       return { type: 'current', stream: reader.positive() }
     default:
       return reader.fail('unknown cluster bus message type')

@@ -1,13 +1,13 @@
 // The sending side of a stream of posts to one peer. It numbers the frames, keeps a window of them in flight, and repeats those that the
 // peer has not confirmed: a link drops frames when it breaks, and while a snapshot fills the connection.
-import { limits, type Post, type PostFrame } from '@quorate/protocol'
+import { limits, type BusMessage, type BusFrame } from '@quorate/protocol'
 
 /** 1 MiB in flight, so that messages leave room for snapshots on their connection, and a peer never has more than this to work off. */
 const WINDOW_BYTES = 1_048_576
 /** A frame takes further posts until it has 128 KiB. */
 const FRAME_BYTES = 131_072
 /** What a post costs besides its names and its payload, in memory and in work. */
-const POST_BYTES = 128
+const MESSAGE_OVERHEAD_BYTES = 128
 /** Frames are repeated after 250 ms without a confirmation. */
 const REPEAT_TICKS = 250 / limits.heartbeatMs
 /** The stream is given up after 5 s without any answer. */
@@ -18,19 +18,19 @@ export type Receipt = (isConfirmed: boolean) => void
 
 interface Batch {
   readonly sequence: number
-  readonly posts: Post[]
+  readonly messages: BusMessage[]
   readonly receipts: Receipt[]
   bytes: number
 }
 
-export function postBytes(post: Post): number {
-  if (post.type === 'topic') return POST_BYTES + post.name.length
-  if (post.type !== 'message') return POST_BYTES
-  const { channel, payload, key } = post.message
-  return POST_BYTES + channel.length + payload.length + (key?.length ?? 0)
+export function busMessageBytes(message: BusMessage): number {
+  if (message.type === 'topic') return MESSAGE_OVERHEAD_BYTES + message.name.length
+  if (message.type !== 'message') return MESSAGE_OVERHEAD_BYTES
+  const { channel, payload, key } = message.message
+  return MESSAGE_OVERHEAD_BYTES + channel.length + payload.length + (key?.length ?? 0)
 }
 
-export class PostStream {
+export class BusStream {
   readonly number: number
   /** The frames that are not confirmed. Invariant: their sequences have no gap, and end with `#lastSequence`. */
   readonly #batches: Batch[] = []
@@ -56,15 +56,15 @@ export class PostStream {
     return this.#silentTicks >= SILENT_TICKS
   }
 
-  put(post: Post): void {
+  put(message: BusMessage): void {
     let batch = this.#batches.at(-1)
     if (batch === undefined || batch.sequence <= this.#sealed || batch.bytes >= FRAME_BYTES) {
       this.#lastSequence += 1
-      batch = { sequence: this.#lastSequence, posts: [], receipts: [], bytes: 0 }
+      batch = { sequence: this.#lastSequence, messages: [], receipts: [], bytes: 0 }
       this.#batches.push(batch)
     }
-    const bytes = postBytes(post)
-    batch.posts.push(post)
+    const bytes = busMessageBytes(message)
+    batch.messages.push(message)
     batch.bytes += bytes
     this.#bytes += bytes
   }
@@ -77,14 +77,14 @@ export class PostStream {
   }
 
   /** Returns the frames that may leave now, and counts them as sent. */
-  take(): PostFrame[] {
-    const frames: PostFrame[] = []
+  take(): BusFrame[] {
+    const frames: BusFrame[] = []
     let flying = 0
-    for (const { sequence, posts, bytes } of this.#batches) {
+    for (const { sequence, messages, bytes } of this.#batches) {
       if (flying >= WINDOW_BYTES) break
       flying += bytes
       if (sequence <= this.#sent) continue
-      frames.push({ type: 'posts', stream: this.number, sequence, posts })
+      frames.push({ type: 'posts', stream: this.number, sequence, busMessages: messages })
       this.#sent = sequence
     }
     this.#sealed = Math.max(this.#sealed, this.#sent)
@@ -122,6 +122,6 @@ export class PostStream {
     const batches = this.#batches.splice(0)
     this.#bytes = 0
     for (const { receipts } of batches) for (const receipt of receipts) receipt(false)
-    return batches.flatMap(({ posts }) => posts).filter(({ type }) => type === 'message').length
+    return batches.flatMap(({ messages }) => messages).filter(({ type }) => type === 'message').length
   }
 }

@@ -4,19 +4,19 @@ import {
   type DirId,
   levels,
   type PeerFrame,
-  type Post,
-  type PostFrame,
+  type BusMessage,
+  type BusFrame,
   type ShardMap,
   topicKinds,
 } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { EventSetting } from './event-setting.ts'
 import type { Job, Jobs } from './jobs.ts'
-import { PostPeer } from './post-peer.ts'
-import { postBytes, PostStream } from './post-stream.ts'
+import { BusPeer } from './bus-peer.ts'
+import { busMessageBytes, BusStream } from './bus-stream.ts'
 import type { Topic, Topics } from './topics.ts'
 
-export interface PostOfficeParts extends Pick<NodeContext, 'self' | 'turn'> {
+export interface ClusterBusDeps extends Pick<NodeContext, 'self' | 'turn'> {
   readonly map: { readonly map: ShardMap | null }
   readonly pairs: {
     send(peer: DirId, frame: PeerFrame): void
@@ -26,7 +26,7 @@ export interface PostOfficeParts extends Pick<NodeContext, 'self' | 'turn'> {
 }
 
 /** The other parts of pub/sub that the streams feed. */
-export interface PostTargets {
+export interface BusTargets {
   readonly topics: Topics
   readonly jobs: Jobs
   readonly setting: EventSetting
@@ -35,31 +35,31 @@ export interface PostTargets {
   deliver(message: ChannelMessage): Job<unknown>
 }
 
-export const topicPost = ({ kind, name, receivers }: Topic): Post => ({
+export const topicMessage = ({ kind, name, receivers }: Topic): BusMessage => ({
   type: 'topic',
   kind,
   name,
   count: receivers.size,
 })
 
-export class PostOffice {
-  readonly #deps: PostOfficeParts
-  readonly #targets: PostTargets
-  readonly #peers = new Map<DirId, PostPeer>()
+export class ClusterBus {
+  readonly #deps: ClusterBusDeps
+  readonly #targets: BusTargets
+  readonly #peers = new Map<DirId, BusPeer>()
   #lastStream = 0
   #phase: 'unused' | 'open' | 'closed' = 'unused'
 
-  constructor(deps: PostOfficeParts, targets: PostTargets) {
+  constructor(deps: ClusterBusDeps, targets: BusTargets) {
     this.#deps = deps
     this.#targets = targets
   }
 
   /** All peers that have used pub/sub with this node, also those that are out of reach now. */
-  get peers(): Iterable<PostPeer> {
+  get peers(): Iterable<BusPeer> {
     return this.#peers.values()
   }
 
-  get reached(): PostPeer[] {
+  get reached(): BusPeer[] {
     return [...this.peers].filter(({ out }) => out !== null)
   }
 
@@ -88,19 +88,19 @@ export class PostOffice {
     for (const peer of this.peers) this.#endStream(peer)
   }
 
-  put(peer: PostPeer, post: Post): void {
-    peer.out?.put(post)
+  put(peer: BusPeer, message: BusMessage): void {
+    peer.out?.put(message)
     this.#deps.turn.at('peers', this.#flush)
   }
 
-  broadcast(post: Post): void {
-    for (const peer of this.peers) this.put(peer, post)
+  broadcast(message: BusMessage): void {
+    for (const peer of this.peers) this.put(peer, message)
   }
 
   /** Waits until each peer has confirmed all posts so far or is out of reach. Resolves with the peers that have confirmed. */
-  confirmedBy(peers: readonly PostPeer[]): Promise<PostPeer[]> {
+  confirmedBy(peers: readonly BusPeer[]): Promise<BusPeer[]> {
     return new Promise((resolve) => {
-      const confirmed: PostPeer[] = []
+      const confirmed: BusPeer[] = []
       let left = peers.length
       if (left === 0) resolve(confirmed)
       for (const peer of peers) {
@@ -138,32 +138,35 @@ export class PostOffice {
   }
 
   /** Handles a frame of a member. */
-  received(dirId: DirId, boot: number, frame: PostFrame): void {
+  received(dirId: DirId, boot: number, frame: BusFrame): void {
     this.open()
     const peer = this.#peerOf(dirId, boot)
     if (frame.type === 'posted') {
       if (frame.stream === peer.out?.number) peer.out.confirmed(frame.sequence)
     } else if (peer.accepts(frame)) {
-      const bytes = frame.posts.reduce((sum, post) => sum + postBytes(post), 0)
+      const bytes = frame.busMessages.reduce((sum, message) => sum + busMessageBytes(message), 0)
       return this.#targets.jobs.add(this.#carryOut(peer, frame), bytes)
     } else if (frame.stream === peer.in.stream) peer.isOwed = true
     this.#deps.turn.at('peers', this.#flush)
   }
 
-  *#carryOut(peer: PostPeer, { stream, sequence, posts }: Extract<PostFrame, { type: 'posts' }>): Job {
+  *#carryOut(
+    peer: BusPeer,
+    { stream, sequence, busMessages: messages }: Extract<BusFrame, { type: 'posts' }>,
+  ): Job {
     if (sequence === 1) {
       yield* peer.forgetTopics()
       this.put(peer, { type: 'current', stream })
     }
-    for (const post of posts) {
+    for (const message of messages) {
       // The peer has restarted or left. Its remaining posts are outdated.
       if (this.#peers.get(peer.dirId) !== peer) return
-      if (post.type === 'message') yield* this.#targets.deliver(post.message)
-      else if (post.type === 'topic') peer.updateTopic(post)
-      else if (post.type === 'current') peer.currentFor = post.stream
-      else if (post.stamp === 0) peer.events = post.events
+      if (message.type === 'message') yield* this.#targets.deliver(message.message)
+      else if (message.type === 'topic') peer.updateTopic(message)
+      else if (message.type === 'current') peer.currentFor = message.stream
+      else if (message.stamp === 0) peer.events = message.events
       // A `CONFIG SET` is passed on, because its sender may not reach every node.
-      else if (this.#targets.setting.offer(post)) this.broadcast(post)
+      else if (this.#targets.setting.offer(message)) this.broadcast(message)
       yield
     }
     if (stream !== peer.in.stream) return
@@ -172,34 +175,34 @@ export class PostOffice {
     this.#deps.turn.at('peers', this.#flush)
   }
 
-  #peerOf(dirId: DirId, boot: number): PostPeer {
+  #peerOf(dirId: DirId, boot: number): BusPeer {
     const known = this.#peers.get(dirId)
     if (known?.boot === boot) return known
     if (known !== undefined) this.#forget(known)
-    const peer = new PostPeer(dirId, boot, this.#targets.topics)
+    const peer = new BusPeer(dirId, boot, this.#targets.topics)
     this.#peers.set(dirId, peer)
     return peer
   }
 
-  #forget(peer: PostPeer): void {
+  #forget(peer: BusPeer): void {
     this.#endStream(peer)
     this.#targets.jobs.add(peer.forgetTopics(), 0)
     this.#peers.delete(peer.dirId)
   }
 
-  #beginStream(peer: PostPeer): void {
+  #beginStream(peer: BusPeer): void {
     const { setting, topics } = this.#targets
     this.#lastStream += 1
-    const out = new PostStream(this.#lastStream)
+    const out = new BusStream(this.#lastStream)
     peer.out = out
-    for (const post of setting.posts) this.put(peer, post)
+    for (const message of setting.initialMessages) this.put(peer, message)
     for (const kind of topicKinds)
-      for (const topic of topics.all(kind)) if (topic.receivers.size > 0) out.put(topicPost(topic))
+      for (const topic of topics.all(kind)) if (topic.receivers.size > 0) out.put(topicMessage(topic))
     if (peer.in.stream > 0) out.put({ type: 'current', stream: peer.in.stream })
   }
 
   /** Messages that the peer may have got are never sent in another stream: it would deliver them twice. */
-  #endStream(peer: PostPeer): void {
+  #endStream(peer: BusPeer): void {
     const { out } = peer
     peer.out = null
     this.#targets.counts.dropped += out?.end() ?? 0

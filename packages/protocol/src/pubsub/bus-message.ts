@@ -15,7 +15,7 @@ export interface ChannelMessage {
   readonly key: Uint8Array | null
 }
 
-export type Post =
+export type BusMessage =
   | { readonly type: 'message'; readonly message: ChannelMessage }
   /** The sender now has `count` subscribers of this topic. */
   | { readonly type: 'topic'; readonly kind: TopicKind; readonly name: Uint8Array; readonly count: number }
@@ -24,13 +24,13 @@ export type Post =
   /** The sender has seen this stream of the receiver begin, and the posts before this post name all its topics. */
   | { readonly type: 'current'; readonly stream: number }
 
-export type PostFrame =
+export type BusFrame =
   /** The frames of a stream count from 1. A higher `stream` ends the streams before it. */
   | {
       readonly type: 'posts'
       readonly stream: number
       readonly sequence: number
-      readonly posts: readonly Post[]
+      readonly busMessages: readonly BusMessage[]
     }
   /** The sender has carried out the receiver's frames up to `sequence`. */
   | { readonly type: 'posted'; readonly stream: number; readonly sequence: number }

@@ -1,6 +1,6 @@
 // Random frames of pub/sub.
 import fc from 'fast-check'
-import { type Post, type PostFrame, topicKinds } from '../src/index.ts'
+import { type BusMessage, type BusFrame, topicKinds } from '../src/index.ts'
 import { natural, positive } from './arbitraries.ts'
 
 const bytes = fc.uint8Array({ maxLength: 20 })
@@ -10,7 +10,7 @@ const message = fc.record({
   payload: bytes,
   key: fc.option(fc.uint8Array({ minLength: 1, maxLength: 20 })),
 })
-const post: fc.Arbitrary<Post> = fc.oneof(
+const busMessage: fc.Arbitrary<BusMessage> = fc.oneof(
   fc.record({ type: fc.constant('message' as const), message }),
   fc.record({
     type: fc.constant('topic' as const),
@@ -22,12 +22,12 @@ const post: fc.Arbitrary<Post> = fc.oneof(
   fc.record({ type: fc.constant('current' as const), stream: positive }),
 )
 
-export const postFrame: fc.Arbitrary<PostFrame> = fc.oneof(
+export const busFrame: fc.Arbitrary<BusFrame> = fc.oneof(
   fc.record({
     type: fc.constant('posts' as const),
     stream: positive,
     sequence: positive,
-    posts: fc.array(post, { maxLength: 4 }),
+    busMessages: fc.array(busMessage, { maxLength: 4 }),
   }),
   fc.record({ type: fc.constant('posted' as const), stream: positive, sequence: natural }),
 )

@@ -4,7 +4,7 @@ import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
 import { beforeEach, describe, expect, test } from 'vitest'
 import { listNodes, summariseShards } from '../src/cluster-status.ts'
 import { checks, examine } from '../src/doctor/examine.ts'
-import type { Facts } from '../src/doctor/finding.ts'
+import type { ClusterInfo } from '../src/doctor/finding.ts'
 import { FakeAdmin, moveView, nodeView } from './fake-admin.ts'
 import {
   answered,
@@ -17,7 +17,7 @@ import {
 } from './fake-cache.ts'
 
 const names = ['n1', 'n2', 'n3']
-type Change = Partial<Omit<Facts, 'view'>> & { readonly view?: Partial<ClusterView> | string }
+type Change = Partial<Omit<ClusterInfo, 'view'>> & { readonly view?: Partial<ClusterView> | string }
 
 const reports = names.map((name, index) =>
   answered(
@@ -32,7 +32,7 @@ const reports = names.map((name, index) =>
 const soundView: ClusterView = { ...new FakeAdmin().current, nodes: names.map((name) => nodeView(name)) }
 
 /** Returns the facts of three sound nodes with three shards, but for what a test changes. */
-function factsWith({ view = {}, ...change }: Change = {}): Facts {
+function infoWith({ view = {}, ...change }: Change = {}): ClusterInfo {
   const nodes = change.nodes ?? listNodes(reports)
   const map = change.map ?? shardMap([names, names, names], names)
   const seen = typeof view === 'string' ? view : { ...soundView, ...view }
@@ -40,7 +40,7 @@ function factsWith({ view = {}, ...change }: Change = {}): Facts {
 }
 
 const withNode = (index: number, fields: object) =>
-  listNodes(reports).map((node, at) => (at === index ? { ...node, ...fields } : node)) as Facts['nodes']
+  listNodes(reports).map((node, at) => (at === index ? { ...node, ...fields } : node)) as ClusterInfo['nodes']
 const viewOf = (fields: Parameters<typeof nodeView>[1]) => ({
   view: { nodes: [nodeView('n1'), nodeView('n2'), nodeView('n3', fields)] },
 })
@@ -48,7 +48,7 @@ const viewOf = (fields: Parameters<typeof nodeView>[1]) => ({
 const onMachines = (...machines: readonly (string | null)[]) =>
   machines.map((machine, at) => nodeView(`n${at + 1}`, { machine }))
 const underKernels = (...boots: readonly string[]) =>
-  listNodes(reports).map((node, at) => ({ ...node, machineBoot: boots[at] })) as Facts['nodes']
+  listNodes(reports).map((node, at) => ({ ...node, machineBoot: boots[at] })) as ClusterInfo['nodes']
 
 const withCertificate = (fields: object): Change => ({
   nodes: withNode(1, { certificates: [{ between: 'nodes', daysLeft: 300, objections: [], ...fields }] }),
@@ -290,7 +290,7 @@ const cases: readonly (readonly [check: string, facts: Change, what: string, hin
 // The title shows the first two: facts are long.
 const titled = cases.map(([check, change, what, hint]) => [check, what, hint, change] as const)
 test.each(titled)('"%s" finds: %s', (check, what, hint, change) => {
-  const found = checks[check]?.(factsWith(change)) ?? []
+  const found = checks[check]?.(infoWith(change)) ?? []
   expect(found).toHaveLength(1)
   expect(found[0]).toMatchObject({ what, do: expect.stringContaining(hint) as string })
   expect(found[0]?.means).not.toBe('')
@@ -303,20 +303,20 @@ test.each(titled)('"%s" finds: %s', (check, what, hint, change) => {
 
 test.each(Object.keys(checks))('"%s" has a case above, and is silent about a sound cluster', (check) => {
   expect(cases.some(([name]) => name === check)).toBe(true)
-  expect(checks[check]?.(factsWith())).toEqual([])
+  expect(checks[check]?.(infoWith())).toEqual([])
 })
 
 test('nodes on loopback share a kernel without a finding, as those of dev do', () => {
   const nodes = underKernels('k1', 'k1', 'k1')
-  expect(examine(factsWith({ nodes, view: { nodes: onMachines(null, null, null) } }))).toEqual([])
+  expect(examine(infoWith({ nodes, view: { nodes: onMachines(null, null, null) } }))).toEqual([])
 })
 
 test('a node that nobody hears is told of once, and what is wrong comes before advice', () => {
-  const facts = factsWith({
+  const info = infoWith({
     nodes: listNodes([...reports.slice(0, 2), unanswered('n3')]),
     view: { ...viewOf({ state: 'lost' }).view, replaceAfterMs: 0 },
   })
-  expect(examine(facts).map(({ check, level }) => [check, level])).toEqual([
+  expect(examine(info).map(({ check, level }) => [check, level])).toEqual([
     ['shards are served', 'wrong'],
     ['nodes are heard', 'wrong'],
     ['nodes are replaced', 'advice'],
@@ -325,14 +325,14 @@ test('a node that nobody hears is told of once, and what is wrong comes before a
 
 test('of many programs that delay others, the five most frequent are named', () => {
   const delays = [1, 7, 2, 6, 3, 5, 4].map((recalls) => ({ recalls, token: `t${recalls}` }))
-  const found = examine(factsWith(withDelays(...delays)))
+  const found = examine(infoWith(withDelays(...delays)))
   expect(found.map(({ what }) => /token (t\d)/.exec(what)?.[1])).toEqual(['t7', 't6', 't5', 't4', 't3'])
 })
 
 test('a replacement is promised only where another node could take the place', () => {
   const means = (...others: readonly ReturnType<typeof nodeView>[]): string | undefined => {
     const nodes = [nodeView('n1'), nodeView('n2'), nodeView('n3', { state: 'silent' }), ...others]
-    return examine(factsWith({ view: { nodes } })).find(({ check }) => check === 'nodes are heard')?.means
+    return examine(infoWith({ view: { nodes } })).find(({ check }) => check === 'nodes are heard')?.means
   }
   expect(means()).toContain('its replicas cannot be replaced')
   expect(means(nodeView('n4', { drained: true }))).toContain('its replicas cannot be replaced')
@@ -340,9 +340,9 @@ test('a replacement is promised only where another node could take the place', (
 })
 
 test('without a plan the checks that need none go on', () => {
-  const facts = factsWith({ view: 'not from here', nodes: withNode(1, { lowOnSpace: true }) })
-  expect(examine(facts).map(({ check }) => check)).toEqual(['disks have space', 'plan is seen'])
-  expect(examine({ ...facts, older: names }).map(({ what, level }) => [what, level])).toEqual([
+  const info = infoWith({ view: 'not from here', nodes: withNode(1, { lowOnSpace: true }) })
+  expect(examine(info).map(({ check }) => check)).toEqual(['disks have space', 'plan is seen'])
+  expect(examine({ ...info, older: names }).map(({ what, level }) => [what, level])).toEqual([
     ['the disk of n2 is full', 'wrong'],
     ['all nodes run an older version', 'advice'],
   ])
@@ -350,7 +350,7 @@ test('without a plan the checks that need none go on', () => {
 
 test('without a majority the advice is to start the missing nodes, and not to change settings or rights', () => {
   const nodes = listNodes([unanswered('n1'), ...reports.slice(1, 2), unanswered('n3')])
-  const found = examine(factsWith({ nodes, view: 'no leader' }))
+  const found = examine(infoWith({ nodes, view: 'no leader' }))
   expect(found.find(({ check }) => check === 'plan is seen')?.do).toMatch(/^start the missing nodes/)
   expect(found.map((finding) => finding.do).join('\n')).not.toMatch(/admin|--endpoints/)
 })
@@ -360,7 +360,7 @@ describe('the command', () => {
   beforeEach(() => {
     terminal = openTerminal()
     terminal.cache.reports = reports.map((report) => ({ ...report, features: FEATURE_CLUSTER_PLAN }))
-    terminal.cache.map = factsWith().map
+    terminal.cache.map = infoWith().map
     terminal.cache.admin.current = soundView
   })
 

@@ -14,7 +14,7 @@ import {
 import { machinesOf } from './machines.ts'
 import type { PlacementPlan, PlannedMove } from './placement-plan.ts'
 
-export interface ViewFacts {
+export interface ViewInputs {
   readonly decidedBy: DirId
   readonly replaceAfterMs: number
   readonly stateOf: (node: DirId) => NodeView['state']
@@ -36,29 +36,29 @@ type NameOf = (dirId: DirId) => string
 export function clusterView(
   map: ShardMap,
   { plan, epoch }: { readonly plan: ClusterPlan; readonly epoch: number },
-  facts: ViewFacts,
+  inputs: ViewInputs,
 ): ClusterView {
   const names = new Map(map.nodes.map(({ dirId, name }) => [dirId, name]))
   const nameOf = (dirId: DirId): string => names.get(dirId) ?? dirId
   const { copies, paused, movesAtOnce, bytesPerSecond, leaders } = plan
   return {
     basis: basisOf(map, epoch),
-    decidedBy: nameOf(facts.decidedBy),
+    decidedBy: nameOf(inputs.decidedBy),
     copies,
     paused,
     movesAtOnce,
     bytesPerSecond,
     leaders,
     maxBytes: plan.maxBytes ?? map.bytesMax,
-    replaceAfterMs: facts.replaceAfterMs,
-    nodes: nodeViews(map, plan, facts.stateOf),
-    underWay: map.groups.flatMap((group) => openMove(group, nameOf, facts.begunAs)),
-    next: facts.placement.moves.map((move) => plannedMove(map, move, nameOf)),
-    possible: facts.possible.map((move) => plannedMove(map, move, nameOf)),
+    replaceAfterMs: inputs.replaceAfterMs,
+    nodes: nodeViews(map, plan, inputs.stateOf),
+    underWay: map.groups.flatMap((group) => openMove(group, nameOf, inputs.begunAs)),
+    next: inputs.placement.moves.map((move) => plannedMove(map, move, nameOf)),
+    possible: inputs.possible.map((move) => plannedMove(map, move, nameOf)),
     ...(plan.tokens.length === 0
       ? {}
       : { tokens: plan.tokens.map(({ name, rights, prefixes }) => ({ name, rights, prefixes })) }),
-    waits: paused ? 'paused: nothing moves until rebalancing is resumed' : facts.placement.waits,
+    waits: paused ? 'paused: nothing moves until rebalancing is resumed' : inputs.placement.waits,
   }
 }
 
@@ -72,11 +72,11 @@ export function basisOf(map: ShardMap, planEpoch: number): string {
   const nodes = map.nodes
     .map(({ dirId, name }) => [dirId, name])
     .toSorted(([one = ''], [other = '']) => (one < other ? -1 : 1))
-  const facts = JSON.stringify([map.clusterId, planEpoch, hosts, nodes, map.leaving])
-  return createHash('sha256').update(facts).digest('hex').slice(0, 16)
+  const inputs = JSON.stringify([map.clusterId, planEpoch, hosts, nodes, map.leaving])
+  return createHash('sha256').update(inputs).digest('hex').slice(0, 16)
 }
 
-function nodeViews(map: ShardMap, plan: ClusterPlan, stateOf: ViewFacts['stateOf']): NodeView[] {
+function nodeViews(map: ShardMap, plan: ClusterPlan, stateOf: ViewInputs['stateOf']): NodeView[] {
   const replicas = new Map<DirId, number>()
   const meta = new Set<DirId>()
   for (const group of map.groups)
@@ -100,7 +100,7 @@ function nodeViews(map: ShardMap, plan: ClusterPlan, stateOf: ViewFacts['stateOf
 function openMove(
   { group, replicas, change }: MapGroup,
   nameOf: NameOf,
-  begunAs: ViewFacts['begunAs'],
+  begunAs: ViewInputs['begunAs'],
 ): MoveView[] {
   if (change === null) return []
   const target = new Set(change.target)

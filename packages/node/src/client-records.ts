@@ -8,33 +8,33 @@ const TOKENS_MAX = 32
 const OTHER_TOKENS = '(other)'
 
 /** The newest record for each of the most recent clients. */
-export class RecentClients<Facts extends { readonly address: string }> {
+export class RecentClients<Info extends { readonly address: string }> {
   readonly #now: () => number
   /** By address, the most recent last. */
-  readonly #records = new Map<string, { readonly facts: Facts; readonly at: number }>()
+  readonly #records = new Map<string, { readonly info: Info; readonly at: number }>()
 
   /** `now`: monotonic ms. */
   constructor(now: () => number) {
     this.#now = now
   }
 
-  find(address: string): Facts | undefined {
+  find(address: string): Info | undefined {
     const record = this.#records.get(address)
-    return record !== undefined && this.#now() - record.at < KEPT_MS ? record.facts : undefined
+    return record !== undefined && this.#now() - record.at < KEPT_MS ? record.info : undefined
   }
 
-  note(facts: Facts): void {
-    this.#records.delete(facts.address)
-    this.#records.set(facts.address, { facts, at: this.#now() })
+  note(info: Info): void {
+    this.#records.delete(info.address)
+    this.#records.set(info.address, { info, at: this.#now() })
     const [oldest] = this.#records.keys()
     if (oldest !== undefined && this.#records.size > CLIENTS_MAX) this.#records.delete(oldest)
   }
 
-  list(): (Facts & { readonly lastMsAgo: number })[] {
+  list(): (Info & { readonly lastMsAgo: number })[] {
     const now = this.#now()
     return [...this.#records.values()]
       .filter(({ at }) => now - at < KEPT_MS)
-      .map(({ facts, at }) => ({ ...facts, lastMsAgo: Math.round(now - at) }))
+      .map(({ info, at }) => ({ ...info, lastMsAgo: Math.round(now - at) }))
   }
 }
 

@@ -39,7 +39,7 @@ import { type CompleteOptions, completeOptions } from './life/complete-options.t
 import { handOver, transferLeadership } from './fitness/hand-over.ts'
 import { completeSettings } from './settings.ts'
 import { nodeMeasures } from './report/measures.ts'
-import { factsOf, readinessOf } from './report/readiness.ts'
+import { readinessInfoOf, readinessOf } from './report/readiness.ts'
 import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
 import { Ticker } from './life/ticker.ts'
 import { Turn } from './turn.ts'
@@ -268,7 +268,7 @@ class Node implements QuorateNode {
     const phase = isEnding ? 'stopping' : this.#phase
     const detail = running || phase !== 'running' ? phase : 'starting'
     const first = { name: 'running', ok: running, detail }
-    return this.#deps === null || !running ? [first] : [first, ...readinessOf(factsOf(this.#deps))]
+    return this.#deps === null || !running ? [first] : [first, ...readinessOf(readinessInfoOf(this.#deps))]
   }
 
   transferLeadership(group: number): boolean {

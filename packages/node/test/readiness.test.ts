@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
-import { type HostedReplica, type ReadinessFacts, readinessOf } from '../src/report/readiness.ts'
+import { type HostedReplica, type ReadinessInfo, readinessOf } from '../src/report/readiness.ts'
 
 const failing = (machine: Machine): string[] =>
   (machine.node?.readiness() ?? []).filter(({ ok }) => !ok).map(({ name, detail }) => `${name}: ${detail}`)
@@ -60,7 +60,7 @@ describe('readiness', () => {
     reason: null,
     raft: { role: 'follower', leader: 2, servesReads: false },
   }
-  const facts: ReadinessFacts = {
+  const facts: ReadinessInfo = {
     lowOnSpace: false,
     mayLead: true,
     clusterId: 'c',
@@ -83,8 +83,8 @@ describe('readiness', () => {
     removed: [],
     groups: [{ group: 1, replicas: [{ node: 'd', incarnation: 3 }], founders: [], foundedAt: 1 }],
     slots: new Uint32Array(0),
-  } as unknown as NonNullable<ReadinessFacts['map']>
-  const wrong = (change: Partial<ReadinessFacts>): string[] =>
+  } as unknown as NonNullable<ReadinessInfo['map']>
+  const wrong = (change: Partial<ReadinessInfo>): string[] =>
     readinessOf({ ...facts, map, ...change })
       .filter(({ ok }) => !ok)
       .map(({ name, detail }) => `${name}: ${detail}`)

@@ -42,7 +42,7 @@ export function chooseEvents(
     })
 }
 
-const sentences: Readonly<Record<string, (facts: LoggedEvent) => string>> = {
+const sentences: Readonly<Record<string, (fields: LoggedEvent) => string>> = {
   listening: () => 'has started',
   http_listening: () => 'has opened its HTTP port',
   redis_listening: ({ address }) => `serves Redis clients at ${String(address)}`,
@@ -64,9 +64,9 @@ const sentences: Readonly<Record<string, (facts: LoggedEvent) => string>> = {
 export function describeEvent(event: LoggedEvent): string {
   const sentence = Object.hasOwn(sentences, event.code) ? sentences[event.code] : undefined
   if (sentence !== undefined) return sentence(event)
-  const { level: _, time: __, node: ___, code, ...facts } = event
-  const pairs = Object.entries(facts).map(
-    ([name, fact]) => `${name}=${typeof fact === 'string' ? fact : JSON.stringify(fact)}`,
+  const { level: _, time: __, node: ___, code, ...fields } = event
+  const pairs = Object.entries(fields).map(
+    ([name, field]) => `${name}=${typeof field === 'string' ? field : JSON.stringify(field)}`,
   )
   const line = [code.replaceAll('_', ' '), ...pairs].join(' ')
   return line.length > LETTERS_MAX ? `${line.slice(0, LETTERS_MAX)}…` : line

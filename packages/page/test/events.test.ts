@@ -2,12 +2,12 @@ import { expect, test } from 'vitest'
 import { nextQuerySince, chooseEvents, EVENTS_MAX, mergeEvents, describeEvent } from '../src/events.ts'
 import type { LoggedEvent } from '../src/reports.ts'
 
-const event = (second: number, node: string, code: string, facts: object = {}): LoggedEvent => ({
+const event = (second: number, node: string, code: string, fields: object = {}): LoggedEvent => ({
   level: 'info',
   time: new Date(second * 1000).toISOString(),
   node,
   code,
-  ...facts,
+  ...fields,
 })
 
 test('events of all nodes are one list, the newest first, none twice and not too many', () => {

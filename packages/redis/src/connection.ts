@@ -6,7 +6,7 @@ import { mayTakeSteps } from './commands/pubsub.ts'
 import { type ClientState, newClient } from './context.ts'
 import { Dispatcher, type DispatcherOwner, type DispatcherDeps } from './dispatcher.ts'
 import { FIRST_COMMAND_MS } from './front.ts'
-import type { ListedClient } from './node-facts.ts'
+import type { ListedClient } from './server-info.ts'
 import { Job, Pipeline, type PipelineOwner } from './pipeline.ts'
 import {
   CommandReader,

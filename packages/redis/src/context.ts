@@ -2,7 +2,7 @@
 import type { CommandBody } from '@quorate/protocol'
 import type { ClusterClient } from './cluster-client.ts'
 import type { Layout } from './layout.ts'
-import type { ServerInfo, KnownClient } from './node-facts.ts'
+import type { ServerInfo, KnownClient } from './server-info.ts'
 import type { Outgoing } from './outgoing.ts'
 import type { Reply, Version } from './protocol/reply.ts'
 import type { Store, Watched } from './store.ts'

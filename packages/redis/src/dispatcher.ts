@@ -8,7 +8,7 @@ import type { ClientState, Context, Request } from './context.ts'
 import { type DirectOwner, startDirect } from './direct.ts'
 import { failureOf } from './failure-of.ts'
 import type { Layout, Run } from './layout.ts'
-import type { ServerInfo } from './node-facts.ts'
+import type { ServerInfo } from './server-info.ts'
 import type { Job } from './pipeline.ts'
 import { Failure, Missing, type Reply } from './protocol/reply.ts'
 import type { Subscriber } from './subscriber.ts'
@@ -18,7 +18,7 @@ export interface DispatcherDeps extends Pick<Context, 'turns' | 'cursors' | 'now
   readonly layoutOf: (cache: Cache) => Layout
   readonly plainLayoutOf: (cache: Cache) => Layout
   /** Returns what a client with this token may know of the port and its node. */
-  readonly factsFor: (token: string | null) => ServerInfo
+  readonly serverInfoFor: (token: string | null) => ServerInfo
   /** Returns false while clients need a token. */
   readonly admitsAnybody: () => boolean
   /** Called with the name of a command, or of a part of one, that is not there. */
@@ -181,9 +181,9 @@ export class Dispatcher implements DirectOwner {
   }
 
   #newContext(cache: Cache): Context {
-    const { turns, cursors, now, layoutOf, plainLayoutOf, factsFor } = this.#deps
+    const { turns, cursors, now, layoutOf, plainLayoutOf, serverInfoFor } = this.#deps
     const { client, subscriber } = this.#owner
-    const server = factsFor(this.#token)
+    const server = serverInfoFor(this.#token)
     const layout = (): Layout => layoutOf(cache)
     if (server.isCluster) subscriber.ownRuns = (): readonly Run[] => layout().own?.runs ?? []
     return {

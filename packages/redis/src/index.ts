@@ -2,4 +2,4 @@
 export type { Connect } from './caches.ts'
 export { redisCodec } from './codec.ts'
 export { openRedisServer, type RedisServer, type RedisServerOptions } from './server.ts'
-export type { NodeNumbers } from './node-facts.ts'
+export type { NodeNumbers } from './server-info.ts'

@@ -6,7 +6,7 @@ import { Connection, type ConnectionDeps, type ConnectionReport } from './connec
 import { OpenScans } from './cursors.ts'
 import { createFront, type FrontTls } from './front.ts'
 import { type TopologyDeps, Layouts } from './layout.ts'
-import { type NodeNumbers, noNumbers } from './node-facts.ts'
+import { type NodeNumbers, noNumbers } from './server-info.ts'
 import { PushWriter } from './pushes.ts'
 import type { SubscriberDeps } from './subscriber.ts'
 import { Turns } from './turns.ts'
@@ -62,7 +62,7 @@ export async function openRedisServer(options: RedisServerOptions): Promise<Redi
     admitsAnybody,
     layoutOf: (cache: Cache) => layouts.of(cache.shardMap()),
     plainLayoutOf: (cache: Cache) => plainLayouts.of(cache.shardMap()),
-    factsFor: (token: string | null) => ({
+    serverInfoFor: (token: string | null) => ({
       isCluster,
       masters,
       numbers,

@@ -33,7 +33,7 @@ export async function connectFake(cluster: FakeCluster, deps: Partial<Connection
     {
       caches: new Caches(async () => cache),
       admitsAnybody: () => true,
-      factsFor: () => ({ isCluster: false }),
+      serverInfoFor: () => ({ isCluster: false }),
       turns: new Turns(),
       now: () => time.nowMs,
       after: (ms: number, run: () => void) => void time.timers.after(ms, run),

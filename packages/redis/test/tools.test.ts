@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest'
 import { carryOut, requestOf } from '../src/carry-out.ts'
 import { type Context, newClient } from '../src/context.ts'
 import { Layouts } from '../src/layout.ts'
-import { noNumbers } from '../src/node-facts.ts'
+import { noNumbers } from '../src/server-info.ts'
 import { encodeReply } from '../src/protocol/reply.ts'
 
 const names = ['n1', 'n2']

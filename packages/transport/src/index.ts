@@ -1,5 +1,5 @@
 export { isLoopback, isWildcard, readAddress } from './address.ts'
-export type { ConnectionFacts, FrameFault, HolePredicate, LinkPredicate } from './memory/faults.ts'
+export type { ConnectionInfo, FrameFault, HolePredicate, LinkPredicate } from './memory/faults.ts'
 export { createMemoryNetwork, type MemoryHub, type MemoryNetworkOptions } from './memory/hub.ts'
 export { onceForEach, PageGuard, parseOrigin, shownName } from './page-guard.ts'
 export { AUTHORITY_WARN_DAYS, CERTIFICATE_WARN_DAYS } from './tls/chain.ts'

@@ -60,9 +60,9 @@ export const addEvents: AddCommand = (program, context, finish) => {
 
 const styles: Readonly<Record<string, Style>> = { warn: 'yellow', error: 'red' }
 
-function rowOf({ time, node, level, code, ...facts }: LoggedEvent): Cell[] {
-  const pairs = Object.entries(facts).map(
-    ([name, fact]) => `${name}=${typeof fact === 'string' ? fact : JSON.stringify(fact)}`,
+function rowOf({ time, node, level, code, ...fields }: LoggedEvent): Cell[] {
+  const pairs = Object.entries(fields).map(
+    ([name, value]) => `${name}=${typeof value === 'string' ? value : JSON.stringify(value)}`,
   )
   return [time, node, { text: level, style: styles[level] ?? null }, code, pairs.join(' ')]
 }

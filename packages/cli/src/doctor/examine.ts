@@ -1,6 +1,6 @@
 // All checks of `quorate doctor`, by the names under which programs know them.
 import { delayingPrograms, greedyPrograms } from './client-checks.ts'
-import type { Check, Facts, Finding } from './finding.ts'
+import type { Check, ClusterInfo, Finding } from './finding.ts'
 import {
   doubtedCertificates,
   endingCertificates,
@@ -86,9 +86,9 @@ export interface Diagnosis extends Finding {
 }
 
 /** Runs all checks. What is wrong comes before advice. */
-export function examine(facts: Facts): Diagnosis[] {
+export function examine(info: ClusterInfo): Diagnosis[] {
   const found = Object.entries(checks).flatMap(([check, run]) =>
-    run(facts).map((finding) => ({ check, ...finding })),
+    run(info).map((finding) => ({ check, ...finding })),
   )
   return [
     ...found.filter(({ level }) => level === 'wrong'),

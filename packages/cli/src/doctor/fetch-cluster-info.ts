@@ -3,9 +3,9 @@ import type { ClusterView } from '@quorate/client'
 import { FEATURE_CLUSTER_PLAN, QuorateError } from '@quorate/protocol'
 import { listNodes, summariseShards } from '../cluster-status.ts'
 import type { Cache, CallOptions } from '../context.ts'
-import type { Facts } from './finding.ts'
+import type { ClusterInfo } from './finding.ts'
 
-export async function fetchClusterInfo(cache: Cache, call: CallOptions): Promise<Facts> {
+export async function fetchClusterInfo(cache: Cache, call: CallOptions): Promise<ClusterInfo> {
   const [view, reports] = await Promise.all([viewOf(cache, call), cache.status(call)])
   const nodes = listNodes(reports)
   const map = cache.shardMap()

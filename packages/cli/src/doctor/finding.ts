@@ -3,7 +3,7 @@ import type { ClusterView, ShardMap } from '@quorate/client'
 import type { ListedNode, ShardSummary } from '../cluster-status.ts'
 
 /** All that was asked of a cluster. Each check is a function of it alone. */
-export interface Facts {
+export interface ClusterInfo {
   readonly map: ShardMap
   readonly nodes: readonly ListedNode[]
   readonly shards: readonly ShardSummary[]
@@ -24,13 +24,13 @@ export interface Finding {
   readonly do: string
 }
 
-export type Check = (facts: Facts) => readonly Finding[]
+export type Check = (info: ClusterInfo) => readonly Finding[]
 
 /** Returns a check that needs the plan, and finds nothing without one. */
 export const withPlan =
-  (check: (view: ClusterView, facts: Facts) => readonly Finding[]): Check =>
-  (facts) =>
-    typeof facts.view === 'string' ? [] : check(facts.view, facts)
+  (check: (view: ClusterView, info: ClusterInfo) => readonly Finding[]): Check =>
+  (info) =>
+    typeof info.view === 'string' ? [] : check(info.view, info)
 
 /** Names shards: `shard 3`, `shards 3, 5 and 7 more`. */
 export function shardsNamed(groups: readonly number[]): string {

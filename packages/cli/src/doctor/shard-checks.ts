@@ -2,10 +2,12 @@
 import { META_GROUP, unservedGroups } from '@quorate/protocol'
 import { nodesOf } from '../ring.ts'
 import { counted } from '../operator/sizes.ts'
-import { type Check, type Facts, shardsNamed, withPlan } from './finding.ts'
+import { type Check, type ClusterInfo, shardsNamed, withPlan } from './finding.ts'
 
 /** Returns the shards of the map, without the meta group, with the names of their nodes. */
-const shardsOf = ({ map }: Pick<Facts, 'map'>): { readonly group: number; readonly hosts: string[] }[] =>
+const shardsOf = ({
+  map,
+}: Pick<ClusterInfo, 'map'>): { readonly group: number; readonly hosts: string[] }[] =>
   map.groups
     .filter(({ group }) => group !== META_GROUP)
     .map(({ group }) => ({ group, hosts: nodesOf(map, group) }))
@@ -50,10 +52,10 @@ export const failingReplicas: Check = ({ shards }) =>
       do: 'if the replica is stopped, restart the node; if it is condemned (quarantined) or stops again, restart with an empty data directory, but only while all shards are available',
     }))
 
-export const missingCopies: Check = withPlan(({ copies, nodes, underWay, next, replaceAfterMs }, facts) => {
+export const missingCopies: Check = withPlan(({ copies, nodes, underWay, next, replaceAfterMs }, info) => {
   const able = nodes.filter(({ drained, state }) => !drained && state === 'up').map(({ name }) => name)
   const isMoving = new Set([...underWay, ...next].map(({ group }) => group))
-  const short = shardsOf(facts).filter(
+  const short = shardsOf(info).filter(
     ({ hosts }) => hosts.length < copies && able.some((name) => !hosts.includes(name)),
   )
   const [first] = short
@@ -73,19 +75,19 @@ export const missingCopies: Check = withPlan(({ copies, nodes, underWay, next, r
 })
 
 /** One node that leads much more than its share although leaders are to be spread: its clients wait for it while others idle. */
-export const unevenLeaders: Check = (facts) => {
+export const unevenLeaders: Check = (info) => {
   // Nodes that do not tell a rule spread them.
-  if (typeof facts.view === 'string' || (facts.view.leaders ?? 'even') !== 'even') return []
-  const serving = facts.nodes.filter(({ state, shards }) => state === 'serving' && shards.length > 0)
+  if (typeof info.view === 'string' || (info.view.leaders ?? 'even') !== 'even') return []
+  const serving = info.nodes.filter(({ state, shards }) => state === 'serving' && shards.length > 0)
   const leads = new Map(serving.map(({ id }) => [id, [] as number[]]))
-  for (const { group, leader } of facts.shards)
+  for (const { group, leader } of info.shards)
     if (group !== META_GROUP && leader !== null) leads.get(leader)?.push(group)
   const ordered = [...leads].toSorted(([, one], [, other]) => other.length - one.length)
   const [busiest, led] = ordered[0] ?? ['', []]
   const total = ordered.reduce((sum, [, groups]) => sum + groups.length, 0)
   if (led.length <= Math.ceil(total / Math.max(1, ordered.length)) + 1) return []
   for (const [idle, own] of ordered.toReversed()) {
-    const shard = led.find((group) => nodesOf(facts.map, group).includes(idle))
+    const shard = led.find((group) => nodesOf(info.map, group).includes(idle))
     if (shard !== undefined && own.length < led.length - 1)
       return [
         {

@@ -1,7 +1,7 @@
 // Checks whether copies of a shard could fail together (docs/internals/shards.md, "Placement of replicas").
 import type { NodeView } from '@quorate/client'
 import { nodesOf } from '../ring.ts'
-import { type Check, type Facts, type Finding, shardsNamed, withPlan } from './finding.ts'
+import { type Check, type ClusterInfo, type Finding, shardsNamed, withPlan } from './finding.ts'
 
 interface FailureDomain {
   readonly kind: 'zone' | 'host'
@@ -18,15 +18,15 @@ const hosts: FailureDomain = {
   of: ({ labels, machine }) => machine ?? labels['host'],
 }
 
-export const sharedFailureDomains: Check = withPlan(({ nodes }, facts) => [
-  ...majorities(zones, nodes, facts),
-  ...majorities(hosts, nodes, facts),
-  ...pairsOnHost(nodes, facts),
-  ...hiddenMachines(nodes, facts),
+export const sharedFailureDomains: Check = withPlan(({ nodes }, info) => [
+  ...majorities(zones, nodes, info),
+  ...majorities(hosts, nodes, info),
+  ...pairsOnHost(nodes, info),
+  ...hiddenMachines(nodes, info),
 ])
 
 /** A zone or machine with which a shard loses its majority. */
-function majorities(domain: FailureDomain, nodes: readonly NodeView[], { map }: Facts): Finding[] {
+function majorities(domain: FailureDomain, nodes: readonly NodeView[], { map }: ClusterInfo): Finding[] {
   const { kind, where } = domain
   const shared = crowding(domain, nodes, map).filter(({ most, copies }) => copies > 1 && most * 2 > copies)
   if (shared.length === 0) return []
@@ -45,7 +45,7 @@ function majorities(domain: FailureDomain, nodes: readonly NodeView[], { map }: 
 }
 
 /** Two of five copies on one machine. */
-function pairsOnHost(nodes: readonly NodeView[], { map }: Facts): Finding[] {
+function pairsOnHost(nodes: readonly NodeView[], { map }: ClusterInfo): Finding[] {
   // A copy that moves to another node of its machine is there twice until the move ends.
   const shared = crowding(hosts, nodes, map).filter(
     ({ most, copies, isMoving }) => !isMoving && most > 1 && most * 2 <= copies,
@@ -62,9 +62,9 @@ function pairsOnHost(nodes: readonly NodeView[], { map }: Facts): Finding[] {
 }
 
 /** Nodes under one kernel that the cluster takes for different machines: containers with addresses of their own, or two names of one host. */
-function hiddenMachines(nodes: readonly NodeView[], facts: Facts): Finding[] {
+function hiddenMachines(nodes: readonly NodeView[], info: ClusterInfo): Finding[] {
   const boots = new Map(
-    facts.nodes.map((node) => [node.id, node.state === 'unreachable' ? undefined : node.machineBoot]),
+    info.nodes.map((node) => [node.id, node.state === 'unreachable' ? undefined : node.machineBoot]),
   )
   const placed = nodes.filter((node) => hosts.of(node) !== undefined)
   return [...new Set(boots.values())].flatMap((boot): Finding[] => {
@@ -91,7 +91,7 @@ interface Crowding {
   readonly isMoving: boolean
 }
 
-function crowding(domain: FailureDomain, nodes: readonly NodeView[], map: Facts['map']): Crowding[] {
+function crowding(domain: FailureDomain, nodes: readonly NodeView[], map: ClusterInfo['map']): Crowding[] {
   const domains = new Map(nodes.map((node) => [node.name, domain.of(node)]))
   return map.groups.map(({ group, change }) => {
     const found = nodesOf(map, group).map((name) => domains.get(name))
@@ -100,7 +100,7 @@ function crowding(domain: FailureDomain, nodes: readonly NodeView[], map: Facts[
   })
 }
 
-const named = (shared: readonly Crowding[], map: Facts['map']): string =>
+const named = (shared: readonly Crowding[], map: ClusterInfo['map']): string =>
   shared.length === map.groups.length ? 'each shard' : shardsNamed(shared.map(({ group }) => group))
 
 /** Says what to do if a better spread takes `needed` places. */

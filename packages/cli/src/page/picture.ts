@@ -3,7 +3,7 @@ import type { NodeStatus } from '@quorate/node'
 import type { FindingPicture, NodePicture, Picture } from '@quorate/page'
 import { META_GROUP } from '@quorate/protocol'
 import { checks, examine } from '../doctor/examine.ts'
-import type { Facts } from '../doctor/finding.ts'
+import type { ClusterInfo } from '../doctor/finding.ts'
 import { type NodeRates, ratesBetween, type Sample } from '../top/sample.ts'
 
 const POLL_INTERVAL_MS = 1000
@@ -18,24 +18,24 @@ export type ClusterPicture = Omit<Picture, 'showsKeys' | 'servedBy' | 'demo'>
  * plan cannot be seen.
  */
 export function pictureOf(
-  facts: Facts,
+  info: ClusterInfo,
   before: Sample | null,
   now: Sample,
   reportsMissingPlan: boolean,
 ): ClusterPicture {
   // Without a leader of the meta group nobody can see the plan. Another finding says so, and advice about the plan would mislead.
   const missesPlan =
-    reportsMissingPlan && facts.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
-  const found = examine(facts).filter(({ check }) => missesPlan || check !== 'plan is seen')
+    reportsMissingPlan && info.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
+  const found = examine(info).filter(({ check }) => missesPlan || check !== 'plan is seen')
   const rates = new Map(ratesBetween(before, now).nodes.map((node) => [node.id, node]))
-  const shards = facts.shards.filter(({ group }) => group !== META_GROUP)
+  const shards = info.shards.filter(({ group }) => group !== META_GROUP)
   return {
-    askAgainMs: Math.max(POLL_INTERVAL_MS, facts.nodes.length * POLL_INTERVAL_MS_PER_NODE),
+    askAgainMs: Math.max(POLL_INTERVAL_MS, info.nodes.length * POLL_INTERVAL_MS_PER_NODE),
     findings: found.map(({ check: _check, ...finding }) => finding),
     checks: Object.keys(checks).length,
     shards: shards.length,
     servedShards: shards.filter(({ leader }) => leader !== null).length,
-    nodes: facts.nodes.map((node) => {
+    nodes: info.nodes.map((node) => {
       if (node.state === 'unreachable') return unreachableNode(node.id)
       const earlier = before?.nodes.find(({ id }) => id === node.id)
       // The counters of a node begin at 0 when it starts, so only two looks at the same life are compared.

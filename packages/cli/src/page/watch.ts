@@ -75,11 +75,11 @@ export class Watch {
   async #poll(): Promise<ClusterPicture> {
     const { signal } = this.#closed
     const cache = await this.#connected()
-    const facts = await fetchClusterInfo(cache, { timeout: POLL_TIMEOUT_MS, signal })
-    const sample = { atMs: performance.now(), nodes: facts.nodes }
-    if (typeof facts.view !== 'string') this.#planSeenAt = sample.atMs
+    const info = await fetchClusterInfo(cache, { timeout: POLL_TIMEOUT_MS, signal })
+    const sample = { atMs: performance.now(), nodes: info.nodes }
+    if (typeof info.view !== 'string') this.#planSeenAt = sample.atMs
     const reportsMissingPlan = sample.atMs - this.#planSeenAt > PLAN_MS
-    const picture = pictureOf(facts, this.#last?.sample ?? null, sample, reportsMissingPlan)
+    const picture = pictureOf(info, this.#last?.sample ?? null, sample, reportsMissingPlan)
     this.#last = { sample, picture }
     return picture
   }

@@ -28,7 +28,7 @@ export async function createLog(options: LogOptions): Promise<(event: NodeEvent)
     },
     { write: pretty ? await prettyWriter(color, write) : write },
   )
-  return ({ code, ...facts }) => logger[levelOf(code)]({ code, ...plainFacts(facts) })
+  return ({ code, ...fields }) => logger[levelOf(code)]({ code, ...serializableFields(fields) })
 }
 
 /** Formats lines for people; its library is loaded only here. */
@@ -51,11 +51,11 @@ async function prettyWriter(
 }
 
 /** Turns facts into what JSON can show: the fields of an Error are not enumerable, which would give `{}`, and JSON has no bigint. */
-export function plainFacts(facts: Readonly<Record<string, unknown>>): Record<string, unknown> {
+export function serializableFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(
-    Object.entries(facts).map(([name, fact]) => [
+    Object.entries(fields).map(([name, value]) => [
       name,
-      isError(fact) ? `${fact.name}: ${fact.message}` : typeof fact === 'bigint' ? String(fact) : fact,
+      isError(value) ? `${value.name}: ${value.message}` : typeof value === 'bigint' ? String(value) : value,
     ]),
   )
 }

@@ -3,14 +3,14 @@ import type { NodeEvent } from '@quorate/node'
 import type { LoggedEvent } from '@quorate/page'
 import { visibleJson } from '../visible.ts'
 import { levelOf } from './event-codes.ts'
-import { plainFacts } from './log.ts'
+import { serializableFields } from './log.ts'
 import { type LogLevel, logLevels } from './log-options.ts'
 
 const eventsMax = 1000
 /** When a node dies, a large cluster tells of hundreds of new leaders at level debug. They must not push all else out. */
 const debugEventsMax = 500
 /** Clients and peers decide how long some facts are. */
-const factLettersMax = 1000
+const fieldLengthMax = 1000
 
 /** What was asked: events after a moment, in ms since 1970, or after an earlier answer. */
 interface EventsWanted {
@@ -47,14 +47,20 @@ export class RecentEvents {
     this.#completeSince = this.#startedAt
   }
 
-  readonly note = ({ code, ...facts }: NodeEvent): void => {
+  readonly note = ({ code, ...fields }: NodeEvent): void => {
     const time = this.#now()
     const level = levelOf(code)
-    const line = { level, time: isoTime(time), node: this.#node, code, ...shortFacts(plainFacts(facts)) }
+    const line = {
+      level,
+      time: isoTime(time),
+      node: this.#node,
+      code,
+      ...truncateFields(serializableFields(fields)),
+    }
     this.#number += 1
     if (level === 'debug') this.#debug += 1
     const json = visibleJson(JSON.stringify(line))
-    this.#kept.push({ number: this.#number, time, level, isOfCaller: 'by' in facts, json })
+    this.#kept.push({ number: this.#number, time, level, isOfCaller: 'by' in fields, json })
     if (this.#debug > debugEventsMax) this.#drop(this.#kept.findIndex((one) => one.level === 'debug'))
     if (this.#kept.length > eventsMax) this.#drop(0)
   }
@@ -100,20 +106,20 @@ export class RecentEvents {
 
 const isoTime = (time: number): string => new Date(time).toISOString()
 
-function shortFacts(facts: Readonly<Record<string, unknown>>): Record<string, unknown> {
+function truncateFields(fields: Readonly<Record<string, unknown>>): Record<string, unknown> {
   return Object.fromEntries(
-    Object.entries(facts).map(([name, fact]) => {
-      const text = typeof fact === 'string' ? fact : jsonOf(fact)
-      if (text === null) return [name, String(fact)]
-      return [name, text.length > factLettersMax ? `${text.slice(0, factLettersMax)}…` : fact]
+    Object.entries(fields).map(([name, value]) => {
+      const text = typeof value === 'string' ? value : jsonOf(value)
+      if (text === null) return [name, String(value)]
+      return [name, text.length > fieldLengthMax ? `${text.slice(0, fieldLengthMax)}…` : value]
     }),
   )
 }
 
 /** Returns null for what JSON cannot hold. An event must never make the node fail that tells it. */
-function jsonOf(fact: unknown): string | null {
+function jsonOf(value: unknown): string | null {
   try {
-    return JSON.stringify(fact) ?? ''
+    return JSON.stringify(value) ?? ''
   } catch {
     return null
   }

@@ -98,7 +98,7 @@ function clientsStatus(clients: ClientCounts | null): NonNullable<NodeStatus['cl
   }
 }
 
-interface NodeFacts {
+interface NodeInfo {
   readonly state: NodeStatus['state']
   readonly name: string
   readonly clientAddress: string
@@ -115,7 +115,7 @@ function logStatus(
   return { batches, syncs, bytesWritten, meanWriteMs }
 }
 
-export function nodeStatus(deps: NodeDeps, facts: NodeFacts): NodeStatus {
+export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
   const { storage } = deps
   const { dirId, boot, clusterId } = storage.identity
   const now = deps.now()
@@ -126,7 +126,7 @@ export function nodeStatus(deps: NodeDeps, facts: NodeFacts): NodeStatus {
     return { move: id, from, to, left: slots.length, back }
   })
   return {
-    id: facts.name,
+    id: info.name,
     version: buildVersion,
     features: NODE_FEATURES,
     dirId,
@@ -134,18 +134,18 @@ export function nodeStatus(deps: NodeDeps, facts: NodeFacts): NodeStatus {
     clusterId,
     pid: process.pid,
     ...(deps.machineBoot !== null && { machineBoot: deps.machineBoot }),
-    clientAddress: facts.clientAddress,
-    peerAddress: facts.peerAddress,
+    clientAddress: info.clientAddress,
+    peerAddress: info.peerAddress,
     httpAddress: deps.options.httpAddress?.() ?? null,
-    state: facts.state,
+    state: info.state,
     mapEpoch: deps.map.epoch,
     lowOnSpace: storage.lowOnSpace,
     log: logStatus(storage.log.stats, deps.fitness.meanWriteMs),
     memory: memoryStatus(deps),
     ...(deps.effort !== undefined && { busyMs: Math.round(deps.effort.busyMs()) }),
     clockAheadMs: deps.peerHealth.clockAheadMs(),
-    ...(facts.certificates.length > 0 && { certificates: facts.certificates }),
-    clients: clientsStatus(facts.clients),
+    ...(info.certificates.length > 0 && { certificates: info.certificates }),
+    clients: clientsStatus(info.clients),
     near: deps.nearClients.status,
     heldClients: deps.fairQueuing.held,
     nodes: (deps.map.map?.nodes ?? []).map((node) => {

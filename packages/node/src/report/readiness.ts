@@ -14,7 +14,7 @@ import type { Replica } from '../group/replica.ts'
 import type { ReadinessCheck } from '../status.ts'
 import { copiesCheck } from './copies-check.ts'
 
-export interface ReadinessFacts {
+export interface ReadinessInfo {
   readonly lowOnSpace: boolean
   readonly mayLead: boolean
   readonly clusterId: string | null
@@ -37,7 +37,7 @@ export type HostedReplica = Pick<Replica, 'group' | 'condition' | 'reason'> & {
   readonly raft: Pick<Replica['raft'], 'role' | 'leader' | 'servesReads'>
 }
 
-export function factsOf(deps: NodeDeps): ReadinessFacts {
+export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
   const { dirId, clusterId } = deps.identity()
   return {
     lowOnSpace: deps.memory.admission === 'diskFull',
@@ -59,17 +59,17 @@ export function factsOf(deps: NodeDeps): ReadinessFacts {
 }
 
 /** Checks a running node. Every group that the map places here has a line. */
-export function readinessOf(facts: ReadinessFacts): ReadinessCheck[] {
-  const { clusterId, map, dirId, condemned, isReachable } = facts
+export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
+  const { clusterId, map, dirId, condemned, isReachable } = info
   // The first shards are the last step of forming a cluster.
   const formed = map !== null && map.groups.some(({ group }) => group !== META_GROUP)
   const here = (map?.groups ?? []).filter(({ replicas }) => replicas.some(({ node }) => node === dirId))
-  const arriving = new Set(here.filter(facts.isArriving).map(({ group }) => group))
+  const arriving = new Set(here.filter(info.isArriving).map(({ group }) => group))
   const groups = new Set([...here.map(({ group }) => group), ...condemned.map(({ group }) => group)])
   const hostsShards = [...groups].some((group) => group !== META_GROUP && !arriving.has(group))
   const isAlone = !(map?.nodes ?? []).some((node) => node.dirId !== dirId && isReachable(node.dirId))
   return [
-    storageCheck(facts),
+    storageCheck(info),
     healthCheck('cluster', clusterId !== null, clusterId ?? 'has not joined a cluster yet'),
     healthCheck('map', formed, formed ? `epoch ${map.epoch}` : 'has no shards yet'),
     ...(groups.has(META_GROUP) ? [] : [healthCheck('meta group', formed, 'not hosted here')]),
@@ -83,20 +83,20 @@ export function readinessOf(facts: ReadinessFacts): ReadinessCheck[] {
           ),
         ]
       : []),
-    ...(formed && !isAlone && (facts.isFilling || !hostsShards) ? [copiesCheck(map, facts.missing())] : []),
+    ...(formed && !isAlone && (info.isFilling || !hostsShards) ? [copiesCheck(map, info.missing())] : []),
     ...[...groups]
       .toSorted((one, other) => one - other)
-      .map((group) => groupCheck(facts, group, arriving.has(group))),
+      .map((group) => groupCheck(info, group, arriving.has(group))),
   ]
 }
 
-function storageCheck({ lowOnSpace, mayLead }: ReadinessFacts): ReadinessCheck {
+function storageCheck({ lowOnSpace, mayLead }: ReadinessInfo): ReadinessCheck {
   if (lowOnSpace) return healthCheck('storage', false, 'low on space: writes are refused')
   return healthCheck('storage', mayLead, mayLead ? 'writable' : 'a disk write or sync is stalled')
 }
 
 function groupCheck(
-  { replicaOf, hasCaughtUp, condemned }: ReadinessFacts,
+  { replicaOf, hasCaughtUp, condemned }: ReadinessInfo,
   group: number,
   isArriving: boolean,
 ): ReadinessCheck {

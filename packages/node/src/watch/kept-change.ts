@@ -10,7 +10,7 @@ const CHANGE_OVERHEAD_BYTES = 190
 const CHUNK_OVERHEAD_BYTES = 500
 
 /** What a window knows of a change besides its record. */
-export interface ChangeFacts {
+export interface ChangeInfo {
   /** The newest move of which the shard had made a step by then. */
   readonly move: number
   /** When it was applied here, monotonic ms. */
@@ -21,7 +21,7 @@ export interface ChangeFacts {
   readonly begunAt: number
 }
 
-export class KeptChange implements ChangeFacts {
+export class KeptChange implements ChangeInfo {
   readonly type = 'change'
   readonly version: number
   readonly index: number
@@ -34,13 +34,13 @@ export class KeptChange implements ChangeFacts {
   readonly #chunk: ChangeChunk
   readonly #start: number
 
-  constructor(change: TaggedChange, facts: ChangeFacts, chunks: Chunks) {
+  constructor(change: TaggedChange, info: ChangeInfo, chunks: Chunks) {
     this.version = change.version
     this.index = change.index
-    this.move = facts.move
-    this.at = facts.at
-    this.isRenewal = facts.isRenewal
-    this.begunAt = facts.begunAt
+    this.move = info.move
+    this.at = info.at
+    this.isRenewal = info.isRenewal
+    this.begunAt = info.begunAt
     this.bytes = changeBytes(change)
     this.#chunk = chunks.withRoomFor(this.bytes)
     this.#start = this.#chunk.add(change)

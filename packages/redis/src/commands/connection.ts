@@ -1,7 +1,7 @@
 // Commands about the connection and the server. Clients send some of them before anything else, and some only look whether they fail.
 import { topicKinds } from '@quorate/protocol'
 import { type Commands, type Context, newClient, prefixOf } from '../context.ts'
-import type { ListedClient } from '../node-facts.ts'
+import type { ListedClient } from '../server-info.ts'
 import { OK, Pairs, type Reply, Status } from '../protocol/reply.ts'
 import { info, modeOf, REDIS_VERSION } from './info.ts'
 import { databaseIn, missing, optionsOf, CommandError, syntaxError, wordOf } from './read-argument.ts'

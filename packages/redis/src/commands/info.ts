@@ -2,7 +2,7 @@
 // number.
 import process from 'node:process'
 import type { Context } from '../context.ts'
-import type { ServerInfo } from '../node-facts.ts'
+import type { ServerInfo } from '../server-info.ts'
 import { ownSlotFraction } from '../own-slots.ts'
 import { CommandError } from './read-argument.ts'
 

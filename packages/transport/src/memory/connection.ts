@@ -1,6 +1,6 @@
 // Both ends of one connection in memory, from the dial to the close.
 import type { Connection, ConnectionHandlers, Timer, Timers } from '@quorate/runtime'
-import type { ConnectionFacts, Faults, Incarnation, Link, LinkPredicate } from './faults.ts'
+import type { ConnectionInfo, Faults, Incarnation, Link, LinkPredicate } from './faults.ts'
 import { type Pipe, createPipe } from './pipe.ts'
 
 export type Acceptor = (connection: Connection) => ConnectionHandlers
@@ -130,7 +130,7 @@ export class MemoryConnection implements Link {
 
   #pipe(from: End, to: End): Pipe {
     const { faults, timers, scribble } = this.#dial
-    const facts = (): ConnectionFacts => ({
+    const info = (): ConnectionInfo => ({
       dialler: this.#near.owner.host,
       acceptor: this.#far?.owner.host ?? '',
       opening: this.#opening,
@@ -141,7 +141,7 @@ export class MemoryConnection implements Link {
       scribble,
       from: from.owner.host,
       to: to.owner.host,
-      isHoled: () => faults.isHoled(facts, from.owner.host, to.owner.host),
+      isHoled: () => faults.isHoled(info, from.owner.host, to.owner.host),
       receive: (frame) => {
         if (!to.closing && to.owner.alive) to.handlers?.frame(frame)
       },

@@ -7,7 +7,7 @@ export type FrameFault = (from: string, to: string, frame: Uint8Array) => readon
 export type LinkPredicate = (from: string, to: string) => boolean
 
 /** One connection, for faults that hit some of those between two hosts and spare the others. */
-export interface ConnectionFacts {
+export interface ConnectionInfo {
   /** Host of the dialling side. */
   readonly dialler: string
   readonly acceptor: string
@@ -16,7 +16,7 @@ export interface ConnectionFacts {
 }
 
 /** Returns whether frames of this connection from one host to the other are swallowed. */
-export type HolePredicate = (connection: ConnectionFacts, from: string, to: string) => boolean
+export type HolePredicate = (connection: ConnectionInfo, from: string, to: string) => boolean
 
 /** One life of a process. */
 export interface Incarnation {
@@ -41,7 +41,7 @@ export interface Faults {
   isLossy(from: string, to: string): boolean
   isSevered(from: string, to: string): boolean
   /** Called several times for each frame, so the facts are gathered only while a black hole is open. */
-  isHoled(connection: () => ConnectionFacts, from: string, to: string): boolean
+  isHoled(connection: () => ConnectionInfo, from: string, to: string): boolean
   add(link: Link): void
   remove(link: Link): void
   each(visit: (link: Link) => void): void

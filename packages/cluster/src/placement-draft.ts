@@ -36,7 +36,7 @@ export interface Shard {
   /** Incarnations that it has now, by node: the lowest has been there for the longest. */
   readonly incarnations: ReadonlyMap<DirId, number>
   /** Members whose replica is damaged. */
-  condemned: readonly Site[]
+  quarantined: readonly Site[]
   /** Something else decides on the members: an order, or the group's own log while a change is undone. */
   isFixed: boolean
   /** The last planned move, which may still be changed as nothing is copied yet. */
@@ -47,7 +47,7 @@ interface DraftMove {
   readonly shard: Shard
   readonly before: readonly Site[]
   /** Those of them whose replica was damaged. */
-  readonly condemned: readonly Site[]
+  readonly quarantined: readonly Site[]
   nodes: readonly Site[]
   readonly why: PlannedMove['why']
 }
@@ -123,7 +123,7 @@ export class PlacementDraft {
   /** Changes the members of a shard; returns false, and changes nothing, where the old or the new ones would have no live quorum. */
   move(shard: Shard, nodes: readonly Site[], why: PlannedMove['why']): boolean {
     if (!this.hasQuorum(shard) || !this.hasQuorum(shard, nodes)) return false
-    const move = { shard, before: shard.members, condemned: shard.condemned, nodes, why }
+    const move = { shard, before: shard.members, quarantined: shard.quarantined, nodes, why }
     this.#moves.push(move)
     shard.last = move
     this.#place(shard, nodes)
@@ -150,13 +150,13 @@ export class PlacementDraft {
    */
   isFree({ last }: Shard, from: Site, to: Site): boolean {
     if (last === null) return false
-    return last.before.includes(to) ? !last.condemned.includes(to) : !last.before.includes(from)
+    return last.before.includes(to) ? !last.quarantined.includes(to) : !last.before.includes(from)
   }
 
   /** Members that come are live, as nobody else is let in. */
-  hasQuorum({ members, condemned }: Shard, nodes: readonly Site[] = members): boolean {
+  hasQuorum({ members, quarantined }: Shard, nodes: readonly Site[] = members): boolean {
     const live = nodes.filter(
-      (site) => !members.includes(site) || (site.isReachable && !condemned.includes(site)),
+      (site) => !members.includes(site) || (site.isReachable && !quarantined.includes(site)),
     )
     return live.length * 2 > nodes.length
   }
@@ -207,9 +207,9 @@ export class PlacementDraft {
     const members = replicas
       .filter(({ incarnation }) => change === null || isUndone || change.target.includes(incarnation))
       .flatMap(({ node }) => this.byDirId.get(node) ?? [])
-    const condemned = members.filter(({ dirId }) => views.isCondemned(id, dirId))
+    const quarantined = members.filter(({ dirId }) => views.isQuarantined(id, dirId))
     const incarnations = new Map(replicas.map(({ node, incarnation }) => [node, incarnation]))
-    const shard: Shard = { id, members: [], incarnations, condemned, isFixed: isUndone, last: null }
+    const shard: Shard = { id, members: [], incarnations, quarantined, isFixed: isUndone, last: null }
     this.#place(shard, members)
     return shard
   }
@@ -220,7 +220,7 @@ export class PlacementDraft {
       site.load -= 1
     }
     // A member that goes and comes again is another replica.
-    shard.condemned = shard.condemned.filter((site) => nodes.includes(site))
+    shard.quarantined = shard.quarantined.filter((site) => nodes.includes(site))
     shard.members = nodes.toSorted((one, other) => (one.dirId < other.dirId ? -1 : 1))
     for (const site of nodes) {
       site.shards.add(shard)

@@ -10,7 +10,7 @@ export interface PlacementViews {
   /** Returns true if the node was heard lately, and its directory and disk are sound. */
   readonly mayJoin: (node: DirId) => boolean
   /** Returns true if this replica is damaged and must be made anew. */
-  readonly isCondemned: (group: GroupId, node: DirId) => boolean
+  readonly isQuarantined: (group: GroupId, node: DirId) => boolean
   /**
    * Whether copies may move because two of a shard are on one machine by its address. False while a node is heard whose version knows only
    * labels: it may lead next, and would move them back for an even load.

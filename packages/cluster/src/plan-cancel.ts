@@ -9,14 +9,14 @@ import type { PlacementViews } from './placement-plan.ts'
  */
 export function planCancel(
   { groups }: ShardMap,
-  { isLost, isCondemned }: Pick<PlacementViews, 'isLost' | 'isCondemned'>,
+  { isLost, isQuarantined }: Pick<PlacementViews, 'isLost' | 'isQuarantined'>,
   isComing: (node: DirId, change: number) => boolean,
   hadTime: (change: number) => boolean,
 ): { readonly group: GroupId; readonly change: number } | null {
   for (const { group, replicas, change } of groups) {
     if (change === null || change.cancelled) continue
     const target = replicas.filter(({ incarnation }) => change.target.includes(incarnation))
-    const lost = target.filter(({ node }) => isLost(node) || isCondemned(group, node))
+    const lost = target.filter(({ node }) => isLost(node) || isQuarantined(group, node))
     if (lost.length === 0 || !hadTime(change.id)) continue
     if (lost.length * 2 >= target.length || lost.some(({ node }) => isComing(node, change.id)))
       return { group, change: change.id }

@@ -9,9 +9,9 @@ import {
 import { flawOf } from './spread.ts'
 
 const isSound =
-  ({ condemned }: Shard) =>
+  ({ quarantined }: Shard) =>
   (site: Site): boolean =>
-    !site.isLost && !condemned.includes(site)
+    !site.isLost && !quarantined.includes(site)
 
 /** Those with more are replaced first. */
 const haste = ({ isLost, isWiped }: Site): number => Number(isLost) + Number(isWiped)
@@ -29,7 +29,7 @@ export function repairShards(draft: PlacementDraft, copies: number): void {
 }
 
 function repair(draft: PlacementDraft, shard: Shard, sound: readonly Site[], copies: number): void {
-  const { members, condemned } = shard
+  const { members, quarantined } = shard
   const why = members.some(({ isLost }) => isLost) ? 'lost' : 'condemned'
   if (!draft.hasQuorum(shard)) return draft.wait(`shard ${shard.id} has no quorum`)
   if (sound.length >= copies) {
@@ -52,7 +52,7 @@ function repair(draft: PlacementDraft, shard: Shard, sound: readonly Site[], cop
       repair(draft, shard, [...sound, ...coming], copies)
     return
   }
-  const renewed = condemned.filter((site) => site.mayJoin && !isBesideItself(site, members))
+  const renewed = quarantined.filter((site) => site.mayJoin && !isBesideItself(site, members))
   const others = members.filter((site) => !renewed.includes(site))
   // A node that stays keeps its replica. So it has to go before it comes again.
   if (renewed.length > 0 && draft.move(shard, others, 'condemned'))

@@ -19,7 +19,7 @@ export const anyWorld = fc
     silent: someNodes(1),
     full: someNodes(2),
     drained: someNodes(3),
-    condemned: fc.array(fc.integer({ min: 2, max: 60 }), { maxLength: 4 }),
+    quarantined: fc.array(fc.integer({ min: 2, max: 60 }), { maxLength: 4 }),
     copies: factors,
     /** A node that has lost its disk, and the one that it is now. */
     wiped: fc.option(fc.tuple(fc.nat(11), fc.nat(11))),
@@ -54,7 +54,7 @@ export const anyWorld = fc
     for (const one of each(given.lost)) world.lost.add(dirId(one))
     for (const one of each(given.silent)) world.silent.add(dirId(one))
     for (const one of each(given.full)) world.full.add(dirId(one))
-    for (const one of given.condemned) if (one < world.map.nextIncarnation) world.condemned.add(one)
+    for (const one of given.quarantined) if (one < world.map.nextIncarnation) world.quarantined.add(one)
     if (given.wiped !== null) {
       const [old, now] = given.wiped.map(at) as [number, number]
       world.wipe(old, now)

@@ -116,7 +116,7 @@ describe('a missing copy of a shard', () => {
   /** The silent nodes stay silent until they are lost. */
   const laterOf = (world: PlacementWorld): PlacementViews => {
     world.plan = { ...world.plan, moves: [] }
-    world.condemned.clear()
+    world.quarantined.clear()
     world.remembered.clear()
     return { ...world.views, isLost: (node) => !world.views.isReachable(node) }
   }

@@ -48,7 +48,7 @@ function happen(world: PlacementWorld, what: string, at: number): void {
   else if (what === 'undo' && group !== undefined) world.finish(group, true)
   else if (what === 'silence' && failed.size === 0) world.silent.add(node)
   else if (what === 'lose' && failed.size === 0) world.lost.add(node)
-  else if (what === 'damage') world.condemned.add(replicas[at % replicas.length]?.incarnation ?? 0)
+  else if (what === 'damage') world.quarantined.add(replicas[at % replicas.length]?.incarnation ?? 0)
   else if (what === 'drain') world.plan = { ...world.plan, drained: at % 3 === 0 ? [] : [node] }
   else if (what === 'return') for (const one of [world.lost, world.silent]) one.clear()
 }
@@ -59,7 +59,7 @@ it('moves are safe while nodes fail and come back, and lead to an even cluster i
       const hosts = placeReplicas(upTo(shards), NODES - 1, 3).map((some) => some.map((at) => at + 1))
       const world = new PlacementWorld(mapOf(NODES, hosts))
       for (const { what, at } of given) happen(world, what, at)
-      for (const one of [world.lost, world.silent, world.condemned]) one.clear()
+      for (const one of [world.lost, world.silent, world.quarantined]) one.clear()
       let rounds = 0
       do {
         for (const group of world.underWay.keys()) world.finish(group)

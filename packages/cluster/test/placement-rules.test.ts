@@ -12,9 +12,9 @@ const all = (numbers: readonly number[]): string[] => numbers.map(dirId).toSorte
 const hostsNow = ({ map }: PlacementWorld, shard = 1): string[] => hostsOf(map.groups[shard]).toSorted()
 
 /** Damages the replica of a shard on that node. */
-const damage = ({ map, condemned }: PlacementWorld, at: number, shard = 1): void => {
+const damage = ({ map, quarantined }: PlacementWorld, at: number, shard = 1): void => {
   for (const { node, incarnation } of map.groups[shard]?.replicas ?? [])
-    if (node === dirId(at)) condemned.add(incarnation)
+    if (node === dirId(at)) quarantined.add(incarnation)
 }
 
 describe('damaged replicas', () => {

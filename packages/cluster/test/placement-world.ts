@@ -60,7 +60,7 @@ export class PlacementWorld {
   /** Heard, but cannot take a replica. */
   readonly full = new Set<DirId>()
   /** Incarnations of damaged replicas. */
-  readonly condemned = new Set<number>()
+  readonly quarantined = new Set<number>()
   /** For each group with an open change the nodes that come, and those that hosted it before. */
   readonly underWay = new Map<
     GroupId,
@@ -85,7 +85,7 @@ export class PlacementWorld {
     isLost: (node) => this.lost.has(node),
     isReachable: (node) => this.remembered.has(node) || !this.#isSilent(node),
     mayJoin: (node) => !this.#isSilent(node) && !this.full.has(node),
-    isCondemned: (group, node) => this.#isCondemned(group, node),
+    isQuarantined: (group, node) => this.#isQuarantined(group, node),
   }
 
   /** Puts the nodes on these machines, in their order. */
@@ -122,7 +122,7 @@ export class PlacementWorld {
   /** Begins a change and leaves it open, after a look at whether it is safe. */
   open({ group: id, nodes, why }: PlannedMove): void {
     const hosts = hostsOf(this.#group(id))
-    const isLive = (node: DirId): boolean => !this.#isSilent(node) && !this.#isCondemned(id, node)
+    const isLive = (node: DirId): boolean => !this.#isSilent(node) && !this.#isQuarantined(id, node)
     const coming = nodes.filter((node) => !hosts.includes(node))
     const label = `shard ${id} from ${hosts.join()} to ${nodes.join()}, ${why}`
     expect(hosts.filter(isLive).length * 2, label).toBeGreaterThan(hosts.length)
@@ -181,9 +181,9 @@ export class PlacementWorld {
     return this.silent.has(node) || this.lost.has(node)
   }
 
-  #isCondemned(id: number, node: DirId): boolean {
+  #isQuarantined(id: number, node: DirId): boolean {
     const replica = this.#group(id)?.replicas.find((one) => one.node === node)
-    return replica !== undefined && this.condemned.has(replica.incarnation)
+    return replica !== undefined && this.quarantined.has(replica.incarnation)
   }
 
   #change(command: Parameters<typeof changeMembers>[1]): ShardMap {

@@ -53,7 +53,7 @@ it('gives a change up whose new copy is damaged on arrival, and copies it anew',
   const cancelled = (): unknown => planCancel(world.map, world.views, isComing, () => true)
   expect(cancelled()).toBe(null)
   const copy = world.map.groups[1]?.replicas.find(({ node }) => node === dirId(4))
-  world.condemned.add(copy?.incarnation ?? 0)
+  world.quarantined.add(copy?.incarnation ?? 0)
   expect(cancelled()).toMatchObject({ group: 1 })
   world.finish(1, true)
   expect(world.settle().moves.at(-1)?.nodes).toContain(dirId(4))

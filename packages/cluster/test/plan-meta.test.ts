@@ -67,7 +67,7 @@ describe('the members of the meta group', () => {
   it('are made anew on their own node where they are damaged and nobody else is there', () => {
     const world = metaOf(3, [1, 2, 3])
     const damaged = world.map.groups[0]?.replicas.find(({ node }) => node === dirId(2))?.incarnation ?? 0
-    world.condemned.add(damaged)
+    world.quarantined.add(damaged)
     expect(settle(world)).toEqual(all([1, 2, 3]))
     expect(world.map.groups[0]?.replicas.map(({ incarnation }) => incarnation)).not.toContain(damaged)
   })

@@ -50,7 +50,7 @@ describe('a plan of who hosts what', () => {
     damaged.plan = { ...damaged.plan, copies: 5 }
     damaged.lost.add(dirId(1))
     const replica = shardsOf(damaged.map)[0]?.replicas.find(({ node }) => node === dirId(2))
-    damaged.condemned.add(replica?.incarnation ?? 0)
+    damaged.quarantined.add(replica?.incarnation ?? 0)
     for (const world of [drained, damaged]) {
       world.wipe(2, 6)
       world.settle()

@@ -7,10 +7,10 @@ import { flawsOfPlacement } from '../src/check/planned-placement.ts'
 const NODES = ['n1', 'n2', 'n3', 'n4']
 
 /** Returns nodes of which the first of `hosts` leads shard 1; the others hold a live copy, but for those that are condemned. */
-const statuses = (hosts: readonly string[], condemned: readonly string[] = []): NodeStatus[] =>
+const statuses = (hosts: readonly string[], quarantined: readonly string[] = []): NodeStatus[] =>
   NODES.map((id) => {
     const isLeader = id === hosts[0]
-    const state = condemned.includes(id) ? 'condemned' : 'live'
+    const state = quarantined.includes(id) ? 'condemned' : 'live'
     const role = isLeader ? 'leader' : 'follower'
     const shard = { group: 1, state, role, servesReads: isLeader, voters: hosts }
     return { id, dirId: `dir-${id}`, shards: hosts.includes(id) ? [shard] : [] } as unknown as NodeStatus

@@ -35,7 +35,7 @@ function send(metas: readonly EntryMeta[], written: readonly LogEntry[]): readon
       },
     },
   }
-  const replica = { group: 1, incarnation: 7, condition: 'live', step: () => {}, condemn: () => {} }
+  const replica = { group: 1, incarnation: 7, condition: 'live', step: () => {}, quarantine: () => {} }
   const outgoing = new RaftMessageSender(
     host as unknown as ConstructorParameters<typeof RaftMessageSender>[0],
     replica as unknown as ConstructorParameters<typeof RaftMessageSender>[1],

@@ -82,23 +82,26 @@ describe('what a replica that serves no more keeps in memory', () => {
     const leader = await cluster.formedBefore()
     const client = await cluster.client(leader.name)
     await cluster.wait(client.open())
-    const [stopped, condemned] = cluster.followers()
+    const [stopped, quarantined] = cluster.followers()
     expect(written(await cluster.wait(client.set('a', '1')))).toBe(true)
     await cluster.converged()
     const counted = (): (number | undefined)[] =>
-      [leader, stopped, condemned].map((machine) => machine?.node?.measures()?.overlayBytes)
+      [leader, stopped, quarantined].map((machine) => machine?.node?.measures()?.overlayBytes)
     expect(counted()).not.toContain(0)
     for (const [machine, error] of [
       [stopped, new Error('poison')],
-      [condemned, new DamagedRowError(1, 'rot')],
+      [quarantined, new DamagedRowError(1, 'rot')],
     ] as const)
       if (machine !== undefined)
         machine.storeFault = (call, group) => (call === 'getMany' && group === 1 ? error : null)
     void client.set('b', '1')
     await cluster.until('they serve no more', () =>
-      [stopped, condemned].every((machine) => machine?.shard(1)?.state !== 'live'),
+      [stopped, quarantined].every((machine) => machine?.shard(1)?.state !== 'live'),
     )
-    expect([stopped, condemned].map((machine) => machine?.shard(1)?.state)).toEqual(['stopped', 'condemned'])
+    expect([stopped, quarantined].map((machine) => machine?.shard(1)?.state)).toEqual([
+      'stopped',
+      'condemned',
+    ])
     expect(counted()).toEqual([expect.any(Number), 0, 0])
   })
 })
@@ -274,7 +277,7 @@ describe('a damaged log', () => {
     for (const machine of cluster.machines) machine.crash({ powerLoss: false })
     const copy = victim.backup()
     const segments = copy.disk.paths().filter((file) => file.startsWith('/data/log/'))
-    let condemned = 0
+    let quarantined = 0
     for (const file of segments)
       for (let block = 0; block < 16; block += 1) {
         victim.restore(copy)
@@ -288,9 +291,9 @@ describe('a damaged log', () => {
         expect(victim.halted).toBe(null)
         const lost = victim.status()?.shards.filter((shard) => shard.state === 'condemned') ?? []
         expect(victim.saw('replica_condemned')).toHaveLength(lost.length)
-        if (lost.length > 0) condemned += 1
+        if (lost.length > 0) quarantined += 1
         victim.crash({ powerLoss: false })
       }
-    expect(condemned).toBeGreaterThan(0)
+    expect(quarantined).toBeGreaterThan(0)
   })
 })

@@ -74,7 +74,7 @@ class Leader {
       if (at === 1 || !this.#misses(1).includes(dirId(at)))
         this.placement.failureReportReceived(dirId(at), {
           type: 'findings',
-          condemned: [],
+          quarantined: [],
           silent: this.#misses(at),
         })
   }

@@ -69,7 +69,7 @@ describe('readiness', () => {
     isReachable: () => true,
     replicaOf: () => replica,
     hasCaughtUp: () => true,
-    condemned: [],
+    quarantined: [],
     isFilling: false,
     isArriving: () => false,
     missing: () => [],
@@ -96,7 +96,7 @@ describe('readiness', () => {
     expect(wrong({ mayLead: false })).toEqual(['storage: a disk write or sync is stalled'])
     expect(wrong({ map: null, clusterId: null })).toHaveLength(3)
     expect(wrong({ replicaOf: () => undefined })).toEqual(['shard 1: not up yet'])
-    expect(wrong({ replicaOf: () => undefined, condemned: [{ group: 1, reason: 'rotten' }] })).toEqual([
+    expect(wrong({ replicaOf: () => undefined, quarantined: [{ group: 1, reason: 'rotten' }] })).toEqual([
       'shard 1: condemned: rotten',
     ])
     expect(wrong({ replicaOf: () => ({ ...replica, condition: 'stopped', reason: 'E' }) })).toEqual([

@@ -165,21 +165,24 @@ it('is looked at again once it has applied what it had to wait for: something ma
   expect(ticking()).toBeGreaterThan(before)
 })
 
-it.each([false, true])('rule 10: a vote leaves when it is on disk, unless that condemns: %s', (condemns) => {
-  const hardState = { currentTerm: 3, votedFor: 2 }
-  const reply = { to: 2, message: { type: 'voteReply', term: 3, preVote: false, granted: true } } as const
-  const { replica, sent } = start((input) => {
-    if (input.type === 'message')
-      return { ...nothing, persist: { number: 1, hardState, entries: [] }, sendAfterPersist: [reply] }
-    if (condemns) replica.condemn('its state is another one')
-    return nothing
-  })
-  const [request] = messages
-  if (request !== undefined) receive(replica, request)
-  expect(sent).toEqual([])
-  replica.synced(1)
-  expect(sent).toEqual(condemns ? [] : ['messages'])
-})
+it.each([false, true])(
+  'rule 10: a vote leaves when it is on disk, unless that condemns: %s',
+  (quarantines) => {
+    const hardState = { currentTerm: 3, votedFor: 2 }
+    const reply = { to: 2, message: { type: 'voteReply', term: 3, preVote: false, granted: true } } as const
+    const { replica, sent } = start((input) => {
+      if (input.type === 'message')
+        return { ...nothing, persist: { number: 1, hardState, entries: [] }, sendAfterPersist: [reply] }
+      if (quarantines) replica.quarantine('its state is another one')
+      return nothing
+    })
+    const [request] = messages
+    if (request !== undefined) receive(replica, request)
+    expect(sent).toEqual([])
+    replica.synced(1)
+    expect(sent).toEqual(quarantines ? [] : ['messages'])
+  },
+)
 
 it('what moves slots does not wait for the log entry before it, as clients wait for those slots', () => {
   const { replica, steps } = start(({ type }) =>

@@ -53,8 +53,8 @@ describe('a running node', () => {
     states.tamper(directory(), key, null)
     const before = scrubbed().length
     expect(await time.run(300_000, () => scrubbed().length > before)).toBe(true)
-    const condemned = events.filter(({ code }) => code === 'replica_condemned')
-    expect(condemned).toMatchObject([{ group: 2, reason: expect.stringMatching(/^scrubber: /) }])
+    const quarantined = events.filter(({ code }) => code === 'replica_condemned')
+    expect(quarantined).toMatchObject([{ group: 2, reason: expect.stringMatching(/^scrubber: /) }])
     expect(scrubbed().at(-1)).toMatchObject({ replicas: 2 })
     expect(node.status().shards.map(({ group, state }) => [group, state])).toEqual([
       [0, 'live'],

@@ -47,13 +47,13 @@ function copiesOf(next: () => Promise<readonly StateRow[]>) {
 it.each([
   ['the present state', 4, ['a bad row']],
   ['a state that a snapshot has replaced since', 5, []],
-])('a damaged row of %s ends the copy', async (_, generationNow, condemned) => {
+])('a damaged row of %s ends the copy', async (_, generationNow, quarantined) => {
   const { copies, replica, failures, views } = copiesOf(async () => {
     replica.generation = generationNow
     throw new DamagedRowError(1, 'a bad row')
   })
   await expect(copies.open(1, all)).rejects.toMatchObject({ code: 'REPLICA_STOPPED' })
-  expect(failures).toEqual(condemned)
+  expect(failures).toEqual(quarantined)
   expect(views.closed).toBe(1)
 })
 

@@ -25,7 +25,7 @@ class Cluster {
     isLost: () => false,
     isReachable: () => true,
     mayJoin: (dirId) => this.fit.some((at) => node(at).dirId === dirId),
-    isCondemned: () => false,
+    isQuarantined: () => false,
     spreadOverMachines: true,
   }
 

@@ -93,7 +93,7 @@ export type PeerFrame =
    * while there are any. */
   | {
       readonly type: 'findings'
-      readonly condemned: readonly GroupId[]
+      readonly quarantined: readonly GroupId[]
       readonly silent: readonly DirId[]
     }
   /** For how long nodes have been silent, ms: from the leader of the meta group to its other members, once a second while there are any. Only for

@@ -227,7 +227,7 @@ const rarePeerFrame: fc.Arbitrary<PeerFrame> = fc.oneof(
   fc.record({ type: fc.constant('operated' as const), requestId: natural, json: fc.string() }),
   fc.record({
     type: fc.constant('findings' as const),
-    condemned: fc.array(group),
+    quarantined: fc.array(group),
     silent: fc.array(identity),
   }),
   fc.record({ type: fc.constant('silences' as const), silences: fc.array(fc.tuple(identity, natural)) }),

@@ -8,25 +8,25 @@ export function checkAgainstStore(
   store: StateStore,
   heads: readonly ReplicaHead[],
 ): void {
-  const condemnAll = (reason: string): void => {
-    for (const { group, incarnation } of table.all()) table.condemn({ group, incarnation }, reason)
+  const quarantineAll = (reason: string): void => {
+    for (const { group, incarnation } of table.all()) table.quarantine({ group, incarnation }, reason)
   }
-  if (store.damage !== null) condemnAll(`the state store is damaged: ${store.damage}`)
+  if (store.damage !== null) quarantineAll(`the state store is damaged: ${store.damage}`)
   const newest = Math.max(0, ...table.all().map(({ compacted }) => compacted?.checkpoint ?? 0))
   if (newest > store.checkpointNumber) {
-    condemnAll(
+    quarantineAll(
       `the log relies on checkpoint ${newest}, the newest in the state store is ${store.checkpointNumber}`,
     )
   }
   for (const group of store.damagedGroups) {
     const replica = table.get(group)
-    if (replica !== undefined) table.condemn(replica, 'rows of the state store fail their checksum')
+    if (replica !== undefined) table.quarantine(replica, 'rows of the state store fail their checksum')
   }
   // A head is written only after the synced record that creates its replica, and tombstones outlive heads.
   for (const head of heads) {
     const known = table.get(head.group)
     if (known === undefined || known.incarnation < head.incarnation) {
-      table.condemn(head, 'the state store has a checkpoint of it, the log has nothing')
+      table.quarantine(head, 'the state store has a checkpoint of it, the log has nothing')
     }
   }
   for (const replica of table.all()) {
@@ -35,6 +35,6 @@ export function checkAgainstStore(
     const head = heads.find((other) => other.group === group && other.incarnation === incarnation)
     if (head !== undefined && head.appliedIndex >= compacted.index) continue
     const reached = head === undefined ? 'none' : `index ${head.appliedIndex}`
-    table.condemn(replica, `the log begins behind ${compacted.index}, its checkpoint reaches ${reached}`)
+    table.quarantine(replica, `the log begins behind ${compacted.index}, its checkpoint reaches ${reached}`)
   }
 }

@@ -102,8 +102,8 @@ export class VirtualDisks implements Disks {
     return {
       met: () => {
         if (machine.refused) return 'the node refuses to start'
-        const isCondemned = machine.status()?.shards.some(({ state }) => state === 'condemned')
-        return isCondemned === true ? 'a replica is quarantined' : null
+        const isQuarantined = machine.status()?.shards.some(({ state }) => state === 'condemned')
+        return isQuarantined === true ? 'a replica is quarantined' : null
       },
       end: () => this.#cluster.restartNode(node),
     }

@@ -16,7 +16,7 @@ import type { Replica } from '../group/replica.ts'
 import type { NodeSettings } from '../settings.ts'
 
 /** The part of a replica that the scrubber uses. */
-export type ScrubbedReplica = Pick<Replica, 'group' | 'generation' | 'condition' | 'condemn'>
+export type ScrubbedReplica = Pick<Replica, 'group' | 'generation' | 'condition' | 'quarantine'>
 
 export interface ScrubberDeps extends Pick<NodeContext, 'now' | 'timers' | 'event' | 'halt'> {
   readonly settings: Pick<NodeSettings, 'scrubMs'>
@@ -132,7 +132,7 @@ export class Scrubber {
       return await this.#read(walk)
     } catch (error) {
       if (!(error instanceof DamagedRowError)) throw error
-      if (this.#isCurrent(walk)) replica.condemn(`scrubber: ${error.message}`)
+      if (this.#isCurrent(walk)) replica.quarantine(`scrubber: ${error.message}`)
       return false
     } finally {
       await walk.view.close()
@@ -159,7 +159,7 @@ export class Scrubber {
       if (!this.#isCurrent(walk)) return false
       const difference = page.length === 0 ? scrub.finish() : scrub.rows(page)
       if (difference !== null) {
-        replica.condemn(`scrubber: ${difference}`)
+        replica.quarantine(`scrubber: ${difference}`)
         return false
       }
       if (page.length === 0) return true
@@ -187,7 +187,7 @@ export class Scrubber {
     const damage = await this.#unlessStopped(this.#deps.storage.store.verifyFiles())
     if (damage === null || this.#stopped) return
     for (const { replica } of this.#deps.replicas.all())
-      replica.condemn(`scrubber: the state store: ${damage}`)
+      replica.quarantine(`scrubber: the state store: ${damage}`)
   }
 
   async #pause(delayMs: number): Promise<void> {

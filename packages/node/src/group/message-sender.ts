@@ -9,7 +9,7 @@ const PAYLOAD_BYTES = limits.frameBytes - 65_536
 
 /** The replica whose messages are sent. */
 interface Speaker extends Pick<NodeReplica, 'group' | 'incarnation' | 'condition' | 'step'> {
-  condemn(reason: string): void
+  quarantine(reason: string): void
 }
 
 export class RaftMessageSender {
@@ -67,7 +67,7 @@ export class RaftMessageSender {
       return this.#host.journal.entries(this.#replica.group, from, to, PAYLOAD_BYTES)
     } catch (error) {
       if (!(error instanceof DamageError)) throw error
-      this.#replica.condemn(error.message)
+      this.#replica.quarantine(error.message)
       return null
     }
   }

@@ -243,7 +243,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
    */
   failed(error: Error): void {
     if (this.#closed) return
-    if (error instanceof DamagedRowError || error instanceof DamageError) this.condemn(error.message)
+    if (error instanceof DamagedRowError || error instanceof DamageError) this.quarantine(error.message)
     else if (error instanceof StoreFailedError) this.#host.halt(error)
     else this.stopApplying(error)
   }
@@ -252,7 +252,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
    * Condemns the replica: its data is damaged, has diverged, or lacks what it acknowledged. The record of that is queued in the log before
    * anything else that this replica could say.
    */
-  condemn(reason: string): void {
+  quarantine(reason: string): void {
     if (this.condition === 'condemned' || this.#closed) return
     this.condition = 'condemned'
     this.reason = reason
@@ -321,8 +321,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       effects = this.raft.step(complete)
     } catch (error) {
       this.#host.flight.coreBroke(this, error)
-      if (error instanceof InvariantViolation && condemning.has(error.code))
-        return this.condemn(error.message)
+      if (error instanceof InvariantViolation && quarantineCodes.has(error.code))
+        return this.quarantine(error.message)
       // After a broken invariant the core's state is undefined: it must not be stepped again.
       this.close()
       return this.#host.halt(asError(error))
@@ -421,7 +421,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
 }
 
 /** Broken invariants that concern only this replica's own log. Any other one is a bug, and the node halts. */
-const condemning = new Set(['LOST_ACKNOWLEDGED', 'COMMITTED_CONFLICT'])
+const quarantineCodes = new Set(['LOST_ACKNOWLEDGED', 'COMMITTED_CONFLICT'])
 
 /** These messages change term and vote at most. Any other could make this replica a leader or write log entries. */
 const harmlessWhileInstalling = new Set(['voteRequest', 'termNotice'])

@@ -63,7 +63,7 @@ export class StateHashes {
       if (hash !== own && count * 2 > voters.length) {
         const reason = `state at index ${index} is ${own}, a majority has ${hash}`
         this.#host.flight.machineBroke(this.#replica, reason)
-        return this.#replica.condemn(reason)
+        return this.#replica.quarantine(reason)
       }
     // All voters have spoken and no majority agrees. Nobody can know which state is right, so every replica stops.
     const spoke = [...votes.values()].reduce((sum, count) => sum + count, 0)

@@ -34,7 +34,7 @@ export class Replicas {
   /** Replicas that wait for a sync of the log. */
   readonly #waiting = new Set<Replica>()
   /** Replicas that were condemned before this start or by recovery. They are shown and say nothing, until the map drops them. */
-  readonly #condemned = new Map<GroupId, RecoveredReplica>()
+  readonly #quarantined = new Map<GroupId, RecoveredReplica>()
   /** The newest incarnation that this directory has had of each group. None up to it is ever created again. */
   readonly #newest = new Map<GroupId, number>()
   /** Groups whose replica is being created or removed; nothing else happens to them meanwhile. */
@@ -103,14 +103,14 @@ export class Replicas {
   }
 
   /** Replicas that were condemned before this start or by recovery. */
-  condemned(): RecoveredReplica[] {
-    return [...this.#condemned.values()]
+  quarantined(): RecoveredReplica[] {
+    return [...this.#quarantined.values()]
   }
 
   /** Groups whose replica here was condemned, now or before this start. */
-  condemnedGroups(): GroupId[] {
+  quarantinedGroups(): GroupId[] {
     const now = [...this.#hosted.values()].filter(({ replica }) => replica.condition === 'condemned')
-    return [...new Set([...this.#condemned.keys(), ...now.map(({ replica }) => replica.group)])]
+    return [...new Set([...this.#quarantined.keys(), ...now.map(({ replica }) => replica.group)])]
   }
 
   /** Recovers the replicas that storage found. Live ones go on, others are only remembered. */
@@ -119,8 +119,8 @@ export class Replicas {
     await this.#dropStrays()
     for (const { log, head } of storage.replicas) {
       this.#newest.set(log.group, log.incarnation)
-      if (log.state === 'live') await this.#recoverOrCondemn(log, head)
-      else if (log.state === 'condemned') this.#remember(log)
+      if (log.state === 'live') await this.#recoverOrQuarantine(log, head)
+      else if (log.state === 'condemned') this.#trackQuarantined(log)
       // The node crashed after it had written the record of the removal: the rest is deleted now.
       else if (storage.store.remembers(log.group)) this.#end(log.group, null, () => head?.generation ?? null)
     }
@@ -140,7 +140,7 @@ export class Replicas {
     const groups = new Map(map.groups.map((group) => [group.group, group]))
     for (const { replica } of this.#hosted.values())
       if (isOver(map, groups.get(replica.group), replica.incarnation)) this.#remove(replica.group)
-    for (const { group, incarnation } of this.#condemned.values())
+    for (const { group, incarnation } of this.#quarantined.values())
       if (isOver(map, groups.get(group), incarnation)) this.#remove(group)
     for (const { group, replicas, founders } of map.groups) {
       const own = replicas.find((one) => one.node === this.#deps.self)
@@ -159,7 +159,7 @@ export class Replicas {
     const { host } = this.#deps
     this.#busy.add(group)
     this.#newest.set(group, incarnation)
-    this.#condemned.delete(group)
+    this.#quarantined.delete(group)
     await host.journal.whenSynced(
       host.journal.append({
         kind: 'created',
@@ -248,13 +248,13 @@ export class Replicas {
    */
   #remove(group: GroupId): void {
     const hosted = this.#hosted.get(group)
-    const incarnation = hosted?.replica.incarnation ?? this.#condemned.get(group)?.incarnation
+    const incarnation = hosted?.replica.incarnation ?? this.#quarantined.get(group)?.incarnation
     if (incarnation === undefined || this.#busy.has(group)) return
     hosted?.replica.leave()
     hosted?.sender.stop()
     this.#hosted.delete(group)
     this.#quotas.changed()
-    this.#condemned.delete(group)
+    this.#quarantined.delete(group)
     if (group === META_GROUP) this.#deps.meta.left()
     const { replicas } = this.#deps.storage
     const found = replicas.find(({ log }) => log.group === group && log.incarnation === incarnation)
@@ -285,7 +285,7 @@ export class Replicas {
     const { host, storage } = this.#deps
     const { group, incarnation } = log
     const recovery = recoverReplica(log, head)
-    if (recovery.type === 'damaged') return this.#condemn(log, recovery.reason)
+    if (recovery.type === 'damaged') return this.#quarantine(log, recovery.reason)
     if (recovery.type === 'beginAtState' && head !== null)
       await host.journal.whenSynced(
         host.journal.append({
@@ -308,12 +308,12 @@ export class Replicas {
   /**
    * Recovers a replica. Data that does not read back as it was written condemns this replica only; any other failure ends the node's start.
    */
-  async #recoverOrCondemn(log: RecoveredReplica, head: ReplicaHead | null): Promise<void> {
+  async #recoverOrQuarantine(log: RecoveredReplica, head: ReplicaHead | null): Promise<void> {
     try {
       await this.#recoverOne(log, head?.incarnation === log.incarnation ? head : null)
     } catch (error) {
       if (!isDamage(error)) throw error
-      await this.#condemn(log, String(error))
+      await this.#quarantine(log, String(error))
     }
   }
 
@@ -330,16 +330,16 @@ export class Replicas {
     }
   }
 
-  async #condemn(log: RecoveredReplica, reason: string): Promise<void> {
+  async #quarantine(log: RecoveredReplica, reason: string): Promise<void> {
     const { host } = this.#deps
     const { group, incarnation } = log
-    this.#remember({ ...log, state: 'condemned', reason })
+    this.#trackQuarantined({ ...log, state: 'condemned', reason })
     await host.journal.whenSynced(host.journal.append({ kind: 'condemned', group, incarnation, reason }))
   }
 
   /** Keeps a condemned replica for the status, and says so at every start: storage condemns what it finds damaged without a word. */
-  #remember(log: RecoveredReplica): void {
-    this.#condemned.set(log.group, log)
+  #trackQuarantined(log: RecoveredReplica): void {
+    this.#quarantined.set(log.group, log)
     this.#deps.host.event({ code: 'replica_condemned', group: log.group, reason: log.reason ?? 'damaged' })
   }
 

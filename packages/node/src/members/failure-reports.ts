@@ -12,7 +12,7 @@ import type { Placement } from './placement.ts'
 export interface FailureReporterDeps extends Pick<NodeContext, 'self'> {
   readonly map: Pick<MapHolder, 'map' | 'hostsOf'>
   readonly nodes: NodeViews
-  readonly replicas: Pick<Replicas, 'condemnedGroups'>
+  readonly replicas: Pick<Replicas, 'quarantinedGroups'>
   readonly meta: Pick<MetaGroup, 'replica'>
   readonly placement: Pick<Placement, 'failureReportReceived' | 'silences'>
   readonly pairs: Pick<PeerTransport, 'send'>
@@ -42,14 +42,14 @@ export class FailureReports {
   /** Tells what this node finds wrong. If nothing is, it says so once after something was, and is then quiet. */
   #sendFailureReport(): void {
     const { self, map, nodes, replicas, placement, pairs } = this.#deps
-    const condemned = replicas.condemnedGroups()
+    const quarantined = replicas.quarantinedGroups()
     const silent = (map.map?.nodes ?? [])
       .map(({ dirId }) => dirId)
       .filter((node) => ['unfit', null].includes(nodes.fitnessOf(node)))
-    const hasFindings = condemned.length > 0 || silent.length > 0
+    const hasFindings = quarantined.length > 0 || silent.length > 0
     if (!hasFindings && !this.#hadFindings) return
     this.#hadFindings = hasFindings
-    const frame = { type: 'findings' as const, condemned, silent }
+    const frame = { type: 'findings' as const, quarantined, silent }
     for (const node of map.hostsOf(META_GROUP))
       if (node === self) placement.failureReportReceived(self, frame)
       else pairs.send(node, frame)

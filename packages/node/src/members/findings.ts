@@ -30,14 +30,14 @@ export class Findings {
   /** The members of the group have changed: what was told before is about replicas that are gone. Nodes repeat what still holds. */
   membersChanged(group: GroupId): void {
     for (const [member, { at, frame }] of this.#reports)
-      if (frame.condemned.includes(group)) {
-        const condemned = frame.condemned.filter((one) => one !== group)
-        this.#reports.set(member, { at, frame: { ...frame, condemned } })
+      if (frame.quarantined.includes(group)) {
+        const quarantined = frame.quarantined.filter((one) => one !== group)
+        this.#reports.set(member, { at, frame: { ...frame, quarantined } })
       }
   }
 
-  isCondemned(group: GroupId, node: DirId): boolean {
-    return this.#reports.get(node)?.frame.condemned.includes(group) === true
+  isQuarantined(group: GroupId, node: DirId): boolean {
+    return this.#reports.get(node)?.frame.quarantined.includes(group) === true
   }
 
   /**

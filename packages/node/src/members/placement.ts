@@ -239,7 +239,7 @@ export class Placement {
       isReachable: nodes.isActive,
       mayJoin: (node) => nodes.isFit(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#absence.isLost(node),
-      isCondemned: (group, node) => this.#findings.isCondemned(group, node),
+      isQuarantined: (group, node) => this.#findings.isQuarantined(group, node),
       // An older node does not spread copies over the machines that addresses tell.
       spreadOverMachines: map.nodes.every(
         ({ dirId }) => !nodes.isActive(dirId) || nodes.knows(dirId, levels.machines),

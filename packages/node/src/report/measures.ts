@@ -22,7 +22,7 @@ export function nodeMeasures(
   const hosted = [...deps.replicas.all()].map((one) =>
     shardMeasures(one, deps.checkpointer.durableIndex(one.replica.group)),
   )
-  const condemned = deps.replicas.condemned().map(({ group }) => ({ ...nothing, group }))
+  const quarantined = deps.replicas.quarantined().map(({ group }) => ({ ...nothing, group }))
   return {
     mapEpoch: deps.map.epoch,
     lowOnSpace: storage.lowOnSpace,
@@ -57,7 +57,7 @@ export function nodeMeasures(
         const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
         return { name: node.name, heardMsAgo: lastContactAt === null ? null : now - lastContactAt }
       }),
-    shards: [...hosted, ...condemned].toSorted((one, other) => one.group - other.group),
+    shards: [...hosted, ...quarantined].toSorted((one, other) => one.group - other.group),
   }
 }
 

@@ -60,7 +60,7 @@ function contentStatus({ state, bytesMax }: NonNullable<Hosted['shard']>): typeo
 }
 
 /** Returns the status of a replica that was condemned before this start or by recovery: it has no core. */
-export function condemnedStatus(found: RecoveredReplica): ShardStatus {
+export function quarantinedStatus(found: RecoveredReplica): ShardStatus {
   return {
     group: found.group,
     incarnation: found.incarnation,
@@ -152,7 +152,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
       const lastContactAt = deps.peerHealth.lastContactAt(node.dirId)
       return { ...node, heardMsAgo: lastContactAt === null ? null : Math.round(now - lastContactAt) }
     }),
-    shards: [...shards, ...deps.replicas.condemned().map(condemnedStatus)].toSorted(
+    shards: [...shards, ...deps.replicas.quarantined().map(quarantinedStatus)].toSorted(
       (left, right) => left.group - right.group,
     ),
     changes: [...deps.map.changes].map(([group, { id, target, cancelled }]) => ({

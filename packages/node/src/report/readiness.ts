@@ -24,7 +24,7 @@ export interface ReadinessInfo {
   readonly replicaOf: (group: number) => HostedReplica | undefined
   /** Returns true if the group's replica has applied all that was committed at some moment since this process started. */
   readonly hasCaughtUp: (group: number) => boolean
-  readonly condemned: readonly { readonly group: number; readonly reason: string | null }[]
+  readonly quarantined: readonly { readonly group: number; readonly reason: string | null }[]
   /** True while this node is new, and others count on it for copies that are missing. */
   readonly isFilling: boolean
   /** Returns true while a copy of the group is being made here. The node does its part without it. */
@@ -51,7 +51,7 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
       const replica = deps.replicas.get(group)?.replica
       return replica !== undefined && deps.quiet.hasCaughtUp(replica, replica.state.appliedIndex)
     },
-    condemned: deps.replicas.condemned(),
+    quarantined: deps.replicas.quarantined(),
     isFilling: deps.copies.isFilling,
     isArriving: (group) => deps.copies.isArriving(group),
     missing: () => deps.copies.missing(),
@@ -60,12 +60,12 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
 
 /** Checks a running node. Every group that the map places here has a line. */
 export function readinessOf(info: ReadinessInfo): ReadinessCheck[] {
-  const { clusterId, map, dirId, condemned, isReachable } = info
+  const { clusterId, map, dirId, quarantined, isReachable } = info
   // The first shards are the last step of forming a cluster.
   const formed = map !== null && map.groups.some(({ group }) => group !== META_GROUP)
   const here = (map?.groups ?? []).filter(({ replicas }) => replicas.some(({ node }) => node === dirId))
   const arriving = new Set(here.filter(info.isArriving).map(({ group }) => group))
-  const groups = new Set([...here.map(({ group }) => group), ...condemned.map(({ group }) => group)])
+  const groups = new Set([...here.map(({ group }) => group), ...quarantined.map(({ group }) => group)])
   const hostsShards = [...groups].some((group) => group !== META_GROUP && !arriving.has(group))
   const isAlone = !(map?.nodes ?? []).some((node) => node.dirId !== dirId && isReachable(node.dirId))
   return [
@@ -96,12 +96,12 @@ function storageCheck({ lowOnSpace, mayLead }: ReadinessInfo): ReadinessCheck {
 }
 
 function groupCheck(
-  { replicaOf, hasCaughtUp, condemned }: ReadinessInfo,
+  { replicaOf, hasCaughtUp, quarantined }: ReadinessInfo,
   group: number,
   isArriving: boolean,
 ): ReadinessCheck {
   const replica = replicaOf(group)
-  const buried = condemned.find((one) => one.group === group)
+  const buried = quarantined.find((one) => one.group === group)
   const found = replicaCheck(group, replica === undefined ? undefined : standingOf(replica))
   const { name } = found
   if (isArriving) return healthCheck(name, true, 'being copied to this node')

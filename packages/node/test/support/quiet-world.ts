@@ -72,7 +72,7 @@ class TestReplica implements QuiescibleReplica {
     for (const { input, at } of this.#node.quiet?.missed(this.group) ?? []) this.#stepAt(input, at)
   }
 
-  condemn(): void {
+  quarantine(): void {
     this.condition = 'condemned'
     this.#node.quiet?.changed(this.group)
   }
@@ -307,7 +307,7 @@ export class QuietWorld {
         replica.installing = !replica.installing
         return
       case 'stepDown':
-        return ms % 20 === 0 ? replica.condemn() : replica.step({ type: 'stepDown' })
+        return ms % 20 === 0 ? replica.quarantine() : replica.step({ type: 'stepDown' })
     }
   }
 

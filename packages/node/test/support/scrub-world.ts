@@ -39,7 +39,7 @@ export class FakeReplica implements ScrubbedReplica {
     this.state = group === META_GROUP ? MetaState.create('c'.repeat(32)) : createShardState(group)
   }
 
-  condemn(reason: string): void {
+  quarantine(reason: string): void {
     if (this.condition === 'condemned') return
     this.condition = 'condemned'
     this.reasons.push(reason)

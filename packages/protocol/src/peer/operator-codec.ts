@@ -16,7 +16,7 @@ export function encodeOperator(frame: OperatorFrame): Uint8Array {
     case 'plan':
       return packFrame(peerFrameTypes.plan, [frame.epoch, frame.text])
     case 'findings':
-      return packFrame(peerFrameTypes.findings, [frame.condemned, frame.silent])
+      return packFrame(peerFrameTypes.findings, [frame.quarantined, frame.silent])
     case 'silences':
       return packFrame(peerFrameTypes.silences, [frame.silences.flat()])
     case 'slotMoves':
@@ -44,9 +44,9 @@ export function decodeOperator(bytes: Uint8Array): OperatorFrame {
 function decodeFindings(bytes: Uint8Array): OperatorFrame {
   const fields = new FieldReader(unpackFrame(bytes), 2)
   const groups = listOf(fields)
-  const condemned = groups.listed.map(() => groups.reader.u32())
+  const quarantined = groups.listed.map(() => groups.reader.u32())
   const nodes = listOf(fields)
-  return { type: 'findings', condemned, silent: nodes.listed.map(() => nodes.reader.identity()) }
+  return { type: 'findings', quarantined, silent: nodes.listed.map(() => nodes.reader.identity()) }
 }
 
 function decodeSilences(bytes: Uint8Array): OperatorFrame {

@@ -29,7 +29,7 @@ export interface RecoveredLog {
   /** Segments of earlier boots that are no part of the log: prepared and never used, or written again. */
   readonly discarded: readonly SurveyedSegment[]
   /** Replicas that were condemned before. Only the others need a record of it. */
-  readonly condemnedBefore: ReadonlySet<ReplicaLog>
+  readonly quarantinedBefore: ReadonlySet<ReplicaLog>
   readonly hasSegments: boolean
   readonly nextSegment: number
   /** Called for runs that leave a log; the log sets it when it starts. */
@@ -50,11 +50,11 @@ export function recoverLog(
   const survey = surveyLog(disk, directory, identity, claims)
   const chain = findChain(survey)
   table.recovering = true
-  const { tail, condemned } = new Replayer(survey, identity, table, rows).replay(chain)
+  const { tail, quarantined } = new Replayer(survey, identity, table, rows).replay(chain)
   table.recovering = false
-  const condemnedBefore = new Set(table.all().filter((replica) => replica.state === 'condemned'))
-  for (const { key, reason } of condemned) table.condemn(key, reason)
-  for (const replica of table.all()) condemnGaps(table, replica)
+  const quarantinedBefore = new Set(table.all().filter((replica) => replica.state === 'condemned'))
+  for (const { key, reason } of quarantined) table.quarantine(key, reason)
+  for (const replica of table.all()) quarantineOnGap(table, replica)
 
   const files = new SegmentFiles(disk, directory)
   for (const { segment, end } of chain.links) {
@@ -74,7 +74,7 @@ export function recoverLog(
     syncedUpTo: survey.syncedUpTo,
     readUpTo: survey.readUpTo,
     discarded: survey.segments.filter(({ number }) => files.get(number) === undefined),
-    condemnedBefore,
+    quarantinedBefore,
     hasSegments: survey.segments.length > 0,
     nextSegment:
       Math.max(0, ...survey.segments.map(({ number }) => number), segmentOf(survey.syncedUpTo)) + 1,
@@ -109,8 +109,8 @@ export function describeReplica(replica: ReplicaLog): RecoveredReplica {
   return { ...found, initialConfiguration: configuration, terms, configurationEntries, lastStamp }
 }
 
-function condemnGaps(table: ReplicaTable, replica: ReplicaLog): void {
+function quarantineOnGap(table: ReplicaTable, replica: ReplicaLog): void {
   const gap = replica.gapAt
   const key: ReplicaKey = { group: replica.group, incarnation: replica.incarnation }
-  if (gap !== null) table.condemn(key, `entry ${gap} is missing`)
+  if (gap !== null) table.quarantine(key, `entry ${gap} is missing`)
 }

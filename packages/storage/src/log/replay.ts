@@ -19,7 +19,7 @@ export interface TailRecord {
 export interface Replay {
   readonly tail: readonly TailRecord[]
   /** Replicas of which synced records are lost, with the reason. */
-  readonly condemned: readonly { readonly key: ReplicaKey; readonly reason: string }[]
+  readonly quarantined: readonly { readonly key: ReplicaKey; readonly reason: string }[]
 }
 
 type Batch = { readonly header: BatchHeader; readonly records: readonly PlacedRecord[] | null }
@@ -31,7 +31,7 @@ export class Replayer {
   readonly #rows: SegmentRows
   readonly #syncedUpTo: number
   readonly #tail: TailRecord[] = []
-  readonly #condemned: { key: ReplicaKey; reason: string }[] = []
+  readonly #quarantined: { key: ReplicaKey; reason: string }[] = []
   #rowsLoaded = false
   /** Why a header could not be read: everything on this node up to the next segment's beginning is suspect. */
   #unreadable: string | null = null
@@ -50,8 +50,8 @@ export class Replayer {
     }
     this.#unreadable ??= chain.gapAtEnd
     this.#loadRows()
-    this.#condemnAll()
-    return { tail: this.#tail, condemned: this.#condemned }
+    this.#quarantineAll()
+    return { tail: this.#tail, quarantined: this.#quarantined }
   }
 
   #replaySegment({ segment: { number, file }, end }: Link): void {
@@ -81,16 +81,16 @@ export class Replayer {
     const isTail = positionOf(header.segment, header.offset) >= this.#syncedUpTo
     if (records === null) {
       const reason = `synced records are damaged in ${where}`
-      for (const key of header.groups) this.#condemned.push({ key, reason })
+      for (const key of header.groups) this.#quarantined.push({ key, reason })
     }
     for (const { record, offset, bytes } of records ?? []) {
       // A preamble tells the state at the beginning of its segment. It lies above the known end, but is no part of the tail.
       const isRow = record.kind === 'replica' || record.kind === 'nodeDamaged'
       const place = { segment: header.segment, offset, bytes }
       const refused = isTail && !isRow ? this.#replayTail(record) : this.#table.apply(record, place).refused
-      if (refused !== null) this.#condemned.push({ key: record, reason: `${refused} (${where})` })
+      if (refused !== null) this.#quarantined.push({ key: record, reason: `${refused} (${where})` })
     }
-    if (header.opensSegment) this.#condemnAll()
+    if (header.opensSegment) this.#quarantineAll()
   }
 
   /** Applies a record above the known end of the synced log. It gets bytes of its own, as it is written again. */
@@ -120,13 +120,13 @@ export class Replayer {
    * Condemns every replica that existed at that time, as each may have lost something. Replicas made in later segments are spared, so
    * that the same damage, read again at each boot, does not condemn their successors.
    */
-  #condemnAll(): void {
+  #quarantineAll(): void {
     const reason = this.#unreadable
     if (reason === null) return
     this.#unreadable = null
     this.#table.nodeDamage ??= reason
     for (const { group, incarnation } of this.#table.values()) {
-      this.#condemned.push({ key: { group, incarnation }, reason })
+      this.#quarantined.push({ key: { group, incarnation }, reason })
     }
   }
 }

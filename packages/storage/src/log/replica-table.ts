@@ -48,7 +48,7 @@ export class ReplicaTable {
       case 'replica':
         return this.#applyRow(record)
       case 'condemned':
-        this.condemn(record, record.reason)
+        this.quarantine(record, record.reason)
         return DONE
       case 'nodeDamaged':
         this.nodeDamage = record.reason
@@ -64,7 +64,7 @@ export class ReplicaTable {
   }
 
   /** Condemns a replica, known or not. A removed replica, or one with a successor, stays as it is. */
-  condemn(key: ReplicaKey, reason: string): void {
+  quarantine(key: ReplicaKey, reason: string): void {
     const known = this.#replicas.get(key.group)
     if (known !== undefined && known.incarnation > key.incarnation) return
     const replica = known?.incarnation === key.incarnation ? known : this.#replace(key, new Uint8Array(0))

@@ -96,7 +96,7 @@ async function writeOpening(
 ): Promise<number> {
   const { rows, tail, table, syncedUpTo } = recovered
   const preamble = rows.records()
-  const news = [...tail.map(({ record }) => record), ...verdicts(recovered)]
+  const news = [...tail.map(({ record }) => record), ...quarantineRecords(recovered)]
   const { bytes, offsets } = builder.build({
     segment: number,
     offset: 0,
@@ -120,13 +120,13 @@ async function writeOpening(
 }
 
 /** Returns records of the replicas that this start condemned, and of the node if it was. */
-function verdicts({ table, condemnedBefore }: RecoveredLog): StoredRecord[] {
+function quarantineRecords({ table, quarantinedBefore }: RecoveredLog): StoredRecord[] {
   const records: StoredRecord[] = []
   if (table.nodeDamage !== null) {
     records.push({ kind: 'nodeDamaged', group: 0, incarnation: 0, reason: table.nodeDamage })
   }
   for (const replica of table.all()) {
-    if (replica.state !== 'condemned' || condemnedBefore.has(replica)) continue
+    if (replica.state !== 'condemned' || quarantinedBefore.has(replica)) continue
     const { group, incarnation, reason } = replica
     records.push({ kind: 'condemned', group, incarnation, reason: reason ?? 'damaged' })
   }

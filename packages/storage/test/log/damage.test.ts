@@ -71,7 +71,7 @@ test('G2: a byte flipped anywhere in what was synced never gives a live replica 
     bytes.subarray(Math.max(0, at - 24), at + 25).some((byte) => byte !== 0)
   const written = [...bytes.keys()].filter((at) => bytes[at] !== 0 || (at % 5 === 0 && isNear(at)))
   expect(written.length).toBeGreaterThan(500)
-  const outcomes = { refused: 0, condemned: 0, harmless: 0 }
+  const outcomes = { refused: 0, quarantined: 0, harmless: 0 }
   for (const at of written) {
     const storage = await openHurt(rig, (world) => world.flipBits(FIRST, at, 1 << (at % 8)))
     if (storage instanceof StorageRefusedError) {
@@ -85,7 +85,7 @@ test('G2: a byte flipped anywhere in what was synced never gives a live replica 
     outcomes[storage.replicas.some(({ log }) => log.state === 'condemned') ? 'condemned' : 'harmless'] += 1
   }
   // Flips are harmless in hard states, of which there are two copies, in the padding, and in the marker, which nothing follows.
-  expect(outcomes.condemned).toBeGreaterThan(200)
+  expect(outcomes.quarantined).toBeGreaterThan(200)
 })
 
 test('G2: damage in a batch condemns the replicas that its header names, and no other', async () => {

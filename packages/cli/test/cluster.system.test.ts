@@ -13,7 +13,7 @@ const directory = mkdtempSync(path.join(tmpdir(), 'quorate-cluster-'))
 let port: number
 let endpoints: string
 let cluster: Running
-let stranger: Server
+let foreignServer: Server
 
 const at = (...args: string[]) => quorate(...args, '--endpoints', endpoints)
 
@@ -39,14 +39,14 @@ beforeAll(async () => {
     () => `${cluster.out()}${cluster.err()}`,
     90_000,
   )
-  stranger = createServer((socket) => socket.end('220 smtp.example.org\r\n'))
-  await new Promise<void>((resolve) => stranger.listen(0, '127.0.0.1', resolve))
+  foreignServer = createServer((socket) => socket.end('220 smtp.example.org\r\n'))
+  await new Promise<void>((resolve) => foreignServer.listen(0, '127.0.0.1', resolve))
 })
 
 afterAll(async () => {
   cluster.child.kill('SIGTERM')
   await cluster.exit
-  stranger.close()
+  foreignServer.close()
   rmSync(directory, { recursive: true, force: true })
 })
 
@@ -118,7 +118,7 @@ test('each node of dev has a port for operators, which is ready', async () => {
 })
 
 test('what is no node at an endpoint: cannot connect, exit 4, with a hint; beside a node it does no harm', async () => {
-  const address = stranger.address()
+  const address = foreignServer.address()
   const wrong = `127.0.0.1:${typeof address === 'object' && address !== null ? address.port : 0}`
   // Peers and operators have other ports than clients.
   for (const endpoint of [

@@ -70,16 +70,16 @@ describe('the processes of a job', () => {
       return spawn('sh', ['-c', 'trap "" TERM; echo; read -r line'], { env })
     }
     const id = randomUUID()
-    const [member, stranger] = [start(id), start(randomUUID())]
-    await Promise.all([member, stranger].map(({ stdout }) => once(stdout, 'data')))
+    const [member, unrelated] = [start(id), start(randomUUID())]
+    await Promise.all([member, unrelated].map(({ stdout }) => once(stdout, 'data')))
     const self = table.find(process.pid) as ProcessRow
     expect(self).toMatchObject({ pid: process.pid, parent: process.ppid })
     const job = new LockedJob({ id, socket: null, wrapper: self, command: null }, false, table)
     expect(job.scan().map(({ pid }) => pid)).toEqual([member.pid])
     await job.stop(100)
     await vi.waitFor(() => expect(member.signalCode).toBe('SIGKILL'), { timeout: 10_000 })
-    stranger.stdin.end('\n')
-    expect(await once(stranger, 'exit')).toEqual([0, null])
+    unrelated.stdin.end('\n')
+    expect(await once(unrelated, 'exit')).toEqual([0, null])
   })
 
   test('include one that is starting another program, when /proc shows no environment', async ({ skip }) => {

@@ -203,11 +203,11 @@ describe('a cluster with TLS and tokens', () => {
 
   it('is not believed by clients that know another authority, and tells those without TLS what it speaks', async () => {
     const node = await closed()
-    const stranger = await createAuthority({ name: 'test', days: 1 })
+    const untrustedAuthority = await createAuthority({ name: 'test', days: 1 })
     const plain = node.endpoint.replace('quorates', 'quorate')
-    await expect(opened(node, 'first', { tls: { ca: stranger.cert }, timeout: 500 })).rejects.toThrow(
-      'SIGNATURE',
-    )
+    await expect(
+      opened(node, 'first', { tls: { ca: untrustedAuthority.cert }, timeout: 500 }),
+    ).rejects.toThrow('SIGNATURE')
     await expect(connect(plain, { token: 'first', timeout: 500 })).rejects.toThrow('speaks TLS only')
   })
 

@@ -109,8 +109,8 @@ it('not with long commands before they have said who they are', async () => {
 })
 
 it('not without TLS, and not if they know another authority', async () => {
-  const stranger = await createAuthority({ name: 'test', days: 1 })
-  for (const ca of [stranger.cert, null]) {
+  const untrustedAuthority = await createAuthority({ name: 'test', days: 1 })
+  for (const ca of [untrustedAuthority.cert, null]) {
     const client = redis({ ca })
     expect(await failureOf(client.ping())).not.toMatch(/^answered/)
     client.disconnect()

@@ -219,7 +219,7 @@ describe('a peer that is known', () => {
     'is a stranger, and nothing comes of its %s',
     async (what) => {
       const { cluster, leader, facts } = await formed()
-      const stranger = { clusterId: null, dirId: '7'.repeat(32) }
+      const unknownPeer = { clusterId: null, dirId: '7'.repeat(32) }
       const claim = { group: 1, change: 1, term: facts.term + 9 }
       const command = encodeMetaCommand(
         what === 'claim' ? { type: 'claim', ...claim } : { type: 'settle', ...claim, voters: [facts.self] },
@@ -231,7 +231,7 @@ describe('a peer that is known', () => {
       const epoch = cluster.machine(leader).status()?.mapEpoch
       const reported = vi.spyOn(MetaController.prototype, 'report')
       const caller = new HostileCaller(cluster, 'peer', leader, [
-        peerHello(cluster, 'stranger', leader, stranger),
+        peerHello(cluster, 'stranger', leader, unknownPeer),
         encodePeerFrame(frame),
       ])
       await cluster.run(1_000)
@@ -253,8 +253,8 @@ describe('a peer that is known', () => {
       await cluster.run(20)
       return cluster.machine(leader).status()?.mapEpoch
     }
-    const stranger = { clusterId: null, dirId: '7'.repeat(32) }
-    expect(await bring(peerHello(cluster, 'stranger', leader, stranger))).toBe(mapEpoch)
+    const unknownPeer = { clusterId: null, dirId: '7'.repeat(32) }
+    expect(await bring(peerHello(cluster, 'stranger', leader, unknownPeer))).toBe(mapEpoch)
     expect(await bring(peerHello(cluster, absent, leader, { clusterId: null }))).toBe(mapEpoch + 1_000)
   })
 
@@ -274,15 +274,15 @@ describe('a peer that is known', () => {
       expect(caller.heard).toContain('welcome')
       return dials
     }
-    const stranger = { clusterId: null, dirId: '7'.repeat(32) }
-    expect(await dialsAfter(peerHello(cluster, 'stranger', leader, stranger))).toBe(0)
+    const unknownPeer = { clusterId: null, dirId: '7'.repeat(32) }
+    expect(await dialsAfter(peerHello(cluster, 'stranger', leader, unknownPeer))).toBe(0)
     expect(await dialsAfter(peerHello(cluster, absent, leader))).toBeGreaterThan(0)
   })
 
   it('may not make a stranger of its own choice join', async () => {
     const { cluster, leader } = await formed()
     const { nodes } = cluster.machine(leader).status() ?? { nodes: [] }
-    const stranger = { clusterId: null, dirId: '7'.repeat(32) }
+    const unknownPeer = { clusterId: null, dirId: '7'.repeat(32) }
     const join: PeerFrame = {
       type: 'join',
       name: 'n2',
@@ -291,7 +291,7 @@ describe('a peer that is known', () => {
       clientAddress: 'evil:2',
     }
     const caller = new HostileCaller(cluster, 'peer', leader, [
-      peerHello(cluster, 'stranger', leader, stranger),
+      peerHello(cluster, 'stranger', leader, unknownPeer),
       encodePeerFrame(join),
     ])
     await cluster.run(1_000)

@@ -213,13 +213,13 @@ describe('bootstrap', () => {
     // A whole node of another cluster now runs at the address of one of ours.
     const epoch = cluster.machine('n1').status()?.mapEpoch
     cluster.machine('n3').crash({ powerLoss: false })
-    const stranger = cluster.extra('n3')
-    stranger.start({ bootstrap: [{ name: 'n3', address: peerAddress('n3') }] })
-    await cluster.until('it has its own cluster', () => stranger.status()?.clusterId != null)
+    const unknownPeer = cluster.extra('n3')
+    unknownPeer.start({ bootstrap: [{ name: 'n3', address: peerAddress('n3') }] })
+    await cluster.until('it has its own cluster', () => unknownPeer.status()?.clusterId != null)
     await cluster.run(3_000)
-    expect(stranger.status()?.clusterId).not.toBe(cluster.machine('n1').status()?.clusterId)
+    expect(unknownPeer.status()?.clusterId).not.toBe(cluster.machine('n1').status()?.clusterId)
     expect(cluster.machine('n1').status()?.mapEpoch).toBe(epoch)
-    expect(stranger.status()?.nodes.map((node) => node.name)).toEqual(['n3'])
+    expect(unknownPeer.status()?.nodes.map((node) => node.name)).toEqual(['n3'])
   })
 })
 

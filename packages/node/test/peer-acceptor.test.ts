@@ -5,7 +5,7 @@ import { fixed } from '../src/settings.ts'
 import { A, append, B, heartbeat, helloOf, LinkWorld, RawPeer, vote } from './support/link-world.ts'
 import { PROGRESS_MS } from '../src/links/inbound-link.ts'
 import { GREETINGS_MAX } from '../src/links/peer-acceptor.ts'
-import { STRANGERS_MAX } from '../src/links/known-peers.ts'
+import { NON_MEMBERS_MAX } from '../src/links/known-peers.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
@@ -190,8 +190,8 @@ describe('a caller', () => {
     const same = await greeted(world, 5, { boot: 3, runId: 30 })
     expect([copy, older, same].map(({ control }) => control.refusal)).toEqual(['RESTORED', 'RESTORED', null])
     // Nothing is kept of strangers, as there may be any number.
-    const stranger = await greeted(world, 1, { boot: 1, runId: 1 }, dirIdOf(7))
-    expect(stranger.control.refusal).toBe(null)
+    const unknownPeer = await greeted(world, 1, { boot: 1, runId: 1 }, dirIdOf(7))
+    expect(unknownPeer.control.refusal).toBe(null)
     expect(world.met?.length).toBeLessThan(100)
   })
 
@@ -316,14 +316,14 @@ describe('what is kept of callers', () => {
     new RawPeer(world.hub, 'gone').send(helloOf(member, 2, { boot: 2 }))
     await world.time.run(10)
     world.hub.disconnect('gone')
-    const stranger = await greeted(world, 1, { boot: 2 }, dirIdOf(2))
-    for (let at = 0; at < STRANGERS_MAX - 1; at += 1)
+    const unknownPeer = await greeted(world, 1, { boot: 2 }, dirIdOf(2))
+    for (let at = 0; at < NON_MEMBERS_MAX - 1; at += 1)
       new RawPeer(world.hub).send(helloOf(dirIdOf(100 + at), 1))
     await world.time.run(100)
-    expect([stranger.control.closed, world.left.length]).toEqual([false, 1])
+    expect([unknownPeer.control.closed, world.left.length]).toEqual([false, 1])
     new RawPeer(world.hub).send(helloOf(dirIdOf(99), 1))
     await world.time.run(100)
-    expect([stranger.control.closed, world.left.length]).toEqual([true, 2])
+    expect([unknownPeer.control.closed, world.left.length]).toEqual([true, 2])
     const old = [member, dirIdOf(2)].map((dirId) => new RawPeer(world.hub).send(helloOf(dirId, 9)))
     await world.time.run(10)
     expect(old.map(({ refusal }) => refusal)).toEqual(['RESTORED', null])

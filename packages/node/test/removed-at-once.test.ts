@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { removedAtOnce } from '../src/shard/sweeper.ts'
 
-const stats = { slots: 1, pinnedBytes: 0, strangeBytes: 0, sessions: 0 }
+const stats = { slots: 1, pinnedBytes: 0, unservedBytes: 0, sessions: 0 }
 
 it('one command removes as many entries as a replica can read in some milliseconds, and at least one', () => {
   const removed = (keys: number, bytes: number): number => removedAtOnce({ ...stats, keys, bytes }, 256)

@@ -12,7 +12,7 @@ import {
   CommandReader,
   limitsOfAll,
   RedisProtocolError,
-  strangersLimits,
+  unauthenticatedLimits,
   WebRequestError,
 } from './protocol/command-reader.ts'
 import { encodeReply, Failure, OK, type Reply } from './protocol/reply.ts'
@@ -150,12 +150,12 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     if (this.#needsInput || this.#socket.destroyed || this.#replies.isFull) return false
     let hasAdded = false
     while (!this.#needsInput && this.#mayTakeCommand()) {
-      const { isStranger } = this.#dispatcher
-      const job = this.#nextJob ?? this.#parse(isStranger)
+      const { isUnauthenticated } = this.#dispatcher
+      const job = this.#nextJob ?? this.#parse(isUnauthenticated)
       if (job === null) break
       // An unauthenticated connection only gets errors, and must not count as a client. Commands of pub/sub only wait for other nodes.
       const mayBegin =
-        this.#pipeline.admits(job) && (isStranger || job.lane !== null || this.#admitToFlow(job))
+        this.#pipeline.admits(job) && (isUnauthenticated || job.lane !== null || this.#admitToFlow(job))
       this.#nextJob = mayBegin ? null : job
       if (!mayBegin) break
       this.#pipeline.add(job)
@@ -179,9 +179,9 @@ export class Connection implements PipelineOwner, DispatcherOwner {
     this.proceed()
   }
 
-  #parse(isStranger: boolean): Job | null {
+  #parse(isUnauthenticated: boolean): Job | null {
     try {
-      const words = this.#reader.next(isStranger ? strangersLimits : limitsOfAll)
+      const words = this.#reader.next(isUnauthenticated ? unauthenticatedLimits : limitsOfAll)
       this.#needsInput = words === null
       return words === null ? null : this.#jobOf(words)
     } catch (error) {

@@ -90,7 +90,7 @@ export class Dispatcher implements DirectOwner {
     return this.#hasEntered
   }
 
-  get isStranger(): boolean {
+  get isUnauthenticated(): boolean {
     return this.#token === null && !this.#deps.admitsAnybody()
   }
 
@@ -99,7 +99,7 @@ export class Dispatcher implements DirectOwner {
     const token = job.key !== null || this.#owner.subscriber.onlyListens ? undefined : tokenIn(job.request)
     if (token !== undefined) this.leave(token)
     // Clients send some commands of their own first, and would wait a second for each if the node were asked whether it knows them now.
-    if (this.isStranger) return this.finish(job, NO_TOKEN)
+    if (this.isUnauthenticated) return this.finish(job, NO_TOKEN)
     const entered = this.#isCurrent && this.#entering === 0 ? this.#entered : null
     if (entered === null) void this.#enter(job, token, before)
     else this.#dispatch(job, entered)

@@ -8,7 +8,7 @@ import {
   COMMAND_BYTES_MAX,
   type CommandLimits,
   CommandReader,
-  strangersLimits,
+  unauthenticatedLimits,
 } from '../src/protocol/command-reader.ts'
 import { Decimal, encodeReply, Failure, OK, Pairs, type Reply, type Version } from '../src/protocol/reply.ts'
 
@@ -112,7 +112,7 @@ describe('commands', () => {
     ['*11\r\n', ['Protocol error: unauthenticated multibulk length']],
     ['*1\r\n$16385\r\n', ['Protocol error: unauthenticated bulk length']],
   ])('of a client that has not said who it is: %j', (bytes, expected) => {
-    expect(read(Buffer.from(bytes), [], strangersLimits)).toEqual(expected)
+    expect(read(Buffer.from(bytes), [], unauthenticatedLimits)).toEqual(expected)
   })
 })
 

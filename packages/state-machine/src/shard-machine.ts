@@ -122,13 +122,13 @@ export class ShardMachine implements ShardState {
 
   get stats(): ShardStats {
     const { owned, count, bytes, pinnedBytes } = this.#slots.totals
-    const { strange } = this.#slots
+    const { unserved } = this.#slots
     return {
       slots: owned,
-      keys: count - strange.count,
-      bytes: bytes - strange.bytes,
-      pinnedBytes: pinnedBytes - strange.pinnedBytes,
-      strangeBytes: strange.bytes,
+      keys: count - unserved.count,
+      bytes: bytes - unserved.bytes,
+      pinnedBytes: pinnedBytes - unserved.pinnedBytes,
+      unservedBytes: unserved.bytes,
       sessions: this.#sessions.size,
     }
   }

@@ -99,7 +99,7 @@ export interface ShardStats {
   /** The part of `bytes` that was written with `evict: false`. */
   readonly pinnedBytes: number
   /** As `bytes`, in slots that are not served: on their way to this shard, or away from it. */
-  readonly strangeBytes: number
+  readonly unservedBytes: number
   readonly sessions: number
 }
 

@@ -289,8 +289,8 @@ describe('founding', () => {
 
   test('makes a read under way begin again if a slot of its own was not served, and no other', () => {
     const replica = forgetful()
-    const stranger = new TextEncoder().encode('stranger')
-    const reads = [[otherKey], [otherKey, stranger]].map((keys) => {
+    const unservedKey = new TextEncoder().encode('stranger')
+    const reads = [[otherKey], [otherKey, unservedKey]].map((keys) => {
       const step = replica.state.beginRead(keys, 5)
       if (step.type !== 'fetch') throw new Error(step.type)
       expect(step.rows.map((row) => row.key)).toEqual([otherKey])
@@ -298,6 +298,6 @@ describe('founding', () => {
     })
     replica.append(commandsEntry(1_000, foundAll(8)))
     const steps = reads.map((ticket) => replica.state.completeRead(ticket, [undefined]))
-    expect(steps).toMatchObject([{ type: 'answers' }, { type: 'fetch', rows: [{}, { key: stranger }] }])
+    expect(steps).toMatchObject([{ type: 'answers' }, { type: 'fetch', rows: [{}, { key: unservedKey }] }])
   })
 })

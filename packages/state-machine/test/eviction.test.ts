@@ -142,12 +142,12 @@ describe('an eviction', () => {
       const shard = new EvictionTestShard()
       const versions = ['a', 'b', 'c'].map((name) => shard.set(name))
       shard.restate(state)
-      const strange = { keys: 0, bytes: 0, strangeBytes: 3 * (1 + 9 + 64) }
-      expect(shard.replica.state.stats).toMatchObject(strange)
+      const unserved = { keys: 0, bytes: 0, unservedBytes: 3 * (1 + 9 + 64) }
+      expect(shard.replica.state.stats).toMatchObject(unserved)
       expect(shard.chooseCold()).toEqual([])
       const victims = ['a', 'b', 'c'].map((name, at) => ({ key: bytesOf(name), version: versions[at] ?? 0 }))
       expect(shard.evict(...victims)).toEqual([])
-      expect(shard.replica.state.stats).toMatchObject(strange)
+      expect(shard.replica.state.stats).toMatchObject(unserved)
       // The evictions have brought these entries into memory.
       for (let round = 0; round < 3; round++) expect(shard.choose(9)).toEqual([])
     },

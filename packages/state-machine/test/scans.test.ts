@@ -6,7 +6,7 @@ import type { ScanStep, ScanTicket, WalkedEntries } from '../src/index.ts'
 import { plain } from './support/plain.ts'
 import { commandsEntry, foundAll, GROUP, StateTestReplica } from './support/replica.ts'
 import { ShardScenarioRun } from './support/run-scenario.ts'
-import { allKeys, allSteps, strangeKey, withMoves } from './support/scenario.ts'
+import { allKeys, allSteps, unservedKey, withMoves } from './support/scenario.ts'
 
 type ScanAction =
   | { readonly do: 'scan'; readonly section: ScanSection; readonly ahead: number }
@@ -23,7 +23,7 @@ function bitmapOf(keys: readonly Uint8Array[]): Uint8Array {
 
 const scan: fc.Arbitrary<ScanAction> = fc
   .record({
-    keys: fc.subarray([...allKeys, strangeKey], { minLength: 1 }),
+    keys: fc.subarray([...allKeys, unservedKey], { minLength: 1 }),
     prefix: fc.constantFrom('', '', 'u', 'user:', 'b', 'nothing'),
     after: fc.option(fc.constantFrom(...allKeys)),
     limit: fc.constantFrom(1, 2, 3, limits.scanEntries),
@@ -42,7 +42,7 @@ class ScanRun extends ShardScenarioRun {
     readonly step: ScanStep
   } | null = null
   /** Slots that were not served when the newest ticket was made: its page ends in front of them. */
-  #strange: readonly number[] = []
+  #unserved: readonly number[] = []
   pages = 0
 
   request(requested: ScanAction): void {
@@ -62,7 +62,7 @@ class ScanRun extends ShardScenarioRun {
   #take(step: ScanStep, section: ScanSection, t: number): void {
     this.#waiting = step.type === 'fetch' ? { ticket: step.ticket, walked: null, step } : null
     if (step.type === 'fetch') {
-      this.#strange = everySlot.filter((slot) => this.model.slots[slot] === undefined)
+      this.#unserved = everySlot.filter((slot) => this.model.slots[slot] === undefined)
       return
     }
     const first = slotsOf(section)[0] ?? 0
@@ -86,8 +86,8 @@ class ScanRun extends ShardScenarioRun {
       const place = [next.slot, next.after] as const
       expect(isBehind(place, [first, section.after])).toBe(true)
       // The page ended early because of its limit, or because of a slot of another shard.
-      const isStrange = this.#strange.includes(next.slot) || this.model.slots[next.slot] === undefined
-      const enough = entries.length === section.limit || isStrange
+      const isUnserved = this.#unserved.includes(next.slot) || this.model.slots[next.slot] === undefined
+      const enough = entries.length === section.limit || isUnserved
       expect(enough || next.after.length > 0).toBe(true)
     }
   }
@@ -121,7 +121,7 @@ class ScanRun extends ShardScenarioRun {
   }
 }
 
-const everySlot = [...allKeys, strangeKey].map(slotOf).toSorted((left, right) => left - right)
+const everySlot = [...allKeys, unservedKey].map(slotOf).toSorted((left, right) => left - right)
 const slotsOf = ({ slots }: ScanSection): number[] =>
   everySlot.filter((slot) => ((slots[slot >> 3] ?? 0) & (1 << (slot & 7))) !== 0)
 
@@ -275,7 +275,7 @@ test('a page ends with the entry that completes a MiB', () => {
 
 test.each([
   ['', allSteps],
-  [', also while slots come and go', withMoves(allSteps, [...allKeys, strangeKey])],
+  [', also while slots come and go', withMoves(allSteps, [...allKeys, unservedKey])],
 ])('every page shows exactly the entries of its part as they are at its moment (rule 27)%s', (_, history) => {
   const requested = fc.oneof(
     { weight: 2, arbitrary: scan },

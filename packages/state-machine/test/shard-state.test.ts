@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest'
 import { runsOf } from '../../../scripts/property-runs.ts'
 import { ShardScenarioRun } from './support/run-scenario.ts'
 import { commandsEntry, GROUP, StateTestReplica } from './support/replica.ts'
-import { allKeys, allSteps, clientSteps, foundSome, strangeKey } from './support/scenario.ts'
+import { allKeys, allSteps, clientSteps, foundSome, unservedKey } from './support/scenario.ts'
 
 /** From a window of one, with which nearly every sweep asks the store, to one that holds everything. */
 const windows = fc.constantFrom(1, 2, 5, 1_000)
@@ -17,7 +17,7 @@ describe('a shard', () => {
       fc.property(clientSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
-        run.finish([...allKeys, strangeKey])
+        run.finish([...allKeys, unservedKey])
       }),
       { numRuns: runsOf(100) },
     )
@@ -28,7 +28,7 @@ describe('a shard', () => {
       fc.property(allSteps, hotSizes, windows, (steps, hotBytesMax, window) => {
         const run = new ShardScenarioRun(hotBytesMax, window)
         for (const step of steps) run.step(step)
-        run.finish([...allKeys, strangeKey])
+        run.finish([...allKeys, unservedKey])
       }),
       { numRuns: runsOf(150) },
     )
@@ -62,7 +62,7 @@ describe('a shard', () => {
       replica.append(commandsEntry(1_000, foundSome(4)))
       replica.append(commandsEntry(1_000, { kind: 'openSession', group: GROUP, notAfter: 9e9 }))
       const commands = order.map((which, at): Command => {
-        const key = allKeys[which] ?? strangeKey
+        const key = allKeys[which] ?? unservedKey
         return { op: 'incr', sequence: at + 1, notAfter: 9e9, key, by: 1 }
       })
       const session = { group: GROUP, version: 1 }

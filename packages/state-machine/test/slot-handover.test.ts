@@ -54,12 +54,12 @@ describe('a slot that arrives', () => {
     const seal = sealOf(entry(41))
     expect(step(run, 'accept', 11, [seal])).toMatchObject({ result: { holds: [] } })
     stage(run, entry(41))
-    expect(run.replica.state.stats).toMatchObject({ slots: 0, keys: 0, strangeBytes: 4 + 9 + 64 })
+    expect(run.replica.state.stats).toMatchObject({ slots: 0, keys: 0, unservedBytes: 4 + 9 + 64 })
     expect(step(run, 'accept', 11, [seal])).toMatchObject({
       result: { holds: slots },
       position: { version: 100, t: 5_000 },
     })
-    expect(run.replica.state.stats).toMatchObject({ slots: 1, keys: 1, strangeBytes: 0 })
+    expect(run.replica.state.stats).toMatchObject({ slots: 1, keys: 1, unservedBytes: 0 })
     expect(run.replica.state.slotOwner(slots[0] ?? 0)).toMatchObject({ state: 'owned', epoch: 11 })
   })
 })

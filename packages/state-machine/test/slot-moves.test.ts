@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { deadlineSteps, manyKeys } from './support/deadline-steps.ts'
 import { ShardScenarioRun } from './support/run-scenario.ts'
-import { allKeys, allSteps, strangeKey, withMoves } from './support/scenario.ts'
+import { allKeys, allSteps, unservedKey, withMoves } from './support/scenario.ts'
 
 const RUNS = Number(process.env['SLOT_RUNS'] ?? 30)
 const TIMEOUT_MS = 60_000 + RUNS * 2_000
@@ -19,7 +19,7 @@ function count(run: ShardScenarioRun, seen: Map<string, number>): void {
 test(
   'steps of moves, late, again and of other moves, change what the model says, and nothing else',
   () => {
-    const keys = [...allKeys, strangeKey]
+    const keys = [...allKeys, unservedKey]
     const seen = new Map<string, number>()
     fc.assert(
       fc.property(withMoves(allSteps, keys), hotSizes, windows, (steps, hotBytesMax, window) => {

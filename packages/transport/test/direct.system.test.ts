@@ -136,7 +136,7 @@ test('the accepting side sees the token and the address of the socket', async ()
 
 test('TLS settings pass or fail as they do over the network', async () => {
   const authority = await createAuthority({ name: 'test', days: 2 })
-  const stranger = await createAuthority({ name: 'test', days: 2 })
+  const untrustedCa = await createAuthority({ name: 'test', days: 2 })
   const own = await createCertificate(authority, { name: 'n1', hosts: ['127.0.0.1'], uris: [], days: 1 })
   const secure = (files: ConstructorParameters<typeof Credentials>[0]): Network =>
     direct({ tls: { between: 'clients', credentials: new Credentials(files) } })
@@ -145,7 +145,7 @@ test('TLS settings pass or fail as they do over the network', async () => {
   const failures: [Setting, RegExp][] = [
     [{ acceptor }, /speaks TLS only/],
     [{ dialler }, /does not speak TLS/],
-    [{ acceptor, dialler: secure({ ca: stranger.cert }) }, /certificate|signature/i],
+    [{ acceptor, dialler: secure({ ca: untrustedCa.cert }) }, /certificate|signature/i],
     [{ acceptor, dialler, route: (port) => `localhost:${port}` }, /ERR_TLS_CERT_ALTNAME_INVALID/],
   ]
   for (const [setting, reason] of failures) {

@@ -13,7 +13,7 @@ import { RELOAD_MS } from '../src/tls/credentials.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-tls-'))
 const authority = await createAuthority({ name: 'test', days: 2 })
-const stranger = await createAuthority({ name: 'test', days: 2 })
+const untrustedCa = await createAuthority({ name: 'test', days: 2 })
 const loopback = ['localhost', '127.0.0.1']
 const certified = (overrides: Partial<CertificateSpec> = {}, by = authority): Promise<KeyPair> =>
   createCertificate(by, { name: 'n1', hosts: loopback, uris: ['quorate:node:n1'], days: 1, ...overrides })
@@ -96,7 +96,7 @@ describe('a port for nodes', () => {
     ['no certificate', async () => ({ ca })],
     [
       'the certificate of another authority of the same name',
-      async () => ({ ...(await certified({}, stranger)), ca }),
+      async () => ({ ...(await certified({}, untrustedCa)), ca }),
     ],
     ['an expired certificate', async () => ({ ...(await certified({ days: -0.01 })), ca })],
   ]
@@ -121,7 +121,7 @@ describe('a port for nodes', () => {
 describe('a port for clients', () => {
   const servers: [string, string, () => Promise<TlsOptions>][] = [
     ['another host', "does not match certificate's altnames", () => certified({ hosts: ['a.example'] })],
-    ['another authority', 'SIGNATURE', () => certified({}, stranger)],
+    ['another authority', 'SIGNATURE', () => certified({}, untrustedCa)],
     ['a time that has passed', 'CERT_HAS_EXPIRED', () => certified({ days: -0.01 })],
   ]
   it.each(servers)('is not believed with a certificate of %s', async (_, reason, files) => {
@@ -199,13 +199,13 @@ describe('files', () => {
     })
     const address = await listening(createWebSocketNetwork({ tls: { credentials, between: 'clients' } }))
     const trusting = (by: KeyPair): Network => between('clients', { ca: by.cert })
-    const next = await certified({}, stranger)
+    const next = await certified({}, untrustedCa)
     writeFileSync(file('cert.pem'), next.cert)
     now += RELOAD_MS
     expect(await tried(trusting(authority), address)).toBe('open')
     write(next)
     now += RELOAD_MS
-    expect(await tried(trusting(stranger), address)).toBe('open')
+    expect(await tried(trusting(untrustedCa), address)).toBe('open')
     expect(reported).toEqual([expect.stringContaining('does not match any certificate'), 'taken'])
   })
 
@@ -260,7 +260,7 @@ describe('a certificate of an authority that is not Quorate’s', () => {
       ['without serverAuth', { ...(await certified({ uses: ['clientAuth'] })), ca }, 'lacks serverAuth'],
       ['without the name of a node', { ...client, ca }, 'URI:quorate:node:n1'],
       ['ended', { ...(await certified({ days: -0.01 })), ca }, 'it expired on '],
-      ['of another authority', { ...(await certified({}, stranger)), ca }, 'not signed by a trusted CA'],
+      ['of another authority', { ...(await certified({}, untrustedCa)), ca }, 'not signed by a trusted CA'],
       ['with the one between it and its authority', { ...whole, ca: above.cert }, null],
       ['without that', { ...signed, ca: above.cert }, 'missing intermediate certificate'],
       [

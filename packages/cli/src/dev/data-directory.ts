@@ -15,10 +15,10 @@ export function readCluster(directory: string): DevOptions | null {
   if (!existsSync(directory)) return null
   const entries = readdirSync(directory)
   if (entries.length === 0) return null
-  const stranger = entries.find((entry) => !ownEntry.test(entry))
-  if (stranger !== undefined || !entries.includes(markerName))
+  const unknownEntry = entries.find((entry) => !ownEntry.test(entry))
+  if (unknownEntry !== undefined || !entries.includes(markerName))
     throw new UsageError(
-      `${directory} is not a "quorate dev" data directory${stranger === undefined ? '' : ` (it contains "${stranger}")`}`,
+      `${directory} is not a "quorate dev" data directory${unknownEntry === undefined ? '' : ` (it contains "${unknownEntry}")`}`,
       'choose another directory with --data; nothing was changed',
     )
   return parseMarker(readFileSync(path.join(directory, markerName), 'utf8'), directory)

@@ -4,7 +4,7 @@ import type { PeerCaller, InboundLink } from './inbound-link.ts'
 import { PeerRunIds, type PeerRunIdsDeps } from './peer-run-ids.ts'
 
 /** Directories outside the shard map of which something is remembered, because they called. */
-export const STRANGERS_MAX = 1_024
+export const NON_MEMBERS_MAX = 1_024
 
 export interface KnownPeersDeps extends PeerRunIdsDeps {
   readonly map: { node(dirId: DirId): MapNode | null }
@@ -24,7 +24,7 @@ export interface KnownPeer {
 }
 
 /**
- * Members of the shard map are always remembered. Of other directories at most `STRANGERS_MAX` are; the one that called longest ago is
+ * Members of the shard map are always remembered. Of other directories at most `NON_MEMBERS_MAX` are; the one that called longest ago is
  * forgotten first.
  */
 export class KnownPeers {
@@ -77,10 +77,10 @@ export class KnownPeers {
   }
 
   #makeRoom(): KnownPeer | null {
-    if (this.#known.size < STRANGERS_MAX) return null
-    const strangers = [...this.#known.keys()].filter((dirId) => !this.#isMember(dirId))
-    if (strangers.length < STRANGERS_MAX) return null
-    const chosen = strangers.find((dirId) => this.#known.get(dirId)?.link === null) ?? strangers[0]
+    if (this.#known.size < NON_MEMBERS_MAX) return null
+    const nonMembers = [...this.#known.keys()].filter((dirId) => !this.#isMember(dirId))
+    if (nonMembers.length < NON_MEMBERS_MAX) return null
+    const chosen = nonMembers.find((dirId) => this.#known.get(dirId)?.link === null) ?? nonMembers[0]
     if (chosen === undefined) return null
     const forgotten = this.#known.get(chosen) ?? null
     this.#known.delete(chosen)

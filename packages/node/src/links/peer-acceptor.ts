@@ -64,7 +64,7 @@ export class PeerAcceptor {
   readonly #known: KnownPeers
   readonly #audit: Audit
   /** Connections that have not said hello, oldest first, with the ticks that they have been here. */
-  readonly #strange = new Map<Connection, number>()
+  readonly #awaitingHello = new Map<Connection, number>()
   #timer: Timer | null = null
   #closed = false
 
@@ -78,13 +78,13 @@ export class PeerAcceptor {
 
   readonly accept = (connection: Connection): ConnectionHandlers => {
     let link: { readonly of: InboundLink; readonly hello: PeerHello } | null = null
-    this.#strange.set(connection, 0)
-    const [oldest] = this.#strange.keys()
-    if (this.#strange.size > GREETINGS_MAX && oldest !== undefined) this.#drop(oldest)
+    this.#awaitingHello.set(connection, 0)
+    const [oldest] = this.#awaitingHello.keys()
+    if (this.#awaitingHello.size > GREETINGS_MAX && oldest !== undefined) this.#drop(oldest)
     if (this.#closed) this.#drop(connection)
     return {
       frame: (bytes) => {
-        if (link === null && !this.#strange.has(connection)) return
+        if (link === null && !this.#awaitingHello.has(connection)) return
         const { length } = bytes
         const frame = decoded(bytes)
         if (frame === null) this.#badFrame(connection, link?.of ?? null, bytes)
@@ -93,12 +93,12 @@ export class PeerAcceptor {
           this.#refuse(connection, 'BAD_FRAME', 'the first frame is not a hello')
         else {
           const of = this.#greet(connection, frame)
-          this.#strange.delete(connection)
+          this.#awaitingHello.delete(connection)
           if (of !== null) link = { of, hello: frame }
         }
       },
       closed: () => {
-        this.#strange.delete(connection)
+        this.#awaitingHello.delete(connection)
         link?.of.closed()
       },
     }
@@ -146,7 +146,7 @@ export class PeerAcceptor {
   close(): void {
     this.#closed = true
     this.#timer?.cancel()
-    for (const connection of this.#strange.keys()) connection.close()
+    for (const connection of this.#awaitingHello.keys()) connection.close()
     for (const { link } of this.#known.all()) link?.end()
   }
 
@@ -283,7 +283,7 @@ export class PeerAcceptor {
   }
 
   #drop(connection: Connection): null {
-    this.#strange.delete(connection)
+    this.#awaitingHello.delete(connection)
     connection.close()
     return null
   }
@@ -291,9 +291,9 @@ export class PeerAcceptor {
   /** Checks callers for silence. It counts ticks, not time: if this process stalls, its callers are not silent. */
   #arm(): void {
     this.#timer = this.#deps.timers.after(fixed.callerTickMs, () => {
-      for (const [connection, ticks] of this.#strange)
+      for (const [connection, ticks] of this.#awaitingHello)
         if (ticks >= fixed.callerSilentTicks) this.#drop(connection)
-        else this.#strange.set(connection, ticks + 1)
+        else this.#awaitingHello.set(connection, ticks + 1)
       for (const { link } of this.#known.all()) link?.tick()
       this.#arm()
     })

@@ -21,7 +21,7 @@ export const limitsOfAll: CommandLimits = {
   whose: 'invalid',
 }
 /** Limits for clients without a token: enough for AUTH and HELLO, and too little to fill memory. */
-export const strangersLimits: CommandLimits = { arguments: 10, bytes: 16_384, whose: 'unauthenticated' }
+export const unauthenticatedLimits: CommandLimits = { arguments: 10, bytes: 16_384, whose: 'unauthenticated' }
 
 /** Bytes of a line: a typed command, or a length. */
 const LINE_BYTES_MAX = 65_536

@@ -46,7 +46,7 @@ export class DeadlineIndex {
   #window: string[] = []
   /** Null if every member is in the window. */
   #horizon: string | null = null
-  readonly #slots: Pick<SlotTable, 'isServed' | 'strange'>
+  readonly #slots: Pick<SlotTable, 'isServed' | 'unserved'>
   /** Members below the horizon that are set aside, by slot. Null: they were too many, and only the store has them all. */
   readonly #aside: Map<number, Set<string> | null> = new Map()
   #asideCount = 0
@@ -54,7 +54,7 @@ export class DeadlineIndex {
   #frozen: Changes | null = null
   #releases = 0
 
-  constructor(windowMax: number, slots: Pick<SlotTable, 'isServed' | 'strange'>) {
+  constructor(windowMax: number, slots: Pick<SlotTable, 'isServed' | 'unserved'>) {
     this.#windowMax = windowMax
     this.#slots = slots
   }
@@ -278,7 +278,7 @@ export class DeadlineIndex {
       // A text may be both a row and in a heap, and more than once in a heap.
       if (this.#isInWindow(text) || change === false || (!isRow && change === undefined)) continue
       this.#horizon = above(text)
-      const slot = this.#slots.strange.count === 0 ? null : slotOfDeadline(text)
+      const slot = this.#slots.unserved.count === 0 ? null : slotOfDeadline(text)
       if (slot === null || this.#slots.isServed(slot)) {
         this.#window.push(text)
         taken += 1

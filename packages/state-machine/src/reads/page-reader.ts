@@ -51,10 +51,10 @@ export class PageReader {
   /** Plans the next page; null if its first slot is not served here. */
   plan({ slots, after, prefix, limit }: ScanSection): PagePlan | null {
     const first = firstSlot(slots)
-    const strange = this.#slots.firstStrange(slots)
-    if (strange === first) return null
-    const filled = this.#slots.filledIn(slots, strange, PAGE_SLOTS + 1)
-    const end = filled[PAGE_SLOTS] ?? strange
+    const unserved = this.#slots.firstUnserved(slots)
+    if (unserved === first) return null
+    const filled = this.#slots.filledIn(slots, unserved, PAGE_SLOTS + 1)
+    const end = filled[PAGE_SLOTS] ?? unserved
     if (filled.length === 0) return { end, walk: null }
     const key = after.length > 0 && filled[0] === first ? behind(after) : prefix
     const walked = filled.slice(0, PAGE_SLOTS)
@@ -63,7 +63,7 @@ export class PageReader {
 
   /** Returns whether all slots that a page covers are still served. What happened to them meanwhile is in the overlays. */
   serves({ slots }: ScanSection, end: number): boolean {
-    return this.#slots.firstStrange(slots) >= end
+    return this.#slots.firstUnserved(slots) >= end
   }
 
   /** Makes the page; null if an entry expires between the log clock and `t`. */

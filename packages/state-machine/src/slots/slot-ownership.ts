@@ -79,7 +79,7 @@ export class SlotOwnership {
   }
 
   /** Returns the first slot of the bitmap that is not served; the number of all slots if there is none. */
-  firstStrange(bitmap: Uint8Array): number {
+  firstUnserved(bitmap: Uint8Array): number {
     const served = this.#owners.map(({ state }) => isServed(state))
     for (let slot = 0; slot < limits.slots; slot += 1)
       if (

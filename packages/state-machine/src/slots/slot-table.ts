@@ -39,7 +39,7 @@ export class SlotTable {
   #bytes = 0
   #pinnedBytes = 0
   /** The part of the totals that is in slots that are not served. */
-  readonly #strange = { count: 0, bytes: 0, pinnedBytes: 0 }
+  readonly #unserved = { count: 0, bytes: 0, pinnedBytes: 0 }
 
   get totals(): SlotTotals {
     return {
@@ -51,8 +51,8 @@ export class SlotTable {
   }
 
   /** Entries in slots that are not served: on their way to this shard, or away from it. */
-  get strange(): Omit<SlotTotals, 'owned'> {
-    return this.#strange
+  get unserved(): Omit<SlotTotals, 'owned'> {
+    return this.#unserved
   }
 
   isServed(slot: number): boolean {
@@ -83,7 +83,7 @@ export class SlotTable {
       if (isOpen === before[at]) continue
       if (isOpen) opened.push(slot)
       else closed.push(slot)
-      this.#countStrange(slot, isOpen ? -1 : 1)
+      this.#countUnserved(slot, isOpen ? -1 : 1)
     }
     if (opened.length + closed.length > 0) this.steps += 1
     return { holds, opened, closed }
@@ -122,11 +122,11 @@ export class SlotTable {
     return this.#ownership.slotsIn(state)
   }
 
-  #countStrange(slot: number, sign: 1 | -1): void {
+  #countUnserved(slot: number, sign: 1 | -1): void {
     const { count, bytes, pinnedBytes } = this.#contents.of(slot)
-    this.#strange.count += sign * count
-    this.#strange.bytes += sign * bytes
-    this.#strange.pinnedBytes += sign * pinnedBytes
+    this.#unserved.count += sign * count
+    this.#unserved.bytes += sign * bytes
+    this.#unserved.pinnedBytes += sign * pinnedBytes
   }
 
   /** Accounts for an entry that takes the place of another: by how much count, bytes, hash (modulo 2^32) and pinned bytes differ. */
@@ -134,9 +134,9 @@ export class SlotTable {
     const { state } = this.#ownership.ownerOf(slot)
     if (state === 'none') broken(`this shard does not hold slot ${slot}`)
     if (!isServed(state)) {
-      this.#strange.count += count
-      this.#strange.bytes += bytes
-      this.#strange.pinnedBytes += pinned
+      this.#unserved.count += count
+      this.#unserved.bytes += bytes
+      this.#unserved.pinnedBytes += pinned
     }
     this.#contents.change(slot, count, bytes, low, high, pinned)
     this.#count += count
@@ -145,8 +145,8 @@ export class SlotTable {
   }
 
   /** See `SlotOwnership`. */
-  firstStrange(slots: Uint8Array): number {
-    return this.#ownership.firstStrange(slots)
+  firstUnserved(slots: Uint8Array): number {
+    return this.#ownership.firstUnserved(slots)
   }
 
   /** See `SlotContents`. */
@@ -175,7 +175,7 @@ export class SlotTable {
   /** Counts what is in slots that are not served, once all rows of a checkpoint are there. */
   restored(): void {
     for (const state of ['gone', 'arriving'] as const)
-      for (const slot of this.slotsIn(state)) this.#countStrange(slot, 1)
+      for (const slot of this.slotsIn(state)) this.#countUnserved(slot, 1)
   }
 
   hash(): Hash {

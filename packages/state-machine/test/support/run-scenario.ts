@@ -165,7 +165,7 @@ export class ShardScenarioRun {
       keys: this.model.entriesOf('served').length,
       bytes: this.#bytesOf('served', () => true),
       pinnedBytes: this.#bytesOf('served', (pinned) => pinned),
-      strangeBytes: this.#bytesOf('strange', () => true),
+      unservedBytes: this.#bytesOf('strange', () => true),
       sessions: Object.keys(this.model.sessions).length,
     })
     this.#compareEarliest()

@@ -52,9 +52,9 @@ export const keys: readonly Uint8Array[] = ['a', 'b', 'user:{1}', '{1}', 'lost']
 const rawKey = Uint8Array.of(0, 255, 128)
 export const allKeys: readonly Uint8Array[] = [...keys, rawKey]
 /** A key whose slot `foundSome` does not found. */
-export const strangeKey: Uint8Array = new TextEncoder().encode('stranger')
+export const unservedKey: Uint8Array = new TextEncoder().encode('stranger')
 
-const key = fc.constantFrom(...allKeys, ...allKeys, strangeKey)
+const key = fc.constantFrom(...allKeys, ...allKeys, unservedKey)
 
 const value: fc.Arbitrary<Value> = fc.oneof(
   fc.record({ type: fc.constant('bytes' as const), bytes: fc.uint8Array({ maxLength: 6 }) }),

@@ -311,6 +311,6 @@ export class SlotWorld {
       expect(counter?.version ?? 0).toBe(version)
       expect(counter?.value ?? { type: 'integer', integer: 0 }).toEqual({ type: 'integer', integer: count })
     }
-    for (const { replica } of this.shards) expect(replica.state.stats.strangeBytes).toBe(0)
+    for (const { replica } of this.shards) expect(replica.state.stats.unservedBytes).toBe(0)
   }
 }

@@ -31,11 +31,13 @@ export function takeOrders(draft: PlacementDraft, { moves }: ClusterPlan): Order
 }
 
 function obstacleOf(draft: PlacementDraft, shard: Shard, sites: readonly Site[]): string | null {
-  const unfit = sites.find(
+  const ineligible = sites.find(
     (site) => !site.mayHost || site.isLost || (!site.mayJoin && !shard.members.includes(site)),
   )
-  if (unfit !== undefined)
-    return unfit.isDrained ? `${unfit.name} is being drained` : `${unfit.name} cannot accept a replica now`
+  if (ineligible !== undefined)
+    return ineligible.isDrained
+      ? `${ineligible.name} is being drained`
+      : `${ineligible.name} cannot accept a replica now`
   return draft.hasQuorum(shard) && draft.hasQuorum(shard, sites) ? null : 'it has no quorum'
 }
 

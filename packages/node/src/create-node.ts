@@ -36,7 +36,7 @@ import { memoryShortage, ownMemorySizes } from './life/own-memory.ts'
 import { BrokerClient } from './pubsub/broker-client.ts'
 import { nodeStatus } from './report/node-status.ts'
 import { type CompleteOptions, completeOptions } from './life/complete-options.ts'
-import { handOver, transferLeadership } from './fitness/hand-over.ts'
+import { transferAllLeadership, transferLeadership } from './fitness/leadership-transfer.ts'
 import { completeSettings } from './settings.ts'
 import { nodeMeasures } from './report/measures.ts'
 import { readinessInfoOf, readinessOf } from './report/readiness.ts'
@@ -161,8 +161,8 @@ class Node implements QuorateNode {
     const deps = this.#deps
     if (deps === null || !this.#goesOn()) return
     this.#isLeaving = true
-    deps.fitness.leave()
-    await handOver(deps.replicas.all(), this.#runtime)
+    deps.eligibility.leave()
+    await transferAllLeadership(deps.replicas.all(), this.#runtime)
     await this.#stayForCopies(deps, timeoutMs)
   }
 
@@ -193,8 +193,8 @@ class Node implements QuorateNode {
     // A node that is half open cannot be closed. The caller of `start` hears how the start went.
     await this.#starting?.catch(() => {})
     if (this.#phase === 'running' && this.#deps !== null) {
-      this.#deps.fitness.leave()
-      await handOver(this.#deps.replicas.all(), this.#runtime)
+      this.#deps.eligibility.leave()
+      await transferAllLeadership(this.#deps.replicas.all(), this.#runtime)
     }
     if (this.#phase !== 'running') return this.#closing
     this.#clients?.maps.flush()

@@ -39,7 +39,7 @@ function receiving(term = TERM): {
         commits,
         ...plainBeat,
       }
-      receiver.receive('p', 1, heartbeat, { wallMs: 0, fitness: 'fit' })
+      receiver.receive('p', 1, heartbeat, { wallMs: 0, eligibility: 'fit' })
     },
   }
 }

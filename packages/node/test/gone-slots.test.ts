@@ -53,7 +53,7 @@ function shardWith({ gone, isSettled = true, admission = 'open', storedAnswerByt
   const host = {
     map: { shardBytesMax: 0, bytesMax: 0 },
     memory: { admission },
-    fitness: { quorumIsFull: () => false },
+    eligibility: { quorumIsFull: () => false },
     rounds: { next: 1, wait: () => {} },
     now: () => 0,
     slotsMayMove: () => true,

@@ -10,7 +10,7 @@ import { plainBeat } from './support/plain-beat.ts'
 const GROUP = 1
 const LEADER = 11
 const SELF = 21
-const own = { wallMs: 0, fitness: 'fit' as const }
+const own = { wallMs: 0, eligibility: 'fit' as const }
 const led = { group: GROUP, term: 3, leader: LEADER, receiver: SELF }
 
 /** A follower that adopts a term at once, and has it on disk when the test says so. */

@@ -159,7 +159,7 @@ const harmless: readonly (readonly [string, (facts: Facts) => PeerFrame])[] = [
       setNumber: MAX,
       sequence: MAX,
       wallMs: MAX,
-      fitness: 'full',
+      eligibility: 'full',
       exceptions: [1, 1, 9],
     }),
   ],

@@ -24,7 +24,7 @@ it('a node that has much to apply says nothing of what it leads, so that nothing
     effort: undefined,
     map: { node: () => null, nodeOf: () => null, changeOf: () => null, incarnationAt: () => null },
     plan: { record: noPlan, isDrained: () => false },
-    nodes: { isFit: () => true },
+    nodes: { isEligible: () => true },
     replicas: {
       get: () => undefined,
       all: () => {

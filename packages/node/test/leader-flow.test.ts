@@ -87,7 +87,7 @@ class World {
         incarnationAt: (_group, of) => Number(of.slice(1)),
       },
       plan: { record: { ...noPlan, plan: { ...noPlan.plan, leaders: rule } }, isDrained: () => false },
-      nodes: { isFit: () => true },
+      nodes: { isEligible: () => true },
       replicas: { get: (group) => hosted[group - 1], all: () => hosted },
       idleness: this.#idleness,
       pairs: {

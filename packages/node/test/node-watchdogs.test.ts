@@ -1,6 +1,6 @@
 // Which node leads when a disk hangs, a direction of the network is gone, or a process slept. Each node judges itself.
 import { describe, expect, it } from 'vitest'
-import { judgeDisk } from '../src/fitness/fitness.ts'
+import { judgeDisk } from '../src/fitness/eligibility-monitor.ts'
 import { judgeProgress } from '../src/fitness/progress-watch.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'

@@ -36,7 +36,7 @@ async function changed(
   const state = { open: true, map, plan, slots: noSlotRecord } as MetaState
   const proposed: string[] = []
   const settings = defaultSettings
-  const peerHealth = { isActive, isFit: isActive, fitnessOf: () => 'fit' as const }
+  const peerHealth = { isActive, isEligible: isActive, eligibilityOf: () => 'fit' as const }
   const nodes = new NodeViews({ self, peerHealth, pairs: { levelOf } })
   const forecast = { maxBytesLeast: 30 * MIB, bytes: 5, entries: 1, ms: 100 }
   const executor = new OperationExecutor({

@@ -18,7 +18,7 @@ const answerTo = (heartbeat: { sequence: number; setNumber: number }, exceptions
   setNumber: heartbeat.setNumber,
   sequence: heartbeat.sequence,
   wallMs: 0,
-  fitness: 'fit' as const,
+  eligibility: 'fit' as const,
   exceptions,
 })
 

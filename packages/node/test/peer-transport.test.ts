@@ -5,7 +5,7 @@ import {
   LEVEL_MIN,
   limits,
   type MapNode,
-  type NodeFitness,
+  type LeaderEligibility,
   peerFeatures,
   type PeerFrame,
   peerFrameTypes,
@@ -26,7 +26,7 @@ import { A, B, helloOf } from './support/link-world.ts'
 class Side {
   rests = true
   neededLevel: number = LEVEL_MIN
-  readonly disk: { reported: NodeFitness } = { reported: 'fit' }
+  readonly disk: { reported: LeaderEligibility } = { reported: 'fit' }
   readonly process: VirtualProcess
   readonly heartbeats: PairHeartbeats
   readonly pairs: PeerTransport
@@ -71,7 +71,7 @@ class Side {
       storage: { readFile: () => null, writeFile: () => Promise.resolve() },
       greeting: { hello: (to) => helloOf(dirId, (this.#links += 1), { features: peerFeatures(level), to }) },
       journal: { whenSynced: () => Promise.resolve(), syncedPosition: 0 },
-      fitness: this.disk,
+      eligibility: this.disk,
       listener: { arrived: nothing, received: nothing, linked: nothing, refused: nothing },
       event: nothing,
       halt: nothing,
@@ -186,7 +186,7 @@ describe('a pair of nodes', () => {
     // One leads the rhythm, and is answered at once. The other hears of its last heartbeat with the next one.
     expect(world.a.confirmedAge(B)).toBeLessThanOrEqual(limits.idleHeartbeatMs)
     expect(world.b.confirmedAge(A)).toBeLessThanOrEqual(2 * limits.idleHeartbeatMs)
-    expect(world.a.heard.isFit(B)).toBe(true)
+    expect(world.a.heard.isEligible(B)).toBe(true)
   })
 
   it('sends heartbeats as often as ever where one of them has something to do', async () => {
@@ -209,7 +209,7 @@ describe('a pair of nodes', () => {
     const world = await pairOf()
     world.b.disk.reported = 'full'
     expect(await world.answers()).toEqual([0, 5])
-    expect(world.a.heard.fitnessOf(B)).toBe('full')
+    expect(world.a.heard.eligibilityOf(B)).toBe('full')
   })
 
   it('sends what belongs into logs only to a peer that has said that it can read it', async () => {

@@ -30,8 +30,8 @@ class Leader {
       settings: { replaceAfterMs: REPLACE_AFTER_MS, retireMs: 120_000 },
       nodes: {
         isActive,
-        isFit: isActive,
-        fitnessOf: (node) => (isActive(node) ? 'fit' : null),
+        isEligible: isActive,
+        eligibilityOf: (node) => (isActive(node) ? 'fit' : null),
         knows: (node) => !this.older.has(node),
       },
     })

@@ -27,7 +27,7 @@ it('moves of a plan begin one after the other, without another plan for each', (
   const placement = new Placement({
     self: dirId(1),
     settings: { replaceAfterMs: 0, retireMs: 120_000 },
-    nodes: { isActive: always, isFit: mayJoin, fitnessOf: () => 'fit', knows: always },
+    nodes: { isActive: always, isEligible: mayJoin, eligibilityOf: () => 'fit', knows: always },
   })
   const begin = (): number => {
     const command = placement.next(stateOf(world))
@@ -58,7 +58,7 @@ it('the rest of a plan is not carried out once a node falls silent, as it may ha
   const placement = new Placement({
     self: dirId(1),
     settings: { replaceAfterMs: 30_000, retireMs: 120_000 },
-    nodes: { isActive: isReachable, isFit: mayJoin, fitnessOf: () => 'fit', knows: () => true },
+    nodes: { isActive: isReachable, isEligible: mayJoin, eligibilityOf: () => 'fit', knows: () => true },
   })
   placement.hurry()
   const next = (): MetaCommand | null => placement.next(stateOf(world))

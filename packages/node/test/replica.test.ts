@@ -56,7 +56,7 @@ function start(
   let ticking = 0
   const host: Partial<ReplicaHost> = {
     flight: { ring: () => ({ record: () => {} }) } as unknown as ReplicaHost['flight'],
-    fitness: { mayLead: true } as ReplicaHost['fitness'],
+    eligibility: { mayLead: true } as ReplicaHost['eligibility'],
     quiet: {
       missed: () => [],
       stepped: () => void (ticking += 1),

@@ -216,7 +216,7 @@ export interface LedGroup {
  * What a node says of itself. Only a `fit` node is asked to take over leadership. `stopping`: it ends as soon as nobody needs it, and is well until
  * then; said only to peers that told `FEATURE_STOPPING_NODES`, others hear `fit`. `unfit`: its disk hangs or is damaged. `full`: short of space, and otherwise well as far as known; said only to peers that told `FEATURE_FULL_DISKS`, others hear `unfit`.
  */
-export type NodeFitness = 'fit' | 'unfit' | 'full' | 'stopping'
+export type LeaderEligibility = 'fit' | 'unfit' | 'full' | 'stopping'
 
 export interface PairAnswer {
   readonly type: 'heartbeatAnswer'
@@ -225,7 +225,7 @@ export interface PairAnswer {
   readonly setNumber: number
   readonly sequence: number
   readonly wallMs: number
-  readonly fitness: NodeFitness
+  readonly eligibility: LeaderEligibility
   /** Groups of the set that this answer does not confirm. */
   readonly exceptions: readonly GroupId[]
 }

@@ -269,7 +269,7 @@ const heartbeat: fc.Arbitrary<PeerFrame> = fc.oneof(
     setNumber: natural,
     sequence: natural,
     wallMs: milliseconds,
-    fitness: fc.constantFrom('fit', 'unfit', 'full', 'stopping'),
+    eligibility: fc.constantFrom('fit', 'unfit', 'full', 'stopping'),
     exceptions: fc.array(group, { maxLength: 4 }),
   }),
 )

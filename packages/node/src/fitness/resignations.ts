@@ -5,7 +5,7 @@
  */
 import { limits } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import { type TransferDeps, transferToFit } from './hand-over.ts'
+import { type TransferDeps, transferToEligible } from './leadership-transfer.ts'
 import type { NodeReplica } from '../group/host.ts'
 
 /** Longest time for that: five election timeouts, during which nobody else can be elected. */
@@ -40,7 +40,7 @@ export class Resignations {
       replica.raft.role === 'leader' &&
       replica.condition === 'stopped' &&
       mayGoOn &&
-      transferToFit(this.#deps, replica)
+      transferToEligible(this.#deps, replica)
     if (goesOn) return
     this.#endsAt.delete(replica)
     replica.step({ type: 'stepDown' })

@@ -102,7 +102,7 @@ export interface ReplicaHost {
     /** Called when the state machine threw, or when its state differs from that of other replicas. */
     machineBroke(replica: NodeReplica, reason: string): void
   }
-  readonly fitness: {
+  readonly eligibility: {
     /** False while the disk is stuck: a leader here could not write its own log. */
     readonly mayLead: boolean
     /** Returns true if a quorum of the group would take more log entries, were it not for full disks. */

@@ -11,7 +11,7 @@ export interface ReplicaBehaviour {
   /** Role, term or leader changed. */
   roleChanged(): void
   /** Calls `transfer` when the group is ready to be handed to another leader. Without this method it always is. */
-  handOver?(transfer: () => void): void
+  prepareTransfer?(transfer: () => void): void
   readsConfirmed(tag: number, index: number): void
   readsDropped(tag: number): void
   /** Everything up to `index` is applied: reads that waited for it can be answered. */

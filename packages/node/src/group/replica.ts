@@ -135,8 +135,8 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
   /** Hands the leadership to a voter, after what the group has to do first. The core tells the voter to campaign once it holds the whole log. */
   transferTo(voter: number): void {
     const transfer = (): void => this.step({ type: 'transferLeadership', to: voter })
-    if (this.behaviour?.handOver === undefined) transfer()
-    else this.behaviour.handOver(transfer)
+    if (this.behaviour?.prepareTransfer === undefined) transfer()
+    else this.behaviour.prepareTransfer(transfer)
   }
 
   /** Steps the core with heartbeats and answers that it has not heard yet, if any. Every other step begins with that, too. */
@@ -178,7 +178,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     // A replica may not campaign before it has applied every configuration that it knows to be committed, so it first applies them.
     this.catchUp()
     this.apply.now()
-    return this.condition !== 'stopped' && !this.isBehind && this.#host.fitness.mayLead
+    return this.condition !== 'stopped' && !this.isBehind && this.#host.eligibility.mayLead
   }
 
   /** Notes that the log is synced up to `ticket`. Returns true while something waits for a later one. */
@@ -233,7 +233,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     this.apply.stop()
     this.#host.flight.machineBroke(this, error.message)
     this.#host.event({ code: 'replica_stopped', group: this.group, reason: error.message })
-    this.#host.fitness.resign(this)
+    this.#host.eligibility.resign(this)
     this.#end('REPLICA_STOPPED')
   }
 

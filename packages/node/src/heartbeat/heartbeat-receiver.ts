@@ -95,7 +95,7 @@ export class HeartbeatReceiver {
     peer: DirId,
     boot: number,
     heartbeat: PairHeartbeat,
-    own: Pick<PairAnswer, 'wallMs' | 'fitness'>,
+    own: Pick<PairAnswer, 'wallMs' | 'eligibility'>,
   ): PairAnswer | null {
     let sender = this.#senders.get(peer)
     if (sender === undefined || sender.boot !== boot) {
@@ -111,7 +111,7 @@ export class HeartbeatReceiver {
       boot,
       sequence: heartbeat.sequence,
       wallMs: own.wallMs,
-      fitness: own.fitness,
+      eligibility: own.eligibility,
       setNumber,
       exceptions,
     })

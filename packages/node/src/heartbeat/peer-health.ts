@@ -1,5 +1,5 @@
 // Keeps what the other members last said about themselves: their clocks and their disks.
-import { type DirId, limits, type NodeFitness } from '@quorate/protocol'
+import { type DirId, limits, type LeaderEligibility } from '@quorate/protocol'
 import type { Clock } from '@quorate/runtime'
 import { AgreedClock } from './agreed-clock.ts'
 import { agreedTime, type AgreedTime, type ClockSample } from './log-clock.ts'
@@ -9,7 +9,7 @@ interface PeerReport {
   lastContactAt: number
   /** Its newest clock that was read lately; null before there was one. */
   clock: ClockSample | null
-  fitness: NodeFitness
+  eligibility: LeaderEligibility
   /** True if its next heartbeat may take `idleHeartbeatMs`. */
   isIdle: boolean
 }
@@ -34,7 +34,7 @@ export class PeerHealth {
     for (const dirId of this.#members.keys()) if (!members.has(dirId)) this.#members.delete(dirId)
     for (const dirId of members)
       if (!this.#members.has(dirId))
-        this.#members.set(dirId, { lastContactAt: -Infinity, clock: null, fitness: 'fit', isIdle: false })
+        this.#members.set(dirId, { lastContactAt: -Infinity, clock: null, eligibility: 'fit', isIdle: false })
   }
 
   /**
@@ -55,9 +55,9 @@ export class PeerHealth {
     if (member !== undefined) member.isIdle = isIdle
   }
 
-  recordEligibility(peer: DirId, fitness: NodeFitness): void {
+  recordEligibility(peer: DirId, eligibility: LeaderEligibility): void {
     const member = this.#members.get(peer)
-    if (member !== undefined) member.fitness = fitness
+    if (member !== undefined) member.eligibility = eligibility
   }
 
   /** Returns when the peer was last heard, monotonic ms; null if it never was. */
@@ -110,9 +110,9 @@ export class PeerHealth {
   }
 
   /** True if the peer was heard within the shortest election timeout and last said that its disk is neither full nor stuck. */
-  isFit(peer: DirId): boolean {
+  isEligible(peer: DirId): boolean {
     const member = this.#members.get(peer)
-    if (member?.fitness !== 'fit') return false
+    if (member?.eligibility !== 'fit') return false
     const intervalMs = member.isIdle ? limits.idleHeartbeatMs : limits.heartbeatMs
     return (
       this.#clock.monotonicMs() - member.lastContactAt <
@@ -121,13 +121,13 @@ export class PeerHealth {
   }
 
   /** Returns what the peer last said of its disk; null if it was not heard lately. */
-  fitnessOf(peer: DirId): NodeFitness | null {
-    return this.isActive(peer) ? (this.#members.get(peer)?.fitness ?? null) : null
+  eligibilityOf(peer: DirId): LeaderEligibility | null {
+    return this.isActive(peer) ? (this.#members.get(peer)?.eligibility ?? null) : null
   }
 
   /** True if any peer last said that its disk is full. */
   get someAreFull(): boolean {
-    for (const { fitness } of this.#members.values()) if (fitness === 'full') return true
+    for (const { eligibility } of this.#members.values()) if (eligibility === 'full') return true
     return false
   }
 }

@@ -17,7 +17,7 @@ import { ShardCopies } from '../checkpoint/shard-copies.ts'
 import { SnapshotTraffic } from '../checkpoint/snapshot-traffic.ts'
 import type { NodeContext } from '../context.ts'
 import type { NodeEvent } from '../event.ts'
-import { Fitness } from '../fitness/fitness.ts'
+import { EligibilityMonitor } from '../fitness/eligibility-monitor.ts'
 import { FlightRecorder } from '../flight/flight-recorder.ts'
 import type { NodeReplica, ReplicaHost } from '../group/host.ts'
 import { Memory } from '../group/memory.ts'
@@ -112,7 +112,7 @@ export class NodeDeps implements NodeContext {
   readonly idleness: IdleDetector
   readonly rounds: ReadRounds
   readonly greeting: Greeting
-  readonly fitness: Fitness
+  readonly eligibility: EligibilityMonitor
   readonly quiet: Quiescence<NodeReplica>
   readonly listener: PeerListener
   readonly pairs: PeerTransport
@@ -182,7 +182,7 @@ export class NodeDeps implements NodeContext {
     this.idleness = new IdleDetector()
     this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.beatIfDue))
     this.greeting = new Greeting(this)
-    this.fitness = new Fitness(this)
+    this.eligibility = new EligibilityMonitor(this)
     this.quiet = new Quiescence<NodeReplica>(this)
     this.listener = new PeerListener(this)
     this.pairs = new PeerTransport(this)
@@ -255,7 +255,7 @@ export class NodeDeps implements NodeContext {
   /** Called at every heartbeat: runs the timers of groups that wait for something, then sends the heartbeats. `now` in monotonic ms. */
   tick(now: number): void {
     this.clocks.ticked()
-    if (this.fitness.watchDisk()) this.quiet.mapChanged()
+    if (this.eligibility.watchDisk()) this.quiet.mapChanged()
     this.quiet.tick()
     this.meta.tick()
     this.failureReports.tick()
@@ -266,7 +266,7 @@ export class NodeDeps implements NodeContext {
     this.slotMover.tick()
     this.#announcer.tick()
     this.#afterLoad.tick()
-    this.fitness.leadElsewhere()
+    this.eligibility.shedLeadership()
     // Behind all that steps replicas, so that the heartbeats no longer say that a replica leads which has just stepped down.
     this.pairs.tick()
     this.joining.tick(now)
@@ -278,7 +278,7 @@ export class NodeDeps implements NodeContext {
   checkReplica(replica: NodeReplica): 'tick' | 'skip' {
     const hosted = this.replicas.get(replica.group)
     if (this.map.map !== null) hosted?.shard?.claimFirstSlots(this.map.map)
-    return this.fitness.checkReplica(replica, hosted?.sender)
+    return this.eligibility.checkReplica(replica, hosted?.sender)
   }
 
   /** Lets peers and replicas follow the map, when it changed or was loaded. */
@@ -333,7 +333,7 @@ export class NodeDeps implements NodeContext {
       checkpoints: this.checkpointer,
       snapshotTraffic: new SnapshotTraffic(() => this.plan.record.plan.bytesPerSecond),
       flight: this.flight,
-      fitness: this.fitness,
+      eligibility: this.eligibility,
       slotsMayMove: () => this.plan.record.plan.level >= levels.slotMoves,
       mayLock: () => this.plan.record.plan.level >= levels.locks,
       now: this.now,

@@ -4,7 +4,7 @@ import {
   levelIn,
   levels,
   type MapNode,
-  type NodeFitness,
+  type LeaderEligibility,
   type PairAnswer,
   type PairHeartbeat,
   type PeerFrame,
@@ -45,7 +45,7 @@ export interface PeerTransportDeps
   >
   readonly peerHealth: PeerHealth
   /** The state of this node's disk, as peers are told. */
-  readonly fitness: { readonly reported: NodeFitness }
+  readonly eligibility: { readonly reported: LeaderEligibility }
   readonly listener: PeerTransportListener
 }
 
@@ -225,7 +225,7 @@ export class PeerTransport {
 
   #heartbeat(caller: PeerCaller, heartbeat: PairHeartbeat): void {
     const { dirId, boot, features } = caller.hello
-    const { quiet, clock, fitness, peerHealth } = this.#deps
+    const { quiet, clock, eligibility, peerHealth } = this.#deps
     peerHealth.recordClock(
       dirId,
       heartbeat.wallMs,
@@ -235,7 +235,7 @@ export class PeerTransport {
     if (heartbeat.confirms) this.#confirmed(dirId, heartbeat)
     const answer = quiet.receiver.receive(dirId, boot, heartbeat, {
       wallMs: clock.wallMs(),
-      fitness: fitnessFor(features, fitness.reported),
+      eligibility: eligibilityFor(features, eligibility.reported),
     })
     if (answer === null) return
     const known = this.#peers.get(dirId)
@@ -257,7 +257,7 @@ export class PeerTransport {
       setNumber,
       sequence,
       wallMs,
-      fitness: 'fit',
+      eligibility: 'fit',
       exceptions: [],
     })
   }
@@ -265,7 +265,7 @@ export class PeerTransport {
   #answer(peer: DirId, answer: PairAnswer): void {
     const { quiet, rounds, turn, peerHealth, boot } = this.#deps
     peerHealth.recordClock(peer, answer.wallMs, this.#sentAt(peer, answer.boot, answer.sequence))
-    peerHealth.recordEligibility(peer, answer.fitness)
+    peerHealth.recordEligibility(peer, answer.eligibility)
     // An answer to an earlier life of this node confirms nothing now.
     if (answer.boot !== boot) return
     this.#peers.get(peer)?.link.answered(answer.sequence)
@@ -302,8 +302,8 @@ const hasTime = (heartbeat: PairHeartbeat, answer: PairAnswer): boolean =>
   heartbeat.allowsDelayedAck &&
   answer.setNumber === heartbeat.setNumber &&
   answer.exceptions.length === 0 &&
-  answer.fitness === 'fit'
+  answer.eligibility === 'fit'
 
 /** Returns the fitness as a peer with these features knows it. Older versions know no `stopping`: a node that stops does its part until it has. */
-export const fitnessFor = (features: number, fitness: NodeFitness): NodeFitness =>
+export const eligibilityFor = (features: number, fitness: LeaderEligibility): LeaderEligibility =>
   fitness === 'stopping' && levelIn(features) < levels.stoppingNodes ? 'fit' : fitness

@@ -19,7 +19,7 @@ export interface ReplicationMonitorDeps
   readonly map: Pick<MapHolder, 'map' | 'onChange' | 'nodeOf'>
   readonly plan: Pick<PlanHolder, 'record'>
   readonly peerHealth: Pick<PeerHealth, 'lastContactAt'>
-  readonly nodes: Pick<NodeViews, 'fitnessOf' | 'isFit'>
+  readonly nodes: Pick<NodeViews, 'eligibilityOf' | 'isEligible'>
   readonly replicas: Pick<Replicas, 'get'>
 }
 
@@ -41,8 +41,8 @@ export class CopyWatch {
     const { replaceAfterMs } = deps.settings
     this.#file = new KeptFile(deps, FILLING_FILE)
     this.#views = {
-      isPresent: (node) => ['fit', 'full'].includes(nodes.fitnessOf(node) ?? ''),
-      mayJoin: nodes.isFit,
+      isPresent: (node) => ['fit', 'full'].includes(nodes.eligibilityOf(node) ?? ''),
+      mayJoin: nodes.isEligible,
       isLost: (node) => {
         const lastContactAt = peerHealth.lastContactAt(node)
         return replaceAfterMs > 0 && lastContactAt !== null && now() - lastContactAt >= replaceAfterMs

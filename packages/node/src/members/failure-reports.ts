@@ -45,7 +45,7 @@ export class FailureReports {
     const quarantined = replicas.quarantinedGroups()
     const silent = (map.map?.nodes ?? [])
       .map(({ dirId }) => dirId)
-      .filter((node) => ['unfit', null].includes(nodes.fitnessOf(node)))
+      .filter((node) => ['unfit', null].includes(nodes.eligibilityOf(node)))
     const hasFindings = quarantined.length > 0 || silent.length > 0
     if (!hasFindings && !this.#hadFindings) return
     this.#hadFindings = hasFindings

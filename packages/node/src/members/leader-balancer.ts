@@ -18,7 +18,7 @@ export interface BalancerDeps extends Pick<NodeContext, 'self' | 'now' | 'effort
   readonly settings: Pick<NodeSettings, 'balanceLeadersMs'>
   readonly map: Pick<MapHolder, 'node' | 'nodeOf' | 'changeOf' | 'incarnationAt'>
   readonly plan: Pick<PlanHolder, 'record' | 'isDrained'>
-  readonly nodes: Pick<NodeViews, 'isFit'>
+  readonly nodes: Pick<NodeViews, 'isEligible'>
   readonly replicas: Pick<Replicas, 'get' | 'all'>
   readonly idleness: Pick<IdleDetector, 'activityCount'>
   readonly pairs: Pick<PeerTransport, 'broadcastLater'>
@@ -194,7 +194,7 @@ export class LeaderBalancer {
         voter !== incarnation &&
         node !== null &&
         (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex &&
-        nodes.isFit(node) &&
+        nodes.isEligible(node) &&
         !plan.isDrained(node)
       return isHeir ? [node] : []
     })

@@ -14,7 +14,7 @@ const REPORT_MS = 250
 
 export interface DriverDeps extends Pick<NodeContext, 'now'> {
   readonly map: Pick<MapHolder, 'changes' | 'nodeOf'>
-  readonly nodes: Pick<NodeViews, 'isFit'>
+  readonly nodes: Pick<NodeViews, 'isEligible'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly meta: Pick<MetaGroup, 'report'>
 }
@@ -26,7 +26,7 @@ interface Driven {
   /** The step under way, and when it was last tried. */
   step: string
   actedAt: number
-  handOvers: number
+  transferAttempts: number
 }
 
 /**
@@ -61,7 +61,7 @@ export class MembershipDriver {
     const term = replica.raft.currentTerm
     let driven = this.#driven.get(group)
     if (driven === undefined || driven.change !== change.id || driven.term !== term) {
-      driven = { change: change.id, term, learners: new Map(), step: '', actedAt: 0, handOvers: 0 }
+      driven = { change: change.id, term, learners: new Map(), step: '', actedAt: 0, transferAttempts: 0 }
       this.#driven.set(group, driven)
     }
     if (change.term !== term) {
@@ -87,7 +87,12 @@ export class MembershipDriver {
       mayLead: (voter) => {
         const node = this.#deps.map.nodeOf(group, voter)
         const holds = (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex
-        return holds && node !== null && driven.handOvers < HAND_OVERS_MAX && this.#deps.nodes.isFit(node)
+        return (
+          holds &&
+          node !== null &&
+          driven.transferAttempts < TRANSFER_ATTEMPTS_MAX &&
+          this.#deps.nodes.isEligible(node)
+        )
       },
     }
   }
@@ -103,8 +108,8 @@ export class MembershipDriver {
         // The core drops this while it is not safe. The next tick tries it again.
         return replica.step({ type: 'proposeConfiguration', voters: step.voters, learners: step.learners })
       case 'transfer':
-        if (!this.#isDue(driven, 'handing over', HAND_OVER_AGAIN_MS)) return
-        driven.handOvers += 1
+        if (!this.#isDue(driven, 'handing over', TRANSFER_RETRY_MS)) return
+        driven.transferAttempts += 1
         return replica.transferTo(step.to)
       case 'settle': {
         const { change, term } = driven
@@ -127,6 +132,6 @@ export class MembershipDriver {
 /**
  * Most attempts to hand over the leadership. After that a leader that is no longer a member leaves without, and its successor is elected.
  */
-const HAND_OVERS_MAX = 2
+const TRANSFER_ATTEMPTS_MAX = 2
 /** Longer than the core refuses proposals because of a transfer. */
-const HAND_OVER_AGAIN_MS = 2 * limits.electionTimeoutMsMax
+const TRANSFER_RETRY_MS = 2 * limits.electionTimeoutMsMax

@@ -1,12 +1,12 @@
 // How the nodes of the cluster look from here. This node itself counts as heard, fit and of the newest level.
 import type { MetaState } from '@quorate/cluster'
-import { type DirId, LEVEL, LEVEL_MIN, type NodeFitness, type OperationAnswer } from '@quorate/protocol'
+import { type DirId, LEVEL, LEVEL_MIN, type LeaderEligibility, type OperationAnswer } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import type { PeerTransport } from '../links/peer-transport.ts'
 
 export interface NodeViewsDeps extends Pick<NodeContext, 'self'> {
-  readonly peerHealth: Pick<PeerHealth, 'isActive' | 'isFit' | 'fitnessOf'>
+  readonly peerHealth: Pick<PeerHealth, 'isActive' | 'isEligible' | 'eligibilityOf'>
   readonly pairs: Pick<PeerTransport, 'levelOf'>
 }
 
@@ -22,11 +22,12 @@ export class NodeViews {
     node === this.#deps.self || this.#deps.peerHealth.isActive(node)
 
   /** Returns true if the node answers and its disk is fit, so that it could lead or take another replica now. */
-  readonly isFit = (node: DirId): boolean => node === this.#deps.self || this.#deps.peerHealth.isFit(node)
+  readonly isEligible = (node: DirId): boolean =>
+    node === this.#deps.self || this.#deps.peerHealth.isEligible(node)
 
   /** Returns what the node last said of its disk; null if it was not heard lately. */
-  fitnessOf(node: DirId): NodeFitness | null {
-    return node === this.#deps.self ? 'fit' : this.#deps.peerHealth.fitnessOf(node)
+  eligibilityOf(node: DirId): LeaderEligibility | null {
+    return node === this.#deps.self ? 'fit' : this.#deps.peerHealth.eligibilityOf(node)
   }
 
   /** Returns true if the node has told this level or a higher one. */

@@ -15,7 +15,7 @@ import {
 } from '@quorate/protocol'
 import type { Random } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
-import { transferLeadership } from '../fitness/hand-over.ts'
+import { transferLeadership } from '../fitness/leadership-transfer.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { MapHolder } from './map-holder.ts'
 import { type MembershipRefusal, MembershipRefusedError } from './membership-request.ts'
@@ -232,15 +232,15 @@ export class OperationExecutor {
       return refusal('NO_LEADER', `this node is not the leader of shard ${group}`)
     const { voters } = replica.raft.configuration
     const hosts = new Map(voters.map((voter) => [voter, map.node(map.nodeOf(group, voter) ?? '')]))
-    const isFit = (voter: number): boolean => nodes.isFit(hosts.get(voter)?.dirId ?? '')
+    const isEligible = (voter: number): boolean => nodes.isEligible(hosts.get(voter)?.dirId ?? '')
     if (to === undefined) {
-      if (transferLeadership(replica, isFit)) return { ok: true, view: null }
+      if (transferLeadership(replica, isEligible)) return { ok: true, view: null }
       return refusal('UNSAFE', `no other replica of shard ${group} is eligible to lead right now`)
     }
     const [heir] = [...hosts].find(([, node]) => node?.name === to || node?.dirId === to) ?? []
     if (heir === undefined) return refusal('UNKNOWN_NODE', `${to} has no voting replica of shard ${group}`)
     if (heir === replica.incarnation) return { ok: true, view: null }
-    if (!isFit(heir))
+    if (!isEligible(heir))
       return refusal(
         'UNSAFE',
         `${to} is not eligible to lead right now: it is unreachable, stopping or has a disk problem`,

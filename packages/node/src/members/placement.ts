@@ -37,7 +37,7 @@ import { SlotPlacement } from './slot-placement.ts'
 
 export interface PlacementDeps extends Pick<NodeContext, 'self'> {
   readonly settings: Pick<NodeSettings, 'replaceAfterMs' | 'retireMs'>
-  readonly nodes: Pick<NodeViews, 'isActive' | 'isFit' | 'fitnessOf' | 'knows'>
+  readonly nodes: Pick<NodeViews, 'isActive' | 'isEligible' | 'eligibilityOf' | 'knows'>
 }
 
 export class Placement {
@@ -215,7 +215,7 @@ export class Placement {
       stateOf: (node) => {
         if (this.#absence.isLost(node)) return 'lost'
         if (!nodes.isActive(node)) return 'silent'
-        const fitness = nodes.fitnessOf(node)
+        const fitness = nodes.eligibilityOf(node)
         return fitness === 'unfit' || fitness === 'full' ? fitness : 'up'
       },
       placement,
@@ -237,7 +237,7 @@ export class Placement {
     const { nodes } = this.#deps
     return {
       isReachable: nodes.isActive,
-      mayJoin: (node) => nodes.isFit(node) && !this.#labelsDue.has(node),
+      mayJoin: (node) => nodes.isEligible(node) && !this.#labelsDue.has(node),
       isLost: (node) => this.#absence.isLost(node),
       isQuarantined: (group, node) => this.#findings.isQuarantined(group, node),
       // An older node does not spread copies over the machines that addresses tell.

@@ -140,7 +140,7 @@ export function nodeStatus(deps: NodeDeps, info: NodeInfo): NodeStatus {
     state: info.state,
     mapEpoch: deps.map.epoch,
     lowOnSpace: storage.lowOnSpace,
-    log: logStatus(storage.log.stats, deps.fitness.meanWriteMs),
+    log: logStatus(storage.log.stats, deps.eligibility.meanWriteMs),
     memory: memoryStatus(deps),
     ...(deps.effort !== undefined && { busyMs: Math.round(deps.effort.busyMs()) }),
     clockAheadMs: deps.peerHealth.clockAheadMs(),

@@ -41,7 +41,7 @@ export function readinessInfoOf(deps: NodeDeps): ReadinessInfo {
   const { dirId, clusterId } = deps.identity()
   return {
     lowOnSpace: deps.memory.admission === 'diskFull',
-    mayLead: deps.fitness.mayLead,
+    mayLead: deps.eligibility.mayLead,
     clusterId,
     dirId,
     map: deps.map.map,

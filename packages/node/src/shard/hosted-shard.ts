@@ -45,8 +45,8 @@ export class HostedShard implements MovingShard {
   }
 
   get mayStage(): boolean {
-    const { memory, fitness } = this.#host
-    return memory.mayStage && !fitness.quorumIsFull(this.#replica)
+    const { memory, eligibility } = this.#host
+    return memory.mayStage && !eligibility.quorumIsFull(this.#replica)
   }
 
   get mayDelete(): boolean {

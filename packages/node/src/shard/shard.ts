@@ -148,7 +148,7 @@ export class Shard implements ReplicaBehaviour {
     if (header.settles && !this.#host.slotsMayMove()) return requester.refused('not_ready')
     const admission = this.#host.memory.admission
     if (admission === 'diskFull' && !deletesOnly) return requester.refused('DISK_FULL')
-    if (!deletesOnly && this.#host.fitness.quorumIsFull(replica)) return requester.refused('DISK_FULL')
+    if (!deletesOnly && this.#host.eligibility.quorumIsFull(replica)) return requester.refused('DISK_FULL')
     if (admission === 'overloaded') return requester.refused('checkpoint_lag')
     if (replica.proposals.queuedBytes + roomBeside(bytes.length) > QUEUED_BYTES)
       return requester.refused('write_queue')
@@ -231,7 +231,7 @@ export class Shard implements ReplicaBehaviour {
     )
   }
 
-  handOver(transfer: () => void): void {
+  prepareTransfer(transfer: () => void): void {
     const barrier = this.#barriers.current
     if (barrier === null) transfer()
     else barrier.handOver(transfer)

@@ -52,7 +52,13 @@ export class EagerPairs {
       heard.set = ledSet
       for (const one of before) if (led.get(one.group)?.leader !== one.leader) this.#leaderLost(one)
     }
-    const answer = { type: 'heartbeatAnswer' as const, boot, sequence, wallMs: 0, fitness: 'fit' as const }
+    const answer = {
+      type: 'heartbeatAnswer' as const,
+      boot,
+      sequence,
+      wallMs: 0,
+      eligibility: 'fit' as const,
+    }
     if (heard.setNumber !== setNumber)
       return { ...answer, setNumber: Math.max(heard.setNumber, 0), exceptions: [] }
     for (const { group, commitIndex } of commits) heard.commits.set(group, commitIndex)

@@ -354,7 +354,7 @@ export class QuietWorld {
 
   #heard(from: number, to: number, heartbeat: PairHeartbeat): void {
     const node = this.#node(to)
-    const own = { wallMs: 0, fitness: 'fit' as const }
+    const own = { wallMs: 0, eligibility: 'fit' as const }
     const answer =
       node.quiet === null
         ? node.eager.receive(dirOf(from), 1, heartbeat)

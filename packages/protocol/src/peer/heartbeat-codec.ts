@@ -2,7 +2,7 @@
 import { ByteReader } from '../bytes/byte-reader.ts'
 import { ByteWriter } from '../bytes/byte-writer.ts'
 import { peerFrameTypes } from '../frame-types.ts'
-import type { LedGroup, NodeFitness, PairAnswer, PairHeartbeat } from '../peer-frame.ts'
+import type { LedGroup, LeaderEligibility, PairAnswer, PairHeartbeat } from '../peer-frame.ts'
 
 /** `type u8`, seven f64, `flags u8`, two counts u32. */
 const HEARTBEAT_BYTES = 66
@@ -15,7 +15,7 @@ const ANSWER_BYTES = 38
 const heartbeatFlags = { hasLedSet: 1, allowsDelayedAck: 2, confirms: 4, idle: 8 }
 const HEARTBEAT_FLAGS = 15
 /** Values by their codes on the wire. */
-const fitnesses: readonly NodeFitness[] = ['fit', 'unfit', 'full', 'stopping']
+const eligibilities: readonly LeaderEligibility[] = ['fit', 'unfit', 'full', 'stopping']
 
 export function encodeHeartbeat(frame: PairHeartbeat): Uint8Array {
   const { ledSet, commits } = frame
@@ -84,7 +84,7 @@ export function encodeHeartbeatAnswer(frame: PairAnswer): Uint8Array {
   writer.natural(frame.setNumber, 'setNumber')
   writer.natural(frame.sequence, 'sequence')
   writer.milliseconds(frame.wallMs, 'wallMs')
-  writer.u8(fitnesses.indexOf(frame.fitness), 'eligibility')
+  writer.u8(eligibilities.indexOf(frame.eligibility), 'eligibility')
   writer.u32(frame.exceptions.length, 'exceptions')
   for (const group of frame.exceptions) writer.u32(group, 'group')
   return writer.finish()
@@ -96,11 +96,11 @@ export function decodeHeartbeatAnswer(bytes: Uint8Array): PairAnswer {
   const setNumber = reader.natural()
   const sequence = reader.natural()
   const wallMs = reader.milliseconds()
-  const fitness = fitnesses[reader.u8()] ?? reader.fail('unknown leader eligibility value')
+  const eligibility = eligibilities[reader.u8()] ?? reader.fail('unknown leader eligibility value')
   const exceptions: number[] = []
   for (let left = reader.u32(); left > 0; left -= 1) exceptions.push(reader.u32())
   reader.end()
-  return { type: 'heartbeatAnswer', boot, setNumber, sequence, wallMs, fitness, exceptions }
+  return { type: 'heartbeatAnswer', boot, setNumber, sequence, wallMs, eligibility, exceptions }
 }
 
 function writeLedSet(writer: ByteWriter, ledSet: readonly LedGroup[]): void {

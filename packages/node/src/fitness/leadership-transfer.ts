@@ -4,20 +4,20 @@ import type { NodeReplica, Places } from '../group/host.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 
 /** Longest wait for the transfers. Groups that are not handed over by then elect a new leader. */
-const HAND_OVER_MS = 400
+const TRANSFER_TIMEOUT_MS = 400
 /** A replica that does not lead after so long has refused, is away or is slow: the next one is asked. */
 const NEXT_TARGET_MS = 125
 const POLL_MS = 10
 
 /**
- * Hands over all groups that this node leads, and waits up to `HAND_OVER_MS` until others lead them: their elections may need this node's
+ * Hands over all groups that this node leads, and waits up to `TRANSFER_TIMEOUT_MS` until others lead them: their elections may need this node's
  * vote.
  */
-export async function handOver(
+export async function transferAllLeadership(
   hosted: Iterable<{ readonly replica: NodeReplica }>,
   { clock, timers }: Pick<Runtime, 'clock' | 'timers'>,
 ): Promise<void> {
-  const deadline = clock.monotonicMs() + HAND_OVER_MS
+  const deadline = clock.monotonicMs() + TRANSFER_TIMEOUT_MS
   const leaving = new Map<NodeReplica, Set<number>>()
   for (const { replica } of hosted) if (replica.isLeader) leaving.set(replica, new Set())
   let nextAttemptAt = clock.monotonicMs()
@@ -53,14 +53,14 @@ export function transferLeadership(replica: NodeReplica, mayLead: (voter: number
 
 export interface TransferDeps {
   readonly map: Pick<Places, 'nodeOf'>
-  readonly peerHealth: Pick<PeerHealth, 'isFit'>
+  readonly peerHealth: Pick<PeerHealth, 'isEligible'>
 }
 
 /** The same among the voters whose nodes answer and have a fit disk. */
-export function transferToFit({ map, peerHealth }: TransferDeps, replica: NodeReplica): boolean {
+export function transferToEligible({ map, peerHealth }: TransferDeps, replica: NodeReplica): boolean {
   return transferLeadership(replica, (voter) => {
     const node = map.nodeOf(replica.group, voter)
-    return node !== null && peerHealth.isFit(node)
+    return node !== null && peerHealth.isEligible(node)
   })
 }
 

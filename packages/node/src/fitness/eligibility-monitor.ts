@@ -1,8 +1,8 @@
 // Judges whether this node should lead, by its disk and by what its groups achieve, and hands leaderships over if it should not.
-import type { NodeFitness } from '@quorate/protocol'
+import type { LeaderEligibility } from '@quorate/protocol'
 import { isQuorum } from '@quorate/raft'
 import type { Storage } from '@quorate/storage'
-import { transferToFit } from './hand-over.ts'
+import { transferToEligible } from './leadership-transfer.ts'
 import type { NodeContext } from '../context.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import { fixed } from '../settings.ts'
@@ -13,25 +13,25 @@ import { Resignations } from './resignations.ts'
 import type { SnapshotSender } from '../checkpoint/snapshot-sender.ts'
 
 /** How often a leader without disk space, or with a stuck disk, tries to hand over. */
-const HAND_OVER_EVERY_MS = 1_000
+const TRANSFER_RETRY_MS = 1_000
 
-export interface FitnessParts extends Pick<NodeContext, 'now' | 'event'> {
+export interface EligibilityMonitorDeps extends Pick<NodeContext, 'now' | 'event'> {
   readonly storage: Pick<Storage, 'log' | 'store' | 'damage' | 'lowOnSpace'>
   readonly map: Pick<Places, 'nodeOf'>
-  readonly peerHealth: Pick<PeerHealth, 'isFit' | 'fitnessOf' | 'someAreFull'>
+  readonly peerHealth: Pick<PeerHealth, 'isEligible' | 'eligibilityOf' | 'someAreFull'>
   readonly replicas: { all(): Iterable<{ readonly replica: NodeReplica }> }
 }
 
-export class Fitness {
-  readonly #deps: FitnessParts
+export class EligibilityMonitor {
+  readonly #deps: EligibilityMonitorDeps
   readonly #progress = new ProgressWatch()
   readonly #resignations: Resignations
   readonly #pace: DiskPace
   #disk: DiskVerdict = 'well'
-  #handOverAt = 0
+  #nextTransferAt = 0
   #isLeaving = false
 
-  constructor(deps: FitnessParts) {
+  constructor(deps: EligibilityMonitorDeps) {
     this.#deps = deps
     this.#pace = new DiskPace(() => deps.storage.log.durations, deps.now())
     this.#resignations = new Resignations(deps)
@@ -52,7 +52,7 @@ export class Fitness {
   }
 
   /** The state of this node, as peers are told. */
-  get reported(): NodeFitness {
+  get reported(): LeaderEligibility {
     const { damage, store, lowOnSpace } = this.#deps.storage
     if (!this.mayLead || (damage ?? store.damage) !== null) return 'unfit'
     if (this.#isLeaving) return 'stopping'
@@ -68,10 +68,10 @@ export class Fitness {
     const { map, peerHealth } = this.#deps
     // Every write asks, and usually no disk is full.
     if (!peerHealth.someAreFull) return false
-    const reportedBy = (voter: number): NodeFitness | null => {
+    const reportedBy = (voter: number): LeaderEligibility | null => {
       if (voter === incarnation) return 'fit'
       const node = map.nodeOf(group, voter)
-      return node === null ? null : peerHealth.fitnessOf(node)
+      return node === null ? null : peerHealth.eligibilityOf(node)
     }
     if (isQuorum(raft.configuration, (voter) => reportedBy(voter) === 'fit')) return false
     return isQuorum(
@@ -102,13 +102,13 @@ export class Fitness {
   }
 
   /** Hands leaderships to other nodes while this one cannot write or apply, and tries again until it has none. Called at each tick. */
-  leadElsewhere(): void {
+  shedLeadership(): void {
     this.#resignations.tick()
     const { now, storage, replicas } = this.#deps
     if (!storage.lowOnSpace && this.#disk !== 'handOver') return
-    if (now() < this.#handOverAt) return
-    this.#handOverAt = now() + HAND_OVER_EVERY_MS
-    for (const { replica } of replicas.all()) if (replica.isLeader) transferToFit(this.#deps, replica)
+    if (now() < this.#nextTransferAt) return
+    this.#nextTransferAt = now() + TRANSFER_RETRY_MS
+    for (const { replica } of replicas.all()) if (replica.isLeader) transferToEligible(this.#deps, replica)
   }
 
   /** Judges one replica; called at each tick for replicas that may wait for something. `skip` keeps the tick from its core. */
@@ -122,7 +122,7 @@ export class Fitness {
       case 'stepDown':
         return this.#stepDown(replica, 'progress')
       case 'transfer':
-        transferToFit(this.#deps, replica)
+        transferToEligible(this.#deps, replica)
         this.#deps.event({ code: 'leader_stuck', group: replica.group })
         return 'tick'
     }

@@ -1,11 +1,11 @@
 // What a node says of its disk, and what a leader concludes from what its voters say.
-import type { NodeFitness } from '@quorate/protocol'
+import type { LeaderEligibility } from '@quorate/protocol'
 import { describe, expect, it } from 'vitest'
-import { Fitness, type FitnessParts } from '../src/fitness/fitness.ts'
-import { fitnessFor } from '../src/links/peer-transport.ts'
+import { EligibilityMonitor, type EligibilityMonitorDeps } from '../src/fitness/eligibility-monitor.ts'
+import { eligibilityFor } from '../src/links/peer-transport.ts'
 import type { Replica } from '../src/group/replica.ts'
 
-type Said = NodeFitness | null
+type Said = LeaderEligibility | null
 
 /** Asks the leader, replica 1, after its peers said this. Replica `n` is on node `n`. */
 function isFull(
@@ -15,12 +15,14 @@ function isFull(
 ): boolean {
   const someAreFull = Object.values(said).includes('full')
   const peerHealth = {
-    isFit: () => true,
-    fitnessOf: (node: string) => said[Number(node)] ?? null,
+    isEligible: () => true,
+    eligibilityOf: (node: string) => said[Number(node)] ?? null,
     someAreFull,
   }
-  const storage = { log: { durations: { counts: [], sumMs: 0 } } } as unknown as FitnessParts['storage']
-  const deps: Partial<FitnessParts> = {
+  const storage = {
+    log: { durations: { counts: [], sumMs: 0 } },
+  } as unknown as EligibilityMonitorDeps['storage']
+  const deps: Partial<EligibilityMonitorDeps> = {
     now: () => 0,
     storage,
     map: { nodeOf: (_, voter) => `${voter}` },
@@ -28,7 +30,7 @@ function isFull(
   }
   const raft = { configuration: { voters, outgoing, learners: [], learnersNext: [] } }
   const leader = { group: 1, incarnation: 1, raft }
-  return new Fitness(deps as FitnessParts).quorumIsFull(leader as unknown as Replica)
+  return new EligibilityMonitor(deps as EligibilityMonitorDeps).quorumIsFull(leader as unknown as Replica)
 }
 
 describe('rule 15: space keeps a quorum from taking more', () => {
@@ -54,6 +56,6 @@ describe('rule 15: space keeps a quorum from taking more', () => {
 
 it('a peer that does not know of nodes that stop hears what it does know', () => {
   const all = ['fit', 'unfit', 'full', 'stopping'] as const
-  expect(all.map((fitness) => fitnessFor(0, fitness))).toEqual(['fit', 'unfit', 'full', 'fit'])
-  expect(all.map((fitness) => fitnessFor(0xffff_ffff, fitness))).toEqual(all)
+  expect(all.map((eligibility) => eligibilityFor(0, eligibility))).toEqual(['fit', 'unfit', 'full', 'fit'])
+  expect(all.map((eligibility) => eligibilityFor(0xffff_ffff, eligibility))).toEqual(all)
 })

@@ -1,7 +1,7 @@
 // What an orderly stop waits for.
 import type { Runtime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { handOver } from '../src/fitness/hand-over.ts'
+import { transferAllLeadership } from '../src/fitness/leadership-transfer.ts'
 import type { Replica } from '../src/group/replica.ts'
 
 interface Course {
@@ -40,7 +40,7 @@ async function course(answer: (voter: number, at: number) => { leadsFrom: number
       then()
     },
   } as unknown as Runtime['timers']
-  await handOver([{ replica }], { clock, timers })
+  await transferAllLeadership([{ replica }], { clock, timers })
   return { requested, endedAt: now }
 }
 

@@ -8,8 +8,8 @@ import { connect } from '@quorate/client'
 import { anyCodec } from './any-codec.ts'
 import type { CliContext } from './context.ts'
 import { type ExitCode, exitCodes } from './exit-code.ts'
-import { runKeeper } from './lock/keeper.ts'
-import { KEEPER_ARGUMENT, WATCHDOG_ARGUMENT } from './lock/messages.ts'
+import { runSupervisor } from './lock/supervisor.ts'
+import { SUPERVISOR_ARGUMENT, WATCHDOG_ARGUMENT } from './lock/messages.ts'
 import { runWatchdog } from './lock/watchdog.ts'
 import type { Launch } from './process-tuning.ts'
 import { run } from './run.ts'
@@ -67,7 +67,7 @@ export async function main(args: readonly string[], launch: Launch = { threadsBe
 }
 
 function start(args: readonly string[], context: CliContext): Promise<ExitCode> {
-  if (args[0] === KEEPER_ARGUMENT) return runKeeper(context)
+  if (args[0] === SUPERVISOR_ARGUMENT) return runSupervisor(context)
   if (args[0] === WATCHDOG_ARGUMENT) return runWatchdog(args[1] ?? '')
   return run(args, context)
 }

@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import type { Caller } from '../src/access/caller.ts'
 import { LockRequests, type LockRequestsDeps } from '../src/doors/native/lock-requests.ts'
 import { RequestBudget } from '../src/doors/native/request-budget.ts'
-import { type KeeperTable, LockKeeper } from '../src/locks/lock-keeper.ts'
+import { type ArbiterTable, LockArbiter } from '../src/locks/lock-arbiter.ts'
 import type { LockTable } from '../src/locks/lock-table.ts'
 import { OverloadCounts } from '../src/overloads.ts'
 import { Refusals } from '../src/doors/native/refusals.ts'
@@ -32,11 +32,11 @@ const acquire = (number: number): LockRequest => ({
 /** Returns a door with room for two waiters, in front of a lock whose reads never end. */
 function openHandler(levelRefusal: ErrorCode | null = null): {
   handler: LockRequests
-  keeper: LockKeeper
+  keeper: LockArbiter
   answers: LockAnswer[]
 } {
-  const keeper = new LockKeeper(
-    { advanceSoon: () => {}, read: () => {} } as unknown as KeeperTable,
+  const keeper = new LockArbiter(
+    { advanceSoon: () => {}, read: () => {} } as unknown as ArbiterTable,
     about.key,
     1,
     0,

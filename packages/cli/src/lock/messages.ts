@@ -7,11 +7,11 @@ import type { JobIdentity } from './job.ts'
 import type { ProcessRow } from './process-table.ts'
 
 /** First arguments that start the launcher as a helper of `quorate lock`. They are not meant for users. */
-export const KEEPER_ARGUMENT = '--lock-keeper'
+export const SUPERVISOR_ARGUMENT = '--lock-keeper'
 export const WATCHDOG_ARGUMENT = '--lock-watchdog'
 
 /** The keeper's end of the socket that the job inherits. It reads the end of the stream when the last process has closed the other end. */
-export const KEEPER_SOCKET_FD = 4
+export const SUPERVISOR_SOCKET_FD = 4
 /** The keeper's end of a socket that only the wrapper holds. The keeper hands it to the watchdog. */
 export const WRAPPER_SOCKET_FD = 5
 
@@ -32,7 +32,7 @@ export interface LockRequest {
   readonly job: JobIdentity
 }
 
-export type ToKeeper =
+export type ToSupervisor =
   | { readonly type: 'request'; readonly request: LockRequest }
   /** Answers `ping`. */
   | { readonly type: 'pong' }

@@ -16,11 +16,11 @@ import { formatError } from '../output.ts'
 import { inheritedDescriptors, isUnderNohup } from './inheritance.ts'
 import { LockedJob, type JobIdentity } from './job.ts'
 import {
-  KEEPER_ARGUMENT,
-  KEEPER_SOCKET_FD,
+  SUPERVISOR_ARGUMENT,
+  SUPERVISOR_SOCKET_FD,
   type LockFlags,
   type LockRequest,
-  type ToKeeper,
+  type ToSupervisor,
   type ToWrapper,
 } from './messages.ts'
 import { JOBS_VARIABLE, openProcessTable } from './process-table.ts'
@@ -69,11 +69,11 @@ function readCaOfDescriptor({ tlsCa }: LockFlags): string | null {
 }
 
 /** Node would pass high descriptors on to the keeper, where they would outlive the job's copies. /dev/null takes their places. */
-function startKeeper(token: string | undefined, inherited: readonly number[]): ChildProcess {
+function startSupervisor(token: string | undefined, inherited: readonly number[]): ChildProcess {
   const own = ['ignore', 'ignore', 'ignore', 'ipc', ...(isUnix ? (['pipe', 'pipe'] as const) : [])] as const
   const nothing = openSync(devNull, 'r')
   try {
-    return spawn(process.execPath, [binPath, KEEPER_ARGUMENT], {
+    return spawn(process.execPath, [binPath, SUPERVISOR_ARGUMENT], {
       stdio: Array.from(
         { length: Math.max(own.length - 1, ...inherited) + 1 },
         (_, fd) => own[fd] ?? (inherited.includes(fd) ? nothing : 'ignore'),
@@ -102,7 +102,7 @@ class Wrapper {
    * knowing. The command cannot inherit an ignored SIGHUP from Node, so a session of its own shields it from a hang-up.
    */
   readonly #isDetached: boolean
-  readonly #keeper: ChildProcess
+  readonly #supervisor: ChildProcess
   readonly #groupSignals = isUnix ? new GroupSignals() : null
   #job: JobIdentity
   #state:
@@ -124,8 +124,8 @@ class Wrapper {
     this.#isDetached = isUnix && (!hasTerminal || isUnderNohup(this.#environment, screen))
     // The token's file may be a pipe or standard input, which only this process can read.
     const { token } = accessOf(flags)
-    const { tokenFile: _, ...keeperFlags } = flags
-    this.#keeper = startKeeper(token, this.#descriptors)
+    const { tokenFile: _, ...supervisorFlags } = flags
+    this.#supervisor = startSupervisor(token, this.#descriptors)
     let fd = JOB_SOCKET_FD_MIN
     while (this.#descriptors.includes(fd)) fd += 1
     const ownFd = handleOf(this.#socket)?.fd
@@ -136,14 +136,14 @@ class Wrapper {
       wrapper: this.#table.find(pid) ?? { pid, parent: ppid, group: 0, started: 0 },
       command: null,
     }
-    this.#send({ type: 'request', request: { name, flags: keeperFlags, ca, screen, job: this.#job } })
+    this.#send({ type: 'request', request: { name, flags: supervisorFlags, ca, screen, job: this.#job } })
   }
 
   /** Resolves with the status as a shell shows it. */
   async run(): Promise<number> {
     for (const signal of forwardedSignals) process.on(signal, () => void this.#onSignal(signal))
     try {
-      const code = await this.#followKeeper().catch((error: Error) => this.#onKeeperDeath(error))
+      const code = await this.#followSupervisor().catch((error: Error) => this.#onSupervisorExit(error))
       const state = this.#state
       if (state.phase === 'cancelled') return state.status
       const status = state.phase === 'started' ? await state.status : code
@@ -154,24 +154,24 @@ class Wrapper {
   }
 
   get #socket(): Socket | null {
-    return (this.#keeper.stdio[KEEPER_SOCKET_FD] as Socket | undefined) ?? null
+    return (this.#supervisor.stdio[SUPERVISOR_SOCKET_FD] as Socket | undefined) ?? null
   }
 
   /** Resolves when the wrapper may exit. Rejects if the keeper ends without `done`. */
-  #followKeeper(): Promise<ExitCode> {
+  #followSupervisor(): Promise<ExitCode> {
     return new Promise((resolve, reject) => {
-      const keeper = this.#keeper
+      const supervisor = this.#supervisor
       const ended = new Promise((end) =>
-        keeper.once('exit', (code, signal) => end(signal ?? `exit code ${code}`)),
+        supervisor.once('exit', (code, signal) => end(signal ?? `exit code ${code}`)),
       )
-      keeper.on('error', reject)
+      supervisor.on('error', reject)
       // Unlike `exit`, this event comes after the last message.
-      keeper.once('disconnect', () => {
+      supervisor.once('disconnect', () => {
         void ended.then((how) =>
           reject(new Error(`the helper process that holds it exited (${String(how)})`)),
         )
       })
-      keeper.on('message', (message: ToWrapper) => {
+      supervisor.on('message', (message: ToWrapper) => {
         if (message.type === 'print') this.#context.err(message.text)
         else if (message.type === 'start') this.#start(message.token)
         else if (message.type === 'detach') resolve(exitCodes.done)
@@ -183,7 +183,7 @@ class Wrapper {
     })
   }
 
-  async #onKeeperDeath({ message }: Error): Promise<ExitCode> {
+  async #onSupervisorExit({ message }: Error): Promise<ExitCode> {
     if (this.#state.phase !== 'started') throw new Error(`cannot take the lock: ${message}`)
     const loss = new QuorateError('LOCK_LOST', 'unknown', `the lock is lost: ${message}`)
     this.#context.err(formatError(loss, this.#flags.output))
@@ -257,9 +257,9 @@ class Wrapper {
     this.#send({ type: 'cancel' })
   }
 
-  /** A dead keeper shows in `#followKeeper`, so a failure to send needs no handling. */
-  #send(message: ToKeeper): void {
-    if (this.#keeper.connected) this.#keeper.send(message, () => {})
+  /** A dead keeper shows in `#followSupervisor`, so a failure to send needs no handling. */
+  #send(message: ToSupervisor): void {
+    if (this.#supervisor.connected) this.#supervisor.send(message, () => {})
   }
 }
 

@@ -26,13 +26,13 @@ type ConnectionCredentials = Pick<Connection, 'remote' | 'listensAt' | 'token'>
 /** Somebody without a token, where none is needed. */
 const anybody: Caller = { name: null, sealKey: null, rights: new Set(['read', 'write']), prefixes: null }
 export const anyAdmin: Caller = { ...anybody, rights: new Set(rights) }
-const keeper: Caller = { name: 'of this node', sealKey: null, rights: new Set(['admin']), prefixes: null }
+const nodeAdmin: Caller = { name: 'of this node', sealKey: null, rights: new Set(['admin']), prefixes: null }
 
 export class Access {
   readonly #options: AccessOptions
   readonly #plan: () => PlanRecord
   readonly #isCurrent: () => boolean
-  readonly #keeperHash: string | null
+  readonly #adminTokenHash: string | null
   #callers: ReadonlyMap<string, Caller> = new Map()
   /** That from which `#callers` are. */
   #known: PlanRecord | null = null
@@ -42,7 +42,7 @@ export class Access {
     this.#options = options
     this.#isCurrent = isCurrent
     this.#plan = plan
-    this.#keeperHash = options.adminToken === null ? null : tokenHash(options.adminToken)
+    this.#adminTokenHash = options.adminToken === null ? null : tokenHash(options.adminToken)
   }
 
   get requiresToken(): boolean {
@@ -85,6 +85,6 @@ export class Access {
     }
     // Looked up by its hash: how long that takes tells nothing of the secrets that are there.
     const hash = tokenHash(token)
-    return hash === this.#keeperHash ? keeper : this.#callers.get(hash)
+    return hash === this.#adminTokenHash ? nodeAdmin : this.#callers.get(hash)
   }
 }

@@ -16,7 +16,7 @@ import type { ReplicaHost } from '../group/host.ts'
 import type { Replica } from '../group/replica.ts'
 import type { ReadRequest, Requester } from '../requests.ts'
 import type { LockCounts } from '../status.ts'
-import { type KeeperTable, LockKeeper } from './lock-keeper.ts'
+import { type ArbiterTable, LockArbiter } from './lock-arbiter.ts'
 import type { LockReply } from './waiter.ts'
 import type { Rejection } from '../overloads.ts'
 
@@ -52,14 +52,14 @@ export interface Renewal {
   readonly reply: LockReply
 }
 
-export class LockTable implements KeeperTable {
+export class LockTable implements ArbiterTable {
   readonly term: number
   readonly timers: Timers
   readonly counts: LockCounts
   readonly #deps: LockTableDeps
   /** By the name of the key. Invariant: the slot of each is served, in the keeper's epoch. */
-  readonly #keepers = new Map<string, LockKeeper>()
-  readonly #due = new Set<LockKeeper>()
+  readonly #arbiters = new Map<string, LockArbiter>()
+  readonly #due = new Set<LockArbiter>()
   /** Names of locks that may have no keeper yet. */
   #orphans: string[] = []
   #adopting: Timer | null = null
@@ -80,7 +80,7 @@ export class LockTable implements KeeperTable {
 
   get figures(): { readonly held: number; readonly waiters: number } {
     const figures = { held: 0, waiters: 0 }
-    for (const { isHeld, waiters } of this.#keepers.values()) {
+    for (const { isHeld, waiters } of this.#arbiters.values()) {
       figures.held += Number(isHeld)
       figures.waiters += waiters
     }
@@ -90,10 +90,10 @@ export class LockTable implements KeeperTable {
   // Questions of clients.
 
   handle(request: Exclude<LockRequest, { type: 'renew' }>, reply: LockReply): void {
-    const keeper = this.#keeperOf(request.key, request.type === 'acquire' && request.place > 0)
-    if (keeper === null) reply.refuse('MOVED')
-    else if (request.type === 'release') keeper.release(request.id, reply)
-    else keeper.acquire({ ...request, place: request.place || this.#nextPosition() }, reply)
+    const arbiter = this.#arbiterOf(request.key, request.type === 'acquire' && request.place > 0)
+    if (arbiter === null) reply.refuse('MOVED')
+    else if (request.type === 'release') arbiter.release(request.id, reply)
+    else arbiter.acquire({ ...request, place: request.place || this.#nextPosition() }, reply)
   }
 
   /**
@@ -111,10 +111,10 @@ export class LockTable implements KeeperTable {
       this.counts.renewals += renewals.length
       for (const { request, reply } of renewals) {
         const { key, token } = request
-        const keeper = this.#keeperOf(key, false)
-        if (keeper === null) reply.refuse('MOVED')
-        else if (keeper.renew(token)) reply.answer({ type: 'held', token })
-        else keeper.renewAfterRead(token, reply)
+        const arbiter = this.#arbiterOf(key, false)
+        if (arbiter === null) reply.refuse('MOVED')
+        else if (arbiter.renew(token)) reply.answer({ type: 'held', token })
+        else arbiter.renewAfterRead(token, reply)
       }
     }
     this.read({ keys: [], answers, refused })
@@ -128,16 +128,16 @@ export class LockTable implements KeeperTable {
   }
 
   /** Returns null if the key's slot is not served here. `hasWaited`: the asker had a place at an earlier leader. */
-  #keeperOf(key: Uint8Array, hasWaited: boolean): LockKeeper | null {
+  #arbiterOf(key: Uint8Array, hasWaited: boolean): LockArbiter | null {
     const name = keyName(key)
-    const known = this.#keepers.get(name)
+    const known = this.#arbiters.get(name)
     if (known !== undefined) return known
     const epoch = this.#epochOf(key)
     if (epoch === null) return null
     const isInherited = hasWaited || this.#deps.names.has(name)
-    const keeper = new LockKeeper(this, key, epoch, isInherited ? this.#gathersUntil : 0)
-    this.#keepers.set(name, keeper)
-    return keeper
+    const arbiter = new LockArbiter(this, key, epoch, isInherited ? this.#gathersUntil : 0)
+    this.#arbiters.set(name, arbiter)
+    return arbiter
   }
 
   #epochOf(key: Uint8Array): number | null {
@@ -148,16 +148,16 @@ export class LockTable implements KeeperTable {
   // News from apply.
 
   changed({ key, lock }: LockChange): void {
-    const keeper = lock === null ? this.#keepers.get(keyName(key)) : this.#keeperOf(key, false)
-    keeper?.changed(lock)
+    const arbiter = lock === null ? this.#arbiters.get(keyName(key)) : this.#arbiterOf(key, false)
+    arbiter?.changed(lock)
   }
 
   /** Called when slots have left or arrived. A lock that comes back gets a new keeper, which counts from the beginning. */
   slotsChanged(): void {
-    for (const keeper of this.#keepers.values()) {
-      if (this.#epochOf(keeper.key) === keeper.epoch) continue
-      this.#keepers.delete(keyName(keeper.key))
-      keeper.end('MOVED')
+    for (const arbiter of this.#arbiters.values()) {
+      if (this.#epochOf(arbiter.key) === arbiter.epoch) continue
+      this.#arbiters.delete(keyName(arbiter.key))
+      arbiter.end('MOVED')
     }
     this.#gathersUntil = this.now() + GATHER_MS
     this.#orphans = []
@@ -166,11 +166,11 @@ export class LockTable implements KeeperTable {
 
   /** Gives these locks keepers, so that they expire even if nobody asks for them. */
   adopt(names: Iterable<string>): void {
-    for (const name of names) if (!this.#keepers.has(name)) this.#orphans.push(name)
+    for (const name of names) if (!this.#arbiters.has(name)) this.#orphans.push(name)
     if (this.#orphans.length === 0) return
     this.#adopting ??= this.timers.after(ADOPT_MS, () => {
       this.#adopting = null
-      for (const name of this.#orphans.splice(-ADOPTED_AT_ONCE)) this.#keeperOf(nameKey(name), false)
+      for (const name of this.#orphans.splice(-ADOPTED_AT_ONCE)) this.#arbiterOf(nameKey(name), false)
       this.adopt([])
     })
   }
@@ -178,11 +178,11 @@ export class LockTable implements KeeperTable {
   end(code: Rejection): void {
     this.#hasEnded = true
     this.#adopting?.cancel()
-    for (const keeper of this.#keepers.values()) keeper.end(code)
-    this.#keepers.clear()
+    for (const arbiter of this.#arbiters.values()) arbiter.end(code)
+    this.#arbiters.clear()
   }
 
-  // For the keepers (`KeeperTable`).
+  // For the keepers (`ArbiterTable`).
 
   now(): number {
     return this.#deps.host.now()
@@ -200,7 +200,7 @@ export class LockTable implements KeeperTable {
     shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)
   }
 
-  limitAgainst(key: Uint8Array, claim: LockClaim): ReturnType<KeeperTable['limitAgainst']> {
+  limitAgainst(key: Uint8Array, claim: LockClaim): ReturnType<ArbiterTable['limitAgainst']> {
     const { names, shard } = this.#deps
     if (names.size >= SHARD_LOCKS_MAX)
       return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }
@@ -209,21 +209,21 @@ export class LockTable implements KeeperTable {
     return { reason: 'protected_entries', message }
   }
 
-  advanceSoon(keeper: LockKeeper): void {
-    this.#due.add(keeper)
+  advanceSoon(arbiter: LockArbiter): void {
+    this.#due.add(arbiter)
     this.#deps.host.turn.at('propose', this.#advance)
   }
 
-  forget(keeper: LockKeeper): void {
-    const name = keyName(keeper.key)
-    this.#keepers.delete(name)
+  forget(arbiter: LockArbiter): void {
+    const name = keyName(arbiter.key)
+    this.#arbiters.delete(name)
     this.#deps.names.delete(name)
-    keeper.end('NOT_LEADER')
+    arbiter.end('NOT_LEADER')
   }
 
   readonly #advance = (): void => {
     const due = [...this.#due]
     this.#due.clear()
-    for (const keeper of due) keeper.advance()
+    for (const arbiter of due) arbiter.advance()
   }
 }

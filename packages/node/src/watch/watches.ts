@@ -29,7 +29,7 @@ export class Watches {
   readonly throttle: WatchThrottle
   readonly #deps: WatchesDeps
   /** The replicas that have a window, and the connections that have streams. */
-  readonly #keepers = new Set<Ticked>()
+  readonly #replicas = new Set<Ticked>()
   readonly #connections = new Set<Ticked>()
   /** By number, the oldest first. */
   readonly #moves = new Map<number, { readonly from: GroupId; readonly to: GroupId }>()
@@ -48,7 +48,7 @@ export class Watches {
 
   /** Returns the bytes that a window may have which has `ownBytes` now: all that the others leave, and at least its even share. */
   roomFor(ownBytes: number): number {
-    return Math.max(WINDOWS_BYTES - this.counts.windowBytes + ownBytes, WINDOWS_BYTES / this.#keepers.size)
+    return Math.max(WINDOWS_BYTES - this.counts.windowBytes + ownBytes, WINDOWS_BYTES / this.#replicas.size)
   }
 
   /** Notes the open moves. The log of a shard names only the number of a move, and a watcher needs the other shard. */
@@ -65,7 +65,7 @@ export class Watches {
   }
 
   keeps(replica: Ticked, hasWindow: boolean): void {
-    this.#note(this.#keepers, replica, hasWindow)
+    this.#note(this.#replicas, replica, hasWindow)
   }
 
   serves(connection: Ticked, hasStreams: boolean): void {
@@ -79,7 +79,7 @@ export class Watches {
   }
 
   #arm(): void {
-    if (this.#keepers.size + this.#connections.size > 0) {
+    if (this.#replicas.size + this.#connections.size > 0) {
       this.#timer ??= this.#deps.timers.after(limits.watchProgressMs, this.#tick)
       return
     }
@@ -91,7 +91,7 @@ export class Watches {
   readonly #tick = (): void => {
     this.#timer = null
     const now = this.#deps.now()
-    for (const ticked of [...this.#keepers, ...this.#connections]) ticked.tick(now)
+    for (const ticked of [...this.#replicas, ...this.#connections]) ticked.tick(now)
     this.#arm()
   }
 }

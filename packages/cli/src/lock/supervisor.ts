@@ -12,7 +12,7 @@ import { type ExitCode, exitCodes } from '../exit-code.ts'
 import { formatError } from '../output.ts'
 import { claimPeriod } from './claim-period.ts'
 import { LockedJob } from './job.ts'
-import { KEEPER_SOCKET_FD, type LockRequest, type ToKeeper, type ToWrapper } from './messages.ts'
+import { SUPERVISOR_SOCKET_FD, type LockRequest, type ToSupervisor, type ToWrapper } from './messages.ts'
 import type { ProcessRow } from './process-table.ts'
 import { forwardedSignals } from './signals.ts'
 import { startWatchdog } from './watchdog.ts'
@@ -26,7 +26,7 @@ const LAST_SCANS_INTERVAL_MS = 200
 /** As in the client's default name of a holder. */
 const HOSTNAME_LENGTH_MAX = 64
 
-export async function runKeeper(context: CliContext): Promise<ExitCode> {
+export async function runSupervisor(context: CliContext): Promise<ExitCode> {
   // A service manager signals every process of a service. The lock must stay while the job shuts down.
   for (const signal of forwardedSignals) process.on(signal, () => {})
   const wrapper = new WrapperChannel()
@@ -48,13 +48,13 @@ export async function runKeeper(context: CliContext): Promise<ExitCode> {
       ]),
   }
   const code = await withCache(own, request.flags, (cache, call) =>
-    new Keeper({ context: own, cache, call, wrapper, request }).run(),
+    new LockSupervisor({ context: own, cache, call, wrapper, request }).run(),
   )
   await wrapper.send({ type: 'done', code })
   return code
 }
 
-type SignalMessage = Extract<ToKeeper, { type: 'signal' }>
+type SignalMessage = Extract<ToSupervisor, { type: 'signal' }>
 
 /** The wrapper as the keeper sees it. Each promise also resolves when the wrapper dies. */
 class WrapperChannel {
@@ -79,7 +79,7 @@ class WrapperChannel {
     }
     this.#messages.on('cancel', () => this.#cancel.abort())
     this.#messages.on('signal', (message: SignalMessage) => this.#earlySignals.push(message))
-    process.on('message', (message: ToKeeper) => this.#messages.emit(message.type, message))
+    process.on('message', (message: ToSupervisor) => this.#messages.emit(message.type, message))
     if (process.connected) process.on('disconnect', disconnected)
     else disconnected()
   }
@@ -95,14 +95,14 @@ class WrapperChannel {
     return new Promise((resolve) => process.send?.(message, () => resolve()))
   }
 
-  next<Type extends ToKeeper['type']>(type: Type): Promise<Extract<ToKeeper, { type: Type }> | null> {
+  next<Type extends ToSupervisor['type']>(type: Type): Promise<Extract<ToSupervisor, { type: Type }> | null> {
     return new Promise((resolve) =>
       this.#messages.once(type, resolve).once('disconnect', () => resolve(null)),
     )
   }
 }
 
-interface KeeperDeps {
+interface LockSupervisorDeps {
   readonly context: CliContext
   readonly cache: Cache
   readonly call: CallOptions
@@ -110,12 +110,12 @@ interface KeeperDeps {
   readonly request: LockRequest
 }
 
-class Keeper {
-  readonly #deps: KeeperDeps
+class LockSupervisor {
+  readonly #deps: LockSupervisorDeps
   /** True from the moment at which the command may have started. Until then the period of `--once` is given back. */
   #mayHaveStarted = false
 
-  constructor(deps: KeeperDeps) {
+  constructor(deps: LockSupervisorDeps) {
     this.#deps = deps
   }
 
@@ -217,12 +217,12 @@ class Keeper {
 /** The socket shows that processes are left even where the system does not list them. */
 function watchSocket(exists: boolean): { readonly isOpen: boolean; readonly closed: Promise<unknown> } {
   if (!exists) return { isOpen: false, closed: Promise.resolve() }
-  const socket = new Socket({ fd: KEEPER_SOCKET_FD, writable: false }).on('error', () => {}).resume()
+  const socket = new Socket({ fd: SUPERVISOR_SOCKET_FD, writable: false }).on('error', () => {}).resume()
   return {
     get isOpen() {
       // The stream may report its end only after the news of the command's exit, so this asks the system.
       try {
-        return socket.readable && readSync(KEEPER_SOCKET_FD, Buffer.alloc(1)) > 0
+        return socket.readable && readSync(SUPERVISOR_SOCKET_FD, Buffer.alloc(1)) > 0
       } catch (error) {
         return (error as NodeJS.ErrnoException).code === 'EAGAIN'
       }

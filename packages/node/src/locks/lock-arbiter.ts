@@ -20,7 +20,7 @@ import type { Rejection } from '../overloads.ts'
 const RETRY_MS = 100
 
 /** The table that a keeper belongs to. */
-export interface KeeperTable {
+export interface ArbiterTable {
   readonly timers: Timers
   readonly counts: LockCounts
   /** Monotonic ms. */
@@ -34,9 +34,9 @@ export interface KeeperTable {
     claim: LockClaim,
   ): { readonly reason: OverloadReason; readonly message: string } | null
   /** Calls `advance` at the end of this turn. */
-  advanceSoon(keeper: LockKeeper): void
+  advanceSoon(arbiter: LockArbiter): void
   /** The keeper has nothing left to do, as the key is no lock. */
-  forget(keeper: LockKeeper): void
+  forget(arbiter: LockArbiter): void
 }
 
 interface Held {
@@ -59,11 +59,11 @@ interface Reader {
   readonly seen: (version: number) => void
 }
 
-export class LockKeeper {
+export class LockArbiter {
   readonly key: Uint8Array
   /** The epoch of the key's slot. The keeper ends when the slot leaves. */
   readonly epoch: number
-  readonly #table: KeeperTable
+  readonly #table: ArbiterTable
   readonly #line = new WaitingLine()
   /** The lock as of the applied index. Null if the key is no lock, undefined until a read has told. */
   #held: Held | null | undefined
@@ -86,7 +86,7 @@ export class LockKeeper {
   #alarm: { readonly at: number; readonly timer: Timer } | null = null
   #endCode: Rejection | null = null
 
-  constructor(table: KeeperTable, key: Uint8Array, epoch: number, gathersUntil: number) {
+  constructor(table: ArbiterTable, key: Uint8Array, epoch: number, gathersUntil: number) {
     this.#table = table
     this.key = key
     this.epoch = epoch

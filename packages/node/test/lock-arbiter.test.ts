@@ -2,7 +2,7 @@
 import { type Answer, encodeLockValue, type LockOutcome, type Result } from '@quorate/protocol'
 import { VirtualTime } from '@quorate/runtime'
 import { expect, test } from 'vitest'
-import { type KeeperTable, LockKeeper } from '../src/locks/lock-keeper.ts'
+import { type ArbiterTable, LockArbiter } from '../src/locks/lock-arbiter.ts'
 import { LockConnection, type LockReply, TURN_MS } from '../src/locks/waiter.ts'
 import type { ReadRequest } from '../src/requests.ts'
 import { OverloadCounts } from '../src/overloads.ts'
@@ -20,15 +20,15 @@ const applied = (result: Result): Answer[] => [
 class Scene {
   readonly time = new VirtualTime()
   readonly reads: ReadRequest[] = []
-  readonly proposals: Parameters<KeeperTable['propose']>[] = []
-  readonly keeper: LockKeeper
+  readonly proposals: Parameters<ArbiterTable['propose']>[] = []
+  readonly keeper: LockArbiter
   readonly #connection = new LockConnection({ take: () => true, giveBack: () => {} })
   #lock = { version: 1, claim: claimOf(0) }
   #requests = 0
 
   constructor() {
     const { timers } = this.time
-    const table: KeeperTable = {
+    const table: ArbiterTable = {
       timers,
       counts: { grants: 0, renewals: 0, expiries: 0, missedTurns: 0 },
       now: () => this.time.nowMs,
@@ -38,7 +38,7 @@ class Scene {
       advanceSoon: (keeper) => timers.endOfTurn(() => keeper.advance()),
       forget: () => {},
     }
-    this.keeper = new LockKeeper(table, KEY, 1, 0)
+    this.keeper = new LockArbiter(table, KEY, 1, 0)
     this.keeper.changed(this.#lock)
   }
 

@@ -41,14 +41,14 @@ export function placeReplicas(shards: readonly number[], nodes: number, replicas
   const load = Array.from({ length: nodes }, () => 0)
   return shards.map((shard, at) => {
     const left = shards.length - at
-    const room = (node: number): number => most - (load[node] ?? 0)
+    const capacityLeft = (node: number): number => most - (load[node] ?? 0)
     const order = load
       .map((_, node) => node)
       .toSorted((one, other) => score(shard, other + 1) - score(shard, one + 1) || one - other)
     // A node that has room for all shards that are left must take this one. Otherwise the last shards would exceed the bound on other
     // nodes.
-    const forced = order.filter((node) => room(node) >= left)
-    const free = order.filter((node) => room(node) < left && room(node) > 0)
+    const forced = order.filter((node) => capacityLeft(node) >= left)
+    const free = order.filter((node) => capacityLeft(node) < left && capacityLeft(node) > 0)
     const chosen = [...forced, ...free].slice(0, count)
     for (const node of chosen) load[node] = (load[node] ?? 0) + 1
     return chosen

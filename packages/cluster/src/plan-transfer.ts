@@ -54,8 +54,8 @@ const PART = 1 / 16
 /** From here on a node has no time left, and hands over to others that have. */
 const BUSY_PERCENT = 80
 /** A node with room is at most so busy, and on its machine at least half a CPU is free. */
-const ROOM_BUSY_PERCENT = 40
-const ROOM_CPU_PERCENT = 50
+const SPARE_BUSY_PERCENT_MAX = 40
+const SPARE_CPU_PERCENT_MIN = 50
 /** Two nodes that are this busy together leave one of them time enough when it leads for both: far from `BUSY_PERCENT`. */
 const TOGETHER_PERCENT = 50
 /** Where less of a CPU is free, nodes of one machine take it from each other. What costs least is fastest then. */
@@ -70,7 +70,7 @@ export function planTransfer(view: LeaderView): PlannedTransfer | null {
   // An older node evens them out, and would hand back what it gets.
   if (rule === 'even' || [own, ...others.values()].some(({ time }) => time === null))
     return handOver(view, lesser, false)
-  const relieving = rule === 'auto' && isBusy(own) ? lesser.filter(([, load]) => hasRoom(load)) : []
+  const relieving = rule === 'auto' && isBusy(own) ? lesser.filter(([, load]) => hasSpareCapacity(load)) : []
   const relief = handOver(view, relieving, false)
   return relief === null ? handOver(view, gathering(view), true) : { ...relief, relieves: true }
 }
@@ -149,5 +149,5 @@ const isFull = ({ time }: NodeLoad): boolean => time !== null && time.freeCpuPer
 
 const isBusy = ({ time }: NodeLoad): boolean => time !== null && time.busyPercent >= BUSY_PERCENT
 
-const hasRoom = ({ time }: NodeLoad): boolean =>
-  time !== null && time.busyPercent <= ROOM_BUSY_PERCENT && time.freeCpuPercent >= ROOM_CPU_PERCENT
+const hasSpareCapacity = ({ time }: NodeLoad): boolean =>
+  time !== null && time.busyPercent <= SPARE_BUSY_PERCENT_MAX && time.freeCpuPercent >= SPARE_CPU_PERCENT_MIN

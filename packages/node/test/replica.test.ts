@@ -192,7 +192,7 @@ it('what moves slots does not wait for the log entry before it, as clients wait 
     role: 'leader',
     lastIndex: 5,
     commitIndex: 4,
-    hasRoomFor: () => true,
+    hasCapacityFor: () => true,
   })
   const requester = { answers: () => {}, refused: () => {}, open: () => {} }
   const proposed = (): number => steps.filter(({ type }) => type === 'propose').length

@@ -18,6 +18,6 @@ export function faultOfMaxBytes(
 ): string | null {
   if (maxBytes === 0 || maxBytes >= shards * shardBytesMin) return null
   const least = `${shards} ${shards === 1 ? 'shard needs' : 'shards need'} a size limit of at least ${(shards * shardBytesMin) / MIB} MiB`
-  const room = Math.floor(maxBytes / shardBytesMin)
-  return `${least}, got ${maxBytes} bytes${room === 0 ? '' : `; raise the limit or reduce the number of shards to ${room}`}`
+  const maxShards = Math.floor(maxBytes / shardBytesMin)
+  return `${least}, got ${maxBytes} bytes${maxShards === 0 ? '' : `; raise the limit or reduce the number of shards to ${maxShards}`}`
 }

@@ -32,7 +32,7 @@ it('a chunk that is filled to its last byte has the record and the key of each c
     fc.property(fc.array(change, { minLength: 1 }), (changes) => {
       const chunk = new ChangeChunk(changes.reduce((sum, one) => sum + changeBytes(tagged(one)), 0))
       const added = changes.map((one) => ({ one, start: chunk.add(tagged(one)) }))
-      expect(chunk.room).toBe(0)
+      expect(chunk.freeBytes).toBe(0)
       for (const { one, start } of added) {
         expect([...chunk.record(start, changeBytes(tagged(one)))]).toEqual([...encodeWatchRecord(one)])
         expect(chunk.keyName(start)).toBe(Buffer.from(one.key).toString('latin1'))

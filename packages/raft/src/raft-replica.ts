@@ -8,7 +8,7 @@ import { nextTickAt, silentAt } from './next-tick.ts'
 import { isBlank, newOutbox, noEffects } from './outbox.ts'
 import type { Raft } from './raft.ts'
 import { leaderOf, type Replica, servesReads } from './replica.ts'
-import { handleInput, hasRoomFor } from './step.ts'
+import { handleInput, hasCapacityFor } from './step.ts'
 
 const never = (): number => -Infinity
 
@@ -102,9 +102,9 @@ export class RaftReplica implements Raft {
     return role.name === 'leader' ? leaseUntil(this.#replica, role, now) : 0
   }
 
-  hasRoomFor(bytes: number): boolean {
+  hasCapacityFor(bytes: number): boolean {
     const { role, limits } = this.#replica
-    return role.name === 'leader' && hasRoomFor(role, limits, bytes)
+    return role.name === 'leader' && hasCapacityFor(role, limits, bytes)
   }
 
   image(): RaftImage {

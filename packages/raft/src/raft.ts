@@ -74,6 +74,6 @@ export interface Raft {
   /** A copy of everything that later steps depend on: `raftFromImage` goes on from it. */
   image(): RaftImage
   /** On a leader: false if it would drop a proposal of so many bytes now, as too much waits to be committed. */
-  hasRoomFor(bytes: number): boolean
+  hasCapacityFor(bytes: number): boolean
   step(input: Input): Effects
 }

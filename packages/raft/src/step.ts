@@ -172,7 +172,7 @@ function leaderLost(replica: Replica, from: ReplicaId): void {
 }
 
 /** One proposal is taken whatever its size. */
-export const hasRoomFor = (
+export const hasCapacityFor = (
   { uncommittedBytes }: Pick<LeaderState, 'uncommittedBytes'>,
   limits: RaftLimits,
   bytes: number,
@@ -187,7 +187,7 @@ function propose(replica: Replica, input: InputOf<'propose' | 'proposeConfigurat
   }
   const { bytes } = input
   if (!Number.isSafeInteger(bytes) || bytes < 0) violated('HOST', `a proposal of ${bytes} bytes`)
-  if (!hasRoomFor(role, limits, bytes)) return 'uncommittedFull'
+  if (!hasCapacityFor(role, limits, bytes)) return 'uncommittedFull'
   appendOwnEntry(replica, role, bytes)
   return null
 }

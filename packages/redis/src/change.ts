@@ -5,7 +5,7 @@ import { type Context, keyOf } from './context.ts'
 import { PendingTransaction } from './pending-transaction.ts'
 import { readKey } from './key-read.ts'
 import { Failure } from './protocol/reply.ts'
-import { whileThereIsRoom } from './room.ts'
+import { writePinned } from './pinned-writes.ts'
 import { textOf, valueOf } from './values.ts'
 
 export interface Held {
@@ -57,7 +57,7 @@ async function changeNow<Result>(
     const condition = version === 0 ? { ifAbsent: true } : { ifVersion: version }
     const changes = [{ ...changeOf(key, next, entry), ...condition }]
     const write = (options?: OperationOptions): Promise<Transacted> => cache.transact(changes, options)
-    const { applied } = await (next?.evict === false ? whileThereIsRoom(cache, key, write) : write())
+    const { applied } = await (next?.evict === false ? writePinned(cache, key, write) : write())
     if (applied) return result
     await pause(Math.random() * pauseMs)
   }

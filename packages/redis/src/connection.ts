@@ -167,7 +167,7 @@ export class Connection implements PipelineOwner, DispatcherOwner {
   }
 
   #mayTakeCommand(): boolean {
-    if (this.#isClosing || this.#isSuspended || !this.#pipeline.hasRoom) return false
+    if (this.#isClosing || this.#isSuspended || !this.#pipeline.hasCapacity) return false
     if (!this.#isSliceCheckDue || !this.client.slice.isOver()) return true
     this.#isSuspended = true
     setImmediate(this.#resume)

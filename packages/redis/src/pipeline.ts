@@ -89,7 +89,7 @@ export class Pipeline {
   }
 
   /** False while the next command must not even be parsed: the command in front of it may change who the client is. */
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return !this.#isClosed && this.underWay < this.#underWayMax
   }
 

@@ -68,7 +68,7 @@ export class PushWriter {
     this.#due.add(queue)
     if (!this.#isScheduled) setImmediate(this.#write)
     this.#isScheduled = true
-    if (this.#bytes > this.#bytesMax) this.#makeRoom()
+    if (this.#bytes > this.#bytesMax) this.#disconnectSlowest()
   }
 
   ended(queue: PushQueue): void {
@@ -77,7 +77,7 @@ export class PushWriter {
   }
 
   /** Frees an eighth of the room, so that the next message does not have to sort the queues again. */
-  #makeRoom(): void {
+  #disconnectSlowest(): void {
     for (const queue of [...this.#queues].toSorted((one, other) => other.bytes - one.bytes)) {
       if (this.#bytes <= this.#bytesMax - this.#bytesMax / 8) return
       queue.giveUp()

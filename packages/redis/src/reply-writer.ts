@@ -15,16 +15,16 @@ function endTurn(): void {
 
 export class ReplyWriter {
   readonly #socket: Socket
-  readonly #hasRoomAgain: () => void
+  readonly #onDrain: () => void
   #replies: Buffer[] = []
   #bytes = 0
   #isScheduled = false
 
-  /** `hasRoomAgain` is called when `isFull` may have become false. */
-  constructor(socket: Socket, hasRoomAgain: () => void) {
+  /** `onDrain` is called when `isFull` may have become false. */
+  constructor(socket: Socket, onDrain: () => void) {
     this.#socket = socket
-    this.#hasRoomAgain = hasRoomAgain
-    socket.on('drain', hasRoomAgain)
+    this.#onDrain = onDrain
+    socket.on('drain', onDrain)
   }
 
   get isFull(): boolean {
@@ -76,6 +76,6 @@ export class ReplyWriter {
     const wasFull = this.#bytes >= TURN_BYTES
     this.#bytes = 0
     this.#isScheduled = false
-    if (wasFull) this.#hasRoomAgain()
+    if (wasFull) this.#onDrain()
   }
 }

@@ -7,7 +7,7 @@ import { PendingTransaction } from './pending-transaction.ts'
 import { readSnapshot, type KeyReads } from './key-read.ts'
 import { Outgoing } from './outgoing.ts'
 import { CONFLICT, retryOnConflict } from './retry.ts'
-import { whileThereIsRoom } from './room.ts'
+import { writePinned } from './pinned-writes.ts'
 import type { Store, Watched } from './store.ts'
 import { TransactionMemory } from './transaction-memory.ts'
 
@@ -87,9 +87,7 @@ async function finish<Result>(end: Attempt<Result>): Promise<Result> {
 async function commit(cache: Store, changes: readonly Change[]): Promise<boolean> {
   const write = (options?: OperationOptions): Promise<Transacted> => cache.transact(changes, options)
   const lock = changes.find((one) => one.op === 'set' && one.evict === false)
-  const { applied } = await (lock === undefined
-    ? write()
-    : whileThereIsRoom(cache, lock.key as Buffer, write))
+  const { applied } = await (lock === undefined ? write() : writePinned(cache, lock.key as Buffer, write))
   return applied
 }
 

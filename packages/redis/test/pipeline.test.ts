@@ -23,7 +23,7 @@ async function through(
   })
   for (const key of keys) {
     const job = new Job(requestOf([]), key, null)
-    for (; !pipeline.hasRoom || !pipeline.admits(job); await turn()) pipeline.advance()
+    for (; !pipeline.hasCapacity || !pipeline.admits(job); await turn()) pipeline.advance()
     pipeline.add(job)
   }
   for (; pipeline.underWay > 0; await turn()) pipeline.advance()

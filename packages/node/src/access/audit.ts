@@ -15,7 +15,7 @@ export interface AuditEvent extends NodeEvent {
 export class Audit {
   readonly #now: () => number
   readonly #event: (event: NodeEvent) => void
-  #room = BURST
+  #allowance = BURST
   #countedAt: number
   #left = 0
 
@@ -29,13 +29,13 @@ export class Audit {
   /** Tells of a refusal. */
   logRefusal(event: AuditEvent): void {
     const now = this.#now()
-    this.#room = Math.min(BURST, this.#room + ((now - this.#countedAt) / 1_000) * PER_SECOND)
+    this.#allowance = Math.min(BURST, this.#allowance + ((now - this.#countedAt) / 1_000) * PER_SECOND)
     this.#countedAt = now
-    if (this.#room < 1) {
+    if (this.#allowance < 1) {
       this.#left += 1
       return
     }
-    this.#room -= 1
+    this.#allowance -= 1
     const left = this.#left === 0 ? {} : { leftOut: this.#left }
     this.#left = 0
     this.#event({ ...event, ...left })

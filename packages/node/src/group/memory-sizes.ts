@@ -35,16 +35,16 @@ export function neededBytes(requestedBytes: number = ENTRY_BYTES_LEAST): number 
   return Math.ceil(CHANGED_COST * CHANGED_BYTES.least + ENTRY_COST * requestedBytes)
 }
 
-/** Divides `roomBytes`. If entries need more, every part is as small as it gets. */
-export function memorySizes(roomBytes: number, requestedBytes?: number): MemorySizes {
+/** Divides `availableBytes`. If entries need more, every part is as small as it gets. */
+export function memorySizes(availableBytes: number, requestedBytes?: number): MemorySizes {
   const { least, most } = CHANGED_BYTES
-  const besideEntries = (roomBytes - ENTRY_COST * (requestedBytes ?? ENTRY_BYTES_LEAST)) / CHANGED_COST
+  const besideEntries = (availableBytes - ENTRY_COST * (requestedBytes ?? ENTRY_BYTES_LEAST)) / CHANGED_COST
   const changedBytesMax = Math.floor(
-    Math.max(least, Math.min(most, roomBytes * DIRTY_FRACTION, besideEntries)),
+    Math.max(least, Math.min(most, availableBytes * DIRTY_FRACTION, besideEntries)),
   )
   if (requestedBytes !== undefined)
     return { entryBytesMax: requestedBytes, shardEntryBytesMax: requestedBytes, changedBytesMax }
-  const left = (roomBytes - CHANGED_COST * changedBytesMax) / ENTRY_COST
+  const left = (availableBytes - CHANGED_COST * changedBytesMax) / ENTRY_COST
   return {
     entryBytesMax: Math.floor(Math.max(ENTRY_BYTES_LEAST, left)),
     shardEntryBytesMax: HOT_BYTES_MAX,

@@ -213,7 +213,7 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
       const mayWait = this.proposals.queuedBytes < PIPELINED_BYTES && !this.proposals.hasAlone
       if (lastIndex > commitIndex && mayWait && this.isLeader) return
       // What does not fit waits here. The core would drop all of the batch.
-      if (this.isLeader && !this.raft.hasRoomFor(this.proposals.nextBytes)) return
+      if (this.isLeader && !this.raft.hasCapacityFor(this.proposals.nextBytes)) return
       const batch = this.proposals.takeBatch()
       this.#entries.propose(batch)
       this.step({ type: 'propose', bytes: batch.reduce((sum, section) => sum + section.bytes.length, 0) })

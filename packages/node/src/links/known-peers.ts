@@ -67,7 +67,7 @@ export class KnownPeers {
       caller: null,
     }
     this.#known.delete(dirId)
-    const forgotten = this.#makeRoom()
+    const forgotten = this.#evictIfFull()
     this.#known.set(dirId, known)
     return { known, forgotten }
   }
@@ -76,7 +76,7 @@ export class KnownPeers {
     return this.#map.node(dirId) !== null
   }
 
-  #makeRoom(): KnownPeer | null {
+  #evictIfFull(): KnownPeer | null {
     if (this.#known.size < NON_MEMBERS_MAX) return null
     const nonMembers = [...this.#known.keys()].filter((dirId) => !this.#isMember(dirId))
     if (nonMembers.length < NON_MEMBERS_MAX) return null

@@ -36,7 +36,7 @@ export interface LockedShard {
   write(bytes: Uint8Array, header: SectionHeader, requester: Requester): void
   relaxedRead(read: ReadRequest, how: RelaxedRead): void
   /** Returns false if a lock with so many bytes of key and value fits neither into the locks' reserve nor beside the other pinned entries. */
-  hasRoomForLock(bytes: number): boolean
+  hasCapacityForLock(bytes: number): boolean
 }
 
 export interface LockTableDeps {
@@ -204,7 +204,7 @@ export class LockTable implements ArbiterTable {
     const { names, shard } = this.#deps
     if (names.size >= SHARD_LOCKS_MAX)
       return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }
-    if (shard.hasRoomForLock(key.length + encodeLockValue(claim).length)) return null
+    if (shard.hasCapacityForLock(key.length + encodeLockValue(claim).length)) return null
     const message = `locks and entries with evict: false have reached their limit (10% of maxBytes), and the shard's ${names.size} locks have used up the space reserved for locks`
     return { reason: 'protected_entries', message }
   }

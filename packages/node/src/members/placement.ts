@@ -59,7 +59,7 @@ export class Placement {
   #later: readonly PlannedMove[] = []
   /** Who was heard when they were planned. */
   #activeNodes: readonly DirId[] = []
-  #hasRoom = false
+  #hasCapacity = false
   /** The tick up to which nothing is planned, as the meta group has refused the newest command: it would refuse it again at once. */
   #pausedUntil = 0
   /** The placement is planned once for each second of ticks, as a plan looks at all replicas. */
@@ -95,7 +95,7 @@ export class Placement {
   settled(group: GroupId): void {
     this.#findings.membersChanged(group)
     if (this.#later.length === 0) this.hurry()
-    else this.#hasRoom = true
+    else this.#hasCapacity = true
   }
 
   /** Called when something has ended for which the next step may have waited. */
@@ -168,10 +168,10 @@ export class Placement {
       this.hurry()
     const next = this.#toBegin.shift()
     if (next !== undefined) return this.#assign(map, next)
-    if (!this.#isDue && !this.#hasRoom) return null
+    if (!this.#isDue && !this.#hasCapacity) return null
     const isNew = this.#isDue
     this.#isDue = false
-    this.#hasRoom = false
+    this.#hasCapacity = false
     const { replaceAfterMs } = this.#deps.settings
     if (isNew) {
       this.#forgetEnded(state)

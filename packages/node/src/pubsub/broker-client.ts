@@ -225,7 +225,7 @@ export class BrokerClient implements MessageClient {
       )
     if (!mayPublish(this.#caller(), message.channel)) throw notAllowed('write to this channel')
     this.#broker.checkLevel(message)
-    this.#broker.checkRoom(message)
+    this.#broker.checkCapacity(message)
   }
 
   *#list(kind: TopicKind, glob: Glob | null, scope: TopicScope): Job<Uint8Array[]> {

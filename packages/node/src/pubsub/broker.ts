@@ -116,7 +116,7 @@ export class Broker implements BusTargets {
   }
 
   /** @throws QuorateError `OVERLOADED` */
-  checkRoom(message: ChannelMessage): void {
+  checkCapacity(message: ChannelMessage): void {
     if (this.#waitingBytes + bytesOf(message) <= WAITING_BYTES_MAX) return
     throw this.overloaded(`the node's pub/sub queue is full (limit: ${WAITING_BYTES_MAX} bytes)`)
   }

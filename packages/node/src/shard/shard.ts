@@ -40,7 +40,7 @@ import type { Rejection } from '../overloads.ts'
 
 /** 16 MiB: encoded commands of one group that may wait in memory for the next log entry. */
 const QUEUED_BYTES = 16_777_216
-const ROOM_FACTOR = 8
+const HEADROOM_FACTOR = 8
 /** Reads of one group that may wait for their confirmation. */
 const READS_WAITING_MAX = 4_096
 
@@ -48,7 +48,7 @@ const READS_WAITING_MAX = 4_096
  * Bytes that have to be free beside a section. A large one needs more, so that those who write a lot are refused first, and there is always
  * room for small writes.
  */
-const roomBeside = (bytes: number): number => Math.min(ROOM_FACTOR * bytes, QUEUED_BYTES / 2)
+const headroomFor = (bytes: number): number => Math.min(HEADROOM_FACTOR * bytes, QUEUED_BYTES / 2)
 
 export class Shard implements ReplicaBehaviour {
   readonly replica: Replica<ShardState>
@@ -118,7 +118,7 @@ export class Shard implements ReplicaBehaviour {
     return forecast(this.state.stats, maxBytes, this.#host.settings.shardBytesMin)
   }
 
-  hasRoomForLock(bytes: number): boolean {
+  hasCapacityForLock(bytes: number): boolean {
     return this.#evictor.hasRoomForLock(bytes)
   }
 
@@ -150,7 +150,7 @@ export class Shard implements ReplicaBehaviour {
     if (admission === 'diskFull' && !deletesOnly) return requester.refused('DISK_FULL')
     if (!deletesOnly && this.#host.eligibility.quorumIsFull(replica)) return requester.refused('DISK_FULL')
     if (admission === 'overloaded') return requester.refused('checkpoint_lag')
-    if (replica.proposals.queuedBytes + roomBeside(bytes.length) > QUEUED_BYTES)
+    if (replica.proposals.queuedBytes + headroomFor(bytes.length) > QUEUED_BYTES)
       return requester.refused('write_queue')
     if (this.state.storedAnswerBytes > limits.storedAnswersBytesPerShard) {
       const admitted = relief(bytes)

@@ -64,7 +64,7 @@ export class Scheduler {
   mayBegin(client: Client, cost: number): boolean {
     this.#activate(client)
     const isServed = !this.hasWaiting || client.credit > 0
-    if (isServed && this.#hasRoom) return true
+    if (isServed && this.#hasCapacity) return true
     if (client.current + client.previous + cost <= CAPACITY * this.fractionOf(client)) return true
     client.isWaiting = true
     add(this.#waiting, client)
@@ -90,7 +90,7 @@ export class Scheduler {
 
   /** Resumes waiting connections while the port has room: the tokens in turn, and the connections of a token in turn. */
   serve(): void {
-    while (this.#hasRoom) {
+    while (this.#hasCapacity) {
       const [clients] = this.#waiting.values()
       const [client] = clients ?? []
       if (clients === undefined || client === undefined) return
@@ -131,7 +131,7 @@ export class Scheduler {
     this.#period += 1
   }
 
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     return this.#underWay < (this.isAlone ? CAPACITY_ALONE : CAPACITY)
   }
 

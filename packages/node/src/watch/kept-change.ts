@@ -42,7 +42,7 @@ export class KeptChange implements ChangeInfo {
     this.isRenewal = info.isRenewal
     this.begunAt = info.begunAt
     this.bytes = changeBytes(change)
-    this.#chunk = chunks.withRoomFor(this.bytes)
+    this.#chunk = chunks.chunkFor(this.bytes)
     this.#start = this.#chunk.add(change)
   }
 
@@ -64,9 +64,9 @@ export class KeptChange implements ChangeInfo {
 export class Chunks {
   #shared: ChangeChunk | null = null
 
-  withRoomFor(bytes: number): ChangeChunk {
+  chunkFor(bytes: number): ChangeChunk {
     if (bytes > SHARED_BYTES_MAX) return new ChangeChunk(bytes)
-    if (this.#shared === null || this.#shared.room < bytes) this.#shared = new ChangeChunk(CHUNK_BYTES)
+    if (this.#shared === null || this.#shared.freeBytes < bytes) this.#shared = new ChangeChunk(CHUNK_BYTES)
     return this.#shared
   }
 }

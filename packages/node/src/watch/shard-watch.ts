@@ -105,7 +105,7 @@ export class ShardWatch {
     const window = this.#window
     if (window === null) return
     const { delivered } = this
-    const bytesMax = watches.roomFor(this.#countedBytes)
+    const bytesMax = watches.quotaFor(this.#countedBytes)
     // Records that wait for their turn or at the gate stay, unless they alone are too many.
     window.trim((oldest) =>
       delivered !== null && isAfter(oldest, delivered)

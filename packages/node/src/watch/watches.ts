@@ -47,7 +47,7 @@ export class Watches {
   }
 
   /** Returns the bytes that a window may have which has `ownBytes` now: all that the others leave, and at least its even share. */
-  roomFor(ownBytes: number): number {
+  quotaFor(ownBytes: number): number {
     return Math.max(WINDOWS_BYTES - this.counts.windowBytes + ownBytes, WINDOWS_BYTES / this.#replicas.size)
   }
 

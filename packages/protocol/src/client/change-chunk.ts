@@ -33,13 +33,13 @@ export class ChangeChunk {
   }
 
   /** Bytes that are still free. */
-  get room(): number {
+  get freeBytes(): number {
     return this.#bytes.length - this.#writer.length
   }
 
   /** Appends the bytes that `encodeWatchRecord` would make, and returns where they start. The record has to fit. */
   add(change: TaggedChange): number {
-    if (changeBytes(change) > this.room)
+    if (changeBytes(change) > this.freeBytes)
       assert.fail(`a record of ${changeBytes(change)} bytes does not fit in the chunk`)
     const writer = this.#writer
     const start = writer.length

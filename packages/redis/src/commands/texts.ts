@@ -4,7 +4,7 @@ import { ALWAYS, type Command, type Commands, type Context, type Direct, keyOf }
 import { valuesTooLarge } from '../key-read.ts'
 import { readMany } from '../many-keys.ts'
 import { OK, type Reply, REPLY_BYTES_MAX } from '../protocol/reply.ts'
-import { stay, whileThereIsRoom } from '../room.ts'
+import { stay, writePinned } from '../pinned-writes.ts'
 import { storedValueOf, textOf, TEXT_BYTES_MAX, valueOf } from '../values.ts'
 import { futureTtlOf, units } from './ttl.ts'
 import { integerOf, oneOf, optionsOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
@@ -113,7 +113,7 @@ async function setMissing(
 ): Promise<Reply> {
   const name = keyOf(context, key)
   const options = { ifAbsent: true, ...(ttl !== undefined && { ttl }), ...stay(text) }
-  const written = await whileThereIsRoom(context.cache, name, (signal) =>
+  const written = await writePinned(context.cache, name, (signal) =>
     context.cache.set(name, valueOf(text), { ...options, ...signal }),
   )
   if (written.applied) return done

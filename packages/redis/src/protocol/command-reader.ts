@@ -79,7 +79,7 @@ export class CommandReader {
       this.#to = chunk.length
       return
     }
-    this.#makeRoom(chunk.length)
+    this.#ensureCapacity(chunk.length)
     this.#bytes.set(chunk, this.#to)
     this.#to += chunk.length
   }
@@ -191,7 +191,7 @@ export class CommandReader {
   }
 
   /** Moves what is left to the front, into more room if it needs that: twice as much each time, as a long value comes in many pieces. */
-  #makeRoom(count: number): void {
+  #ensureCapacity(count: number): void {
     const left = this.#to - this.#from
     if (this.#isOwn && this.#to + count <= this.#bytes.length) return
     const isWide = this.#isOwn && 2 * (left + count) <= this.#bytes.length

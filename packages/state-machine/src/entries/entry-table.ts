@@ -184,9 +184,9 @@ export class EntryTable {
     // A large record is not kept for a small value.
     if (!anew && valueLength <= capacity && !(isOwn && valueLength * 2 < capacity)) return before
     // The room grows by half, so that values of growing length leave behind no more than a few times their own size.
-    const room = isOwn || anew ? valueLength : Math.max(valueLength, capacity + (capacity >>> 1))
+    const newCapacity = isOwn || anew ? valueLength : Math.max(valueLength, capacity + (capacity >>> 1))
     const counted = records.countedBytes(before)
-    const ref = this.#append(bytes, at, length, hash, room)
+    const ref = this.#append(bytes, at, length, hash, newCapacity)
     this.#index.replace(hash, before, ref)
     if (records.supersede(before)) this.#bytes -= counted
     return ref

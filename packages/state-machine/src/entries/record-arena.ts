@@ -190,7 +190,7 @@ export class RecordArena {
   /** Appends a record with room for `capacity` bytes of value. It is absent until it is filled. */
   append(hash: number, bytes: Uint8Array, at: number, length: number, capacity: number): number {
     const units = unitsOf(length, capacity)
-    const ref = units > OWN_CHUNK_UNITS ? this.#ownChunk(units) : this.#room(units)
+    const ref = units > OWN_CHUNK_UNITS ? this.#ownChunk(units) : this.#allocate(units)
     const chunk = this.chunk(ref)
     const head = (ref & UNIT_MASK) * 2
     const { words } = chunk
@@ -293,7 +293,7 @@ export class RecordArena {
     return unitsOf(this.keyLength(ref), this.capacity(ref))
   }
 
-  #room(units: number): number {
+  #allocate(units: number): number {
     const last = this.#chunks[this.#last]
     if (last !== undefined && last.used + units <= last.floats.length) {
       last.used += units

@@ -50,7 +50,7 @@ export class AnswerWindow {
 
   /** Stores a `written` answer for a new sequence. Its version is that of its position. */
   setWritten(sequence: number, epoch: number, version: number, t: number): void {
-    if (!this.#makeRoom(sequence)) {
+    if (!this.#ensureCapacity(sequence)) {
       const answer: Applied = {
         type: 'applied',
         position: { epoch, version, t },
@@ -151,7 +151,7 @@ export class AnswerWindow {
    * Makes room for a sequence in the ring; false if the answer becomes an object. In a ring as large as the window no two sequences share
    * a place. In a smaller one they may; then the ring grows, if it is well filled.
    */
-  #makeRoom(sequence: number): boolean {
+  #ensureCapacity(sequence: number): boolean {
     if (this.#ring.length === 0)
       this.#ring = new Float64Array(
         STRIDE * 2 ** Math.ceil(Math.log2(Math.max(this.#expected, INITIAL_CAPACITY))),

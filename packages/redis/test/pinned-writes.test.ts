@@ -2,7 +2,7 @@
 import { QuorateError } from '@quorate/client'
 import { ABORT_IF_REFUSED } from '@quorate/protocol'
 import { afterEach, beforeEach, expect, it, vi } from 'vitest'
-import { whileThereIsRoom } from '../src/room.ts'
+import { writePinned } from '../src/pinned-writes.ts'
 import type { Store } from '../src/store.ts'
 
 beforeEach(() => void vi.useFakeTimers())
@@ -25,7 +25,7 @@ it.each([
         reject(new QuorateError('TIMEOUT', outcome, 'the deadline passed'))
       })
     })
-  const ended = whileThereIsRoom(store as unknown as Store, Buffer.from('lock'), write).catch(
+  const ended = writePinned(store as unknown as Store, Buffer.from('lock'), write).catch(
     (error: Error) => error.message,
   )
   await vi.advanceTimersByTimeAsync(500)

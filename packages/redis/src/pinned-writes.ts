@@ -18,7 +18,7 @@ export const stay = (text: Buffer): { readonly evict?: false } =>
   text.length <= LOCK_BYTES_MAX ? { evict: false } : {}
 
 /** Carries out a write of an entry that is to stay. @throws Refused if there is no room for it. */
-export async function whileThereIsRoom<Result>(
+export async function writePinned<Result>(
   store: Store,
   key: Uint8Array,
   write: (options: { readonly signal: AbortSignal }) => Promise<Result>,

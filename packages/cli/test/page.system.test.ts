@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import type { Picture } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/page'
 import { expect, test } from 'vitest'
 import { binPath } from '../src/bin-path.ts'
 import { freeDevPort, start, until } from './shell.ts'
@@ -22,14 +22,14 @@ test('the page kills a node and starts it again, and no operation of its load fa
     const secret = /name="quorate-orders" content="([\w-]+)"/.exec(await index.text())?.[1] ?? ''
     const order = async (text: string, headers: Record<string, string> = { 'x-quorate-orders': secret }) =>
       (await fetch(`${url}/page/${text}`, { method: 'POST', headers })).status
-    let picture: Picture | undefined
-    const see = (what: string, isSeen: (picture: Picture) => boolean | undefined) =>
+    let overview: ClusterOverview | undefined
+    const see = (what: string, isSeen: (overview: ClusterOverview) => boolean | undefined) =>
       until(
         async () => {
-          picture = (await (await fetch(`${url}/page/picture`)).json()) as Picture
-          return isSeen(picture) === true ? picture : undefined
+          overview = (await (await fetch(`${url}/page/picture`)).json()) as ClusterOverview
+          return isSeen(overview) === true ? overview : undefined
         },
-        () => `${what}: ${JSON.stringify(picture)} ${dev.err()}`,
+        () => `${what}: ${JSON.stringify(overview)} ${dev.err()}`,
       )
 
     expect(await order('kill?node=n1', {})).toBe(403)

@@ -1,5 +1,5 @@
 // The page as a browser meets it, on real sockets: at a node, and at `quorate dev`, which takes orders.
-import type { Picture } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/page'
 import { QuorateError } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { openDevPage } from '../src/dev/page-port.ts'
@@ -31,7 +31,7 @@ afterEach(async () => port.close())
 
 const fetchPath = (path: string, init: RequestInit = {}) => fetch(`http://${port.address}${path}`, init)
 const fetchOverview = async (init: RequestInit = {}) =>
-  (await (await fetchPath('/page/picture', init)).json()) as Picture
+  (await (await fetchPath('/page/picture', init)).json()) as ClusterOverview
 
 describe('at a node', () => {
   beforeEach(async () => {
@@ -175,7 +175,8 @@ describe('at quorate dev', () => {
       allowHosts: [],
       token: null,
       nodes: {
-        pictures: () => names.map((name) => ({ name, order: stopped.includes(name) ? 'start' : 'kill' })),
+        processStates: () =>
+          names.map((name) => ({ name, order: stopped.includes(name) ? 'start' : 'kill' })),
         kills,
         kill: async (name) => (orders.push(`kill ${name}`), null),
         start: (name) => (orders.push(`start ${name}`), name === 'n1' ? 'n1 is already running' : null),

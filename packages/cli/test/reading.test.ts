@@ -204,9 +204,9 @@ describe('top', () => {
 
   test('a frame has no more lines than the terminal', () => {
     const shards = Array.from({ length: 50 }, (_, index) => shardStatus(index + 1, 'leader'))
-    const picture = frame(ratesBetween(null, { atMs: 0, nodes: [at(1, 1, { shards })] }), 20, false)
-    expect(picture.split('\n').length).toBeLessThanOrEqual(20)
-    expect(picture).toMatch(/36 more shards\n$/)
+    const rendered = frame(ratesBetween(null, { atMs: 0, nodes: [at(1, 1, { shards })] }), 20, false)
+    expect(rendered.split('\n').length).toBeLessThanOrEqual(20)
+    expect(rendered).toMatch(/36 more shards\n$/)
   })
 
   test('numbers are short', () => {

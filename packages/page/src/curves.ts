@@ -1,5 +1,5 @@
 // The last minutes as curves. The page remembers them, so that they cost the cluster nothing.
-import type { NodePicture, Picture } from './picture.ts'
+import type { NodeOverview, ClusterOverview } from './overview.ts'
 
 /** Five minutes, at a picture a second. */
 export const MOMENTS_MAX = 300
@@ -9,7 +9,7 @@ export const LINES_MAX = 8
 export interface Moment {
   /** Seconds since 1970, by the clock of the browser. */
   readonly at: number
-  readonly picture: Picture
+  readonly picture: ClusterOverview
 }
 
 export interface Line {
@@ -24,7 +24,7 @@ export const remember = (moments: readonly Moment[], next: Moment): readonly Mom
 /** Returns a line for each node, or three for many nodes. All charts of a page do the same. */
 export function linesOf(
   moments: readonly Moment[],
-  valueOf: (node: NodePicture) => number | null,
+  valueOf: (node: NodeOverview) => number | null,
 ): readonly Line[] {
   const names = (moments.at(-1)?.picture.nodes ?? []).map(({ name }) => name)
   if (names.length > LINES_MAX) return extremesOf(moments, valueOf)
@@ -39,7 +39,7 @@ export function linesOf(
 
 function extremesOf(
   moments: readonly Moment[],
-  valueOf: (node: NodePicture) => number | null,
+  valueOf: (node: NodeOverview) => number | null,
 ): readonly Line[] {
   const sorted = moments.map(({ picture }) =>
     picture.nodes

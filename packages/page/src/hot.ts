@@ -3,7 +3,7 @@ import type { HotReport } from './reports.ts'
 
 const ROWS_MAX = 10
 
-export interface HotPicture {
+export interface HotSummary {
   /** The nodes that have counted, and how many shards they lead. */
   readonly nodes: readonly string[]
   readonly shards: number
@@ -24,7 +24,7 @@ export interface Row {
   readonly amount: number
 }
 
-export function hotPicture(reports: readonly HotReport[]): HotPicture {
+export function summarizeHot(reports: readonly HotReport[]): HotSummary {
   const entries = sum(reports.map((report) => report.entries))
   return {
     nodes: reports.filter(({ shards }) => shards.length > 0).map(({ node }) => node),

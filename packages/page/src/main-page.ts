@@ -3,7 +3,7 @@ import { render } from 'preact'
 import { type Moment, remember } from './curves.ts'
 import { nextQuerySince, mergeEvents } from './events.ts'
 import { html, type Markup } from './html.ts'
-import type { Picture } from './picture.ts'
+import type { ClusterOverview } from './overview.ts'
 import type { LoggedEvent } from './reports.ts'
 import { fetchEvents, fetchOverview, type Answer, keepToken, order } from './server.ts'
 import { Charts, Load } from './views/charts.ts'
@@ -92,7 +92,7 @@ function Page(): Markup {
   `
 }
 
-function Overview({ picture }: { readonly picture: Picture }): Markup {
+function Overview({ picture }: { readonly picture: ClusterOverview }): Markup {
   const { servedBy, demo } = picture
   const findings = html`<${Findings} picture=${picture} />`
   const nodes = html`<${Nodes} picture=${picture} onOrder=${give} />`
@@ -104,7 +104,7 @@ function Overview({ picture }: { readonly picture: Picture }): Markup {
   `
 }
 
-const Details = ({ picture }: { readonly picture: Picture }): Markup => html`
+const Details = ({ picture }: { readonly picture: ClusterOverview }): Markup => html`
   <${Load} moments=${moments} onOrder=${give} />
   <${Charts} moments=${moments} />
   ${events !== null && html`<${Events} events=${events} />`}

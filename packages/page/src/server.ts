@@ -1,12 +1,12 @@
 // Asks the server of the page. The token stays in the tab: closing it forgets the token.
-import type { FoundKeys, KeyPicture, Picture } from './picture.ts'
+import type { FoundKeys, KeyPreview, ClusterOverview } from './overview.ts'
 import type { EventsReport, HotReport } from './reports.ts'
 
 const TOKEN = 'quorate-token'
 const REQUEST_TIMEOUT_MS = 10_000
 
 export type Answer =
-  | { readonly kind: 'picture'; readonly picture: Picture }
+  | { readonly kind: 'picture'; readonly picture: ClusterOverview }
   | { readonly kind: 'token'; readonly isWrong: boolean }
   | { readonly kind: 'fault'; readonly reason: string }
 
@@ -15,7 +15,7 @@ export const keepToken = (token: string): void => sessionStorage.setItem(TOKEN, 
 export async function fetchOverview(): Promise<Answer> {
   try {
     const response = await send('GET', '/page/picture')
-    if (response.ok) return { kind: 'picture', picture: (await response.json()) as Picture }
+    if (response.ok) return { kind: 'picture', picture: (await response.json()) as ClusterOverview }
     if (response.status === 401) return { kind: 'token', isWrong: sessionStorage.getItem(TOKEN) !== null }
     return { kind: 'fault', reason: await response.text() }
   } catch {
@@ -28,7 +28,7 @@ export const searchKeys = (prefix: string, slot: number): Promise<FoundKeys> =>
   fetchJson(`/page/keys?${new URLSearchParams({ prefix, slot: String(slot) }).toString()}`)
 
 /** Resolves with null if there is no such key. */
-export const fetchKey = (key: string): Promise<KeyPicture | null> =>
+export const fetchKey = (key: string): Promise<KeyPreview | null> =>
   fetchJson(`/page/key?${new URLSearchParams({ key }).toString()}`)
 
 /** `since`: a time; empty for all that nodes remember. */

@@ -1,6 +1,6 @@
 // Numbers as people read them, the command in a sentence, and the first lines of the page.
 import type { Moment } from './curves.ts'
-import type { Picture } from './picture.ts'
+import type { ClusterOverview } from './overview.ts'
 
 /** Formats a rate or a count: `0.5`, `950`, `12.3k`, `4.5M`. */
 export function short(value: number | null): string {
@@ -54,7 +54,7 @@ export function span(leftMs: number | null): string {
 }
 
 /** Returns the first line of the page. Where something is wrong, it also says whether programs can notice. */
-export function verdictOf({ findings, checks, shards, servedShards }: Picture): string {
+export function verdictOf({ findings, checks, shards, servedShards }: ClusterOverview): string {
   const wrong = findings.filter(({ level }) => level === 'wrong').length
   if (wrong === 0) return `All is well: ${checks} checks found nothing wrong`
   const trouble = `${counted(wrong, 'thing')} ${wrong === 1 ? 'is' : 'are'} wrong`

@@ -1,20 +1,20 @@
 import { expect, test } from 'vitest'
 import { linesOf, loadLines, type Moment, MOMENTS_MAX, remember } from '../src/curves.ts'
-import type { NodePicture } from '../src/index.ts'
-import { node, picture } from './made-up.ts'
+import type { NodeOverview } from '../src/index.ts'
+import { node, overview } from './made-up.ts'
 
-const reads = ({ readsPerSecond }: NodePicture) => readsPerSecond
+const reads = ({ readsPerSecond }: NodeOverview) => readsPerSecond
 
 test('the page remembers a bounded time', () => {
   let moments: readonly Moment[] = []
-  for (let at = 0; at <= MOMENTS_MAX; at += 1) moments = remember(moments, { at, picture: picture([]) })
+  for (let at = 0; at <= MOMENTS_MAX; at += 1) moments = remember(moments, { at, picture: overview([]) })
   expect([moments.length, moments[0]?.at, moments.at(-1)?.at]).toEqual([MOMENTS_MAX, 1, MOMENTS_MAX])
 })
 
 test('a few nodes have a line each, with a gap where a node was away', () => {
   const moments = [
-    { at: 1, picture: picture([node('n1', { readsPerSecond: 5 })]) },
-    { at: 2, picture: picture([node('n1', { readsPerSecond: null }), node('n2', { readsPerSecond: 7 })]) },
+    { at: 1, picture: overview([node('n1', { readsPerSecond: 5 })]) },
+    { at: 2, picture: overview([node('n1', { readsPerSecond: null }), node('n2', { readsPerSecond: 7 })]) },
   ]
   expect(linesOf(moments, reads)).toEqual([
     { name: 'n1', values: [5, null] },
@@ -24,7 +24,10 @@ test('a few nodes have a line each, with a gap where a node was away', () => {
 
 test('many nodes have three lines', () => {
   const nodes = Array.from({ length: 299 }, (_, index) => node(`n${index}`, { readsPerSecond: index }))
-  const lines = linesOf([{ at: 1, picture: picture([...nodes, node('x', { readsPerSecond: null })]) }], reads)
+  const lines = linesOf(
+    [{ at: 1, picture: overview([...nodes, node('x', { readsPerSecond: null })]) }],
+    reads,
+  )
   expect(lines).toEqual([
     { name: 'highest', values: [298] },
     { name: 'median', values: [149] },
@@ -39,7 +42,7 @@ test('the load is told per second, and failures have a line of their own', () =>
     [3, 5, 0],
   ].map(([at = 0, done = 0, failed = 0]) => ({
     at,
-    picture: picture([], { demo: { processes: [], load: { isOn: true, done, failed, waitingMs: 0 } } }),
+    picture: overview([], { demo: { processes: [], load: { isOn: true, done, failed, waitingMs: 0 } } }),
   }))
   // The counts begin again when `quorate dev` does.
   expect(loadLines(moments)).toEqual([

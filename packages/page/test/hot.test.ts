@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { hotPicture } from '../src/hot.ts'
+import { summarizeHot } from '../src/hot.ts'
 import type { HotReport } from '../src/reports.ts'
 
 const report = (node: string, fields: Partial<HotReport>): HotReport => ({
@@ -17,7 +17,7 @@ const report = (node: string, fields: Partial<HotReport>): HotReport => ({
 })
 
 test('counts of several nodes become rates of the cluster, and a prefix is the sum of its shards', () => {
-  const seen = hotPicture([
+  const seen = summarizeHot([
     report('n1', {
       operations: 500,
       busiestKeys: [{ key: 'a', operations: 50 }],
@@ -52,9 +52,9 @@ test('counts of several nodes become rates of the cluster, and a prefix is the s
 
 test('a node that leads no shard has counted nothing, and is not named', () => {
   const reports = [report('n1', { shards: [] }), report('n2', { shards: [1, 4] })]
-  expect(hotPicture(reports)).toMatchObject({ nodes: ['n2'], shards: 2 })
+  expect(summarizeHot(reports)).toMatchObject({ nodes: ['n2'], shards: 2 })
 })
 
 test('an empty cluster was looked at as a whole', () => {
-  expect(hotPicture([report('n1', {})])).toMatchObject({ seen: 1, operationsPerSecond: 0, busiestKeys: [] })
+  expect(summarizeHot([report('n1', {})])).toMatchObject({ seen: 1, operationsPerSecond: 0, busiestKeys: [] })
 })

@@ -1,6 +1,6 @@
-import type { NodePicture, Picture } from '../src/index.ts'
+import type { NodeOverview, ClusterOverview } from '../src/index.ts'
 
-export const node = (name: string, fields: Partial<NodePicture> = {}): NodePicture => ({
+export const node = (name: string, fields: Partial<NodeOverview> = {}): NodeOverview => ({
   name,
   state: 'serving',
   leads: 1,
@@ -15,7 +15,10 @@ export const node = (name: string, fields: Partial<NodePicture> = {}): NodePictu
   ...fields,
 })
 
-export const picture = (nodes: readonly NodePicture[], fields: Partial<Picture> = {}): Picture => ({
+export const overview = (
+  nodes: readonly NodeOverview[],
+  fields: Partial<ClusterOverview> = {},
+): ClusterOverview => ({
   askAgainMs: 1000,
   findings: [],
   checks: 1,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { adviceOf, bytes, milliseconds, short, span, faultOf, verdictOf } from '../src/words.ts'
-import type { Picture } from '../src/picture.ts'
-import { picture } from './made-up.ts'
+import type { ClusterOverview } from '../src/overview.ts'
+import { overview } from './made-up.ts'
 
 test('numbers are short, and a number that is not known is a dash', () => {
   expect([0, 0.52, 9.96, 950, 12_345, 4_500_000, 45_000_000].map(short)).toEqual([
@@ -53,7 +53,7 @@ test('the time that is left is told in one unit, and never as nothing', () => {
 
 test('the verdict says whether programs can notice what is wrong', () => {
   const finding = { level: 'wrong', what: 'n1 is silent', means: '', do: '' } as const
-  const verdict = (fields: Partial<Picture>) => verdictOf(picture([], { checks: 23, ...fields }))
+  const verdict = (fields: Partial<ClusterOverview>) => verdictOf(overview([], { checks: 23, ...fields }))
   expect(verdict({ findings: [{ ...finding, level: 'advice' }] })).toBe(
     'All is well: 23 checks found nothing wrong',
   )
@@ -66,7 +66,7 @@ test('the verdict says whether programs can notice what is wrong', () => {
 
 test('a page whose server is gone says that it shows the past', () => {
   expect(faultOf('host:7600 is not responding', undefined)).toBe('host:7600 is not responding')
-  expect(faultOf('host:7600 is not responding', { at: 0, picture: picture([], { servedBy: 'n2' }) })).toMatch(
-    /^host:7600 is not responding\. The data below is from .+\. This page comes from n2/,
-  )
+  expect(
+    faultOf('host:7600 is not responding', { at: 0, picture: overview([], { servedBy: 'n2' }) }),
+  ).toMatch(/^host:7600 is not responding\. The data below is from .+\. This page comes from n2/)
 })

@@ -89,8 +89,8 @@ async function watch(
       const now = await takeSample(cache, call)
       // The abort cut off this status request: its answers show no real state of the cluster.
       if (context.signal.aborted) break
-      const picture = frame(ratesBetween(before, now), context.screen.rows, paintsOut(context, options))
-      context.out(`${home}${picture.replaceAll('\n', `${eraseLine}\n`)}${eraseBelow}`)
+      const rendered = frame(ratesBetween(before, now), context.screen.rows, paintsOut(context, options))
+      context.out(`${home}${rendered.replaceAll('\n', `${eraseLine}\n`)}${eraseBelow}`)
       before = now
       await sleep(options.interval, undefined, { signal: context.signal }).catch(() => undefined)
     }

@@ -1,5 +1,5 @@
 // The processes of all nodes of `quorate dev`. The page may kill one and start it again; `dev` ends when all have ended otherwise.
-import type { LoggedEvent, ProcessPicture } from '@quorate/page'
+import type { LoggedEvent, ProcessOverview } from '@quorate/page'
 import { type NodeProcess, startNode } from './child.ts'
 import type { PlannedNode } from './plan.ts'
 import { runningNodes } from './running.ts'
@@ -44,7 +44,7 @@ export class DevNodes {
   }
 
   /** What the page may order of each node. */
-  pictures(): ProcessPicture[] {
+  processStates(): ProcessOverview[] {
     return this.#plan.map((node) => ({
       name: node.id,
       order: this.#isAlive(node.id) ? 'kill' : runningNodes([node]).length > 0 ? null : 'start',

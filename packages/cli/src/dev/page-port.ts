@@ -6,11 +6,11 @@ import { bearerOf, PageGuard } from '@quorate/transport'
 import type { Cache } from '../context.ts'
 import { pageFile } from '../page/files.ts'
 import { json, keyAnswer, line } from '../page/key-answers.ts'
-import { pictureOfSilence } from '../page/picture.ts'
+import { unreachableOverview } from '../page/overview.ts'
 import { Watch } from '../page/watch.ts'
 import { HostGuard } from '../serve/host-guard.ts'
 import { type HttpPort, openHttpPort, type Reply } from '../serve/http-port.ts'
-import { withProcesses } from './demo-picture.ts'
+import { withProcesses } from './demo-overview.ts'
 import type { DevNodes } from './nodes.ts'
 import { SmallLoad } from './small-load.ts'
 
@@ -18,7 +18,7 @@ export interface DevPageDeps {
   /** `127.0.0.1:port`. */
   readonly address: string
   readonly allowHosts: readonly string[]
-  readonly nodes: Pick<DevNodes, 'pictures' | 'kills' | 'kill' | 'start'>
+  readonly nodes: Pick<DevNodes, 'processStates' | 'kills' | 'kill' | 'start'>
   readonly connect: () => Promise<Cache>
   /** Resolves with what the nodes that answer tell at this path of their ports for operators. */
   readonly queryNodes: (path: string) => Promise<readonly unknown[]>
@@ -65,7 +65,7 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
   if (file !== null) return file
   if (known.token !== null && !isSame(bearerOf(headers), known.token)) return line(401, 'a token is required')
   if (!isOrder) {
-    if (path === '/page/picture') return picture(known)
+    if (path === '/page/picture') return overview(known)
     if (path === '/page/events') return events(query, known)
     if (path === '/page/hot') return json(await known.queryNodes(`/hot?${query}`))
     const keys = await keyAnswer(path, new URLSearchParams(query), known.watch)
@@ -80,11 +80,11 @@ async function answer(request: IncomingMessage, known: Known): Promise<Reply> {
   return refusal === null ? line(200, 'done') : line(409, refusal)
 }
 
-async function picture({ watch, nodes, load }: Known): Promise<Reply> {
-  const processes = nodes.pictures()
+async function overview({ watch, nodes, load }: Known): Promise<Reply> {
+  const processes = nodes.processStates()
   const names = processes.map(({ name }) => name)
-  const seen = await watch.poll().catch((error: unknown) => pictureOfSilence(names, messageOf(error)))
-  return json({ ...withProcesses(seen, processes), showsKeys: true, demo: { processes, load: load.picture } })
+  const seen = await watch.poll().catch((error: unknown) => unreachableOverview(names, messageOf(error)))
+  return json({ ...withProcesses(seen, processes), showsKeys: true, demo: { processes, load: load.stats } })
 }
 
 /** A node cannot log that it was killed, so `dev` adds its own events. They are all that there is while no node answers. */

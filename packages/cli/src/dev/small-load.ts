@@ -1,6 +1,6 @@
 // The small load that the page of `quorate dev` can switch on: it writes a few keys and reads them back, and counts what fails.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { LoadPicture } from '@quorate/page'
+import type { LoadOverview } from '@quorate/page'
 import type { Cache } from '../context.ts'
 
 /** Each has a key of its own, so that it knows what a read must answer. */
@@ -26,7 +26,7 @@ export class SmallLoad {
     this.#isWatched = isWatched
   }
 
-  get picture(): LoadPicture {
+  get stats(): LoadOverview {
     const [oldest] = this.#underWay
     const waitingMs = oldest === undefined ? 0 : performance.now() - oldest.startMs
     return { isOn: this.#off !== null, done: this.#done, failed: this.#failed, waitingMs }

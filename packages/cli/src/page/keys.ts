@@ -1,5 +1,5 @@
 // Looks at keys for the page. A search is bounded in time and in what it brings, and says what it has not looked at.
-import type { FoundKeys, KeyPicture } from '@quorate/page'
+import type { FoundKeys, KeyPreview } from '@quorate/page'
 import { limits } from '@quorate/protocol'
 import type { Cache, CacheEntry, CallOptions } from '../context.ts'
 import { formatValue, keyName } from '../output.ts'
@@ -21,14 +21,14 @@ export async function searchKeys(
 ): Promise<FoundKeys> {
   const end = performance.now() + SEARCH_MS
   const exact = slot === 0 && prefix !== '' ? await cache.getEntry(prefix, call) : undefined
-  const keys = exact === undefined ? [] : [keyPicture(prefix, exact, PREVIEW_MAX)]
+  const keys = exact === undefined ? [] : [keyOverview(prefix, exact, PREVIEW_MAX)]
   const bytes = new TextEncoder().encode(prefix)
   let next = slot
   while (next < limits.slots && keys.length < KEYS_MAX && (next === slot || performance.now() < end)) {
     const last = Math.min(next + SLOTS_AT_A_TIME, limits.slots) - 1
     for await (const entry of cache.scan(bytes, { ...call, limit: KEYS_MAX, slots: [next, last] })) {
       const key = keyName(entry.key)
-      if (key !== prefix && keys.length < KEYS_MAX) keys.push(keyPicture(key, entry, PREVIEW_MAX))
+      if (key !== prefix && keys.length < KEYS_MAX) keys.push(keyOverview(key, entry, PREVIEW_MAX))
     }
     next = last + 1
   }
@@ -41,12 +41,12 @@ export async function searchKeys(
 }
 
 /** Resolves with null if there is no such key. */
-export async function inspectKey(cache: Cache, call: CallOptions, key: string): Promise<KeyPicture | null> {
+export async function inspectKey(cache: Cache, call: CallOptions, key: string): Promise<KeyPreview | null> {
   const entry = await cache.getEntry(key, call)
-  return entry === undefined ? null : keyPicture(key, entry, VALUE_MAX)
+  return entry === undefined ? null : keyOverview(key, entry, VALUE_MAX)
 }
 
-function keyPicture(key: string, { value, version, ttl }: CacheEntry, lettersMax: number): KeyPicture {
+function keyOverview(key: string, { value, version, ttl }: CacheEntry, lettersMax: number): KeyPreview {
   const text = formatValue(value)
   return {
     key,

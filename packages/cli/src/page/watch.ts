@@ -2,7 +2,7 @@
 import type { Cache, CallOptions } from '../context.ts'
 import { fetchClusterInfo } from '../doctor/fetch-cluster-info.ts'
 import type { Sample } from '../top/sample.ts'
-import { type ClusterPicture, pictureOf } from './picture.ts'
+import { type SharedOverview, buildOverview } from './overview.ts'
 
 /** A node that hangs is shown as such after this time. */
 const POLL_TIMEOUT_MS = 2000
@@ -17,8 +17,8 @@ export class Watch {
   readonly #connect: () => Promise<Cache>
   readonly #closed = new AbortController()
   #cache: Promise<Cache> | null = null
-  #pendingPoll: Promise<ClusterPicture> | null = null
-  #last: { readonly sample: Sample; readonly picture: ClusterPicture } | null = null
+  #pendingPoll: Promise<SharedOverview> | null = null
+  #last: { readonly sample: Sample; readonly overview: SharedOverview } | null = null
   #planSeenAt = -Infinity
   #idle: NodeJS.Timeout | undefined
 
@@ -38,11 +38,11 @@ export class Watch {
   }
 
   /** Resolves with a picture that is a second old at most, or older for a large cluster. Rejects if the cluster cannot be reached. */
-  poll(): Promise<ClusterPicture> {
+  poll(): Promise<SharedOverview> {
     this.#stayAwake()
     if (this.#last !== null) {
-      const { sample, picture } = this.#last
-      if (performance.now() - sample.atMs < picture.askAgainMs - EARLY_MS) return Promise.resolve(picture)
+      const { sample, overview } = this.#last
+      if (performance.now() - sample.atMs < overview.askAgainMs - EARLY_MS) return Promise.resolve(overview)
     }
     this.#pendingPoll ??= this.#poll().finally(() => (this.#pendingPoll = null))
     return this.#pendingPoll
@@ -72,16 +72,16 @@ export class Watch {
     return this.#cache
   }
 
-  async #poll(): Promise<ClusterPicture> {
+  async #poll(): Promise<SharedOverview> {
     const { signal } = this.#closed
     const cache = await this.#connected()
     const info = await fetchClusterInfo(cache, { timeout: POLL_TIMEOUT_MS, signal })
     const sample = { atMs: performance.now(), nodes: info.nodes }
     if (typeof info.view !== 'string') this.#planSeenAt = sample.atMs
     const reportsMissingPlan = sample.atMs - this.#planSeenAt > PLAN_MS
-    const picture = pictureOf(info, this.#last?.sample ?? null, sample, reportsMissingPlan)
-    this.#last = { sample, picture }
-    return picture
+    const overview = buildOverview(info, this.#last?.sample ?? null, sample, reportsMissingPlan)
+    this.#last = { sample, overview }
+    return overview
   }
 
   async #rest(): Promise<void> {

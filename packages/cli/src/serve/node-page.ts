@@ -47,7 +47,7 @@ export class NodePage {
     const showsKeys = !this.#node.admits(undefined) || isFromHere(request)
     if (path === '/page/picture')
       return watch.poll().then(
-        (picture) => json({ ...picture, showsKeys, servedBy: this.#name }),
+        (overview) => json({ ...overview, showsKeys, servedBy: this.#name }),
         (error: unknown) => line(503, `this node cannot reach the cluster: ${messageOf(error)}`),
       )
     return showsKeys ? keyAnswer(path, new URLSearchParams(query), watch) : null

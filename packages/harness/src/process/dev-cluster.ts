@@ -1,5 +1,5 @@
 // Runs `quorate dev` on its default ports, for the programs that look at its page. They run in a network of their own.
-import type { Picture } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/page'
 import path from 'node:path'
 import { launcher } from '../store/quorate-serve.ts'
 import { NamespacedProcess } from './own-namespace.ts'
@@ -16,8 +16,8 @@ export interface DevCluster {
 /** Returns the address of a node's own page, at its port for operators. The first node has the index 0. */
 export const nodeUrlAt = (index: number): string => `http://127.0.0.1:${7600 + index}/`
 
-export const pictureOf = async (pageUrl: string): Promise<Picture> =>
-  (await (await fetch(`${pageUrl}page/picture`)).json()) as Picture
+export const pictureOf = async (pageUrl: string): Promise<ClusterOverview> =>
+  (await (await fetch(`${pageUrl}page/picture`)).json()) as ClusterOverview
 
 /** Resolves when the cluster serves. */
 export async function startDev(directory: string, flags: readonly string[]): Promise<DevCluster> {

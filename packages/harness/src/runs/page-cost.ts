@@ -1,7 +1,7 @@
 // Measures what the page costs. Its viewers pay bytes and time until it shows the cluster; the nodes pay CPU for each
 // operation, with no viewer, one and twenty; scrapers and probes must get their answers while twenty browsers look.
 import { connect, type Cache } from '@quorate/client'
-import type { Picture } from '@quorate/page'
+import type { ClusterOverview } from '@quorate/page'
 import { setMaxListeners } from 'node:events'
 import { get } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -143,7 +143,7 @@ async function view(url: string, phase: number, end: AbortSignal): Promise<void>
         `${url}page/events?level=info&since=${new Date(eventsFetchedAt - EVENTS_MS).toISOString()}`,
       )
     }
-    await pause((JSON.parse(await httpGet(`${url}page/picture`)) as Picture).askAgainMs)
+    await pause((JSON.parse(await httpGet(`${url}page/picture`)) as ClusterOverview).askAgainMs)
   }
 }
 

@@ -1,6 +1,6 @@
 // Takes pictures of the page that `quorate dev` serves, in Chromium, and checks what it says of real nodes: all
 // well, one killed and started again from the page, one drained. A full disk and 300 nodes are made up. Then it runs `page-checks.ts`.
-import type { NodePicture, Picture } from '@quorate/page'
+import type { NodeOverview, ClusterOverview } from '@quorate/page'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -87,7 +87,7 @@ async function madeUp(browser: DevTools, url: string, out: string): Promise<void
   const real = await pictureOf(url)
   const [first] = real.nodes
   if (first === undefined) throw new Error('the page lists no nodes')
-  const full: Picture = {
+  const full: ClusterOverview = {
     ...real,
     nodes: real.nodes.map((node, index) => ({ ...node, isDiskFull: index === 1 })),
     findings: [
@@ -119,7 +119,7 @@ async function madeUp(browser: DevTools, url: string, out: string): Promise<void
   await takeMadeUp(browser, url, out, 'many', turns, /<i>n5<\/i>/)
 }
 
-const manyNodes = (like: NodePicture, turn: number): NodePicture[] =>
+const manyNodes = (like: NodeOverview, turn: number): NodeOverview[] =>
   Array.from({ length: 300 }, (_, index) => ({
     ...like,
     // Names are text, whatever they look like.
@@ -136,7 +136,7 @@ async function takeMadeUp(
   url: string,
   out: string,
   name: string,
-  pictures: readonly Picture[],
+  pictures: readonly ClusterOverview[],
   expected: RegExp,
 ): Promise<void> {
   const script = `{

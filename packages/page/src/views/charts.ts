@@ -1,13 +1,13 @@
 // The curves of view 2, and the load of the demonstration.
 import { linesOf, loadLines, type Moment } from '../curves.ts'
 import { html, type Markup } from '../html.ts'
-import type { NodePicture } from '../picture.ts'
+import type { NodeOverview } from '../overview.ts'
 import { bytes, milliseconds, percent, short } from '../words.ts'
 import { Chart } from './chart.ts'
 
 interface Measure {
   readonly title: string
-  readonly valueOf: (node: NodePicture) => number | null
+  readonly valueOf: (node: NodeOverview) => number | null
   readonly textOf: (value: number | null) => string
 }
 

@@ -1,6 +1,6 @@
 // View 3: what is hot or large? Nodes count it only when somebody asks.
 import { useState } from 'preact/hooks'
-import { hotPicture, type HotPicture, type Row } from '../hot.ts'
+import { summarizeHot, type HotSummary, type Row } from '../hot.ts'
 import { html, type Markup } from '../html.ts'
 import { fetchHot } from '../server.ts'
 import { bytes, counted, short } from '../words.ts'
@@ -9,13 +9,13 @@ const SECONDS = 5
 
 export function Hot(): Markup {
   const [isCounting, setIsCounting] = useState(false)
-  const [seen, setSeen] = useState<HotPicture | null>(null)
+  const [seen, setSeen] = useState<HotSummary | null>(null)
   const [fault, setFault] = useState<string | null>(null)
   const count = async (): Promise<void> => {
     setIsCounting(true)
     setFault(null)
     try {
-      setSeen(hotPicture(await fetchHot(SECONDS)))
+      setSeen(summarizeHot(await fetchHot(SECONDS)))
     } catch (error) {
       setFault(error instanceof Error ? error.message : String(error))
     }
@@ -35,7 +35,7 @@ export function Hot(): Markup {
 
 const perSecond = (amount: number): string => `${short(amount)}/s`
 
-function Counted({ seen }: { readonly seen: HotPicture }): Markup {
+function Counted({ seen }: { readonly seen: HotSummary }): Markup {
   const { nodes, shards } = seen
   if (shards === 0)
     return html`<p role="status">

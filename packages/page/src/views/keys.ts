@@ -1,7 +1,7 @@
 // View 4: look at a key. The page finds it by how it begins.
 import { useState } from 'preact/hooks'
 import { html, type Markup } from '../html.ts'
-import type { FoundKeys, KeyPicture } from '../picture.ts'
+import type { FoundKeys, KeyPreview } from '../overview.ts'
 import { fetchKey, searchKeys } from '../server.ts'
 import { span } from '../words.ts'
 
@@ -15,7 +15,7 @@ interface Search {
 export function Keys(): Markup {
   const [typed, setTyped] = useState('')
   const [search, setSearch] = useState<Search | null>(null)
-  const [key, setKey] = useState<KeyPicture | null>(null)
+  const [key, setKey] = useState<KeyPreview | null>(null)
   const [fault, setFault] = useState<string | null>(null)
   const attempt = async (request: () => Promise<void>): Promise<void> => {
     setFault(null)
@@ -105,7 +105,7 @@ function Found({ search, onOpen, onMore }: FoundProps): Markup {
     }`
 }
 
-function Value({ of: { key, version, leftMs, value, isCut } }: { readonly of: KeyPicture }): Markup {
+function Value({ of: { key, version, leftMs, value, isCut } }: { readonly of: KeyPreview }): Markup {
   return html`<article>
     <h3>${key}</h3>
     <p>version ${version}, ${leftMs === null ? 'never expires' : `expires in ${span(leftMs)}`}</p>

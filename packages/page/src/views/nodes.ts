@@ -2,11 +2,11 @@
 import { useState } from 'preact/hooks'
 import { chooseColumns, COLUMNS_MAX } from '../columns.ts'
 import { html, type Markup } from '../html.ts'
-import type { NodePicture, Picture, ProcessPicture } from '../picture.ts'
+import type { NodeOverview, ClusterOverview, ProcessOverview } from '../overview.ts'
 import { bytes, counted, milliseconds, percent, short } from '../words.ts'
 
 const FULL = 'full'
-const rows: readonly (readonly [string, (node: NodePicture) => string])[] = [
+const rows: readonly (readonly [string, (node: NodeOverview) => string])[] = [
   ['reads/s', ({ readsPerSecond }) => short(readsPerSecond)],
   ['writes/s', ({ writesPerSecond }) => short(writesPerSecond)],
   ['request latency', ({ requestMs }) => milliseconds(requestMs)],
@@ -17,7 +17,7 @@ const rows: readonly (readonly [string, (node: NodePicture) => string])[] = [
 ]
 
 export interface NodesProps {
-  readonly picture: Picture
+  readonly picture: ClusterOverview
   readonly onOrder: (path: string) => void
 }
 
@@ -81,7 +81,7 @@ const aboutShards = (shards: number): string =>
   'keep copies. By default the leaders gather on one node until that node gets busy, as this takes less CPU.'
 
 interface OrderProps {
-  readonly process: ProcessPicture | undefined
+  readonly process: ProcessOverview | undefined
   readonly onOrder: (path: string) => void
 }
 

@@ -1,21 +1,21 @@
 // View 1: is the cluster well, and what may fail next?
 import { html, type Markup } from '../html.ts'
-import type { FindingPicture, Picture } from '../picture.ts'
+import type { FindingOverview, ClusterOverview } from '../overview.ts'
 import { adviceOf, verdictOf } from '../words.ts'
 
-export function Verdict({ picture }: { readonly picture: Picture }): Markup {
+export function Verdict({ picture }: { readonly picture: ClusterOverview }): Markup {
   const isWrong = picture.findings.some(({ level }) => level === 'wrong')
   return html`<div role="status">
     <h2 id="well" class=${isWrong ? 'wrong' : 'right'}>${verdictOf(picture)}</h2>
   </div>`
 }
 
-export const Findings = ({ picture }: { readonly picture: Picture }): Markup =>
+export const Findings = ({ picture }: { readonly picture: ClusterOverview }): Markup =>
   html`<ul class="findings" aria-labelledby="well">
     ${picture.findings.map((finding) => html`<${Finding} key=${finding.what} finding=${finding} />`)}
   </ul>`
 
-function Finding({ finding }: { readonly finding: FindingPicture }): Markup {
+function Finding({ finding }: { readonly finding: FindingOverview }): Markup {
   const { level, what, means } = finding
   const { before, command, after } = adviceOf(finding.do)
   return html`<li class=${level}>

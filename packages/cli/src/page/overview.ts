@@ -1,6 +1,6 @@
 // Makes the picture that the page shows of what the nodes have told.
 import type { NodeStatus } from '@quorate/node'
-import type { FindingPicture, NodePicture, Picture } from '@quorate/page'
+import type { FindingOverview, NodeOverview, ClusterOverview } from '@quorate/page'
 import { META_GROUP } from '@quorate/protocol'
 import { checks, examine } from '../doctor/examine.ts'
 import type { ClusterInfo } from '../doctor/finding.ts'
@@ -11,18 +11,18 @@ const POLL_INTERVAL_MS = 1000
 const POLL_INTERVAL_MS_PER_NODE = 10
 
 /** What is the same for all who look. */
-export type ClusterPicture = Omit<Picture, 'showsKeys' | 'servedBy' | 'demo'>
+export type SharedOverview = Omit<ClusterOverview, 'showsKeys' | 'servedBy' | 'demo'>
 
 /**
  * `before` is what an earlier picture was made of; null for the first one, which has no rates. `reportsMissingPlan`: whether it is a finding that the
  * plan cannot be seen.
  */
-export function pictureOf(
+export function buildOverview(
   info: ClusterInfo,
   before: Sample | null,
   now: Sample,
   reportsMissingPlan: boolean,
-): ClusterPicture {
+): SharedOverview {
   // Without a leader of the meta group nobody can see the plan. Another finding says so, and advice about the plan would mislead.
   const missesPlan =
     reportsMissingPlan && info.shards.some(({ group, leader }) => group === META_GROUP && leader !== null)
@@ -41,7 +41,7 @@ export function pictureOf(
       // The counters of a node begin at 0 when it starts, so only two looks at the same life are compared.
       const isSameRun = earlier !== undefined && earlier.state !== 'unreachable' && earlier.boot === node.boot
       return {
-        ...nodePicture(node, rates.get(node.id)),
+        ...nodeOverview(node, rates.get(node.id)),
         requestMs: isSameRun ? requestMs(earlier, node) : null,
         busy: isSameRun && before !== null ? busyFraction(earlier, node, now.atMs - before.atMs) : null,
       }
@@ -72,10 +72,10 @@ function requestsOf({ clients }: NodeStatus): { readonly count: number; readonly
   }
 }
 
-function nodePicture(
+function nodeOverview(
   node: NodeStatus,
   rates: NodeRates | undefined,
-): Omit<NodePicture, 'requestMs' | 'busy'> {
+): Omit<NodeOverview, 'requestMs' | 'busy'> {
   return {
     name: node.id,
     state: node.state,
@@ -90,8 +90,8 @@ function nodePicture(
 }
 
 /** What the page shows while no node answers. */
-export function pictureOfSilence(names: readonly string[], reason: string): ClusterPicture {
-  const finding: FindingPicture = {
+export function unreachableOverview(names: readonly string[], reason: string): SharedOverview {
+  const finding: FindingOverview = {
     level: 'wrong',
     what: 'no node is reachable',
     means: reason,
@@ -101,7 +101,7 @@ export function pictureOfSilence(names: readonly string[], reason: string): Clus
   return { askAgainMs: POLL_INTERVAL_MS, findings: [finding], checks: 0, shards: 0, servedShards: 0, nodes }
 }
 
-export const unreachableNode = (name: string): NodePicture => ({
+export const unreachableNode = (name: string): NodeOverview => ({
   name,
   state: 'unreachable',
   leads: 0,

@@ -1,26 +1,26 @@
 // The document that the page asks for, again and again: a cluster at one moment.
 
-export interface Picture {
+export interface ClusterOverview {
   /** The page asks again after this time, or later. */
   readonly askAgainMs: number
   /** The findings of `quorate doctor`, the worst first. */
-  readonly findings: readonly FindingPicture[]
+  readonly findings: readonly FindingOverview[]
   /** How many checks were made; 0 if nothing could be asked. */
   readonly checks: number
   /** How many shards the cluster has, without the meta group, and how many of them have a leader that serves; 0 if nothing could be asked. */
   readonly shards: number
   readonly servedShards: number
   /** In the order of their names. */
-  readonly nodes: readonly NodePicture[]
+  readonly nodes: readonly NodeOverview[]
   /** Whether the server shows keys and their values to this viewer. */
   readonly showsKeys: boolean
   /** The name of the node that serves the page; absent from `quorate dev`. */
   readonly servedBy?: string
   /** Only from `quorate dev`, which starts and kills nodes for the page. */
-  readonly demo?: DemoPicture
+  readonly demo?: DemoOverview
 }
 
-export interface FindingPicture {
+export interface FindingOverview {
   readonly level: 'wrong' | 'advice'
   /** Present if the finding is about one node. */
   readonly node?: string
@@ -30,7 +30,7 @@ export interface FindingPicture {
 }
 
 /** Numbers are null where a node did not tell them. */
-export interface NodePicture {
+export interface NodeOverview {
   readonly name: string
   /** `serving` if all is well. */
   readonly state: string
@@ -50,19 +50,19 @@ export interface NodePicture {
   readonly memoryBytesMax: number | null
 }
 
-export interface DemoPicture {
-  readonly processes: readonly ProcessPicture[]
-  readonly load: LoadPicture
+export interface DemoOverview {
+  readonly processes: readonly ProcessOverview[]
+  readonly load: LoadOverview
 }
 
-export interface ProcessPicture {
+export interface ProcessOverview {
   readonly name: string
   /** What the page may order; null for a node that somebody has started by hand. */
   readonly order: 'kill' | 'start' | null
 }
 
 /** The small load that the page can switch on. The counts begin at 0 each time it is switched on. */
-export interface LoadPicture {
+export interface LoadOverview {
   readonly isOn: boolean
   readonly done: number
   readonly failed: number
@@ -72,14 +72,14 @@ export interface LoadPicture {
 
 /** The answer to a search for keys that begin with a text. */
 export interface FoundKeys {
-  readonly keys: readonly KeyPicture[]
+  readonly keys: readonly KeyPreview[]
   /** True if there are more keys than an answer names. */
   readonly hasMore: boolean
   /** Where to go on, if the time of this search was over; null if everything was looked through. Keys lie in 16,384 slots. */
   readonly nextSlot: number | null
 }
 
-export interface KeyPicture {
+export interface KeyPreview {
   readonly key: string
   readonly version: number
   /** How long it has left to live, ms; null if it never expires. */

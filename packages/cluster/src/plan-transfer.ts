@@ -57,7 +57,7 @@ const BUSY_PERCENT = 80
 const SPARE_BUSY_PERCENT_MAX = 40
 const SPARE_CPU_PERCENT_MIN = 50
 /** Two nodes that are this busy together leave one of them time enough when it leads for both: far from `BUSY_PERCENT`. */
-const TOGETHER_PERCENT = 50
+const COLOCATE_BUSY_PERCENT = 50
 /** Where less of a CPU is free, nodes of one machine take it from each other. What costs least is fastest then. */
 const CROWDED_CPU_PERCENT = 20
 
@@ -72,20 +72,20 @@ export function planTransfer(view: LeaderView): PlannedTransfer | null {
     return handOver(view, lesser, false)
   const relieving = rule === 'auto' && isBusy(own) ? lesser.filter(([, load]) => hasSpareCapacity(load)) : []
   const relief = handOver(view, relieving, false)
-  return relief === null ? handOver(view, gathering(view), true) : { ...relief, relieves: true }
+  return relief === null ? handOver(view, colocationTargets(view), true) : { ...relief, relieves: true }
 }
 
 type Named = readonly [node: DirId, load: NodeLoad]
 
 /** Returns shards that can go to the first of these nodes that takes any. */
-function handOver(view: LeaderView, takers: readonly Named[], gathers: boolean): PlannedTransfer | null {
+function handOver(view: LeaderView, takers: readonly Named[], isColocating: boolean): PlannedTransfer | null {
   if (takers.length === 0) return null
   const ranks = new Map(takers.map(([node], rank) => [node, rank]))
   let best: Named | undefined
   let bestRank = Infinity
   let groups: number[] = []
   for (const { group, isSettled, heirs } of view.shards()) {
-    if (gathers && !isSettled) continue
+    if (isColocating && !isSettled) continue
     for (const heir of heirs) {
       const rank = ranks.get(heir) ?? Infinity
       if (rank === Infinity || rank > bestRank) continue
@@ -97,7 +97,11 @@ function handOver(view: LeaderView, takers: readonly Named[], gathers: boolean):
   }
   if (best === undefined) return null
   const [to, { leads }] = best
-  const most = gathers ? gatheredAtOnce(view) : view.isDrained ? Infinity : transferQuota(view, leads)
+  const most = isColocating
+    ? colocationBatchSize(view)
+    : view.isDrained
+      ? Infinity
+      : transferQuota(view, leads)
   const count = Math.max(1, Math.min(most, partOf(view), view.mostFor(to)))
   return { groups: groups.slice(0, count), to, relieves: false }
 }
@@ -106,11 +110,11 @@ function handOver(view: LeaderView, takers: readonly Named[], gathers: boolean):
  * A node that leads more is busier only some seconds later. So leaders come one by one, unless one node has time for all of them, or where they
  * go does not depend on that.
  */
-function gatheredAtOnce({ own, others, rule }: LeaderView): number {
+function colocationBatchSize({ own, others, rule }: LeaderView): number {
   const all = [own, ...others.values()]
   const busy = all.reduce((sum, { time }) => sum + (time?.busyPercent ?? Infinity), 0)
   const isCrowded = all.every(({ host }) => host === own.host) && isFull(own)
-  return rule === 'together' || isCrowded || busy <= TOGETHER_PERCENT ? Infinity : 1
+  return rule === 'together' || isCrowded || busy <= COLOCATE_BUSY_PERCENT ? Infinity : 1
 }
 
 const partOf = (view: LeaderView): number => Math.floor(allLed(view) * PART)
@@ -128,19 +132,19 @@ function transferQuota(view: LeaderView, leads: number): number {
  * Returns the nodes that should lead the shards of this one as well, the best first. They lead more; among equals the name decides, so that
  * no two hand to each other.
  */
-function gathering({ self, own, others, rule }: LeaderView): Named[] {
+function colocationTargets({ self, own, others, rule }: LeaderView): Named[] {
   const isAhead = (one: Named, [node, { leads }]: Named): boolean =>
     one[1].leads > leads || (one[1].leads === leads && one[0] > node)
   return [...others]
-    .filter((other) => isAhead(other, [self, own]) && (rule === 'together' || goTogether(own, other[1])))
+    .filter((other) => isAhead(other, [self, own]) && (rule === 'together' || shouldColocate(own, other[1])))
     .toSorted((one, other) => (isAhead(one, other) ? -1 : 1))
 }
 
-function goTogether(own: NodeLoad, other: NodeLoad): boolean {
+function shouldColocate(own: NodeLoad, other: NodeLoad): boolean {
   if (own.time === null || other.time === null) return false
   return (
     (own.host === other.host && isFull(own)) ||
-    own.time.busyPercent + other.time.busyPercent <= TOGETHER_PERCENT
+    own.time.busyPercent + other.time.busyPercent <= COLOCATE_BUSY_PERCENT
   )
 }
 

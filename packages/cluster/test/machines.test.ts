@@ -16,7 +16,7 @@ const founded = (machines: readonly number[], plan: Partial<ClusterPlan> = {}): 
 }
 
 /** Most copies of each shard on one machine. */
-const together = ({ map }: PlacementWorld, machines: readonly number[]): number[] =>
+const maxCopiesPerMachine = ({ map }: PlacementWorld, machines: readonly number[]): number[] =>
   shardsOf(map).map((group) => {
     const counts = new Map<number | undefined, number>()
     for (const node of hostsOf(group)) {
@@ -31,9 +31,9 @@ describe('two nodes on each of three machines', () => {
 
   it('host each shard on all three machines, and no node more than its share', () => {
     const world = founded(machines)
-    expect(Math.max(...together(world, machines))).toBeGreaterThan(1)
+    expect(Math.max(...maxCopiesPerMachine(world, machines))).toBeGreaterThan(1)
     world.settle()
-    expect(together(world, machines)).toEqual(Array(SHARDS).fill(1))
+    expect(maxCopiesPerMachine(world, machines)).toEqual(Array(SHARDS).fill(1))
     expect(world.loads(upTo(6))).toEqual(Array(6).fill(4))
   })
 
@@ -67,7 +67,7 @@ it('a leader of an older version and one of today never move the same copy back 
   expect(moved.slice(1)).toEqual([0, 0, 0])
   world.isUpgraded = true
   world.settle()
-  expect(together(world, machines)).toEqual(Array(SHARDS).fill(1))
+  expect(maxCopiesPerMachine(world, machines)).toEqual(Array(SHARDS).fill(1))
 })
 
 it('copies share no machine if there are enough machines, and an upgrade moves little more than the copies that did', () => {
@@ -75,10 +75,10 @@ it('copies share no machine if there are enough machines, and an upgrade moves l
   fc.assert(
     fc.property(any, fc.constantFrom(3 as const, 5 as const), (machines, copies) => {
       const world = founded(machines, { copies })
-      const shared = together(world, machines).filter((most) => most > 1).length
+      const shared = maxCopiesPerMachine(world, machines).filter((most) => most > 1).length
       // An exchange may leave nodes with uneven loads, for which a few others move.
       expect(world.settle().moves.length).toBeLessThanOrEqual(shared === 0 ? 0 : 2 * shared + 2)
-      expect(Math.max(...together(world, machines)) === 1).toBe(new Set(machines).size >= copies)
+      expect(Math.max(...maxCopiesPerMachine(world, machines)) === 1).toBe(new Set(machines).size >= copies)
     }),
     { numRuns: 50 },
   )

@@ -18,7 +18,7 @@ const TEN_YEARS_MS = 3_650 * DAY_MS
 /** How long the mark of an ended session stays, ms: longer than any request takes, as servers and proxies allow minutes. */
 const ENDED_MS = 3_600_000
 /** How many sessions `clear` ends together. */
-const TOGETHER = 2_000
+const CLEAR_BATCH_SIZE = 2_000
 /** If this part of the time is left, another request has just prolonged the session, and it is not done again. */
 const NEARLY_ALL = 0.99
 /** How often a write is tried again because others wrote first. */
@@ -121,7 +121,7 @@ export class Sessions {
     let ids: string[] = []
     for await (const { key } of this.#bytes.scan()) {
       ids.push(key)
-      if (ids.length < TOGETHER) continue
+      if (ids.length < CLEAR_BATCH_SIZE) continue
       await this.#endAll(ids)
       ids = []
     }

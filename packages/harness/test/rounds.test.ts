@@ -2,7 +2,7 @@ import { createSeededRandom } from '@quorate/runtime'
 import { expect, it } from 'vitest'
 import { nemeses } from '../src/nemesis/nemeses.ts'
 import type { Nemesis } from '../src/nemesis/fault.ts'
-import { Rounds, TOGETHER_MAX } from '../src/trial/rounds.ts'
+import { Rounds, CONCURRENT_FAULTS_MAX } from '../src/trial/rounds.ts'
 
 const SEED = 17
 
@@ -18,7 +18,7 @@ function strike(rounds: Rounds, count: number): (readonly Nemesis[])[] {
 it('gives each nemesis its turn, however many there are', () => {
   const rounds = new Rounds(nemeses, createSeededRandom(SEED))
   const needed = rounds.missing
-  expect(needed).toBe(Math.ceil(nemeses.length / TOGETHER_MAX))
+  expect(needed).toBe(Math.ceil(nemeses.length / CONCURRENT_FAULTS_MAX))
   expect(new Set(strike(rounds, needed).flat())).toEqual(new Set(nemeses))
   expect(rounds.missing).toBe(0)
 })
@@ -39,7 +39,7 @@ it('never lets two destroy data in one round', () => {
 })
 
 it('lets few nemeses strike in every round', () => {
-  const few = nemeses.filter(({ destroysData }) => destroysData !== true).slice(0, TOGETHER_MAX)
+  const few = nemeses.filter(({ destroysData }) => destroysData !== true).slice(0, CONCURRENT_FAULTS_MAX)
   const drawn = strike(new Rounds(few, createSeededRandom(SEED)), 5)
   expect(drawn.map((round) => new Set(round))).toEqual(drawn.map(() => new Set(few)))
 })

@@ -239,15 +239,15 @@ it('E11: a request is answered as it is alone, whatever came before it or in its
       fc.array(fc.nat(50), { maxLength: 40 }),
       (frames, order) => {
         let requestId = 0
-        const together = connected()
-        together.sendRequest(frames.map((frame) => frame.map((one) => requestOf(one, (requestId += 1)))))
-        const replies = together.settle(order)
+        const batched = connected()
+        batched.sendRequest(frames.map((frame) => frame.map((one) => requestOf(one, (requestId += 1)))))
+        const replies = batched.settle(order)
         for (const [at, one] of frames.flat().entries()) {
           expect(alone(one)).toHaveLength(1)
           expect(replies.get(at + 1)).toEqual(alone(one))
         }
         // The requests leave nothing behind: no place taken, no bytes counted.
-        expect(together.connection.idleSince).not.toBe(null)
+        expect(batched.connection.idleSince).not.toBe(null)
       },
     ),
     { numRuns: 100 },

@@ -33,7 +33,7 @@ const moved: Answer = { type: 'refused', code: 'MOVED', position }
 const done: Answer = { type: 'applied', position, result: { type: 'written', version: 1 } }
 
 /** Slots that have left the shard at once. */
-const together = ['d', 'e', 'f'].map((key) => slotOf(bytes(key)))
+const movedWith = ['d', 'e', 'f'].map((key) => slotOf(bytes(key)))
 
 interface Options {
   readonly features: number
@@ -79,7 +79,7 @@ function notify({ features, said = [] }: Options, ...requests: ClientRequest[]):
       isMapped: () => false,
       leaderHint: (group) => (group === 2 ? 'n2:7400' : null),
       whereSlotWent: (slot) => (slot === slotOf(bytes('lost')) ? null : 2),
-      leftWith: (slot) => (together.includes(slot) ? together : [slot]),
+      leftWith: (slot) => (movedWith.includes(slot) ? movedWith : [slot]),
       statusJson: () => '{}',
       levelRefusal: () => null,
       operate: async () => '{}',
@@ -142,7 +142,7 @@ it.each([
     write(1, ['a', 'b']),
     slotsOf('a', 'b'),
   ],
-  ['commands, and of those that left with them', { said: [moved, moved] }, write(1, ['e', 'f']), together],
+  ['commands, and of those that left with them', { said: [moved, moved] }, write(1, ['e', 'f']), movedWith],
   ['keys that the leader refuses at once', { said: 'MOVED' }, read(['a', 'b']), slotsOf('a', 'b')],
   ['keys', { said: [done, moved] }, read(['a', 'b']), slotsOf('b')],
   ['a page', { said: [moved] }, scan(4_711), [4_711]],

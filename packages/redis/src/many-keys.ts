@@ -17,8 +17,8 @@ import { groupBySlot } from './slots.ts'
 import type { Store } from './store.ts'
 
 /** Keys that are read or deleted at a time, unless one slot has more. */
-const READ_TOGETHER = 256
-const DELETED_TOGETHER = 1_000
+const READ_BATCH_SIZE = 256
+const DELETE_BATCH_SIZE = 1_000
 /** After so many conflicts DEL deletes without conditions: to remove the keys matters more than to count them exactly. */
 const DELETE_CONFLICTS_MAX = 16
 
@@ -56,7 +56,7 @@ export async function readMany(
     for (const [index, key] of keys.entries()) if (values.has(key)) found(index, values.get(key))
     return
   }
-  await forEachGroup(groupBySlot(keys.entries(), ([, key]) => key).values(), READ_TOGETHER, readSlot)
+  await forEachGroup(groupBySlot(keys.entries(), ([, key]) => key).values(), READ_BATCH_SIZE, readSlot)
 }
 
 function readConsistently(
@@ -82,7 +82,7 @@ export async function deleteMany({ cache }: Context, given: readonly Buffer[]): 
   const keys = distinct(given)
   if (keys.length === 1 || cache instanceof PendingTransaction) return deleteEach(cache, keys)
   const ends: unknown[][] = []
-  await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETED_TOGETHER, async (group) => {
+  await forEachGroup(groupBySlot(keys, (key) => key).values(), DELETE_BATCH_SIZE, async (group) => {
     // A transaction has no room for more keys. To refuse them would break programs that clear a hash tag with one DEL.
     for (let at = 0; at < group.length; at += limits.sectionCommands) {
       const some = group.slice(at, at + limits.sectionCommands)

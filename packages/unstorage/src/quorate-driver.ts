@@ -12,7 +12,7 @@ export interface QuorateDriverOptions {
 }
 
 /** How many keys `clear` deletes together. */
-const CLEARED_TOGETHER = 1_000
+const CLEAR_BATCH_SIZE = 1_000
 /** How many items `setItems` writes together. A client allows only 100,000 operations under way. */
 const WRITES_AT_ONCE = 2_000
 const TEN_YEARS_MS = 3_650 * 86_400_000
@@ -79,7 +79,7 @@ export function quorateDriver(
       let keys: string[] = []
       for await (const key of keysBelow(items, prefix)) {
         keys.push(key)
-        if (keys.length < CLEARED_TOGETHER) continue
+        if (keys.length < CLEAR_BATCH_SIZE) continue
         await deleteAll(items, keys)
         keys = []
       }

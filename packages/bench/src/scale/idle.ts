@@ -8,7 +8,7 @@ import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
 
 /** Leaders may come together for this many times `settleMs`: for a thousand that takes three minutes. */
-const TOGETHER_FACTOR = 10
+const COLOCATION_TIMEOUT_FACTOR = 10
 const POLL_MS = 1_000
 /**
  * The cluster settles for this many times `warmMs`. By then the first checkpoints are made, and Node has compiled what runs. With
@@ -50,7 +50,7 @@ async function idleCluster(
   const watchedMs = measuredMs * WATCHED_FACTOR
   const cluster = await startCluster({ directory, shards })
   try {
-    await untilTogether(cluster, settleMs * TOGETHER_FACTOR)
+    await waitForColocatedLeaders(cluster, settleMs * COLOCATION_TIMEOUT_FACTOR)
     await sleep(warmMs * SETTLE_FACTOR)
     // The CPU time is read from outside, as a question to the servers would make them work.
     const beforeMs = cluster.machines.map(({ pid }) => cpuMsOrNaN(pid))
@@ -64,7 +64,7 @@ async function idleCluster(
 }
 
 /** Waits until one server leads all shards, or for `longestMs`: each transfer is work. */
-export async function untilTogether(cluster: QuorateCluster, longestMs: number): Promise<void> {
+export async function waitForColocatedLeaders(cluster: QuorateCluster, longestMs: number): Promise<void> {
   const deadlineMs = performance.now() + longestMs
   while (performance.now() < deadlineMs) {
     if ((await shardsLed(cluster)).filter((groups) => groups.length > 0).length === 1) return

@@ -8,7 +8,7 @@ import type { BenchOptions } from '../arguments.ts'
 import { startCluster } from '../quorate/cluster.ts'
 import { formatNumber } from '../report/report.ts'
 import type { Results } from '../report/results.ts'
-import { untilTogether } from '../scale/idle.ts'
+import { waitForColocatedLeaders } from '../scale/idle.ts'
 import { restart } from '../scale/restart.ts'
 import type { Point, Sized } from './figures.ts'
 import { SizedCluster } from './sized-cluster.ts'
@@ -17,7 +17,7 @@ import { formulaTable, measuredTable } from './tables.ts'
 /** As the unit and the image of docs/deploy have it. */
 const ENVIRONMENT = { MALLOC_ARENA_MAX: '2' }
 /** Leaders may come together for this many times `settleMs`. An operation costs another amount while they are spread. */
-const TOGETHER_FACTOR = 3
+const COLOCATION_TIMEOUT_FACTOR = 3
 /** The idle nodes are watched for this many times `measuredMs`, as CPU time is counted in hundredths of a second. */
 const WATCHED_FACTOR = 5
 
@@ -52,7 +52,7 @@ async function measureAll(clusters: readonly SizedCluster[], options: BenchOptio
   const { settleMs, measuredMs } = options
   const loaded = []
   for (const one of clusters) {
-    await untilTogether(one.cluster, settleMs * TOGETHER_FACTOR)
+    await waitForColocatedLeaders(one.cluster, settleMs * COLOCATION_TIMEOUT_FACTOR)
     const { memoryMB, diskMB } = one.space()
     progress(
       `${describe(one.point)}; empty: ${formatNumber(memoryMB)} MB of memory, ${formatNumber(diskMB)} MB of disk`,

@@ -188,9 +188,9 @@ export async function restoreEntries(work: RestoreWork, counts: RestoreCounts): 
     if (item.type === 'part') part += 1
     if (item.type !== 'entries' || checked.parts[part] !== true) continue
     for (let at = 0; at < item.entries.length; at += WRITES_MAX) {
-      const together = item.entries.slice(at, at + WRITES_MAX)
-      const wereSent = await Promise.all(together.map((entry) => restoreEntry(work, keyv, counts, entry)))
-      const waitMs = pace.passed(together.filter((_, place) => wereSent[place]))
+      const batch = item.entries.slice(at, at + WRITES_MAX)
+      const wereSent = await Promise.all(batch.map((entry) => restoreEntry(work, keyv, counts, entry)))
+      const waitMs = pace.passed(batch.filter((_, place) => wereSent[place]))
       if (waitMs > 0) await sleep(waitMs)
     }
   }

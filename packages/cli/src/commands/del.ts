@@ -15,7 +15,7 @@ interface DelFlags extends ClientOptions, ConfirmOptions {
 }
 
 /** Keys that are deleted together. */
-const DELETED_TOGETHER = 1_000
+const DELETE_BATCH_SIZE = 1_000
 
 export const addDel: AddCommand = (program, context, finish) => {
   addYes(addClientOptions(program.command('del [keys...]')))
@@ -80,7 +80,7 @@ function deleteAll(context: CliContext, options: DelFlags, keys: readonly string
       const batches =
         prefix === undefined ? [keys.map((one) => Buffer.from(one))] : keysWith(cache, prefix, call, kept)
       for await (const batch of batches)
-        for (const deleted of await deleteTogether(cache, batch, call)) {
+        for (const deleted of await deleteBatch(cache, batch, call)) {
           count += 1
           if (output === 'name') context.out(nameLine(context, keyName(deleted)))
         }
@@ -117,7 +117,7 @@ async function* keysWith(
   for await (const { key, value } of cache.scan(Buffer.from(prefix), call)) {
     if (isDecodedLock(value)) kept.locks += 1
     else keys.push(key)
-    if (keys.length < DELETED_TOGETHER) continue
+    if (keys.length < DELETE_BATCH_SIZE) continue
     yield keys
     keys = []
   }
@@ -125,7 +125,7 @@ async function* keysWith(
 }
 
 /** Resolves with the keys that were there. Throws the first failure once all have ended. */
-async function deleteTogether(
+async function deleteBatch(
   cache: Cache,
   keys: readonly Uint8Array[],
   call: CallOptions,

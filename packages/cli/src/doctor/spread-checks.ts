@@ -68,9 +68,9 @@ function hiddenMachines(nodes: readonly NodeView[], info: ClusterInfo): Finding[
   )
   const placed = nodes.filter((node) => hosts.of(node) !== undefined)
   return [...new Set(boots.values())].flatMap((boot): Finding[] => {
-    const together = boot == null ? [] : placed.filter(({ name }) => boots.get(name) === boot)
-    if (new Set(together.map(hosts.of)).size < 2) return []
-    const names = together.map(({ name }) => name)
+    const colocated = boot == null ? [] : placed.filter(({ name }) => boots.get(name) === boot)
+    if (new Set(colocated.map(hosts.of)).size < 2) return []
+    const names = colocated.map(({ name }) => name)
     return [
       {
         level: 'advice',

@@ -18,7 +18,7 @@ import type { Operation } from '../workload/history.ts'
 
 const TIMEOUT_MS = 30_000
 /** The number of keys that the run writes, or reads back, at once. */
-const TOGETHER = 1_000
+const BATCH_SIZE = 1_000
 
 const flags = {
   keys: count('number of keys', 1_000_000),
@@ -122,8 +122,8 @@ async function compare(
 }
 
 function* batchesOf({ keys }: Given): Generator<string[]> {
-  for (let from = 0; from < keys; from += TOGETHER)
-    yield Array.from({ length: Math.min(TOGETHER, keys - from) }, (_, at) => `k${from + at}`)
+  for (let from = 0; from < keys; from += BATCH_SIZE)
+    yield Array.from({ length: Math.min(BATCH_SIZE, keys - from) }, (_, at) => `k${from + at}`)
 }
 
 /** Each value begins with a name of its own: the key for its first value, and later the number of the write. */

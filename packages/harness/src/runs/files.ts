@@ -12,7 +12,7 @@ import { runQuorate } from '../store/quorate-serve.ts'
 
 const TIMEOUT_MS = 60_000
 /** The number of keys that the run writes at once. */
-const TOGETHER = 2_000
+const BATCH_SIZE = 2_000
 const TTL_MS = 86_400_000
 /** An imported entry lives longer by the time that its write takes, and shorter by the tolerated clock skew at most. */
 const [LATE_MS_MAX, EARLY_MS_MAX] = [20_000, 500]
@@ -128,9 +128,9 @@ async function fill(cache: Cache, given: Given): Promise<Float64Array> {
           observer: ({ position }) => void (deadlines[at] = (position?.t ?? Number.NaN) + TTL_MS + at),
         })
       : cache.set(keyOf(at, given), valueOf(at, given))
-  for (let from = 0; from < given.keys; from += TOGETHER)
+  for (let from = 0; from < given.keys; from += BATCH_SIZE)
     await Promise.all(
-      Array.from({ length: Math.min(TOGETHER, given.keys - from) }, (_, at) => write(from + at)),
+      Array.from({ length: Math.min(BATCH_SIZE, given.keys - from) }, (_, at) => write(from + at)),
     )
   return deadlines
 }

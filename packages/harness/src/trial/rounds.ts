@@ -3,7 +3,7 @@ import type { Random } from '@quorate/runtime'
 import type { Nemesis } from '../nemesis/fault.ts'
 
 /** With more at once no machine is ever free and no copy ever complete, so that faults which need one or the other never strike. */
-export const TOGETHER_MAX = 4
+export const CONCURRENT_FAULTS_MAX = 4
 
 export class Rounds {
   readonly #strikes: Map<Nemesis, number>
@@ -18,7 +18,7 @@ export class Rounds {
   get missing(): number {
     const idle = [...this.#strikes].filter(([, strikes]) => strikes === 0).map(([nemesis]) => nemesis)
     const destroyers = idle.filter(destroys).length
-    return Math.max(destroyers, Math.ceil(idle.length / TOGETHER_MAX))
+    return Math.max(destroyers, Math.ceil(idle.length / CONCURRENT_FAULTS_MAX))
   }
 
   draw(): readonly Nemesis[] {
@@ -29,7 +29,7 @@ export class Rounds {
     for (const { nemesis } of inTurn) {
       // A group has three copies: what one fault has destroyed has to be there again before the next one destroys another.
       const isSecond = destroys(nemesis) && drawn.some(destroys)
-      if (drawn.length < TOGETHER_MAX && !isSecond) drawn.push(nemesis)
+      if (drawn.length < CONCURRENT_FAULTS_MAX && !isSecond) drawn.push(nemesis)
     }
     return drawn
   }

@@ -2,7 +2,7 @@
 import { type Commands, type Context, keyOf } from '../context.ts'
 import type { Reply } from '../protocol/reply.ts'
 import { checkSlots } from '../slots.ts'
-import { together } from '../together.ts'
+import { atomically } from '../atomically.ts'
 import { textOf, valueOf } from '../values.ts'
 import { bitAt } from './bits.ts'
 import { integerOf, CommandError, syntaxError, wordOf } from './read-argument.ts'
@@ -99,7 +99,7 @@ function bitop(
   if (word === 'NOT' && sources.length !== 1)
     throw new CommandError('ERR BITOP NOT must be called with a single source key.')
   checkSlots([target, ...sources].map((key) => keyOf(context, key)))
-  return together<Reply>(context, async (own) => {
+  return atomically<Reply>(context, async (own) => {
     const texts = await sourcesOf(own, sources)
     const length = texts.reduce((longest, text) => Math.max(longest, text.length), 0)
     const key = keyOf(own, target)

@@ -10,7 +10,7 @@ import { stay } from '../pinned-writes.ts'
 import { ScriptCache } from '../script-cache.ts'
 import { crossSlot } from '../slots.ts'
 import { integerIn } from '../values.ts'
-import { together } from '../together.ts'
+import { atomically } from '../atomically.ts'
 import { futureTtlOf } from './ttl.ts'
 import { integerOf, missing, notInteger, CommandError, wordOf } from './read-argument.ts'
 
@@ -112,7 +112,7 @@ class Scripts {
     const script = this.cache.get(hash)
     if (script === undefined) throw new CommandError('NOSCRIPT No matching script. Please use EVAL.')
     const run = (allowanceBytes?: number): Promise<Reply> =>
-      together<Reply>(context, (own) => {
+      atomically<Reply>(context, (own) => {
         // A SELECT in a script is about that run alone.
         const inside = { ...own, client: { ...own.client }, isInScript: true } as const
         const before = handledBytesOf(own)

@@ -6,7 +6,7 @@ import { PendingTransaction } from '../pending-transaction.ts'
 import { failureOf, failureOfSome } from '../failure-of.ts'
 import { Failure, OK, type Reply } from '../protocol/reply.ts'
 import { checkSlots, groupBySlot } from '../slots.ts'
-import { together } from '../together.ts'
+import { atomically } from '../atomically.ts'
 import { valueOf } from '../values.ts'
 import { databaseIn, optionsOf, CommandError } from './read-argument.ts'
 
@@ -32,7 +32,7 @@ function pairsOf(given: readonly Buffer[], context: Context, command: string): P
 async function mset(given: readonly Buffer[], context: Context): Promise<Reply> {
   const pairs = pairsOf(given, context, 'mset')
   const write = (some: readonly Pair[]): Promise<Reply> =>
-    together<Reply>(context, async ({ cache }) => {
+    atomically<Reply>(context, async ({ cache }) => {
       for (const { key, text } of some) await cache.set(key, valueOf(text))
       return OK
     })
@@ -55,7 +55,7 @@ async function mset(given: readonly Buffer[], context: Context): Promise<Reply> 
 const msetnx = (given: readonly Buffer[], context: Context): Promise<Reply> => {
   const pairs = pairsOf(given, context, 'msetnx')
   checkSlots(pairs.map(({ key }) => key))
-  return together<Reply>(context, async ({ cache }) => {
+  return atomically<Reply>(context, async ({ cache }) => {
     if ((await cache.getMany(pairs.map(({ key }) => key))).size > 0) return 0
     for (const { key, text } of pairs) await cache.set(key, valueOf(text))
     return 1
@@ -72,7 +72,7 @@ const copied =
     checkSlots([source, target])
     const isSame = source.equals(target)
     if (isSame && spec.refusesSame) throw new CommandError('ERR source and destination objects are the same')
-    return together<Reply>(context, async ({ cache }) => {
+    return atomically<Reply>(context, async ({ cache }) => {
       const entry = await cache.getEntry(source)
       if (entry === undefined) {
         if (spec.refusesNothing) throw new CommandError('ERR no such key')

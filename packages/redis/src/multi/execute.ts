@@ -18,7 +18,7 @@ import {
 } from '../protocol/reply.ts'
 import { tryAgain } from '../retry.ts'
 import { checkSlots } from '../slots.ts'
-import { together } from '../together.ts'
+import { atomically } from '../atomically.ts'
 import { type Part, type Plan, planOf, type Transaction } from './plan.ts'
 
 /** Values within the lists of all replies. Each takes memory and time to encode, also if it has no bytes. */
@@ -149,7 +149,7 @@ class Execution {
       return replies
     }
     try {
-      const replies = await together(this.#context, run, { watched: this.#context.client.watched, slot })
+      const replies = await atomically(this.#context, run, { watched: this.#context.client.watched, slot })
       for (const one of replies ?? [])
         if (this.#definitionOf(one.part)?.wide === undefined) this.#record(one)
         else this.#addOverlay(one, transaction)

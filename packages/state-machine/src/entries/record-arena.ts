@@ -250,7 +250,7 @@ export class RecordArena {
   }
 
   /** True if both are records of the same chunk. */
-  areTogether(ref: number, other: number): boolean {
+  inSameChunk(ref: number, other: number): boolean {
     return ref !== 0 && ref >>> UNIT_BITS === other >>> UNIT_BITS
   }
 

@@ -45,7 +45,7 @@ export class RecordsBySlot {
     if (records.reusedChunks !== this.#reusedChunks) this.#begin()
     const grown = this.#growing
     if (grown !== 0)
-      for (let ref = records.next(grown); records.areTogether(ref, grown); ref = records.next(ref))
+      for (let ref = records.next(grown); records.inSameChunk(ref, grown); ref = records.next(ref))
         this.#add(ref)
     for (let ref = records.next(this.#last); ref !== 0; ref = records.next(ref)) this.#add(ref)
   }

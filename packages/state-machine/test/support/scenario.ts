@@ -81,7 +81,7 @@ const ttl = fc.oneof(
 )
 
 /** The keys above that are in one slot, and one that is there alone, in their order. */
-const together = ['user:{1}', '{1}', '{1}b']
+const sameSlotKeys = ['user:{1}', '{1}', '{1}b']
   .map((text) => new TextEncoder().encode(text))
   .toSorted((one, other) => Buffer.compare(one, other))
 
@@ -103,7 +103,7 @@ const change = (own: Uint8Array): fc.Arbitrary<Change | null> => {
 }
 
 const transaction: fc.Arbitrary<Command> = fc
-  .record({ sequence, notAfter, first: key, all: fc.tuple(...together.map(change)) })
+  .record({ sequence, notAfter, first: key, all: fc.tuple(...sameSlotKeys.map(change)) })
   .map(({ all, first, ...name }): Command => {
     const changes = all.filter((one) => one !== null)
     const [{ key: own } = { key: null }] = changes

@@ -111,7 +111,7 @@ async function measure(clusters: readonly FairnessCluster[], load: Load, sizes: 
     // The order changes each round, so that a drift of the machine hits both builds.
     for (let round = 0; round < sizes.rounds; round += 1)
       for (const side of round % 2 === 0 ? sides : sides.toReversed()) await measureAlone(side)
-    return await measureTogether(sides, load, sizes)
+    return await measureContended(sides, load, sizes)
   } finally {
     await Promise.all(sides.map(({ greedy }) => greedy.kill()))
   }
@@ -145,7 +145,7 @@ interface Ordinary {
   readonly during: (Served & { readonly greedyRate: number; readonly greedyFailures: number })[]
 }
 
-async function measureTogether(
+async function measureContended(
   sides: readonly Side[],
   load: Load,
   { rate, seconds, repeats }: Sizes,
@@ -177,14 +177,14 @@ async function measureTogether(
       }
     const figures: Figure[][] = []
     for (const one of all)
-      figures.push([...togetherFigures(one, await one.run(seconds)), ...aloneFigures(one.side)])
+      figures.push([...contendedStats(one, await one.run(seconds)), ...aloneFigures(one.side)])
     return figures
   } finally {
     await Promise.all(opened.map((client) => client.close()))
   }
 }
 
-function togetherFigures({ before, during }: Ordinary, after: Served): Figure[] {
+function contendedStats({ before, during }: Ordinary, after: Served): Figure[] {
   const phases = Object.entries<readonly Served[]>({ before: [before], during, after: [after] })
   const sum = (name: 'failures' | 'greedyFailures'): number =>
     during.reduce((total, round) => total + round[name], 0)

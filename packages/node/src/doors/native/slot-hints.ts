@@ -59,9 +59,9 @@ export class SlotHints {
     for (const slot of slots) {
       const to = reported.has(slot) ? null : this.#service.whereSlotWent(slot, from)
       if (to === null) continue
-      const together = this.#service.leftWith(slot, from).filter((one) => !reported.has(one))
-      for (const one of together) reported.add(one)
-      went.set(to, [...(went.get(to) ?? []), ...together])
+      const movedWith = this.#service.leftWith(slot, from).filter((one) => !reported.has(one))
+      for (const one of movedWith) reported.add(one)
+      went.set(to, [...(went.get(to) ?? []), ...movedWith])
     }
     return [...went].map(([to, gone]) => ({ from, to, leader: this.#service.leaderHint(to), slots: gone }))
   }

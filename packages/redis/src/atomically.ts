@@ -28,7 +28,7 @@ export interface TransactionOptions {
  * effect, also within an outer transaction.
  * @throws Refused, only if nothing was done.
  */
-export async function together<Result>(
+export async function atomically<Result>(
   context: Context,
   run: (context: Context) => Promise<Result>,
   { watched = nobody, slot }: TransactionOptions = {},

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { BackupReader } from '../src/backup/backup-reader.ts'
 import { openDestination } from '../src/backup/destination.ts'
 import { type BackupPart, FORMAT } from '../src/backup/format.ts'
-import { EntryRateLimiter } from '../src/backup/pace.ts'
+import { EntryRateLimiter } from '../src/backup/rate-limiter.ts'
 import { hasSlot } from '../src/backup/slot-bits.ts'
 import { withNodes } from '../src/backup/with-nodes.ts'
 import { noCounts, writeBackup } from '../src/backup/write-backup.ts'
@@ -173,7 +173,7 @@ test('each shard is in a backup as it was at one moment, though clients write, s
           timeoutMs,
           header: { format: FORMAT, cluster: cache.shardMap().clusterId, createdAt: '', quorate: '' },
           select: () => null,
-          pace: new EntryRateLimiter(0, () => performance.now()),
+          rateLimiter: new EntryRateLimiter(0, () => performance.now()),
           destination: await openDestination(
             {} as Parameters<typeof openDestination>[0],
             file('busy.bak'),

@@ -10,7 +10,7 @@ import { encodeLockValue, type CopiedEntry, limits } from '@quorate/protocol'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { BackupWriter } from '../src/backup/backup-writer.ts'
 import { openDestination } from '../src/backup/destination.ts'
-import { EntryRateLimiter } from '../src/backup/pace.ts'
+import { EntryRateLimiter } from '../src/backup/rate-limiter.ts'
 import { restoredSelectionOf, selectionOf } from '../src/backup/selection.ts'
 import { exitCodes } from '../src/exit-code.ts'
 import { openTerminal } from './fake-cache.ts'
@@ -80,9 +80,9 @@ describe('which entries', () => {
 
 test('entries pass at the rate that was asked for, small ones as if they had 1,000 bytes', () => {
   let now = 0
-  const pace = new EntryRateLimiter(1_000_000, () => now)
+  const rateLimiter = new EntryRateLimiter(1_000_000, () => now)
   for (let count = 0; count < 100; count += 1)
-    now += pace.passed(Array.from({ length: 100 }, () => entry('k')))
+    now += rateLimiter.passed(Array.from({ length: 100 }, () => entry('k')))
   // 10,000 entries, of which the first 524 need not wait.
   expect(now).toBeGreaterThan(9_000)
   expect(now).toBeLessThan(10_100)

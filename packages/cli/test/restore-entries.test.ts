@@ -23,7 +23,7 @@ test('--replace overwrites a value, but does not put a saved lock over one that 
     select: restoredSelectionOf({ prefix: ['app:'] }),
     replaces: true,
     clock: () => 0,
-    pace: { passed: () => 0 },
+    rateLimiter: { passed: () => 0 },
   }
   const counts = noCounts()
   await restoreEntries(work as unknown as RestoreWork, counts)

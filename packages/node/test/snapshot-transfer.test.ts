@@ -4,7 +4,7 @@ import { limits } from '@quorate/protocol'
 import { DamagedRowError, type StateRow } from '@quorate/storage'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { SNAPSHOT_BYTES_PER_MS, SnapshotTraffic } from '../src/checkpoint/snapshot-traffic.ts'
+import { SNAPSHOT_BYTES_PER_MS, SnapshotThrottle } from '../src/checkpoint/snapshot-throttle.ts'
 import { fixed } from '../src/settings.ts'
 import { SnapshotWorld } from './support/snapshot-world.ts'
 import { SNAPSHOT_WINDOW_BYTES } from '../src/checkpoint/snapshot-sender.ts'
@@ -340,7 +340,7 @@ describe('the log behind an installed snapshot', () => {
 
 describe('the snapshots of a node', () => {
   it('are so many at a time; who ends or gives up makes room, each once', () => {
-    const traffic = new SnapshotTraffic()
+    const traffic = new SnapshotThrottle()
     const started: number[] = []
     const leave = Array.from({ length: 8 }, (_, at) => traffic.enter(() => started.push(at)))
     expect(started).toEqual([0, 1, 2, 3])
@@ -356,19 +356,19 @@ describe('the snapshots of a node', () => {
   })
 
   it('leave no faster than their rate', () => {
-    const traffic = new SnapshotTraffic()
-    expect(traffic.pace(SNAPSHOT_BYTES_PER_MS * 10, 1_000)).toBe(0)
-    expect(traffic.pace(SNAPSHOT_BYTES_PER_MS, 1_004)).toBeCloseTo(6)
-    expect(traffic.pace(1, 1_004)).toBeCloseTo(7)
-    expect(traffic.pace(1, 5_000)).toBe(0)
+    const traffic = new SnapshotThrottle()
+    expect(traffic.throttle(SNAPSHOT_BYTES_PER_MS * 10, 1_000)).toBe(0)
+    expect(traffic.throttle(SNAPSHOT_BYTES_PER_MS, 1_004)).toBeCloseTo(6)
+    expect(traffic.throttle(1, 1_004)).toBeCloseTo(7)
+    expect(traffic.throttle(1, 5_000)).toBe(0)
   })
 
   it('leave as fast as an operator allows, from the moment on at which he says so', () => {
     let bytesPerSecond = 1_048_576
-    const traffic = new SnapshotTraffic(() => bytesPerSecond)
-    expect(traffic.pace(100 * 1_048_576, 1_000)).toBe(0)
-    expect(traffic.pace(1, 1_000)).toBeCloseTo(100_000)
+    const traffic = new SnapshotThrottle(() => bytesPerSecond)
+    expect(traffic.throttle(100 * 1_048_576, 1_000)).toBe(0)
+    expect(traffic.throttle(1, 1_000)).toBeCloseTo(100_000)
     bytesPerSecond = 0
-    expect(traffic.pace(1, 2_000)).toBeLessThan(2_000)
+    expect(traffic.throttle(1, 2_000)).toBeLessThan(2_000)
   })
 })

@@ -12,7 +12,7 @@ import {
 import type { Cache, CallOptions } from '../context.ts'
 import { type BackupHeader, type BackupPart, type BackupTotals, nothing, sizeOf } from './format.ts'
 import { type KeyvOutcome, KeyvWriter } from './keyv-writer.ts'
-import type { EntryRateLimiter } from './pace.ts'
+import type { EntryRateLimiter } from './rate-limiter.ts'
 import { type SavedEntry, SavedGenerations } from './saved-generations.ts'
 import { isSavedLock, type LeftOut, type Selection } from './selection.ts'
 import { type ClusterRpc, PAUSE_MS, ShardLeaders } from './shard-leaders.ts'
@@ -175,13 +175,13 @@ export interface RestoreWork {
   readonly replaces: boolean
   /** The log clock of the cluster now, ms. */
   readonly clock: () => number
-  readonly pace: EntryRateLimiter
+  readonly rateLimiter: EntryRateLimiter
   readonly sleep: (ms: number) => Promise<void>
 }
 
 /** Changes `counts` as it goes on. What was written when it rejects stays: it can be done again. */
 export async function restoreEntries(work: RestoreWork, counts: RestoreCounts): Promise<void> {
-  const { source, checked, pace, sleep } = work
+  const { source, checked, rateLimiter, sleep } = work
   const keyv = new KeyvWriter(work.cache, work.replaces)
   let part = -1
   for await (const item of source.items()) {
@@ -190,7 +190,7 @@ export async function restoreEntries(work: RestoreWork, counts: RestoreCounts): 
     for (let at = 0; at < item.entries.length; at += WRITES_MAX) {
       const batch = item.entries.slice(at, at + WRITES_MAX)
       const wereSent = await Promise.all(batch.map((entry) => restoreEntry(work, keyv, counts, entry)))
-      const waitMs = pace.passed(batch.filter((_, place) => wereSent[place]))
+      const waitMs = rateLimiter.passed(batch.filter((_, place) => wereSent[place]))
       if (waitMs > 0) await sleep(waitMs)
     }
   }

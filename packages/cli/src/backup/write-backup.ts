@@ -4,7 +4,7 @@ import { BackupWriter } from './backup-writer.ts'
 import { copyCluster, type CopyStep } from './copy-cluster.ts'
 import type { Destination } from './destination.ts'
 import type { BackupHeader } from './format.ts'
-import type { EntryRateLimiter } from './pace.ts'
+import type { EntryRateLimiter } from './rate-limiter.ts'
 import type { Selection } from './selection.ts'
 import type { ClusterRpc } from './shard-leaders.ts'
 
@@ -24,7 +24,7 @@ export interface BackupWork {
   readonly timeoutMs: number
   readonly header: BackupHeader
   readonly select: Selection
-  readonly pace: EntryRateLimiter
+  readonly rateLimiter: EntryRateLimiter
   readonly destination: Destination
 }
 
@@ -32,7 +32,7 @@ export const noCounts = (): BackupCounts => ({ parts: 0, entries: 0, leftOut: 0,
 
 /** Changes `counts` as it goes on. Leaves no half file behind if it rejects. */
 export async function writeBackup(work: BackupWork, counts: BackupCounts): Promise<void> {
-  const { cluster, destination, header, timeoutMs, pace } = work
+  const { cluster, destination, header, timeoutMs, rateLimiter } = work
   const writer = new BackupWriter()
   // A file that no restore would take is found now, and not when it is needed.
   const check = new BackupReader()
@@ -50,7 +50,7 @@ export async function writeBackup(work: BackupWork, counts: BackupCounts): Promi
       else if (step.type === 'partEnd') counts.parts += 1
       else if (step.type === 'abandoned') Object.assign(counts, ofPart, { abandoned: counts.abandoned + 1 })
       await write(recordOf(step, writer, work.select, counts))
-      const waitMs = step.type === 'entries' ? pace.passed(step.entries) : 0
+      const waitMs = step.type === 'entries' ? rateLimiter.passed(step.entries) : 0
       if (waitMs > 0) await cluster.sleep(waitMs)
     }
     await write(writer.end())

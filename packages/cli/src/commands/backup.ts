@@ -4,7 +4,7 @@ import { InvalidArgumentError, Option } from 'commander'
 import { parseRate } from '../arguments.ts'
 import { openDestination } from '../backup/destination.ts'
 import { FORMAT } from '../backup/format.ts'
-import { EntryRateLimiter } from '../backup/pace.ts'
+import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
 import { reportProgress } from '../backup/report-progress.ts'
@@ -87,7 +87,7 @@ async function backup(
             ...(except === undefined ? {} : { except }),
           },
           select: selectionOf(options),
-          pace: new EntryRateLimiter(rate, () => performance.now()),
+          rateLimiter: new EntryRateLimiter(rate, () => performance.now()),
         },
         counts,
       ),

@@ -1,6 +1,6 @@
 // `quorate export FILE`
 import { type Destination, openFileDestination, outputDestination } from '../backup/destination.ts'
-import { EntryRateLimiter } from '../backup/pace.ts'
+import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { reportProgress } from '../backup/report-progress.ts'
 import { withCache } from '../client-options.ts'
 import type { AddCommand, Cache, CallOptions, CliContext } from '../context.ts'
@@ -55,8 +55,8 @@ async function exportTo(
   call: CallOptions,
 ): Promise<ExitCode> {
   const { delimiter = extensionOf(file) === '.tsv' ? '\t' : ',', decimal } = options
-  const pace = new EntryRateLimiter(options.rate, () => performance.now())
-  const source = { cache, call, selection: options, pace }
+  const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
+  const source = { cache, call, selection: options, rateLimiter }
   const pinned = await pinnedEntriesOf(cache, call)
   const format =
     formatOf(file, options) === 'csv'

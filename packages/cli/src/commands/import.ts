@@ -2,7 +2,7 @@
 import type { CodecName } from '@quorate/client'
 import { InvalidArgumentError } from 'commander'
 import { choiceOption, integerBetween, parseTtl } from '../arguments.ts'
-import { EntryRateLimiter } from '../backup/pace.ts'
+import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { SavedGenerations } from '../backup/saved-generations.ts'
 import { selectionOf } from '../backup/selection.ts'
 import { openRereadable } from '../backup/source.ts'
@@ -181,10 +181,20 @@ async function write(
   const { replace = false, evict, ttl } = options
   const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
   const evictions = await countEvictions(cache, call)
-  const pace = new EntryRateLimiter(options.rate, () => performance.now())
+  const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
   const begunAt = performance.now()
   const progress = reportProgress(context, () => progressOf(counts, performance.now() - begunAt))
-  const writer = new EntryWriter({ cache, call, pace, generations, counts, refusals, replace, evict, ttl })
+  const writer = new EntryWriter({
+    cache,
+    call,
+    rateLimiter,
+    generations,
+    counts,
+    refusals,
+    replace,
+    evict,
+    ttl,
+  })
   const [end] = await Promise.allSettled([writer.writeAll(wantedEntries(surveyed, last))])
   progress.end()
   // An import that stopped has changed the cluster too, so the answer comes before the error.

@@ -3,7 +3,7 @@ import { Option } from 'commander'
 import { keptBytes } from '../backup/kept-bytes.ts'
 import type { BackupHeader } from '../backup/format.ts'
 import { parseRate } from '../arguments.ts'
-import { EntryRateLimiter } from '../backup/pace.ts'
+import { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import {
   checkBackup,
   type CheckedBackup,
@@ -141,10 +141,13 @@ async function restore(
     await withNodes(context, options, cache, async (cluster, timeoutMs) => {
       const clock = await raiseVersions(cluster, checked, timeoutMs)
       const call = { signal, timeout: Math.max(WRITE_MS, timeout) }
-      const pace = new EntryRateLimiter(options.rate, () => performance.now())
+      const rateLimiter = new EntryRateLimiter(options.rate, () => performance.now())
       const { sleep } = cluster
       const replaces = options.replace === true
-      await restoreEntries({ cache, call, source, checked, select, replaces, clock, pace, sleep }, counts)
+      await restoreEntries(
+        { cache, call, source, checked, select, replaces, clock, rateLimiter, sleep },
+        counts,
+      )
     })
   } catch (error) {
     progress.end()

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { QuorateError } from '@quorate/protocol'
 import type { Destination } from '../backup/destination.ts'
-import type { EntryRateLimiter } from '../backup/pace.ts'
+import type { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import { type ScannedCache, scanSelected } from '../backup/scan-selected.ts'
 import { type SelectionFlags, selectionOf } from '../backup/selection.ts'
 import type { CallOptions } from '../context.ts'
@@ -28,7 +28,7 @@ export interface ExportSource {
   readonly cache: ScannedCache
   readonly call: CallOptions
   readonly selection: SelectionFlags
-  readonly pace: EntryRateLimiter
+  readonly rateLimiter: EntryRateLimiter
 }
 
 export interface ExportDeps extends ExportSource {
@@ -94,13 +94,18 @@ async function* linesOf(deps: ExportDeps): AsyncGenerator<string> {
   }
 }
 
-/** Yields the entries of the selected prefixes, no faster than `pace` allows. */
-async function* entriesOf({ cache, call, selection, pace }: ExportSource): AsyncGenerator<ExportedEntry> {
+/** Yields the entries of the selected prefixes, no faster than `rateLimiter` allows. */
+async function* entriesOf({
+  cache,
+  call,
+  selection,
+  rateLimiter,
+}: ExportSource): AsyncGenerator<ExportedEntry> {
   try {
     const scanned = scanSelected(cache, selection.prefix ?? [''], call)
     for await (const { key, value, version, expiresAt, evict } of scanned) {
       const stored = value as Stored
-      const waitMs = pace.passedOne(sizeOf(key, stored))
+      const waitMs = rateLimiter.passedOne(sizeOf(key, stored))
       if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
       if (call.signal.aborted) throw interrupted()
       yield { key, stored, version, expiresAt, evict }

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { choiceOption, parseRate } from '../arguments.ts'
-import { ENTRY_BYTES_MIN } from '../backup/pace.ts'
+import { ENTRY_BYTES_MIN } from '../backup/rate-limiter.ts'
 import type { SelectionFlags } from '../backup/selection.ts'
 import { addSelection } from '../backup/selection-options.ts'
 import { addClientOptions, type ClientOptions } from '../client-options.ts'

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { limits, QuorateError } from '@quorate/protocol'
 import { type KeyvOutcome, KeyvWriter } from '../backup/keyv-writer.ts'
-import type { EntryRateLimiter } from '../backup/pace.ts'
+import type { EntryRateLimiter } from '../backup/rate-limiter.ts'
 import type { SavedGenerations } from '../backup/saved-generations.ts'
 import type { KeySelection } from '../backup/selection.ts'
 import type { Cache, CallOptions } from '../context.ts'
@@ -91,7 +91,7 @@ export interface EntryWriterDeps extends Pick<ImportDeps, 'generations' | 'count
   /** Its codec is `raw`. */
   readonly cache: Pick<Cache, 'set' | 'shardMap'>
   readonly call: CallOptions
-  readonly pace: EntryRateLimiter
+  readonly rateLimiter: EntryRateLimiter
   readonly replace: boolean
   readonly evict: boolean
   /** Takes the place of every entry's own deadline, ms. */
@@ -131,7 +131,7 @@ export class EntryWriter {
 
   /** Settles only when no write is under way. Entries that were written stay if it rejects. */
   async writeAll(entries: AsyncIterable<EntryLine>): Promise<void> {
-    const { call, pace } = this.#deps
+    const { call, rateLimiter } = this.#deps
     let grace: NodeJS.Timeout | undefined
     const interrupt = (): void => {
       grace = setTimeout(() => this.#ending.abort(), GRACE_MS)
@@ -144,7 +144,7 @@ export class EntryWriter {
         if (this.#failure !== null) throw this.#failure
         const bytes = sizeOf(entry.key, entry.stored)
         void this.#track(entry, bytes)
-        const waitMs = pace.passedOne(bytes)
+        const waitMs = rateLimiter.passedOne(bytes)
         // Ctrl-C ends the wait, and the next turn of the loop reports it.
         if (waitMs > 0) await sleep(waitMs, undefined, { signal: call.signal }).catch(() => undefined)
       }

@@ -6,7 +6,7 @@ import { DamagedRowError, type StateSnapshot, type StateStore, StoreFailedError 
 import type { NodeContext } from '../context.ts'
 import type { Replica } from '../group/replica.ts'
 import type { Checkpointer } from './checkpointer.ts'
-import { PacedCheckpoints } from './paced-checkpoints.ts'
+import { ThrottledCheckpoints } from './throttled-checkpoints.ts'
 import type { Rejection } from '../overloads.ts'
 
 /** Copies of one node that may be open. LevelDB keeps every table that a view began with. */
@@ -48,7 +48,7 @@ export interface ShardCopiesDeps extends Pick<NodeContext, 'now' | 'timers' | 'e
 /** The copies that this node is making, for whichever client. */
 export class ShardCopies {
   readonly #deps: ShardCopiesDeps
-  readonly #checkpoints: PacedCheckpoints
+  readonly #checkpoints: ThrottledCheckpoints
   readonly #open = new Set<ShardCopy>()
   #opening = 0
   #timer: Timer | null = null
@@ -56,7 +56,7 @@ export class ShardCopies {
 
   constructor(deps: ShardCopiesDeps) {
     this.#deps = deps
-    this.#checkpoints = new PacedCheckpoints(deps)
+    this.#checkpoints = new ThrottledCheckpoints(deps)
   }
 
   /**

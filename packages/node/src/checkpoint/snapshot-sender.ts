@@ -146,7 +146,7 @@ export class SnapshotSender {
       ended: false,
     }
     this.#outgoing.set(peer, outgoing)
-    outgoing.leave = this.#host.snapshotTraffic.enter(() => {
+    outgoing.leave = this.#host.snapshotThrottle.enter(() => {
       outgoing.started = this.#hold.begin()
       this.#hold.forget(peer)
       this.#open(outgoing).then(
@@ -203,7 +203,7 @@ export class SnapshotSender {
         if (outgoing.ended) return
         const rows = page.map((row) => ({ ...row, checksum: rowChecksum(row) }))
         const chunk = this.#chunk(outgoing, identity, rows)
-        const delayMs = this.#host.snapshotTraffic.pace(chunk.bytes, this.#host.now())
+        const delayMs = this.#host.snapshotThrottle.throttle(chunk.bytes, this.#host.now())
         if (delayMs === 0) this.#made(outgoing, chunk)
         else this.#host.timers.after(delayMs, () => this.#made(outgoing, chunk))
       },

@@ -6,7 +6,7 @@ import { transferToEligible } from './leadership-transfer.ts'
 import type { NodeContext } from '../context.ts'
 import type { PeerHealth } from '../heartbeat/peer-health.ts'
 import { fixed } from '../settings.ts'
-import { DiskPace } from './disk-pace.ts'
+import { DiskLatency } from './disk-latency.ts'
 import { ProgressWatch } from './progress-watch.ts'
 import type { NodeReplica, Places } from '../group/host.ts'
 import { Resignations } from './resignations.ts'
@@ -26,20 +26,20 @@ export class EligibilityMonitor {
   readonly #deps: EligibilityMonitorDeps
   readonly #progress = new ProgressWatch()
   readonly #resignations: Resignations
-  readonly #pace: DiskPace
+  readonly #latency: DiskLatency
   #disk: DiskVerdict = 'well'
   #nextTransferAt = 0
   #isLeaving = false
 
   constructor(deps: EligibilityMonitorDeps) {
     this.#deps = deps
-    this.#pace = new DiskPace(() => deps.storage.log.durations, deps.now())
+    this.#latency = new DiskLatency(() => deps.storage.log.durations, deps.now())
     this.#resignations = new Resignations(deps)
   }
 
   /** How long a write of the log takes lately, ms; null if there was none. */
   get meanWriteMs(): number | null {
-    return this.#pace.meanWriteMs(this.#deps.now())
+    return this.#latency.meanWriteMs(this.#deps.now())
   }
 
   get mayLead(): boolean {
@@ -86,7 +86,7 @@ export class EligibilityMonitor {
    */
   watchDisk(): boolean {
     const { now, storage, event } = this.#deps
-    this.#pace.tick(now())
+    this.#latency.tick(now())
     // Only writes and syncs of the log count, no checkpoints.
     const since = storage.log.stats.busySince
     const verdict = judgeDisk(since === null ? 0 : now() - since)

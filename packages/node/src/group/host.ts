@@ -89,11 +89,11 @@ export interface ReplicaHost {
     'admission' | 'isFull' | 'mayStage' | 'note' | 'shardEntryBytes' | 'divideAmong'
   >
   readonly checkpoints: Checkpoints
-  readonly snapshotTraffic: {
+  readonly snapshotThrottle: {
     /** Calls `start` once there is room for another snapshot. The function returned gives the place back, or stops waiting for one. */
     enter(start: () => void): () => void
     /** Returns the ms until so many bytes may leave, and counts them as sent. */
-    pace(bytes: number, now: number): number
+    throttle(bytes: number, now: number): number
   }
   readonly flight: {
     ring(raft: Raft): FlightTape

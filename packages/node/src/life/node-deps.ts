@@ -14,7 +14,7 @@ import { Checkpointer } from '../checkpoint/checkpointer.ts'
 import { Reclaimer } from '../checkpoint/reclaimer.ts'
 import { Scrubber } from '../checkpoint/scrubber.ts'
 import { ShardCopies } from '../checkpoint/shard-copies.ts'
-import { SnapshotTraffic } from '../checkpoint/snapshot-traffic.ts'
+import { SnapshotThrottle } from '../checkpoint/snapshot-throttle.ts'
 import type { NodeContext } from '../context.ts'
 import type { NodeEvent } from '../event.ts'
 import { EligibilityMonitor } from '../fitness/eligibility-monitor.ts'
@@ -331,7 +331,7 @@ export class NodeDeps implements NodeContext {
       quiet: this.quiet,
       memory: this.memory,
       checkpoints: this.checkpointer,
-      snapshotTraffic: new SnapshotTraffic(() => this.plan.record.plan.bytesPerSecond),
+      snapshotThrottle: new SnapshotThrottle(() => this.plan.record.plan.bytesPerSecond),
       flight: this.flight,
       eligibility: this.eligibility,
       slotsMayMove: () => this.plan.record.plan.level >= levels.slotMoves,

@@ -349,7 +349,7 @@ export class MoveRun {
     isServed: () => Promise<boolean>,
   ): Promise<boolean> {
     const bytes = entries.reduce((sum, entry) => sum + stagedEntryBytes(entry), 0)
-    const delayMs = entries.length === 0 ? 0 : this.#target.pace(bytes)
+    const delayMs = entries.length === 0 ? 0 : this.#target.throttle(bytes)
     if (delayMs > 0) await this.#waits.pause(delayMs)
     while (!(await this.#waitForSpace(SERVED_POLL_MS))) if (!this.#goesOn || !(await isServed())) return false
     return true

@@ -53,8 +53,8 @@ export class HostedShard implements MovingShard {
     return this.#host.memory.admission !== 'overloaded'
   }
 
-  pace(bytes: number): number {
-    return this.#host.snapshotTraffic.pace(bytes, this.#host.now())
+  throttle(bytes: number): number {
+    return this.#host.snapshotThrottle.throttle(bytes, this.#host.now())
   }
 
   leaderTime(): number {

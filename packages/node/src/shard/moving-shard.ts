@@ -38,7 +38,7 @@ export interface MovingShard {
   /** False while memory is full: until a checkpoint a deletion takes some, as any change does. */
   readonly mayDelete: boolean
   /** Returns the ms until so many bytes may come in, and counts them. */
-  pace(bytes: number): number
+  throttle(bytes: number): number
   /** L, the log clock as this leader reads it, ms. */
   leaderTime(): number
   /** Proposes a section as a log entry of its own. Resolves with its answer; with null if it was refused or has an open outcome. */

@@ -184,7 +184,7 @@ export class SimulatedReplica implements MovingShard {
     return this.#group.now()
   }
 
-  pace(): number {
+  throttle(): number {
     return 0
   }
 

@@ -8,7 +8,7 @@ import type { ReplicaInput } from '../../src/group/complete-input.ts'
 import type { Replica } from '../../src/group/replica.ts'
 import { SnapshotReceiver } from '../../src/checkpoint/snapshot-receiver.ts'
 import { SnapshotSender } from '../../src/checkpoint/snapshot-sender.ts'
-import { SnapshotTraffic } from '../../src/checkpoint/snapshot-traffic.ts'
+import { SnapshotThrottle } from '../../src/checkpoint/snapshot-throttle.ts'
 import { VirtualProcess } from './virtual-process.ts'
 
 export type Chunk = Extract<SnapshotFrame, { readonly type: 'snapshotChunk' }>
@@ -146,12 +146,12 @@ export class Side {
     }
   }
 
-  host(traffic: SnapshotTraffic): ReplicaHost {
+  host(traffic: SnapshotThrottle): ReplicaHost {
     const host: Partial<ReplicaHost> = {
       timers: this.process.timers,
       store: this.store as unknown as StateStore,
       settings: { snapshotChunkBytes: 100_000 } as ReplicaHost['settings'],
-      snapshotTraffic: traffic,
+      snapshotThrottle: traffic,
       now: () => this.process.clock.monotonicMs(),
       journal: this.#journal(),
       checkpoints: { now: async () => 1, exclusively: (work) => work(), onRelease: () => {} },
@@ -169,7 +169,7 @@ export class Side {
 export class SnapshotWorld {
   readonly time = new VirtualTime()
   readonly leader: Side
-  readonly traffic = new SnapshotTraffic()
+  readonly traffic = new SnapshotThrottle()
   readonly sender: SnapshotSender
   follower: Side
   receiver: SnapshotReceiver
@@ -258,7 +258,7 @@ export class SnapshotWorld {
       checkpointer: { adopt: () => {} },
     }
     const restore = async (): Promise<ReplicatedState> => ({ clock: 0 }) as ReplicatedState
-    return new SnapshotReceiver(follower.host(new SnapshotTraffic()), follower.replica, deps, restore)
+    return new SnapshotReceiver(follower.host(new SnapshotThrottle()), follower.replica, deps, restore)
   }
 
   #carry(frame: SnapshotFrame): void {

@@ -9,9 +9,9 @@ export interface ThrottledCheckpointsDeps extends Pick<NodeContext, 'now' | 'tim
 }
 
 /** The node rests for so many times as long as the last of these checkpoints took: together they get a fifth of its time at most. */
-const REST = 4
+const COOLDOWN_FACTOR = 4
 
-export class PacedCheckpoints {
+export class ThrottledCheckpoints {
   readonly #deps: ThrottledCheckpointsDeps
   /** Resolves when the next one may begin. */
   #turn: Promise<void> = Promise.resolve()
@@ -29,8 +29,8 @@ export class PacedCheckpoints {
       beganAt = now()
       return checkpointer.now(group)
     })
-    const rest = (): Promise<void> => this.#rest(REST * (now() - beganAt))
-    this.#turn = made.then(rest, rest)
+    const cooldown = (): Promise<void> => this.#cooldown(COOLDOWN_FACTOR * (now() - beganAt))
+    this.#turn = made.then(cooldown, cooldown)
     return made
   }
 
@@ -38,7 +38,7 @@ export class PacedCheckpoints {
     this.#timer?.cancel()
   }
 
-  #rest(ms: number): Promise<void> {
+  #cooldown(ms: number): Promise<void> {
     return new Promise((resolve) => {
       if (ms === 0) return resolve()
       this.#timer = this.#deps.timers.after(ms, resolve)

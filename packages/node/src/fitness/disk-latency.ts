@@ -9,7 +9,7 @@ interface Sample {
   readonly sumMs: number
 }
 
-export class DiskPace {
+export class DiskLatency {
   readonly #durations: () => Durations
   /** The beginnings of the window before and of the one that runs. */
   #before: Sample

@@ -1,7 +1,7 @@
 // Clients that ask for copies again and again leave a node time for those who write.
 import { VirtualTime } from '@quorate/runtime'
 import { expect, it } from 'vitest'
-import { PacedCheckpoints } from '../src/checkpoint/paced-checkpoints.ts'
+import { ThrottledCheckpoints } from '../src/checkpoint/throttled-checkpoints.ts'
 
 it('the node makes one at a time, and rests four times as long, also after one that has failed', async () => {
   const time = new VirtualTime()
@@ -14,7 +14,7 @@ it('the node makes one at a time, and rests four times as long, also after one t
       })
     },
   }
-  const paced = new PacedCheckpoints({ checkpointer, timers: time.timers, now: () => time.nowMs })
+  const paced = new ThrottledCheckpoints({ checkpointer, timers: time.timers, now: () => time.nowMs })
   const ends = Promise.allSettled([1, 2, 3].map((group) => paced.make(group)))
   await time.run(200)
   expect(began).toEqual([0, 50, 100])

@@ -5,7 +5,7 @@ const SNAPSHOTS_AT_ONCE = 4
 /** 64 MiB/s: what a node sends of all snapshots together, so that appends have room. */
 export const SNAPSHOT_BYTES_PER_MS = 67_109
 
-export class SnapshotTraffic {
+export class SnapshotThrottle {
   #running = 0
   readonly #waiting = new Set<() => void>()
   /** Bytes that were let go before their time had come, as of `#countedAt`. */
@@ -42,7 +42,7 @@ export class SnapshotTraffic {
   }
 
   /** Returns the ms until so many bytes may leave, and counts them as sent. A new rate holds at once, also for what still waits its turn. */
-  pace(bytes: number, now: number): number {
+  throttle(bytes: number, now: number): number {
     const allowed = this.#bytesPerSecond() / 1_000
     const rate = allowed === 0 ? SNAPSHOT_BYTES_PER_MS : Math.min(allowed, SNAPSHOT_BYTES_PER_MS)
     this.#owed = Math.max(0, this.#owed - (now - this.#countedAt) * rate)

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest'
-import { DiskPace } from '../src/fitness/disk-pace.ts'
+import { DiskLatency } from '../src/fitness/disk-latency.ts'
 
 test('a disk that has become slow is seen within a minute, and one that has recovered is forgiven', () => {
   let now = 0
   const durations = { counts: [0, 0], sumMs: 0 }
-  const pace = new DiskPace(() => durations, now)
+  const pace = new DiskLatency(() => durations, now)
   const write = (ms: number, until: number): void => {
     for (; now < until; now += 200) {
       durations.counts[0] = (durations.counts[0] ?? 0) + 1

@@ -1,7 +1,7 @@
 // Pub/sub and keyspace notifications between real nodes, in a simulated world (docs/internals/pubsub.md).
 import { type MessageClient, parseKeyspaceEvents, type TopicKind } from '@quorate/protocol'
 import { expect, test } from 'vitest'
-import { fairClimate } from '../src/simulation/weather.ts'
+import { healthyProfile } from '../src/simulation/network-conditions.ts'
 import { NearWorld } from './near-world.ts'
 
 interface Peer {
@@ -75,7 +75,7 @@ test.each([1])(
   async (seed) => {
     const near = await NearWorld.start({ seed })
     const publisher = open(near, 'n1')
-    near.world.weather.climate = { ...fairClimate, loss: 0.05, duplication: 0.3, overtakingMs: 10 }
+    near.world.conditions.profile = { ...healthyProfile, loss: 0.05, duplication: 0.3, overtakingMs: 10 }
     for (let round = 0; round < 5; round += 1) {
       const { received } = await subscribe(near, open(near, round % 2 === 0 ? 'n2' : 'n3'), `c${round}`)
       const sent = Array.from({ length: 20 }, (_, at) => String(at))

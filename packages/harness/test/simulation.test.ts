@@ -174,7 +174,7 @@ describe('a simulated network', () => {
 
   it('loses and repeats frames between nodes in a storm, but never the one that opens a connection', async () => {
     const { world, send, received } = await connected()
-    world.weather.climate = { delayMsMean: 1, loss: 0.5, duplication: 0.5, overtakingMs: 5 }
+    world.conditions.profile = { delayMsMean: 1, loss: 0.5, duplication: 0.5, overtakingMs: 5 }
     send('hello')
     for (let number = 0; number < 50; number++) send(`frame ${number}`)
     await world.pass(1_000)
@@ -207,10 +207,10 @@ describe('seeded chance', () => {
 describe('a node that is cut off', () => {
   it('takes every other client along; the others, and who knows a single node, see what they saw', () => {
     const world = new World(1, new Trace(), (host) => host.startsWith('n'))
-    const { weather } = world
+    const { conditions } = world
     world.impair(bothWays(across(['n1'], ['n2', 'n3'])), { cut: 'drop' })
     const severed = (client: string): string[] =>
-      ['n1', 'n2', 'n3'].filter((node) => weather.isSevered(client, node))
+      ['n1', 'n2', 'n3'].filter((node) => conditions.isSevered(client, node))
     expect(severed('c1')).toEqual(['n2', 'n3'])
     expect(severed('c3')).toEqual(['n1'])
     for (const client of ['c2', 'c0', 'c5-at-n1', 'c7-at-n3']) expect(severed(client)).toEqual([])

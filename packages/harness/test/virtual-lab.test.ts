@@ -33,7 +33,7 @@ it('each takes effect, and the cluster serves afterwards', async () => {
   await nemesis.stop()
 
   expect(nemesis.counts).toEqual(new Map(schedule.map(({ kind }) => [kind, 1])))
-  expect(world.weather.isFullyConnected).toBe(true)
+  expect(world.conditions.isFullyConnected).toBe(true)
   expect(await world.until(() => cluster.served(), BUDGET_MS)).toBe(true)
   expect(world.violations).toEqual([])
 })

@@ -28,7 +28,7 @@ describe('a snapshot', () => {
     world.follower.store.writeMs = 20
     let most = 0
     const seen = new Set<string>()
-    world.weather = (frame) => {
+    world.conditions = (frame) => {
       if (frame.type === 'snapshotChunk') {
         const stored = Math.max(0, ...world.answers.map(({ nextChunk }) => nextChunk))
         most = Math.max(most, frame.chunk + 1 - stored)
@@ -50,9 +50,9 @@ describe('a snapshot', () => {
     world.want()
     for (let round = 1; round <= 4; round += 1) {
       await world.until(() => world.chunks.length > round * 12)
-      world.weather = () => []
+      world.conditions = () => []
       await world.time.run(2_000)
-      world.weather = () => [1]
+      world.conditions = () => [1]
     }
     await installed(world)
     expect(new Set(world.chunks.map(({ snapshot }) => snapshot.id)).size).toBe(1)
@@ -64,11 +64,11 @@ describe('a snapshot', () => {
     const world = new SnapshotWorld(ROWS)
     world.want()
     await world.until(() => world.chunks.length > 12)
-    world.weather = () => []
+    world.conditions = () => []
     await world.until(() => world.reports.length > 0, 2 * fixed.snapshotSilentMs)
     await world.time.run(20_000)
     expect([world.reports, world.installs, world.leader.store.openViews]).toEqual([['snapshotFailed'], 0, 0])
-    world.weather = () => [1]
+    world.conditions = () => [1]
     world.leader.steps.length = 0
     world.want()
     await installed(world)
@@ -102,7 +102,7 @@ describe('a snapshot', () => {
     ['that lacks a row', (rows: StateRow[]) => void rows.pop()],
   ])('C9: with a chunk %s is over on both sides, and the next one succeeds', async (_what, spoil) => {
     const world = new SnapshotWorld(ROWS)
-    world.weather = (frame) => {
+    world.conditions = (frame) => {
       if (frame.type === 'snapshotChunk' && frame.chunk === 9 && frame.snapshot.id === 'snapshot-1')
         spoil(frame.rows as unknown as StateRow[])
       return [1]
@@ -152,11 +152,12 @@ describe('a snapshot', () => {
 
   it('B14 C4: of what the receiver has already counts as installed, so that a leader whose answer was lost goes on', async () => {
     const world = new SnapshotWorld(ROWS)
-    world.weather = (frame) => (frame.type === 'snapshotAnswer' && frame.outcome === 'installed' ? [] : [1])
+    world.conditions = (frame) =>
+      frame.type === 'snapshotAnswer' && frame.outcome === 'installed' ? [] : [1]
     world.want()
     await world.until(() => world.reports.length === 1, 2 * fixed.snapshotSilentMs)
     expect(world.installs).toBe(1)
-    world.weather = () => [1]
+    world.conditions = () => [1]
     world.want()
     await world.until(() => world.reports.length === 2)
     expect([world.reports, world.installs]).toEqual([['snapshotFailed', 'snapshotSent'], 1])
@@ -230,7 +231,7 @@ describe('a snapshot', () => {
       fc.asyncProperty(fc.infiniteStream(fc.integer({ min: 0, max: 99 })), async (draws) => {
         const world = new SnapshotWorld(60)
         const draw = (): number => draws.next().value ?? 0
-        world.weather = (_frame: SnapshotFrame) => {
+        world.conditions = (_frame: SnapshotFrame) => {
           const fate = draw()
           if (fate < 15) return []
           if (fate < 40) return [1 + draw() / 2, 1 + draw() * 20]
@@ -241,7 +242,7 @@ describe('a snapshot', () => {
           world.want()
           await world.until(() => world.reports.length === round)
         }
-        world.weather = () => [1]
+        world.conditions = () => [1]
         world.index += 10
         world.want()
         await world.until(() => world.reports.length === 4)

@@ -135,7 +135,7 @@ function restartThenRestoreCopy(
     // Waits until every peer has met the newest life. A peer that restarted may have forgotten it, and then nobody could
     // recognise the copy.
     if (
-      !world.weather.isFullyConnected ||
+      !world.conditions.isFullyConnected ||
       !cluster.machines.every((other) => other === machine || other.hasRecentContactWith(name))
     )
       return void world.process.schedule(SETTLE_POLL_MS, 'crash', endRun)
@@ -168,7 +168,7 @@ function expectRefusal(context: VirtualContext, machine: SimulatedMachine, seenM
     if (seenMs > REFUSAL_BUDGET_MS)
       return world.fail(`${machine.name} runs from an old copy of its directory`)
     const reachable =
-      world.weather.isFullyConnected && cluster.machines.every((other) => other.status() !== null)
+      world.conditions.isFullyConnected && cluster.machines.every((other) => other.status() !== null)
     expectRefusal(context, machine, reachable ? seenMs + SETTLE_POLL_MS : 0)
   })
 }

@@ -147,9 +147,9 @@ export const storm: Fault = virtualFault({
     overtaking: asRate(random.between(0, 60)),
     for: random.wholeBetween(500, 4_000),
   }),
-  strike: ({ world: { weather } }, given) => {
-    const { climate, mishaps } = weather
-    weather.climate = {
+  strike: ({ world: { conditions } }, given) => {
+    const { profile, lostOrDuplicated } = conditions
+    conditions.profile = {
       delayMsMean: given.delay,
       loss: given.loss,
       duplication: given.duplication,
@@ -157,9 +157,11 @@ export const storm: Fault = virtualFault({
     }
     return {
       proof: () =>
-        weather.mishaps > mishaps ? `${weather.mishaps - mishaps} frames were lost or duplicated` : null,
+        conditions.lostOrDuplicated > lostOrDuplicated
+          ? `${conditions.lostOrDuplicated - lostOrDuplicated} frames were lost or duplicated`
+          : null,
       heal: () => {
-        weather.climate = climate
+        conditions.profile = profile
       },
     }
   },
@@ -181,7 +183,7 @@ export const blackHole: Fault = virtualFault({
     const openings = new WeakMap<Uint8Array, Opening | null>()
     let present: number | null = null
     let held = 0
-    world.weather.holed = true
+    world.conditions.hasBlackHole = true
     world.hub.blackHole((connection, from) => {
       if (connection.dialler !== dialler || connection.acceptor !== acceptor) return false
       if (ways !== 'both' && (ways === 'out') !== (from === dialler)) return false
@@ -200,9 +202,9 @@ export const blackHole: Fault = virtualFault({
       heal: () => {
         // Nobody sends again what a lossy link has lost, so its connections have to break.
         const isPair = (from: string, to: string): boolean => from === dialler && to === acceptor
-        if (world.weather.isLossy(dialler, acceptor)) world.hub.cut(isPair)
+        if (world.conditions.isLossy(dialler, acceptor)) world.hub.cut(isPair)
         world.hub.blackHole(null)
-        world.weather.holed = false
+        world.conditions.hasBlackHole = false
       },
     }
   },

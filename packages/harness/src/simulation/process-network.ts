@@ -3,14 +3,14 @@
 import type { Connection, ConnectionHandlers, Network } from '@quorate/runtime'
 import { crc32 } from 'node:zlib'
 import type { SimulatedProcess } from './simulated-process.ts'
-import type { Weather } from './weather.ts'
+import type { NetworkConditions } from './network-conditions.ts'
 import type { World } from './world.ts'
 
 /** Fills a frame after its receiver has returned. A receiver that kept the bytes, which it may not, sees this. */
 const POISON = 0xdb
 
 /** What the network of one process needs of the world around it. */
-export type Surroundings = Pick<World, 'weather' | 'frameArrived' | 'machineAt'>
+export type Surroundings = Pick<World, 'conditions' | 'frameArrived' | 'machineAt'>
 
 export function createProcessNetwork(
   process: SimulatedProcess,
@@ -21,13 +21,13 @@ export function createProcessNetwork(
     dial: (address, handlers) =>
       wrapConnection(
         network.dial(address, wrapHandlers(process, handlers, world.machineAt(hostOf(address)), world)),
-        world.weather,
+        world.conditions,
       ),
     listen: (address, accept) =>
       network.listen(address, (connection) =>
         wrapHandlers(
           process,
-          accept(wrapConnection(connection, world.weather)),
+          accept(wrapConnection(connection, world.conditions)),
           hostOf(connection.remote),
           world,
         ),
@@ -37,7 +37,7 @@ export function createProcessNetwork(
 
 const hostOf = (address: string): string => address.split(':')[0] ?? ''
 
-function wrapConnection(connection: Connection, weather: Weather): Connection {
+function wrapConnection(connection: Connection, conditions: NetworkConditions): Connection {
   let first = true
   return {
     remote: connection.remote,
@@ -45,7 +45,7 @@ function wrapConnection(connection: Connection, weather: Weather): Connection {
       return connection.bufferedBytes
     },
     send: (frame) => {
-      if (first) weather.markHandshake(frame)
+      if (first) conditions.markHandshake(frame)
       first = false
       connection.send(frame)
     },

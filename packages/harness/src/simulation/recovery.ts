@@ -19,7 +19,7 @@ const WITHDRAW_AGAIN_MS = 500
 /** Mends the network, starts all nodes, and waits until every shard is served. */
 export async function heal(cluster: SimulatedCluster, plan: RunPlan): Promise<void> {
   const { world, machines } = cluster
-  world.weather.climate = { ...plan.climate, loss: 0, duplication: 0, overtakingMs: 0 }
+  world.conditions.profile = { ...plan.climate, loss: 0, duplication: 0, overtakingMs: 0 }
   for (const { name, refused } of machines) if (!refused) cluster.restartNode(name)
   world.note('world', 'healed all faults')
   // Where replicas are placed by a plan, it has to find the way out of changes that cannot end.

@@ -71,7 +71,7 @@ export function createSimulatedClient(
     think: async (meanMs) => {
       if (only === undefined) return clock.sleep(random.exponential(meanMs * SLOWDOWN))
       do await clock.sleep(random.exponential(LOYAL_PAUSE_MS_MEAN))
-      while (world.weather.isFullyConnected && !random.chance(PINNED_ACTIVITY_WHEN_CONNECTED))
+      while (world.conditions.isFullyConnected && !random.chance(PINNED_ACTIVITY_WHEN_CONNECTED))
     },
     crash: () => {
       world.note(name, 'CRASH')

@@ -7,7 +7,7 @@ import { fills } from '../workload/fills.ts'
 import type { Workload } from '../workload/workload.ts'
 import { workloads } from '../workload/workloads.ts'
 import { SeededRandom } from './seeded-random.ts'
-import { type Climate, fairClimate } from './weather.ts'
+import { type NetworkProfile, healthyProfile } from './network-conditions.ts'
 
 export interface RunPlan {
   readonly nodes: number
@@ -19,7 +19,7 @@ export interface RunPlan {
   readonly settings: Partial<NodeSettings>
   readonly faults: readonly string[]
   readonly faultPauseMsMean: number
-  readonly climate: Climate
+  readonly climate: NetworkProfile
   readonly durationMs: number
   /** How much the cluster keeps, in bytes; 0 = no limit. */
   readonly maxBytes: number
@@ -147,7 +147,7 @@ function drawPlan(random: SeededRandom, overrides: RunOverrides): RunPlan {
     },
     faults: [...(enabled.length > 0 ? enabled : ['crash']), ...(relocations ? ['move'] : [])],
     faultPauseMsMean: random.between(800, 3_000),
-    climate: random.chance(0.5) ? fairClimate : poorClimate(random),
+    climate: random.chance(0.5) ? healthyProfile : degradedProfile(random),
     durationMs: DURATION_MS,
   }
   const isBounded = (random.chance(BOUNDED_PROBABILITY) || cache) && requested.every(judgesEvictions)
@@ -186,7 +186,7 @@ function withShards(plan: RunPlan, shards: number): RunPlan {
   return { ...plan, shards, maxBytes: (plan.maxBytes / plan.shards) * shards }
 }
 
-function poorClimate(random: SeededRandom): Climate {
+function degradedProfile(random: SeededRandom): NetworkProfile {
   return {
     delayMsMean: random.between(0.2, 8),
     loss: random.chance(0.5) ? random.between(0, 0.1) : 0,

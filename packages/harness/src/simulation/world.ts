@@ -6,7 +6,7 @@ import type { Impaired, Impairment, Link } from '../lab/network.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { Trace } from './trace.ts'
-import { Hurt, Weather } from './weather.ts'
+import { LinkFault, NetworkConditions } from './network-conditions.ts'
 
 /** A dial into a partition hangs this long. */
 const DIAL_TIMEOUT_MS = 2_000
@@ -18,7 +18,7 @@ export class World {
   readonly seed: number
   readonly trace: Trace
   readonly time: VirtualTime
-  readonly weather: Weather
+  readonly conditions: NetworkConditions
   readonly hub: MemoryHub
   /** The process in which faults and the network itself run. It never dies. */
   readonly process: SimulatedProcess
@@ -39,7 +39,7 @@ export class World {
     this.trace = trace
     this.time = new VirtualTime(trace)
     this.process = new SimulatedProcess('world', this.time)
-    this.weather = new Weather(new SeededRandom(seed, 'weather'), isNode)
+    this.conditions = new NetworkConditions(new SeededRandom(seed, 'weather'), isNode)
     this.hub = createMemoryNetwork({
       timers: this.process.timers,
       random: new SeededRandom(seed, 'network'),
@@ -49,26 +49,26 @@ export class World {
       scribble: false,
     })
     this.hub.setFault(
-      (from, to, frame) => this.weather.delays(from, to, frame),
-      (from, to) => this.weather.isLossy(from, to),
+      (from, to, frame) => this.conditions.delays(from, to, frame),
+      (from, to) => this.conditions.isLossy(from, to),
     )
   }
 
   /** Hurts the links between nodes until `end`: cuts them, or makes them slow or lossy. */
   impair(links: readonly Link[], impairment: Impairment): Impaired {
-    const { weather, hub } = this
-    const hurt = new Hurt(links, impairment)
+    const { conditions, hub } = this
+    const fault = new LinkFault(links, impairment)
     // Makes the hub ask again who can reach whom, so that frames that waited go on.
-    const updatePartitions = (): void => hub.partition((from, to) => weather.isSevered(from, to))
-    weather.add(hurt)
+    const updatePartitions = (): void => hub.partition((from, to) => conditions.isSevered(from, to))
+    conditions.add(fault)
     updatePartitions()
-    if (impairment.cut === 'reject') hub.cut((from, to) => hurt.severs(from, to))
+    if (impairment.cut === 'reject') hub.cut((from, to) => fault.severs(from, to))
     return {
-      met: () => (hurt.hits > 0 ? `frames or connections were affected ${hurt.hits} times` : null),
+      met: () => (fault.hits > 0 ? `frames or connections were affected ${fault.hits} times` : null),
       end: () => {
         // Nothing is sent again on a link that loses frames. So the connection breaks, like TCP after a long silence.
-        hub.cut((from, to) => hurt.hasBroken(from, to))
-        weather.remove(hurt)
+        hub.cut((from, to) => fault.hasBroken(from, to))
+        conditions.remove(fault)
         updatePartitions()
       },
     }

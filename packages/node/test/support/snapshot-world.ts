@@ -176,7 +176,7 @@ export class SnapshotWorld {
   readonly chunks: Chunk[] = []
   readonly answers: Answer[] = []
   /** Returns after how many ms each delivery of a frame happens; an empty list: the frame is lost. */
-  weather: (frame: SnapshotFrame) => readonly number[] = () => [1]
+  conditions: (frame: SnapshotFrame) => readonly number[] = () => [1]
   /** The index that the leader has applied; the rows of that state are in generation 1. */
   index = 50
   /** How many bytes the leader's log may take behind a snapshot. */
@@ -264,7 +264,7 @@ export class SnapshotWorld {
   #carry(frame: SnapshotFrame): void {
     if (frame.type === 'snapshotChunk') this.chunks.push(frame)
     else this.answers.push(frame)
-    for (const delayMs of this.weather(frame))
+    for (const delayMs of this.conditions(frame))
       this.#world.timers.after(delayMs, () => {
         if (frame.type === 'snapshotChunk') this.receiver.receive(frame)
         else this.sender.answered(frame)

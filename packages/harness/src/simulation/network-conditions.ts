@@ -7,7 +7,7 @@ import type { SeededRandom } from './seeded-random.ts'
  * What may happen to frames. Loss, duplication and overtaking happen between nodes only: links of clients are streams, which are
  * delayed and cut, nothing else.
  */
-export interface Climate {
+export interface NetworkProfile {
   readonly delayMsMean: number
   /** 0..0.3 */
   readonly loss: number
@@ -17,13 +17,13 @@ export interface Climate {
   readonly overtakingMs: number
 }
 
-export const fairClimate: Climate = { delayMsMean: 0.5, loss: 0, duplication: 0, overtakingMs: 0 }
+export const healthyProfile: NetworkProfile = { delayMsMean: 0.5, loss: 0, duplication: 0, overtakingMs: 0 }
 
 /** The share of frames that get the extra delay of an overtaking climate. */
 const REORDER_PROBABILITY = 0.1
 
 /** Links that one fault has impaired. Several may hurt one link at a time. */
-export class Hurt {
+export class LinkFault {
   readonly links: readonly Link[]
   readonly impairment: Impairment
   /** How often it has held, delayed or lost a frame, or stopped a connection. */
@@ -49,9 +49,9 @@ export class Hurt {
     return isSevered
   }
 
-  breakIfLossy(weather: Weather): void {
+  breakIfLossy(conditions: NetworkConditions): void {
     if (this.impairment.cut === undefined) return
-    for (const { from, to } of this.links) if (weather.isLossy(from, to)) this.#broken.add(link(from, to))
+    for (const { from, to } of this.links) if (conditions.isLossy(from, to)) this.#broken.add(link(from, to))
   }
 
   /** Returns whether a connection in this direction lost frames to the cut, which never happens to a stream that stays open. */
@@ -60,15 +60,15 @@ export class Hurt {
   }
 }
 
-export class Weather {
+export class NetworkConditions {
   /** How many frames the climate has lost or repeated. */
-  mishaps = 0
+  lostOrDuplicated = 0
   /** Whether a fault silences single connections. */
-  holed = false
+  hasBlackHole = false
   readonly #random: SeededRandom
   readonly #isNode: (host: string) => boolean
-  #climate: Climate = fairClimate
-  #hurts: readonly Hurt[] = []
+  #profile: NetworkProfile = healthyProfile
+  #faults: readonly LinkFault[] = []
   /** The first frames of connections, which are never lost: without them there is no stream. */
   readonly #handshakes = new WeakSet<Uint8Array>()
 
@@ -77,30 +77,30 @@ export class Weather {
     this.#isNode = isNode
   }
 
-  get climate(): Climate {
-    return this.#climate
+  get profile(): NetworkProfile {
+    return this.#profile
   }
 
-  set climate(climate: Climate) {
-    this.#climate = climate
-    for (const hurt of this.#hurts) hurt.breakIfLossy(this)
+  set profile(profile: NetworkProfile) {
+    this.#profile = profile
+    for (const fault of this.#faults) fault.breakIfLossy(this)
   }
 
-  add(hurt: Hurt): void {
-    this.#hurts = [...this.#hurts, hurt]
-    for (const one of this.#hurts) one.breakIfLossy(this)
+  add(fault: LinkFault): void {
+    this.#faults = [...this.#faults, fault]
+    for (const one of this.#faults) one.breakIfLossy(this)
   }
 
-  remove(hurt: Hurt): void {
-    this.#hurts = this.#hurts.filter((one) => one !== hurt)
+  remove(fault: LinkFault): void {
+    this.#faults = this.#faults.filter((one) => one !== fault)
   }
 
   /** Returns whether frames between the two may be lost, doubled or overtaken, as none of a stream are. */
   isLossy(from: string, to: string): boolean {
-    const { loss, duplication, overtakingMs } = this.climate
+    const { loss, duplication, overtakingMs } = this.profile
     const isPoor =
       loss + duplication + overtakingMs > 0 ||
-      this.#hurts.some((hurt) => hurt.impairment.loss !== undefined && hurt.has(from, to))
+      this.#faults.some((fault) => fault.impairment.loss !== undefined && fault.has(from, to))
     return isPoor && this.#isNode(from) && this.#isNode(to)
   }
 
@@ -114,49 +114,49 @@ export class Weather {
     if (this.#handshakes.has(frame)) return [0]
     if (!this.isLossy(from, to)) return [this.#delay(from, to)]
     if (this.#isLostToFault(from, to)) return []
-    if (this.#random.chance(this.climate.loss)) {
-      this.mishaps += 1
+    if (this.#random.chance(this.profile.loss)) {
+      this.lostOrDuplicated += 1
       return []
     }
     const first = this.#delay(from, to) + this.#holdBack()
-    if (!this.#random.chance(this.climate.duplication)) return [first]
-    this.mishaps += 1
+    if (!this.#random.chance(this.profile.duplication)) return [first]
+    this.lostOrDuplicated += 1
     return [first, this.#delay(from, to) + this.#holdBack()]
   }
 
   /** Whether everybody can reach everybody, perhaps with losses. */
   get isFullyConnected(): boolean {
-    return this.#hurts.every(({ impairment }) => impairment.cut === undefined) && !this.holed
+    return this.#faults.every(({ impairment }) => impairment.cut === undefined) && !this.hasBlackHole
   }
 
   isSevered(from: string, to: string): boolean {
     // The first test is the quick one, as this is called several times for each frame.
-    return this.#hurts.length > 0 && this.#hurts.filter((hurt) => hurt.severs(from, to)).length > 0
+    return this.#faults.length > 0 && this.#faults.filter((fault) => fault.severs(from, to)).length > 0
   }
 
   #isLostToFault(from: string, to: string): boolean {
-    for (const hurt of this.#hurts) {
-      const { loss } = hurt.impairment
-      if (loss === undefined || !hurt.has(from, to) || !this.#random.chance(loss)) continue
-      hurt.hits += 1
+    for (const fault of this.#faults) {
+      const { loss } = fault.impairment
+      if (loss === undefined || !fault.has(from, to) || !this.#random.chance(loss)) continue
+      fault.hits += 1
       return true
     }
     return false
   }
 
   #delay(from: string, to: string): number {
-    let ms = this.#random.exponential(this.climate.delayMsMean)
-    for (const hurt of this.#hurts) {
-      const { delayMs, jitterMs = 0 } = hurt.impairment
-      if (delayMs === undefined || !hurt.has(from, to)) continue
-      hurt.hits += 1
+    let ms = this.#random.exponential(this.profile.delayMsMean)
+    for (const fault of this.#faults) {
+      const { delayMs, jitterMs = 0 } = fault.impairment
+      if (delayMs === undefined || !fault.has(from, to)) continue
+      fault.hits += 1
       ms += this.#random.between(delayMs, delayMs + jitterMs)
     }
     return ms
   }
 
   #holdBack(): number {
-    const { overtakingMs } = this.climate
+    const { overtakingMs } = this.profile
     return overtakingMs > 0 && this.#random.chance(REORDER_PROBABILITY)
       ? this.#random.exponential(overtakingMs)
       : 0

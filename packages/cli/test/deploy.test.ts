@@ -214,14 +214,14 @@ describe('several nodes on one machine', () => {
 })
 
 test('the files and the pages for operators name the package of this version', () => {
-  const texts = [
+  const strings = [
     read('compose.yaml'),
     read('compose-cores.yaml'),
     read('kubernetes.yaml'),
     readFileSync(path.join(docs, 'operations/start.md'), 'utf8'),
     readFileSync(path.join(docs, 'operations/tasks.md'), 'utf8'),
   ]
-  const named = texts.map((text) =>
+  const named = strings.map((text) =>
     [...text.matchAll(/quorate[:-](\d+\.\d+\.\d+(?:-[a-z]+)?)\b/g)].map(([, found]) => found),
   )
   for (const versions of named) expect(new Set(versions)).toEqual(new Set([buildVersion]))

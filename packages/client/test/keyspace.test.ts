@@ -77,18 +77,18 @@ test('delMany answers for each key on its own, also for one that is none', async
 
 test('a keyspace has a codec and a ttl of its own, and a write may name another', async () => {
   const { cluster, cache, run } = await open()
-  const texts = cache.keyspace<User>('text:', { codec: 'json', ttl: 60_000 })
-  await run(texts.set('1', { name: 'Ada' }))
+  const jsonUsers = cache.keyspace<User>('text:', { codec: 'json', ttl: 60_000 })
+  await run(jsonUsers.set('1', { name: 'Ada' }))
   const stored = [...cluster.groups.values()].flatMap(({ entries }) => [...entries])
   const value = new Map(stored).get('text:1')?.value
   expect(value?.type === 'bytes' && Buffer.from(value.bytes).toString()).toBe('{"name":"Ada"}')
-  expect(expiresAt(await run(texts.getEntry('1')), cluster)).toBeGreaterThan(50_000)
-  await run(texts.set('1', { name: 'Ada' }, { ttl: 5_000 }))
-  expect(expiresAt(await run(texts.getEntry('1')), cluster)).toBeLessThan(6_000)
-  await run(texts.setMany([['2', { name: 'Bob' }]]))
-  expect(expiresAt(await run(texts.getEntry('2')), cluster)).toBeGreaterThan(50_000)
-  await run(texts.update('2', (user) => user))
-  expect(expiresAt(await run(texts.getEntry('2')), cluster)).toBeGreaterThan(50_000)
+  expect(expiresAt(await run(jsonUsers.getEntry('1')), cluster)).toBeGreaterThan(50_000)
+  await run(jsonUsers.set('1', { name: 'Ada' }, { ttl: 5_000 }))
+  expect(expiresAt(await run(jsonUsers.getEntry('1')), cluster)).toBeLessThan(6_000)
+  await run(jsonUsers.setMany([['2', { name: 'Bob' }]]))
+  expect(expiresAt(await run(jsonUsers.getEntry('2')), cluster)).toBeGreaterThan(50_000)
+  await run(jsonUsers.update('2', (user) => user))
+  expect(expiresAt(await run(jsonUsers.getEntry('2')), cluster)).toBeGreaterThan(50_000)
   await run(cache.close())
 })
 

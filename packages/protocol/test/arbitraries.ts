@@ -49,9 +49,9 @@ export const lockClaim = fc.record({
   holder: fc.constantFrom('', 'web-1:4711', 'größer', 'x'.repeat(limits.lockHolderBytes)),
 })
 
-const keyTexts = ['__proto__', 'constructor', 'a', '{user1000}.following', '\u0000']
+const keyStrings = ['__proto__', 'constructor', 'a', '{user1000}.following', '\u0000']
 export const key: fc.Arbitrary<Uint8Array> = fc.oneof(
-  fc.constantFrom(...keyTexts).map((text) => new TextEncoder().encode(text)),
+  fc.constantFrom(...keyStrings).map((text) => new TextEncoder().encode(text)),
   fc.uint8Array({ minLength: 1, maxLength: 40 }),
   fc.constant(new Uint8Array(limits.keyBytes).fill(0x61)),
 )

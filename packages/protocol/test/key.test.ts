@@ -18,10 +18,10 @@ function thrownBy(run: () => unknown): unknown {
 }
 
 test('a key is the UTF-8 of its text', () => {
-  const texts = fc
+  const strings = fc
     .array(codePoint, { minLength: 1, maxLength: 200 })
     .map((points) => String.fromCodePoint(...points))
-  const property = fc.property(texts, (text) => {
+  const property = fc.property(strings, (text) => {
     expect(comparable(encodeKey(text))).toBe(comparable(new TextEncoder().encode(text)))
   })
   fc.assert(property)

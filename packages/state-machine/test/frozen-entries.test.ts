@@ -110,7 +110,8 @@ test('a slot that has left, or is still on its way here, is not in a copy, thoug
     new TextEncoder().encode(text),
   )
   const replica = new StateTestReplica(0)
-  const textsIn = (): string[] => copy(replica, all, 2).entries.map(({ key }) => Buffer.from(key).toString())
+  const stringsIn = (): string[] =>
+    copy(replica, all, 2).entries.map(({ key }) => Buffer.from(key).toString())
   const step = (name: 'freeze' | 'thaw' | 'expect', key: Uint8Array): void => {
     const section = { kind: 'move', group: GROUP, step: name, move: 11, slots: [slotOf(key)] } as const
     replica.append(commandsEntry(1, { ...section, seals: [], lastVersion: 0, clock: 0 }))
@@ -130,7 +131,7 @@ test('a slot that has left, or is still on its way here, is not in a copy, thoug
   const session = { group: GROUP, version: 1 }
   replica.append(commandsEntry(1, { kind: 'commands', group: GROUP, session, ackedUpTo: 0, commands }))
   step('freeze', left)
-  expect(textsIn()).toEqual(['own'])
+  expect(stringsIn()).toEqual(['own'])
   step('expect', coming)
   const staged = {
     key: coming,
@@ -142,7 +143,7 @@ test('a slot that has left, or is still on its way here, is not in a copy, thoug
   replica.append(commandsEntry(1, { kind: 'stage', group: GROUP, move: 11, entries: [staged], absent: [] }))
   replica.checkpoint()
   expect(replica.storedRows.filter(({ kind }) => kind === rowKind.entry)).toHaveLength(3)
-  expect(textsIn()).toEqual(['own'])
+  expect(stringsIn()).toEqual(['own'])
   step('thaw', left)
-  expect(textsIn().toSorted()).toEqual(['left', 'own'])
+  expect(stringsIn().toSorted()).toEqual(['left', 'own'])
 })

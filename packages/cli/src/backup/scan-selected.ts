@@ -21,18 +21,18 @@ const NAMESPACE_SCANS_MAX = 8
 /** Yields each selected key once. The codec of `cache` is `raw`. */
 export async function* scanSelected(
   cache: ScannedCache,
-  texts: readonly string[],
+  prefixStrings: readonly string[],
   call: CallOptions,
 ): AsyncGenerator<ScannedKey> {
-  const prefixes = disjoint(texts.map((text) => Buffer.from(text)))
+  const prefixes = disjoint(prefixStrings.map((text) => Buffer.from(text)))
   for (const prefix of prefixes) yield* cache.scan(prefix, call)
-  if (texts.includes('')) return
-  const select = selectionOf({ prefix: texts })
+  if (prefixStrings.includes('')) return
+  const select = selectionOf({ prefix: prefixStrings })
   const isNew = ({ key }: ScannedKey): boolean =>
     select({ key }) === null && !prefixes.some((prefix) => startsWith(key, prefix))
   const heads = [ENDED_SESSION_PREFIX, ...((await mayHaveDatabases(cache, call)) ? DATABASE_PREFIXES : [])]
   const companions = prefixes.flatMap((prefix) => heads.map((head) => Buffer.concat([head, prefix])))
-  const generations = await generationsOf(cache, texts, call)
+  const generations = await generationsOf(cache, prefixStrings, call)
   yield* generations.filter(isNew)
   for (const prefix of [...companions, ...(await apartPrefixesOf(cache, generations, call))])
     for await (const entry of scanCompanions(cache, prefix, call)) if (isNew(entry)) yield entry
@@ -82,11 +82,11 @@ async function apartPrefixesOf(
 /** Finds the generations of all namespaces that the prefixes reach. Any colon in a prefix may end the adapter's own prefix. */
 async function generationsOf(
   cache: ScannedCache,
-  texts: readonly string[],
+  prefixStrings: readonly string[],
   call: CallOptions,
 ): Promise<ScannedKey[]> {
   const found = new Map<string, ScannedKey>()
-  for (const [prefix, rest] of texts.flatMap(splitsOf)) {
+  for (const [prefix, rest] of prefixStrings.flatMap(splitsOf)) {
     const longer = Buffer.from(generationKeyOf({ prefix, namespace: rest }))
     for await (const entry of scanCompanions(cache, longer, call))
       found.set(Buffer.from(entry.key).toString(), entry)

@@ -107,7 +107,7 @@ async function textOf(
   rows: readonly Row[],
   isFirst: boolean,
 ): Promise<string> {
-  const texts = rows.map(({ text }) => text)
+  const strings = rows.map(({ text }) => text)
   switch (options.output) {
     case 'table': {
       const cells = rows.map(({ key, version, text }) => [keyName(key), String(version), text])
@@ -117,10 +117,10 @@ async function textOf(
     case 'name':
       return rows.map(({ key }) => nameLine(context, keyName(key))).join('')
     case 'json':
-      return `${isFirst ? '' : ','}${texts.join(',')}`
+      return `${isFirst ? '' : ','}${strings.join(',')}`
     case 'jsonl':
-      return texts.map((text) => `${text}\n`).join('')
+      return strings.map((text) => `${text}\n`).join('')
     case 'yaml':
-      return jsonToYaml(`[${texts.join(',')}]`)
+      return jsonToYaml(`[${strings.join(',')}]`)
   }
 }

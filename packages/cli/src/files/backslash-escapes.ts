@@ -11,9 +11,9 @@ const HEX_ESCAPES = new Map(
 )
 
 /** Yields the same text, in which each escaped delimiter, quote and line end has the form `\x2c`. */
-export async function* withHexEscapes(texts: AsyncIterable<string>): AsyncGenerator<string> {
+export async function* withHexEscapes(chunks: AsyncIterable<string>): AsyncGenerator<string> {
   let rest = ''
-  for await (const text of texts) {
+  for await (const text of chunks) {
     const whole = rest + text
     const parts: string[] = []
     let [from, end] = [0, whole.length]

@@ -36,11 +36,11 @@ export interface CsvReading extends LayoutFlags {
 }
 
 /** Yields the rows of each piece of text. The first piece has to hold the header. @throws HintedError if quotes do not pair up, or the file is cut off. */
-export async function* readCsv(texts: AsyncIterable<string>, reading: CsvReading): AsyncGenerator<Line[]> {
+export async function* readCsv(chunks: AsyncIterable<string>, reading: CsvReading): AsyncGenerator<Line[]> {
   let rows: Rows | null = null
   /** The line of a header that the first piece ends in. Only the end of the file may follow it. */
   let openHeader: number | null = null
-  for await (const text of reading.backslashEscapes ? withHexEscapes(texts) : texts) {
+  for await (const text of reading.backslashEscapes ? withHexEscapes(chunks) : chunks) {
     if (openHeader !== null && text !== '')
       throw new HintedError(
         `line ${openHeader} is too long for a header`,
@@ -61,10 +61,10 @@ export async function* readCsv(texts: AsyncIterable<string>, reading: CsvReading
  * Resolves with false if a quote is an ordinary character in this file. Databases and scripts put tabs or `|` between cells without any
  * quoting, and a spreadsheet that writes a quote at all also begins a cell with one. With `,` and `;` a stray quote is a mistake.
  */
-export async function usesQuotes(texts: AsyncIterable<string>, reading: CsvReading): Promise<boolean> {
+export async function usesQuotes(chunks: AsyncIterable<string>, reading: CsvReading): Promise<boolean> {
   let layout: Layout | null = null
   let previous = '\n'
-  for await (const text of reading.backslashEscapes ? withHexEscapes(texts) : texts) {
+  for await (const text of reading.backslashEscapes ? withHexEscapes(chunks) : chunks) {
     layout ??= layoutOf(text, reading, reading.note)
     const { delimiter, isPadded } = layout
     if (delimiter === ',' || delimiter === ';') return true

@@ -5,7 +5,7 @@ import { QuorateError } from '@quorate/protocol'
 import { HintedError, UsageError } from '../exit-code.ts'
 import type { CsvReading } from './csv-reader.ts'
 import type { Line } from './entry.ts'
-import { encodingOf, refuseUtf8AsCodePage, textsOf } from './file-texts.ts'
+import { encodingOf, refuseUtf8AsCodePage, decodeChunks } from './decode-file.ts'
 import type { FormatName } from './format-options.ts'
 import { readJsonLines } from './json-lines.ts'
 
@@ -41,18 +41,18 @@ export async function openEntryFile(
     throw new UsageError('the file is a JSON array, not JSON lines', `jq -c '.[]' FILE | quorate import -`)
   // A key in CSV may begin with a hash tag, such as {user7}.
   const format = reading.format ?? (/^\{\s*(?:"|$)/.test(start) ? 'jsonl' : 'csv')
-  const texts = (): AsyncGenerator<string> => textsOf(chunks, encoding)
+  const textChunks = (): AsyncGenerator<string> => decodeChunks(chunks, encoding)
   if (format === 'jsonl') {
     if (reading.backslashEscapes)
       throw new UsageError(
         '--backslash-escapes applies only to CSV, but the file contains JSON lines',
         'psql -At and mysql --raw write JSON without further escapes',
       )
-    return { bytes: stats.size, lines: () => readJsonLines(texts(), reading) }
+    return { bytes: stats.size, lines: () => readJsonLines(textChunks(), reading) }
   }
   const { readCsv, usesQuotes } = await import('./csv-reader.ts')
-  const quotes = reading.quotes ?? (await usesQuotes(texts(), reading))
-  return { bytes: stats.size, lines: () => readCsv(texts(), { ...reading, quotes }) }
+  const quotes = reading.quotes ?? (await usesQuotes(textChunks(), reading))
+  return { bytes: stats.size, lines: () => readCsv(textChunks(), { ...reading, quotes }) }
 }
 
 async function* chunksOf(

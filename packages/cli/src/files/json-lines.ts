@@ -51,7 +51,7 @@ export interface JsonReading {
 
 /** Yields the lines of each piece of text. @throws HintedError if the file is cut off, or has an endless line. */
 export async function* readJsonLines(
-  texts: AsyncIterable<string>,
+  chunks: AsyncIterable<string>,
   reading: JsonReading,
 ): AsyncGenerator<Line[]> {
   const splitter = new TextLineSplitter()
@@ -70,7 +70,7 @@ export async function* readJsonLines(
     const json = text.trim()
     return json === '' ? [] : [lineIn(json, count, reading, rounded)]
   }
-  for await (const text of texts) {
+  for await (const text of chunks) {
     yield splitter.take(text).flatMap(read)
     if (splitter.rest.length > LINE_CHARACTERS_MAX)
       throw new HintedError(`line ${count + 1} exceeds the limit of ${LINE_CHARACTERS_MAX} characters`)

@@ -5,7 +5,7 @@ import { limits, slotOf } from '@quorate/protocol'
 import { MIB } from './caps.ts'
 import { bytesOf, type Chooser } from './chooser.ts'
 import { fileTarget } from './file-target.ts'
-import { jsonOf } from './json-texts.ts'
+import { jsonOf } from './json-strings.ts'
 import { mutate } from './mutate.ts'
 import type { FuzzTarget } from './target.ts'
 
@@ -25,11 +25,11 @@ export const backupTarget: FuzzTarget = fileTarget('backup', 'restore', (chooser
 
 function recordsOf(chooser: Chooser): BackupRecord[] {
   const json = (type: number, members: object): BackupRecord => {
-    const texts = Object.entries(members).map(
+    const fields = Object.entries(members).map(
       ([name, value]) =>
         `"${name}":${chooser.chance(0.03) ? jsonOf(chooser, PAYLOAD_BYTES_MAX - 200) : JSON.stringify(value)}`,
     )
-    return [type, bytesOf(`{${texts.join(',')}}`)]
+    return [type, bytesOf(`{${fields.join(',')}}`)]
   }
   const part = (): BackupRecord =>
     json(PART, {

@@ -12,7 +12,7 @@ import {
   type Value,
 } from '@quorate/protocol'
 import { bytesOf, type Chooser } from './chooser.ts'
-import { jsonOf } from './json-texts.ts'
+import { jsonOf } from './json-strings.ts'
 
 /** The bytes that the long lists of one frame may take together. */
 const LIST_BYTES_MAX = 4_000_000

@@ -2,7 +2,7 @@
 import { MIB } from './caps.ts'
 import { bytesOf, type Chooser } from './chooser.ts'
 import { fileTarget, type GeneratedFile } from './file-target.ts'
-import { jsonOf } from './json-texts.ts'
+import { jsonOf } from './json-strings.ts'
 import { mutate } from './mutate.ts'
 import type { FuzzTarget } from './target.ts'
 

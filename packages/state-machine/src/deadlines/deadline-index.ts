@@ -21,7 +21,7 @@ import { ENTRY_OVERHEAD_BYTES } from '../entries/entry.ts'
 import type { RowChange, RowScan } from '../replicated-state.ts'
 import { rowKind } from '../rows/row-kind.ts'
 import type { SlotTable } from '../slots/slot-table.ts'
-import { TextHeap } from './text-heap.ts'
+import { StringHeap } from './string-heap.ts'
 
 /** Rows of one scan, and half of what the window may hold. With sweeps every few milliseconds the store is asked only now and then. */
 export const DEADLINE_WINDOW = 4096
@@ -34,7 +34,7 @@ interface Changes {
   /** True for a new member, false for a removed one. */
   readonly members: Map<string, boolean>
   /** New members at or above the horizon. Some may have been removed since. */
-  readonly later: TextHeap
+  readonly later: StringHeap
   /** New members that were set aside below the horizon: neither window nor heap has them. */
   aside: string[]
   bytes: number
@@ -106,7 +106,7 @@ export class DeadlineIndex {
     }
     if (!isWhole) return this.#begin()
     const back = members.filter((text) => this.#isInWindow(text))
-    if (back.length > 0) this.#window = [...this.#window, ...back].toSorted(byText)
+    if (back.length > 0) this.#window = [...this.#window, ...back].toSorted(compareStrings)
     // The window may have become shorter since they were set aside.
     for (const text of members)
       if (!this.#isInWindow(text) && this.#isChanged(text) === true) this.#active.later.push(text)
@@ -288,7 +288,7 @@ export class DeadlineIndex {
     }
   }
 
-  #leastLater(): { readonly heap: TextHeap; readonly text: string } | undefined {
+  #leastLater(): { readonly heap: StringHeap; readonly text: string } | undefined {
     const { later: active } = this.#active
     const frozen = this.#frozen?.later
     const [first, second] = [active.peek(), frozen?.peek()]
@@ -320,11 +320,11 @@ export function decodeDeadlineRow(key: Uint8Array, value: Uint8Array): string {
   return decodeDeadlineRowKey(key)
 }
 
-const byText = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
+const compareStrings = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
 
 /** Returns the least text above this one. */
 const above = (text: string): string => `${text}\0`
 
 function noChanges(): Changes {
-  return { members: new Map(), later: new TextHeap(), aside: [], bytes: 0 }
+  return { members: new Map(), later: new StringHeap(), aside: [], bytes: 0 }
 }

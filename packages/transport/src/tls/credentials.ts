@@ -143,13 +143,13 @@ function ownFirst(
     // What cannot be read is found by OpenSSL, which reads all of it.
     return { own: { certificate: first, text: cert.text }, others: others.flatMap((text) => readable(text)) }
   }
-  const texts = certificatesIn(cert.text)
-  const all = texts.map((text) => certificateIn({ ...cert, text }))
+  const pemBlocks = certificatesIn(cert.text)
+  const all = pemBlocks.map((text) => certificateIn({ ...cert, text }))
   const at = all.findIndex((one) => one.checkPrivateKey(key))
   const certificate = all[at]
   if (certificate === undefined)
     throw new RangeError(`the key in ${keyPem.place} does not match any certificate in ${cert.place}`)
-  const text = [texts[at], ...texts.toSpliced(at, 1)].join('\n')
+  const text = [pemBlocks[at], ...pemBlocks.toSpliced(at, 1)].join('\n')
   return { own: { certificate, text }, others: all.toSpliced(at, 1) }
 }
 
@@ -187,9 +187,9 @@ function certificateIn({ place, text }: Pem): X509Certificate {
 
 /** Node takes authorities that it cannot read for none, and then trusts nobody. */
 function authoritiesIn(pem: Pem): X509Certificate[] {
-  const texts = certificatesIn(pem.text)
-  if (texts.length === 0) throw new RangeError(`${pem.place} contains no CA certificate`)
-  return texts.map((text) => certificateIn({ ...pem, text }))
+  const pemBlocks = certificatesIn(pem.text)
+  if (pemBlocks.length === 0) throw new RangeError(`${pem.place} contains no CA certificate`)
+  return pemBlocks.map((text) => certificateIn({ ...pem, text }))
 }
 
 function keyIn({ place, text }: Pem): KeyObject {

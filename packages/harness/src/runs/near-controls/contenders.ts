@@ -37,10 +37,10 @@ const quorate: Contender = {
           consistency: 'lease',
           timeout: TIMEOUT_MS,
         })
-        const texts = cache.keyspace<string>('text:')
+        const strings = cache.keyspace<string>('text:')
         return {
-          get: async (key) => (await texts.get(key)) ?? null,
-          set: (key, value) => texts.set(key, value),
+          get: async (key) => (await strings.get(key)) ?? null,
+          set: (key, value) => strings.set(key, value),
           close: () => cache.close({ timeout: 1000 }),
         }
       },

@@ -28,13 +28,13 @@ const contender = (name: string, read: Read) => ({ name, read, rounds: [] as Rou
 export async function measureReads(stage: Stage, { rounds, seconds }: Sizes): Promise<Figure[]> {
   const cluster = await stage.cluster(true)
   const cache = await leaseClient(cluster.endpoints, true)
-  const [texts, objects, frozen] = [
+  const [strings, objects, frozen] = [
     cache.keyspace('text:'),
     cache.keyspace('object:'),
     cache.keyspace('frozen:', { frozen: true }),
   ]
-  for (const space of [texts, objects, frozen])
-    await space.setMany(KEYS.map((key) => [key, space === texts ? TEXT : OBJECT] as const))
+  for (const space of [strings, objects, frozen])
+    await space.setMany(KEYS.map((key) => [key, space === strings ? TEXT : OBJECT] as const))
   const server = await startRedisServer()
   const redis = new Redis(server.port, '127.0.0.1')
   await redis.mset(Object.fromEntries(KEYS.map((key) => [key, TEXT])))
@@ -44,7 +44,7 @@ export async function measureReads(stage: Stage, { rounds, seconds }: Sizes): Pr
   const local = contender('async function over lru-cache', async (key) => lru.get(key))
   const others = [local, contender('ioredis', (key) => redis.get(key))]
   const ours = [
-    contender('string of 100 bytes', (key) => texts.get(key)),
+    contender('string of 100 bytes', (key) => strings.get(key)),
     contender('small object', (key) => objects.get(key)),
     contender('frozen object', (key) => frozen.get(key)),
   ]

@@ -1,43 +1,43 @@
 /** A binary heap of texts, least first. It may hold the same text more than once. */
-export class TextHeap {
-  readonly #texts: string[] = []
+export class StringHeap {
+  readonly #items: string[] = []
 
   peek(): string | undefined {
-    return this.#texts[0]
+    return this.#items[0]
   }
 
   push(text: string): void {
-    const texts = this.#texts
-    let at = texts.length
-    texts.push(text)
+    const items = this.#items
+    let at = items.length
+    items.push(text)
     while (at > 0) {
       const parent = (at - 1) >> 1
-      const above = texts[parent]
+      const above = items[parent]
       if (above === undefined || above <= text) break
-      texts[at] = above
+      items[at] = above
       at = parent
     }
-    texts[at] = text
+    items[at] = text
   }
 
   pop(): string | undefined {
-    const texts = this.#texts
-    const [first] = texts
-    const last = texts.pop()
-    if (last === undefined || texts.length === 0) return first
+    const items = this.#items
+    const [first] = items
+    const last = items.pop()
+    if (last === undefined || items.length === 0) return first
     let at = 0
     for (;;) {
       const left = 2 * at + 1
-      const leftText = texts[left]
+      const leftText = items[left]
       if (leftText === undefined) break
-      const rightText = texts[left + 1]
+      const rightText = items[left + 1]
       const isRight = rightText !== undefined && rightText < leftText
       const least = isRight ? rightText : leftText
       if (least >= last) break
-      texts[at] = least
+      items[at] = least
       at = isRight ? left + 1 : left
     }
-    texts[at] = last
+    items[at] = last
     return first
   }
 }

@@ -46,7 +46,7 @@ export function encodingOf(head: Uint8Array, named: string | undefined): string 
 }
 
 /** Yields the text without its byte-order mark. @throws HintedError if the bytes are not of this encoding. */
-export async function* textsOf(chunks: Chunks, encoding: string): AsyncGenerator<string> {
+export async function* decodeChunks(chunks: Chunks, encoding: string): AsyncGenerator<string> {
   const decoder = decoderOf(encoding)
   let decoded = 0
   const decode = async (chunk?: Uint8Array): Promise<string> => {

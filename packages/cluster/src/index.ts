@@ -20,7 +20,7 @@ export {
 export { planOfHeir } from './heritage.ts'
 export { isOver } from './is-over.ts'
 export { banNodes } from './ban-nodes.ts'
-export { foundersAmong, sharedMachines } from './machines.ts'
+export { selectBootstrapNodes, sharedMachines } from './machines.ts'
 export { FIRST_INCARNATION, MetaState } from './meta-state.ts'
 export { copiesToAwait, type CopyViews, type MissingCopy, missingCopies } from './missing-copies.ts'
 export { nextStep, type MembersStep } from './next-step.ts'

@@ -52,7 +52,7 @@ export function sharedMachines(
  * machines, and older versions must apply it alike, so the other nodes join afterwards and get their share from the planner. With fewer
  * machines than `copies`, copies have to share machines anyway, and all nodes form the cluster.
  */
-export function foundersAmong<Listed extends { readonly address: string }>(
+export function selectBootstrapNodes<Listed extends { readonly address: string }>(
   listed: readonly Listed[],
   copies: number,
 ): readonly Listed[] {

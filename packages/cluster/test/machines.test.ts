@@ -3,7 +3,7 @@ import type { ClusterPlan, DirId, Labels, MapNode } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { placeReplicas } from '../src/index.ts'
-import { foundersAmong, machinesOf } from '../src/machines.ts'
+import { selectBootstrapNodes, machinesOf } from '../src/machines.ts'
 import { dirId, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
 const SHARDS = 8
@@ -94,7 +94,7 @@ it.each([
   ],
 ])('a cluster is formed by %s', (_, listed, founders) => {
   const nodes = listed.split(' ').map((address) => ({ address }))
-  expect(foundersAmong(nodes, 3).map(({ address }) => address)).toEqual(founders.split(' '))
+  expect(selectBootstrapNodes(nodes, 3).map(({ address }) => address)).toEqual(founders.split(' '))
 })
 
 it('a machine that only an address tells holds up neither repairs, copies, drains nor orders', () => {

@@ -16,7 +16,7 @@ import { asError, type Listener, type Network, type Runtime } from '@quorate/run
 import type { SlotOwner } from '@quorate/state-machine'
 import { openStorage } from '@quorate/storage'
 import { CertificateWatch } from './life/certificate-watch.ts'
-import { readFounding } from './life/founding-file.ts'
+import { readBootstrapRecord } from './life/bootstrap-file.ts'
 import { OwnLabels } from './life/own-labels.ts'
 import { Access } from './access/access.ts'
 import { Audit } from './access/audit.ts'
@@ -24,7 +24,7 @@ import { TokenUses } from './access/token-uses.ts'
 import { ClientAcceptor } from './doors/native/client-acceptor.ts'
 import { clientService } from './client-service.ts'
 import { type Guard, guardedNetwork, guardedTimers, guardWith } from './life/guarded-runtime.ts'
-import type { Founding } from './members/controller.ts'
+import type { BootstrapRecord } from './members/controller.ts'
 import { noPlan } from '@quorate/cluster'
 import { HotWatch } from './report/hot/hot-watch.ts'
 import type { NodeEvent } from './event.ts'
@@ -63,7 +63,7 @@ class Node implements QuorateNode {
   readonly #settings: ReturnType<typeof completeSettings>
   readonly #memorySizes: MemorySizes
   /** Size of the cluster that this node may form. */
-  readonly #size: Pick<Founding, 'shards' | 'bytesMax'>
+  readonly #size: Pick<BootstrapRecord, 'shards' | 'bytesMax'>
   #resolveHalted: (error: Error) => void = () => {}
   #deps: NodeDeps | null = null
   #clients: ClientAcceptor | null = null
@@ -334,7 +334,7 @@ class Node implements QuorateNode {
     })
     this.#closers.push(() => storage.close())
     this.#assertRunning()
-    const founding = readFounding(storage)
+    const founding = readBootstrapRecord(storage)
     this.#addresses.check(storage.identity.clusterId === null && founding === null, this.#event)
     const deps = new NodeDeps({
       options: this.#options,
@@ -345,7 +345,7 @@ class Node implements QuorateNode {
       peerNetwork: this.#peerNetwork,
       storage,
       turn: this.#turn,
-      founding,
+      bootstrapRecord: founding,
       size: this.#size,
       isRunning: () => this.#phase === 'running',
       event: this.#event,

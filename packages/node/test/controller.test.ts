@@ -25,10 +25,10 @@ it('what is refused is proposed again at the next tick, and not in the same mome
       for (const { requester } of queued.splice(0)) requester.refused('write_queue')
     },
   }
-  const founding = { nodes: [], shards: 1, replicas: 3, bytesMax: 0 }
+  const bootstrapRecord = { nodes: [], shards: 1, replicas: 3, bytesMax: 0 }
   const placement = { tick: () => {} }
   const holder = { offer: () => {} }
-  const deps = { turn, joining: { founding }, placement, map: holder, plan: holder, slotMoves: holder }
+  const deps = { turn, joining: { bootstrapRecord }, placement, map: holder, plan: holder, slotMoves: holder }
   const controller = new MetaController(deps as unknown as ControllerDeps, replica as unknown as Replica)
   for (let tick = 1; tick <= 3; tick += 1) {
     controller.tick()

@@ -121,7 +121,7 @@ export type Section =
   | CommandSection
   | OpenSessionSection
   | CloseSessionSection
-  | FoundSection
+  | BootstrapSlotsSection
   | TickSection
   | SweepSection
   | EvictSection
@@ -164,7 +164,7 @@ export interface CloseSessionSection {
  * The shard's leader founds slots: those in state `none` with lastMove < epoch become `owned` in `epoch` (the meta index that founded the
  * group).
  */
-export interface FoundSection {
+export interface BootstrapSlotsSection {
   readonly kind: 'found'
   readonly group: GroupId
   readonly epoch: number

@@ -190,7 +190,7 @@ describe('the disk format', () => {
           const epochs = new Map<number, number>()
           for (const [named, epoch] of foundings) {
             const fresh = epoch > 0 ? named.filter((slot) => !epochs.has(slot)) : []
-            expect(ownership.found(bitmapOf(named), epoch)).toBe(fresh.length > 0)
+            expect(ownership.bootstrap(bitmapOf(named), epoch)).toBe(fresh.length > 0)
             for (const slot of fresh) epochs.set(slot, epoch)
           }
           for (const slot of [...Array.from({ length: 22 }, (_, at) => at), 16_382, 16_383]) {

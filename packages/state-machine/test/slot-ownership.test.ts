@@ -20,7 +20,7 @@ describe('the slots of a shard', () => {
     fc.assert(
       fc.property(fc.array(command, { maxLength: 60 }), (commands) => {
         const ownership = new SlotOwnership()
-        ownership.found(bitmap, 1)
+        ownership.bootstrap(bitmap, 1)
         const alone = Array.from({ length: SLOTS }, (_, at) => ownership.ownerOf(at))
         for (const { step, move, slots } of commands) {
           const holding = slots.filter((at) => {
@@ -42,7 +42,7 @@ describe('the slots of a shard', () => {
 
   it('may move more often than there are places for their histories', () => {
     const ownership = new SlotOwnership()
-    ownership.found(bitmap, 1)
+    ownership.bootstrap(bitmap, 1)
     const others = Array.from({ length: 5 }, (_, at) => ownership.ownerOf(at + 1))
     for (let move = 2; move < 70_000; move += 2) {
       for (const step of ['freeze', 'purge'] as const) expect(ownership.step(step, move, [0])).toEqual([0])

@@ -1,6 +1,6 @@
 // Finds the cluster of a blank node: forms it with the other blank nodes named, or asks an existing one to add this node
 // (docs/internals/node.md, "How a cluster forms").
-import { foundersAmong } from '@quorate/cluster'
+import { selectBootstrapNodes } from '@quorate/cluster'
 import { type DirId, levelIn, levels, type MapNode, type PeerHello } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
@@ -41,7 +41,7 @@ export class Bootstrap {
   readonly #self: MapNode
   readonly #form: Form
   /** The names of the nodes that form the cluster. Any other node joins it. */
-  readonly #founders: ReadonlySet<string>
+  readonly #initialMembers: ReadonlySet<string>
   readonly #seeds: Seed[] = []
   readonly #callers = new Map<DirId, PeerHello>()
   #timer: Timer | null = null
@@ -53,7 +53,7 @@ export class Bootstrap {
     this.#self = deps.ownNode()
     this.#form = form
     const { bootstrap, join } = deps.options
-    this.#founders = new Set(foundersAmong(bootstrap, REPLICAS).map(({ name }) => name))
+    this.#initialMembers = new Set(selectBootstrapNodes(bootstrap, REPLICAS).map(({ name }) => name))
     for (const { name, address } of bootstrap) if (name !== this.#self.name) this.#dialSeed(address, name)
     for (const address of join) this.#dialSeed(address, null)
     deps.turn.at('propose', () => this.#judge())
@@ -151,12 +151,14 @@ export class Bootstrap {
     }
     if (new Set<DirId>(nodes.map((node) => node.dirId)).size < nodes.length) return
     this.#ended = true
-    this.#form(nodes.filter((node) => this.#isFounder(node)))
+    this.#form(nodes.filter((node) => this.#isInitialMember(node)))
   }
 
   /** An older node takes itself for a founder, and would never ask to join. */
-  #isFounder({ name, dirId }: MapNode): boolean {
-    return this.#founders.has(name) || levelIn(this.#callers.get(dirId)?.features ?? 0) < levels.machines
+  #isInitialMember({ name, dirId }: MapNode): boolean {
+    return (
+      this.#initialMembers.has(name) || levelIn(this.#callers.get(dirId)?.features ?? 0) < levels.machines
+    )
   }
 
   /**
@@ -164,7 +166,7 @@ export class Bootstrap {
    * and ignore the request if they have not.
    */
   #mayBeMember({ welcome }: Seed): boolean {
-    return welcome !== null && (welcome.clusterId !== null || !this.#founders.has(this.#self.name))
+    return welcome !== null && (welcome.clusterId !== null || !this.#initialMembers.has(this.#self.name))
   }
 
   /** Asks every member that is reachable. The leader of the meta group adds this node, and then the map comes by itself. */

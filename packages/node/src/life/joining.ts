@@ -6,10 +6,10 @@ import type { NodeContext } from '../context.ts'
 import type { Replicas } from '../hosting/replicas.ts'
 import type { PeerTransport } from '../links/peer-transport.ts'
 import type { PeerCaller } from '../links/peer-acceptor.ts'
-import type { Founding } from '../members/controller.ts'
+import type { BootstrapRecord } from '../members/controller.ts'
 import type { MapHolder } from '../members/map-holder.ts'
 import { Bootstrap, type BootstrapDeps, REPLICAS } from './bootstrap.ts'
-import { writeFounding } from './founding-file.ts'
+import { writeBootstrapRecord } from './bootstrap-file.ts'
 
 export interface ClusterJoinerDeps extends BootstrapDeps, Pick<NodeContext, 'storage'> {
   readonly map: Pick<MapHolder, 'map' | 'node' | 'offer'>
@@ -20,9 +20,9 @@ export interface ClusterJoinerDeps extends BootstrapDeps, Pick<NodeContext, 'sto
 
 export interface JoiningStart {
   /** The note that an earlier process wrote when it formed the cluster; null if none did. */
-  readonly founding: Founding | null
+  readonly bootstrapRecord: BootstrapRecord | null
   /** Size of the cluster that this node may form. */
-  readonly size: Pick<Founding, 'shards' | 'bytesMax'>
+  readonly size: Pick<BootstrapRecord, 'shards' | 'bytesMax'>
   /** Returns false once the node stops or has halted; then nothing new may be written. */
   readonly isRunning: () => boolean
 }
@@ -30,7 +30,7 @@ export interface JoiningStart {
 export class Joining {
   readonly #deps: ClusterJoinerDeps
   readonly #start: JoiningStart
-  #founding: Founding | null
+  #bootstrapRecord: BootstrapRecord | null
   #bootstrap: Bootstrap | null = null
   #isAdopting = false
   /** A map that came before this node was ready to join. It is kept, as a peer sends its map only once. */
@@ -39,23 +39,23 @@ export class Joining {
   constructor(deps: ClusterJoinerDeps, start: JoiningStart) {
     this.#deps = deps
     this.#start = start
-    this.#founding = start.founding
+    this.#bootstrapRecord = start.bootstrapRecord
   }
 
   /** The note that this node wrote when it formed its cluster; null if it formed none. */
-  get founding(): Founding | null {
-    return this.#founding
+  get bootstrapRecord(): BootstrapRecord | null {
+    return this.#bootstrapRecord
   }
 
   /** The cluster to which this node belongs, or which it is about to form. */
   get clusterId(): string | null {
-    return this.#deps.storage.identity.clusterId ?? this.#founding?.clusterId ?? null
+    return this.#deps.storage.identity.clusterId ?? this.#bootstrapRecord?.clusterId ?? null
   }
 
   /** Called when the node has recovered, and may speak from now on. Returns null if that is done at once. */
   begin(): Promise<void> | null {
     if (this.#deps.storage.identity.clusterId !== null) this.#goOn()
-    else if (this.#founding !== null) return this.#finishForming(this.#founding)
+    else if (this.#bootstrapRecord !== null) return this.#finishForming(this.#bootstrapRecord)
     else this.#seek()
     return null
   }
@@ -76,7 +76,7 @@ export class Joining {
     }
     if (!deps.greeting.hasBegun) this.#early = { caller, map }
     // A founder goes on with its own cluster, as peers may have heard of it.
-    if (this.#founding !== null && this.#founding.clusterId !== map.clusterId) return
+    if (this.#bootstrapRecord !== null && this.#bootstrapRecord.clusterId !== map.clusterId) return
     if (this.#isAdopting || this.#bootstrap === null || !this.#bootstrap.trusts(caller.hello.name)) return
     if (!map.nodes.some((one) => one.dirId === dirId)) return
     this.#isAdopting = true
@@ -120,11 +120,11 @@ export class Joining {
     const { storage, random, halt } = this.#deps
     const { size, isRunning } = this.#start
     const clusterId = Buffer.from(random.bytes(16)).toString('hex')
-    const founding = { clusterId, nodes, replicas: Math.min(REPLICAS, nodes.length), ...size }
-    this.#founding = founding
-    writeFounding(storage, founding)
+    const bootstrapRecord = { clusterId, nodes, replicas: Math.min(REPLICAS, nodes.length), ...size }
+    this.#bootstrapRecord = bootstrapRecord
+    writeBootstrapRecord(storage, bootstrapRecord)
       // If the node was stopped meanwhile, its next start goes on from the note.
-      .then(() => (isRunning() ? this.#finishForming(founding) : undefined))
+      .then(() => (isRunning() ? this.#finishForming(bootstrapRecord) : undefined))
       .catch((error: unknown) => halt(asError(error)))
   }
 
@@ -132,7 +132,7 @@ export class Joining {
    * Forms the cluster, once the note is durable: creates the meta group's first replica, then makes the directory belong to the cluster.
    * After a crash at any point the next start goes on here.
    */
-  async #finishForming({ clusterId, shards, bytesMax }: Founding): Promise<void> {
+  async #finishForming({ clusterId, shards, bytesMax }: BootstrapRecord): Promise<void> {
     const { storage, replicas, event } = this.#deps
     if (!replicas.knows(META_GROUP, FIRST_INCARNATION))
       await replicas.create(META_GROUP, FIRST_INCARNATION, {

@@ -22,7 +22,7 @@ import type { PlanHolder } from './plan-holder.ts'
 import type { SlotMovesHolder } from './slot-moves-holder.ts'
 
 /** The founder's note, written to its disk before the cluster existed. */
-export interface Founding {
+export interface BootstrapRecord {
   readonly clusterId: string
   readonly nodes: readonly MapNode[]
   readonly shards: number
@@ -37,8 +37,8 @@ export interface ControllerDeps extends Pick<NodeContext, 'turn' | 'event'> {
   readonly slotMoves: Pick<SlotMovesHolder, 'offer'>
   readonly nodes: Pick<NodeViews, 'isActive'>
   readonly placement: Placement
-  /** `founding` is null unless this node formed the cluster. */
-  readonly joining: { readonly founding: Founding | null }
+  /** `bootstrapRecord` is null unless this node formed the cluster. */
+  readonly joining: { readonly bootstrapRecord: BootstrapRecord | null }
   /** Is asked when a shard was recovered, and older nodes could not read in the log what follows from that. */
   readonly meta: { allowSlotMoves(): void }
 }
@@ -184,9 +184,9 @@ export class MetaController implements ReplicaBehaviour {
   }
 
   #form(): void {
-    const { founding } = this.#deps.joining
-    if (founding === null) return
-    const { nodes, shards, replicas, bytesMax } = founding
+    const { bootstrapRecord } = this.#deps.joining
+    if (bootstrapRecord === null) return
+    const { nodes, shards, replicas, bytesMax } = bootstrapRecord
     this.#propose({ type: 'form', nodes, shards, replicas, bytesMax })
   }
 

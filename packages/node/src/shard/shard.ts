@@ -70,9 +70,9 @@ export class Shard implements ReplicaBehaviour {
   readonly #evictor: Evictor
   readonly #barriers: ShardBarriers
   readonly #notifier: Notifier
-  #founding = false
+  #isBootstrapping = false
   /** The shard has had slots, now or earlier. */
-  #isFounded = false
+  #isBootstrapped = false
 
   constructor(
     host: ReplicaHost,
@@ -88,7 +88,7 @@ export class Shard implements ReplicaBehaviour {
       host,
       replica,
       this.#barriers,
-      () => this.#foundingOf(host.map.map) !== null,
+      () => this.#pendingBootstrapEpoch(host.map.map) !== null,
     )
     this.locks = new ShardLocks(host, this, this.moving)
     this.#notifier = new Notifier(host, this.#barriers)
@@ -242,7 +242,7 @@ export class Shard implements ReplicaBehaviour {
     this.locks.roleChanged()
     this.watch.roleChanged()
     if (!this.replica.isLeader) this.#refuseReads('NOT_LEADER')
-    this.#founding = false
+    this.#isBootstrapping = false
     this.#sweeper.schedule()
     this.#evictor.roleChanged()
   }
@@ -303,16 +303,16 @@ export class Shard implements ReplicaBehaviour {
    */
   claimFirstSlots(map: ShardMap): void {
     const { replica } = this
-    if (this.#founding || !replica.isLeader || !replica.raft.servesReads) return
+    if (this.#isBootstrapping || !replica.isLeader || !replica.raft.servesReads) return
     if (replica.condition !== 'live' || replica.state.appliedIndex < replica.raft.commitIndex) return
-    const foundedAt = this.#foundingOf(map)
+    const foundedAt = this.#pendingBootstrapEpoch(map)
     if (foundedAt === null) return
     const slots = new Uint8Array(limits.slots / 8)
     for (const [slot, owner] of map.slots.entries())
       if (owner === replica.group) slots[slot >> 3] = (slots[slot >> 3] ?? 0) | (1 << (slot & 7))
-    this.#founding = true
+    this.#isBootstrapping = true
     const again = (): void => {
-      this.#founding = false
+      this.#isBootstrapping = false
       this.#host.quiet.stepped(replica)
     }
     const bytes = encodeSection({ kind: 'found', group: replica.group, epoch: foundedAt, slots })
@@ -321,7 +321,7 @@ export class Shard implements ReplicaBehaviour {
   }
 
   /** Returns the epoch of the slots that this shard is founded with and does not have yet; null if there are none. */
-  #foundingOf(map: ShardMap | null): number | null {
+  #pendingBootstrapEpoch(map: ShardMap | null): number | null {
     if (this.state.stats.slots > 0) return null
     const foundedAt = map?.groups.find(({ group }) => group === this.replica.group)?.foundedAt ?? 0
     return foundedAt === 0 || this.#hasHadSlots() ? null : foundedAt
@@ -329,9 +329,9 @@ export class Shard implements ReplicaBehaviour {
 
   /** Returns true if a founding or a move has ever touched a slot: a shard that has given all of them away is not founded again. */
   #hasHadSlots(): boolean {
-    for (let slot = 0; slot < limits.slots && !this.#isFounded; slot += 1)
-      this.#isFounded = this.state.slotOwner(slot).lastMove > 0
-    return this.#isFounded
+    for (let slot = 0; slot < limits.slots && !this.#isBootstrapped; slot += 1)
+      this.#isBootstrapped = this.state.slotOwner(slot).lastMove > 0
+    return this.#isBootstrapped
   }
 
   readonly #propose = (): void => this.replica.proposeQueued()

@@ -37,7 +37,7 @@ function applySection(
       if (!context.sessions.close(section.session)) return [refused(context, 'SESSION_EXPIRED', 0)]
       return [done(context)]
     case 'found':
-      context.slots.found(section.slots, section.epoch)
+      context.slots.bootstrap(section.slots, section.epoch)
       context.slotChange = { step: 'found', move: 0, opened: [], closed: [], sourceVersion: 0 }
       return [done(context)]
     case 'tick':

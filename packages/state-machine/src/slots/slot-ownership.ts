@@ -94,7 +94,7 @@ export class SlotOwnership {
    * Founds slots: those of the bitmap that are `none`, and that no later move has touched, become `owned`. Returns whether there were
    * any.
    */
-  found(bitmap: Uint8Array, epoch: number): boolean {
+  bootstrap(bitmap: Uint8Array, epoch: number): boolean {
     const found: number[] = []
     for (let slot = 0; slot < limits.slots; slot++) {
       if (((bitmap[slot >> 3] ?? 0) & (1 << (slot & 7))) === 0) continue

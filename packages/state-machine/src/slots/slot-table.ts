@@ -68,8 +68,8 @@ export class SlotTable {
   }
 
   /** Founds slots (decision 2). A repeated or late founding changes nothing. */
-  found(bitmap: Uint8Array, epoch: number): void {
-    this.#ownership.found(bitmap, epoch)
+  bootstrap(bitmap: Uint8Array, epoch: number): void {
+    this.#ownership.bootstrap(bitmap, epoch)
   }
 
   /** Does a step of a move to each of these slots, if the move may do it. */

@@ -3,22 +3,22 @@
 import { BadFrameError } from '@quorate/protocol'
 import type { Storage } from '@quorate/storage'
 import { Packr } from 'msgpackr'
-import type { Founding } from '../members/controller.ts'
+import type { BootstrapRecord } from '../members/controller.ts'
 import { nodeArray, nodeOf } from '@quorate/cluster'
 
 /** Name of the file in the data directory. */
-const FOUNDING_FILE = 'founding'
+const BOOTSTRAP_FILE = 'founding'
 const packr = new Packr({ useRecords: false })
 
-export async function writeFounding(storage: Storage, founding: Founding): Promise<void> {
-  const { clusterId, nodes, shards, replicas, bytesMax } = founding
-  const note = [1, clusterId, nodes.map(nodeArray), shards, replicas, bytesMax]
-  await storage.writeFile(FOUNDING_FILE, packr.pack(note))
+export async function writeBootstrapRecord(storage: Storage, record: BootstrapRecord): Promise<void> {
+  const { clusterId, nodes, shards, replicas, bytesMax } = record
+  const fields = [1, clusterId, nodes.map(nodeArray), shards, replicas, bytesMax]
+  await storage.writeFile(BOOTSTRAP_FILE, packr.pack(fields))
 }
 
 /** Returns null if this node founded nothing. Throws a `BadFrameError` if the note is damaged. */
-export function readFounding(storage: Storage): Founding | null {
-  const bytes = storage.readFile(FOUNDING_FILE)
+export function readBootstrapRecord(storage: Storage): BootstrapRecord | null {
+  const bytes = storage.readFile(BOOTSTRAP_FILE)
   if (bytes === null) return null
   const decoded: unknown = packr.unpack(bytes)
   if (!Array.isArray(decoded))

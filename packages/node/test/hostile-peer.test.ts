@@ -262,14 +262,14 @@ describe('a peer that is known', () => {
     const { cluster, leader, absent } = await formed()
     const { nodes } = cluster.machine(leader).status() ?? { nodes: [] }
     const dirId = nodes.find(({ name }) => name === absent)?.dirId ?? ''
-    const sighting = encodePeerFrame({ type: 'sighting', dirId, peerAddress: 'sighted:1' })
+    const addressHint = encodePeerFrame({ type: 'sighting', dirId, peerAddress: 'sighted:1' })
     let dials = 0
     await cluster.hub.networkFor('sighted').listen('sighted:1', () => {
       dials += 1
       return { frame: () => {}, closed: () => {} }
     })
     const dialsAfter = async (hello: Uint8Array): Promise<number> => {
-      const caller = new HostileCaller(cluster, 'peer', leader, [hello, sighting])
+      const caller = new HostileCaller(cluster, 'peer', leader, [hello, addressHint])
       await cluster.run(1_000)
       expect(caller.heard).toContain('welcome')
       return dials

@@ -65,11 +65,11 @@ async function kept(cluster: TestCluster): Promise<string | null> {
 }
 
 /** Makes this node greet as a release that cannot read sightings, until the test ends. */
-function predateSightings(name: string): void {
+function predateAddressHints(name: string): void {
   const hello: Greeting['hello'] = Reflect.get(Greeting.prototype, 'hello')
   const older = vi.spyOn(Greeting.prototype, 'hello').mockImplementation(function (this: Greeting, to) {
     const own = hello.call(this, to)
-    return own.name === name ? { ...own, features: peerFeatures(levels.sightings - 1) } : own
+    return own.name === name ? { ...own, features: peerFeatures(levels.addressHints - 1) } : own
   })
   onTestFinished(() => older.mockRestore())
 }
@@ -149,7 +149,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
   })
 
   it('finds a node of an older release through the others, and sends it no frame that it cannot read', async () => {
-    predateSightings('n1')
+    predateAddressHints('n1')
     const cluster = await withBystander()
     const reported = new Set<string>()
     cluster.hub.setFault((_from, to, bytes) => {
@@ -162,7 +162,7 @@ describe('a cluster whose nodes come back elsewhere', () => {
   })
 
   it('finds a node of an older release that another node had reached before the others started', async () => {
-    predateSightings('n1')
+    predateAddressHints('n1')
     const cluster = await withBystander()
     const [older, ...later] = move(cluster, elsewhere)
     const heardMsAgo = () => older?.status()?.nodes.find(({ name }) => name === 'n4')?.heardMsAgo

@@ -28,7 +28,7 @@ export const levels = {
   /** Nodes accept `demand`, which needs no plan. */
   fairQueuing: 7,
   /** Nodes tell each other where they reach a member that has moved, which needs no plan. */
-  sightings: 8,
+  addressHints: 8,
   /** Published messages may be larger than a value, which needs no plan. */
   largeMessages: 9,
 } as const

@@ -24,7 +24,7 @@ interface Write {
 }
 
 /** Somebody has known this version since `returnMs`. */
-interface Sight {
+interface Observation {
   readonly version: number
   readonly returnMs: number
   readonly read?: Operation
@@ -35,20 +35,20 @@ const versionIn = ({ seen }: Operation): number => seen?.version ?? 0
 /** Checks the reads and the transfers of one bank; returns the first violation only. */
 export function checkBank(operations: readonly Operation[], transfers: readonly Transfer[]): Violation[] {
   const reads = operations.filter(({ type }) => type === 'ok').toSorted((a, b) => a.callMs - b.callMs)
-  const sights: Sight[] = [
+  const observations: Observation[] = [
     ...reads.map((read) => ({ version: versionIn(read), returnMs: read.returnMs ?? Infinity, read })),
     ...transfers.map(({ lastVersion, returnMs }) => ({ version: lastVersion, returnMs })),
   ].toSorted((left, right) => left.returnMs - right.returnMs)
   const writes = writesOf(reads, transfers)
   /** The least version that a read of each account has to show by now. */
   const least = new Map<string, number>()
-  let newest: Sight = { version: 0, returnMs: 0 }
-  let [nextSight, nextWrite] = [0, 0]
+  let newest: Observation = { version: 0, returnMs: 0 }
+  let [nextObservation, nextWrite] = [0, 0]
   for (const read of reads) {
     for (
-      let one = sights[nextSight];
+      let one = observations[nextObservation];
       one !== undefined && one.returnMs < read.callMs;
-      one = sights[++nextSight]
+      one = observations[++nextObservation]
     )
       if (one.version > newest.version) newest = one
     for (

@@ -63,7 +63,7 @@ function spreadOf(figures: readonly number[], digits: number): string {
 }
 
 /** Runs in the page, and notes when the browser has painted the verdict. The Element Timing API tells that for an element with its attribute. */
-const noteFirstSight = `
+const recordFirstPaint = `
 new MutationObserver(() => document.querySelector('#well')?.setAttribute('elementtiming', 'verdict'))
   .observe(document, { childList: true, subtree: true })
 new PerformanceObserver((list) => (window.firstSight ??= list.getEntries()[0].startTime)).observe({ type: 'element' })`
@@ -75,7 +75,7 @@ async function measureTime(browser: DevTools, { pageUrl }: DevCluster, runsWante
     const times: number[] = []
     let bytes = 0
     for (let run = 0; run < runsWanted; run += 1) {
-      const page = await browser.page('about:blank', desktop, noteFirstSight)
+      const page = await browser.page('about:blank', desktop, recordFirstPaint)
       await sleep(TYPING_MS)
       await page.navigate(url)
       await page.has('window.firstSight > 0 && document.querySelector("canvas") !== null')

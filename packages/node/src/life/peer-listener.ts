@@ -90,7 +90,7 @@ export class PeerListener implements PeerTransportListener {
         // Nodes of 66dfe779 send this for their own scheduler.
         return
       case 'sighting':
-        if (this.#isMember(peer)) deps.pairs.sighted(frame.dirId, frame.peerAddress)
+        if (this.#isMember(peer)) deps.pairs.addressHintReceived(frame.dirId, frame.peerAddress)
         return
       case 'operate':
       case 'operated':

@@ -20,7 +20,7 @@ import { MissingPeers, type MissingPeersDeps } from './missing-peers.ts'
 import { Peer } from './peer.ts'
 import { ReadQuorum } from './read-quorum.ts'
 import { IdleHeartbeatSchedule } from './idle-heartbeats.ts'
-import { Sightings } from './sightings.ts'
+import { AddressGossip } from './address-gossip.ts'
 import { type AcceptorDeps, type PeerCaller, PeerAcceptor } from './peer-acceptor.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 
@@ -56,7 +56,7 @@ export class PeerTransport {
   readonly #deps: PeerTransportDeps
   readonly #peers = new Map<DirId, Peer>()
   readonly #missing: MissingPeers
-  readonly #sightings = new Sightings(this, this.#peers)
+  readonly #gossip = new AddressGossip(this, this.#peers)
   #stopped = false
   readonly #idleSchedule: IdleHeartbeatSchedule
   readonly #readQuorum: ReadQuorum
@@ -71,7 +71,7 @@ export class PeerTransport {
     this.acceptor = new PeerAcceptor(deps, {
       arrived: (caller) => {
         this.#peers.get(caller.hello.dirId)?.called(caller.hello)
-        this.#sightings.met(caller.hello.dirId)
+        this.#gossip.met(caller.hello.dirId)
         listener.arrived(caller)
       },
       left: (caller) => quiet.receiver.lost(caller.hello.dirId),
@@ -98,7 +98,7 @@ export class PeerTransport {
       if (known === undefined) this.#add(node)
       else known.follow(node)
     }
-    for (const dirId of readdressed) this.#sightings.broadcastAddressOf(dirId)
+    for (const dirId of readdressed) this.#gossip.broadcastAddressOf(dirId)
   }
 
   /**
@@ -118,8 +118,8 @@ export class PeerTransport {
   }
 
   /** Called when another member says that it reaches the peer at this address. */
-  sighted(peer: DirId, address: string): void {
-    this.#peers.get(peer)?.sighted(address)
+  addressHintReceived(peer: DirId, address: string): void {
+    this.#peers.get(peer)?.addressHintReceived(address)
   }
 
   /** Returns the level that the peer told; null if it is not connected. */
@@ -209,7 +209,7 @@ export class PeerTransport {
       this.#idleSchedule.end()
       quiet.heartbeats.reconnected(node.dirId)
       listener.linked(node.dirId, mapEpoch)
-      this.#sightings.met(node.dirId)
+      this.#gossip.met(node.dirId)
     })
     this.#peers.set(node.dirId, peer)
     // The member may have called before the map named it, and from another address than the map has.

@@ -76,7 +76,7 @@ export class Peer {
   }
 
   /** Called when another member says that it reaches the peer at this address. A link on which the peer answers stays. */
-  sighted(address: string): void {
+  addressHintReceived(address: string): void {
     if (this.places.add('sighting', address) && !this.link.ready) this.link.redial()
   }
 

@@ -20,12 +20,12 @@ import {
   decodePeerHello,
   decodePeerUnwelcome,
   decodePeerWelcome,
-  decodeSighting,
+  decodeAddressHint,
   encodeJoin,
   encodePeerHello,
   encodePeerUnwelcome,
   encodePeerWelcome,
-  encodeSighting,
+  encodeAddressHint,
 } from './introduction-codec.ts'
 import { decodeOperator, encodeOperator } from './operator-codec.ts'
 import {
@@ -102,7 +102,7 @@ export function encodePeerFrame(frame: PeerFrame): Uint8Array {
     case 'demand':
       return decodableFrame(encodeDemand(frame), decodeDemand)
     case 'sighting':
-      return decodableFrame(encodeSighting(frame), decodeSighting)
+      return decodableFrame(encodeAddressHint(frame), decodeAddressHint)
     case 'plan':
     case 'operate':
     case 'operated':
@@ -164,7 +164,7 @@ export function decodePeerFrame(bytes: Uint8Array): PeerFrame {
     case peerFrameTypes.demand:
       return decodeDemand(bytes)
     case peerFrameTypes.sighting:
-      return decodeSighting(bytes)
+      return decodeAddressHint(bytes)
     case peerFrameTypes.plan:
     case peerFrameTypes.operate:
     case peerFrameTypes.operated:

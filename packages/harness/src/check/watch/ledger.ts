@@ -31,7 +31,7 @@ export interface KeyChange {
 }
 
 /** The first time that somebody saw a change. */
-interface Sighting {
+interface Observation {
   readonly event: ChangeEvent
   readonly by: string
   readonly atMs: number
@@ -45,8 +45,8 @@ export class Ledger {
   constructor(keys: readonly string[], history: readonly Operation[], streams: readonly Stream[]) {
     const operations = groupBy(history, ({ key }) => key)
     for (const key of keys) this.#keys.set(key, new KeyLedger(key, operations.get(key) ?? []))
-    for (const sighting of firstSightings(history, streams)) {
-      const problem = this.#keys.get(sighting.event.key)?.enter(sighting) ?? null
+    for (const observation of firstObservations(history, streams)) {
+      const problem = this.#keys.get(observation.event.key)?.enter(observation) ?? null
       if (problem !== null) this.violations.push(problem)
     }
     for (const ledger of this.#keys.values()) ledger.sort()
@@ -114,10 +114,10 @@ export class KeyLedger {
   }
 
   /** Takes the sightings in the order of versions. Returns a violation if nothing explains the sighting. */
-  enter(sighting: Sighting): Violation | null {
-    const { event, by } = sighting
+  enter(observation: Observation): Violation | null {
+    const { event, by } = observation
     const known = this.at(event.version)
-    const problem = known === undefined ? this.#explain(sighting) : this.#compare(known, event)
+    const problem = known === undefined ? this.#explain(observation) : this.#compare(known, event)
     if (problem === null) return null
     const write = known?.write ?? (event.type === 'set' ? this.#setsByValue.get(event.value) : undefined)
     return violation(
@@ -163,7 +163,7 @@ export class KeyLedger {
   }
 
   /** Enters a change that no client had an answer for. */
-  #explain({ event, atMs }: Sighting): string | null {
+  #explain({ event, atMs }: Observation): string | null {
     const { key, version } = event
     const change = { key, version, hasTtl: false, renews: 'no', acknowledgedMs: Infinity } as const
     if (event.type === 'gone' && event.why !== 'deleted') {
@@ -220,12 +220,12 @@ const byVersion = (left: { version: number }, right: { version: number }): numbe
   left.version - right.version
 
 /** Returns the first sighting of each different change, ascending by version. */
-function firstSightings(history: readonly Operation[], streams: readonly Stream[]): Sighting[] {
-  const first = new Map<string, Sighting>()
-  const note = (sighting: Sighting): void => {
-    const { event, atMs } = sighting
+function firstObservations(history: readonly Operation[], streams: readonly Stream[]): Observation[] {
+  const first = new Map<string, Observation>()
+  const note = (observation: Observation): void => {
+    const { event, atMs } = observation
     const name = `${describeChange(event)} ${event.type === 'set' && event.hasTtl}`
-    if (atMs < (first.get(name)?.atMs ?? Infinity)) first.set(name, sighting)
+    if (atMs < (first.get(name)?.atMs ?? Infinity)) first.set(name, observation)
   }
   for (const { name, received } of streams)
     for (const one of received) if (isChange(one)) note({ ...one, by: name })

@@ -9,7 +9,7 @@ export interface AddressGossipDeps {
   linkedBoot(peer: DirId, level: number): number | null
 }
 
-export class Sightings {
+export class AddressGossip {
   readonly #deps: AddressGossipDeps
   readonly #peers: ReadonlyMap<DirId, Peer>
 
@@ -32,10 +32,10 @@ export class Sightings {
     if (peer !== undefined) for (const other of this.#peers.values()) this.#sendHint(other, peer)
   }
 
-  #sendHint(receiver: Peer, sighted: Peer): void {
-    const { node, link } = sighted
-    if (receiver === sighted || !link.ready || link.address === node.peerAddress) return
-    if (this.#deps.linkedBoot(receiver.node.dirId, levels.sightings) !== null)
+  #sendHint(receiver: Peer, subject: Peer): void {
+    const { node, link } = subject
+    if (receiver === subject || !link.ready || link.address === node.peerAddress) return
+    if (this.#deps.linkedBoot(receiver.node.dirId, levels.addressHints) !== null)
       receiver.link.send({ type: 'sighting', dirId: node.dirId, peerAddress: link.address })
   }
 }

@@ -85,7 +85,7 @@ class Side {
       heartbeats: this.heartbeats,
       beforeBeat: () => ({ confirmedAge: 0, isIdle: isIdle() }),
       confirmed: () => {},
-      seats: [],
+      voterConfigs: [],
       get isIdle() {
         return isIdle()
       },

@@ -3,7 +3,7 @@ import { decodePeerFrame, type PeerFrame } from '@quorate/protocol'
 import { DamagedRowError } from '@quorate/storage'
 import fc from 'fast-check'
 import { expect, it, vi } from 'vitest'
-import { fewestPeers, type Seat } from '../src/heartbeat/fewest-peers.ts'
+import { fewestPeers, type VoterConfig } from '../src/heartbeat/fewest-peers.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 import { type TestClient, valueIn, written } from './support/test-client.ts'
@@ -14,25 +14,25 @@ vi.setConfig({ testTimeout: 60_000 })
 it('chooses a quorum for each configuration that has one, prefers the best, and leaves out all that it can', () => {
   const node = fc.constantFrom('a', 'b', 'c', 'd', 'e', 'f', null)
   const members = fc.uniqueArray(node, { maxLength: 5 })
-  const seats = fc.array(fc.record({ voters: members, outgoing: members }), { maxLength: 6 })
+  const voterConfigs = fc.array(fc.record({ voters: members, outgoing: members }), { maxLength: 6 })
   const peers = fc.shuffledSubarray(['b', 'c', 'd', 'e', 'f'])
   const holds = (of: readonly (string | null)[], nodes: readonly string[]): boolean =>
     of.length === 0 || 2 * of.filter((one) => one !== null && nodes.includes(one)).length > of.length
-  const isServed = ({ voters, outgoing }: Seat, nodes: readonly string[]): boolean =>
+  const isServed = ({ voters, outgoing }: VoterConfig, nodes: readonly string[]): boolean =>
     holds(voters, nodes) && holds(outgoing, nodes)
   fc.assert(
-    fc.property(peers, seats, (ranked, all) => {
+    fc.property(peers, voterConfigs, (ranked, all) => {
       const chosen = [...fewestPeers(ranked, all, 'a')]
-      const served = all.filter((seat) => isServed(seat, ['a', ...ranked]))
-      expect(served.every((seat) => isServed(seat, ['a', ...chosen]))).toBe(true)
+      const served = all.filter((voterConfig) => isServed(voterConfig, ['a', ...ranked]))
+      expect(served.every((voterConfig) => isServed(voterConfig, ['a', ...chosen]))).toBe(true)
       for (const one of chosen) {
         const others = ['a', ...chosen.filter((other) => other !== one)]
-        expect(served.some((seat) => !isServed(seat, others))).toBe(true)
+        expect(served.some((voterConfig) => !isServed(voterConfig, others))).toBe(true)
       }
     }),
     { numRuns: 500 },
   )
-  const three: Seat = { voters: ['a', 'b', 'c'], outgoing: [] }
+  const three: VoterConfig = { voters: ['a', 'b', 'c'], outgoing: [] }
   expect([...fewestPeers(['c', 'b'], [three], 'a')]).toEqual(['c'])
 })
 

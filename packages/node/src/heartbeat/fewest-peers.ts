@@ -2,7 +2,7 @@
 import type { DirId } from '@quorate/protocol'
 
 /** The nodes whose confirmations make a quorum, in both halves of a joint configuration. Null: the map does not name the node. */
-export interface Seat {
+export interface VoterConfig {
   readonly voters: readonly (DirId | null)[]
   readonly outgoing: readonly (DirId | null)[]
 }
@@ -13,20 +13,20 @@ export interface Seat {
  */
 export function fewestPeers(
   peers: readonly DirId[],
-  seats: readonly Seat[],
+  voterConfigs: readonly VoterConfig[],
   self: DirId,
 ): ReadonlySet<DirId> {
   const chosen = new Set([self, ...peers])
-  const served = seats.filter((seat) => hasQuorum(seat, chosen))
+  const served = voterConfigs.filter((voterConfig) => hasQuorum(voterConfig, chosen))
   for (const peer of peers.toReversed()) {
     chosen.delete(peer)
-    if (!served.every((seat) => hasQuorum(seat, chosen))) chosen.add(peer)
+    if (!served.every((voterConfig) => hasQuorum(voterConfig, chosen))) chosen.add(peer)
   }
   chosen.delete(self)
   return chosen
 }
 
-const hasQuorum = ({ voters, outgoing }: Seat, nodes: ReadonlySet<DirId>): boolean =>
+const hasQuorum = ({ voters, outgoing }: VoterConfig, nodes: ReadonlySet<DirId>): boolean =>
   hasMajority(voters, nodes) && hasMajority(outgoing, nodes)
 
 function hasMajority(members: readonly (DirId | null)[], nodes: ReadonlySet<DirId>): boolean {

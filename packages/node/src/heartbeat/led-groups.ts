@@ -2,7 +2,7 @@
 // is.
 import type { DirId, GroupId } from '@quorate/protocol'
 import type { Configuration } from '@quorate/raft'
-import type { Seat } from './fewest-peers.ts'
+import type { VoterConfig } from './fewest-peers.ts'
 import { FirstCommits } from './first-commits.ts'
 import type { Led, PairHeartbeats } from './pair-heartbeats.ts'
 import type { QuiescibleReplica } from './quiescible-replica.ts'
@@ -18,7 +18,7 @@ export interface LedGroupsDeps {
 }
 
 /** Many groups share one seat, so that their age is computed once. */
-interface SharedSeat extends Seat {
+interface SharedVoterConfig extends VoterConfig {
   readonly key: string
   groups: number
 }
@@ -27,9 +27,9 @@ interface SharedSeat extends Seat {
 export class LedGroups {
   readonly #deps: LedGroupsDeps
   readonly #dirty = new Set<GroupId>()
-  readonly #seats = new Map<string, SharedSeat>()
-  readonly #seatOf = new Map<GroupId, SharedSeat>()
-  #seatList: readonly Seat[] | null = null
+  readonly #voterConfigs = new Map<string, SharedVoterConfig>()
+  readonly #voterConfigOf = new Map<GroupId, SharedVoterConfig>()
+  #voterConfigList: readonly VoterConfig[] | null = null
   readonly #firstCommits = new FirstCommits()
 
   constructor(deps: LedGroupsDeps) {
@@ -48,9 +48,9 @@ export class LedGroups {
   }
 
   /** The seats of the groups led here at the last heartbeat: the same list until they change. */
-  get seats(): readonly Seat[] {
-    this.#seatList ??= [...this.#seats.values()]
-    return this.#seatList
+  get voterConfigs(): readonly VoterConfig[] {
+    this.#voterConfigList ??= [...this.#voterConfigs.values()]
+    return this.#voterConfigList
   }
 
   /** True if all members of the group have confirmed it lately (`PairHeartbeats`). */
@@ -71,7 +71,7 @@ export class LedGroups {
    */
   confirmedAge(now: number): number {
     let oldest = now
-    for (const { voters, outgoing } of this.#seats.values())
+    for (const { voters, outgoing } of this.#voterConfigs.values())
       oldest = Math.min(oldest, this.#quorum(voters, now), this.#quorum(outgoing, now))
     for (const group of this.#deps.heartbeats.unconfirmed())
       oldest = Math.min(oldest, this.confirmedSentAt(group, now))
@@ -107,7 +107,7 @@ export class LedGroups {
     const replica = replicaOf(group)
     if (replica === undefined || replica.raft.role !== 'leader' || replica.condition !== 'live') {
       heartbeats.lead(group, [])
-      this.#unseat(group)
+      this.#releaseVoterConfig(group)
       return
     }
     const { raft, incarnation } = replica
@@ -129,35 +129,35 @@ export class LedGroups {
       })
     }
     heartbeats.lead(group, led)
-    this.#seat(group, configuration)
+    this.#setVoterConfig(group, configuration)
   }
 
-  #seat(group: GroupId, { voters, outgoing }: Configuration): void {
+  #setVoterConfig(group: GroupId, { voters, outgoing }: Configuration): void {
     const node = (replica: number): DirId | null => this.#deps.map.nodeOf(group, replica)
     const isOf = (nodes: readonly (DirId | null)[], replicas: readonly number[]): boolean =>
       nodes.length === replicas.length && replicas.every((one, at) => nodes[at] === node(one))
-    const known = this.#seatOf.get(group)
+    const known = this.#voterConfigOf.get(group)
     if (known !== undefined && isOf(known.voters, voters) && isOf(known.outgoing, outgoing)) return
-    this.#unseat(group)
+    this.#releaseVoterConfig(group)
     const key = `${voters.map(node).join(' ')}/${outgoing.map(node).join(' ')}`
-    let seat = this.#seats.get(key)
-    if (seat === undefined) {
-      seat = { key, voters: voters.map(node), outgoing: outgoing.map(node), groups: 0 }
-      this.#seats.set(key, seat)
-      this.#seatList = null
+    let voterConfig = this.#voterConfigs.get(key)
+    if (voterConfig === undefined) {
+      voterConfig = { key, voters: voters.map(node), outgoing: outgoing.map(node), groups: 0 }
+      this.#voterConfigs.set(key, voterConfig)
+      this.#voterConfigList = null
     }
-    seat.groups += 1
-    this.#seatOf.set(group, seat)
+    voterConfig.groups += 1
+    this.#voterConfigOf.set(group, voterConfig)
   }
 
-  #unseat(group: GroupId): void {
-    const seat = this.#seatOf.get(group)
-    if (seat === undefined) return
-    this.#seatOf.delete(group)
-    seat.groups -= 1
-    if (seat.groups > 0) return
-    this.#seats.delete(seat.key)
-    this.#seatList = null
+  #releaseVoterConfig(group: GroupId): void {
+    const voterConfig = this.#voterConfigOf.get(group)
+    if (voterConfig === undefined) return
+    this.#voterConfigOf.delete(group)
+    voterConfig.groups -= 1
+    if (voterConfig.groups > 0) return
+    this.#voterConfigs.delete(voterConfig.key)
+    this.#voterConfigList = null
   }
 }
 

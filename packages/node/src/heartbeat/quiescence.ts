@@ -3,7 +3,7 @@ import type { DirId, GroupId } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import { ReplicaTicks, type Ticked } from './replica-ticks.ts'
 import type { ClockWatch } from './clock-watch.ts'
-import type { Seat } from './fewest-peers.ts'
+import type { VoterConfig } from './fewest-peers.ts'
 import { HeartbeatReceiver } from './heartbeat-receiver.ts'
 import type { IdleDetector } from './idle-detector.ts'
 import { AGE_UNKNOWN, LedGroups } from './led-groups.ts'
@@ -117,8 +117,8 @@ export class Quiescence<Replica extends HeartbeatReplica> {
   }
 
   /** The quorums of the groups led here: the same list as long as they are the same. */
-  get seats(): readonly Seat[] {
-    return this.#led.seats
+  get voterConfigs(): readonly VoterConfig[] {
+    return this.#led.voterConfigs
   }
 
   /** True if nothing has happened on this node for a while. */

@@ -41,7 +41,7 @@ export interface PeerTransportDeps
   readonly rounds: ReadRounds
   readonly quiet: Pick<
     Quiescence<QuiescibleReplica & Ticked>,
-    'receiver' | 'heartbeats' | 'beforeBeat' | 'confirmed' | 'isIdle' | 'seats'
+    'receiver' | 'heartbeats' | 'beforeBeat' | 'confirmed' | 'isIdle' | 'voterConfigs'
   >
   readonly peerHealth: PeerHealth
   /** The state of this node's disk, as peers are told. */

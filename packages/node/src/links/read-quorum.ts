@@ -2,7 +2,7 @@
 import { type DirId, limits } from '@quorate/protocol'
 import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
-import { fewestPeers, type Seat } from '../heartbeat/fewest-peers.ts'
+import { fewestPeers, type VoterConfig } from '../heartbeat/fewest-peers.ts'
 import type { PairHeartbeats } from '../heartbeat/pair-heartbeats.ts'
 import type { ReadRounds } from '../heartbeat/read-rounds.ts'
 import type { Peer } from './peer.ts'
@@ -15,7 +15,7 @@ export interface ReadQuorumDeps extends Pick<NodeContext, 'self' | 'now' | 'time
   readonly quiet: {
     readonly heartbeats: Pick<PairHeartbeats, 'lags' | 'delayOf'>
     /** The quorums of the groups led here: the same list as long as they are the same. */
-    readonly seats: readonly Seat[]
+    readonly voterConfigs: readonly VoterConfig[]
   }
 }
 
@@ -25,7 +25,7 @@ export class ReadQuorum {
   readonly #peers: ReadonlyMap<DirId, Peer>
   readonly #sendToAll: () => void
   #chosen: ReadonlySet<DirId> = new Set()
-  #seats: readonly Seat[] | null = null
+  #voterConfigs: readonly VoterConfig[] | null = null
   #hedgeDelayMs = 0
   /** True if the newest round does not ask all peers. */
   #isPartial = false
@@ -50,13 +50,16 @@ export class ReadQuorum {
   /** Begins a round that asks all peers. The next one for reads chooses anew, as the answers tell who is fast now. */
   beginWhole(): void {
     this.#isPartial = false
-    this.#seats = null
+    this.#voterConfigs = null
   }
 
   /** Begins a round for reads. */
   begin(): void {
     const { quiet, now } = this.#deps
-    if (this.#seats !== quiet.seats || ![...this.#chosen].every((peer) => this.#isAvailable(peer)))
+    if (
+      this.#voterConfigs !== quiet.voterConfigs ||
+      ![...this.#chosen].every((peer) => this.#isAvailable(peer))
+    )
       this.#choose()
     this.#begunAt = now()
     if (this.#isPartial) this.#hurryIn(this.#hedgeDelayMs)
@@ -78,8 +81,8 @@ export class ReadQuorum {
     const ranked = [...delays.keys()].toSorted(
       (one, other) => (delays.get(one) ?? 0) - (delays.get(other) ?? 0),
     )
-    this.#seats = quiet.seats
-    this.#chosen = fewestPeers(ranked, this.#seats, self)
+    this.#voterConfigs = quiet.voterConfigs
+    this.#chosen = fewestPeers(ranked, this.#voterConfigs, self)
     this.#isPartial = this.#chosen.size < ranked.length
     const slowest = Math.max(0, ...[...this.#chosen].map((peer) => delays.get(peer) ?? 0))
     // The next heartbeat asks all peers anyway.

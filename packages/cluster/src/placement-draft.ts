@@ -3,7 +3,7 @@ import type { ClusterPlan, DirId, GroupId, MapGroup, ShardMap } from '@quorate/p
 import { sameMembers } from './members.ts'
 import { score } from './placement.ts'
 import type { PlacementViews, PlannedMove } from './placement-plan.ts'
-import { flawOf, kindsOf, LABELS_FLAW, MACHINE_FLAW, type Spot, spotsOf } from './spread.ts'
+import { spreadPenalty, kindsOf, LABELS_PENALTY, MACHINE_PENALTY, type Spot, spotsOf } from './spread.ts'
 import { isSuperseded } from './superseded.ts'
 
 /** A node, with what is known of it. */
@@ -63,12 +63,12 @@ export class PlacementDraft {
   /** Rises with each change of the placement. */
   version = 0
   /** What a better spread has to mend before a copy moves for it. */
-  readonly leastFlaw: number
+  readonly minPenaltyGain: number
   /** The first thing that is in the way of a move. */
   waits: string | null = null
 
   constructor(map: ShardMap, groups: readonly MapGroup[], plan: ClusterPlan, views: PlacementViews) {
-    this.leastFlaw = views.spreadOverMachines ? MACHINE_FLAW : LABELS_FLAW
+    this.minPenaltyGain = views.spreadOverMachines ? MACHINE_PENALTY : LABELS_PENALTY
     const drained = new Set([...plan.drained, ...map.leaving])
     const spots = spotsOf(map.nodes, plan.labels)
     const kindOf = kindsOf(spots)
@@ -178,24 +178,24 @@ export class PlacementDraft {
     size: number,
     chosen: readonly Site[],
   ): Site | null {
-    const flaws: number[] = []
+    const penalties: number[] = []
     let best: Site | null = null
     let least = Infinity
     let load = 0
     let rank = 0
     for (const site of this.receivers) {
-      const known = flaws[site.kind]
+      const known = penalties[site.kind]
       if (known !== undefined && (known > least || (known === least && site.load > load))) continue
       // Equally loaded nodes are ordered for each shard in another way.
       const own = score(id, site.hash)
       if (known === least && site.load === load && own <= rank) continue
       // Looked up last, as most nodes are worse anyway.
       if (members.includes(site) || chosen.includes(site) || isBesideItself(site, present)) continue
-      const flaw = (flaws[site.kind] = known ?? flawOf([...present, site], size))
-      if (flaw > least || (flaw === least && (site.load > load || (site.load === load && own <= rank))))
+      const penalty = (penalties[site.kind] = known ?? spreadPenalty([...present, site], size))
+      if (penalty > least || (penalty === least && (site.load > load || (site.load === load && own <= rank))))
         continue
       best = site
-      least = flaw
+      least = penalty
       load = site.load
       rank = own
     }

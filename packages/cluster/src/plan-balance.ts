@@ -1,6 +1,6 @@
 // Plans moves that spread copies over zones and hosts, and then replicas over nodes.
 import { exchanged, type PlacementDraft, type Shard, type Site } from './placement-draft.ts'
-import { flawOf } from './spread.ts'
+import { spreadPenalty } from './spread.ts'
 
 /** Least difference that causes a move. Each move lowers the sum of squares, so that none is ever undone. */
 const DIFFERENCE_MIN = 2
@@ -19,22 +19,22 @@ interface Exchange {
   readonly to: Site
 }
 
-function bestExchange({ receivers, leastFlaw }: PlacementDraft, shard: Shard): Exchange | null {
+function bestExchange({ receivers, minPenaltyGain }: PlacementDraft, shard: Shard): Exchange | null {
   const { members } = shard
   // Any lower flaw is better by something that a copy may move for.
-  let least = Math.floor(flawOf(members, members.length) / leastFlaw) * leastFlaw
+  let least = Math.floor(spreadPenalty(members, members.length) / minPenaltyGain) * minPenaltyGain
   let best: Exchange | null = null
   if (least === 0) return null
   for (const from of members) {
     const staying = members.filter((site) => site !== from)
-    if (flawOf(staying, members.length) >= least) continue
-    const flaws: number[] = []
+    if (spreadPenalty(staying, members.length) >= least) continue
+    const penalties: number[] = []
     for (const to of receivers) {
       if (members.includes(to)) continue
-      const flaw = (flaws[to.kind] ??= flawOf([...staying, to], members.length))
-      if (flaw > least || (flaw === least && (best === null || gainOf({ from, to }) <= gainOf(best))))
+      const penalty = (penalties[to.kind] ??= spreadPenalty([...staying, to], members.length))
+      if (penalty > least || (penalty === least && (best === null || gainOf({ from, to }) <= gainOf(best))))
         continue
-      least = flaw
+      least = penalty
       best = { from, to }
     }
   }
@@ -117,8 +117,8 @@ function fittingShard(
   for (const shard of from.shards) {
     const { members } = shard
     if (members.includes(to) || !isMovable(shard)) continue
-    const flawWith = (nodes: readonly Site[]): number => flawOf(nodes, members.length)
-    if (from.kind !== to.kind && flawWith(exchanged(members, from, to)) > flawWith(members)) continue
+    const penaltyWith = (nodes: readonly Site[]): number => spreadPenalty(nodes, members.length)
+    if (from.kind !== to.kind && penaltyWith(exchanged(members, from, to)) > penaltyWith(members)) continue
     // What is not copied yet moves for nothing. What came last goes last: it may be there because an operator has moved it.
     const rank = draft.isFree(shard, from, to) ? -1 : (shard.incarnations.get(from.dirId) ?? Infinity)
     if (best !== null && rank >= least) continue

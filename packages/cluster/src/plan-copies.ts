@@ -6,7 +6,7 @@ import {
   type Shard,
   type Site,
 } from './placement-draft.ts'
-import { flawOf } from './spread.ts'
+import { spreadPenalty } from './spread.ts'
 
 const isSound =
   ({ quarantined }: Shard) =>
@@ -107,7 +107,7 @@ function keepBest(shard: Shard, members: readonly Site[], count: number): Site[]
     Number(sound(site)),
     Number(site.isReachable),
     Number(site.mayHost),
-    flawOf(
+    spreadPenalty(
       staying.filter((one) => one !== site),
       count,
     ),

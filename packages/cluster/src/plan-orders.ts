@@ -21,16 +21,16 @@ export function takeOrders(draft: PlacementDraft, { moves }: ClusterPlan): Order
     const sites = move.nodes.flatMap((dirId) => draft.byDirId.get(dirId) ?? [])
     const isKnown = sites.length === move.nodes.length && new Set(sites).size === sites.length
     if (!isKnown || sites.length === 0 || sites.length > limits.configurationReplicas / 2) continue
-    const obstacle = obstacleOf(draft, shard, sites)
-    if (obstacle === null) {
+    const blocker = findBlocker(draft, shard, sites)
+    if (blocker === null) {
       shard.isFixed = true
       orders.push({ shard, sites })
-    } else draft.wait(`shard ${shard.id} cannot be moved as requested: ${obstacle}`)
+    } else draft.wait(`shard ${shard.id} cannot be moved as requested: ${blocker}`)
   }
   return orders
 }
 
-function obstacleOf(draft: PlacementDraft, shard: Shard, sites: readonly Site[]): string | null {
+function findBlocker(draft: PlacementDraft, shard: Shard, sites: readonly Site[]): string | null {
   const ineligible = sites.find(
     (site) => !site.mayHost || site.isLost || (!site.mayJoin && !shard.members.includes(site)),
   )

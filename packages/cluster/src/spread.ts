@@ -49,8 +49,8 @@ export function kindsOf(spots: readonly Spot[]): (spot: Spot) => number {
 const WEIGHT = 1_024
 
 /** What a better spread has to mend before a copy moves for it: something that labels say, or also two copies on one machine by its address. */
-export const LABELS_FLAW: number = WEIGHT ** 2
-export const MACHINE_FLAW = 1
+export const LABELS_PENALTY: number = WEIGHT ** 2
+export const MACHINE_PENALTY = 1
 
 /**
  * Returns how much is wrong with the spread; 0 = nothing. First comes what labels say: by how many replicas a zone exceeds what it may hold without
@@ -60,7 +60,7 @@ export const MACHINE_FLAW = 1
  * Where hosts lie within zones this is a sum of convex functions over nested sets. For these, a choice that no exchange of one node betters is
  * the best of all, and one that grows by the best node each time stays the best. So the planner need not look further than one exchange.
  */
-export function flawOf(spots: readonly Spot[], size: number): number {
+export function spreadPenalty(spots: readonly Spot[], size: number): number {
   let mostInZone = 0
   let mostOnMachine = 0
   let pairsInZone = 0

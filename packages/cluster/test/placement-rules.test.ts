@@ -2,7 +2,7 @@
 import { type Labels, META_GROUP } from '@quorate/protocol'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { flawOf, type Spot, spotsOf } from '../src/spread.ts'
+import { spreadPenalty, type Spot, spotsOf } from '../src/spread.ts'
 import { dirId, hostsOf, mapOf, shardsOf, upTo, PlacementWorld } from './placement-world.ts'
 
 const worldOf = (nodes: number, ...shards: readonly (readonly number[])[]): PlacementWorld =>
@@ -191,17 +191,17 @@ describe('copies of a shard', () => {
         const world = new PlacementWorld(mapOf(nodes, hosts), { copies, labels })
         world.settle()
         const spots = new Map(spotsOf(world.map.nodes, labels).map((spot, at) => [dirId(at + 1), spot]))
-        const flaw = (some: readonly string[]): number =>
-          flawOf(
+        const penalty = (some: readonly string[]): number =>
+          spreadPenalty(
             some.flatMap((node) => spots.get(node) ?? []),
             some.length,
           )
         for (const group of shardsOf(world.map)) {
           const present = hostsOf(group)
           const best = Math.min(
-            ...choices(upTo(nodes), present.length).map((some) => flaw(some.map((at) => dirId(at)))),
+            ...choices(upTo(nodes), present.length).map((some) => penalty(some.map((at) => dirId(at)))),
           )
-          expect(flaw(present)).toBe(best)
+          expect(penalty(present)).toBe(best)
         }
       }),
       { numRuns: 200 },
@@ -209,15 +209,15 @@ describe('copies of a shard', () => {
   })
 
   it('leave no zone with a quorum first, then no host with two, then no zone with two', () => {
-    const flaw = (...spots: readonly (readonly [string, string])[]): number =>
-      flawOf(
+    const penalty = (...spots: readonly (readonly [string, string])[]): number =>
+      spreadPenalty(
         spots.map(([zone, host]): Spot => ({ zone, host, machine: host })),
         spots.length,
       )
-    const even = flaw(['a', '1'], ['b', '2'], ['c', '3'], ['d', '4'], ['e', '5'])
-    const zoneTwice = flaw(['a', '1'], ['a', '2'], ['b', '3'], ['b', '4'], ['c', '5'])
-    const hostTwice = flaw(['a', '1'], ['a', '1'], ['b', '3'], ['c', '4'], ['d', '5'])
-    const quorum = flaw(['a', '1'], ['a', '2'], ['a', '3'], ['b', '4'], ['c', '5'])
+    const even = penalty(['a', '1'], ['b', '2'], ['c', '3'], ['d', '4'], ['e', '5'])
+    const zoneTwice = penalty(['a', '1'], ['a', '2'], ['b', '3'], ['b', '4'], ['c', '5'])
+    const hostTwice = penalty(['a', '1'], ['a', '1'], ['b', '3'], ['c', '4'], ['d', '5'])
+    const quorum = penalty(['a', '1'], ['a', '2'], ['a', '3'], ['b', '4'], ['c', '5'])
     expect(even).toBe(0)
     expect([quorum, even, hostTwice, zoneTwice].toSorted((one, other) => one - other)).toEqual([
       even,

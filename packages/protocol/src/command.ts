@@ -1,6 +1,6 @@
 import type { GroupId } from './identity.ts'
 import { type Level, levels } from './levels.ts'
-import type { LockClaim } from './lock.ts'
+import type { LockAcquisitionInfo } from './lock.ts'
 import type { Page } from './scan.ts'
 import { INTEGER_LENGTH, type Value } from './value.ts'
 
@@ -211,7 +211,7 @@ export interface LockSection {
   /** 0: the key has no entry. */
   readonly version: number
   /** The next holder; null deletes the entry. */
-  readonly claim: LockClaim | null
+  readonly claim: LockAcquisitionInfo | null
   /** The former holder did not release the lock. Only watchers see the difference. */
   readonly hasExpired: boolean
 }

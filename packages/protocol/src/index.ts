@@ -174,7 +174,7 @@ export {
   isDecodedLock,
   isLockTtl,
   type LockAnswer,
-  type LockClaim,
+  type LockAcquisitionInfo,
   lockClaimIn,
   type LockOutcome,
   type LockRequest,

@@ -6,7 +6,7 @@ import { startsWith } from './scan-codec.ts'
 import type { CodeWithReason } from './overload.ts'
 
 /** One program's wish to hold one lock once. */
-export interface LockClaim {
+export interface LockAcquisitionInfo {
   /** 32 hex digits that the client has drawn. A leader recognises a repeated question by them. */
   readonly id: string
   /** Milliseconds from the last renewal until the leader takes the lock away. */
@@ -17,7 +17,7 @@ export interface LockClaim {
 
 export type LockRequestBody =
   /** `place` is the place in the queue that a leader has named before; 0 if none has. Repeating an `acquire` does no harm. */
-  | ({ readonly type: 'acquire'; readonly place: number; readonly waits: boolean } & LockClaim)
+  | ({ readonly type: 'acquire'; readonly place: number; readonly waits: boolean } & LockAcquisitionInfo)
   | { readonly type: 'renew'; readonly token: number }
   /** Gives the lock back, or leaves the queue. */
   | { readonly type: 'release'; readonly id: string }
@@ -67,7 +67,7 @@ const HOLDER_AT = TTL_AT + 4 + BEFORE_HOLDER.length + 1
 export const isLockTtl = (ttl: number): boolean =>
   Number.isInteger(ttl) && ttl >= limits.lockTtlMsMin && ttl <= limits.lockTtlMsMax
 
-export function encodeLockValue({ id, ttl, holder }: LockClaim): Uint8Array {
+export function encodeLockValue({ id, ttl, holder }: LockAcquisitionInfo): Uint8Array {
   const name = utf8(holder)
   const ttlBytes = [ttl >>> 24, ttl >>> 16, ttl >>> 8, ttl]
   return Uint8Array.of(
@@ -82,7 +82,7 @@ export function encodeLockValue({ id, ttl, holder }: LockClaim): Uint8Array {
 }
 
 /** Returns the claim that holds the lock with this value; null if the value is not a lock's. */
-export function lockClaimIn(bytes: Uint8Array): LockClaim | null {
+export function lockClaimIn(bytes: Uint8Array): LockAcquisitionInfo | null {
   if (bytes[0] !== BEFORE_ID[0] || bytes.length !== HOLDER_AT + (bytes[HOLDER_AT - 1] ?? 0)) return null
   const isFormed =
     startsWith(bytes, BEFORE_ID) &&

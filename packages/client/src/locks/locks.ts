@@ -18,7 +18,7 @@ import type { Events } from '../observe/events.ts'
 import type { Topology } from '../route/topology.ts'
 import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
-import { Claim, type LockAcquisitionDeps, waitAborted } from './claim.ts'
+import { LockAcquisition, type LockAcquisitionDeps, waitAborted } from './lock-acquisition.ts'
 import { Renewals } from './renewals.ts'
 import type { Tenure } from './tenure.ts'
 
@@ -42,7 +42,7 @@ export class Locks implements LockAcquisitionDeps {
   readonly events: Events
   readonly timeoutMs: number
   readonly renewals: Renewals
-  readonly claims: Set<Claim> = new Set()
+  readonly acquisitions: Set<LockAcquisition> = new Set()
   isClosed = false
   readonly #holder: string
   readonly #closing = new AbortController()
@@ -58,7 +58,7 @@ export class Locks implements LockAcquisitionDeps {
     this.#holder = holder
     events.on('leader', ({ shard, address }) => links.followLeader(shard, address))
     events.on('replaced', ({ error: { code, message } }) => {
-      for (const claim of Array.from(this.claims)) claim.clusterReplaced({ code, message })
+      for (const acquisition of Array.from(this.acquisitions)) acquisition.clusterReplaced({ code, message })
     })
   }
 
@@ -78,10 +78,10 @@ export class Locks implements LockAcquisitionDeps {
     const [options = {}, work] = typeof second === 'function' ? [{}, second] : [second, third]
     const settings = lockSettings(options, this.#holder)
     if (work !== undefined) checkWork(work)
-    const claim = this.#claim(keyBytes(name), settings)
-    const tenure = await claim.granted
-    if (work !== undefined) return run(claim, tenure, settings, work)
-    const release = (): Promise<void> => claim.release()
+    const acquisition = this.#acquisition(keyBytes(name), settings)
+    const tenure = await acquisition.granted
+    if (work !== undefined) return run(acquisition, tenure, settings, work)
+    const release = (): Promise<void> => acquisition.release()
     return {
       token: tenure.token,
       signal: tenure.signal,
@@ -97,12 +97,12 @@ export class Locks implements LockAcquisitionDeps {
     const isOver = (): boolean => this.#closing.signal.aborted || settings.signal?.aborted === true
     if (this.#closing.signal.aborted) throw closed()
     while (!isOver()) {
-      const claim = this.#claim(key, settings)
-      const tenure = await claim.granted.catch((error: QuorateError) => {
+      const acquisition = this.#acquisition(key, settings)
+      const tenure = await acquisition.granted.catch((error: QuorateError) => {
         if (isOver() || TEMPORARY_CODES.has(error.code)) return null
         throw error
       })
-      if (tenure !== null) await lead(claim, tenure, settings, work)
+      if (tenure !== null) await lead(acquisition, tenure, settings, work)
       else if (!isOver()) await this.#pause(LEAD_PAUSE_MS, settings.signal)
     }
   }
@@ -110,12 +110,12 @@ export class Locks implements LockAcquisitionDeps {
   /** Aborts the signals of all holders and gives their locks back. Never rejects; locks whose release is not confirmed in time expire. */
   async close(): Promise<void> {
     this.#closing.abort()
-    if (this.claims.size > 0) {
+    if (this.acquisitions.size > 0) {
       const abandonAll = (): void => {
-        for (const claim of this.claims) claim.abandon()
+        for (const acquisition of this.acquisitions) acquisition.abandon()
       }
       const closeTimer = this.runtime.timers.after(CLOSE_LEASES_MS, abandonAll)
-      const released = [...this.claims].map((claim) => claim.close())
+      const released = [...this.acquisitions].map((acquisition) => acquisition.close())
       this.isClosed = true
       await Promise.all(released)
       closeTimer.cancel()
@@ -123,12 +123,12 @@ export class Locks implements LockAcquisitionDeps {
     this.isClosed = true
   }
 
-  #claim(key: Uint8Array, settings: LockSettings): Claim {
+  #acquisition(key: Uint8Array, settings: LockSettings): LockAcquisition {
     const { signal } = settings
     if (this.#closing.signal.aborted) throw closed()
     if (signal?.aborted === true)
       throw new QuorateError(waitAborted.code, 'not-done', waitAborted.message, { cause: signal.reason })
-    return new Claim(this, key, settings)
+    return new LockAcquisition(this, key, settings)
   }
 
   #pause(ms: number, signal: AbortSignal | undefined): Promise<void> {
@@ -168,7 +168,7 @@ async function callWork<Result>(
 
 /** Runs the work of `lock`. A result that was made without the lock must not look like a success. */
 async function run<Result>(
-  claim: Claim,
+  acquisition: LockAcquisition,
   tenure: Tenure,
   settings: LockSettings,
   work: LockedWork<Result>,
@@ -183,13 +183,13 @@ async function run<Result>(
     if (loss === null || error === loss) throw error
     throw new QuorateError(loss.code, loss.outcome, loss.message, { cause: error })
   } finally {
-    await claim.release()
+    await acquisition.release()
   }
 }
 
 /** Runs one term of `lead`. An error after the signal was aborted is how most work stops. */
 async function lead(
-  claim: Claim,
+  acquisition: LockAcquisition,
   tenure: Tenure,
   settings: LockSettings,
   work: LockedWork<unknown>,
@@ -199,6 +199,6 @@ async function lead(
   } catch (error) {
     if (!tenure.signal.aborted) throw error
   } finally {
-    await claim.release()
+    await acquisition.release()
   }
 }

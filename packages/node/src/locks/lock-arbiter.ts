@@ -1,7 +1,7 @@
 // One lock at its shard's leader: who holds it until when, and who waits (docs/internals/locks.md).
 import {
   type Answer,
-  type LockClaim,
+  type LockAcquisitionInfo,
   lockClaimIn,
   type LockSection,
   type LockRequestBody,
@@ -31,7 +31,7 @@ export interface ArbiterTable {
   /** Returns the limit that a new lock would exceed, in words; null if there is room. */
   limitAgainst(
     key: Uint8Array,
-    claim: LockClaim,
+    claim: LockAcquisitionInfo,
   ): { readonly reason: OverloadReason; readonly message: string } | null
   /** Calls `advance` at the end of this turn. */
   advanceSoon(arbiter: LockArbiter): void
@@ -41,7 +41,7 @@ export interface ArbiterTable {
 
 interface Held {
   readonly token: number
-  readonly claim: LockClaim
+  readonly claim: LockAcquisitionInfo
   /**
    * Monotonic ms. Invariant (rule 30): at least `ttl` after this keeper met the entry, and after each renewal. Only an offer may end sooner,
    * because no program has been told that it holds the lock.

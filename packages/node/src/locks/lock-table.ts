@@ -2,7 +2,7 @@
 import {
   encodeLockValue,
   encodeSection,
-  type LockClaim,
+  type LockAcquisitionInfo,
   type LockRequest,
   type LockSection,
   type RelaxedRead,
@@ -200,7 +200,7 @@ export class LockTable implements ArbiterTable {
     shard.write(bytes, validateSection(bytes, { origin: 'log' }), requester)
   }
 
-  limitAgainst(key: Uint8Array, claim: LockClaim): ReturnType<ArbiterTable['limitAgainst']> {
+  limitAgainst(key: Uint8Array, claim: LockAcquisitionInfo): ReturnType<ArbiterTable['limitAgainst']> {
     const { names, shard } = this.#deps
     if (names.size >= SHARD_LOCKS_MAX)
       return { reason: 'lock_limit', message: `the shard has reached its limit of ${SHARD_LOCKS_MAX} locks` }

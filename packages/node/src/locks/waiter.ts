@@ -1,5 +1,5 @@
 // A claim that waits for a lock, and the connection over which it was made.
-import type { LockClaim, LockOutcome } from '@quorate/protocol'
+import type { LockAcquisitionInfo, LockOutcome } from '@quorate/protocol'
 import type { Rejection } from '../overloads.ts'
 
 /** A waiter whose turn has come must ask for the lock within this time, ms. Otherwise the next waiter gets the lock. */
@@ -28,7 +28,7 @@ const WAITER_BYTES = 768
 
 export interface Waiter {
   readonly key: Uint8Array
-  readonly claim: LockClaim
+  readonly claim: LockAcquisitionInfo
   readonly position: number
   readonly waits: boolean
   /** Belongs to the newest question of the claim. */

@@ -22,12 +22,12 @@ export interface LockAcquisitionDeps extends HeldLockDeps {
   /** The client's `timeout`: bounds a release, and an attempt that does not wait. */
   readonly timeoutMs: number
   /** The claims that `close` has to end, or to wait for. */
-  readonly claims: Set<Claim>
+  readonly acquisitions: Set<LockAcquisition>
   /** Nothing may be asked any more. */
   readonly isClosed: boolean
 }
 
-export class Claim implements LockRequestOwner {
+export class LockAcquisition implements LockRequestOwner {
   readonly key: Uint8Array
   /** Rejects with a `QuorateError`, `not-done`. */
   readonly granted: Promise<Tenure>
@@ -64,7 +64,7 @@ export class Claim implements LockRequestOwner {
       signal === undefined
         ? null
         : onAbort(signal, () => this.#giveUp({ ...waitAborted, cause: signal.reason }))
-    deps.claims.add(this)
+    deps.acquisitions.add(this)
     this.#requester.send()
   }
 
@@ -85,7 +85,7 @@ export class Claim implements LockRequestOwner {
     else {
       // The leader has said that the claim neither holds nor waits, so there is nothing to give back.
       this.#released = Promise.resolve()
-      this.#deps.claims.delete(this)
+      this.#deps.acquisitions.delete(this)
       this.#giveUp(heldByAnother)
     }
   }
@@ -95,11 +95,11 @@ export class Claim implements LockRequestOwner {
     this.#tenure?.release()
     if (this.#deps.isClosed) return this.#released ?? Promise.resolve()
     this.#released ??= new Promise((resolve) => {
-      const { runtime, claims, timeoutMs } = this.#deps
+      const { runtime, acquisitions, timeoutMs } = this.#deps
       const end = (): void => {
         timer.cancel()
         requester.stop()
-        claims.delete(this)
+        acquisitions.delete(this)
         resolve()
       }
       const buildRequest = (): LockRequestBody => ({ type: 'release', id: this.#id })
@@ -111,7 +111,7 @@ export class Claim implements LockRequestOwner {
       })
       const timer = runtime.timers.after(timeoutMs, end)
       this.#abandonRelease = end
-      claims.add(this)
+      acquisitions.add(this)
       requester.send()
     })
     return this.#released
@@ -149,7 +149,7 @@ export class Claim implements LockRequestOwner {
     this.#stopWaiting()
     this.#tenure = new Tenure(this.#deps, { key: this.key, ttl, token, sent })
     // A lost lock is not given back before the program releases it: the time until it expires is the program's to stop its work.
-    void this.#tenure.ended.then(() => this.#released === null && this.#deps.claims.delete(this))
+    void this.#tenure.ended.then(() => this.#released === null && this.#deps.acquisitions.delete(this))
     this.#resolve(this.#tenure)
   }
 

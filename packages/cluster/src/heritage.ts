@@ -7,18 +7,18 @@ import { isPlanText, type PlanRecord } from './plan-record.ts'
  * over from another directory, of which the map has only the address afterwards, and that may change. So the plan comes first. It may name a
  * directory that is in no map yet: a crash in between does no harm, as the node asks again.
  */
-export function planOfHeir(
+export function planForSuccessor(
   { nodes }: ShardMap,
   { plan, isReadable }: PlanRecord,
-  heir: Pick<MapNode, 'dirId' | 'name'>,
+  successor: Pick<MapNode, 'dirId' | 'name'>,
 ): string | null {
-  if (nodes.some(({ dirId }) => dirId === heir.dirId)) return null
-  const former = nodes.find(({ name }) => name === heir.name)
+  if (nodes.some(({ dirId }) => dirId === successor.dirId)) return null
+  const former = nodes.find(({ name }) => name === successor.name)
   if (former === undefined || !isReadable) return null
-  const next = handedDown(plan, former.dirId, heir.dirId)
+  const next = handedDown(plan, former.dirId, successor.dirId)
   if (next === plan) return null
   // Machines that are replaced every day would let the plan grow for ever.
-  const isKnown = (one: DirId): boolean => one === heir.dirId || nodes.some(({ dirId }) => dirId === one)
+  const isKnown = (one: DirId): boolean => one === successor.dirId || nodes.some(({ dirId }) => dirId === one)
   const labels = Object.fromEntries(Object.entries(next.labels).filter(([dirId]) => isKnown(dirId)))
   const text = planText({ ...next, labels, drained: next.drained.filter(isKnown) })
   return isPlanText(text) ? text : null

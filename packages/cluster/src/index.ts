@@ -17,7 +17,7 @@ export {
   nodeArray,
   nodeOf,
 } from './meta-command.ts'
-export { planOfHeir } from './heritage.ts'
+export { planForSuccessor } from './heritage.ts'
 export { isOver } from './is-over.ts'
 export { banNodes } from './ban-nodes.ts'
 export { selectBootstrapNodes, sharedMachines } from './machines.ts'

@@ -41,8 +41,10 @@ export function nextStep(view: ChangeView): MembersStep {
   // All of them are asked, not only up to the first that lags, since each call advances the rounds of its learner.
   if (joiners.filter(isCaughtUp).length < joiners.length) return { type: 'wait', why: 'learners' }
   if (voters.includes(self) && !change.target.includes(self)) {
-    const heir = change.target.find((incarnation) => voters.includes(incarnation) && mayLead(incarnation))
-    if (heir !== undefined) return { type: 'transfer', to: heir }
+    const successor = change.target.find(
+      (incarnation) => voters.includes(incarnation) && mayLead(incarnation),
+    )
+    if (successor !== undefined) return { type: 'transfer', to: successor }
   }
   return { type: 'configure', voters: change.target, learners: [] }
 }

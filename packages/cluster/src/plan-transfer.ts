@@ -31,7 +31,7 @@ export interface LedShard {
   /** True if this node leads it long enough, so that leaders do not wander. */
   readonly isSettled: boolean
   /** Nodes of the shard's voters that could lead now: caught up, answering, and with space. */
-  readonly heirs: readonly DirId[]
+  readonly successors: readonly DirId[]
 }
 
 /** Leaderships that go to one node together. */
@@ -84,10 +84,10 @@ function handOver(view: LeaderView, takers: readonly Named[], isColocating: bool
   let best: Named | undefined
   let bestRank = Infinity
   let groups: number[] = []
-  for (const { group, isSettled, heirs } of view.shards()) {
+  for (const { group, isSettled, successors } of view.shards()) {
     if (isColocating && !isSettled) continue
-    for (const heir of heirs) {
-      const rank = ranks.get(heir) ?? Infinity
+    for (const successor of successors) {
+      const rank = ranks.get(successor) ?? Infinity
       if (rank === Infinity || rank > bestRank) continue
       if (rank < bestRank) groups = []
       bestRank = rank

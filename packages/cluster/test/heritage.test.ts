@@ -1,34 +1,34 @@
 import { type ClusterPlan, emptyPlan, parsePlan, planText } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { planOfHeir, planRecord } from '../src/index.ts'
+import { planForSuccessor, planRecord } from '../src/index.ts'
 import { dirId, mapOf } from './placement-world.ts'
 
 const map = mapOf(3, [[1, 2, 3]])
-const heir = { dirId: 'f'.repeat(32), name: 'n2' }
+const successor = { dirId: 'f'.repeat(32), name: 'n2' }
 const record = (plan: Partial<ClusterPlan>) => planRecord(7, planText({ ...emptyPlan, ...plan }))
 
 it('the directory that takes over a name has its labels and its drain, once', () => {
   const plan = record({ labels: { [dirId(2)]: { zone: 'b' } }, drained: [dirId(2)] })
-  const text = planOfHeir(map, plan, heir) ?? ''
+  const text = planForSuccessor(map, plan, successor) ?? ''
   const next = parsePlan(text)
-  expect(next.labels[heir.dirId]).toEqual({ zone: 'b' })
-  expect(next.drained).toEqual([dirId(2), heir.dirId])
-  expect(planOfHeir(map, planRecord(8, text), heir)).toBe(null)
+  expect(next.labels[successor.dirId]).toEqual({ zone: 'b' })
+  expect(next.drained).toEqual([dirId(2), successor.dirId])
+  expect(planForSuccessor(map, planRecord(8, text), successor)).toBe(null)
 })
 
 it('directories that have left the cluster are forgotten', () => {
   const [gone, zone] = ['a'.repeat(32), { zone: 'b' }]
   const plan = record({ labels: { [gone]: zone, [dirId(2)]: zone }, drained: [gone, dirId(1), dirId(2)] })
-  const next = parsePlan(planOfHeir(map, plan, heir) ?? '')
-  expect(next.labels).toEqual({ [dirId(2)]: zone, [heir.dirId]: zone })
-  expect(next.drained).toEqual([dirId(1), dirId(2), heir.dirId])
+  const next = parsePlan(planForSuccessor(map, plan, successor) ?? '')
+  expect(next.labels).toEqual({ [dirId(2)]: zone, [successor.dirId]: zone })
+  expect(next.drained).toEqual([dirId(1), dirId(2), successor.dirId])
 })
 
 it.each([
-  ['nothing was said of its predecessor', record({ labels: { [dirId(1)]: { zone: 'b' } } }), heir],
-  ['its name is new', record({ drained: [dirId(2)] }), { ...heir, name: 'n9' }],
+  ['nothing was said of its predecessor', record({ labels: { [dirId(1)]: { zone: 'b' } } }), successor],
+  ['its name is new', record({ drained: [dirId(2)] }), { ...successor, name: 'n9' }],
   ['it has only moved', record({ drained: [dirId(2)] }), { name: 'n2', dirId: dirId(2) }],
-  ['the plan is of a later version', planRecord(7, '{"level":"new"}'), heir],
+  ['the plan is of a later version', planRecord(7, '{"level":"new"}'), successor],
 ])('a node is added without a word where %s', (_, plan, node) => {
-  expect(planOfHeir(map, plan, node)).toBe(null)
+  expect(planForSuccessor(map, plan, node)).toBe(null)
 })

@@ -35,7 +35,7 @@ function viewOf(world: World, nodes: number, self: number): LeaderView {
       shards.push({
         group,
         isSettled: true,
-        heirs: (world.hosts[group] ?? []).filter((host) => host !== self).map(name),
+        successors: (world.hosts[group] ?? []).filter((host) => host !== self).map(name),
       })
   const others = new Map(
     Array.from({ length: nodes }, (_, node) => node)
@@ -210,8 +210,8 @@ describe('the plan of transfers', () => {
     const others = (counts: Readonly<Record<string, number>>): Map<string, NodeLoad> =>
       new Map(Object.entries(counts).map(([node, leads]) => [node, { leads, time: null, host: node }]))
     const shards = [
-      { group: 1, isSettled: true, heirs: ['n1'] },
-      { group: 2, isSettled: true, heirs: [] },
+      { group: 1, isSettled: true, successors: ['n1'] },
+      { group: 2, isSettled: true, successors: [] },
     ]
     const view = {
       self: 'n0',

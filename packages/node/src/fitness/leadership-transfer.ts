@@ -36,7 +36,7 @@ export async function transferAllLeadership(
 
 /** Asks the best voter not asked yet, then starts over. Returns false if there is no other. */
 function tryNextTarget(replica: NodeReplica, tried: Set<number>): boolean {
-  const next = heirOf(replica, (voter) => !tried.has(voter)) ?? heirOf(replica, () => true)
+  const next = successorOf(replica, (voter) => !tried.has(voter)) ?? successorOf(replica, () => true)
   if (next === null) return false
   tried.add(next)
   replica.transferTo(next)
@@ -45,9 +45,9 @@ function tryNextTarget(replica: NodeReplica, tried: Set<number>): boolean {
 
 /** Hands the leadership to the voter with most of the log among those that may lead. Returns false if there is none. */
 export function transferLeadership(replica: NodeReplica, mayLead: (voter: number) => boolean): boolean {
-  const heir = heirOf(replica, mayLead)
-  if (heir === null) return false
-  replica.transferTo(heir)
+  const successor = successorOf(replica, mayLead)
+  if (successor === null) return false
+  replica.transferTo(successor)
   return true
 }
 
@@ -64,7 +64,7 @@ export function transferToEligible({ map, peerHealth }: TransferDeps, replica: N
   })
 }
 
-function heirOf({ raft, incarnation }: NodeReplica, mayLead: (voter: number) => boolean): number | null {
+function successorOf({ raft, incarnation }: NodeReplica, mayLead: (voter: number) => boolean): number | null {
   const others = raft.configuration.voters.filter((voter) => voter !== incarnation && mayLead(voter))
   const [best = null] = others.toSorted(
     (left, right) => (raft.matchIndexOf(right) ?? 0) - (raft.matchIndexOf(left) ?? 0),

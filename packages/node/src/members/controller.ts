@@ -6,7 +6,7 @@ import {
   type MetaCommand,
   type MetaReport,
   type MetaState,
-  planOfHeir,
+  planForSuccessor,
   sharedMachines,
 } from '@quorate/cluster'
 import { type GroupId, levels, type MapNode } from '@quorate/protocol'
@@ -164,7 +164,7 @@ export class MetaController implements ReplicaBehaviour {
   }
 
   #admit({ map, plan }: MetaState, node: MapNode): void {
-    const text = planOfHeir(map, plan, node)
+    const text = planForSuccessor(map, plan, node)
     const isNew = map.nodes.every(({ dirId, name }) => dirId !== node.dirId && name !== node.name)
     // While the cluster forms, only this node's own settings show that its operator uses labels.
     const usesLabels = Object.keys({ ...plan.plan.labels, ...this.#deps.options.labels }).length > 0

@@ -187,18 +187,18 @@ export class LeaderBalancer {
     const { map, plan, nodes } = this.#deps
     // While the members change, the change itself decides who leads.
     if (outgoing.length > 0 || !raft.servesReads || map.changeOf(group) !== null)
-      return { group, isSettled, heirs: [] }
-    const heirs = voters.flatMap((voter) => {
+      return { group, isSettled, successors: [] }
+    const successors = voters.flatMap((voter) => {
       const node = map.nodeOf(group, voter)
-      const isHeir =
+      const isSuccessor =
         voter !== incarnation &&
         node !== null &&
         (raft.matchIndexOf(voter) ?? 0) >= raft.commitIndex &&
         nodes.isEligible(node) &&
         !plan.isDrained(node)
-      return isHeir ? [node] : []
+      return isSuccessor ? [node] : []
     })
-    return { group, isSettled, heirs }
+    return { group, isSettled, successors }
   }
 
   /** Returns true while leaderships are under way to a node, since there is one such node at a time, and when one has just failed. */

@@ -237,15 +237,16 @@ export class OperationExecutor {
       if (transferLeadership(replica, isEligible)) return { ok: true, view: null }
       return refusal('UNSAFE', `no other replica of shard ${group} is eligible to lead right now`)
     }
-    const [heir] = [...hosts].find(([, node]) => node?.name === to || node?.dirId === to) ?? []
-    if (heir === undefined) return refusal('UNKNOWN_NODE', `${to} has no voting replica of shard ${group}`)
-    if (heir === replica.incarnation) return { ok: true, view: null }
-    if (!isEligible(heir))
+    const [successor] = [...hosts].find(([, node]) => node?.name === to || node?.dirId === to) ?? []
+    if (successor === undefined)
+      return refusal('UNKNOWN_NODE', `${to} has no voting replica of shard ${group}`)
+    if (successor === replica.incarnation) return { ok: true, view: null }
+    if (!isEligible(successor))
       return refusal(
         'UNSAFE',
         `${to} is not eligible to lead right now: it is unreachable, stopping or has a disk problem`,
       )
-    replica.transferTo(heir)
+    replica.transferTo(successor)
     return { ok: true, view: null }
   }
 }

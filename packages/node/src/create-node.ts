@@ -367,7 +367,7 @@ class Node implements QuorateNode {
     await deps.replicas.recover()
     this.#assertRunning()
     // Comes last, since a start that fails must say nothing, and must not count among the lives that peers may have met.
-    await deps.greeting.begin()
+    await deps.handshake.begin()
     this.#assertRunning()
     const forming = deps.joining.begin()
     if (forming !== null) await forming

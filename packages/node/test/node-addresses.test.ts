@@ -1,7 +1,7 @@
 // Nodes come back at other addresses than those under which they were known.
 import { levels, META_GROUP, peerFeatures, peerFrameTypes } from '@quorate/protocol'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { Greeting } from '../src/links/greeting.ts'
+import { PeerHandshake } from '../src/links/handshake.ts'
 import { TestCluster } from './support/cluster.ts'
 import { clientAddress, type Machine, peerAddress } from './support/machine.ts'
 import { valueIn, written } from './support/test-client.ts'
@@ -66,8 +66,11 @@ async function kept(cluster: TestCluster): Promise<string | null> {
 
 /** Makes this node greet as a release that cannot read sightings, until the test ends. */
 function predateAddressHints(name: string): void {
-  const hello: Greeting['hello'] = Reflect.get(Greeting.prototype, 'hello')
-  const older = vi.spyOn(Greeting.prototype, 'hello').mockImplementation(function (this: Greeting, to) {
+  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
+  const older = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
+    this: PeerHandshake,
+    to,
+  ) {
     const own = hello.call(this, to)
     return own.name === name ? { ...own, features: peerFeatures(levels.addressHints - 1) } : own
   })

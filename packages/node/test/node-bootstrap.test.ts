@@ -8,7 +8,7 @@ import {
   peerFeatures,
 } from '@quorate/protocol'
 import { describe, expect, it, vi } from 'vitest'
-import { Greeting } from '../src/links/greeting.ts'
+import { PeerHandshake } from '../src/links/handshake.ts'
 import { TestCluster } from './support/cluster.ts'
 import { isIn } from './support/members.ts'
 import { type Machine, peerAddress } from './support/machine.ts'
@@ -129,10 +129,10 @@ describe('bootstrap', () => {
     await cluster.until('it is in the map', () => cluster.machine('n1').saw('cluster_formed').length > 0)
     late.crash({ powerLoss: false })
     await cluster.run(1_000)
-    type Begin = (this: Greeting, ...given: Parameters<Greeting['begin']>) => Promise<void>
-    const begin: unknown = Reflect.get(Greeting.prototype, 'begin')
-    const slow = vi.spyOn(Greeting.prototype, 'begin').mockImplementation(async function (
-      this: Greeting,
+    type Begin = (this: PeerHandshake, ...given: Parameters<PeerHandshake['begin']>) => Promise<void>
+    const begin: unknown = Reflect.get(PeerHandshake.prototype, 'begin')
+    const slow = vi.spyOn(PeerHandshake.prototype, 'begin').mockImplementation(async function (
+      this: PeerHandshake,
       ...given
     ) {
       await cluster.sleep(600)

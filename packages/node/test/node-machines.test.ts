@@ -2,7 +2,7 @@
 import { LEVEL_MIN, META_GROUP, peerFeatures } from '@quorate/protocol'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { NodeOptions } from '../src/index.ts'
-import { Greeting } from '../src/links/greeting.ts'
+import { PeerHandshake } from '../src/links/handshake.ts'
 import { TestCluster } from './support/cluster.ts'
 import type { Machine } from './support/machine.ts'
 
@@ -85,8 +85,11 @@ it('containers with addresses of their own join without sharing a shard, if they
 })
 
 it('a listed node of the release before is among the founders, as it would never ask to join', async () => {
-  const hello: Greeting['hello'] = Reflect.get(Greeting.prototype, 'hello')
-  const older = vi.spyOn(Greeting.prototype, 'hello').mockImplementation(function (this: Greeting, to) {
+  const hello: PeerHandshake['hello'] = Reflect.get(PeerHandshake.prototype, 'hello')
+  const older = vi.spyOn(PeerHandshake.prototype, 'hello').mockImplementation(function (
+    this: PeerHandshake,
+    to,
+  ) {
     const own = hello.call(this, to)
     return own.name === '2b' ? { ...own, features: peerFeatures(LEVEL_MIN) } : own
   })

@@ -4,7 +4,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { fixed } from '../src/settings.ts'
 import { A, append, B, heartbeat, helloOf, LinkWorld, RawPeer, vote } from './support/link-world.ts'
 import { PROGRESS_MS } from '../src/links/inbound-link.ts'
-import { GREETINGS_MAX } from '../src/links/peer-acceptor.ts'
+import { PENDING_HANDSHAKES_MAX } from '../src/links/peer-acceptor.ts'
 import { NON_MEMBERS_MAX } from '../src/links/known-peers.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
@@ -299,7 +299,7 @@ describe('a caller', () => {
 describe('what is kept of callers', () => {
   it('are so many connections that have not said who they are, for so long', async () => {
     const world = await listening()
-    const peers = Array.from({ length: GREETINGS_MAX + 10 }, () => new RawPeer(world.hub))
+    const peers = Array.from({ length: PENDING_HANDSHAKES_MAX + 10 }, () => new RawPeer(world.hub))
     await world.time.run(10)
     expect(peers.map(({ closed }) => closed).indexOf(false)).toBe(10)
     await world.time.run((fixed.callerSilentTicks + 2) * fixed.callerTickMs)

@@ -69,7 +69,7 @@ class Side {
       addresses: { peers: { listens: nodeOf(dirId).peerAddress } },
       ownNode: () => nodeOf(dirId),
       storage: { readFile: () => null, writeFile: () => Promise.resolve() },
-      greeting: { hello: (to) => helloOf(dirId, (this.#links += 1), { features: peerFeatures(level), to }) },
+      handshake: { hello: (to) => helloOf(dirId, (this.#links += 1), { features: peerFeatures(level), to }) },
       journal: { whenSynced: () => Promise.resolve(), syncedPosition: 0 },
       eligibility: this.disk,
       listener: { arrived: nothing, received: nothing, linked: nothing, refused: nothing },

@@ -6,7 +6,7 @@ import type { Timer } from '@quorate/runtime'
 import type { NodeContext } from '../context.ts'
 import { haltIfForGood } from './directory-refused-error.ts'
 import type { NodeOptions } from '../node.ts'
-import type { Greeting } from '../links/greeting.ts'
+import type { PeerHandshake } from '../links/handshake.ts'
 import type { Welcome } from '../links/outbound-channel.ts'
 import { PeerLink } from '../links/peer-link.ts'
 
@@ -15,7 +15,7 @@ export interface BootstrapDeps extends Pick<
   'peerNetwork' | 'timers' | 'random' | 'turn' | 'event' | 'halt'
 > {
   readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
-  readonly greeting: Pick<Greeting, 'hello' | 'hasBegun'>
+  readonly handshake: Pick<PeerHandshake, 'hello' | 'hasBegun'>
   ownNode(): MapNode
 }
 
@@ -106,7 +106,7 @@ export class Bootstrap {
   }
 
   #dialSeed(address: string, name: string | null): void {
-    const { peerNetwork, timers, random, turn, greeting, event, halt } = this.#deps
+    const { peerNetwork, timers, random, turn, handshake, event, halt } = this.#deps
     const seed: Seed = {
       address,
       name,
@@ -117,7 +117,7 @@ export class Bootstrap {
         timers,
         random,
         turn,
-        hello: () => greeting.hello(null),
+        hello: () => handshake.hello(null),
         welcomed: (welcome) => {
           seed.welcome = welcome
           this.#judge()

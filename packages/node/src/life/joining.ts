@@ -74,7 +74,7 @@ export class Joining {
       const isKnown = caller.hello.clusterId === clusterId || deps.map.node(caller.hello.dirId) !== null
       return isKnown && map.clusterId === clusterId ? deps.map.offer(map) : undefined
     }
-    if (!deps.greeting.hasBegun) this.#early = { caller, map }
+    if (!deps.handshake.hasBegun) this.#early = { caller, map }
     // A founder goes on with its own cluster, as peers may have heard of it.
     if (this.#bootstrapRecord !== null && this.#bootstrapRecord.clusterId !== map.clusterId) return
     if (this.#isAdopting || this.#bootstrap === null || !this.#bootstrap.trusts(caller.hello.name)) return

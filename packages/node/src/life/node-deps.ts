@@ -29,7 +29,7 @@ import { Quiescence } from '../heartbeat/quiescence.ts'
 import { ReadRounds } from '../heartbeat/read-rounds.ts'
 import { Replicas } from '../hosting/replicas.ts'
 import { Journal } from '../journal.ts'
-import { Greeting } from '../links/greeting.ts'
+import { PeerHandshake } from '../links/handshake.ts'
 import { PeerTransport } from '../links/peer-transport.ts'
 import type { OwnIdentity } from '../links/peer-acceptor.ts'
 import { CopyWatch } from '../members/copy-watch.ts'
@@ -111,7 +111,7 @@ export class NodeDeps implements NodeContext {
   readonly clocks: ClockWatch
   readonly idleness: IdleDetector
   readonly rounds: ReadRounds
-  readonly greeting: Greeting
+  readonly handshake: PeerHandshake
   readonly eligibility: EligibilityMonitor
   readonly quiet: Quiescence<NodeReplica>
   readonly listener: PeerListener
@@ -181,7 +181,7 @@ export class NodeDeps implements NodeContext {
     this.clocks = new ClockWatch(this.clock)
     this.idleness = new IdleDetector()
     this.rounds = new ReadRounds(() => this.turn.at('read', this.pairs.beatIfDue))
-    this.greeting = new Greeting(this)
+    this.handshake = new PeerHandshake(this)
     this.eligibility = new EligibilityMonitor(this)
     this.quiet = new Quiescence<NodeReplica>(this)
     this.listener = new PeerListener(this)
@@ -284,7 +284,7 @@ export class NodeDeps implements NodeContext {
   /** Lets peers and replicas follow the map, when it changed or was loaded. */
   followMap(map: ShardMap): void {
     // While a node starts, it speaks to nobody. At the end of its start it follows the newest map.
-    if (!this.greeting.hasBegun) return
+    if (!this.handshake.hasBegun) return
     this.pairs.setNodes(map.nodes.filter((node) => node.dirId !== this.self))
     this.replicas.follow(map)
     this.quiet.mapChanged()

@@ -56,7 +56,7 @@ export class KnownPeers {
   }
 
   /** Notes a hello. Returns what is known of its sender, and the directory that had to be forgotten for it. */
-  greeted(hello: PeerHello): { readonly known: KnownPeer; readonly forgotten: KnownPeer | null } {
+  recordHello(hello: PeerHello): { readonly known: KnownPeer; readonly forgotten: KnownPeer | null } {
     const { dirId, boot, runId } = hello
     const known = this.#known.get(dirId) ?? {
       boot,

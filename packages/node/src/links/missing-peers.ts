@@ -2,7 +2,7 @@
 import type { DirId, MapNode, PeerRefusal } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
 import type { NodeOptions } from '../node.ts'
-import type { Greeting } from './greeting.ts'
+import type { PeerHandshake } from './handshake.ts'
 import type { Peer } from './peer.ts'
 import { PeerSearch } from './peer-search.ts'
 
@@ -15,7 +15,7 @@ export interface MissingPeersDeps extends Pick<NodeContext, 'peerNetwork' | 'eve
   /** Peers may be at these addresses, besides those in the map. */
   readonly options: Required<Pick<NodeOptions, 'bootstrap' | 'join'>>
   readonly addresses: { readonly peers: { readonly listens: string } }
-  readonly greeting: Pick<Greeting, 'hello'>
+  readonly handshake: Pick<PeerHandshake, 'hello'>
   readonly listener: { refused(code: PeerRefusal, message: string): void }
   ownNode(): MapNode
 }
@@ -66,10 +66,10 @@ export class MissingPeers {
   }
 
   #search(dirId: DirId, peer: Peer): PeerSearch {
-    const { peerNetwork, greeting, listener } = this.#deps
+    const { peerNetwork, handshake, listener } = this.#deps
     return new PeerSearch({
       network: peerNetwork,
-      hello: () => greeting.hello(dirId),
+      hello: () => handshake.hello(dirId),
       next: () => this.#elsewhere(peer),
       welcomed: (address, welcome) => peer.answeredAt(address, welcome),
       failed: (address, reason) => peer.places.failed(address, reason),

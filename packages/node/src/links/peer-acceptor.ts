@@ -25,7 +25,7 @@ import { PeerFault } from '../heartbeat/peer-fault.ts'
 import { unprovedName } from './proof.ts'
 
 /** Connections of peers that have not said hello. The oldest makes room for the next. */
-export const GREETINGS_MAX = 1_024
+export const PENDING_HANDSHAKES_MAX = 1_024
 
 export type { PeerCaller } from './inbound-link.ts'
 
@@ -57,7 +57,7 @@ export interface AcceptorListener {
   left(caller: PeerCaller): void
 }
 
-/** The number of connections is bounded: `GREETINGS_MAX` that have not said hello, and three for each known directory. */
+/** The number of connections is bounded: `PENDING_HANDSHAKES_MAX` that have not said hello, and three for each known directory. */
 export class PeerAcceptor {
   readonly #deps: AcceptorDeps
   readonly #listener: AcceptorListener
@@ -80,7 +80,7 @@ export class PeerAcceptor {
     let link: { readonly of: InboundLink; readonly hello: PeerHello } | null = null
     this.#awaitingHello.set(connection, 0)
     const [oldest] = this.#awaitingHello.keys()
-    if (this.#awaitingHello.size > GREETINGS_MAX && oldest !== undefined) this.#drop(oldest)
+    if (this.#awaitingHello.size > PENDING_HANDSHAKES_MAX && oldest !== undefined) this.#drop(oldest)
     if (this.#closed) this.#drop(connection)
     return {
       frame: (bytes) => {
@@ -92,7 +92,7 @@ export class PeerAcceptor {
         else if (frame.type !== 'hello')
           this.#refuse(connection, 'BAD_FRAME', 'the first frame is not a hello')
         else {
-          const of = this.#greet(connection, frame)
+          const of = this.#handleHello(connection, frame)
           this.#awaitingHello.delete(connection)
           if (of !== null) link = { of, hello: frame }
         }
@@ -168,7 +168,7 @@ export class PeerAcceptor {
     }
   }
 
-  #greet(connection: Connection, hello: PeerHello): InboundLink | null {
+  #handleHello(connection: Connection, hello: PeerHello): InboundLink | null {
     const refusal = this.#refusal(connection, hello)
     if (refusal !== null) return this.#refuse(connection, ...refusal)
     const before = this.#known.get(hello.dirId)
@@ -180,7 +180,7 @@ export class PeerAcceptor {
       connection.close()
       return null
     }
-    const { known, forgotten } = this.#known.greeted(hello)
+    const { known, forgotten } = this.#known.recordHello(hello)
     if (forgotten !== null) this.#forget(forgotten)
     const link =
       known.link !== null && known.boot === hello.boot && known.linkNumber === hello.link

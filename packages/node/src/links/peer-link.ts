@@ -22,7 +22,7 @@ import { OutboundChannel, PROBE_MS, type Welcome } from './outbound-channel.ts'
 const REDIAL_MS_MIN = 20
 const REDIAL_MS_MAX = 500
 /** Longest time from the dial to the third welcome. */
-const GREETING_MS = 1_000
+const HANDSHAKE_TIMEOUT_MS = 1_000
 /** 16 MiB: what may wait in the control connection to one peer. Beyond, frames for it are dropped, as all of them are repeated. */
 const CONTROL_BUFFER_BYTES = 16_777_216
 /** 16 MiB: appends to one peer that may wait for its credit. Beyond, some are dropped, as Raft repeats them. */
@@ -242,7 +242,7 @@ export class PeerLink {
   /** Returns why the link is over, null if it is not. None of its three connections may be silent. */
   #silence(trio: Trio, now: number): string | null {
     trio.probes += 1
-    if (!trio.ready) return trio.probes * PROBE_MS >= GREETING_MS ? 'handshake timed out' : null
+    if (!trio.ready) return trio.probes * PROBE_MS >= HANDSHAKE_TIMEOUT_MS ? 'handshake timed out' : null
     for (const channel of channels) if (!trio.connections[channel].probe(now)) return `${channel}: timed out`
     return null
   }

@@ -1,7 +1,7 @@
 // Another member of the cluster: its addresses, and the link to it.
 import type { MapNode, PairAnswer, PeerHello, PeerRefusal } from '@quorate/protocol'
 import type { NodeContext } from '../context.ts'
-import type { Greeting } from './greeting.ts'
+import type { PeerHandshake } from './handshake.ts'
 import type { Welcome } from './outbound-channel.ts'
 import type { PeerAcceptor } from './peer-acceptor.ts'
 import { PeerLink } from './peer-link.ts'
@@ -9,7 +9,7 @@ import { PeerPlaces } from './peer-places.ts'
 import { unprovedName } from './proof.ts'
 
 export interface PeerDeps extends Pick<NodeContext, 'peerNetwork' | 'timers' | 'random' | 'turn' | 'event'> {
-  readonly greeting: Pick<Greeting, 'hello'>
+  readonly handshake: Pick<PeerHandshake, 'hello'>
   readonly listener: { refused(code: PeerRefusal, message: string): void }
 }
 
@@ -31,7 +31,7 @@ export class Peer {
   readonly #refusals = new Set<string>()
 
   constructor(node: MapNode, deps: PeerDeps, acceptor: PeerAcceptor, welcomed: (welcome: Welcome) => void) {
-    const { peerNetwork, timers, random, turn, greeting } = deps
+    const { peerNetwork, timers, random, turn, handshake } = deps
     this.#node = node
     this.#deps = deps
     this.#acceptor = acceptor
@@ -41,7 +41,7 @@ export class Peer {
       timers,
       random,
       turn,
-      hello: () => greeting.hello(node.dirId),
+      hello: () => handshake.hello(node.dirId),
       address: () => this.places.next(),
       mistaken: (welcome, proved) => this.#unproved(proved) ?? this.#mistaken(welcome),
       welcomed: (welcome) => {

@@ -26,7 +26,7 @@ import {
   encodePeerUnwelcome,
   encodePeerWelcome,
   encodeAddressHint,
-} from './introduction-codec.ts'
+} from './handshake-codec.ts'
 import { decodeOperator, encodeOperator } from './operator-codec.ts'
 import {
   decodeSlotAnswer,

@@ -19,7 +19,7 @@ export interface PeerHandshakeDeps extends Pick<NodeContext, 'storage' | 'random
   ownNode(): MapNode
 }
 
-export class Greeting {
+export class PeerHandshake {
   readonly #deps: PeerHandshakeDeps
   #runIds: Pick<PeerHello, 'runId' | 'earlierRuns'> | null = null
   #links = 0

@@ -63,7 +63,7 @@ function act(world: World, nodes: number, self: number): Move | null {
   return transfer === null ? null : { shards: transfer.groups, to: Number(transfer.to.slice(1)) }
 }
 
-function carryOut(world: World, move: Move | null): void {
+function execute(world: World, move: Move | null): void {
   if (move !== null) for (const shard of move.shards) world.leader[shard] = move.to
 }
 
@@ -111,7 +111,7 @@ describe('the plan of transfers', () => {
         for (const pick of order) {
           const self = pick % nodes
           const move = act(world, nodes, self)
-          carryOut(world, move)
+          execute(world, move)
           const now = Array.from({ length: nodes }, (_, node) => count(world, node) ** 2).reduce(
             (a, b) => a + b,
             0,
@@ -139,7 +139,7 @@ describe('the plan of transfers', () => {
             // Each node takes part in some rounds only, as the pause between its checks is random.
             ((set >> node) & 1) === 1 ? act(world, nodes, node) : null,
           )
-          for (const move of moves) carryOut(world, move)
+          for (const move of moves) execute(world, move)
           rounds += 1
           if (isStill(world, nodes)) break
           expect(rounds).toBeLessThan(2_000)
@@ -161,7 +161,7 @@ describe('the plan of transfers', () => {
     }
     for (let turn = 0; turn < 100; turn += 1) {
       const move = act(whole, 3, turn % 3)
-      carryOut(whole, move)
+      execute(whole, move)
     }
     expect(isStill(whole, 3)).toBe(true)
     return [0, 1, 2].map((node) => count(whole, node)).join(' ')

@@ -3,4 +3,4 @@ import { takeOrders } from './process/ordered-process.ts'
 import { GreedyClient, type GreedyOrder } from './runs/shares/greedy-client.ts'
 
 const client = new GreedyClient()
-takeOrders((order: GreedyOrder) => client.carryOut(order))
+takeOrders((order: GreedyOrder) => client.execute(order))

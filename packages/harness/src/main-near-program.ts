@@ -7,9 +7,9 @@ import type { Order } from './runs/near/program.ts'
 let caches: readonly Cache[] = []
 let rememberers: readonly Rememberer[] = []
 
-takeOrders(carryOut)
+takeOrders(execute)
 
-async function carryOut(order: Order): Promise<number> {
+async function execute(order: Order): Promise<number> {
   switch (order.do) {
     case 'connect': {
       const places = Array.from({ length: order.clients })

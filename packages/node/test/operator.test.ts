@@ -55,8 +55,8 @@ async function changed(
     },
     router: { operate: async () => ({ ok: true, view: null, forecast }) },
   })
-  const answer = await executor.carryOut({ do: 'change', change })
-  const seen = await executor.carryOut({ do: 'view', change })
+  const answer = await executor.execute({ do: 'change', change })
+  const seen = await executor.execute({ do: 'view', change })
   const codeOf = (one: OperationAnswer): string => (one.ok ? 'ok' : one.code)
   return { code: codeOf(answer), proposed: proposed.length, seen: codeOf(seen) }
 }

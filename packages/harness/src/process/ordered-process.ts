@@ -33,7 +33,7 @@ export class OrderedProcess<Order extends { readonly do: string }, Answer> {
 }
 
 /** Runs in the child. A failure ends the process, and so does the end of the harness. */
-export function takeOrders(carryOut: (order: never) => Promise<unknown>): void {
-  process.on('message', (order) => void carryOut(order as never).then((answer) => process.send?.(answer)))
+export function takeOrders(execute: (order: never) => Promise<unknown>): void {
+  process.on('message', (order) => void execute(order as never).then((answer) => process.send?.(answer)))
   process.on('disconnect', () => process.exit(0))
 }

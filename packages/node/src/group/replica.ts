@@ -329,10 +329,10 @@ export class Replica<State extends ReplicatedState = ReplicatedState> implements
     }
     this.#host.quiet.stepped(this)
     if (input.type === 'compacted' || input.type === 'snapshotInstalled') this.firstIndex = input.index + 1
-    if (effects !== noEffects) this.#carryOut(effects)
+    if (effects !== noEffects) this.#executeEffects(effects)
   }
 
-  #carryOut(effects: Effects): void {
+  #executeEffects(effects: Effects): void {
     if (effects.status !== null) this.#statusChanged()
     const written = this.#entries.entriesOf(effects)
     if (effects.dropped !== null) this.#dropped(effects.dropped)

@@ -152,7 +152,7 @@ export class MetaController implements ReplicaBehaviour {
     }
     if (!state.open) return this.#openWhenAllAreIn(state)
     const request = this.#requests.shift()
-    if (request !== undefined) return this.#carryOut(request)
+    if (request !== undefined) return this.#execute(request)
     const node = this.#joining.shift()
     if (node !== undefined && !known(state, node)) return this.#admit(state, node)
     const { placement } = this.#deps
@@ -195,7 +195,7 @@ export class MetaController implements ReplicaBehaviour {
     if (map.groups[0]?.change === null) this.#propose({ type: 'open' })
   }
 
-  #carryOut({ command: requested, accepted, refused }: MembershipRequest): void {
+  #execute({ command: requested, accepted, refused }: MembershipRequest): void {
     const command = requested.type === 'plan' ? this.#planCommand(requested) : requested
     if (command === null) {
       this.#deps.turn.at('propose', this.#next)

@@ -69,7 +69,7 @@ export class MembershipDriver {
         this.#deps.meta.report({ type: 'claim', group, change: change.id, term })
       return
     }
-    this.#carryOut(replica, driven, nextStep(this.#view(replica, change, driven)))
+    this.#execute(replica, driven, nextStep(this.#view(replica, change, driven)))
   }
 
   #view(replica: Replica, change: MapChange, driven: Driven): Parameters<typeof nextStep>[0] {
@@ -97,7 +97,7 @@ export class MembershipDriver {
     }
   }
 
-  #carryOut(replica: Replica, driven: Driven, step: MembersStep): void {
+  #execute(replica: Replica, driven: Driven, step: MembersStep): void {
     const { group } = replica
     switch (step.type) {
       case 'wait':

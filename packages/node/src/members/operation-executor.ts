@@ -50,7 +50,7 @@ export class OperationExecutor {
     this.#deps = deps
   }
 
-  async carryOut(operation: Operation): Promise<OperationAnswer> {
+  async execute(operation: Operation): Promise<OperationAnswer> {
     if (operation.do === 'transfer') return this.#transfer(operation)
     if (operation.do === 'forecast') return this.#forecast(operation)
     const state = this.#deps.meta.state

@@ -27,7 +27,7 @@ export interface OperationRouterDeps extends Pick<NodeContext, 'self' | 'boot' |
   readonly map: Pick<MapHolder, 'map' | 'group' | 'hostsOf'>
   readonly replicas: Pick<Replicas, 'get'>
   readonly pairs: Pick<PeerTransport, 'send'>
-  readonly executor: Pick<OperationExecutor, 'carryOut'>
+  readonly executor: Pick<OperationExecutor, 'execute'>
   readonly overloads: OverloadCounts
 }
 
@@ -83,7 +83,7 @@ export class OperationRouter {
       return
     }
     if (!this.#leads(groupOf(request))) return answer(refusal('NO_LEADER', 'another node is the leader now'))
-    executor.carryOut(request).then(answer, (error: unknown) => halt(asError(error)))
+    executor.execute(request).then(answer, (error: unknown) => halt(asError(error)))
   }
 
   async #operate(operation: unknown): Promise<OperationAnswer> {
@@ -117,7 +117,7 @@ export class OperationRouter {
       const leader = this.#leads(group) ? null : await this.#find(group)
       if (leader === undefined) continue
       const answer =
-        leader === null ? await executor.carryOut(operation) : await this.#forwardToLeader(leader, operation)
+        leader === null ? await executor.execute(operation) : await this.#forwardToLeader(leader, operation)
       // It did not lead any more, and did nothing.
       if (answer.ok || answer.code !== 'NO_LEADER') return answer
       await this.#waits.pause(RETRY_MS)

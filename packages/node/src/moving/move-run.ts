@@ -80,7 +80,7 @@ export class MoveRun {
     await this.#takeOver()
     for (let view = this.#view(); view !== null; view = this.#view()) {
       this.#forgetDecided(view)
-      if ((await this.#carryOut(nextTask(view, this.#progress), view)) === 'again')
+      if ((await this.#execute(nextTask(view, this.#progress), view)) === 'again')
         await this.#waits.pause(AGAIN_MS)
     }
   }
@@ -177,7 +177,7 @@ export class MoveRun {
     return state === 'arriving' && move === id
   }
 
-  async #carryOut(task: MoveTask, view: MoveView): Promise<TaskResult> {
+  async #execute(task: MoveTask, view: MoveView): Promise<TaskResult> {
     const { move } = view
     switch (task.do) {
       case 'look':

@@ -17,7 +17,7 @@ export interface GreedyResult {
 export class GreedyClient {
   #joined: { connections: readonly KeyValues[]; keys: readonly string[]; load: Load } | null = null
 
-  async carryOut(order: GreedyOrder): Promise<GreedyResult> {
+  async execute(order: GreedyOrder): Promise<GreedyResult> {
     if (order.do === 'ask') return this.#flood(order.seconds)
     const { target, load, nice } = order
     setPriority(nice)

@@ -8,7 +8,7 @@ import { ATTEMPTS_PER_DEADLINE, LOCK_SILENCE_MS } from '../limits.ts'
 import type { Sent } from '../near/holding.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { type LockRequestOwner, LockRequester, type Verdict } from './lock-requester.ts'
-import { Tenure, type HeldLockDeps } from './tenure.ts'
+import { HeldLock, type HeldLockDeps } from './held-lock.ts'
 import { ageOf, trustMsOf } from './trust.ts'
 
 const ID_BYTES = 16
@@ -30,19 +30,19 @@ export interface LockAcquisitionDeps extends HeldLockDeps {
 export class LockAcquisition implements LockRequestOwner {
   readonly key: Uint8Array
   /** Rejects with a `QuorateError`, `not-done`. */
-  readonly granted: Promise<Tenure>
+  readonly granted: Promise<HeldLock>
   readonly #deps: LockAcquisitionDeps
   readonly #settings: LockSettings
   readonly #id: string
   readonly #requester: LockRequester
   readonly #deadline: Timer | null
   readonly #stopListening: (() => void) | null
-  #resolve: (tenure: Tenure) => void = () => {}
+  #resolve: (heldLock: HeldLock) => void = () => {}
   #reject: (error: QuorateError) => void = () => {}
   /** The place in the queue; 0 until a leader has named one. */
   #place = 0
   #lateGrants = 0
-  #tenure: Tenure | null = null
+  #heldLock: HeldLock | null = null
   #released: Promise<void> | null = null
   #abandonRelease = (): void => {}
 
@@ -92,7 +92,7 @@ export class LockAcquisition implements LockRequestOwner {
 
   /** Gives the lock back, or leaves the queue. Resolves when the leader has confirmed it, or after the client's `timeout`. */
   release(): Promise<void> {
-    this.#tenure?.release()
+    this.#heldLock?.release()
     if (this.#deps.isClosed) return this.#released ?? Promise.resolve()
     this.#released ??= new Promise((resolve) => {
       const { runtime, acquisitions, timeoutMs } = this.#deps
@@ -119,15 +119,15 @@ export class LockAcquisition implements LockRequestOwner {
 
   /** Ends the claim because the client closes. Resolves as `release` does. */
   close(): Promise<void> {
-    if (this.#tenure === null) this.#giveUp(clientClosed)
-    else this.#tenure.lose(clientClosed.message)
+    if (this.#heldLock === null) this.#giveUp(clientClosed)
+    else this.#heldLock.lose(clientClosed.message)
     return this.release()
   }
 
   /** Ends the wait, or aborts the holder's signal: the other cluster knows nothing of this claim, and may grant the lock at any time. */
   clusterReplaced(failure: Failure): void {
-    if (this.#tenure === null) this.#giveUp(failure)
-    else this.#tenure.lose(failure.message)
+    if (this.#heldLock === null) this.#giveUp(failure)
+    else this.#heldLock.lose(failure.message)
   }
 
   /** Stops asking for the release. The lock will expire. */
@@ -147,10 +147,10 @@ export class LockAcquisition implements LockRequestOwner {
       })
     }
     this.#stopWaiting()
-    this.#tenure = new Tenure(this.#deps, { key: this.key, ttl, token, sent })
+    this.#heldLock = new HeldLock(this.#deps, { key: this.key, ttl, token, sent })
     // A lost lock is not given back before the program releases it: the time until it expires is the program's to stop its work.
-    void this.#tenure.ended.then(() => this.#released === null && this.#deps.acquisitions.delete(this))
-    this.#resolve(this.#tenure)
+    void this.#heldLock.ended.then(() => this.#released === null && this.#deps.acquisitions.delete(this))
+    this.#resolve(this.#heldLock)
   }
 
   #timeOut(): void {

@@ -20,7 +20,7 @@ import type { ClientRuntime } from '../runtime.ts'
 import { onAbort } from '../time/abort-listeners.ts'
 import { LockAcquisition, type LockAcquisitionDeps, waitAborted } from './lock-acquisition.ts'
 import { Renewals } from './renewals.ts'
-import type { Tenure } from './tenure.ts'
+import type { HeldLock } from './held-lock.ts'
 
 /** `lead` asks again after this pause if the cluster could not grant the lock for a temporary reason, ms. */
 const LEAD_PAUSE_MS = 1_000
@@ -79,12 +79,12 @@ export class Locks implements LockAcquisitionDeps {
     const settings = lockSettings(options, this.#holder)
     if (work !== undefined) checkWork(work)
     const acquisition = this.#acquisition(keyBytes(name), settings)
-    const tenure = await acquisition.granted
-    if (work !== undefined) return run(acquisition, tenure, settings, work)
+    const heldLock = await acquisition.granted
+    if (work !== undefined) return run(acquisition, heldLock, settings, work)
     const release = (): Promise<void> => acquisition.release()
     return {
-      token: tenure.token,
-      signal: tenure.signal,
+      token: heldLock.token,
+      signal: heldLock.signal,
       release,
       [Symbol.asyncDispose]: release,
     } satisfies Lock
@@ -98,11 +98,11 @@ export class Locks implements LockAcquisitionDeps {
     if (this.#closing.signal.aborted) throw closed()
     while (!isOver()) {
       const acquisition = this.#acquisition(key, settings)
-      const tenure = await acquisition.granted.catch((error: QuorateError) => {
+      const heldLock = await acquisition.granted.catch((error: QuorateError) => {
         if (isOver() || TEMPORARY_CODES.has(error.code)) return null
         throw error
       })
-      if (tenure !== null) await lead(acquisition, tenure, settings, work)
+      if (heldLock !== null) await lead(acquisition, heldLock, settings, work)
       else if (!isOver()) await this.#pause(LEAD_PAUSE_MS, settings.signal)
     }
   }
@@ -153,14 +153,14 @@ function checkWork(work: unknown): void {
 
 /** Calls the work, unless its signal is aborted already. Passes an abort by the caller on to the work. */
 async function callWork<Result>(
-  tenure: Tenure,
+  heldLock: HeldLock,
   { signal }: LockSettings,
   work: LockedWork<Result>,
 ): Promise<Result> {
-  const stopListening = signal && tenure.follow(signal)
+  const stopListening = signal && heldLock.follow(signal)
   try {
-    tenure.signal.throwIfAborted()
-    return await work({ token: tenure.token, signal: tenure.signal })
+    heldLock.signal.throwIfAborted()
+    return await work({ token: heldLock.token, signal: heldLock.signal })
   } finally {
     stopListening?.()
   }
@@ -169,17 +169,17 @@ async function callWork<Result>(
 /** Runs the work of `lock`. A result that was made without the lock must not look like a success. */
 async function run<Result>(
   acquisition: LockAcquisition,
-  tenure: Tenure,
+  heldLock: HeldLock,
   settings: LockSettings,
   work: LockedWork<Result>,
 ): Promise<Result> {
   try {
-    const result = await callWork(tenure, settings, work)
-    const { loss } = tenure
+    const result = await callWork(heldLock, settings, work)
+    const { loss } = heldLock
     if (loss !== null) throw loss
     return result
   } catch (error) {
-    const { loss } = tenure
+    const { loss } = heldLock
     if (loss === null || error === loss) throw error
     throw new QuorateError(loss.code, loss.outcome, loss.message, { cause: error })
   } finally {
@@ -190,14 +190,14 @@ async function run<Result>(
 /** Runs one term of `lead`. An error after the signal was aborted is how most work stops. */
 async function lead(
   acquisition: LockAcquisition,
-  tenure: Tenure,
+  heldLock: HeldLock,
   settings: LockSettings,
   work: LockedWork<unknown>,
 ): Promise<void> {
   try {
-    await callWork(tenure, settings, work)
+    await callWork(heldLock, settings, work)
   } catch (error) {
-    if (!tenure.signal.aborted) throw error
+    if (!heldLock.signal.aborted) throw error
   } finally {
     await acquisition.release()
   }

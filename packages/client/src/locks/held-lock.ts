@@ -29,7 +29,7 @@ export interface Granted {
   readonly sent: Sent
 }
 
-export class Tenure implements LockRequestOwner {
+export class HeldLock implements LockRequestOwner {
   readonly key: Uint8Array
   readonly token: number
   readonly signal: AbortSignal

@@ -38,7 +38,7 @@ import { nodeStatus } from './report/node-status.ts'
 import { type CompleteOptions, completeOptions } from './life/complete-options.ts'
 import { transferAllLeadership, transferLeadership } from './fitness/leadership-transfer.ts'
 import { completeSettings } from './settings.ts'
-import { nodeMeasures } from './report/measures.ts'
+import { collectNodeMetrics } from './report/metrics.ts'
 import { readinessInfoOf, readinessOf } from './report/readiness.ts'
 import type { ClientReport, HotReport, NodeMeasures, NodeStatus, ReadinessCheck } from './status.ts'
 import { Ticker } from './life/ticker.ts'
@@ -259,7 +259,7 @@ class Node implements QuorateNode {
   measures(): NodeMeasures | null {
     if (this.#deps === null) return null
     const certificates = this.#certificates?.report() ?? []
-    return { ...nodeMeasures(this.#deps, this.#clients), certificates }
+    return { ...collectNodeMetrics(this.#deps, this.#clients), certificates }
   }
 
   readiness(): ReadinessCheck[] {

@@ -129,7 +129,7 @@ it('a frame full of requests for another leader is refused over several turns, e
     (_, requestId) => ({ type: 'read', requestId, section }) as const,
   )
   greedy.wire.frame(encodeClientFrame({ type: 'requests', mapEpoch: 1, requests }))
-  expect(requests.length - fairQueuing.measures.waiting).toBeLessThan(PROMPT_REFUSALS_MAX + CAPACITY)
+  expect(requests.length - fairQueuing.metrics.waiting).toBeLessThan(PROMPT_REFUSALS_MAX + CAPACITY)
   await time.run(1)
   expect(greedy.replies).toMatchObject(requests.map(({ requestId }) => ({ requestId, code: 'NOT_LEADER' })))
 })
@@ -184,7 +184,7 @@ it('requests that a shard does not answer stop counting, and those that have wai
   expect(refused.filter((reply) => 'reason' in reply)).toEqual([])
   const heldMs = expect.closeTo(WAIT_MS_MAX, -1) as number
   expect(acceptor.reports()).toMatchObject([{ heldMs: 0 }, { heldMs, underWay: begun().length }])
-  expect(fairQueuing.measures).toEqual({
+  expect(fairQueuing.metrics).toEqual({
     waiting: 0,
     tokens: [{ token: 'batch', heldMs, waited: 78, refused: refused.length }],
   })
@@ -211,7 +211,7 @@ it.each(['is revoked', 'hangs up'])('nothing more begins for a client that %s', 
   reads[0]?.answers([])
   await time.run(1_000)
   expect(begun()).toEqual([1, 2])
-  expect(fairQueuing.measures.waiting).toBe(0)
+  expect(fairQueuing.metrics.waiting).toBe(0)
 })
 
 it('a frame of many requests that are answered at once is spread over several turns', async () => {
@@ -239,14 +239,14 @@ it.each(['room', 'stop'])('a Redis connection that fills its port is resumed aft
   const periods: number[] = []
   while (pipeline.mayBegin()) periods.push(pipeline.begin(8))
   expect(periods).toHaveLength(CAPACITY / 8)
-  expect([other.mayBegin(), fairQueuing.measures.waiting]).toEqual([true, 1])
+  expect([other.mayBegin(), fairQueuing.metrics.waiting]).toEqual([true, 1])
   await time.run(10)
   expect(resume).not.toHaveBeenCalled()
   if (cause === 'room') pipeline.end(8, periods[0] ?? 0)
   else fairQueuing.stop()
   await time.run(1)
   expect(resume).toHaveBeenCalledOnce()
-  expect([pipeline.mayBegin(), pipeline.heldMs, fairQueuing.measures.waiting]).toEqual([true, 10, 0])
+  expect([pipeline.mayBegin(), pipeline.heldMs, fairQueuing.metrics.waiting]).toEqual([true, 10, 0])
 })
 
 it('Redis clients may connect while the node starts, and have their shares afterwards', async () => {

@@ -32,7 +32,7 @@ test('the metrics count every wait by token, and name at most 32 tokens', () => 
   clients.delayed(shop, 2)
   for (let token = 0; token < 100; token += 1) clients.delayed({ ...shop, token: `t${token}` }, 1)
   clients.delayed(shop, 600)
-  const { awaited } = clients.measures
+  const { awaited } = clients.metrics
   expect(awaited).toHaveLength(33)
   expect([awaited[0], awaited[1], awaited[32]]).toEqual([
     { token: '', sumMs: 1, delays: 0 },

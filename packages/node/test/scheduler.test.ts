@@ -110,7 +110,7 @@ it('each request begins or is refused once, in the order of its client, and none
           client.close()
           clients[next.who] = bench.join()
         }
-        assert.equal(bench.fairQueuing.measures.waiting, waiting().length)
+        assert.equal(bench.fairQueuing.metrics.waiting, waiting().length)
         assert(waiting().length === 0 || sum(bench.open) >= CAPACITY)
       }
       while (bench.open.length > 0) bench.answer()
@@ -146,7 +146,7 @@ it('nothing waits while the port has room, whoever else asks', () => {
   const [busy, light] = [bench.join(), bench.join()]
   for (let cost = 0; cost < CAPACITY; cost += 16) bench.sendRequest(cost % 1_024 === 0 ? light : busy, 16)
   expect(bench.begun).toEqual(bench.requested)
-  expect(bench.fairQueuing.measures).toEqual({ waiting: 0, tokens: [] })
+  expect(bench.fairQueuing.metrics).toEqual({ waiting: 0, tokens: [] })
 })
 
 it('a client that is alone may have more under way, until another asks, and again a while after that', () => {

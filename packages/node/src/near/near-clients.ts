@@ -74,7 +74,7 @@ export class NearClients {
     this.#delays.note({ address, token, recalls, longestMs })
   }
 
-  get measures(): NearMeasures {
+  get metrics(): NearMeasures {
     const { reads, grants, recalls, holders, waits } = this.status
     return { reads, grants, recalls, holders, waits, awaited: this.#awaited.list() }
   }

@@ -85,7 +85,7 @@ export class Broker implements BusTargets {
     return this.setting.current(this.bus.peers)
   }
 
-  get measures(): PubSubMeasures {
+  get metrics(): PubSubMeasures {
     return { ...this.counts, subscriptions: this.topics.subscriptions, waitingBytes: this.#waitingBytes }
   }
 

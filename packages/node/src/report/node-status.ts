@@ -6,7 +6,7 @@ import { durationBoundsMs, type LogStats, type RecoveredReplica } from '@quorate
 import type { MapHolder } from '../members/map-holder.ts'
 import type { Hosted } from '../hosting/host-replica.ts'
 import type { NodeDeps } from '../life/node-deps.ts'
-import type { ClientCounts } from './measures.ts'
+import type { ClientCounts } from './metrics.ts'
 import { memoryStatus } from './memory-status.ts'
 import { RequestCounts } from './request-counts.ts'
 import type { NodeStatus, ShardStatus } from '../status.ts'

@@ -39,7 +39,7 @@ export class FairQueuing {
     return this.#held.clients
   }
 
-  get measures(): ShareMeasures {
+  get metrics(): ShareMeasures {
     // The Redis port does not read behind a command that waits.
     return { waiting: this.#backlog.requests + this.#redis.waiting.size, tokens: this.#held.tokens }
   }

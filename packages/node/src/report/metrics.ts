@@ -11,7 +11,7 @@ export interface ClientCounts {
   readonly counts: RequestCounts
 }
 
-export function nodeMeasures(
+export function collectNodeMetrics(
   deps: NodeDeps,
   clients: ClientCounts | null,
 ): Omit<NodeMeasures, 'certificates'> {
@@ -20,7 +20,7 @@ export function nodeMeasures(
   const { dirId } = storage.identity
   const now = deps.now()
   const hosted = [...deps.replicas.all()].map((one) =>
-    shardMeasures(one, deps.checkpointer.durableIndex(one.replica.group)),
+    collectShardMetrics(one, deps.checkpointer.durableIndex(one.replica.group)),
   )
   const quarantined = deps.replicas.quarantined().map(({ group }) => ({ ...nothing, group }))
   return {
@@ -41,10 +41,10 @@ export function nodeMeasures(
       durations: clients?.counts.durations ?? noDurations,
     },
     overloads: deps.overloads.byReason,
-    near: deps.nearClients.measures,
-    shares: deps.fairQueuing.measures,
+    near: deps.nearClients.metrics,
+    shares: deps.fairQueuing.metrics,
     locks: lockFigures(deps),
-    pubsub: deps.broker.measures,
+    pubsub: deps.broker.metrics,
     watches: { ...deps.watches.counts },
     overlayBytes: deps.memory.bytes,
     memory: memoryStatus(deps),
@@ -70,7 +70,7 @@ function copiesMissing({ map, copies }: NodeDeps): NodeMeasures['copiesMissing']
   })
 }
 
-function shardMeasures({ replica, shard }: Hosted, checkpointIndex: number): ShardMeasures {
+function collectShardMetrics({ replica, shard }: Hosted, checkpointIndex: number): ShardMeasures {
   const { raft, state } = replica
   const { slots = 0, keys = 0, bytes = 0, sessions = 0 } = shard?.state.stats ?? {}
   return {

@@ -16,7 +16,7 @@ import {
   type SlotPlan,
 } from '@quorate/protocol'
 import { sameMembers } from './members.ts'
-import { bad, integer, list, record, PlanRefusedError, said } from './given-values.ts'
+import { bad, integer, list, record, PlanRefusedError, formatInput } from './given-values.ts'
 import { tokensAfter } from './change-tokens.ts'
 import { changeSlotPlan, plannedShards, withoutSlotMoves } from './slots/change-slot-plan.ts'
 import type { SlotFields } from './slots/slot-fields.ts'
@@ -192,7 +192,8 @@ const withoutGone = (map: ShardMap, labels: ClusterPlan['labels']): ClusterPlan[
 function ordered(given: unknown, map: ShardMap): ClusterPlan['moves'][number] {
   const { group, nodes: names } = record(given, 'a move')
   const known = map.groups.find((one) => one.group === group && group !== META_GROUP)
-  if (known === undefined) throw new PlanRefusedError('UNKNOWN_SHARD', `there is no shard ${said(group)}`)
+  if (known === undefined)
+    throw new PlanRefusedError('UNKNOWN_SHARD', `there is no shard ${formatInput(group)}`)
   const nodes = list(names, 'nodes of a move').map((name) => nodeNamed(map, name).dirId)
   if (nodes.length === 0 || new Set(nodes).size < nodes.length)
     bad(`a move of shard ${known.group} must list at least one node, without duplicates`)
@@ -203,7 +204,7 @@ function ordered(given: unknown, map: ShardMap): ClusterPlan['moves'][number] {
 function nodeNamed(map: ShardMap, name: unknown): MapNode {
   const node = map.nodes.find((one) => one.name === name || one.dirId === name)
   if (node !== undefined) return node
-  throw new PlanRefusedError('UNKNOWN_NODE', `there is no node ${said(name)}`)
+  throw new PlanRefusedError('UNKNOWN_NODE', `there is no node ${formatInput(name)}`)
 }
 
 function label(text: unknown): string {

@@ -1,6 +1,6 @@
 // Tokens that an operator creates or revokes. What they are asked for comes from a client, so that nothing is known of its form.
 import { type AccessToken, limits, type Right, rights } from '@quorate/protocol'
-import { bad, list, record, said } from './given-values.ts'
+import { bad, list, record, formatInput } from './given-values.ts'
 
 /** Each change of the plan goes to every node. */
 const TOKENS_MAX = 1_000
@@ -13,7 +13,7 @@ export function tokensAfter(given: unknown, before: readonly AccessToken[]): rea
   for (const field of Object.keys(others)) bad(`unknown field ${field} in tokens; expected add or revoke`)
   const gone = list(revoke, 'revoke')
   for (const name of gone)
-    if (!before.some((token) => token.name === name)) bad(`there is no token ${said(name)}`)
+    if (!before.some((token) => token.name === name)) bad(`there is no token ${formatInput(name)}`)
   const tokens = before.filter(({ name }) => !gone.includes(name))
   for (const one of list(add, 'add')) {
     const token = tokenOf(one)

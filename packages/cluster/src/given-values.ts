@@ -15,7 +15,7 @@ export function bad(message: string): never {
 }
 
 /** Not every value from JSON can be made a text: an object may have a field `toString`. */
-export const said = (value: unknown): string =>
+export const formatInput = (value: unknown): string =>
   typeof value === 'string' || typeof value === 'number' ? String(value) : '(not a string or number)'
 
 export function integer(value: unknown, min: number, max: number, field: string): number {

@@ -44,7 +44,7 @@ export {
   noPlan,
   type PlanRecord,
   planRecord,
-  saysLevel,
+  hasExplicitLevel,
 } from './plan-record.ts'
 export {
   type Reconciliation,

@@ -26,7 +26,7 @@ export function planRecord(epoch: number, text: string): PlanRecord {
  * Returns false for a text in which nodes of 02fa112 find a lower level than this version. They let transactions in without one, and no slot
  * move before the text says so.
  */
-export const saysLevel = ({ text, plan }: PlanRecord): boolean =>
+export const hasExplicitLevel = ({ text, plan }: PlanRecord): boolean =>
   (JSON.parse(text) as Partial<ClusterPlan>).level === plan.level
 
 /** Bytes of the epoch in front of the text. */

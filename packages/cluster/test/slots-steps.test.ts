@@ -302,7 +302,7 @@ describe('the meta group', () => {
       fc.property(fc.array(step, { minLength: 20, maxLength: 60 }), (steps) => {
         const cluster = new SlotStepsCluster()
         const { state } = cluster
-        const said: MetaCommand[] = []
+        const reported: MetaCommand[] = []
         const groups = new Set(state.map.groups.map(({ group }) => group))
         const ids = new Set<number>()
         const idAt = (at: number): number =>
@@ -310,7 +310,7 @@ describe('the meta group', () => {
         const begun = new Map<number, readonly number[]>()
         const take = (command: MetaCommand): void => {
           const { map, slots } = state
-          said.push(command)
+          reported.push(command)
           const refused = cluster.apply(command)
           reached.add(`${command.type} ${refused ?? 'done'}`)
           expect(faultOf({ map, slots }, state, command, groups, ids)).toBe(null)
@@ -327,7 +327,7 @@ describe('the meta group', () => {
           else if (one.do === 'open')
             take({ type: 'openShard', nodes: [1, 2, 3].slice(0, one.on).map(dirId) })
           else if (one.do === 'retireShard') take({ type: 'retireShard', group: one.group })
-          else if (one.do === 'again') take(said.at(-1 - one.back) ?? { type: 'undoMove', move: 1 })
+          else if (one.do === 'again') take(reported.at(-1 - one.back) ?? { type: 'undoMove', move: 1 })
           else if (one.do === 'empty') {
             take(cluster.move(one.from, one.to, limits.slots))
             if (state.refused === null) finish(state.appliedIndex)

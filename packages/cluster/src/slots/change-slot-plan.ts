@@ -9,7 +9,7 @@ import {
   type ShardMap,
   type SlotPlan,
 } from '@quorate/protocol'
-import { bad, integer, list, record, PlanRefusedError, said } from '../given-values.ts'
+import { bad, integer, list, record, PlanRefusedError, formatInput } from '../given-values.ts'
 import { lastGroupOf, SHARDS_MAX } from './change-slots.ts'
 import type { SlotFields } from './slot-fields.ts'
 import { SlotDraft } from './slot-draft.ts'
@@ -33,8 +33,8 @@ export function changeSlotPlan(
 ): SlotPlan {
   const { map } = fields
   const change = record(given, 'shards') as unknown as ShardChange
-  const taker = Object.hasOwn(takers, said(change.do)) ? takers[change.do] : null
-  if (taker === null) return bad(`unknown shard operation ${said(change.do)}`)
+  const taker = Object.hasOwn(takers, formatInput(change.do)) ? takers[change.do] : null
+  if (taker === null) return bad(`unknown shard operation ${formatInput(change.do)}`)
   const draft = draftOf(map, lastGroupOf(fields), plan)
   const before = draft.slots.weights.size
   taker(change as never, draft)
@@ -183,8 +183,8 @@ function planOf(fields: SlotFields, plan: SlotPlan, { slots, leaving, lastShard 
 /** Returns the shard if it is there, or will be, and may have slots. */
 function known(shard: unknown, { slots, leaving }: SlotPlanDraft): GroupId {
   if (typeof shard === 'number' && slots.weights.has(shard)) return shard
-  if (leaving.has(shard as GroupId)) return bad(`shard ${said(shard)} is being removed`)
-  throw new PlanRefusedError('UNKNOWN_SHARD', `there is no shard ${said(shard)}`)
+  if (leaving.has(shard as GroupId)) return bad(`shard ${formatInput(shard)} is being removed`)
+  throw new PlanRefusedError('UNKNOWN_SHARD', `there is no shard ${formatInput(shard)}`)
 }
 
 const checkedWeight = (weight: unknown): number =>

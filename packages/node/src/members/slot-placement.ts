@@ -9,7 +9,7 @@ import {
   type MetaState,
   type PlacementViews,
   placeShard,
-  saysLevel,
+  hasExplicitLevel,
   slotMoveInTheWay,
   slotMovesToBegin,
   slotMoveToUndo,
@@ -82,7 +82,7 @@ export class SlotPlacement {
     const { index, ticks } = this.#idle
     if (index === state.appliedIndex && this.#ticks - ticks < CHECK_INTERVAL_TICKS) return null
     // Shards that such a node leads would not say after a recovery which slots they have.
-    if (!saysLevel(state.plan)) return { type: 'plan', text: planText(plan) }
+    if (!hasExplicitLevel(state.plan)) return { type: 'plan', text: planText(plan) }
     const command = this.#next(state, views)
     if (command === null) this.#idle = { index: state.appliedIndex, ticks: this.#ticks }
     return command

@@ -23,11 +23,11 @@ export const slowUnitTests: readonly string[] = [
   'harness/test/drain.test.ts',
   'harness/test/fill-leases.test.ts',
   'harness/test/lock-faults.test.ts',
-  'harness/test/lock-room.test.ts',
+  'harness/test/lock-capacity.test.ts',
   'harness/test/locks.test.ts',
   'harness/test/near-cache.test.ts',
   'harness/test/near-faults.test.ts',
-  'harness/test/near-scene.test.ts',
+  'harness/test/near-cache-scenario.test.ts',
   'harness/test/pubsub.test.ts',
   'harness/test/rebuilt-cluster.test.ts',
   'harness/test/released-data.test.ts',
@@ -108,7 +108,7 @@ export const quickSystemTests: readonly string[] = [
   // One simulated seed.
   'harness/test/one-seed.system.test.ts',
   // The Redis port.
-  'harness/test/redis-promises.system.test.ts',
+  'harness/test/redis-guarantees.system.test.ts',
 ]
 
 /** System tests that run on virtual time, so that no load can change their result. */

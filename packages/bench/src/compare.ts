@@ -1,7 +1,7 @@
 // Measures Quorate beside other systems, or beside another build. They take turns under the same load, so that what else the
 // computer does falls on all of them.
 import path from 'node:path'
-import { missingPackages, needPrograms, printLine, progress } from '@quorate/harness'
+import { missingPackages, ensurePackages, printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from './arguments.ts'
 import { measureGaps } from './gaps.ts'
 import { clientsOf, isPlain, usesRedisBenchmark, usesRedisProtocol } from './lines.ts'
@@ -137,7 +137,7 @@ function isInstalled(name: SystemName, install: boolean): boolean {
 /** Installs packages only on request, as a benchmark does not change the computer that it runs on. */
 function hasPackages(name: string, packages: Readonly<Record<string, string>>, install: boolean): boolean {
   const needs = [{ name, packages }]
-  if (install) needPrograms(needs, true)
+  if (install) ensurePackages(needs, true)
   const missing = missingPackages(needs)
   if (missing.length > 0)
     progress(`\nNO COMPARISON WITH ${name.toUpperCase()}: pass --system to install ${missing.join(', ')}\n`)

@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { buildVersion } from '@quorate/runtime'
 import { afterEach, describe, expect, test, vi } from 'vitest'
 import { parse, parseAllDocuments } from 'yaml'
-import { machineVariables, unitCommand } from '../../harness/src/store/quorate-unit.ts'
+import { machineVariables, unitCommand } from '../../harness/src/store/quorate-systemd-unit.ts'
 import { exitCodes } from '../src/exit-code.ts'
 import { openTerminal } from './fake-cache.ts'
 

@@ -1,8 +1,8 @@
 // The second thread of the fuzzer's child process. It kills that process as soon as an input exceeds a cap.
 import { parentPort, workerData } from 'node:worker_threads'
-import { excessOf } from './fuzz/caps.ts'
+import { exceededCap } from './fuzz/caps.ts'
 import { report } from './fuzz/messages.ts'
-import { type Sample, sample, SAMPLE_MS, usageBetween, type WatchdogData } from './fuzz/meter.ts'
+import { type Sample, sample, SAMPLE_MS, usageBetween, type WatchdogData } from './fuzz/resource-meter.ts'
 
 const { caps, peak } = workerData as WatchdogData
 let timer: NodeJS.Timeout | undefined
@@ -10,7 +10,7 @@ let timer: NodeJS.Timeout | undefined
 function check(start: Sample): void {
   const now = sample()
   peak[0] = Math.max(peak[0] ?? 0, now.residentBytes)
-  const reason = excessOf(usageBetween(start, now), caps)
+  const reason = exceededCap(usageBetween(start, now), caps)
   if (reason === null) return
   report({ type: 'failed', reason })
   process.kill(process.pid, 'SIGKILL')

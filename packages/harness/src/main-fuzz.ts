@@ -3,10 +3,10 @@ import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { inspect } from 'node:util'
-import { excessOf, MIB } from './fuzz/caps.ts'
-import { Chooser } from './fuzz/chooser.ts'
+import { exceededCap, MIB } from './fuzz/caps.ts'
+import { FuzzRandom } from './fuzz/fuzz-random.ts'
 import { type FuzzJob, report } from './fuzz/messages.ts'
-import { Meter } from './fuzz/meter.ts'
+import { ResourceMeter } from './fuzz/resource-meter.ts'
 import type { FuzzInput, FuzzTarget } from './fuzz/target.ts'
 
 /** A process that has kept this much more than at its start is replaced: the next input could reuse that memory unseen. */
@@ -20,17 +20,17 @@ async function work(job: FuzzJob, directory: string): Promise<void> {
   const { targets } = (await import(job.module)) as { targets: readonly FuzzTarget[] }
   const target =
     targets.find(({ name }) => name === job.target) ?? assert.fail(`unknown target ${job.target}`)
-  const [generate, meter] = await Promise.all([target.open(directory), Meter.start(job.caps)])
+  const [generate, meter] = await Promise.all([target.open(directory), ResourceMeter.start(job.caps)])
   const residentMax = process.memoryUsage.rss() + KEPT_BYTES_MAX
   for (let number = job.first; number <= job.last; number += 1) {
     report({ type: 'began', input: number })
-    const input = await generate(new Chooser(job.seed, `${target.name}/${number}`, job.bytesMax))
+    const input = await generate(new FuzzRandom(job.seed, `${target.name}/${number}`, job.bytesMax))
     report({ type: 'generated', preview: previewOf(input) })
     if (job.first === job.last)
       writeFileSync(path.join(job.directory, `${target.name}-${number}`), input.bytes)
     const { result, usage: measured } = await meter.measure(() => input.feed())
     const usage = target.isInNode ? measured : { ...measured, blockedMs: 0 }
-    const reason = excessOf(usage, job.caps)
+    const reason = exceededCap(usage, job.caps)
     if (reason !== null) return report({ type: 'failed', reason })
     report({ type: 'passed', outcome: result, usage })
     if (Date.now() >= job.endsAt || process.memoryUsage.rss() > residentMax) return

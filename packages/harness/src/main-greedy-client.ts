@@ -1,6 +1,6 @@
 // The process of the run `shares` that asks as fast as it can.
-import { takeOrders } from './process/ordered-process.ts'
-import { GreedyClient, type GreedyOrder } from './runs/shares/greedy-client.ts'
+import { serveCommands } from './process/rpc-child-process.ts'
+import { GreedyClient, type GreedyCommand } from './runs/shares/greedy-client.ts'
 
 const client = new GreedyClient()
-takeOrders((order: GreedyOrder) => client.execute(order))
+serveCommands((order: GreedyCommand) => client.execute(order))

@@ -5,10 +5,10 @@ import { addFlags, type FlagTable, type Values } from './command/flags.ts'
 import { matrix } from './command/matrix.ts'
 import type { NamedRun } from './command/named-run.ts'
 import { report } from './command/report.ts'
-import { anyTrial } from './command/trial-run.ts'
+import { customTrial } from './command/trial-run.ts'
 import { workloads } from './workload/workloads.ts'
 import { nemeses } from './nemesis/nemeses.ts'
-import { EXIT_USAGE, HarnessUsageError } from './process/refusal.ts'
+import { EXIT_USAGE, HarnessUsageError } from './process/errors.ts'
 import { printLine, runMain } from './process/report.ts'
 import { runs } from './runs/runs.ts'
 import { stores } from './store/stores.ts'
@@ -19,7 +19,7 @@ const program = new Command('quorate-harness')
   // A named run has flags that `run` has, too: those behind the name are its own.
   .enablePositionalOptions()
 
-const run = addCommand(program, anyTrial).hook('preSubcommand', (parent, named) => {
+const run = addCommand(program, customTrial).hook('preSubcommand', (parent, named) => {
   if (parent.options.some((option) => parent.getOptionValueSource(option.attributeName()) === 'cli'))
     throw new HarnessUsageError(
       `flags must follow the name of the run; see quorate-harness run ${named.name()} --help`,

@@ -5,11 +5,11 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
 import { checkout as workspace } from './install/package.ts'
-import { misfit, type Mutant, readMutants } from './mutation/mutant-file.ts'
+import { whyNotApplicable, type Mutant, readMutants } from './mutation/mutant-file.ts'
 import { type Finding, layers, readTable, staleRows, writeTable } from './mutation/table.ts'
 import { type Failure, joinTrials, runTrial, trialsOf } from './mutation/trials.ts'
 import { WorkspaceCopy } from './mutation/workspace-copy.ts'
-import { EXIT_USAGE } from './process/refusal.ts'
+import { EXIT_USAGE } from './process/errors.ts'
 import { printLine, progress } from './process/report.ts'
 import { parseSeeds } from './sim-command/arguments.ts'
 
@@ -63,7 +63,7 @@ type Flags = ReturnType<typeof parseFlags>
 type Found = Finding & Failure
 
 /** Lets the layers look for the mutant that is in the copy. Returns at most one finding of each layer; none if it survives. */
-async function hunt(copy: WorkspaceCopy, mutant: Mutant, flags: Flags): Promise<Found[]> {
+async function testMutant(copy: WorkspaceCopy, mutant: Mutant, flags: Flags): Promise<Found[]> {
   const found: Found[] = []
   for (const { layer, ...trial } of trialsOf(packages, mutant, lastTable.get(mutant.name) ?? [], flags)) {
     if (!flags.layers.includes(layer) || found.some((finding) => finding.layer === layer)) continue
@@ -77,12 +77,12 @@ async function hunt(copy: WorkspaceCopy, mutant: Mutant, flags: Flags): Promise<
 /** Runs what found a mutant again on sound sources: a test that fails there too has proved nothing. Returns the complaints. */
 async function recheck(found: readonly Found[]): Promise<string[]> {
   const copy = new WorkspaceCopy(workspace)
-  const complaints: string[] = []
-  for (const trial of joinTrials(found.map(({ again }) => again))) {
+  const problems: string[] = []
+  for (const trial of joinTrials(found.map(({ rerun }) => rerun))) {
     const end = await runTrial(copy, trial)
-    if (end !== 'passed') complaints.push(`FAILS WITHOUT ANY MUTANT: ${end === 'timed out' ? end : end.by}`)
+    if (end !== 'passed') problems.push(`FAILS WITHOUT ANY MUTANT: ${end === 'timed out' ? end : end.by}`)
   }
-  return complaints
+  return problems
 }
 
 /** Returns the position of the cheapest layer among the findings; Infinity if there is none. */
@@ -91,51 +91,51 @@ function cheapest(findings: readonly Finding[] = []): number {
 }
 
 /** Hunts the chosen mutants, prints what found each, and returns the complaints. */
-async function huntAll(chosen: readonly Mutant[], flags: Flags): Promise<string[]> {
+async function testMutants(chosen: readonly Mutant[], flags: Flags): Promise<string[]> {
   const results = new Map<string, Found[]>()
-  const complaints: string[] = []
+  const problems: string[] = []
   const waiting = [...chosen]
   const job = async (copy: WorkspaceCopy): Promise<void> => {
     for (let mutant = waiting.shift(); mutant !== undefined; mutant = waiting.shift()) {
       try {
         await copy.apply(mutant)
-        const found = await hunt(copy, mutant, flags)
+        const found = await testMutant(copy, mutant, flags)
         results.set(mutant.name, found)
         for (const { layer, by } of found) printLine(`${layer.padEnd(10)} ${mutant.name}  <-  ${by}`)
-        if (found.length === 0) complaints.push(`SURVIVES: ${mutant.name} (${mutant.breaks})`)
+        if (found.length === 0) problems.push(`SURVIVES: ${mutant.name} (${mutant.breaks})`)
       } catch (error) {
-        complaints.push(`INVALID MUTANT: ${mutant.name}: ${messageOf(error)}`)
+        problems.push(`INVALID MUTANT: ${mutant.name}: ${messageOf(error)}`)
       }
       copy.restore(mutant)
     }
   }
   await Promise.all(chosen.slice(0, flags.jobs).map(() => job(new WorkspaceCopy(workspace))))
 
-  const unsound = await recheck([...results.values()].flat())
-  if (flags.write && unsound.length === 0)
+  const baselineFailures = await recheck([...results.values()].flat())
+  if (flags.write && baselineFailures.length === 0)
     writeFileSync(tableFile, writeTable(mutants, new Map([...lastTable, ...results])))
   const killed = [...results].filter(([, found]) => found.length > 0)
-  const dearer = killed.filter(([name, found]) => cheapest(found) > cheapest(lastTable.get(name)))
-  for (const [name, found] of dearer)
+  const foundLater = killed.filter(([name, found]) => cheapest(found) > cheapest(lastTable.get(name)))
+  for (const [name, found] of foundLater)
     printLine(
       `FOUND LATER: ${name}: by ${layers[cheapest(found)]}, previously by ${layers[cheapest(lastTable.get(name))]}`,
     )
   printLine(
-    `${chosen.length} mutants, ${killed.length} found, ${dearer.length} by a slower layer than recorded`,
+    `${chosen.length} mutants, ${killed.length} found, ${foundLater.length} by a slower layer than recorded`,
   )
-  return [...complaints, ...unsound]
+  return [...problems, ...baselineFailures]
 }
 
 /** Does what the flags say, and returns the complaints. */
 async function run(flags: Flags): Promise<string[]> {
-  const misfits = mutants.flatMap((mutant) => misfit(packages, mutant) ?? [])
-  if (flags.check) return [...misfits, ...staleRows(lastTable, mutants)]
-  if (misfits.length > 0) return misfits
+  const patchErrors = mutants.flatMap((mutant) => whyNotApplicable(packages, mutant) ?? [])
+  if (flags.check) return [...patchErrors, ...staleRows(lastTable, mutants)]
+  if (patchErrors.length > 0) return patchErrors
   const chosen = mutants.filter(
     ({ name, file, short }) =>
       (short || !flags.short) && flags.only.some((text) => `${name} ${file}`.includes(text)),
   )
-  return chosen.length === 0 ? ['no mutant matches the filters'] : huntAll(chosen, flags)
+  return chosen.length === 0 ? ['no mutant matches the filters'] : testMutants(chosen, flags)
 }
 
 async function main(): Promise<number> {
@@ -150,9 +150,9 @@ async function main(): Promise<number> {
     progress(`${messageOf(error)}\n${usage}`)
     return EXIT_USAGE
   }
-  const complaints = await run(flags)
-  for (const complaint of complaints) printLine(complaint)
-  return complaints.length === 0 ? 0 : 1
+  const problems = await run(flags)
+  for (const problem of problems) printLine(problem)
+  return problems.length === 0 ? 0 : 1
 }
 
 // Copies are removed when this process exits, so a signal makes it exit.

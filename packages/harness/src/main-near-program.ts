@@ -1,33 +1,33 @@
-// A process of the run `near`: its clients carry out the orders of runs/near/program.ts. A failure ends the process.
+// A process of the run `near`: its clients carry out the orders of runs/near/client-process.ts. A failure ends the process.
 import type { Cache } from '@quorate/client'
-import { takeOrders } from './process/ordered-process.ts'
-import { leaseClient, Rememberer } from './runs/near/clients.ts'
-import type { Order } from './runs/near/program.ts'
+import { serveCommands } from './process/rpc-child-process.ts'
+import { leaseClient, NearBenchClient } from './runs/near/clients.ts'
+import type { ClientCommand } from './runs/near/client-process.ts'
 
 let caches: readonly Cache[] = []
-let rememberers: readonly Rememberer[] = []
+let nearReaders: readonly NearBenchClient[] = []
 
-takeOrders(execute)
+serveCommands(execute)
 
-async function execute(order: Order): Promise<number> {
-  switch (order.do) {
+async function execute(command: ClientCommand): Promise<number> {
+  switch (command.do) {
     case 'connect': {
-      const places = Array.from({ length: order.clients })
-      if (order.isNear) {
-        rememberers = await Promise.all(places.map(() => Rememberer.open(order.endpoints)))
-        caches = rememberers.map(({ cache }) => cache)
-      } else caches = await Promise.all(places.map(() => leaseClient(order.endpoints, false)))
+      const places = Array.from({ length: command.clients })
+      if (command.isNear) {
+        nearReaders = await Promise.all(places.map(() => NearBenchClient.open(command.endpoints)))
+        caches = nearReaders.map(({ cache }) => cache)
+      } else caches = await Promise.all(places.map(() => leaseClient(command.endpoints, false)))
       return 0
     }
     case 'read':
       // One client after the other, as a process that is busy for 150 ms would let the near caches of all its clients lapse.
-      for (const cache of caches) await cache.getMany(order.keys)
+      for (const cache of caches) await cache.getMany(command.keys)
       return 0
     case 'remember':
-      for (const rememberer of rememberers) await rememberer.remember(order.key)
+      for (const nearReader of nearReaders) await nearReader.readUntilCached(command.key)
       return 0
     case 'count': {
-      const counts = await Promise.all(caches.map((cache) => count(cache, order.key, order.seconds)))
+      const counts = await Promise.all(caches.map((cache) => count(cache, command.key, command.seconds)))
       return counts.reduce((sum, one) => sum + one, 0)
     }
     case 'close':

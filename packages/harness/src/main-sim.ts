@@ -4,16 +4,16 @@ import { mkdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { writeHistories } from './check/write-histories.ts'
 import { bandsOf } from './page/seed-page.ts'
-import { EXIT_USAGE } from './process/refusal.ts'
+import { EXIT_USAGE } from './process/errors.ts'
 import { printLine, progress } from './process/report.ts'
 import { formatSchedule, parseSchedule } from './schedule/schedule.ts'
 import { parseSimArguments, replayCommand, type SimArguments, usage } from './sim-command/arguments.ts'
-import { findWorkloads, runOrder, type SeedOrder } from './sim-command/run-order.ts'
+import { findWorkloads, runSeedJob, type SeedJob } from './sim-command/seed-job.ts'
 import { shrinkSeed } from './sim-command/shrink.ts'
-import { describeResult, describeSums, eventHeads, formatEvent } from './sim-command/text.ts'
+import { describeResult, describeTotals, eventHeader, formatEvent } from './sim-command/output.ts'
 import {
-  otherSurroundings,
-  plainSurroundings,
+  alternateEnvironment,
+  defaultEnvironment,
   runSeeds,
   serveParent,
   WORKER_FLAG,
@@ -34,7 +34,7 @@ const isOk = ({ violations }: SeedResult): boolean => violations.length === 0
 /** Runs the seeds in workers and prints their sums. Returns whether all keep every promise. */
 async function runMany(
   { twice, jobs, common, out }: SimArguments,
-  orders: readonly SeedOrder[],
+  orders: readonly SeedJob[],
 ): Promise<boolean> {
   const startedMs = performance.now()
   const results = new Map<number, SeedResult>()
@@ -45,7 +45,7 @@ async function runMany(
     void failures.set(seed, [...(failures.get(seed) ?? []), ...lines])
   // Both at once, so that every process goes on with what it has compiled.
   const lanes = twice ? Math.ceil(jobs / 2) : jobs
-  const first = runSeeds(program, orders, lanes, plainSurroundings, (report) => {
+  const first = runSeeds(program, orders, lanes, defaultEnvironment, (report) => {
     const { seed } = report
     if ('error' in report) fail(seed, `seed ${seed}: ${report.error}`)
     else {
@@ -55,7 +55,7 @@ async function runMany(
     progress(`seed ${seed} ${failures.has(seed) ? 'FAILS' : 'ok'}`)
   })
   if (jobs === 1) await first
-  await runSeeds(program, twice ? orders : [], Math.max(1, jobs - lanes), otherSurroundings, (report) => {
+  await runSeeds(program, twice ? orders : [], Math.max(1, jobs - lanes), alternateEnvironment, (report) => {
     if ('error' in report) fail(report.seed, `seed ${report.seed}: ${report.error}`)
     else otherHashes.set(report.seed, report.result.traceHash)
   })
@@ -66,7 +66,7 @@ async function runMany(
   }
 
   for (const lines of failures.values()) print(...lines)
-  print(...describeSums([...results.values()], (performance.now() - startedMs) / 1000))
+  print(...describeTotals([...results.values()], (performance.now() - startedMs) / 1000))
   print(failures.size === 0 ? 'verdict: ok' : `verdict: ${failures.size} seeds fail`)
   for (const seed of failures.keys()) print(`  ${replayCommand({ ...common, seed })}`)
   const violating = [...results.values()].filter((result) => !isOk(result))
@@ -77,15 +77,15 @@ async function runMany(
 }
 
 /** Runs one seed. Returns whether it keeps every promise. */
-async function runOne({ mode, out }: SimArguments, order: SeedOrder): Promise<boolean> {
+async function runOne({ mode, out }: SimArguments, order: SeedJob): Promise<boolean> {
   if (mode === 'events') {
-    print(eventHeads)
-    const result = await runOrder(order, { sink: (line) => print(formatEvent(line)) })
+    print(eventHeader)
+    const result = await runSeedJob(order, { sink: (line) => print(formatEvent(line)) })
     print(...describeResult(result))
-    if (!isOk(result)) keepHistory(result, out)
+    if (!isOk(result)) saveHistory(result, out)
     return isOk(result)
   }
-  const result = await runApart(order)
+  const result = await runInChildProcess(order)
   if (result === null) return false
   if (mode === 'print-schedule') {
     process.stdout.write(formatSchedule(result.schedule))
@@ -99,23 +99,23 @@ async function runOne({ mode, out }: SimArguments, order: SeedOrder): Promise<bo
 }
 
 /** Runs an order in a process of its own; null if that gave no result. */
-async function runApart(order: SeedOrder): Promise<SeedResult | null> {
+async function runInChildProcess(order: SeedJob): Promise<SeedResult | null> {
   let result: SeedResult | null = null
-  await runSeeds(program, [order], 1, plainSurroundings, (report) => {
+  await runSeeds(program, [order], 1, defaultEnvironment, (report) => {
     if ('result' in report) result = report.result
     else progress(`seed ${report.seed}: ${report.error}`)
   })
   return result
 }
 
-function keepHistory(result: SeedResult, out: string): void {
+function saveHistory(result: SeedResult, out: string): void {
   mkdirSync(out, { recursive: true })
   print(...writeHistories(path.join(out, `seed-${result.seed}`), result.history, bandsOf(result)))
 }
 
-function shrink(result: SeedResult, order: SeedOrder, out: string): Promise<void> {
-  keepHistory(result, out)
-  return shrinkSeed(result, { order, out, print, run: runApart, watch: runOrder })
+function shrink(result: SeedResult, job: SeedJob, out: string): Promise<void> {
+  saveHistory(result, out)
+  return shrinkSeed(result, { job, out, print, run: runInChildProcess, watch: runSeedJob })
 }
 
 async function main(): Promise<number> {

@@ -1,6 +1,6 @@
 // The process of the run `watch` that has most of the watchers.
-import { takeOrders } from './process/ordered-process.ts'
-import { Audience, type AudienceOrder } from './runs/watch/audience.ts'
+import { serveCommands } from './process/rpc-child-process.ts'
+import { WatcherPool, type WatcherCommand } from './runs/watch/watcher-pool.ts'
 
-const audience = new Audience()
-takeOrders((order: AudienceOrder) => audience.execute(order))
+const audience = new WatcherPool()
+serveCommands((order: WatcherCommand) => audience.execute(order))

@@ -1,7 +1,7 @@
 // What the clients of a simulated run have seen is reported, also if the cluster does not answer their last reads.
 import { expect, it } from 'vitest'
 import type { Violation } from '../src/check/violation.ts'
-import type { AlwaysOn } from '../src/simulation/always-on.ts'
+import type { InvariantMonitor } from '../src/simulation/invariant-monitor.ts'
 import { ClientFleet } from '../src/simulation/client-fleet.ts'
 import type { SimulatedCluster } from '../src/simulation/simulated-cluster.ts'
 import { Trace } from '../src/simulation/trace.ts'
@@ -14,7 +14,7 @@ async function stoppedFleet(judges: Readonly<Record<string, Load['judge']>>): Pr
   const fleet = new ClientFleet(
     new World(1, new Trace(), () => false),
     {} as SimulatedCluster,
-    {} as AlwaysOn,
+    {} as InvariantMonitor,
   )
   const mix = Object.entries(judges).map(([name, judge]) => ({
     workload: { name, about: name, start: async () => ({ stop: async () => {}, judge }) },

@@ -1,6 +1,6 @@
 // What a property may do to a small simulated cluster: operations of clients, some at the same time, and faults between them.
 import fc from 'fast-check'
-import { across, bothWays, type Impaired } from '../src/lab/network.ts'
+import { across, bothWays, type FaultHandle } from '../src/lab/network.ts'
 import { SimulatedCluster } from '../src/simulation/simulated-cluster.ts'
 import { createSimulatedClient, type SimulatedClient } from '../src/simulation/simulated-client.ts'
 import { Trace } from '../src/simulation/trace.ts'
@@ -27,7 +27,7 @@ export class Cluster {
   readonly nodes: SimulatedCluster
   readonly history: Operation[] = []
   /** The partitions that are not healed yet. */
-  readonly cuts: Impaired[] = []
+  readonly cuts: FaultHandle[] = []
   readonly #clients: readonly SimulatedClient[]
   readonly #connections = new Map<SimulatedClient, WorkloadClient>()
   /** The newest version that each client saw of each key. */
@@ -142,10 +142,10 @@ export function heal({ nodes, cuts }: Cluster): void {
   for (const { name } of nodes.machines) nodes.restartNode(name)
 }
 
-const operations = intents.map((together) =>
+const operations = intents.map((concurrent) =>
   command(
-    together.map((one) => `c${one.client + 1} ${one.f} ${one.key}`).join(' | '),
-    async (model, cluster) => model.answered(await cluster.execute(together)),
+    concurrent.map((one) => `c${one.client + 1} ${one.f} ${one.key}`).join(' | '),
+    async (model, cluster) => model.answered(await cluster.execute(concurrent)),
   ),
 )
 

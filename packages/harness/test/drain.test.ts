@@ -1,7 +1,7 @@
 // A node whose shards have moved away may end at any time: clients find the new hosts without waiting for a map.
 import { describe, expect, it } from 'vitest'
 import { BACKOFF_MS_MIN } from '../../client/src/limits.ts'
-import { Drain } from '../src/simulation/drain.ts'
+import { DrainScenario } from '../src/simulation/drain.ts'
 
 const SHARDS = 8
 
@@ -13,7 +13,7 @@ describe('while shards move off a node, which then dies at once', () => {
   ])(
     'and %s, no operation fails or waits for a map',
     async (_, nodes, slowestMs) => {
-      const drain = new Drain(SHARDS, 1)
+      const drain = new DrainScenario(SHARDS, 1)
       await drain.start()
       const { time } = drain.world
       const [busy, idle] = [await drain.connect('c1'), await drain.connect('c2')]

@@ -1,14 +1,14 @@
 import { expect, it } from 'vitest'
 import { findElections } from '../src/workload/elections.ts'
-import type { FaultRecord, LeadingRecord } from '../src/trial/result.ts'
+import type { FaultRecord, LeadersSample } from '../src/trial/result.ts'
 
-const at = (atMs: number, machine: string, term: number): LeadingRecord => ({
+const at = (atMs: number, machine: string, term: number): LeadersSample => ({
   atMs,
   leading: [{ machine, group: '1', term }],
 })
 
 const fault = { fromMs: 5_000, toMs: 6_000 } as FaultRecord
-const none: LeadingRecord = { atMs: 2_000, leading: [] }
+const none: LeadersSample = { atMs: 2_000, leading: [] }
 
 it('an election counts if it comes behind the start of the load and before any fault', () => {
   const leaders = [at(0, 'n1', 3), at(1_000, 'n2', 4), none, at(3_000, 'n1', 5), at(5_500, 'n3', 6)]

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import type { RealLab } from '../src/lab/real-lab.ts'
 import type { Nemesis } from '../src/nemesis/fault.ts'
 import type { Store } from '../src/store/store.ts'
-import { Faults } from '../src/trial/faults.ts'
+import { TrialFaultRunner } from '../src/trial/faults.ts'
 
 const refused = async (): Promise<never> => {
   throw new Error('no answer')
@@ -20,7 +20,7 @@ it.each([
     lastsMs: [0, 0],
     strike: async () => ({ what: 'struck', machines: [], ...fault }),
   }
-  const faults = new Faults({
+  const faults = new TrialFaultRunner({
     lab: { machines: [] } as unknown as RealLab,
     store: {} as Store,
     nemeses: [nemesis],

@@ -1,5 +1,5 @@
 // Controls for the fuzzer: parsers that fail at input 2 of seed 1, each in another way.
-import { Chooser } from '../dist/fuzz/chooser.js'
+import { Chooser } from '../dist/fuzz/fuzz-random.js'
 
 const kept = []
 

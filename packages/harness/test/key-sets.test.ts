@@ -17,13 +17,13 @@ it.each([1, 40])(
     }
     const sets = new KeySets(shape, { clock: { nowMs: () => nowMs, sleep: async () => {} }, slowdown })
     const client = { name: 'client', random: new SeededRandom(1, 'client') }
-    const planner = sets.plannerOf(client)
+    const planner = sets.generatorOf(client)
     expect(sets.current()).toEqual(['key-0.own', 'key-1.own'])
     nowMs += slowdown * MINUTE_MS - 1
-    expect(sets.plannerOf(client)).toBe(planner)
+    expect(sets.generatorOf(client)).toBe(planner)
     nowMs += 1
     expect(sets.current()).toEqual(['key-0.own-1', 'key-1.own-1'])
-    expect(sets.current()).toContain(sets.plannerOf(client).next().key)
+    expect(sets.current()).toContain(sets.generatorOf(client).next().key)
     expect(sets.all()).toEqual(['key-0.own', 'key-1.own', 'key-0.own-1', 'key-1.own-1'])
   },
 )

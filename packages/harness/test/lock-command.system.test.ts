@@ -5,7 +5,7 @@ import path from 'node:path'
 import { type Cache, connect, type Watch } from '@quorate/client'
 import { createNode } from '@quorate/node'
 import { afterAll, beforeAll, describe, test } from 'vitest'
-import { lackOf } from '../src/process/debian-package.ts'
+import { skipReasonFor } from '../src/process/debian-package.ts'
 import { flockLocker, quorateLocker, runScript, type Script } from './lock-scripts.ts'
 import { INSTALL_MS_MAX, skipWithout } from './skip.ts'
 
@@ -248,7 +248,7 @@ const node = createNode({ name: 'n1', dataDirectory: path.join(root, 'n1'), shar
 let cache: Cache
 beforeAll(async () => {
   // In CI this installs what is missing. That blocks this process, so it must happen before the node and the scripts run.
-  lackOf(Object.assign({}, ...[...compared, ...own].map(packagesOf)))
+  skipReasonFor(Object.assign({}, ...[...compared, ...own].map(packagesOf)))
   await node.start()
   cache = await connect(node.clientAddress, { timeout: 60_000 })
 }, INSTALL_MS_MAX)

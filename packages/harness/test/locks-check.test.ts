@@ -1,21 +1,21 @@
 // The checker of locks, on small histories.
 import { expect, it } from 'vitest'
-import { checkLocks, type LockFact } from '../src/check/locks.ts'
+import { checkLocks, type LockEventData } from '../src/check/locks.ts'
 
-const began = (hold: string, token: number): LockFact => ({ type: 'began', hold, token })
-const trusts = (hold: string): LockFact => ({ type: 'checked', hold, isAborted: false })
-const knows = (hold: string): LockFact => ({ type: 'checked', hold, isAborted: true })
-const abortMissed = (hold: string): LockFact => ({ type: 'abort-missed', hold })
-const left = (hold: string): LockFact => ({ type: 'left', hold })
-const saw = (version: number, since: number): LockFact => ({ type: 'saw', version, since })
-const stored = (token: number, version: number): LockFact => ({ type: 'stored', token, version })
-const accepted = (hold: string): LockFact => ({ type: 'offered', hold, isAccepted: true })
-const refused = (hold: string): LockFact => ({ type: 'offered', hold, isAccepted: false })
+const began = (hold: string, token: number): LockEventData => ({ type: 'began', hold, token })
+const trusts = (hold: string): LockEventData => ({ type: 'checked', hold, isAborted: false })
+const knows = (hold: string): LockEventData => ({ type: 'checked', hold, isAborted: true })
+const abortMissed = (hold: string): LockEventData => ({ type: 'abort-missed', hold })
+const left = (hold: string): LockEventData => ({ type: 'left', hold })
+const saw = (version: number, since: number): LockEventData => ({ type: 'saw', version, since })
+const stored = (token: number, version: number): LockEventData => ({ type: 'stored', token, version })
+const accepted = (hold: string): LockEventData => ({ type: 'offered', hold, isAccepted: true })
+const refused = (hold: string): LockEventData => ({ type: 'offered', hold, isAccepted: false })
 
-const judged = (facts: readonly LockFact[]): string[] =>
+const judged = (facts: readonly LockEventData[]): string[] =>
   checkLocks(facts.map((fact, atMs) => ({ ...fact, lock: 'job', atMs }))).map(({ message }) => message)
 
-it.each<[string, LockFact[]]>([
+it.each<[string, LockEventData[]]>([
   [
     'a holder gives back, and the next begins',
     [began('a', 1), trusts('a'), left('a'), began('b', 3), trusts('b')],
@@ -37,7 +37,7 @@ it.each<[string, LockFact[]]>([
   expect(judged(facts)).toEqual([])
 })
 
-it.each<[string, LockFact[], string]>([
+it.each<[string, LockEventData[], string]>([
   [
     'two hold at once',
     [began('a', 1), began('b', 3), trusts('a')],

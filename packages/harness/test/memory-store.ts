@@ -21,11 +21,11 @@ interface Entry {
   readonly expiresAt?: number
 }
 
-/** Does an operation in another way; `rightly` does it as it should be done. */
-export type Flaw = (planned: PlannedOperation, rightly: () => Outcome, store: MemoryStore) => Outcome
+/** Does an operation in another way; `correctly` does it as it should be done. */
+export type Bug = (planned: PlannedOperation, correctly: () => Outcome, store: MemoryStore) => Outcome
 
-export interface Flaws {
-  readonly execute?: Flaw
+export interface Bugs {
+  readonly execute?: Bug
   /** Returns whether a scan leaves this key out. */
   readonly hides?: (key: string) => boolean
   /** Two callers may load one key at a time. */
@@ -50,7 +50,7 @@ export class MemoryStore {
   readonly entries = new Map<string, Entry>()
   readonly #clock: WorkerClock
   readonly #random = createSeededRandom(1)
-  readonly #flaws: Flaws
+  readonly #bugs: Bugs
   /** By lock: wakes those who wait. */
   readonly #waiters = new Map<string, (() => void)[]>()
   readonly #watches = new MemoryWatches()
@@ -58,17 +58,17 @@ export class MemoryStore {
   /** The log clock. It stands still during an operation. */
   #t = 0
 
-  constructor(clock: WorkerClock, flaws: Flaws = {}) {
+  constructor(clock: WorkerClock, bugs: Bugs = {}) {
     this.#clock = clock
-    this.#flaws = flaws
+    this.#bugs = bugs
   }
 
   connect(): WorkloadClient & { readonly cache: Cache } {
     return {
       execute: async (planned) => {
         await this.#clock.sleep(this.#random.next() * LATENCY_MS)
-        const rightly = (): Outcome => this.execute(planned)
-        const outcome = this.#flaws.execute?.(planned, rightly, this) ?? rightly()
+        const correctly = (): Outcome => this.execute(planned)
+        const outcome = this.#bugs.execute?.(planned, correctly, this) ?? correctly()
         await this.#clock.sleep(this.#random.next() * LATENCY_MS)
         return outcome
       },
@@ -114,7 +114,7 @@ export class MemoryStore {
       version: this.#version,
       ...(ttl === undefined ? {} : { ttl }),
     } as const
-    if (this.#flaws.mutes?.(this.#version) !== true) this.#watches.emit(change, isRenewal)
+    if (this.#bugs.mutes?.(this.#version) !== true) this.#watches.emit(change, isRenewal)
     return this.#version
   }
 
@@ -181,10 +181,10 @@ export class MemoryStore {
     const release = async (): Promise<void> => {
       if (this.read(key)?.version !== token) return
       this.#delete(key, {})
-      if (this.#flaws.forgetsWaiters !== true)
+      if (this.#bugs.forgetsWaiters !== true)
         for (const wake of this.#waiters.get(key)?.splice(0) ?? []) wake()
     }
-    const { takesLocksAfterMs } = this.#flaws
+    const { takesLocksAfterMs } = this.#bugs
     if (takesLocksAfterMs !== undefined) void this.#clock.sleep(takesLocksAfterMs).then(release)
     return { token, signal: new AbortController().signal, release }
   }
@@ -200,7 +200,7 @@ export class MemoryStore {
     this.#tick()
     const keys = [...this.entries.keys()].filter((key) => key.startsWith(prefix))
     const shown = keys.flatMap((key) => {
-      const entry = this.#flaws.hides?.(key) === true ? undefined : this.read(key)
+      const entry = this.#bugs.hides?.(key) === true ? undefined : this.read(key)
       return entry === undefined ? [] : [{ key, ...entry }]
     })
     this.#notify(options, 'scan', prefix, { type: 'page', entries: [], next: null })
@@ -214,7 +214,7 @@ export class MemoryStore {
       const { value, isLeased } = this.#lookup(key, options)
       if (value !== undefined) return value
       if (this.#clock.nowMs() > deadlineMs) throw late()
-      if (!isLeased || this.#flaws.ignoresLeases === true) break
+      if (!isLeased || this.#bugs.ignoresLeases === true) break
       await this.#clock.sleep(LATENCY_MS)
     }
     const fence = this.write(key, LEASE, lease)
@@ -247,7 +247,7 @@ export class MemoryStore {
     )
     if (applied)
       for (const change of changes)
-        if (change.op === 'set' && this.#flaws.tears?.(change.key as string) !== true)
+        if (change.op === 'set' && this.#bugs.tears?.(change.key as string) !== true)
           this.write(change.key as string, change.value)
     return { applied, version: this.#version }
   }

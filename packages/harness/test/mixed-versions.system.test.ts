@@ -66,7 +66,7 @@ test('another limit of bytes waits until the last node is upgraded, and then kee
 
   await restart(released)
   await expect
-    .poll(() => cluster.machine('n3').lastLog(50), { timeout: TIMEOUT_MS })
+    .poll(() => cluster.machine('n3').logTail(50), { timeout: TIMEOUT_MS })
     .toContain('PROTOCOL_VERSION')
   await cache.set('while it is outside', 1)
   expect((await cache.admin.view()).maxBytes).toBe(1_073_741_824)
@@ -114,7 +114,7 @@ test('a node of 507e88b that is upgraded beside others of it stays outside, and 
     await older.start(TIMEOUT_MS)
     await restart(launcher, older)
     await expect
-      .poll(() => older.machine('n1').lastLog(50), { timeout: TIMEOUT_MS })
+      .poll(() => older.machine('n1').logTail(50), { timeout: TIMEOUT_MS })
       .toContain('PROTOCOL_VERSION')
     await restart(first, older)
     await older.waitFor('it follows again', TIMEOUT_MS, (statuses) => {

@@ -1,6 +1,6 @@
 import path from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { misfit, type Mutant, parseMutants } from '../src/mutation/mutant-file.ts'
+import { whyNotApplicable, type Mutant, parseMutants } from '../src/mutation/mutant-file.ts'
 import { type Finding, readTable, staleRows, writeTable } from '../src/mutation/table.ts'
 import { joinTrials, trialsOf } from '../src/mutation/trials.ts'
 
@@ -74,11 +74,11 @@ describe('a patch', () => {
   const real = {
     ...mutant('m'),
     file: 'harness/src/mutation/mutant-file.ts',
-    original: 'export function misfit(',
+    original: 'export function whyNotApplicable(',
   }
 
   it('fits if its text occurs once', () => {
-    expect(misfit(packages, real)).toBeNull()
+    expect(whyNotApplicable(packages, real)).toBeNull()
   })
 
   it.each([
@@ -87,7 +87,7 @@ describe('a patch', () => {
     [{ tests: ['raft/test/no-such.test.ts'] }, 'does not exist'],
     [{ file: 'raft/src/no-such.ts' }, 'does not exist'],
   ])('does not fit with %j', (change, complaint) => {
-    expect(misfit(packages, { ...real, ...change })).toContain(complaint)
+    expect(whyNotApplicable(packages, { ...real, ...change })).toContain(complaint)
   })
 })
 

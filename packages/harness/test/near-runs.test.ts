@@ -1,12 +1,12 @@
 // How the runs `near` and `near-controls` judge what they have seen.
 import { expect, it } from 'vitest'
-import { atLeast, atMost, formatFigures, missesOf, shown, speed } from '../src/runs/near/figure.ts'
-import { judgeSteps, type Step } from '../src/runs/near-controls/recorder.ts'
+import { atLeast, atMost, formatStats, missedTargets, reportOnly, advisory } from '../src/runs/near/stat.ts'
+import { checkSteps, type Step } from '../src/runs/near-controls/recorder.ts'
 
 it('a figure misses its target if it is beyond it, or could not be measured', () => {
-  const met = [shown('p50', 9, 'µs'), atLeast('reads', 5, 5, '/s'), atMost('wait', 700, 700, 'ms')]
+  const met = [reportOnly('p50', 9, 'µs'), atLeast('reads', 5, 5, '/s'), atMost('wait', 700, 700, 'ms')]
   const missed = [atLeast('reads', 999_999, 1e6, '/s'), atMost('ratio', NaN, 1.1, 'times')]
-  expect(missesOf([...met, ...missed])).toEqual([
+  expect(missedTargets([...met, ...missed])).toEqual([
     'reads: 999,999 /s, expected at least 1,000,000 /s',
     'ratio: NaN times, expected at most 1.1 times',
   ])
@@ -22,12 +22,12 @@ const step = (f: Step['f'], value: string, call: number, end = call + 1): Step =
 it('an old value is legal during a write; after the write, the shortest history has three operations', () => {
   const [first, second, stale] = [step('set', 'old', 0), step('set', 'new', 10, 20), step('get', 'old', 21)]
   const legal = [first, step('get', 'old', 5), step('get', 'old', 15), second, step('get', 'new', 30)]
-  expect(judgeSteps(legal)).toEqual({ verdict: 'ok', shortest: [] })
-  expect(judgeSteps([...legal, stale])).toEqual({ verdict: 'illegal', shortest: [first, second, stale] })
+  expect(checkSteps(legal)).toEqual({ verdict: 'ok', shortest: [] })
+  expect(checkSteps([...legal, stale])).toEqual({ verdict: 'illegal', shortest: [first, second, stale] })
 })
 
 it('a figure of speed that misses its target is marked in the table, and fails no run', () => {
-  const figures = [speed(atLeast('reads', 1, 2, '/s'))]
-  expect(missesOf(figures)).toEqual([])
-  expect(formatFigures('title', figures)).toContain('missed (not enforced)')
+  const figures = [advisory(atLeast('reads', 1, 2, '/s'))]
+  expect(missedTargets(figures)).toEqual([])
+  expect(formatStats('title', figures)).toContain('missed (not enforced)')
 })

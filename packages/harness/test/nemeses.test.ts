@@ -9,7 +9,7 @@ import { SeededRandom } from '../src/simulation/seeded-random.ts'
 /** Lets the nemesis strike so often on five machines that feel nothing, and returns what it says each time. */
 async function strikes(name: string, count: number, lacking?: Ability): Promise<string[]> {
   const machines = ['n1', 'n2', 'n3', 'n4', 'n5'].map((node) => ({ name: node, running: true }))
-  const impair = async (): Promise<object> => ({ met: () => 'met', end: () => {} })
+  const impair = async (): Promise<object> => ({ evidence: () => 'met', end: () => {} })
   const context = {
     lab: {
       kind: 'real',

@@ -2,7 +2,7 @@
 import { createSeededRandom } from '@quorate/runtime'
 import fc from 'fast-check'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
-import { SlowQueue, type Slowness } from '../src/lab/network-queue.ts'
+import { DelayQueue, type LinkShaping } from '../src/lab/network-queue.ts'
 
 beforeEach(() => void vi.useFakeTimers())
 afterEach(() => void vi.useRealTimers())
@@ -15,14 +15,14 @@ interface Sent {
 
 /** Sends packets with these pauses, and returns them in the order of their arrival. */
 function send(
-  slowness: Slowness,
+  shaping: LinkShaping,
   seed: number,
   packets: readonly { readonly pauseMs: number; readonly bytes: number }[],
 ) {
   const arrived: Sent[] = []
   const random = createSeededRandom(seed)
-  const queue = new SlowQueue<Omit<Sent, 'arrivedMs'>>({
-    slowness,
+  const queue = new DelayQueue<Omit<Sent, 'arrivedMs'>>({
+    shaping,
     random: () => random.next(),
     now: Date.now,
     arrive: (packet) => arrived.push({ ...packet, arrivedMs: Date.now() }),
@@ -75,8 +75,8 @@ test('a narrow link passes no more bytes than it has room for', () => {
 
 test('a full queue says so, and is empty after a flush', () => {
   const arrived: string[] = []
-  const queue = new SlowQueue<string>({
-    slowness: { bytesPerSecond: 1_000 },
+  const queue = new DelayQueue<string>({
+    shaping: { bytesPerSecond: 1_000 },
     random: () => 0,
     now: Date.now,
     arrive: (item) => arrived.push(item),

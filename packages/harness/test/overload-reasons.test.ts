@@ -15,7 +15,7 @@ beforeAll(async () => {
 })
 
 const counted = (reason: OverloadReason): number =>
-  near.cluster.machines.reduce((sum, machine) => sum + (machine.measures()?.overloads[reason] ?? 0), 0)
+  near.cluster.machines.reduce((sum, machine) => sum + (machine.metrics()?.overloads[reason] ?? 0), 0)
 
 async function failuresOf(operations: Promise<unknown>[]): Promise<QuorateError[]> {
   const ends = await near.wait(Promise.allSettled(operations))
@@ -24,7 +24,7 @@ async function failuresOf(operations: Promise<unknown>[]): Promise<QuorateError[
 
 test('every reason has a count before it has occurred', () => {
   for (const machine of near.cluster.machines)
-    expect(machine.measures()?.overloads).toEqual(
+    expect(machine.metrics()?.overloads).toEqual(
       Object.fromEntries(Object.keys(overloadReasons).map((reason) => [reason, 0])),
     )
 })

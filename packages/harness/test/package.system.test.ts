@@ -13,7 +13,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type DevCluster, startDevCluster } from '../../keyv/test/support/dev-cluster.ts'
 import { checkout, runIn } from '../src/install/package.ts'
 import { writeTypeProjects } from '../src/install/type-projects.ts'
-import { filesOf, isInside, leadsOf } from './leads.ts'
+import { filesOf, isInside, referencesOf } from './file-references.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'quorate-package-'))
 const project = path.join(directory, 'project')
@@ -154,7 +154,7 @@ test.each([
 test('it has no sources, tests or maps, and nothing in it leads out of it', () => {
   const files = filesOf(installed)
   expect(files.filter((file) => /(?<!\.d)\.ts$|\.map$|\b(?:src|test)\b.*(?<!\.md)$/.test(file))).toEqual([])
-  const leads = leadsOf(installed, files)
+  const leads = referencesOf(installed, files)
   const relative = leads.filter(({ file, target }) => file.endsWith('.md') || target.startsWith('.'))
   expect(relative.length).toBeGreaterThan(100)
   // The pages for contributors may link to sources, which no package holds. A release omits those pages.
@@ -168,7 +168,7 @@ test('it needs what it imports and nothing else, in the versions that the worksp
     readonly dependencies: Record<string, string>
     readonly peerDependencies: Record<string, string>
   }
-  const imported = leadsOf(path.join(installed, 'dist'), filesOf(path.join(installed, 'dist')))
+  const imported = referencesOf(path.join(installed, 'dist'), filesOf(path.join(installed, 'dist')))
     .filter(({ target }) => !target.startsWith('.') && !isBuiltin(target))
     .map(({ target }) => /^(?:@[^/]+\/)?[^/]+/.exec(target)?.[0] ?? '')
   // The package that an adapter is for may be missing.

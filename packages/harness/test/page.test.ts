@@ -1,10 +1,10 @@
 // The pages of a run, a seed and a matrix: their figures, their words, and that foreign text stays text.
 import { expect, test } from 'vitest'
-import { repeatCommand } from '../src/command/flags.ts'
+import { reproduceCommand } from '../src/command/flags.ts'
 import { formatMatrix } from '../src/page/matrix-page.ts'
-import { formatLength, formatMoment } from '../src/page/numbers.ts'
-import { formatPage, reignsOf } from '../src/page/page.ts'
-import { formatSeedPage, type WatchedSeed } from '../src/page/seed-page.ts'
+import { formatDuration, formatTimestamp } from '../src/page/numbers.ts'
+import { formatPage, leadershipBars } from '../src/page/page.ts'
+import { formatSeedPage, type TracedSeed } from '../src/page/seed-page.ts'
 import type { FaultRecord, TrialResult } from '../src/trial/result.ts'
 import type { Operation } from '../src/workload/history.ts'
 
@@ -106,7 +106,7 @@ test('a reign ends when the machine leads nothing, and goes on while others chan
     { atMs: 200, leading: [leading('n2', '1', 5)] },
     { atMs: 300, leading: [leading('n1', '1', 6)] },
   ]
-  expect(reignsOf(leaders, 1_000).map(({ from, to, title }) => [from / 1e6, to / 1e6, title])).toEqual([
+  expect(leadershipBars(leaders, 1_000).map(({ from, to, title }) => [from / 1e6, to / 1e6, title])).toEqual([
     [0, 200, 'n1 leads 1 in term 3, 2 in term 4'],
     [0, 100, 'n2 leads 3 in term 1'],
     [200, 300, 'n2 leads 1 in term 5'],
@@ -117,14 +117,14 @@ test('a reign ends when the machine leads nothing, and goes on while others chan
 test('times read well at every length', () => {
   expect(
     [0, 0.4213, 9.96, 874.2, 999.7, 3_940, 59_960, 725_000, 7_300_000].map((ms) =>
-      formatLength(ms).replaceAll('\u{A0}', ' '),
+      formatDuration(ms).replaceAll('\u{A0}', ' '),
     ),
   ).toEqual(['0 ms', '0.42 ms', '10 ms', '874 ms', '1.0 s', '3.9 s', '1 min 0 s', '12 min 5 s', '2 h 1 min'])
-  expect([formatMoment(59_960), formatMoment(67_440.12, 4)]).toEqual(['60.0\u{A0}s', '67.4401\u{A0}s'])
+  expect([formatTimestamp(59_960), formatTimestamp(67_440.12, 4)]).toEqual(['60.0\u{A0}s', '67.4401\u{A0}s'])
 })
 
 test('the command that repeats a run survives a shell', () => {
-  expect(repeatCommand({ workload: 'register,cas', system: "./it's mine.mjs", seed: 7 })).toBe(
+  expect(reproduceCommand({ workload: 'register,cas', system: "./it's mine.mjs", seed: 7 })).toBe(
     String.raw`npx quorate-harness run --workload register,cas --system './it'\''s mine.mjs' --seed 7`,
   )
 })
@@ -229,7 +229,7 @@ const message = (timeMs: number, group: number, text: string) => ({
   group,
   text,
 })
-const seed: WatchedSeed = {
+const seed: TracedSeed = {
   seed: 7,
   violations: [],
   history: [],

@@ -2,18 +2,18 @@ import { expect, it } from 'vitest'
 import { pairedRatio } from '../src/trial/paired-ratio.ts'
 
 it('a drift of the machine that hits both sides of a pair changes neither the ratio nor its interval', () => {
-  const { mean, least, most } = pairedRatio([100, 400, 3_000].map((rate) => [0.9 * rate, rate]))
-  for (const figure of [mean, least, most]) expect(figure).toBeCloseTo(0.9)
+  const { mean, min, max } = pairedRatio([100, 400, 3_000].map((rate) => [0.9 * rate, rate]))
+  for (const figure of [mean, min, max]) expect(figure).toBeCloseTo(0.9)
 })
 
 it('noise on either side leaves the ratio at 1, and widens its interval', () => {
-  const { mean, least, most } = pairedRatio([
+  const { mean, min, max } = pairedRatio([
     [200, 100],
     [100, 200],
   ])
   expect(mean).toBeCloseTo(1)
-  expect(least).toBeCloseTo(1 / 4)
-  expect(most).toBeCloseTo(4)
+  expect(min).toBeCloseTo(1 / 4)
+  expect(max).toBeCloseTo(4)
 })
 
 it('one pair is refused', () => {

@@ -2,7 +2,7 @@
 import type { NodeStatus } from '@quorate/node'
 import type { ClusterView, MoveView } from '@quorate/protocol'
 import { expect, it } from 'vitest'
-import { flawsOfPlacement } from '../src/check/planned-placement.ts'
+import { placementProblems } from '../src/check/planned-placement.ts'
 
 const NODES = ['n1', 'n2', 'n3', 'n4']
 
@@ -40,6 +40,6 @@ it.each<[string, readonly string[], ClusterView, NodeStatus[], readonly string[]
   ['the only other node is broken', [], view(['n3']), statuses(['n1', 'n2', 'n3']), ['n4']],
   ['a copy is on a broken node', [], view([]), statuses(['n1', 'n2', 'n4'], ['n4']), ['n3', 'n4']],
 ])('%s: %j', (_, expected, plan, found, broken) => {
-  const flaws = flawsOfPlacement(plan, found, new Set(broken))
-  expect(flaws).toEqual(expected.map((part) => expect.stringContaining(part)))
+  const problems = placementProblems(plan, found, new Set(broken))
+  expect(problems).toEqual(expected.map((part) => expect.stringContaining(part)))
 })

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { Machine } from '../src/lab/machine.ts'
-import type { Impaired, Impairment } from '../src/lab/network.ts'
+import type { FaultHandle, Impairment } from '../src/lab/network.ts'
 import { ProxiesNetwork } from '../src/lab/proxies.ts'
 import { inodeOf } from '../src/lab/proxies-origin.ts'
 import { freePorts } from '../src/process/free-ports.ts'
@@ -41,9 +41,9 @@ async function echo(text: string): Promise<string> {
 }
 
 /** Resolves once the fault has met something. */
-async function met(impaired: Impaired): Promise<string> {
+async function met(impaired: FaultHandle): Promise<string> {
   for (;;) {
-    const effect = await impaired.met()
+    const effect = await impaired.evidence()
     if (effect !== null) return effect
     await new Promise((resolve) => setImmediate(resolve))
   }
@@ -55,7 +55,7 @@ test.runIf(isLinux)('what a cut link has held back arrives in order when it is h
   const cutThere = await network.impair([there], { cut: 'drop' })
   socket.write('during, ')
   expect(await met(cutThere)).toBe('8 bytes held back')
-  expect(await cutBack.met()).toBeNull()
+  expect(await cutBack.evidence()).toBeNull()
   const answer = once(socket, 'data')
   for (const cut of [cutBack, cutThere]) await cut.end()
   expect(String((await answer)[0])).toBe('during, ')
@@ -65,7 +65,7 @@ test.runIf(isLinux)('what a cut link has held back arrives in order when it is h
 test.runIf(isLinux)('links of others are not hurt', async () => {
   const other = await network.impair([{ from: 'n3', to: 'n2' }], { cut: 'reject' })
   expect(await echo('hello')).toBe('hello')
-  expect(await other.met()).toBeNull()
+  expect(await other.evidence()).toBeNull()
 })
 
 test.runIf(isLinux)('a rejected link resets its connections', async () => {
@@ -73,7 +73,7 @@ test.runIf(isLinux)('a rejected link resets its connections', async () => {
   const failed = once(socket, 'error')
   const cut = await network.impair([there], { cut: 'reject' })
   expect(String((await failed)[0])).toMatch(/ECONNRESET/)
-  expect(await cut.met()).toBe('1 connections reset')
+  expect(await cut.evidence()).toBe('1 connections reset')
 })
 
 test.runIf(isLinux)('a slow link takes its time both ways', async () => {
@@ -82,7 +82,7 @@ test.runIf(isLinux)('a slow link takes its time both ways', async () => {
   const fromMs = performance.now()
   expect(await echo('hello')).toBe('hello')
   expect(performance.now() - fromMs).toBeGreaterThanOrEqual(60)
-  expect(await slow.met()).toMatch(/^messages took up to \d+ ms$/)
+  expect(await slow.evidence()).toMatch(/^messages took up to \d+ ms$/)
 })
 
 test('the table of sockets names the one between two ports', () => {

@@ -8,7 +8,7 @@ import { RateLimiterRedis } from 'rate-limiter-flexible'
 import { RedisStore } from 'rate-limit-redis'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { redisPackage, type RedisServer, startRedisServer } from '../src/answers/redis-server.ts'
-import { lackOf } from '../src/process/debian-package.ts'
+import { skipReasonFor } from '../src/process/debian-package.ts'
 import { type TestRedisServer, startTestServer } from './redis-test-server.ts'
 import { INSTALL_MS_MAX, skipWithout } from './skip.ts'
 
@@ -30,7 +30,7 @@ let server: TestRedisServer
 let cache: Cache
 let [theirs, ours]: Redis[] = []
 beforeAll(async () => {
-  if (lackOf(redisPackage) === null) {
+  if (skipReasonFor(redisPackage) === null) {
     original = await startRedisServer()
     theirs = new Redis(original.port)
   }
@@ -48,7 +48,7 @@ afterAll(async () => {
 
 const key = fc.constantFrom('a', 'b', '{a}c')
 /** These keys are in one slot, also in another database. */
-const together = fc.constantFrom('{a}', '{a}c', '{a}d')
+const sameSlotKey = fc.constantFrom('{a}', '{a}c', '{a}d')
 const text = fc.constantFrom(
   '',
   '0',
@@ -101,9 +101,9 @@ const command = fc.oneof(
     .tuple(key, fc.constantFrom('PERSIST', 'EX 50', 'EX 0', 'NX'))
     .map(([name, option]) => ['getex', name, ...option.split(' ')]),
   fc.tuple(fc.constantFrom('del', 'mget', 'exists', 'touch', 'unlink'), key, key),
-  fc.tuple(fc.constantFrom('mset', 'msetnx'), together, text, together, text),
-  fc.tuple(fc.constantFrom('rename', 'renamenx', 'copy'), together, together),
-  fc.tuple(fc.constant('copy'), together, together, fc.constantFrom('REPLACE', 'x')),
+  fc.tuple(fc.constantFrom('mset', 'msetnx'), sameSlotKey, text, sameSlotKey, text),
+  fc.tuple(fc.constantFrom('rename', 'renamenx', 'copy'), sameSlotKey, sameSlotKey),
+  fc.tuple(fc.constant('copy'), sameSlotKey, sameSlotKey, fc.constantFrom('REPLACE', 'x')),
   fc.constantFrom(
     ['mset', 'a'],
     ['mset', 'a', '1', 'b', '2'],

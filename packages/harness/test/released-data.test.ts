@@ -13,7 +13,13 @@ import path from 'node:path'
 import { isDeepStrictEqual, promisify } from 'node:util'
 import { createStorage } from 'unstorage'
 import { afterEach, describe, expect, test } from 'vitest'
-import { type Contents, type Frames, LeftCluster, type Made, unpack } from './left-data.ts'
+import {
+  type Contents,
+  type Frames,
+  ReleasedDataCluster,
+  type Made,
+  unpack,
+} from './released-data-cluster.ts'
 
 const SECOND = 1_000
 const YEAR = 365 * 86_400 * SECOND
@@ -32,15 +38,15 @@ describe.each(releases)('what %s left', (release) => {
     readdirSync(data)
       .filter((file) => file.endsWith('.tar.br') && file.startsWith(name))
       .map((file) => path.join(data, file))
-  let left: LeftCluster | null = null
+  let left: ReleasedDataCluster | null = null
   afterEach(async () => {
     await left?.end()
     left = null
   })
 
   /** Opens the cluster this many ms after its end. */
-  async function opened(name: string, later: number): Promise<LeftCluster> {
-    left = new LeftCluster(archivesOf(name), (made[name]?.at ?? 0) + later)
+  async function opened(name: string, later: number): Promise<ReleasedDataCluster> {
+    left = new ReleasedDataCluster(archivesOf(name), (made[name]?.at ?? 0) + later)
     await left.start()
     return left
   }
@@ -220,7 +226,7 @@ async function checkLocks(cache: Cache, { locks = [] }: Contents): Promise<void>
 }
 
 /** Keys that were watched and in a near cache can be so again. */
-async function checkFollowed(cluster: LeftCluster, { followed = [] }: Contents): Promise<void> {
+async function checkFollowed(cluster: ReleasedDataCluster, { followed = [] }: Contents): Promise<void> {
   for (const { key, value } of followed) {
     const near = await cluster.open({ nearCacheBytes: 2 ** 20, consistency: 'lease' })
     const watch = near.watch({ key })
@@ -232,7 +238,7 @@ async function checkFollowed(cluster: LeftCluster, { followed = [] }: Contents):
   }
 }
 
-async function checkRedis(cluster: LeftCluster, { redis: written }: Contents): Promise<void> {
+async function checkRedis(cluster: ReleasedDataCluster, { redis: written }: Contents): Promise<void> {
   if (written === undefined) return
   await cluster.withRedis(async (redis) => {
     for (const { database, key, value, flags } of written) {

@@ -35,10 +35,10 @@ class Relocated {
 
   /** Moves all nodes elsewhere. At their old places dials are refused, or hang. */
   async relocate(isSilent: boolean): Promise<void> {
-    const left = new Set(this.cluster.machines.map(({ place }) => clientAddressOf(place)))
+    const left = new Set(this.cluster.machines.map(({ host }) => clientAddressOf(host)))
     for (const machine of this.cluster.machines) {
       machine.crash(false)
-      machine.place = `p${machine.name}`
+      machine.host = `p${machine.name}`
     }
     if (isSilent) this.world.hub.partition((from, to) => left.has(from) || left.has(to))
     await this.served()

@@ -1,6 +1,6 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { printLine } from '../src/process/report.ts'
-import { formatEvent } from '../src/sim-command/text.ts'
+import { formatEvent } from '../src/sim-command/output.ts'
 
 test('an event with the key of a fill lease is printed as text, without a NUL', () => {
   const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true)

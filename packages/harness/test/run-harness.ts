@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, type TestContext } from 'vitest'
-import { needPrograms } from '../src/process/debian-package.ts'
+import { ensurePackages } from '../src/process/debian-package.ts'
 import { nemeses } from '../src/nemesis/nemeses.ts'
 import { quorateUnsynced } from '../src/store/quorate-controls.ts'
 import { runBuilt } from './run-built.ts'
@@ -27,5 +27,5 @@ export async function run(context: TestContext, verdict: string, ...flags: strin
 /** Called before the first run, because two runs cannot install packages at the same time. */
 export function installPrograms(): void {
   const namespaces = { name: 'namespaces', packages: { iproute2: 'ip' } }
-  if (process.env['CI'] === 'true') needPrograms([namespaces, quorateUnsynced, ...nemeses], true)
+  if (process.env['CI'] === 'true') ensurePackages([namespaces, quorateUnsynced, ...nemeses], true)
 }

@@ -3,7 +3,7 @@ import { Command } from 'commander'
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, it } from 'vitest'
-import { addFlags, amount, count, optional, repeatCommand, text, toggle } from '../src/command/flags.ts'
+import { addFlags, amount, count, optional, reproduceCommand, text, toggle } from '../src/command/flags.ts'
 import { checkout } from '../src/install/package.ts'
 import { runs } from '../src/runs/runs.ts'
 
@@ -37,7 +37,7 @@ it('flags that are not given have their defaults', () => {
 })
 
 it('the command that repeats a run has its flags, but for the directory of its results', () => {
-  expect(repeatCommand(parse('--kill-every', '0.5', '--grow', '--out', 'results'), 'elastic')).toBe(
+  expect(reproduceCommand(parse('--kill-every', '0.5', '--grow', '--out', 'results'), 'elastic')).toBe(
     'npx quorate-harness run elastic --shards 8 --kill-every 0.5 --grow',
   )
 })

@@ -1,8 +1,8 @@
 // The language of fault schedules: a printed schedule is read back, and one that cannot be followed is refused with a reason.
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { faultNamed, faults as table, virtualObstacleOf } from '../src/nemesis/faults.ts'
-import { flag, offset, rate, whole } from '../src/schedule/argument.ts'
+import { faultNamed, faults as table, whyNotSimulated } from '../src/nemesis/faults.ts'
+import { flag, offset, rate, integer } from '../src/schedule/argument.ts'
 import {
   durationOf,
   familyOf,
@@ -137,7 +137,7 @@ describe('a schedule', () => {
   })
 
   it('keeps its kinds, as the simulator can have each of them', () => {
-    const simulated = table.filter((one) => virtualObstacleOf(one) === null)
+    const simulated = table.filter((one) => whyNotSimulated(one) === null)
     expect(simulated.map((one) => one.name)).toEqual(expect.arrayContaining(allKinds))
   })
 
@@ -215,7 +215,7 @@ describe('the values of arguments', () => {
     expect(['-0', '--1', '1e3', '+1', ' 1', ''].map((text) => offset.parse(text))).toEqual(
       Array.from({ length: 6 }, () => undefined),
     )
-    expect(['9007199254740993', '0x10', '-1'].map((text) => whole.parse(text))).toEqual(
+    expect(['9007199254740993', '0x10', '-1'].map((text) => integer.parse(text))).toEqual(
       Array.from({ length: 3 }, () => undefined),
     )
     expect(['0.5', '2', '.5', '0.0001', 'Infinity'].map((text) => rate.parse(text))).toEqual([

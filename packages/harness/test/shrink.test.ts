@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import type { Violation } from '../src/check/violation.ts'
 import { parseSchedule } from '../src/schedule/schedule.ts'
 import { parseSimArguments, replayCommand } from '../src/sim-command/arguments.ts'
-import type { SeedOrder } from '../src/sim-command/run-order.ts'
+import type { SeedJob } from '../src/sim-command/seed-job.ts'
 import { shrinkFaults, shrinkSeed } from '../src/sim-command/shrink.ts'
 import type { SeedResult } from '../src/simulation/run-seed.ts'
 
@@ -90,7 +90,7 @@ describe('a failing seed', () => {
   it('leaves a schedule that fails for the same reason, and a picture of that run', async () => {
     const out = mkdtempSync(path.join(os.tmpdir(), 'quorate-shrink-'))
     // The crash breaks the run; without the pause it fails for another reason.
-    const judge = ({ schedule: text = '' }: SeedOrder): SeedResult => {
+    const judge = ({ schedule: text = '' }: SeedJob): SeedResult => {
       const given = parseSchedule(text)
       const kinds = given.map(({ kind }) => kind)
       const checker = kinds.includes('pause') ? 'durable' : 'floor'
@@ -99,7 +99,7 @@ describe('a failing seed', () => {
     const printed: string[] = []
     try {
       await shrinkSeed(resultOf(schedule, [broken]), {
-        order: { seed: 7, shards: 2 },
+        job: { seed: 7, shards: 2 },
         out,
         print: (line) => printed.push(line),
         run: async (order) => judge(order),

@@ -3,8 +3,8 @@ import os from 'node:os'
 import path from 'node:path'
 import { beforeAll, expect, it, vi } from 'vitest'
 import { formatSchedule } from '../src/schedule/schedule.ts'
-import type { SeedOrder } from '../src/sim-command/run-order.ts'
-import { plainSurroundings, runSeeds } from '../src/sim-command/worker-pool.ts'
+import type { SeedJob } from '../src/sim-command/seed-job.ts'
+import { defaultEnvironment, runSeeds } from '../src/sim-command/worker-pool.ts'
 import type { SeedResult } from '../src/simulation/run-seed.ts'
 import { runBuilt } from './run-built.ts'
 
@@ -19,7 +19,7 @@ const seconds = Number(process.env['SIM_SECONDS'] ?? 10)
 const time = ['--time', `${seconds}`]
 
 /** Two processes share these seeds: each needs seconds until its code is compiled. Those without `seconds` need a whole run to reach their faults. */
-const orders: readonly SeedOrder[] = [
+const orders: readonly SeedJob[] = [
   { seed: 58, seconds: Math.max(seconds, 20), plans: true, workload: tickets },
   { seed: 2, slotMoves: true },
   { seed: 59, seconds, plans: true },
@@ -32,7 +32,7 @@ const orders: readonly SeedOrder[] = [
 const results = new Map<number, SeedResult>()
 
 beforeAll(async () => {
-  await runSeeds(program, orders, 2, plainSurroundings, (report) => {
+  await runSeeds(program, orders, 2, defaultEnvironment, (report) => {
     if ('error' in report) throw new Error(`seed ${report.seed}: ${report.error}`)
     results.set(report.seed, report.result)
   })

@@ -139,7 +139,7 @@ describe('a simulated network', () => {
     send('hello')
     await world.pass(500)
     expect(received).toEqual([])
-    expect(await cut.met()).not.toBeNull()
+    expect(await cut.evidence()).not.toBeNull()
     await cut.end()
     await world.pass(100)
     expect(received).toEqual(['hello'])
@@ -166,7 +166,7 @@ describe('a simulated network', () => {
     expect(received).toEqual(['hello'])
     await world.pass(100)
     expect(received).toEqual(['hello', 'late'])
-    expect([await slow.met(), await back.met()]).toEqual([
+    expect([await slow.evidence(), await back.evidence()]).toEqual([
       'frames or connections were affected 1 times',
       null,
     ])

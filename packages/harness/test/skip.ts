@@ -1,7 +1,7 @@
 // Why a test is skipped on a system that lacks something. `npm test` ends with these reasons. CI has to be able to run every test.
 import type { TestContext } from 'vitest'
-import { lackOf } from '../src/process/debian-package.ts'
-import { EXIT_SKIPPED } from '../src/process/refusal.ts'
+import { skipReasonFor } from '../src/process/debian-package.ts'
+import { EXIT_SKIPPED } from '../src/process/errors.ts'
 import type { Ended } from './run-built.ts'
 
 /** For tests and hooks that may install packages: a busy machine takes two minutes for that. */
@@ -9,7 +9,7 @@ export const INSTALL_MS_MAX = 300_000
 
 /** Skips a test that needs Debian packages, given with a program of each, where they are not installed. In CI it installs them. */
 export function skipWithout({ skip }: TestContext, packages: Readonly<Record<string, string>>): void {
-  const lack = lackOf(packages)
+  const lack = skipReasonFor(packages)
   skip(lack !== null, lack ?? '')
 }
 

@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
 import type { Machine } from '../src/lab/machine.ts'
 import { type StoreClient, workloadClient } from '../src/store/client.ts'
-import { jsonCaller } from '../src/store/json-caller.ts'
+import { jsonHttpClient } from '../src/store/json-http-client.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
 
 const plan = (f: PlannedOperation['f'], argument: string | number | null = null): PlannedOperation => ({
@@ -96,7 +96,7 @@ async function outcomeOf(listener: RequestListener | null): Promise<string> {
   if (listener === null) await close()
   else onTestFinished(close)
   const machine = { address: () => ({ listen, advertise: listen }) } as unknown as Machine
-  const call = jsonCaller<number>([machine], 'client')
+  const call = jsonHttpClient<number>([machine], 'client')
   const client = workloadClient({
     ...failing(new Error('not called')),
     set: () => call('/', {}),

@@ -1,6 +1,6 @@
 // Faults for both labs that no seed draws: each takes effect in the simulator, too, and is healed.
 import { expect, it } from 'vitest'
-import type { MortalClients } from '../src/nemesis/fault.ts'
+import type { CrashableClients } from '../src/nemesis/fault.ts'
 import { parseSchedule } from '../src/schedule/schedule.ts'
 import { Nemesis } from '../src/simulation/nemesis.ts'
 import { SimulatedCluster } from '../src/simulation/simulated-cluster.ts'
@@ -27,7 +27,7 @@ it('each takes effect, and the cluster serves afterwards', async () => {
   await world.until(() => cluster.served(), BUDGET_MS)
 
   const schedule = parseSchedule(SCHEDULE)
-  const nemesis = new Nemesis({ world, cluster, clients: {} as MortalClients }, {} as RunPlan, schedule)
+  const nemesis = new Nemesis({ world, cluster, clients: {} as CrashableClients }, {} as RunPlan, schedule)
   nemesis.start()
   await world.until(() => nemesis.total === schedule.length, BUDGET_MS)
   await nemesis.stop()

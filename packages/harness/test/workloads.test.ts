@@ -4,26 +4,26 @@ import { readFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 import type { HostRuntime } from '../src/lab/client-host.ts'
 import { openContext } from '../src/workload/context.ts'
-import type { Surroundings, Workload } from '../src/workload/workload.ts'
+import type { RunEvents, Workload } from '../src/workload/workload.ts'
 import { workloads } from '../src/workload/workloads.ts'
 import type { Operation } from '../src/workload/history.ts'
 import type { PlannedOperation } from '../src/workload/plan.ts'
 import type { Outcome, WorkerClock } from '../src/workload/worker.ts'
-import { type Flaw, type Flaws, MemoryStore } from './memory-store.ts'
+import { type Bug, type Bugs, MemoryStore } from './memory-store.ts'
 
 const OPERATIONS = 800
 const CLIENTS = 16
 const BUDGET_MS = 60_000
-const noFaults: Surroundings = { faults: [], leaders: [] }
+const noFaults: RunEvents = { faults: [], leaders: [] }
 
 /** Returns a flaw that meets one operation in four of this kind. */
-function sometimes(f: PlannedOperation['f'], flaw: Flaw): Flaws {
+function sometimes(f: PlannedOperation['f'], bug: Bug): Bugs {
   let count = 0
   return {
     execute: (planned, rightly, store) => {
       if (planned.f !== f) return rightly()
       count += 1
-      return count % 4 === 0 ? flaw(planned, rightly, store) : rightly()
+      return count % 4 === 0 ? bug(planned, rightly, store) : rightly()
     },
   }
 }
@@ -37,7 +37,7 @@ const refuse = (): Outcome => ({
   error: 'OVERLOADED',
 })
 
-const forget: Flaw = ({ key }, rightly, store) => {
+const forget: Bug = ({ key }, rightly, store) => {
   const before = store.entries.get(key)
   const outcome = rightly()
   if (before === undefined) store.entries.delete(key)
@@ -46,7 +46,7 @@ const forget: Flaw = ({ key }, rightly, store) => {
 }
 
 /** Answers with what was there when the key was read first. */
-function past(): Flaw {
+function past(): Bug {
   const first = new Map<string, Outcome>()
   return ({ key }, rightly) => {
     const outcome = first.get(key) ?? rightly()
@@ -55,7 +55,7 @@ function past(): Flaw {
   }
 }
 
-const broken: readonly (readonly [workload: string, what: string, Flaws])[] = [
+const broken: readonly (readonly [workload: string, what: string, Bugs])[] = [
   ['register', 'acknowledges writes that it forgets', sometimes('set', forget)],
   [
     'cas',
@@ -126,13 +126,13 @@ function named(name: string): Workload {
   return workload
 }
 
-async function findings(workload: Workload, flaws: Flaws): Promise<readonly string[]> {
+async function findings(workload: Workload, bugs: Bugs): Promise<readonly string[]> {
   const time = new VirtualTime()
   const clock: WorkerClock = {
     nowMs: () => time.nowMs,
     sleep: (delayMs) => new Promise((resolve) => void time.timers.after(delayMs, resolve)),
   }
-  const store = new MemoryStore(clock, flaws)
+  const store = new MemoryStore(clock, bugs)
   const history: Operation[] = []
   const { context, check } = openContext({
     store: {},
@@ -160,12 +160,12 @@ it('each workload has a store that it finds', () => {
 
 it.each(workloads.map(({ name }) => name))('%s passes a right store', async (name) => {
   // A store that refuses nothing was not overloaded.
-  const flaws = name === 'overload' ? sometimes('set', refuse) : {}
-  expect(await findings(named(name), flaws)).toEqual([])
+  const bugs = name === 'overload' ? sometimes('set', refuse) : {}
+  expect(await findings(named(name), bugs)).toEqual([])
 })
 
-it.each(broken)('%s finds a store that %s', async (name, _, flaws) => {
-  expect(await findings(named(name), flaws)).not.toEqual([])
+it.each(broken)('%s finds a store that %s', async (name, _, bugs) => {
+  expect(await findings(named(name), bugs)).not.toEqual([])
 })
 
 it('the workload that the guide shows passes a right store, and finds one that forgets', async () => {

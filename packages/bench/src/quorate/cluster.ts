@@ -31,7 +31,7 @@ export async function startCluster({
   const cluster = await QuorateCluster.open({
     ...plan,
     nodes: NODES,
-    morePorts: ['probe', 'redis'],
+    extraPorts: ['probe', 'redis'],
     observer,
   })
   for (const machine of cluster.machines) {
@@ -54,7 +54,7 @@ export async function queryProbe<Route extends keyof ProbeAnswers>(
     const response = await fetch(url, { signal: AbortSignal.timeout(PROBE_MS_MAX) })
     return (await response.json()) as ProbeAnswers[Route]
   } catch (cause) {
-    throw new Error(`the probe of ${machine.name} did not respond:\n${machine.lastLog()}`, { cause })
+    throw new Error(`the probe of ${machine.name} did not respond:\n${machine.logTail()}`, { cause })
   }
 }
 

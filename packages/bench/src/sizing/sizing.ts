@@ -3,7 +3,7 @@
 import path from 'node:path'
 import process from 'node:process'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { NotHereError, printLine, progress } from '@quorate/harness'
+import { UnsupportedEnvironmentError, printLine, progress } from '@quorate/harness'
 import type { BenchOptions } from '../arguments.ts'
 import { startCluster } from '../quorate/cluster.ts'
 import { formatNumber } from '../report/report.ts'
@@ -25,7 +25,8 @@ const describe = ({ keys, valueBytes, shards }: Point): string =>
   `${formatNumber(keys)} values of ${formatNumber(valueBytes)} bytes in ${shards} shards`
 
 export async function sizing(options: BenchOptions, directory: string, results: Results): Promise<void> {
-  if (process.platform !== 'linux') throw new NotHereError('--sizing reads /proc, and so needs Linux')
+  if (process.platform !== 'linux')
+    throw new UnsupportedEnvironmentError('--sizing reads /proc, and so needs Linux')
   const { sizingPoints, sizingChecks } = options
   const clusters: SizedCluster[] = []
   try {

@@ -17,7 +17,7 @@ const quoted = (bytes: Buffer): string => {
 }
 
 /** Splits a command at its spaces. A word in quotes may have spaces, and bytes as `quoted` writes them. */
-export const wordsOf = (command: string): Buffer[] =>
+export const splitArgs = (command: string): Buffer[] =>
   [...command.matchAll(/"((?:[^"\\]|\\.)*)"|\S+/g)].map(([word, inside]) =>
     Buffer.from(
       inside?.replaceAll(/\\(?:x([\da-f]{2})|(.))/g, (_, code?: string, character?: string) =>
@@ -27,14 +27,14 @@ export const wordsOf = (command: string): Buffer[] =>
     ),
   )
 
-interface Read {
+interface ParsedReply {
   readonly text: string
   /** Where the next answer begins. */
   readonly end: number
 }
 
-/** Shows the answer at `start`; null if not all of it is there. `isRough` rounds its numbers to two digits and sorts its lists. */
-function readAnswer(bytes: Buffer, start: number, isRough: boolean): Read | null {
+/** Shows the answer at `start`; null if not all of it is there. `isApproximate` rounds its numbers to two digits and sorts its lists. */
+function parseReply(bytes: Buffer, start: number, isApproximate: boolean): ParsedReply | null {
   const lineEnd = bytes.indexOf('\r\n', start)
   if (lineEnd === -1) return null
   const [type, line] = [
@@ -43,7 +43,7 @@ function readAnswer(bytes: Buffer, start: number, isRough: boolean): Read | null
   ]
   const end = lineEnd + 2
   const length = Number(line)
-  if (type === ':') return { text: `:${isRough ? Number(length.toPrecision(2)) : line}`, end }
+  if (type === ':') return { text: `:${isApproximate ? Number(length.toPrecision(2)) : line}`, end }
   if (length === -1 && (type === '$' || type === '*')) return { text: type === '$' ? 'nil' : 'nil list', end }
   if (type === '$') {
     const text = bytes.subarray(end, end + length)
@@ -54,12 +54,12 @@ function readAnswer(bytes: Buffer, start: number, isRough: boolean): Read | null
   const parts: string[] = []
   let next = end
   for (let left = type === '%' ? 2 * length : length; left > 0; left -= 1) {
-    const part = readAnswer(bytes, next, isRough)
+    const part = parseReply(bytes, next, isApproximate)
     if (part === null) return null
     parts.push(part.text)
     next = part.end
   }
-  const text = (isRough ? parts.toSorted() : parts).join(', ')
+  const text = (isApproximate ? parts.toSorted() : parts).join(', ')
   return { text: type === '%' ? `{${text}}` : `${type === '>' ? 'push ' : ''}[${text}]`, end: next }
 }
 
@@ -78,29 +78,29 @@ export class RespClient {
     return new RespClient(socket)
   }
 
-  /** Sends one command and resolves with its answer, as `readAnswer` shows it. Only one may be under way. */
-  async request(words: readonly Buffer[], isRough: boolean = false): Promise<string> {
-    const parts = words.map((word) =>
+  /** Sends one command and resolves with its answer, as `parseReply` shows it. Only one may be under way. */
+  async request(args: readonly Buffer[], isApproximate: boolean = false): Promise<string> {
+    const parts = args.map((word) =>
       Buffer.concat([Buffer.from(`$${word.length}\r\n`), word, Buffer.from('\r\n')]),
     )
-    this.#socket.write(Buffer.concat([Buffer.from(`*${words.length}\r\n`), ...parts]))
-    return this.next(isRough, words.join(' '))
+    this.#socket.write(Buffer.concat([Buffer.from(`*${args.length}\r\n`), ...parts]))
+    return this.next(isApproximate, args.join(' '))
   }
 
   /** Resolves with the next answer or message. `what` names it in the error. */
-  async next(isRough: boolean = false, what: string = 'a message'): Promise<string> {
-    const known = this.#take(isRough)
+  async next(isApproximate: boolean = false, what: string = 'a message'): Promise<string> {
+    const known = this.#take(isApproximate)
     if (known !== null) return known
     for await (const more of this.#socket.iterator({ destroyOnReturn: false })) {
       this.#rest = Buffer.concat([this.#rest, more as Buffer])
-      const answer = this.#take(isRough)
+      const answer = this.#take(isApproximate)
       if (answer !== null) return answer
     }
     throw new Error(`the server closed the connection (pending: ${what})`)
   }
 
-  #take(isRough: boolean): string | null {
-    const answer = readAnswer(this.#rest, 0, isRough)
+  #take(isApproximate: boolean): string | null {
+    const answer = parseReply(this.#rest, 0, isApproximate)
     this.#rest = this.#rest.subarray(answer?.end ?? 0)
     return answer?.text ?? null
   }

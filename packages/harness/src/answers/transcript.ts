@@ -1,6 +1,6 @@
 // The table of commands and answers in packages/redis/suite/answers.txt, which says at its top how it is written.
 import { fileURLToPath } from 'node:url'
-import { RespClient, wordsOf } from './resp-client.ts'
+import { RespClient, splitArgs } from './resp-client.ts'
 
 export const answersFile: string = fileURLToPath(new URL('../../../redis/suite/answers.txt', import.meta.url))
 
@@ -35,14 +35,14 @@ export async function replay(table: string, port: number, side: Side): Promise<s
         closeAll()
         const first = await clientOf('')
         await first.request([Buffer.from('FLUSHALL')])
-        if (line.endsWith('(RESP3)')) await first.request(wordsOf('HELLO 3'))
+        if (line.endsWith('(RESP3)')) await first.request(splitArgs('HELLO 3'))
       }
       const { rough, client = '', command } = COMMAND.exec(line)?.groups ?? {}
       if (command === undefined) continue
       const connection = await clientOf(client)
       const answer = await (command === NEXT
         ? connection.next()
-        : connection.request(wordsOf(command), rough === '~'))
+        : connection.request(splitArgs(command), rough === '~'))
       const isOther = side === 'port' && lines[at + 2]?.startsWith(PORT_MARK)
       if (isOther) lines[at + 2] = PORT_MARK + answer
       else lines[at + 1] = answer

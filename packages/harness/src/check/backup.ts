@@ -21,8 +21,8 @@ export class BackupCheck {
   /** Acknowledged writes, by key. */
   readonly #writes: ReadonlyMap<string, readonly Operation[]>
   /** By shard, the highest version that the copy has, and the lowest that it lacks. */
-  readonly #shards = new Map<number, { newest: number; lacked: number }>()
-  readonly #wrong: string[] = []
+  readonly #shards = new Map<number, { newest: number; oldestMissing: number }>()
+  readonly #problems: string[] = []
 
   constructor(history: readonly Operation[]) {
     // Two clients may write one key at once: its order is that of versions.
@@ -32,25 +32,25 @@ export class BackupCheck {
 
   get violations(): Violation[] {
     const torn = [...this.#shards]
-      .filter(([, { newest, lacked }]) => newest >= lacked)
+      .filter(([, { newest, oldestMissing }]) => newest >= oldestMissing)
       .map(
-        ([shard, { newest, lacked }]) =>
-          `shard ${shard} has version ${newest} but is missing version ${lacked}`,
+        ([shard, { newest, oldestMissing }]) =>
+          `shard ${shard} has version ${newest} but is missing version ${oldestMissing}`,
       )
-    return [...this.#wrong, ...torn].map((message) => ({ checker: 'backup', message, operations: [] }))
+    return [...this.#problems, ...torn].map((message) => ({ checker: 'backup', message, operations: [] }))
   }
 
   observe({ key, shard, first, value }: RestoredKey): void {
     const writes = this.#writes.get(key) ?? []
-    const place = writes.findIndex(({ argument }) => argument === value)
-    if (place < 0 && value !== first) {
-      this.#wrong.push(`${key} has the unexpected value ${String(value)}`)
+    const index = writes.findIndex(({ argument }) => argument === value)
+    if (index < 0 && value !== first) {
+      this.#problems.push(`${key} has the unexpected value ${String(value)}`)
       return
     }
-    const [had, next] = [writes[place], writes[place + 1]]
-    const seen = this.#shards.get(shard) ?? { newest: 0, lacked: Infinity }
-    if (had !== undefined) seen.newest = Math.max(seen.newest, versionOf(had))
-    if (next !== undefined) seen.lacked = Math.min(seen.lacked, versionOf(next))
+    const [restoredWrite, next] = [writes[index], writes[index + 1]]
+    const seen = this.#shards.get(shard) ?? { newest: 0, oldestMissing: Infinity }
+    if (restoredWrite !== undefined) seen.newest = Math.max(seen.newest, versionOf(restoredWrite))
+    if (next !== undefined) seen.oldestMissing = Math.min(seen.oldestMissing, versionOf(next))
     this.#shards.set(shard, seen)
   }
 }

@@ -6,15 +6,15 @@ import type { Violation } from './violation.ts'
 /** Finds values that name their writer and count its writes: `c7.23`, `c8-at-n1.2.5`. Other values of workloads are not looked for. */
 const VALUE = /c\d+(?:-at-n\d+)?(?:\.\d+)+/g
 
-export class DurableQuorum {
+export class DurableQuorumChecker {
   readonly violations: Violation[] = []
   /** The machines whose log ever held a value behind a sync, by value. Later compaction or truncation removes no machine here. */
   readonly #holders = new Map<string, Set<string>>()
-  #judged = 0
+  #checkedWrites = 0
 
   /** How many acknowledged writes were looked for. */
-  get judged(): number {
-    return this.#judged
+  get checkedWrites(): number {
+    return this.#checkedWrites
   }
 
   /** Records that these bytes of its log have reached the machine's disk. */
@@ -27,15 +27,15 @@ export class DurableQuorum {
     }
   }
 
-  /** Checks a write whose answer a client has received. `needed` machines make a quorum of the smallest group that may have given it. */
-  acknowledged(operation: Operation, needed: number): void {
+  /** Checks a write whose answer a client has received. `quorum` machines make a quorum of the smallest group that may have given it. */
+  acknowledged(operation: Operation, quorum: number): void {
     const { type, f, applied, argument } = operation
     if (type !== 'ok' || !applied || (f !== 'set' && f !== 'cas') || typeof argument !== 'string') return
     if (argument.match(VALUE)?.[0] !== argument) return
-    this.#judged += 1
+    this.#checkedWrites += 1
     const holders = [...(this.#holders.get(argument) ?? [])].toSorted()
-    if (holders.length >= needed) return
-    const message = `${argument} was acknowledged while durable on ${holders.join(' ') || 'no node'}, but the quorum is ${needed}`
+    if (holders.length >= quorum) return
+    const message = `${argument} was acknowledged while durable on ${holders.join(' ') || 'no node'}, but the quorum is ${quorum}`
     this.violations.push({ checker: 'durable', message, operations: [operation] })
   }
 

@@ -3,7 +3,7 @@ import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
 /** A read of the whole set. */
-export interface WholeRead {
+export interface FullRead {
   readonly process: string
   readonly callMs: number
   readonly returnMs: number
@@ -12,7 +12,7 @@ export interface WholeRead {
 }
 
 /** An element that was acknowledged, or shown by a read, is there for good from then on. */
-interface Known {
+interface KnownElement {
   readonly key: string
   readonly sinceMs: number
 }
@@ -21,9 +21,9 @@ interface Known {
 const SHOWN_MAX = 5
 
 /** `adds`: one operation for each element, whose key is the element. */
-export function checkElements(adds: readonly Operation[], reads: readonly WholeRead[]): Violation[] {
+export function checkElements(adds: readonly Operation[], reads: readonly FullRead[]): Violation[] {
   const added = new Map(adds.map((add) => [add.key, add]))
-  const known = adds.flatMap(({ key, type, returnMs }): Known[] =>
+  const known = adds.flatMap(({ key, type, returnMs }): KnownElement[] =>
     type === 'ok' && returnMs !== null ? [{ key, sinceMs: returnMs }] : [],
   )
   const proved = new Set(known.map(({ key }) => key))
@@ -33,7 +33,7 @@ export function checkElements(adds: readonly Operation[], reads: readonly WholeR
       const { callMs, returnMs, elements } = read
       const shown = new Set(elements)
       const missing = known.filter(({ key, sinceMs }) => sinceMs < callMs && !shown.has(key))
-      const strange = elements.filter((key) => {
+      const unexpected = elements.filter((key) => {
         const add = added.get(key)
         return add === undefined || add.type === 'fail' || add.callMs > returnMs
       })
@@ -50,21 +50,21 @@ export function checkElements(adds: readonly Operation[], reads: readonly WholeR
           missing.map(({ key }) => key),
           added,
         ),
-        ...violation(read, 'returned elements that had not been added', strange, added),
+        ...violation(read, 'returned elements that had not been added', unexpected, added),
         ...violation(read, 'returned duplicates', repeated, added),
       ]
     })
 }
 
 function violation(
-  { process, callMs, returnMs }: WholeRead,
+  { process, callMs, returnMs }: FullRead,
   what: string,
   keys: readonly string[],
   added: ReadonlyMap<string, Operation>,
 ): Violation[] {
   if (keys.length === 0) return []
-  const few = keys.slice(0, SHOWN_MAX)
+  const examples = keys.slice(0, SHOWN_MAX)
   const times = `[${callMs.toFixed(2)}, ${returnMs.toFixed(2)}]`
-  const message = `a read by ${process} ${times} ${what}: ${keys.length} elements, ${few.join(', ')}`
-  return [{ checker: 'elements', message, operations: few.flatMap((key) => added.get(key) ?? []) }]
+  const message = `a read by ${process} ${times} ${what}: ${keys.length} elements, ${examples.join(', ')}`
+  return [{ checker: 'elements', message, operations: examples.flatMap((key) => added.get(key) ?? []) }]
 }

@@ -7,10 +7,10 @@ import type { NodeOptions, NodeStatus } from '@quorate/node'
 import type { Operation } from '../workload/history.ts'
 import type { Violation } from './violation.ts'
 
-type Reported = NonNullable<NodeOptions['removed']>
+type RemovalListener = NonNullable<NodeOptions['removed']>
 
 /** How much a leader may admit, as a multiple of the limit of its shard. */
-const CEILING = 1.25
+const OVERSHOOT_FACTOR_MAX = 1.25
 
 export class Evictions {
   readonly #nowMs: () => number
@@ -32,7 +32,7 @@ export class Evictions {
   }
 
   /** Every node gets this function as `NodeOptions.removed`. */
-  readonly reported: Reported = (group, removals) => {
+  readonly reported: RemovalListener = (group, removals) => {
     for (const { cause, slotEpoch, version, removedVersion, key: bytes } of removals) {
       const key = new TextDecoder().decode(bytes)
       const name = `${group}.${version}`
@@ -60,7 +60,7 @@ export class Evictions {
   /** Checks that no replica of a bounded shard holds more than its leader may admit. */
   observe({ id, shards }: NodeStatus): void {
     for (const { group, bytes, bytesMax } of shards)
-      if (bytesMax > 0 && bytes > bytesMax * CEILING)
+      if (bytesMax > 0 && bytes > bytesMax * OVERSHOOT_FACTOR_MAX)
         this.#violate(
           `${id} has ${bytes} bytes in group ${group}, more than 25% over the limit of ${bytesMax}`,
         )

@@ -42,23 +42,24 @@ function writersOf(operations: readonly Positioned[]): Set<Positioned> {
   for (const group of byVersion.values()) {
     const sets = group.filter(({ f }) => f === 'set' || f === 'evict')
     const known = Math.min(...group.map(({ returnMs }) => returnMs ?? Infinity))
-    const [redated] = group
-      .filter(({ f, seen, position }) => isRedate(f) && seen?.version === position.version)
+    const [deadlineChange] = group
+      .filter(({ f, seen, position }) => changesDeadline(f) && seen?.version === position.version)
       .filter(({ callMs }) => callMs <= known)
       .toSorted((left, right) => left.position.t - right.position.t || left.callMs - right.callMs)
-    for (const writer of sets.length > 0 || redated === undefined ? sets : [redated]) writers.add(writer)
+    for (const writer of sets.length > 0 || deadlineChange === undefined ? sets : [deadlineChange])
+      writers.add(writer)
   }
   return writers
 }
 
-const isRedate = (f: Operation['f']): boolean => f === 'touch' || f === 'persist'
+const changesDeadline = (f: Operation['f']): boolean => f === 'touch' || f === 'persist'
 
 function checkStates(ordered: readonly Positioned[], unknown: readonly Operation[]): Violation[] {
   let state: State | null = null
   let last: Positioned | null = null
   for (const operation of ordered) {
     const mayBeUnknown = unknown.some(({ callMs }) => callMs <= (operation.returnMs ?? Infinity))
-    const next = follow(operation, state, mayBeUnknown)
+    const next = nextState(operation, state, mayBeUnknown)
     if (typeof next === 'string') return [violation(next, ...(last === null ? [] : [last]), operation)]
     state = next
     last = operation
@@ -67,10 +68,10 @@ function checkStates(ordered: readonly Positioned[], unknown: readonly Operation
 }
 
 /** Returns the state after the operation, or what is wrong with its answer. */
-function follow(operation: Positioned, state: State | null, mayBeUnknown: boolean): State | null | string {
+function nextState(operation: Positioned, state: State | null, mayBeUnknown: boolean): State | null | string {
   const { f, seen, ttl, position, argument } = operation
   const { t } = position
-  const isThere = state !== null && (state.deadline === null || state.deadline > t)
+  const isLive = state !== null && (state.deadline === null || state.deadline > t)
   if (f === 'set') {
     if (state !== null && state.version >= position.version) return 'a write did not increase the version'
     return { version: position.version, value: argument, deadline: ttl === undefined ? null : t + ttl }
@@ -80,11 +81,11 @@ function follow(operation: Positioned, state: State | null, mayBeUnknown: boolea
     return isVersion || mayBeUnknown ? null : 'an eviction removed a version that was not current'
   }
   if (seen === null || seen.version === null) {
-    if (!isThere) return state
+    if (!isLive) return state
     return mayBeUnknown ? null : `the entry was gone at ${t}, before its deadline ${String(state.deadline)}`
   }
-  if (f === 'get') return followGet(operation, seen.version, state, mayBeUnknown)
-  if (!isThere && !mayBeUnknown) return 'found an entry that had expired or never existed'
+  if (f === 'get') return nextStateAfterGet(operation, seen.version, state, mayBeUnknown)
+  if (!isLive && !mayBeUnknown) return 'found an entry that had expired or never existed'
   const deadline = f === 'persist' ? null : t + (ttl ?? 0)
   // A touch or persist that changes nothing takes no version, so the entry must have had this deadline already.
   if (state?.version === seen.version && state.deadline !== deadline)
@@ -93,7 +94,7 @@ function follow(operation: Positioned, state: State | null, mayBeUnknown: boolea
   return { version: seen.version, value: mayBeUnknown ? undefined : state?.value, deadline }
 }
 
-function followGet(
+function nextStateAfterGet(
   { seen, position, expiresAt }: Positioned,
   version: number,
   state: State | null,

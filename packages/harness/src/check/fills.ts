@@ -22,7 +22,7 @@ interface State {
 }
 
 /** What an operation tells of the entry that it found: no entry (version 0), or one of that version. */
-interface Met {
+interface ObservedEntry {
   readonly version: number
   readonly value?: FillOperation['argument']
   readonly deadline?: number | null
@@ -45,13 +45,13 @@ function checkKey(operations: readonly FillOperation[]): Violation[] {
   const unknown = operations.filter(({ type }) => type === 'info')
   const misplaced = [...checkPositioned('fills', operations), ...checkRealTime(ordered)]
   if (misplaced.length > 0) return misplaced
-  const doubled = checkVersions(ordered)
-  if (doubled !== null) return [doubled]
+  const duplicate = checkVersions(ordered)
+  if (duplicate !== null) return [duplicate]
   const losses: Losses = { explained: 0 }
   let state: State | null = null
   for (const [at, operation] of ordered.entries()) {
-    const may = unknown.filter(({ callMs }) => callMs <= (operation.returnMs ?? Infinity))
-    const next = follow(operation, state, may, losses)
+    const indeterminate = unknown.filter(({ callMs }) => callMs <= (operation.returnMs ?? Infinity))
+    const next = nextState(operation, state, indeterminate, losses)
     if (typeof next === 'string')
       return [violation(next, ...ordered.slice(Math.max(0, at - SHOWN_BEFORE), at + 1))]
     state = next
@@ -81,22 +81,25 @@ function checkVersions(ordered: readonly Answer[]): Violation | null {
 }
 
 /** Returns the state after the operation, or what is wrong with its answer. */
-function follow(
+function nextState(
   operation: Answer,
   state: State | null,
-  may: readonly FillOperation[],
+  indeterminate: readonly FillOperation[],
   losses: Losses,
 ): State | null | string {
   const { f, applied, argument, ttl, leaseUntil, position, seen, expectedVersion } = operation
   if (f === 'cas' && !applied && seen !== null && (seen.version ?? 0) === expectedVersion)
     return 'a conditional set failed although its condition held'
-  const met = metBy(operation)
-  if (f === 'del' && applied && met === null && !mayBeThere(state, position.t, may))
+  const observed = observedBy(operation)
+  if (f === 'del' && applied && observed === null && !mayBeLive(state, position.t, indeterminate))
     return 'deleted an entry that did not exist'
-  const before = met === null ? state : reconcile(met, f === 'evict' ? 0 : position.t, state, may, losses)
+  const before =
+    observed === null
+      ? state
+      : reconcile(observed, f === 'evict' ? 0 : position.t, state, indeterminate, losses)
   if (!applied || typeof before === 'string') return before
   if (f === 'del' || f === 'evict') return null
-  if (argument === LEASE && before !== null && isThere(before, position.t)) {
+  if (argument === LEASE && before !== null && isLive(before, position.t)) {
     if (typeof before.value === 'number') return 'a load started although the key has a value'
     // The old lease must have ended at the time of the read that preceded this write. The write's own time may be earlier, as the
     // clock of a new leader may be behind.
@@ -109,7 +112,7 @@ function follow(
 }
 
 /** Returns what the operation tells of the entry; null if it tells nothing. */
-function metBy({ f, applied, seen, expectedVersion, expiresAt }: Answer): Met | null {
+function observedBy({ f, applied, seen, expectedVersion, expiresAt }: Answer): ObservedEntry | null {
   if (applied) return expectedVersion === null ? null : { version: expectedVersion }
   if (seen === null) return null
   if (seen.version === null) return { version: 0 }
@@ -118,47 +121,51 @@ function metBy({ f, applied, seen, expectedVersion, expiresAt }: Answer): Met | 
 }
 
 function reconcile(
-  met: Met,
+  observed: ObservedEntry,
   t: number,
   state: State | null,
-  may: readonly FillOperation[],
+  indeterminate: readonly FillOperation[],
   losses: Losses,
 ): State | null | string {
-  const there = state !== null && isThere(state, t) ? state : null
-  if (met.version === 0) {
+  const liveEntry = state !== null && isLive(state, t) ? state : null
+  if (observed.version === 0) {
     // The state stays: an entry that has expired may still be evicted.
-    if (there === null) return state
-    if (there.deadline === undefined || explainsLoss(there, may, losses)) return null
-    return `version ${there.version} is gone at ${t}, before its deadline ${String(there.deadline)}`
+    if (liveEntry === null) return state
+    if (liveEntry.deadline === undefined || explainsLoss(liveEntry, indeterminate, losses)) return null
+    return `version ${liveEntry.version} is gone at ${t}, before its deadline ${String(liveEntry.deadline)}`
   }
-  if (there?.version === met.version) {
-    if (met.value !== undefined && there.value !== undefined && met.value !== there.value)
+  if (liveEntry?.version === observed.version) {
+    if (observed.value !== undefined && liveEntry.value !== undefined && observed.value !== liveEntry.value)
       return 'a read returned the wrong value'
-    if (met.deadline === undefined || there.deadline === undefined || met.deadline === there.deadline)
-      return { ...there, deadline: met.deadline ?? there.deadline }
-    return `a read returned the deadline ${String(met.deadline)}, expected ${String(there.deadline)}`
+    if (
+      observed.deadline === undefined ||
+      liveEntry.deadline === undefined ||
+      observed.deadline === liveEntry.deadline
+    )
+      return { ...liveEntry, deadline: observed.deadline ?? liveEntry.deadline }
+    return `a read returned the deadline ${String(observed.deadline)}, expected ${String(liveEntry.deadline)}`
   }
-  const isWritten = may.some(
-    ({ f, argument }) => f !== 'del' && (met.value === undefined || argument === met.value),
+  const isWritten = indeterminate.some(
+    ({ f, argument }) => f !== 'del' && (observed.value === undefined || argument === observed.value),
   )
-  if (isWritten && met.version > (state?.version ?? 0))
-    return { version: met.version, value: met.value, deadline: met.deadline }
-  return `found version ${met.version}, expected ${there === null ? 'no entry' : `version ${there.version}`}`
+  if (isWritten && observed.version > (state?.version ?? 0))
+    return { version: observed.version, value: observed.value, deadline: observed.deadline }
+  return `found version ${observed.version}, expected ${liveEntry === null ? 'no entry' : `version ${liveEntry.version}`}`
 }
 
-const isThere = ({ deadline }: State, t: number): boolean =>
+const isLive = ({ deadline }: State, t: number): boolean =>
   deadline === null || deadline === undefined || deadline > t
 
-const mayBeThere = (state: State | null, t: number, may: readonly FillOperation[]): boolean =>
-  (state !== null && isThere(state, t)) || may.some(({ f }) => f !== 'del')
+const mayBeLive = (state: State | null, t: number, indeterminate: readonly FillOperation[]): boolean =>
+  (state !== null && isLive(state, t)) || indeterminate.some(({ f }) => f !== 'del')
 
 /**
  * Returns whether an operation of unknown outcome may have removed the value, or replaced it by one that has expired since. An
  * operation that names a version can have changed only that version. Each of the others takes effect once, so there must be at
  * least as many of them as values that went like this.
  */
-function explainsLoss({ version }: State, may: readonly FillOperation[], losses: Losses): boolean {
-  if (may.some(({ expectedVersion }) => expectedVersion === version)) return true
+function explainsLoss({ version }: State, indeterminate: readonly FillOperation[], losses: Losses): boolean {
+  if (indeterminate.some(({ expectedVersion }) => expectedVersion === version)) return true
   losses.explained += 1
-  return may.filter(({ expectedVersion }) => expectedVersion === null).length >= losses.explained
+  return indeterminate.filter(({ expectedVersion }) => expectedVersion === null).length >= losses.explained
 }

@@ -22,13 +22,13 @@ export const runFloor: RunSize = {
 
 /** Returns the floor of a run with this many seconds of load: a run shorter than usual has to do less in proportion. */
 export function floorFor(seconds: number): RunSize {
-  const part = (whole: number): number => Math.ceil(whole * Math.min(1, seconds / runFloor.simulatedSeconds))
+  const scaled = (full: number): number => Math.ceil(full * Math.min(1, seconds / runFloor.simulatedSeconds))
   return {
     simulatedSeconds: seconds,
-    completedOperations: part(runFloor.completedOperations),
-    effectiveFaults: part(runFloor.effectiveFaults),
-    comparedStates: part(runFloor.comparedStates),
-    durableWrites: part(runFloor.durableWrites),
+    completedOperations: scaled(runFloor.completedOperations),
+    effectiveFaults: scaled(runFloor.effectiveFaults),
+    comparedStates: scaled(runFloor.comparedStates),
+    durableWrites: scaled(runFloor.durableWrites),
   }
 }
 
@@ -50,17 +50,17 @@ export function checkNearFloor(
   { lease, fromMemory }: Pick<RelaxedCounts, 'lease' | 'fromMemory'>,
   barrierWaits: number,
 ): Violation[] {
-  const lacks = [
+  const shortfalls = [
     (fromMemory === 0 || 3 * fromMemory < lease) &&
       `${fromMemory} of ${lease} lease reads came from memory, expected at least a third`,
     barrierWaits < BARRIER_WAITS_MIN &&
       `${barrierWaits} answers waited for an invalidation, expected at least ${BARRIER_WAITS_MIN}`,
   ]
-  return lacks
-    .filter((lack) => lack !== false)
-    .map((lack) => ({
+  return shortfalls
+    .filter((shortfall) => shortfall !== false)
+    .map((shortfall) => ({
       checker: 'floor',
-      message: `near caches were not exercised enough: ${lack}`,
+      message: `near caches were not exercised enough: ${shortfall}`,
       operations: [],
     }))
 }

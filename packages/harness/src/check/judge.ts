@@ -1,6 +1,6 @@
 // Judges a whole history of clients, each key by the checks of its kind.
 import { groupBy, type Operation } from '../workload/history.ts'
-import { isBrief } from '../workload/plan.ts'
+import { isTtlKey } from '../workload/plan.ts'
 import { checkEpochs, withoutPageEpochs } from './epochs.ts'
 import { checkExpiry } from './expiry.ts'
 import { checkLinearizable } from './linearizable.ts'
@@ -12,20 +12,20 @@ import type { Violation } from './violation.ts'
 
 export function judgeHistory(history: readonly Operation[]): Violation[] {
   const violations: Violation[] = []
-  const sound = new Map<string, readonly Operation[]>()
+  const validKeys = new Map<string, readonly Operation[]>()
   for (const [key, all] of placedByKey(history)) {
     const operations = withoutPageEpochs(all)
     const wrong = [
       ...checkEpochs(all),
-      ...(isBrief(key)
+      ...(isTtlKey(key)
         ? checkExpiry(operations)
         : [...checkPositions(operations), ...checkStaleness(operations.filter(isPositioned))]),
     ]
     violations.push(...wrong)
     // The checker would tell nothing new of a key whose positions are wrong.
-    if (wrong.length === 0) sound.set(key, operations)
+    if (wrong.length === 0) validKeys.set(key, operations)
   }
-  return [...violations, ...checkLinearizable(sound)]
+  return [...violations, ...checkLinearizable(validKeys)]
 }
 
 export function operationsByKey(history: readonly Operation[]): Map<string, Operation[]> {

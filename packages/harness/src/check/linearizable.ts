@@ -5,7 +5,7 @@
  */
 import { checkHistory, History, type KeyVerdict, modelNamed } from '@quorate/linearizability'
 import type { Operation } from '../workload/history.ts'
-import { isBrief } from '../workload/plan.ts'
+import { isTtlKey } from '../workload/plan.ts'
 import { counterRecords, expiringRecords, registerRecords, type RecordedOperation } from './records.ts'
 import type { Violation } from './violation.ts'
 
@@ -36,7 +36,7 @@ export function recordsByModel(
 ): Map<ModelName, readonly RecordedOperation[]> {
   const histories = new Map<ModelName, RecordedOperation[]>()
   for (const [key, operations] of keys) {
-    const [model, recorded] = isBrief(key)
+    const [model, recorded] = isTtlKey(key)
       ? (['ttl-key', expiringRecords(operations)] as const)
       : operations.some(isCounted)
         ? (['counter', counterRecords(operations)] as const)

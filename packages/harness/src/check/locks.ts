@@ -5,9 +5,9 @@
 import type { Violation } from './violation.ts'
 
 /** A *hold* lasts from the moment in which a program gets a lock until the program gives the lock back. Its name is unique in the run. */
-export type LockEvent = { readonly lock: string; readonly atMs: number } & LockFact
+export type LockEvent = { readonly lock: string; readonly atMs: number } & LockEventData
 
-export type LockFact =
+export type LockEventData =
   | { readonly type: 'began'; readonly hold: string; readonly token: number }
   /** Somebody read `signal.aborted` of the hold: its program, or the harness right after another hold began. */
   | { readonly type: 'checked'; readonly hold: string; readonly isAborted: boolean }
@@ -26,11 +26,11 @@ interface Hold {
   readonly name: string
   readonly token: number
   /** The place of its beginning in the history. */
-  readonly place: number
-  readonly beganMs: number
+  readonly eventIndex: number
+  readonly acquiredMs: number
   isAborted: boolean
   /** The first proof that the lock is no longer this hold's; null while there is none. */
-  over: string | null
+  lossEvidence: string | null
 }
 
 /** A broken rule is broken again and again. */
@@ -38,14 +38,14 @@ const SHOWN_MAX = 3
 
 /** Returns the first violations of each lock. */
 export function checkLocks(history: readonly LockEvent[]): Violation[] {
-  const judges = new Map<string, LockJudge>()
-  for (const [place, event] of history.entries()) {
-    const judge = judges.get(event.lock) ?? new LockJudge()
-    judges.set(event.lock, judge)
-    judge.observe(event, place)
+  const checkers = new Map<string, LockChecker>()
+  for (const [eventIndex, event] of history.entries()) {
+    const lockChecker = checkers.get(event.lock) ?? new LockChecker()
+    checkers.set(event.lock, lockChecker)
+    lockChecker.observe(event, eventIndex)
   }
-  return [...judges].flatMap(([lock, judge]) =>
-    judge
+  return [...checkers].flatMap(([lock, lockChecker]) =>
+    lockChecker
       .end()
       .slice(0, SHOWN_MAX)
       .map((message) => ({ checker: 'locks', message: `${lock}: ${message}`, operations: [] })),
@@ -53,8 +53,8 @@ export function checkLocks(history: readonly LockEvent[]): Violation[] {
 }
 
 /** Judges one lock. */
-class LockJudge {
-  readonly #wrong = new Set<string>()
+class LockChecker {
+  readonly #problems = new Set<string>()
   /** The holds that have begun and not left, by name. */
   readonly #open = new Map<string, Hold>()
   readonly #byToken = new Map<number, Hold>()
@@ -64,31 +64,31 @@ class LockJudge {
   /** The hold whose write the resource outside accepted last. */
   #writer: Hold | null = null
 
-  observe(event: LockEvent, place: number): void {
+  observe(event: LockEvent, eventIndex: number): void {
     switch (event.type) {
       case 'began': {
-        const { hold: name, token, atMs: beganMs } = event
-        return this.#began({ name, token, place, beganMs, isAborted: false, over: null })
+        const { hold: name, token, atMs: acquiredMs } = event
+        return this.#onAcquired({ name, token, eventIndex, acquiredMs, isAborted: false, lossEvidence: null })
       }
       case 'checked':
         return this.#onSignalChecked(this.#holdOf(event), event.isAborted, event.atMs)
       case 'abort-missed': {
         const hold = this.#holdOf(event)
-        if (hold.over !== null)
-          this.#wrong.add(`${describe(hold)} had received no abort event when ${hold.over}`)
+        if (hold.lossEvidence !== null)
+          this.#problems.add(`${describe(hold)} had received no abort event when ${hold.lossEvidence}`)
         return
       }
       case 'left':
         return void this.#open.delete(event.hold)
       case 'saw':
         for (const hold of this.#open.values())
-          if (hold.place < event.since && hold.token !== event.version)
-            hold.over ??= `its entry was seen with version ${event.version} at ${time(event.atMs)}`
+          if (hold.eventIndex < event.since && hold.token !== event.version)
+            hold.lossEvidence ??= `its entry was seen with version ${event.version} at ${time(event.atMs)}`
         return
       case 'stored':
         return void this.#stored.push(event)
       case 'offered':
-        return this.#offered(this.#holdOf(event), event.isAccepted, event.atMs)
+        return this.#onExternalWrite(this.#holdOf(event), event.isAccepted, event.atMs)
     }
   }
 
@@ -102,20 +102,22 @@ class LockJudge {
     for (const { token, version } of stored) {
       for (; (tokens[next] ?? Infinity) < version; next += 1) current = tokens[next] ?? 0
       if (token !== current)
-        this.#wrong.add(
+        this.#problems.add(
           `a write that checked token ${token} got version ${version}, when the current token was ${current}`,
         )
     }
-    return [...this.#wrong]
+    return [...this.#problems]
   }
 
-  #began(hold: Hold): void {
-    const twin = this.#byToken.get(hold.token)
-    if (twin !== undefined) this.#wrong.add(`${describe(hold)} has the same token as ${describe(twin)}`)
+  #onAcquired(hold: Hold): void {
+    const duplicate = this.#byToken.get(hold.token)
+    if (duplicate !== undefined)
+      this.#problems.add(`${describe(hold)} has the same token as ${describe(duplicate)}`)
     this.#byToken.set(hold.token, hold)
-    for (const other of this.#open.values()) if (other.token < hold.token) other.over ??= beginning(hold)
+    for (const other of this.#open.values())
+      if (other.token < hold.token) other.lossEvidence ??= beginning(hold)
     // A grant may reach its program late. That is harmless if the signal is aborted from the start.
-    if (this.#newest !== null && this.#newest.token > hold.token) hold.over = beginning(this.#newest)
+    if (this.#newest !== null && this.#newest.token > hold.token) hold.lossEvidence = beginning(this.#newest)
     else this.#newest = hold
     this.#open.set(hold.name, hold)
   }
@@ -123,16 +125,18 @@ class LockJudge {
   #onSignalChecked(hold: Hold, isAborted: boolean, atMs: number): void {
     if (isAborted) hold.isAborted = true
     else if (hold.isAborted)
-      this.#wrong.add(`the signal of ${describe(hold)} went from aborted back to not aborted`)
-    else if (hold.over !== null)
-      this.#wrong.add(`the signal of ${describe(hold)} was not aborted at ${time(atMs)}, after ${hold.over}`)
+      this.#problems.add(`the signal of ${describe(hold)} went from aborted back to not aborted`)
+    else if (hold.lossEvidence !== null)
+      this.#problems.add(
+        `the signal of ${describe(hold)} was not aborted at ${time(atMs)}, after ${hold.lossEvidence}`,
+      )
   }
 
-  #offered(hold: Hold, isAccepted: boolean, atMs: number): void {
+  #onExternalWrite(hold: Hold, isAccepted: boolean, atMs: number): void {
     const writer = this.#writer
-    if (!isAccepted) return void (hold.over ??= `its token was refused at ${time(atMs)}`)
-    if (writer !== null && writer.place > hold.place)
-      this.#wrong.add(`a write of ${describe(hold)} was accepted after a write of ${describe(writer)}`)
+    if (!isAccepted) return void (hold.lossEvidence ??= `its token was refused at ${time(atMs)}`)
+    if (writer !== null && writer.eventIndex > hold.eventIndex)
+      this.#problems.add(`a write of ${describe(hold)} was accepted after a write of ${describe(writer)}`)
     this.#writer = hold
   }
 
@@ -145,7 +149,7 @@ class LockJudge {
 
 const time = (ms: number): string => `${ms.toFixed(2)} ms`
 
-const describe = ({ name, token, beganMs }: Hold): string =>
-  `${name} (token ${token}, since ${time(beganMs)})`
+const describe = ({ name, token, acquiredMs }: Hold): string =>
+  `${name} (token ${token}, since ${time(acquiredMs)})`
 
 const beginning = (hold: Hold): string => `${describe(hold)} began`

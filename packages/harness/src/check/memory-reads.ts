@@ -18,21 +18,21 @@ export function placeMemoryReads<One extends Operation>(operations: readonly One
     .toSorted((left, right) => left.callMs - right.callMs)
   const ended = answers.toSorted((left, right) => (left.returnMs ?? 0) - (right.returnMs ?? 0))
   const [lease, stale] = [reads.filter((read) => !isStale(read)), reads.filter(isStale)]
-  const places = new Map([...placeLeaseReads(lease, ended), ...placeStaleReads(stale, ended)])
+  const positions = new Map([...placeLeaseReads(lease, ended), ...placeStaleReads(stale, ended)])
   return operations.map((operation) => {
-    const position = places.get(operation)
+    const position = positions.get(operation)
     if (position !== undefined) return { ...operation, position }
     return operation.f === 'evict' ? extendUntilInvalidated(operation, lease) : operation
   })
 }
 
-type Places = Map<Operation, OperationPosition>
+type Positions = Map<Operation, OperationPosition>
 
 const isStale = ({ how }: Operation): boolean => how === 'stale'
 
 /** `reads` are in the order of their calls, and `ended` in the order of their returns. */
-function placeLeaseReads(reads: readonly Positioned[], ended: readonly Positioned[]): Places {
-  const places: Places = new Map()
+function placeLeaseReads(reads: readonly Positioned[], ended: readonly Positioned[]): Positions {
+  const positions: Positions = new Map()
   let [next, epoch, version] = [0, 0, 0]
   for (const read of reads) {
     for (let one = ended[next]; one !== undefined && (one.returnMs ?? 0) < read.callMs; one = ended[++next]) {
@@ -42,18 +42,18 @@ function placeLeaseReads(reads: readonly Positioned[], ended: readonly Positione
       if (one.inPage !== true) epoch = Math.max(epoch, one.position.epoch)
     }
     const own = read.position
-    const place = { epoch: Math.max(epoch, own.epoch), version: Math.max(version, own.version), t: own.t }
-    places.set(read, place)
+    const adjusted = { epoch: Math.max(epoch, own.epoch), version: Math.max(version, own.version), t: own.t }
+    positions.set(read, adjusted)
   }
-  return places
+  return positions
 }
 
 /**
  * A client that gets the version which it has already keeps the old answer, and only resets its age. A stale read therefore takes the
  * position of the newest read that had shown the same version.
  */
-function placeStaleReads(reads: readonly Positioned[], ended: readonly Positioned[]): Places {
-  const places: Places = new Map()
+function placeStaleReads(reads: readonly Positioned[], ended: readonly Positioned[]): Positions {
+  const positions: Positions = new Map()
   const newest = new Map<number | null | undefined, OperationPosition>()
   let next = 0
   for (const read of reads) {
@@ -66,10 +66,10 @@ function placeStaleReads(reads: readonly Positioned[], ended: readonly Positione
       if (one.f === 'get' && one.inPage !== true && (known === undefined || isBelow(known, one.position)))
         newest.set(one.seen?.version, one.position)
     }
-    const place = newest.get(read.seen?.version)
-    if (place !== undefined && isBelow(read.position, place)) places.set(read, place)
+    const adjusted = newest.get(read.seen?.version)
+    if (adjusted !== undefined && isBelow(read.position, adjusted)) positions.set(read, adjusted)
   }
-  return places
+  return positions
 }
 
 const isBelow = (left: OperationPosition, right: OperationPosition): boolean =>

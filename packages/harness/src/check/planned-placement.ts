@@ -9,38 +9,42 @@ const META_MEMBERS_MAX = 5
  * Returns in sentences what differs from the plan; empty if nothing does. Who hosts what is asked of the replicas, not of the planner.
  * `broken`: machines on which no new replica stays.
  */
-export function flawsOfPlacement(
+export function placementProblems(
   view: ClusterView,
   statuses: readonly NodeStatus[],
   broken: ReadonlySet<string>,
 ): string[] {
   const drained = new Set(view.nodes.filter((node) => node.drained).map(({ dirId }) => dirId))
-  const isOpen = ({ id, dirId }: NodeStatus): boolean => !broken.has(id) && !drained.has(dirId)
-  const open = statuses.filter(isOpen).map(({ id }) => id)
+  const isEligible = ({ id, dirId }: NodeStatus): boolean => !broken.has(id) && !drained.has(dirId)
+  const eligible = statuses.filter(isEligible).map(({ id }) => id)
   const isDrained = (name: string): boolean =>
     statuses.some(({ id, dirId }) => id === name && drained.has(dirId))
-  const flaws = [...view.underWay.map(describe('is in progress')), ...view.next.map(describe('is pending'))]
+  const problems = [
+    ...view.underWay.map(describe('is in progress')),
+    ...view.next.map(describe('is pending')),
+  ]
   for (const [group, hosts] of hostsOf(statuses)) {
-    const wanted = group === META_GROUP ? metaMembers(view, open) : view.copies
-    const possible = oddAtMost(Math.min(wanted, open.length))
+    const wanted = group === META_GROUP ? metaMembers(view, eligible) : view.copies
+    const possible = oddAtMost(Math.min(wanted, eligible.length))
     if (hosts.length < possible)
-      flaws.push(
+      problems.push(
         `group ${group} has ${hosts.length} copies, on ${hosts.join(', ')}, but could have ${possible}`,
       )
     // The meta group has five members also where some of the nodes that it counts are damaged.
-    const most = group === META_GROUP ? META_MEMBERS_MAX : wanted
-    if (hosts.length > most) flaws.push(`group ${group} has ${hosts.length} copies instead of ${most}`)
-    const free = open.find((name) => !hosts.includes(name))
+    const copiesMax = group === META_GROUP ? META_MEMBERS_MAX : wanted
+    if (hosts.length > copiesMax)
+      problems.push(`group ${group} has ${hosts.length} copies instead of ${copiesMax}`)
+    const free = eligible.find((name) => !hosts.includes(name))
     const left = hosts.find(isDrained)
     if (left !== undefined && free !== undefined)
-      flaws.push(`group ${group} is still on ${left}, which is drained, but could move to ${free}`)
+      problems.push(`group ${group} is still on ${left}, which is drained, but could move to ${free}`)
   }
-  return flaws
+  return problems
 }
 
 /** Returns how many members the meta group has at least. Nodes that share machines may leave it at three, also where they are five. */
-function metaMembers({ nodes }: ClusterView, open: readonly string[]): number {
-  const machines = new Set(open.map((name) => nodes.find((node) => node.name === name)?.machine ?? name))
+function metaMembers({ nodes }: ClusterView, eligible: readonly string[]): number {
+  const machines = new Set(eligible.map((name) => nodes.find((node) => node.name === name)?.machine ?? name))
   return machines.size >= META_MEMBERS_MAX ? META_MEMBERS_MAX : 3
 }
 

@@ -1,7 +1,7 @@
 // Checks that every acknowledged write is there at the end, unless a later write replaced it or its eviction was reported. It
 // reports every missing write, while a judge of histories stops at the first contradiction.
 import { isWrite, type Operation, type Seen } from '../workload/history.ts'
-import { isBrief } from '../workload/plan.ts'
+import { isTtlKey } from '../workload/plan.ts'
 import { type Violation, violationsOf } from './violation.ts'
 
 const violation = violationsOf('presence')
@@ -14,7 +14,7 @@ export function checkPresence(
   const newest = new Map<string, Operation>()
   for (const operation of history) {
     // A key that expires may be gone; expiry.ts checks when.
-    if (operation.type !== 'ok' || !isWrite(operation) || isBrief(operation.key)) continue
+    if (operation.type !== 'ok' || !isWrite(operation) || isTtlKey(operation.key)) continue
     const other = newest.get(operation.key)
     if (other === undefined || (operation.position?.version ?? 0) > (other.position?.version ?? 0))
       newest.set(operation.key, operation)

@@ -10,7 +10,7 @@ import { isPositioned } from './positioned.ts'
 
 /** The checker counts time in nanoseconds. */
 export const NS_PER_MS = 1_000_000
-const AT_THE_END: number = Number.MAX_SAFE_INTEGER
+const END_OF_TIME: number = Number.MAX_SAFE_INTEGER
 
 export interface RecordedOperation {
   readonly record: HistoryRecord
@@ -32,7 +32,7 @@ export function registerRecords(operations: readonly Operation[]): RecordedOpera
     const { f, applied, seen, type } = operation
     const toRecord = (fields: Partial<HistoryRecord>): RecordedOperation => ({
       operation,
-      record: { ...placed(operation, versions.get(operation.argument), operations), ...fields },
+      record: { ...baseRecord(operation, versions.get(operation.argument), operations), ...fields },
     })
     const read = (found: Seen): RecordedOperation => toRecord({ f: 'get', result: shown(found) })
     switch (f) {
@@ -67,7 +67,7 @@ export function counterRecords(operations: readonly Operation[]): RecordedOperat
     const { f, type, argument, seen } = operation
     const result = type === 'ok' && f !== 'evict' ? (seen?.value ?? null) : undefined
     const value = f === 'incr' ? (argument ?? undefined) : undefined
-    return { operation, record: { ...placed(operation, undefined, operations), f, value, result } }
+    return { operation, record: { ...baseRecord(operation, undefined, operations), f, value, result } }
   })
 }
 
@@ -80,7 +80,7 @@ export function expiringRecords(operations: readonly Operation[]): RecordedOpera
   const clocks = clocksOf(current)
   return current.map((operation): RecordedOperation => {
     const { f, type, applied, argument, seen, ttl } = operation
-    const common = { ...placed(operation, undefined, operations), f, ttl, clock: clocks.get(operation) }
+    const common = { ...baseRecord(operation, undefined, operations), f, ttl, clock: clocks.get(operation) }
     // The time of an eviction is unknown, so its record is open: the checker puts it where an entry is missing.
     if (f === 'evict')
       return { operation, record: { ...common, type: 'info', return: null, clock: undefined } }
@@ -146,7 +146,7 @@ function foundByEviction(
   const value = values.get(removed)
   if (value === undefined && hasUnknown) return []
   const record = {
-    ...placed(operation, undefined, []),
+    ...baseRecord(operation, undefined, []),
     f: 'get',
     result: entry(value ?? null, removed),
     version: position.version - 1,
@@ -155,7 +155,7 @@ function foundByEviction(
 }
 
 /** Returns what all records have: who called when, and the position that the system gave. */
-function placed(
+function baseRecord(
   { process, type, key, callMs, returnMs, position, how }: Operation,
   seenVersion: number | undefined,
   operations: readonly Operation[],
@@ -171,7 +171,7 @@ function placed(
     result: undefined,
     call: how === 'stale' ? 0 : Math.round(callMs * NS_PER_MS),
     return:
-      type !== 'ok' ? null : how === 'stale' ? AT_THE_END : Math.round((returnMs ?? callMs) * NS_PER_MS),
+      type !== 'ok' ? null : how === 'stale' ? END_OF_TIME : Math.round((returnMs ?? callMs) * NS_PER_MS),
     epoch: version === undefined ? undefined : (position?.epoch ?? epochAt(version, operations)),
     version,
     clock: undefined,

@@ -11,8 +11,8 @@ interface Committed {
 /** Must not go back within one life of a node. After a restart memory may be behind. */
 const volatileFields = ['firstIndex', 'commitIndex', 'appliedIndex', 'term'] as const
 /** Durable, so it must not go back within one directory. */
-const ofDirectory = ['durableTerm', 'checkpointIndex'] as const
-type ProgressName = (typeof volatileFields | typeof ofDirectory)[number]
+const durableFields = ['durableTerm', 'checkpointIndex'] as const
+type ProgressName = (typeof volatileFields | typeof durableFields)[number]
 
 export class ReplicaProgress {
   readonly violations: Violation[] = []
@@ -27,10 +27,10 @@ export class ReplicaProgress {
     this.#runIds.set(id, (this.#runIds.get(id) ?? 0) + 1)
   }
 
-  /** `sound`: no fault has damaged the directory of this node. */
-  observe(status: NodeStatus, sound: boolean): void {
+  /** `isIntact`: no fault has damaged the directory of this node. */
+  observe(status: NodeStatus, isIntact: boolean): void {
     for (const shard of status.shards) {
-      if (shard.state === 'stopped' && sound)
+      if (shard.state === 'stopped' && isIntact)
         this.#violate(
           status,
           shard,
@@ -38,18 +38,28 @@ export class ReplicaProgress {
         )
       if (shard.state !== 'live') continue
       const directory = `${status.dirId}/${shard.group}/${shard.incarnation}`
-      this.#notBack(`${directory}/life ${this.#runIds.get(status.id) ?? 0}`, status, shard, volatileFields)
-      if (sound) this.#notBack(directory, status, shard, ofDirectory)
+      this.#checkMonotonic(
+        `${directory}/life ${this.#runIds.get(status.id) ?? 0}`,
+        status,
+        shard,
+        volatileFields,
+      )
+      if (isIntact) this.#checkMonotonic(directory, status, shard, durableFields)
       this.#observeOrder(status, shard)
-      if (sound) this.#observeLeader(status, shard)
+      if (isIntact) this.#observeLeader(status, shard)
     }
   }
 
-  #notBack(place: string, status: NodeStatus, shard: ShardStatus, names: readonly ProgressName[]): void {
-    let known = this.#known.get(place)
+  #checkMonotonic(
+    scope: string,
+    status: NodeStatus,
+    shard: ShardStatus,
+    names: readonly ProgressName[],
+  ): void {
+    let known = this.#known.get(scope)
     if (known === undefined) {
       known = new Map()
-      this.#known.set(place, known)
+      this.#known.set(scope, known)
     }
     for (const name of names) {
       const before = known.get(name) ?? 0

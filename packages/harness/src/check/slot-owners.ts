@@ -25,17 +25,17 @@ export class SlotOwners {
     this.#slots.add(slot)
     const other = this.#shards.get(name) ?? group
     this.#shards.set(name, group)
-    if (other !== group) this.#wrong(`shards ${other} and ${group} both own slot ${slot} in epoch ${epoch}`)
+    if (other !== group) this.#violate(`shards ${other} and ${group} both own slot ${slot} in epoch ${epoch}`)
     // Served again after a move that took it away, or was about to.
     if (state === 'owned' && lastMove > epoch) this.#returned.set(`${slot}.${lastMove}`, group)
     for (const move of new Set([epoch, lastMove])) {
       const [from, to] = [this.#returned.get(`${slot}.${move}`), this.#shards.get(`${slot}.${move}`)]
       if (from !== undefined && to !== undefined)
-        this.#wrong(`move ${move} both moved slot ${slot} to shard ${to} and returned it to shard ${from}`)
+        this.#violate(`move ${move} both moved slot ${slot} to shard ${to} and returned it to shard ${from}`)
     }
   }
 
-  #wrong(message: string): void {
+  #violate(message: string): void {
     this.violations.push({ checker: 'slot-owners', message, operations: [] })
   }
 }

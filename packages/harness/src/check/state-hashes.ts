@@ -23,10 +23,10 @@ export class StateHashChecker {
 
   #observeHash(node: string, group: number, appliedIndex: number, hash: string): void {
     if (appliedIndex === 0) return
-    const place = `${group}/${appliedIndex}`
-    const known = this.#known.get(place)
+    const key = `${group}/${appliedIndex}`
+    const known = this.#known.get(key)
     if (known === undefined) {
-      this.#known.set(place, { hash, node })
+      this.#known.set(key, { hash, node })
       return
     }
     if (known.node !== node) this.#compared += 1
@@ -38,9 +38,9 @@ export class StateHashChecker {
 
   /** Checks election safety (Figure 3.2): at most one leader in a term. */
   #observeLeader(node: string, group: number, term: number): void {
-    const place = `${group}/${term}`
-    const known = this.#leaders.get(place)
-    if (known === undefined) this.#leaders.set(place, node)
+    const key = `${group}/${term}`
+    const known = this.#leaders.get(key)
+    if (known === undefined) this.#leaders.set(key, node)
     else if (known !== node)
       this.#violate(`group ${group} has two leaders in term ${term}: ${known}, ${node}`)
   }

@@ -41,7 +41,7 @@ export function checkBank(operations: readonly Operation[], transfers: readonly 
   ].toSorted((left, right) => left.returnMs - right.returnMs)
   const writes = writesOf(reads, transfers)
   /** The least version that a read of each account has to show by now. */
-  const least = new Map<string, number>()
+  const minVersions = new Map<string, number>()
   let newest: Observation = { version: 0, returnMs: 0 }
   let [nextObservation, nextWrite] = [0, 0]
   for (const read of reads) {
@@ -56,8 +56,8 @@ export function checkBank(operations: readonly Operation[], transfers: readonly 
       one !== undefined && one.from <= newest.version;
       one = writes[++nextWrite]
     )
-      least.set(one.key, Math.max(least.get(one.key) ?? 0, one.version))
-    const missed = least.get(read.key) ?? 0
+      minVersions.set(one.key, Math.max(minVersions.get(one.key) ?? 0, one.version))
+    const missed = minVersions.get(read.key) ?? 0
     if (versionIn(read) >= missed) continue
     const message = `a read of ${read.key} missed version ${missed} after version ${newest.version} of its bank was seen`
     return [violation(message, ...(newest.read === undefined ? [] : [newest.read]), read)]

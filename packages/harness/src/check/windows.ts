@@ -28,11 +28,11 @@ function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
   let explained = 0
   let last: Positioned | null = null
   for (const operation of ordered) {
-    const next = follow(operation, window, ttl)
+    const next = nextWindow(operation, window, ttl)
     if (typeof next === 'string') return [violation(next, ...(last === null ? [] : [last]), operation)]
     explained += next.unseen
-    const may = unknown.filter(({ callMs }) => callMs <= (operation.returnMs ?? Infinity)).length
-    if (explained > may)
+    const unknownCount = unknown.filter(({ callMs }) => callMs <= (operation.returnMs ?? Infinity)).length
+    if (explained > unknownCount)
       return [
         violation('has a count above the number of increments', ...(last === null ? [] : [last]), operation),
       ]
@@ -43,32 +43,32 @@ function checkKey(operations: readonly Operation[], ttl: number): Violation[] {
 }
 
 /** Returns the window after the operation, and how many increments without an answer it must include; or what is wrong with the answer. */
-function follow(
+function nextWindow(
   { f, seen, position: { t }, expiresAt }: Positioned,
   window: CounterWindow | null,
   ttl: number,
 ): { readonly window: CounterWindow | null; readonly unseen: number } | string {
   if (f === 'evict') return { window: null, unseen: 0 }
-  const there = window !== null && (window.end === null || window.end > t) ? window : null
-  const isKnown = there !== null && there.end !== null
+  const liveWindow = window !== null && (window.end === null || window.end > t) ? window : null
+  const isKnown = liveWindow !== null && liveWindow.end !== null
   const count = Number(seen?.value ?? 0)
   const own = f === 'incr' ? 1 : 0
   if (count === own) {
-    if (isKnown) return `was reset at ${t}, before the end of its window at ${there.end}`
+    if (isKnown) return `was reset at ${t}, before the end of its window at ${liveWindow.end}`
     return { window: own === 0 ? null : { count, end: t + ttl }, unseen: 0 }
   }
   if (f === 'get') {
     if (expiresAt === undefined) return 'has no expiry time'
     if (expiresAt <= t || expiresAt > t + ttl)
       return `was read at ${t} with the out-of-range expiry time ${expiresAt}`
-    if (isKnown && there.end !== expiresAt) return `expires at ${expiresAt}, expected ${there.end}`
+    if (isKnown && liveWindow.end !== expiresAt) return `expires at ${expiresAt}, expected ${liveWindow.end}`
   }
-  const end = expiresAt ?? there?.end ?? null
-  const unseen = count - own - (there?.count ?? 0)
+  const end = expiresAt ?? liveWindow?.end ?? null
+  const unseen = count - own - (liveWindow?.count ?? 0)
   if (unseen >= 0) return { window: { count, end }, unseen }
   // A window whose end is not known may be over, and increments without an answer may have begun another one.
   return isKnown
-    ? `lost an increment: the count is ${count} after ${there.count}`
+    ? `lost an increment: the count is ${count} after ${liveWindow.count}`
     : { window: { count, end }, unseen: count - own }
 }
 

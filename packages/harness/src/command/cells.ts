@@ -4,27 +4,27 @@ export interface Cell {
   readonly nemesis: string
 }
 
-const MEETINGS_MIN = 2
+const PAIRINGS_MIN = 2
 
 /** Returns few cells in which each workload meets two nemeses, and each nemesis two workloads, as far as there are as many. */
 export function planCells(workloads: readonly string[], nemeses: readonly string[]): Cell[] {
   const cells: Cell[] = []
   const has = (cell: Cell): boolean =>
     cells.some(({ workload, nemesis }) => workload === cell.workload && nemesis === cell.nemesis)
-  const meetings = (kind: keyof Cell, name: string): number =>
+  const pairings = (kind: keyof Cell, name: string): number =>
     cells.filter((cell) => cell[kind] === name).length
   /** Lets `name` meet those that have met fewest so far. */
-  const meet = (kind: keyof Cell, name: string, other: keyof Cell, others: readonly string[]): void => {
-    while (meetings(kind, name) < MEETINGS_MIN) {
+  const pairUp = (kind: keyof Cell, name: string, other: keyof Cell, others: readonly string[]): void => {
+    while (pairings(kind, name) < PAIRINGS_MIN) {
       const [next] = others
         .map((one) => ({ workload: one, nemesis: one, [kind]: name }))
         .filter((cell) => !has(cell))
-        .toSorted((left, right) => meetings(other, left[other]) - meetings(other, right[other]))
+        .toSorted((left, right) => pairings(other, left[other]) - pairings(other, right[other]))
       if (next === undefined) return
       cells.push(next)
     }
   }
-  for (const workload of workloads) meet('workload', workload, 'nemesis', nemeses)
-  for (const nemesis of nemeses) meet('nemesis', nemesis, 'workload', workloads)
+  for (const workload of workloads) pairUp('workload', workload, 'nemesis', nemeses)
+  for (const nemesis of nemeses) pairUp('nemesis', nemesis, 'workload', workloads)
   return cells
 }

@@ -1,18 +1,18 @@
 // Named runs that are no trial: they have no history of clients, and check something in a work directory.
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
-import { canEnter, isInside, runInside } from '../lab/enter-namespaces.ts'
-import { NotHereError } from '../process/refusal.ts'
+import { canCreateNamespaces, isInNamespaces, rerunInNamespaces } from '../lab/enter-namespaces.ts'
+import { UnsupportedEnvironmentError } from '../process/errors.ts'
 import { printLine, progress } from '../process/report.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../process/work-directory.ts'
 import { type FlagTable, installFlag, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { needPrograms } from '../process/debian-package.ts'
+import { ensurePackages } from '../process/debian-package.ts'
 
 /** Set in the environment of a run that has only loopback. */
 const ON_LOOPBACK = 'QUORATE_HARNESS_ON_LOOPBACK'
 
-export interface Check<Given extends FlagTable> extends Omit<NamedRun<Given>, 'run'> {
+export interface Check<Table extends FlagTable> extends Omit<NamedRun<Table>, 'run'> {
   /** Debian packages that it needs, with a program of each by which it is found. */
   readonly packages?: Readonly<Record<string, string>>
   /**
@@ -21,30 +21,30 @@ export interface Check<Given extends FlagTable> extends Omit<NamedRun<Given>, 'r
    */
   readonly network?: 'machines' | 'loopback'
   /** Resolves with the violations, a sentence each. The directory is kept if there are any, or if the check throws. */
-  check(values: Values<Given>, directory: string, operands: readonly string[]): Promise<readonly string[]>
+  check(values: Values<Table>, directory: string, operands: readonly string[]): Promise<readonly string[]>
 }
 
-export function checkRun<Given extends FlagTable>(check: Check<Given>): NamedRun {
+export function checkRun<Table extends FlagTable>(check: Check<Table>): NamedRun {
   const { name, flags, packages = {}, network } = check
   const mayInstall = check.packages !== undefined || network === 'machines'
   return {
     ...check,
     flags: mayInstall ? { ...flags, install: installFlag } : flags,
-    run: async (values: Values<Given>, operands) => {
+    run: async (values: Values<Table>, operands) => {
       const install = values['install'] === true
-      if (network === 'machines' && !isInside && !canEnter())
-        throw new NotHereError('namespaces need root on Linux')
-      needPrograms([{ name, packages }], install)
+      if (network === 'machines' && !isInNamespaces && !canCreateNamespaces())
+        throw new UnsupportedEnvironmentError('namespaces need root on Linux')
+      ensurePackages([{ name, packages }], install)
       if (network === 'loopback' && process.env[ON_LOOPBACK] === undefined) return runOnLoopback()
-      const code = network === 'machines' ? await runInside([], install) : null
+      const code = network === 'machines' ? await rerunInNamespaces([], install) : null
       return code ?? runCheck(check, values, operands)
     },
   }
 }
 
-async function runCheck<Given extends FlagTable>(
-  check: Check<Given>,
-  values: Values<Given>,
+async function runCheck<Table extends FlagTable>(
+  check: Check<Table>,
+  values: Values<Table>,
   operands: readonly string[],
 ): Promise<number> {
   const directory = makeWorkDirectory(check.name)

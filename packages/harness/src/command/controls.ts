@@ -9,7 +9,7 @@ import type { Verdict } from '../trial/result.ts'
 import { childRun } from './child-run.ts'
 import { count, installFlag, text, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { needPrograms } from '../process/debian-package.ts'
+import { ensurePackages } from '../process/debian-package.ts'
 
 interface Control {
   readonly system: string
@@ -44,7 +44,7 @@ export const controls: NamedRun = {
 }
 
 async function runControls(request: Values<typeof flags>): Promise<number> {
-  needPrograms([...stores, ...nemeses], request.install)
+  ensurePackages([...stores, ...nemeses], request.install)
   const rows: string[][] = []
   let isGood = true
   for (const control of expectations) {
@@ -67,13 +67,13 @@ async function runControl(
   { expected, ...runFlags }: Control,
   { out, time }: Values<typeof flags>,
 ): Promise<{ readonly found: string; readonly runs: number; readonly page: string }> {
-  const most = expected === 'ok' ? 1 : RUNS_MAX
+  const max = expected === 'ok' ? 1 : RUNS_MAX
   for (let seed = 1; ; seed += 1) {
     const name = [...Object.values(runFlags), seed].join('+').replaceAll(',', '-')
     const directory = path.join(out, name)
     const result = await childRun(directory, { ...runFlags, time, seed })
     const found = result?.verdict ?? 'did not finish'
-    if (found === expected || seed === most)
+    if (found === expected || seed === max)
       return { found, runs: seed, page: path.join(directory, 'index.html') }
   }
 }

@@ -12,19 +12,14 @@ export interface Flag<Value> {
 /** By the name in camel case: `killEvery` is `--kill-every`. */
 export type FlagTable = Readonly<Record<string, Flag<string | number | boolean | undefined>>>
 
-export type Values<Given extends FlagTable> = { readonly [Name in keyof Given]: Given[Name]['fallback'] }
+export type Values<Table extends FlagTable> = { readonly [Name in keyof Table]: Table[Name]['fallback'] }
 
 /** A whole number within bounds. */
-export function count(
-  about: string,
-  fallback: number,
-  least: number = 1,
-  most: number = 2 ** 32,
-): Flag<number> {
+export function count(about: string, fallback: number, min: number = 1, max: number = 2 ** 32): Flag<number> {
   const parse = (given: string): number => {
     const value = Number(given)
-    if (given.trim() !== '' && Number.isInteger(value) && value >= least && value <= most) return value
-    throw new InvalidArgumentError(`Expected an integer from ${least} to ${most}.`)
+    if (given.trim() !== '' && Number.isInteger(value) && value >= min && value <= max) return value
+    throw new InvalidArgumentError(`Expected an integer from ${min} to ${max}.`)
   }
   return { about, placeholder: 'number', parse, fallback }
 }
@@ -66,7 +61,10 @@ export const trialFlags: { readonly seed: Flag<number>; readonly out: Flag<strin
 
 export function addFlags(command: Command, flags: FlagTable): void {
   for (const [name, { about, placeholder, parse, fallback }] of Object.entries(flags)) {
-    const option = new Option(placeholder === null ? spell(name) : `${spell(name)} <${placeholder}>`, about)
+    const option = new Option(
+      placeholder === null ? flagName(name) : `${flagName(name)} <${placeholder}>`,
+      about,
+    )
     command.addOption(option.argParser(parse).default(fallback))
   }
 }
@@ -78,15 +76,15 @@ const isRepeated = (flag: string, isNamed: boolean): boolean =>
 const PLAIN = /^[\w./,:=@%+-]+$/
 
 /** Returns the command that makes a run again, as a shell takes it. */
-export function repeatCommand(values: Values<FlagTable>, name?: string): string {
+export function reproduceCommand(values: Values<FlagTable>, name?: string): string {
   const given = Object.entries(values).flatMap(([flag, value]) => {
     if (value === undefined || value === false || !isRepeated(flag, name !== undefined)) return []
-    return value === true ? [spell(flag)] : [spell(flag), quote(String(value))]
+    return value === true ? [flagName(flag)] : [flagName(flag), quote(String(value))]
   })
   return ['npx quorate-harness run', ...(name === undefined ? [] : [name]), ...given].join(' ')
 }
 
-const spell = (name: string): string =>
+const flagName = (name: string): string =>
   `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
 
 /** Quotes an argument for a shell of POSIX, in which nothing has a meaning between single quotes. */

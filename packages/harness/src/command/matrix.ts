@@ -5,7 +5,7 @@ import path from 'node:path'
 import { workloads } from '../workload/workloads.ts'
 import { nemeses } from '../nemesis/nemeses.ts'
 import { formatMatrix, type MatrixRow } from '../page/matrix-page.ts'
-import { HarnessUsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 import { percentile } from '../trial/percentile.ts'
 import { recoveriesOf, type TrialResult } from '../trial/result.ts'
@@ -14,7 +14,7 @@ import { type Cell, planCells } from './cells.ts'
 import { childRun } from './child-run.ts'
 import { count, installFlag, optional, text, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { needPrograms } from '../process/debian-package.ts'
+import { ensurePackages } from '../process/debian-package.ts'
 
 const flags = {
   out: text('output directory', path.join(tmpdir(), 'quorate-harness-matrix')),
@@ -33,7 +33,7 @@ export const matrix: NamedRun = {
       ({ workload, nemesis }) => only === undefined || workload === only || nemesis === only,
     )
     if (cells.length === 0) throw new HarnessUsageError(`no workload or nemesis is named ${only}`)
-    needPrograms(nemeses, install)
+    ensurePackages(nemeses, install)
     return (await runMatrix(cells, out, time)) ? 0 : 1
   },
 }
@@ -67,7 +67,7 @@ function describeRow({ workload, nemesis }: Cell, result: TrialResult | null, is
   if (result === null) return `${name} did not finish`
   const { verdict, counts, faults, findings } = result
   const longest = Math.max(0, ...recoveriesOf(faults))
-  const facts = `${counts.ok} ok, ${counts.fail} failed, ${counts.info} unknown; ${faults.length} faults, recovery up to ${longest.toFixed(0)} ms`
-  const why = findings[0] === undefined ? '' : `: ${findings[0].message}`
-  return `${name} ${verdict}${why}; ${facts}${isOld ? ' (earlier result)' : ''}`
+  const stats = `${counts.ok} ok, ${counts.fail} failed, ${counts.info} unknown; ${faults.length} faults, recovery up to ${longest.toFixed(0)} ms`
+  const reason = findings[0] === undefined ? '' : `: ${findings[0].message}`
+  return `${name} ${verdict}${reason}; ${stats}${isOld ? ' (earlier result)' : ''}`
 }

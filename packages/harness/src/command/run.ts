@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import type { RealLab } from '../lab/real-lab.ts'
 import { openLab, openPlainLab } from '../lab/open-lab.ts'
-import { type Nemesis, obstacleOf } from '../nemesis/fault.ts'
-import { NotHereError, HarnessUsageError } from '../process/refusal.ts'
+import { type Nemesis, unsupportedReasonOf } from '../nemesis/fault.ts'
+import { UnsupportedEnvironmentError, HarnessUsageError } from '../process/errors.ts'
 import { printLine, progress } from '../process/report.ts'
 import { printResult } from '../trial/print-result.ts'
 import type { Verdict } from '../trial/result.ts'
-import { runTrial, type TrialEnd, type TrialPlan } from '../trial/trial.ts'
+import { runTrial, type TrialOutput, type TrialPlan } from '../trial/trial.ts'
 import { writeResult } from '../trial/write-result.ts'
 import { report } from './report.ts'
 
@@ -43,7 +43,7 @@ export async function runOnce(request: RunRequest): Promise<Verdict> {
   return end.result.verdict
 }
 
-async function runIn(directory: string, request: RunRequest): Promise<TrialEnd> {
+async function runIn(directory: string, request: RunRequest): Promise<TrialOutput> {
   const { store, nemeses, script, nodes, seed } = request
   const needs = { nodes, ports: store.ports, directory }
   const needsImages = nemeses.some(({ abilities }) => abilities?.includes('own-disks'))
@@ -51,18 +51,18 @@ async function runIn(directory: string, request: RunRequest): Promise<TrialEnd> 
   // A script hurts only processes, and proxies between the machines would distort what it measures.
   const lab = await (script === undefined ? openLab({ ...needs, needsImages }) : openPlainLab(needs))
   try {
-    refuseObstacles(nemeses, lab)
+    checkNemesesSupported(nemeses, lab)
     return await runTrial({ ...request, lab, random: createSeededRandom(seed), progress })
   } finally {
     await lab.dispose()
   }
 }
 
-function refuseObstacles(nemeses: readonly Nemesis[], lab: RealLab): void {
+function checkNemesesSupported(nemeses: readonly Nemesis[], lab: RealLab): void {
   for (const nemesis of nemeses) {
     const { nodesMin = 1 } = nemesis
-    const obstacle =
-      lab.machines.length < nodesMin ? `it needs ${nodesMin} machines` : obstacleOf(nemesis, lab)
-    if (obstacle !== null) throw new NotHereError(`${nemesis.name} cannot run here: ${obstacle}`)
+    const blocker =
+      lab.machines.length < nodesMin ? `it needs ${nodesMin} machines` : unsupportedReasonOf(nemesis, lab)
+    if (blocker !== null) throw new UnsupportedEnvironmentError(`${nemesis.name} cannot run here: ${blocker}`)
   }
 }

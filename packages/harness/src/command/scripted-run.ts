@@ -4,11 +4,11 @@ import type { Violation } from '../check/violation.ts'
 import type { Machine } from '../lab/machine.ts'
 import { printLine } from '../process/report.ts'
 import { type ClusterOptions, QuorateCluster } from '../store/quorate-cluster.ts'
-import { compareCopies } from '../store/quorate-copies.ts'
+import { compareReplicas } from '../store/quorate-replicas.ts'
 import { serveCommand } from '../store/quorate-serve.ts'
 import { quorateStore } from '../store/quorate.ts'
 import type { ScriptContext, ScriptedLoad } from '../trial/script.ts'
-import { type FlagTable, repeatCommand, trialFlags, type Values } from './flags.ts'
+import { type FlagTable, reproduceCommand, trialFlags, type Values } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
 import { EXIT_CODES, runOnce } from './run.ts'
 
@@ -25,29 +25,29 @@ export interface Scenario extends ClusterOptions {
   start(context: ScriptContext, cluster: QuorateCluster): Promise<ScriptedLoad>
 }
 
-export interface Scripted<Given extends FlagTable> extends Omit<NamedRun<Given>, 'run'> {
-  scenario(values: Values<Given>): Scenario
+export interface Scripted<Table extends FlagTable> extends Omit<NamedRun<Table>, 'run'> {
+  scenario(values: Values<Table>): Scenario
 }
 
-export function scriptedRun<Given extends FlagTable>(scripted: Scripted<Given>): NamedRun {
+export function scriptedRun<Table extends FlagTable>(scripted: Scripted<Table>): NamedRun {
   const { name } = scripted
   return {
     ...scripted,
     flags: { ...scripted.flags, ...trialFlags },
-    run: async (values: Values<Given> & Values<typeof trialFlags>) => {
+    run: async (values: Values<Table> & Values<typeof trialFlags>) => {
       const scenario = scripted.scenario(values)
-      const { nodes, clients, founders = nodes } = scenario
+      const { nodes, clients, bootstrapNodes = nodes } = scenario
       const verdict = await runOnce({
         store: {
           ...quorateStore(),
-          command: (machine, machines) => serveCommand(machine, machines.slice(0, founders), scenario),
+          command: (machine, machines) => serveCommand(machine, machines.slice(0, bootstrapNodes), scenario),
           settle: (machines, timeoutMs) => compareStates(machines, scenario, timeoutMs),
         },
         workloads: [],
         nemeses: [],
         script: {
           name,
-          founders,
+          bootstrapNodes,
           start: async (context) => {
             const cluster = new QuorateCluster(context.machines, scenario)
             await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
@@ -60,7 +60,7 @@ export function scriptedRun<Given extends FlagTable>(scripted: Scripted<Given>):
         lengthMs: 0,
         recoveryMsMax: Infinity,
         seed: values.seed,
-        repeat: repeatCommand(values, name),
+        repeat: reproduceCommand(values, name),
         out: values.out,
       })
       return EXIT_CODES[verdict]
@@ -75,7 +75,7 @@ async function compareStates(
   timeoutMs: number,
 ): Promise<readonly Violation[]> {
   const cluster = new QuorateCluster(machines, scenario)
-  const hashes = await compareCopies(cluster, scenario.survivors ?? scenario.nodes, timeoutMs)
+  const hashes = await compareReplicas(cluster, scenario.survivors ?? scenario.nodes, timeoutMs)
   await cluster.close()
   printLine(`state hashes compared ${hashes.compared}`)
   return hashes.violations

@@ -1,9 +1,9 @@
 // Runs that are trials: `quorate-harness run` with a workload and nemeses of one's choice, and the presets of it.
-import { runInside } from '../lab/enter-namespaces.ts'
+import { rerunInNamespaces } from '../lab/enter-namespaces.ts'
 import { workloads } from '../workload/workloads.ts'
 import { nemeses, nemesesAndFaults } from '../nemesis/nemeses.ts'
 import type { Nemesis } from '../nemesis/fault.ts'
-import { HarnessUsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 import { quorateStore } from '../store/quorate.ts'
 import type { Store } from '../store/store.ts'
@@ -15,14 +15,14 @@ import {
   type FlagTable,
   installFlag,
   optional,
-  repeatCommand,
+  reproduceCommand,
   text,
   toggle,
   trialFlags,
   type Values,
 } from './flags.ts'
 import type { NamedRun } from './named-run.ts'
-import { needPrograms } from '../process/debian-package.ts'
+import { ensurePackages } from '../process/debian-package.ts'
 import { EXIT_CODES, runOnce } from './run.ts'
 
 const NODES = 3
@@ -61,25 +61,25 @@ type Settings = Pick<
 >
 
 /** `quorate-harness run` without a name. */
-export const anyTrial: NamedRun = {
+export const customTrial: NamedRun = {
   name: 'run',
   about: 'run one test; exit code 0: ok, 1: violation or invalid run, 3: undecided',
   flags,
   run: async (values: Values<typeof flags>) => {
     const [store, ...others] = await resolvePlugins('system', values.system, stores)
     if (store === undefined || others.length > 0) throw new HarnessUsageError('--system takes one system')
-    return runWithNemeses({ ...values, store }, values, repeatCommand(values))
+    return runWithNemeses({ ...values, store }, values, reproduceCommand(values))
   },
 }
 
-export interface Preset<Given extends FlagTable> extends Omit<NamedRun<Given>, 'run'> {
+export interface Preset<Table extends FlagTable> extends Omit<NamedRun<Table>, 'run'> {
   /** Other defaults than 3 nodes, 4 shards and 16 clients. */
   readonly size?: { readonly nodes?: number; readonly shards?: number; readonly clients?: number }
   /** The store is this build, unless the preset names another. */
-  trial(values: Values<Given>): Omit<Trial, 'store'> & Partial<Trial>
+  trial(values: Values<Table>): Omit<Trial, 'store'> & Partial<Trial>
 }
 
-export function presetRun<Given extends FlagTable>(preset: Preset<Given>): NamedRun {
+export function presetRun<Table extends FlagTable>(preset: Preset<Table>): NamedRun {
   const { nodes = NODES, shards = 4, clients = 16 } = preset.size ?? {}
   const shared = {
     nodes: count('number of machines', nodes, 1, 9),
@@ -92,10 +92,10 @@ export function presetRun<Given extends FlagTable>(preset: Preset<Given>): Named
   return {
     ...preset,
     flags: { ...preset.flags, ...shared },
-    run: (values: Values<Given> & Values<typeof shared>) => {
+    run: (values: Values<Table> & Values<typeof shared>) => {
       const trial = { store: quorateStore({ shards: values.shards }), ...preset.trial(values) }
       const settings = { ...values, recovery: PRESET_RECOVERY_SECONDS }
-      return runWithNemeses(trial, settings, repeatCommand(values, preset.name))
+      return runWithNemeses(trial, settings, reproduceCommand(values, preset.name))
     },
   }
 }
@@ -106,8 +106,8 @@ async function runWithNemeses(trial: Trial, settings: Settings, repeat: string):
   const { clients, seed, install } = settings
   const loads = await resolvePlugins('workload', trial.workload, workloads)
   const faults = await findNemeses(trial.nemesis)
-  needPrograms([store, ...faults], install)
-  const code = await runInside([], install)
+  ensurePackages([store, ...faults], install)
+  const code = await rerunInNamespaces([], install)
   if (code !== null) return code
   const verdict = await runOnce({
     store,

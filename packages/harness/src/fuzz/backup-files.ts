@@ -3,7 +3,7 @@
 import { crc32, gzipSync } from 'node:zlib'
 import { limits, slotOf } from '@quorate/protocol'
 import { MIB } from './caps.ts'
-import { bytesOf, type Chooser } from './chooser.ts'
+import { bytesOf, type FuzzRandom } from './fuzz-random.ts'
 import { fileTarget } from './file-target.ts'
 import { jsonOf } from './json-strings.ts'
 import { mutate } from './mutate.ts'
@@ -17,17 +17,17 @@ const PAYLOAD_BYTES_MAX = 16 * MIB
 const ENTRY_HEAD_BYTES = 23
 const ENTRY_OVERHEAD_BYTES = 64
 
-export const backupTarget: FuzzTarget = fileTarget('backup', 'restore', (chooser) => {
-  const file = fileOf(damaged(chooser, recordsOf(chooser)))
-  const packed = chooser.chance(0.1) ? gzipSync(file, { level: 1 }) : file
-  return { bytes: chooser.chance(0.15) ? mutate(chooser, packed, MIB) : packed }
+export const backupTarget: FuzzTarget = fileTarget('backup', 'restore', (random) => {
+  const file = fileOf(damaged(random, recordsOf(random)))
+  const packed = random.chance(0.1) ? gzipSync(file, { level: 1 }) : file
+  return { bytes: random.chance(0.15) ? mutate(random, packed, MIB) : packed }
 })
 
-function recordsOf(chooser: Chooser): BackupRecord[] {
+function recordsOf(random: FuzzRandom): BackupRecord[] {
   const json = (type: number, members: object): BackupRecord => {
     const fields = Object.entries(members).map(
       ([name, value]) =>
-        `"${name}":${chooser.chance(0.03) ? jsonOf(chooser, PAYLOAD_BYTES_MAX - 200) : JSON.stringify(value)}`,
+        `"${name}":${random.chance(0.03) ? jsonOf(random, PAYLOAD_BYTES_MAX - 200) : JSON.stringify(value)}`,
     )
     return [type, bytesOf(`{${fields.join(',')}}`)]
   }
@@ -39,19 +39,17 @@ function recordsOf(chooser: Chooser): BackupRecord[] {
       lastVersion: 9,
       slots: [[0, limits.slots - 1]],
     })
-  const entries = chooser
-    .many(300_000, 50, (index) => bytesOf(`${chooser.pick(['k', 'session:', '\0db1\0'])}${index}`))
+  const entries = random
+    .many(300_000, 50, (index) => bytesOf(`${random.pick(['k', 'session:', '\0db1\0'])}${index}`))
     .map((key) => ({ key, slot: slotOf(key) }))
     .toSorted((one, other) => one.slot - other.slot || Buffer.compare(one.key, other.key))
-    .map(({ key }, _, { length }) =>
-      entryOf(chooser, key, length > 10 ? 'a' : chooser.text(limits.valueBytes)),
-    )
+    .map(({ key }, _, { length }) => entryOf(random, key, length > 10 ? 'a' : random.text(limits.valueBytes)))
   const payload = Buffer.concat(entries)
   const totals = {
     entries: entries.length,
     bytes: payload.length + entries.length * (ENTRY_OVERHEAD_BYTES - ENTRY_HEAD_BYTES),
   }
-  const filler: BackupRecord[] = chooser.pick([
+  const filler: BackupRecord[] = random.pick([
     [part(), json(ABANDONED, { why: 'lost' })],
     [[SKIPPED, Buffer.alloc(0)]],
   ])
@@ -64,7 +62,7 @@ function recordsOf(chooser: Chooser): BackupRecord[] {
       quorate: '1',
       prefixes: ['k'],
     }),
-    ...chooser.many(10_000, fillerBytes, () => filler).flat(),
+    ...random.many(10_000, fillerBytes, () => filler).flat(),
     part(),
     [ENTRIES, payload],
     json(PART_END, totals),
@@ -72,26 +70,26 @@ function recordsOf(chooser: Chooser): BackupRecord[] {
   ]
 }
 
-function entryOf(chooser: Chooser, key: Buffer, text: string): Buffer {
+function entryOf(random: FuzzRandom, key: Buffer, text: string): Buffer {
   const value = bytesOf(`\0${text}`)
   const head = Buffer.alloc(ENTRY_HEAD_BYTES)
   head.writeUInt16LE(key.length, 0)
   head.writeUInt32LE(value.length, 2)
-  head.writeDoubleLE(chooser.pick([1, 9, Number.MAX_SAFE_INTEGER]), 6)
-  head.writeDoubleLE(chooser.pick([0, 1, 1_800_000_000_000, Number.MAX_SAFE_INTEGER]), 14)
-  head[22] = chooser.below(2)
+  head.writeDoubleLE(random.pick([1, 9, Number.MAX_SAFE_INTEGER]), 6)
+  head.writeDoubleLE(random.pick([0, 1, 1_800_000_000_000, Number.MAX_SAFE_INTEGER]), 14)
+  head[22] = random.below(2)
   return Buffer.concat([head, key, value])
 }
 
-function damaged(chooser: Chooser, records: readonly BackupRecord[]): readonly BackupRecord[] {
-  const at = chooser.below(records.length)
+function damaged(random: FuzzRandom, records: readonly BackupRecord[]): readonly BackupRecord[] {
+  const at = random.below(records.length)
   const [type, payload] = records[at] ?? [HEADER, Buffer.alloc(0)]
-  return chooser.oneOf(
+  return random.oneOf(
     () => records,
-    () => records.with(at, [type, mutate(chooser, payload, PAYLOAD_BYTES_MAX)]),
-    () => records.with(at, [type, mutate(chooser, payload, PAYLOAD_BYTES_MAX)]),
-    () => records.with(at, [chooser.pick([0, HEADER, PART, ENTRIES, END, 7, SKIPPED]), payload]),
-    () => records.toSpliced(at, chooser.below(2), ...chooser.many(1, 1, () => chooser.pick(records))),
+    () => records.with(at, [type, mutate(random, payload, PAYLOAD_BYTES_MAX)]),
+    () => records.with(at, [type, mutate(random, payload, PAYLOAD_BYTES_MAX)]),
+    () => records.with(at, [random.pick([0, HEADER, PART, ENTRIES, END, 7, SKIPPED]), payload]),
+    () => records.toSpliced(at, random.below(2), ...random.many(1, 1, () => random.pick(records))),
   )
 }
 

@@ -21,7 +21,7 @@ export const defaultCaps: Usage = {
 }
 
 /** Returns which cap is exceeded; null if none is. */
-export function excessOf(usage: Usage, caps: Usage): string | null {
+export function exceededCap(usage: Usage, caps: Usage): string | null {
   if (usage.memoryBytes > caps.memoryBytes) return `took more than ${caps.memoryBytes / MIB} MiB of memory`
   if (usage.cpuMs > caps.cpuMs) return `took more than ${caps.cpuMs} ms of CPU time`
   if (usage.blockedMs > caps.blockedMs) return `blocked the event loop for ${Math.round(usage.blockedMs)} ms`

@@ -11,7 +11,7 @@ import {
   type SessionId,
   type Value,
 } from '@quorate/protocol'
-import { bytesOf, type Chooser } from './chooser.ts'
+import { bytesOf, type FuzzRandom } from './fuzz-random.ts'
 import { jsonOf } from './json-strings.ts'
 
 /** The bytes that the long lists of one frame may take together. */
@@ -19,23 +19,23 @@ const LIST_BYTES_MAX = 4_000_000
 const ID = '0123456789abcdef'.repeat(2)
 
 export class FrameGenerator {
-  readonly #chooser: Chooser
+  readonly #random: FuzzRandom
   /** An open session of the only shard, without which the node would refuse every write before it applied any. */
   readonly #session: SessionId
   readonly #notAfter = Date.now() + 30_000
   #requestId = 0
   #sequence = 0
 
-  constructor(chooser: Chooser, session: SessionId) {
-    this.#chooser = chooser
+  constructor(random: FuzzRandom, session: SessionId) {
+    this.#random = random
     this.#session = session
   }
 
   frame(): ClientFrame {
-    const chooser = this.#chooser
+    const random = this.#random
     const requestId = (this.#requestId += 1)
     const group = this.#group()
-    return chooser.oneOf<ClientFrame>(
+    return random.oneOf<ClientFrame>(
       () => this.#requests(() => this.#write()),
       () => this.#requests(() => this.#write()),
       () => this.#requests(() => this.#read()),
@@ -48,35 +48,35 @@ export class FrameGenerator {
       () => ({
         type: 'copy',
         requestId,
-        request: { type: chooser.pick(['next', 'end']), copy: this.#positive() },
+        request: { type: random.pick(['next', 'end']), copy: this.#positive() },
       }),
       () => ({ type: 'renew', renewal: this.#positive(), reads: this.#positive() }),
       () => ({ type: 'forgotten', upTo: this.#positive() }),
       () => ({ type: 'release', holders: this.#some(limits.releasedHolders, 8, () => this.#positive()) }),
       () => this.#watch(),
-      () => ({ type: 'unwatch', stream: 1 + chooser.below(3) }),
+      () => ({ type: 'unwatch', stream: 1 + random.below(3) }),
     )
   }
 
   /** Returns 1 to `max` items. */
   #some<Item>(max: number, unitBytes: number, make: () => Item): Item[] {
-    return [make(), ...this.#chooser.many(max - 1, unitBytes, make)]
+    return [make(), ...this.#random.many(max - 1, unitBytes, make)]
   }
 
   #positive(): number {
-    return this.#chooser.pick([1, 1, 2, 1_000, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INTEGER])
+    return this.#random.pick([1, 1, 2, 1_000, 2 ** 32, 2 ** 52, Number.MAX_SAFE_INTEGER])
   }
 
   #group(): number {
-    return this.#chooser.chance(0.9) ? this.#session.group : this.#chooser.pick([2, 1_024, 2 ** 32 - 1])
+    return this.#random.chance(0.9) ? this.#session.group : this.#random.pick([2, 1_024, 2 ** 32 - 1])
   }
 
   #key(): Buffer {
-    return bytesOf(`{a}${this.#chooser.text(limits.keyBytes)}`.slice(0, limits.keyBytes))
+    return bytesOf(`{a}${this.#random.text(limits.keyBytes)}`.slice(0, limits.keyBytes))
   }
 
   #slots(): Uint8Array {
-    return new Uint8Array(limits.slots / 8).fill(this.#chooser.pick([0xff, 0xff, 0x55, 0x01]))
+    return new Uint8Array(limits.slots / 8).fill(this.#random.pick([0xff, 0xff, 0x55, 0x01]))
   }
 
   /** Repeats one request, as often as fits a frame. */
@@ -93,35 +93,35 @@ export class FrameGenerator {
       ...request,
       requestId: (this.#requestId += 1),
     }))
-    return { type: 'requests', mapEpoch: this.#chooser.below(3), requests }
+    return { type: 'requests', mapEpoch: this.#random.below(3), requests }
   }
 
   #write(): ClientRequest {
     const session = this.#session
     const { group } = session
     const commands = this.#some(limits.sectionCommands, 100, () => this.#command())
-    const section = this.#chooser.chance(0.9)
+    const section = this.#random.chance(0.9)
       ? encodeSection({ kind: 'commands', group, session, ackedUpTo: 0, commands })
       : encodeSection({ kind: 'openSession', group, notAfter: this.#notAfter })
     return { type: 'write', requestId: 0, group: this.#group(), section }
   }
 
   #command(): Command {
-    const chooser = this.#chooser
+    const random = this.#random
     const key = this.#key()
-    const condition = chooser.pick<Condition>([
+    const condition = random.pick<Condition>([
       { type: 'always' },
       { type: 'ifVersion', version: this.#positive() },
     ])
-    const ttl = chooser.pick([1, 60_000, limits.ttlMs])
-    const body = chooser.oneOf<CommandBody>(
-      () => ({ op: 'set', value: this.#value(), condition, ttl: chooser.pick([0, ttl]) }),
+    const ttl = random.pick([1, 60_000, limits.ttlMs])
+    const body = random.oneOf<CommandBody>(
+      () => ({ op: 'set', value: this.#value(), condition, ttl: random.pick([0, ttl]) }),
       () => ({ op: 'set', value: this.#value(), condition: { type: 'ifAbsent' }, ttl, evict: false }),
-      () => ({ op: chooser.pick(['del', 'persist']), condition }),
+      () => ({ op: random.pick(['del', 'persist']), condition }),
       () => ({ op: 'touch', condition, ttl }),
-      () => ({ op: 'incr', by: this.#positive() * chooser.pick([1, -1]) }),
+      () => ({ op: 'incr', by: this.#positive() * random.pick([1, -1]) }),
       () => {
-        const others = chooser.many(999, 40, (index) => bytesOf(`{a}-${index}`))
+        const others = random.many(999, 40, (index) => bytesOf(`{a}-${index}`))
         const value = { type: 'integer', integer: 1 } as const
         return {
           op: 'transact',
@@ -133,35 +133,35 @@ export class FrameGenerator {
   }
 
   #value(): Value {
-    if (this.#chooser.chance(0.3)) return { type: 'integer', integer: this.#positive() }
+    if (this.#random.chance(0.3)) return { type: 'integer', integer: this.#positive() }
     return {
       type: 'bytes',
-      bytes: bytesOf(this.#chooser.text(limits.valueBytes).slice(0, limits.valueBytes)),
+      bytes: bytesOf(this.#random.text(limits.valueBytes).slice(0, limits.valueBytes)),
     }
   }
 
   #read(): ClientRequest {
     const keys = this.#some(limits.sectionCommands, 20, () => this.#key())
     const read = { type: 'read', requestId: 0, section: { group: this.#group(), keys } } as const
-    return this.#chooser.pick<ClientRequest>([
+    return this.#random.pick<ClientRequest>([
       read,
-      { ...read, how: { consistency: 'stale', maxAge: this.#chooser.pick([null, 0, 0.5, 2 ** 52]) } },
+      { ...read, how: { consistency: 'stale', maxAge: this.#random.pick([null, 0, 0.5, 2 ** 52]) } },
       { ...read, how: { consistency: 'lease' }, near: { versions: keys.map(() => 1), wantsTracking: true } },
     ])
   }
 
   #scan(): ClientRequest {
-    const prefix = this.#chooser.chance(0.5) ? this.#key() : new Uint8Array()
-    const limit = this.#chooser.pick([1, limits.scanEntries])
+    const prefix = this.#random.chance(0.5) ? this.#key() : new Uint8Array()
+    const limit = this.#random.pick([1, limits.scanEntries])
     const section = { group: this.#group(), slots: this.#slots(), after: new Uint8Array(), prefix, limit }
     return { type: 'scan', requestId: 0, section }
   }
 
   #lock(): LockRequest {
-    const chooser = this.#chooser
+    const random = this.#random
     const common = { number: (this.#requestId += 1), group: this.#group(), key: this.#key() }
-    const id = Buffer.from(chooser.bytes(16)).toString('hex')
-    return chooser.pick<LockRequest>([
+    const id = Buffer.from(random.bytes(16)).toString('hex')
+    return random.pick<LockRequest>([
       {
         ...common,
         type: 'acquire',
@@ -169,7 +169,7 @@ export class FrameGenerator {
         ttl: limits.lockTtlMsMin,
         holder: 'a',
         place: 0,
-        waits: chooser.chance(0.5),
+        waits: random.chance(0.5),
       },
       { ...common, type: 'renew', token: this.#positive() },
       { ...common, type: 'release', id },
@@ -177,31 +177,31 @@ export class FrameGenerator {
   }
 
   #watch(): ClientFrame {
-    const chooser = this.#chooser
-    const after = { type: 'after', version: this.#positive(), index: chooser.below(3) } as const
+    const random = this.#random
+    const after = { type: 'after', version: this.#positive(), index: random.below(3) } as const
     return {
       type: 'watch',
-      stream: 1 + chooser.below(3),
+      stream: 1 + random.below(3),
       group: this.#group(),
-      filter: { key: this.#key(), isPrefix: chooser.chance(0.5), renewals: chooser.chance(0.5) },
-      origin: chooser.pick([{ type: 'now' }, { type: 'birth' }, after] as const),
-      credit: chooser.pick([1, limits.frameBytes]),
+      filter: { key: this.#key(), isPrefix: random.chance(0.5), renewals: random.chance(0.5) },
+      origin: random.pick([{ type: 'now' }, { type: 'birth' }, after] as const),
+      credit: random.pick([1, limits.frameBytes]),
     }
   }
 
   /** `view` parses and plans a change, but does not make it: the cluster stays as the next input expects it. */
   #operation(): string {
-    const chooser = this.#chooser
-    const any = (): string => jsonOf(chooser, limits.operationBytes / 2)
-    const change = chooser.oneOf(
+    const random = this.#random
+    const any = (): string => jsonOf(random, limits.operationBytes / 2)
+    const change = random.oneOf(
       () =>
-        `"${chooser.pick(['copies', 'maxBytes', 'movesAtOnce', 'leaders', 'drain', 'moves', 'shards', 'tokens'])}":${any()}`,
+        `"${random.pick(['copies', 'maxBytes', 'movesAtOnce', 'leaders', 'drain', 'moves', 'shards', 'tokens'])}":${any()}`,
       () => `"labels":{"n1":{"zone":${any()}}}`,
       () =>
-        `"shards":{"do":"${chooser.pick(['add', 'weight', 'split'])}","shard":1,"count":${any()},"weight":${any()}}`,
+        `"shards":{"do":"${random.pick(['add', 'weight', 'split'])}","shard":1,"count":${any()},"weight":${any()}}`,
       () => `"shards":{"do":"move","to":1,"slots":${any()}}`,
     )
-    const json = chooser.chance(0.8) ? `{"do":"view","change":{${change}}}` : any()
+    const json = random.chance(0.8) ? `{"do":"view","change":{${change}}}` : any()
     return bytesOf(json)
       .toString()
       .slice(0, limits.operationBytes / 3)

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import type { CliContext } from '@quorate/cli'
-import type { Chooser } from './chooser.ts'
+import type { FuzzRandom } from './fuzz-random.ts'
 import type { FuzzTarget, Outcome } from './target.ts'
 
 export interface GeneratedFile {
@@ -12,21 +12,21 @@ export interface GeneratedFile {
 }
 
 /** A documented refusal has a hint, or names the line or the backup. An error that the command did not expect has neither. */
-const NAMES_ITS_PLACE = /\bline \d|\bbackup\b/
+const HAS_LOCATION = /\bline \d|\bbackup\b/
 
 export const fileTarget = (
   name: string,
   command: 'import' | 'restore',
-  generate: (chooser: Chooser) => GeneratedFile,
+  generate: (random: FuzzRandom) => GeneratedFile,
 ): FuzzTarget => ({
   name,
   isInNode: false,
   open: async (directory) => {
     // Loaded only here, and before the first input is measured: each process of the other targets would pay for it.
     const { run } = await import('@quorate/cli')
-    return async (chooser) => {
+    return async (random) => {
       const file = path.join(directory, 'input')
-      const { bytes, flags = [] } = generate(chooser)
+      const { bytes, flags = [] } = generate(random)
       await writeFile(file, bytes)
       return {
         bytes,
@@ -53,8 +53,7 @@ async function check(
   if (answer !== '') return 'refused'
   assert.ok(lastError.startsWith('{'), `the error is not JSON: ${lastError}`)
   const error = JSON.parse(lastError) as { code: string; message: string; hint?: string }
-  const isDocumented =
-    error.code === 'USAGE' || error.hint !== undefined || NAMES_ITS_PLACE.test(error.message)
+  const isDocumented = error.code === 'USAGE' || error.hint !== undefined || HAS_LOCATION.test(error.message)
   assert.ok(isDocumented, `an undocumented error: ${lastError}`)
   return 'refused'
 }

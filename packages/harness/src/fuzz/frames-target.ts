@@ -15,7 +15,7 @@ import {
 } from '@quorate/protocol'
 import { connect } from '@quorate/client'
 import { createWebSocketNetwork } from '@quorate/transport'
-import type { Chooser } from './chooser.ts'
+import type { FuzzRandom } from './fuzz-random.ts'
 import { FrameGenerator } from './client-frames.ts'
 import { startLocalNode } from './local-node.ts'
 import { mutate } from './mutate.ts'
@@ -42,10 +42,10 @@ export const framesTarget: FuzzTarget = {
     const cache = await connect(clientAddress, { codec: 'raw' })
     // The first transaction raises the level of the cluster.
     await cache.transact([{ op: 'del', key: 'a' }])
-    return async (chooser) => {
+    return async (random) => {
       const session =
         (await exchange(clientAddress, [hello])) ?? assert.fail('the node stopped serving requests')
-      const frames = framesOf(chooser, session)
+      const frames = framesOf(random, session)
       const feed = async (): Promise<Outcome> => {
         const areWellFormed = frames.every(isWellFormed)
         const isAccepted = (await exchange(clientAddress, frames)) !== null
@@ -57,12 +57,12 @@ export const framesTarget: FuzzTarget = {
   },
 }
 
-function framesOf(chooser: Chooser, session: SessionId): Uint8Array[] {
-  const generator = new FrameGenerator(chooser, session)
-  const frames = Array.from({ length: 1 + chooser.below(5) }, () => encodeClientFrame(generator.frame()))
+function framesOf(random: FuzzRandom, session: SessionId): Uint8Array[] {
+  const generator = new FrameGenerator(random, session)
+  const frames = Array.from({ length: 1 + random.below(5) }, () => encodeClientFrame(generator.frame()))
   const damaged = (frame: Uint8Array, probability: number): Uint8Array =>
-    chooser.chance(probability)
-      ? mutate(chooser, Buffer.from(frame), limits.frameBytes).subarray(0, limits.frameBytes)
+    random.chance(probability)
+      ? mutate(random, Buffer.from(frame), limits.frameBytes).subarray(0, limits.frameBytes)
       : frame
   return [damaged(hello, 0.05), ...frames.map((frame) => damaged(frame, 0.25))].filter(
     ({ length }) => length > 0,

@@ -1,6 +1,6 @@
 // Generates the files of `quorate import`: JSON lines and CSV (docs/operations/files.md).
 import { MIB } from './caps.ts'
-import { bytesOf, type Chooser } from './chooser.ts'
+import { bytesOf, type FuzzRandom } from './fuzz-random.ts'
 import { fileTarget, type GeneratedFile } from './file-target.ts'
 import { jsonOf } from './json-strings.ts'
 import { mutate } from './mutate.ts'
@@ -23,40 +23,40 @@ const FIELDS: Readonly<Record<string, readonly string[]>> = {
   other: [''],
 }
 
-const fieldsOf = (chooser: Chooser): string[] =>
-  chooser.shuffle(Object.keys(FIELDS)).slice(0, chooser.below(3))
+const fieldsOf = (random: FuzzRandom): string[] =>
+  random.shuffle(Object.keys(FIELDS)).slice(0, random.below(3))
 
-const sizeOf = (chooser: Chooser): number =>
-  chooser.pick([MIB / 16, MIB, LINE_BYTES_MAX - 200, LINE_BYTES_MAX])
+const sizeOf = (random: FuzzRandom): number =>
+  random.pick([MIB / 16, MIB, LINE_BYTES_MAX - 200, LINE_BYTES_MAX])
 
-export const jsonLinesTarget: FuzzTarget = fileTarget('jsonl', 'import', (chooser) => {
-  const any = (): string => jsonOf(chooser, sizeOf(chooser))
+export const jsonLinesTarget: FuzzTarget = fileTarget('jsonl', 'import', (random) => {
+  const any = (): string => jsonOf(random, sizeOf(random))
   const member = (name: string): string =>
-    `,"${name}":${chooser.chance(0.6) ? JSON.stringify(chooser.pick(FIELDS[name] ?? [])) : any()}`
+    `,"${name}":${random.chance(0.6) ? JSON.stringify(random.pick(FIELDS[name] ?? [])) : any()}`
   const line = (index: number): string =>
-    `{"key":${chooser.chance(0.9) ? `"k${index}"` : any()},"value":${any()}${fieldsOf(chooser).map(member).join('')}}`
-  const flags = chooser.pick([[], [], ['--format', 'jsonl'], ['--codec', 'json'], ['--codec', 'raw']])
-  return fileOf(chooser, [line(0), ...chooser.many(LINES_MAX, 60, line)], flags)
+    `{"key":${random.chance(0.9) ? `"k${index}"` : any()},"value":${any()}${fieldsOf(random).map(member).join('')}}`
+  const flags = random.pick([[], [], ['--format', 'jsonl'], ['--codec', 'json'], ['--codec', 'raw']])
+  return fileOf(random, [line(0), ...random.many(LINES_MAX, 60, line)], flags)
 })
 
-export const csvTarget: FuzzTarget = fileTarget('csv', 'import', (chooser) => {
-  const delimiter = chooser.pick([',', ',', ';', '\t', '|', ', '])
-  const fields = fieldsOf(chooser)
+export const csvTarget: FuzzTarget = fileTarget('csv', 'import', (random) => {
+  const delimiter = random.pick([',', ',', ';', '\t', '|', ', '])
+  const fields = fieldsOf(random)
   const quoted = (text: string): string =>
-    /[",;|\t\r\n]/.test(text) && chooser.chance(0.9) ? `"${text.split('"').join('""')}"` : text
+    /[",;|\t\r\n]/.test(text) && random.chance(0.9) ? `"${text.split('"').join('""')}"` : text
   const any = (): string =>
-    quoted(chooser.chance(0.6) ? chooser.text(sizeOf(chooser)) : jsonOf(chooser, sizeOf(chooser)))
+    quoted(random.chance(0.6) ? random.text(sizeOf(random)) : jsonOf(random, sizeOf(random)))
   const ended = (cells: readonly string[]): string =>
     cells.join(delimiter) +
-    (chooser.chance(0.1) ? chooser.repeated(delimiter + chooser.pick(['', 'a', '""']), LINE_BYTES_MAX) : '')
+    (random.chance(0.1) ? random.repeated(delimiter + random.pick(['', 'a', '""']), LINE_BYTES_MAX) : '')
   const row = (index: number): string =>
     ended([
-      chooser.chance(0.9) ? `k${index}` : any(),
+      random.chance(0.9) ? `k${index}` : any(),
       any(),
-      ...fields.map((name) => (chooser.chance(0.7) ? chooser.pick(FIELDS[name] ?? []) : any())),
+      ...fields.map((name) => (random.chance(0.7) ? random.pick(FIELDS[name] ?? []) : any())),
     ])
   const header = ended(['key', 'value', ...fields])
-  const head = chooser.pick([
+  const head = random.pick([
     [header],
     [header],
     [header],
@@ -64,7 +64,7 @@ export const csvTarget: FuzzTarget = fileTarget('csv', 'import', (chooser) => {
     ['title', header],
     [],
   ])
-  const flags = chooser.pick([
+  const flags = random.pick([
     [],
     [],
     [],
@@ -73,24 +73,20 @@ export const csvTarget: FuzzTarget = fileTarget('csv', 'import', (chooser) => {
     ['--columns', 'key,value'],
     ['--skip-lines', '1'],
   ])
-  return fileOf(
-    chooser,
-    [...head, row(0), ...chooser.many(LINES_MAX, 40, row)],
-    ['--format', 'csv', ...flags],
-  )
+  return fileOf(random, [...head, row(0), ...random.many(LINES_MAX, 40, row)], ['--format', 'csv', ...flags])
 })
 
-function fileOf(chooser: Chooser, lines: readonly string[], flags: readonly string[]): GeneratedFile {
-  const end = chooser.pick(['\n', '\n', '\r\n', '\r'])
-  const text = lines.join(end) + chooser.pick([end, end, ''])
-  const file = chooser.oneOf<GeneratedFile>(
+function fileOf(random: FuzzRandom, lines: readonly string[], flags: readonly string[]): GeneratedFile {
+  const end = random.pick(['\n', '\n', '\r\n', '\r'])
+  const text = lines.join(end) + random.pick([end, end, ''])
+  const file = random.oneOf<GeneratedFile>(
     () => ({ bytes: Buffer.from(text), flags }),
     () => ({ bytes: Buffer.from(text), flags }),
-    () => ({ bytes: Buffer.from(`\ufeff${text}`, chooser.pick(['utf8', 'utf16le'])), flags }),
+    () => ({ bytes: Buffer.from(`\ufeff${text}`, random.pick(['utf8', 'utf16le'])), flags }),
     () => ({
       bytes: bytesOf(text),
-      flags: [...flags, '--encoding', chooser.pick(['windows-1252', 'shift_jis', 'euc-kr'])],
+      flags: [...flags, '--encoding', random.pick(['windows-1252', 'shift_jis', 'euc-kr'])],
     }),
   )
-  return chooser.chance(0.3) ? { ...file, bytes: mutate(chooser, file.bytes, LINE_BYTES_MAX) } : file
+  return random.chance(0.3) ? { ...file, bytes: mutate(random, file.bytes, LINE_BYTES_MAX) } : file
 }

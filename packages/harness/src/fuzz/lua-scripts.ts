@@ -1,5 +1,5 @@
 // Generates scripts from the grammar of the Lua that the Redis port runs. Loops feed variables back into themselves, so values grow fast.
-import type { Chooser } from './chooser.ts'
+import type { FuzzRandom } from './fuzz-random.ts'
 
 /** A little more than the longest script. */
 const SCRIPT_BYTES_MAX = 16_400
@@ -41,45 +41,45 @@ const NESTINGS = [
   ['--[=', ''],
 ] as const
 
-export function scriptOf(chooser: Chooser): string {
-  const body = `${block(chooser, DEPTH)} ${statement(chooser, DEPTH)}`
-  return `local t, s, n = {1}, ARGV[1], 2 ${body} return ${expression(chooser, 1)}`
+export function scriptOf(random: FuzzRandom): string {
+  const body = `${block(random, DEPTH)} ${statement(random, DEPTH)}`
+  return `local t, s, n = {1}, ARGV[1], 2 ${body} return ${expression(random, 1)}`
 }
 
-const block = (chooser: Chooser, depth: number): string =>
-  chooser.many(2, 1, () => statement(chooser, depth - 1)).join(' ')
+const block = (random: FuzzRandom, depth: number): string =>
+  random.many(2, 1, () => statement(random, depth - 1)).join(' ')
 
-function statement(chooser: Chooser, depth: number): string {
+function statement(random: FuzzRandom, depth: number): string {
   const simple = [
-    () => chooser.pick(GROWTH),
-    () => `redis.call(${chooser.pick(CALLS)}) n = n + 1`,
-    () => `local x = ${expression(chooser, 2)}`,
+    () => random.pick(GROWTH),
+    () => `redis.call(${random.pick(CALLS)}) n = n + 1`,
+    () => `local x = ${expression(random, 2)}`,
   ]
-  if (depth === 0) return chooser.oneOf(...simple)
-  const turns = (): number => (chooser.chance(0.2) ? 30 : chooser.count(11_000, 8))
-  return chooser.oneOf(
+  if (depth === 0) return random.oneOf(...simple)
+  const turns = (): number => (random.chance(0.2) ? 30 : random.count(11_000, 8))
+  return random.oneOf(
     ...simple,
-    () => `for i = 1, ${turns()} do ${chooser.oneOf(...simple)} end`,
-    () => `for i = 1, ${turns()} do ${block(chooser, depth)} end`,
-    () => `for i, v in ipairs(${chooser.pick(['ARGV', 'KEYS', 't'])}) do ${block(chooser, depth)} end`,
-    () => `if ${expression(chooser, 2)} then ${block(chooser, depth)} else ${block(chooser, depth)} end`,
+    () => `for i = 1, ${turns()} do ${random.oneOf(...simple)} end`,
+    () => `for i = 1, ${turns()} do ${block(random, depth)} end`,
+    () => `for i, v in ipairs(${random.pick(['ARGV', 'KEYS', 't'])}) do ${block(random, depth)} end`,
+    () => `if ${expression(random, 2)} then ${block(random, depth)} else ${block(random, depth)} end`,
   )
 }
 
-function expression(chooser: Chooser, depth: number): string {
-  if (depth === 0 || chooser.chance(0.3))
-    return chooser.pick(['t', 't', 's', 's', 'n', 'n', '1', '1e21', 'nil', "'1'", 'ARGV', '#ARGV', 'ARGV[1]'])
-  const inner = (): string => expression(chooser, depth - 1)
-  return chooser.oneOf(
-    () => `${inner()} ${chooser.pick(OPERATORS)} ${inner()}`,
-    () => `${chooser.pick(['tonumber', 'tostring', '#', '-', 'not '])}(${inner()})`,
-    () => `{${`${inner()},`.repeat(chooser.count(5_000, 8))}}`,
-    () => `redis.${chooser.pick(['call', 'pcall'])}(${chooser.pick(CALLS)})`,
+function expression(random: FuzzRandom, depth: number): string {
+  if (depth === 0 || random.chance(0.3))
+    return random.pick(['t', 't', 's', 's', 'n', 'n', '1', '1e21', 'nil', "'1'", 'ARGV', '#ARGV', 'ARGV[1]'])
+  const inner = (): string => expression(random, depth - 1)
+  return random.oneOf(
+    () => `${inner()} ${random.pick(OPERATORS)} ${inner()}`,
+    () => `${random.pick(['tonumber', 'tostring', '#', '-', 'not '])}(${inner()})`,
+    () => `{${`${inner()},`.repeat(random.count(5_000, 8))}}`,
+    () => `redis.${random.pick(['call', 'pcall'])}(${random.pick(CALLS)})`,
     () => {
-      const [before, after] = chooser.pick(NESTINGS)
+      const [before, after] = random.pick(NESTINGS)
       const unitBytes = before.length + after.length
-      const times = chooser.count(
-        Math.floor((chooser.pick([0.5, 0.95, 1]) * SCRIPT_BYTES_MAX) / unitBytes),
+      const times = random.count(
+        Math.floor((random.pick([0.5, 0.95, 1]) * SCRIPT_BYTES_MAX) / unitBytes),
         unitBytes,
       )
       return `${before.repeat(times)}(${inner()})${after.repeat(times)}`

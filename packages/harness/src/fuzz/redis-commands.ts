@@ -1,6 +1,6 @@
 // Generates Redis commands from their signatures. Arguments are mostly of the right kind, so that they get past the first checks.
 import { MIB } from './caps.ts'
-import type { Chooser } from './chooser.ts'
+import type { FuzzRandom } from './fuzz-random.ts'
 
 /** Its strings have one character for each byte. */
 export type Command = readonly string[]
@@ -64,51 +64,51 @@ const signatures = new Map(
 )
 
 /** Most keys share a slot, and `{a}big` is the key to which `setUp` gives a long value. */
-export const keyOf = (chooser: Chooser): string =>
-  chooser.chance(0.9)
-    ? chooser.pick(['{a}1', '{a}2', '{a}big', '{a}big', 'b'])
-    : chooser.pick(['', '{a}']) + chooser.text(1_030)
+export const keyOf = (random: FuzzRandom): string =>
+  random.chance(0.9)
+    ? random.pick(['{a}1', '{a}2', '{a}big', '{a}big', 'b'])
+    : random.pick(['', '{a}']) + random.text(1_030)
 
 /** Returns commands that give the keys something to work on. */
-export const setUp = (chooser: Chooser): Command[] => [
-  ['set', '{a}1', chooser.numeral(20)],
-  ['set', '{a}big', chooser.repeated(chooser.pick(['1', 'a', '\xff']), MIB - 5)],
-  ['set', `a${chooser.repeated('a', 1_023)}`, '1'],
+export const setUp = (random: FuzzRandom): Command[] => [
+  ['set', '{a}1', random.numeral(20)],
+  ['set', '{a}big', random.repeated(random.pick(['1', 'a', '\xff']), MIB - 5)],
+  ['set', `a${random.repeated('a', 1_023)}`, '1'],
 ]
 
-const patternOf = (chooser: Chooser): string =>
-  chooser.pick(['', '*']) +
-  chooser.repeated(
-    chooser.pick(['a', '*a', '?', '[a-z]', '[\0-\xff]', '[', '\\']),
-    chooser.pick([512, 2_048, 16_390]),
+const patternOf = (random: FuzzRandom): string =>
+  random.pick(['', '*']) +
+  random.repeated(
+    random.pick(['a', '*a', '?', '[a-z]', '[\0-\xff]', '[', '\\']),
+    random.pick([512, 2_048, 16_390]),
   ) +
-  chooser.pick(['*', 'b'])
+  random.pick(['*', 'b'])
 
-const kinds: Readonly<Record<string, (chooser: Chooser) => string>> = {
+const kinds: Readonly<Record<string, (random: FuzzRandom) => string>> = {
   key: keyOf,
-  text: (chooser) => chooser.text(ARGUMENT_BYTES_MAX),
-  number: (chooser) => chooser.numeral(ARGUMENT_BYTES_MAX),
+  text: (random) => random.text(ARGUMENT_BYTES_MAX),
+  number: (random) => random.numeral(ARGUMENT_BYTES_MAX),
   pattern: patternOf,
-  field: (chooser) => chooser.pick(['u1', 'u8', 'i16', 'u63', 'i64', 'u64']),
-  offset: (chooser) => chooser.pick(['', '#']) + chooser.numeral(30),
+  field: (random) => random.pick(['u1', 'u8', 'i16', 'u63', 'i64', 'u64']),
+  offset: (random) => random.pick(['', '#']) + random.numeral(30),
 }
 
-function argumentsOf(chooser: Chooser, forms: string): string[] {
-  const words = chooser.pick(forms.split('|')).split(' ')
-  return words.filter((word) => word !== '').map((word) => kinds[word]?.(chooser) ?? word)
+function argumentsOf(random: FuzzRandom, forms: string): string[] {
+  const words = random.pick(forms.split('|')).split(' ')
+  return words.filter((word) => word !== '').map((word) => kinds[word]?.(random) ?? word)
 }
 
 /** A command without a signature gets arguments of any kind, and so does any other command now and then. */
-export function commandOf(chooser: Chooser, name: string): Command {
-  const signature = chooser.chance(0.9) ? signatures.get(name) : undefined
+export function commandOf(random: FuzzRandom, name: string): Command {
+  const signature = random.chance(0.9) ? signatures.get(name) : undefined
   const [fixed, repeated] = signature ?? ['', Object.keys(kinds).join('|')]
-  const head = [name, ...argumentsOf(chooser, fixed)]
+  const head = [name, ...argumentsOf(random, fixed)]
   if (repeated === undefined) return head
-  if (chooser.chance(0.5)) return head.concat(chooser.many(4, 1, () => argumentsOf(chooser, repeated)).flat())
-  const group = argumentsOf(chooser, repeated)
+  if (random.chance(0.5)) return head.concat(random.many(4, 1, () => argumentsOf(random, repeated)).flat())
+  const group = argumentsOf(random, repeated)
   const groupBytes = group.join('').length + group.length * SHORT_ARGUMENT_BYTES
-  const isNumbered = chooser.chance(0.3)
-  const groups = chooser.many(
+  const isNumbered = random.chance(0.3)
+  const groups = random.many(
     Math.floor(COMMAND_BYTES_MAX / groupBytes),
     groupBytes + group.length * ARGUMENT_COST_BYTES,
     (index) => (isNumbered ? numbered(group, `{a}${index}`) : group),

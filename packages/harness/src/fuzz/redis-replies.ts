@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 /** The first words of the errors that a healthy node gives. */
 const ERROR = /^(?:ERR|CROSSSLOT|EXECABORT|NOPROTO|NOSCRIPT|OOM|TRYAGAIN|WRONGPASS) /
 const INTEGER = /^-?\d{1,19}$/
-const WEB_ANSWER = 'HTTP/1.1 400 '
+const HTTP_RESPONSE = 'HTTP/1.1 400 '
 
 export class ReplyChecker {
   /** Whole replies so far, and whether any error was among or in them. */
@@ -45,7 +45,7 @@ export class ReplyChecker {
     const [type, rest] = [line.charAt(0), line.slice(1)]
     if (this.#missing === 0) this.replies += 1
     else this.#missing -= 1
-    if (line.startsWith(WEB_ANSWER)) {
+    if (line.startsWith(HTTP_RESPONSE)) {
       this.hasError = true
       this.#skipped = Infinity
     } else if (type === '-') {

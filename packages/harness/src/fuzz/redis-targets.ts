@@ -5,7 +5,7 @@ import { connect } from '@quorate/client'
 import { openRedisServer, redisCodec } from '@quorate/redis'
 import { Redis } from 'ioredis'
 import { MIB } from './caps.ts'
-import { bytesOf, type Chooser } from './chooser.ts'
+import { bytesOf, type FuzzRandom } from './fuzz-random.ts'
 import { crash, startLocalNode } from './local-node.ts'
 import { scriptOf } from './lua-scripts.ts'
 import { mutate } from './mutate.ts'
@@ -35,54 +35,53 @@ interface Stream {
   readonly replies?: number
 }
 
-export const respTarget: FuzzTarget = redisTarget('resp', (chooser, names) => {
-  const command = (): Command => commandOf(chooser, chooser.pick(names))
-  const quoted = (word: string): string => chooser.pick([word, word, `"${word}"`, `'${word}'`])
+export const respTarget: FuzzTarget = redisTarget('resp', (random, names) => {
+  const command = (): Command => commandOf(random, random.pick(names))
+  const quoted = (word: string): string => random.pick([word, word, `"${word}"`, `'${word}'`])
   const piece = (): string =>
-    chooser.oneOf(
+    random.oneOf(
       () => encodeCommand(command()),
       () => encodeCommand(command()),
-      () => command().map(quoted).join(' ') + chooser.pick(['\r\n', '\n']),
-      () =>
-        `${chooser.pick(['*', '*1\r\n$', 'echo ', 'echo "', 'GET / HTTP/1.1'])}${chooser.text(70_000)}\r\n`,
-      () => chooser.repeated(chooser.pick(['\r\n', '*0\r\n', '*1\r\n', '*-1\r\n', 'ping\n']), MIB / 4),
+      () => command().map(quoted).join(' ') + random.pick(['\r\n', '\n']),
+      () => `${random.pick(['*', '*1\r\n$', 'echo ', 'echo "', 'GET / HTTP/1.1'])}${random.text(70_000)}\r\n`,
+      () => random.repeated(random.pick(['\r\n', '*0\r\n', '*1\r\n', '*-1\r\n', 'ping\n']), MIB / 4),
       () => {
-        const count = chooser.count(MIB + 1, 6)
-        return `*${count + 1}\r\n$4\r\n${chooser.pick(['ping', 'info', 'mget'])}\r\n${'$0\r\n\r\n'.repeat(count)}`
+        const count = random.count(MIB + 1, 6)
+        return `*${count + 1}\r\n$4\r\n${random.pick(['ping', 'info', 'mget'])}\r\n${'$0\r\n\r\n'.repeat(count)}`
       },
     )
-  const bytes = bytesOf(piece() + chooser.many(3, 1, piece).join(''))
-  return { bytes: chooser.chance(0.7) ? mutate(chooser, bytes, 5 * MIB) : bytes }
+  const bytes = bytesOf(piece() + random.many(3, 1, piece).join(''))
+  return { bytes: random.chance(0.7) ? mutate(random, bytes, 5 * MIB) : bytes }
 })
 
-export const commandsTarget: FuzzTarget = redisTarget('commands', (chooser, names) => {
-  const next = (): Command[] => copiesOf(chooser, commandOf(chooser, chooser.pick(names)), COMMAND_COPIES_MAX)
-  return streamOf(chooser, [...next(), ...chooser.many(2, 1, next).flat()])
+export const commandsTarget: FuzzTarget = redisTarget('commands', (random, names) => {
+  const next = (): Command[] => copiesOf(random, commandOf(random, random.pick(names)), COMMAND_COPIES_MAX)
+  return streamOf(random, [...next(), ...random.many(2, 1, next).flat()])
 })
 
-export const scriptsTarget: FuzzTarget = redisTarget('scripts', (chooser) => {
-  const script = scriptOf(chooser)
-  const text = chooser.chance(0.15) ? mutate(chooser, bytesOf(script), 16_000).toString('latin1') : script
-  const keys = chooser.pick([[keyOf(chooser)], [keyOf(chooser), '{a}2']])
-  const given = [chooser.text(ARGUMENT_BYTES_MAX), ...chooser.many(200_000, 8, () => 'x')]
+export const scriptsTarget: FuzzTarget = redisTarget('scripts', (random) => {
+  const script = scriptOf(random)
+  const text = random.chance(0.15) ? mutate(random, bytesOf(script), 16_000).toString('latin1') : script
+  const keys = random.pick([[keyOf(random)], [keyOf(random), '{a}2']])
+  const given = [random.text(ARGUMENT_BYTES_MAX), ...random.many(200_000, 8, () => 'x')]
   const command = ['eval', text, String(keys.length), ...keys].concat(given)
   // A script whose commands work on long values may take seconds within its limits.
-  return streamOf(chooser, copiesOf(chooser, command, script.includes('redis.') ? 1 : SCRIPT_COPIES_MAX))
+  return streamOf(random, copiesOf(random, command, script.includes('redis.') ? 1 : SCRIPT_COPIES_MAX))
 })
 
 /** Returns the command and some copies: with the same keys, with other keys of their slot, or with keys of other slots. */
-function copiesOf(chooser: Chooser, command: Command, max: number): Command[] {
-  const prefix = chooser.pick([null, '{a}', 'k'])
+function copiesOf(random: FuzzRandom, command: Command, max: number): Command[] {
+  const prefix = random.pick([null, '{a}', 'k'])
   const copy = (index: number): Command =>
     prefix === null ? command : numbered(command, `${prefix}${index}`)
   return [
     command,
-    ...chooser.many(max, encodeCommand(command).length + command.length * ARGUMENT_COST_BYTES, copy),
+    ...random.many(max, encodeCommand(command).length + command.length * ARGUMENT_COST_BYTES, copy),
   ]
 }
 
-function streamOf(chooser: Chooser, commands: readonly Command[]): Stream {
-  const all = [...setUp(chooser), ...(chooser.chance(0.4) ? [['multi'], ...commands, ['exec']] : commands)]
+function streamOf(random: FuzzRandom, commands: readonly Command[]): Stream {
+  const all = [...setUp(random), ...(random.chance(0.4) ? [['multi'], ...commands, ['exec']] : commands)]
   const encoded = all.map(encodeCommand)
   // The port ends the connection at a command that is too long.
   const isCounted =
@@ -93,7 +92,7 @@ function streamOf(chooser: Chooser, commands: readonly Command[]): Stream {
 /** `generate` gets the names of all commands that the port lists, so that no new command is left out. */
 function redisTarget(
   name: string,
-  generate: (chooser: Chooser, names: readonly string[]) => Stream,
+  generate: (random: FuzzRandom, names: readonly string[]) => Stream,
 ): FuzzTarget {
   return {
     name,
@@ -102,11 +101,11 @@ function redisTarget(
       const port = await openPort(directory)
       const redis = new Redis(port, HOST)
       const names = ((await redis.call('command', 'list')) as string[]).toSorted()
-      return async (chooser) => {
+      return async (random) => {
         // Each input finds an empty cluster, whatever came before it. This also shows that the node still serves.
         await redis.config('SET', 'notify-keyspace-events', '')
         await redis.flushall()
-        const stream = generate(chooser, names)
+        const stream = generate(random, names)
         return { bytes: stream.bytes, feed: () => send(port, stream) }
       }
     },

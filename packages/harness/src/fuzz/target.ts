@@ -1,5 +1,5 @@
 // The interface between the fuzzer and a parser (docs/contributing/harness.md, "The fuzzer").
-import type { Chooser } from './chooser.ts'
+import type { FuzzRandom } from './fuzz-random.ts'
 
 export interface FuzzTarget {
   readonly name: string
@@ -10,7 +10,7 @@ export interface FuzzTarget {
 }
 
 /** Makes one input from the chooser alone, so that its seed and number repeat it. */
-export type Generate = (chooser: Chooser) => Promise<FuzzInput> | FuzzInput
+export type Generate = (random: FuzzRandom) => Promise<FuzzInput> | FuzzInput
 
 export interface FuzzInput {
   /** The bytes, which are shown and saved after a finding. */

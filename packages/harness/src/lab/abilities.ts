@@ -1,7 +1,7 @@
 // What a fault may need of a lab, and why a lab may not have it.
 import { fakeTime, findLibrary } from '../process/preload-library.ts'
-import { type Disk, imageObstacle } from './disk.ts'
-import { isInside, networkPackages } from './enter-namespaces.ts'
+import { type Disk, imageUnsupportedReason } from './disk.ts'
+import { isInNamespaces, networkPackages } from './enter-namespaces.ts'
 import type { Network } from './network.ts'
 
 /** Every lab can kill and pause nodes, wipe their disks and flip bits on them. */
@@ -16,7 +16,7 @@ export type Ability =
   | 'syncs'
   | 'clocks'
 
-interface Conditions {
+interface AbilityRequirements {
   /** Why the virtual lab lacks the ability; missing if it has it. */
   readonly virtual?: string
   /** Returns why a real lab of these parts lacks it; null if it has it. */
@@ -25,22 +25,25 @@ interface Conditions {
   packages?(): Readonly<Record<string, string>>
 }
 
-export const abilities: Readonly<Record<Ability, Conditions>> = {
+export const abilities: Readonly<Record<Ability, AbilityRequirements>> = {
   simulation: { real: () => 'it needs access to nodes, disks or frames that only the simulator has' },
   kernel: { virtual: 'it needs real processes and their TCP connections', real: () => null },
-  links: { real: (network) => network.obstacle({ cut: 'drop' }), packages: () => networkPackages() },
+  links: { real: (network) => network.unsupportedReason({ cut: 'drop' }), packages: () => networkPackages() },
   'slow-links': {
-    real: (network) => network.obstacle({ delayMs: 1 }),
+    real: (network) => network.unsupportedReason({ delayMs: 1 }),
     packages: () => networkPackages(true),
   },
-  'lossy-links': { real: (network) => network.obstacle({ loss: 1 }), packages: () => networkPackages() },
+  'lossy-links': {
+    real: (network) => network.unsupportedReason({ loss: 1 }),
+    packages: () => networkPackages(),
+  },
   'client-links': {
     virtual: 'a simulated client can only be partitioned together with its local node',
     real: ({ hasClients }) => (hasClients ? null : 'faults on client links need root on Linux'),
     packages: () => networkPackages(),
   },
   /** A file system for each machine, which can lose power and fill up. Without the need, real machines get folders, which are faster. */
-  'own-disks': { real: (_, disks) => imageObstacle(disks) },
+  'own-disks': { real: (_, disks) => imageUnsupportedReason(disks) },
   syncs: {
     real: () =>
       process.platform === 'linux' && process.getuid?.() === 0 ? null : 'strace needs root on Linux',
@@ -48,8 +51,8 @@ export const abilities: Readonly<Record<Ability, Conditions>> = {
   },
   clocks: {
     // libfaketime leaves shared memory behind when a process is killed.
-    real: () => (isInside ? null : 'it needs root on Linux, and namespaces'),
-    packages: () => ({ libfaketime: findLibrary(fakeTime, false) ?? fakeTime.places[0] ?? '' }),
+    real: () => (isInNamespaces ? null : 'it needs root on Linux, and namespaces'),
+    packages: () => ({ libfaketime: findLibrary(fakeTime, false) ?? fakeTime.paths[0] ?? '' }),
   },
 }
 

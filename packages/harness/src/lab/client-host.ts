@@ -2,7 +2,7 @@
 // simulator and on real processes, where all clients share the process of the harness.
 import type { Clock, Connection, ConnectionHandlers, Network, Runtime, Timer, Timers } from '@quorate/runtime'
 import type { ClockSkew } from './lab.ts'
-import type { Impaired } from './network.ts'
+import type { FaultHandle } from './network.ts'
 import { Valve } from './valve.ts'
 
 export type HostRuntime = Pick<Runtime, 'clock' | 'timers' | 'random' | 'network'>
@@ -10,7 +10,7 @@ export type HostRuntime = Pick<Runtime, 'clock' | 'timers' | 'random' | 'network
 /** `in`: frames from the nodes to the client. */
 export type Direction = 'in' | 'out' | 'both'
 
-const RIGHT: ClockSkew = { rate: 1, wallOffsetMs: 0 }
+const NO_SKEW: ClockSkew = { rate: 1, wallOffsetMs: 0 }
 
 export class ClientHost {
   readonly name: string
@@ -23,7 +23,7 @@ export class ClientHost {
   readonly #in: Valve
   readonly #out: Valve
   readonly #connections = new Set<Connection>()
-  #skew = RIGHT
+  #skew = NO_SKEW
   #isAsleep = false
   #isKilled = false
   #pausesEnded = 0
@@ -34,7 +34,7 @@ export class ClientHost {
   #clockFault: 'sleep' | 'skew' | null = null
   /** The base's monotonic time and the host's own at the last change of a clock, ms. */
   #changedAt: number
-  #ownAtChange: number
+  #localMsAtChange: number
 
   constructor(name: string, base: HostRuntime) {
     this.name = name
@@ -43,7 +43,7 @@ export class ClientHost {
     this.#in = new Valve(base.timers)
     this.#out = new Valve(base.timers)
     this.#changedAt = base.clock.monotonicMs()
-    this.#ownAtChange = this.#changedAt
+    this.#localMsAtChange = this.#changedAt
     const clock: Clock = { monotonicMs: () => this.#monotonicMs(), wallMs: () => this.#wallMs() }
     const timers: Timers = {
       after: (delayMs, callback) => this.#after(delayMs, callback),
@@ -61,7 +61,7 @@ export class ClientHost {
   }
 
   get isSkewed(): boolean {
-    return this.#skew !== RIGHT
+    return this.#skew !== NO_SKEW
   }
 
   /** Returns a function that tells whether the program has run without a pause since this call. */
@@ -77,7 +77,7 @@ export class ClientHost {
   }
 
   /** Whether the host may have this fault of its clocks. */
-  admits(fault: 'sleep' | 'skew'): boolean {
+  allowsClockFault(fault: 'sleep' | 'skew'): boolean {
     return (this.#clockFault ?? fault) === fault
   }
 
@@ -87,10 +87,10 @@ export class ClientHost {
   }
 
   /** Stops the program, as SIGSTOP or a long garbage collection does. Its clocks continue. */
-  pause(): Impaired {
+  pause(): FaultHandle {
     const paused = shut(this.#program)
     return {
-      met: paused.met,
+      evidence: paused.evidence,
       end: () => {
         this.#pausesEnded += 1
         paused.end()
@@ -100,44 +100,44 @@ export class ClientHost {
   }
 
   /** Stops the program and its monotonic clock, as a closed laptop does. Null if the host has had wrong clocks. */
-  sleep(): Impaired | null {
-    if (!this.admits('sleep')) return null
+  sleep(): FaultHandle | null {
+    if (!this.allowsClockFault('sleep')) return null
     this.#clockFault = 'sleep'
-    this.#setClocks(RIGHT, true)
+    this.#setClocks(NO_SKEW, true)
     const paused = this.pause()
     return {
-      met: () => paused.met(),
+      evidence: () => paused.evidence(),
       end: () => {
-        this.#setClocks(RIGHT, false)
+        this.#setClocks(NO_SKEW, false)
         return paused.end()
       },
     }
   }
 
   /** The rate applies to both clocks, as a right wall clock would cover for a slow monotonic one. Null if the host has slept. */
-  skewClocks(skew: ClockSkew): Impaired | null {
-    if (!this.admits('skew') || skew.rate === 0) return null
+  skewClocks(skew: ClockSkew): FaultHandle | null {
+    if (!this.allowsClockFault('skew') || skew.rate === 0) return null
     this.#clockFault = 'skew'
     this.#setClocks(skew, false)
-    return { met: () => 'the clocks were skewed', end: () => this.#setClocks(RIGHT, false) }
+    return { evidence: () => 'the clocks were skewed', end: () => this.#setClocks(NO_SKEW, false) }
   }
 
   /** Holds frames back. The connections stay open, and deliver everything afterwards, as TCP does. */
-  cut(direction: Direction): Impaired {
+  cut(direction: Direction): FaultHandle {
     return shut(...(direction === 'out' ? [] : [this.#in]), ...(direction === 'in' ? [] : [this.#out]))
   }
 
   /** Breaks all connections. The nodes see that at once, the client only at `end`. Null if there is no connection. */
-  disconnect(): Impaired | null {
+  disconnect(): FaultHandle | null {
     const { size } = this.#connections
     if (size === 0) return null
     const { end } = shut(this.#in)
     for (const connection of this.#connections) connection.close()
-    return { met: () => `${size} connections broke`, end }
+    return { evidence: () => `${size} connections broke`, end }
   }
 
   #setClocks(skew: ClockSkew, isAsleep: boolean): void {
-    this.#ownAtChange = this.#monotonicMs()
+    this.#localMsAtChange = this.#monotonicMs()
     this.#changedAt = this.#base.clock.monotonicMs()
     this.#skew = skew
     this.#isAsleep = isAsleep
@@ -145,7 +145,7 @@ export class ClientHost {
 
   #monotonicMs(): number {
     const rate = this.#isAsleep ? 0 : this.#skew.rate
-    return this.#ownAtChange + (this.#base.clock.monotonicMs() - this.#changedAt) * rate
+    return this.#localMsAtChange + (this.#base.clock.monotonicMs() - this.#changedAt) * rate
   }
 
   #wallMs(): number {
@@ -211,12 +211,12 @@ export class ClientHost {
   }
 }
 
-function shut(...valves: Valve[]): { readonly met: () => string | null; readonly end: () => void } {
+function shut(...valves: Valve[]): { readonly evidence: () => string | null; readonly end: () => void } {
   const delayed = (): number => valves.reduce((sum, valve) => sum + valve.delayed, 0)
   const before = delayed()
   for (const valve of valves) valve.shut()
   return {
-    met: () => (delayed() > before ? `${delayed() - before} events were delayed` : null),
+    evidence: () => (delayed() > before ? `${delayed() - before} events were delayed` : null),
     end: () => {
       for (const valve of valves) valve.open()
     },

@@ -1,6 +1,6 @@
 // The disk of a machine: an image of its own, which can lose power and fill up, or a folder, which cannot.
 import { mkdirSync } from 'node:fs'
-import { LoopImage, loopMountObstacle } from '../process/loop-image.ts'
+import { LoopImage, loopMountBlocker } from '../process/loop-image.ts'
 
 /** Room for the logs that stores of others preallocate. What is not written takes no space. */
 const IMAGE_MEBIBYTES = 1_024
@@ -15,14 +15,14 @@ export interface Disk {
 
 /** Makes a disk below this path: an image if a fault needs one and this system allows it, else a folder, which is faster. */
 export function openDisk(path: string, needsImage: boolean): Disk {
-  return needsImage && loopMountObstacle() === null ? new ImageDisk(path) : folderDisk(path)
+  return needsImage && loopMountBlocker() === null ? new ImageDisk(path) : folderDisk(path)
 }
 
 /** Returns why a fault that needs images is not possible; null if it is. */
-export function imageObstacle(disks: readonly Disk[]): string | null {
+export function imageUnsupportedReason(disks: readonly Disk[]): string | null {
   return disks.every(({ kind }) => kind === 'image')
     ? null
-    : (loopMountObstacle() ?? 'the disks are plain directories, not disk images')
+    : (loopMountBlocker() ?? 'the disks are plain directories, not disk images')
 }
 
 class ImageDisk extends LoopImage implements Disk {

@@ -3,10 +3,10 @@
 import type { ClusterView, PlanChange } from '@quorate/protocol'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { Ability } from './abilities.ts'
-import type { Impaired, Network } from './network.ts'
+import type { FaultHandle, Network } from './network.ts'
 import type { Time } from './wait-for.ts'
 
-/** A method that hurts something returns an `Impaired`: what has been met by it so far, and how to end it. */
+/** A method that hurts something returns an `FaultHandle`: what has been met by it so far, and how to end it. */
 export interface Lab extends Time {
   readonly kind: 'real' | 'virtual'
   readonly machines: readonly { readonly name: string; readonly running: boolean }[]
@@ -20,11 +20,11 @@ export interface Lab extends Time {
    * Kills the node at once; with `power` its machine also loses what was not synced. `end` starts the node again. A virtual node may be
    * down already, and the result is null. A real one has then ended by itself: that is a finding, and rejects.
    */
-  kill(node: string, how?: { readonly power: boolean }): Promise<Impaired | null>
+  kill(node: string, how?: { readonly power: boolean }): Promise<FaultHandle | null>
   /** Lets the node stand still. After `end` it gets at once what has come meanwhile. Null if it does not run. */
-  pause(node: string): Promise<Impaired | null>
+  pause(node: string): Promise<FaultHandle | null>
   /** Null if the node does not run. */
-  skewClock(node: string, skew: ClockSkew): Impaired | null
+  skewClock(node: string, skew: ClockSkew): FaultHandle | null
 }
 
 export interface ClockSkew {
@@ -35,11 +35,11 @@ export interface ClockSkew {
 
 export interface Disks {
   /** Lets each sync take up to so long. */
-  slow(node: string, msMax: number): Promise<Impaired>
+  slow(node: string, msMax: number): Promise<FaultHandle>
   /** Lets the disk fail with EIO, and fails the run if the node goes on. `end` brings the node back. Null if it does not run. */
-  fail(node: string, failure: DiskFailure): Promise<Impaired | null>
+  fail(node: string, failure: DiskFailure): Promise<FaultHandle | null>
   /** Leaves only so much room. A node that ends because of that comes back after `end` at the latest. */
-  fill(node: string, freeBytes: number): Promise<Impaired>
+  fill(node: string, freeBytes: number): Promise<FaultHandle>
   /** The machine whose directory a fault has damaged for the rest of the run; a real one is always replaced. */
   readonly damaged: string | null
   /** Returns whether each group keeps a whole majority without the data of this node. Ask before `wipe` and `flipBits`. */
@@ -47,7 +47,7 @@ export interface Disks {
   /** Deletes the directory of a node that is down. Returns what is gone; null if there was nothing. */
   wipe(node: string): string | null
   /** Flips bits in the files of a node that is down. The fault is met once the node, started again, has found the damage. */
-  flipBits(node: string, rot: BitRot): Impaired
+  flipBits(node: string, rot: BitRot): FaultHandle
 }
 
 /** Which operation of a virtual disk fails. On a real disk every sync fails, from the next one on. */

@@ -1,7 +1,7 @@
 // A machine of a test: a place for one node of a store, with a disk and a network that can be hurt.
 import { existsSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { type Launch, Restartable } from '../process/restartable.ts'
+import { type Launch, RestartableProcess } from '../process/restartable-process.ts'
 import type { Disk } from './disk.ts'
 
 /** The addresses of a port, both as host:port. */
@@ -23,7 +23,7 @@ export interface Command {
   readonly files?: Readonly<Record<string, readonly string[]>>
 }
 
-export interface MachinePlan {
+export interface MachineSpec {
   readonly name: string
   readonly disk: Disk
   readonly logFile: string
@@ -33,14 +33,14 @@ export interface MachinePlan {
   readonly prefix: readonly string[]
 }
 
-export class Machine extends Restartable {
+export class Machine extends RestartableProcess {
   readonly disk: Disk
   /** Added to the environment at each start. Faults of clocks and libraries set it. */
   readonly environment: Map<string, string> = new Map()
-  readonly #plan: MachinePlan
+  readonly #plan: MachineSpec
   #command: Command | null = null
 
-  constructor(plan: MachinePlan) {
+  constructor(plan: MachineSpec) {
     super(plan.name, plan.logFile)
     this.#plan = plan
     this.disk = plan.disk
@@ -67,8 +67,8 @@ export class Machine extends Restartable {
   }
 
   /** Returns the finding that the node has ended though no fault made it. */
-  endedByItself(): Error {
-    return new Error(`${this.name} exited unexpectedly:\n${this.lastLog()}`)
+  unexpectedExitError(): Error {
+    return new Error(`${this.name} exited unexpectedly:\n${this.logTail()}`)
   }
 
   protected launches(): readonly Launch[] {

@@ -1,8 +1,8 @@
 // Hurts links with nftables on the router between the namespaces. Each fault has a table of its own, so that faults neither meet nor
 // outlive each other.
 import type { Delays } from './network-slow-links.ts'
-import { type Impaired, type Impairment, isSlow, type Link, type Network } from './network.ts'
-import { Detour, DETOUR, DETOUR_MARK } from './namespaces-detour.ts'
+import { type FaultHandle, type Impairment, isSlow, type Link, type Network } from './network.ts'
+import { DelayRelay, DETOUR, DETOUR_MARK } from './namespaces-delay-relay.ts'
 import { execute, type NetworkNamespaces } from './namespaces.ts'
 
 /** Random shares are counted in parts of this. */
@@ -14,37 +14,37 @@ const ANSWER_MS_MAX = 3_000
 export class NamespacesNetwork implements Network {
   readonly kind = 'namespaces'
   readonly hasClients = true
-  readonly #star: NetworkNamespaces
+  readonly #namespaces: NetworkNamespaces
   #faults = 0
   /** Made when a link has to be slow for the first time. */
-  #detour: Promise<Detour> | null = null
+  #detour: Promise<DelayRelay> | null = null
 
-  constructor(star: NetworkNamespaces) {
-    this.#star = star
+  constructor(namespaces: NetworkNamespaces) {
+    this.#namespaces = namespaces
   }
 
-  obstacle(): string | null {
+  unsupportedReason(): string | null {
     return null
   }
 
-  async impair(links: readonly Link[], impairment: Impairment): Promise<Impaired> {
+  async impair(links: readonly Link[], impairment: Impairment): Promise<FaultHandle> {
     const table = `fault${++this.#faults}`
     const rules = rulesOf(impairment)
     const pairs = links.map(({ from, to }) => ({
-      from: this.#star.address(from),
-      to: this.#star.address(to),
+      from: this.#namespaces.address(from),
+      to: this.#namespaces.address(to),
     }))
     const delays = isSlow(impairment) ? (await this.#openDetour()).slow(pairs, impairment) : null
     await this.#filter(formatTable(table, pairs, rules, delays !== null))
     return {
-      met: async () => {
+      evidence: async () => {
         // Two machines may have nothing to say to each other while they are cut off.
         if (impairment.cut !== undefined) await this.#probe(links)
-        const listed = await this.#star.onRouter(['nft', 'list', 'table', 'ip', table])
+        const listed = await this.#namespaces.onRouter(['nft', 'list', 'table', 'ip', table])
         const counts = [...listed.matchAll(/counter packets (\d+)/g)].map(([, count]) => Number(count))
-        const met = rules.flatMap(({ effect }, at) => (counts[at] ? [`${counts[at]} ${effect}`] : []))
-        if (delays !== null) met.push(...(await this.#measure(links, impairment, delays)))
-        return met.length === 0 ? null : met.join(', ')
+        const evidence = rules.flatMap(({ effect }, at) => (counts[at] ? [`${counts[at]} ${effect}`] : []))
+        if (delays !== null) evidence.push(...(await this.#measure(links, impairment, delays)))
+        return evidence.length === 0 ? null : evidence.join(', ')
       },
       end: async () => {
         await this.#filter(`delete table ip ${table}\n`)
@@ -55,15 +55,15 @@ export class NamespacesNetwork implements Network {
 
   async dispose(): Promise<void> {
     ;(await this.#detour)?.dispose()
-    await this.#star.dispose()
+    await this.#namespaces.dispose()
   }
 
   /** Sends a packet over each of the links. */
   async #probe(links: readonly Link[]): Promise<void> {
     for (const from of new Set(links.map((link) => link.from))) {
-      const targets = links.filter((link) => link.from === from).map(({ to }) => this.#star.address(to))
+      const targets = links.filter((link) => link.from === from).map(({ to }) => this.#namespaces.address(to))
       const send = `for host; do echo > /dev/udp/$host/${DISCARD_PORT}; done`
-      await execute([...this.#star.prefix(from), 'bash', '-c', send, 'bash', ...targets])
+      await execute([...this.#namespaces.prefix(from), 'bash', '-c', send, 'bash', ...targets])
     }
   }
 
@@ -80,7 +80,7 @@ export class NamespacesNetwork implements Network {
 
   /** Resolves with how long a refusal takes, ms; null if there is no answer. */
   async #roundTripMs({ from, to }: Link): Promise<number | null> {
-    const target = `${DISCARD_PORT}, '${this.#star.address(to)}'`
+    const target = `${DISCARD_PORT}, '${this.#namespaces.address(to)}'`
     const script = `const { connect } = require('node:net')
       const fromMs = performance.now()
       connect(${target}).once('error', () => {
@@ -88,17 +88,17 @@ export class NamespacesNetwork implements Network {
         process.exit()
       })
       setTimeout(() => process.exit(), ${ANSWER_MS_MAX})`
-    const output = await execute([...this.#star.prefix(from), process.execPath, '-e', script])
+    const output = await execute([...this.#namespaces.prefix(from), process.execPath, '-e', script])
     return output === '' ? null : Number(output)
   }
 
-  #openDetour(): Promise<Detour> {
-    this.#detour ??= Detour.open(this.#star)
+  #openDetour(): Promise<DelayRelay> {
+    this.#detour ??= DelayRelay.open(this.#namespaces)
     return this.#detour
   }
 
   async #filter(rules: string): Promise<void> {
-    await this.#star.onRouter(['nft', '-f', '-'], rules)
+    await this.#namespaces.onRouter(['nft', '-f', '-'], rules)
   }
 }
 

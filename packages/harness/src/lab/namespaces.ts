@@ -25,17 +25,17 @@ export class NetworkNamespaces {
   /** Connects these places; `home` is the one where this process is. Has to be called in namespaces of their own. */
   static async open(directory: string, home: string, names: readonly string[]): Promise<NetworkNamespaces> {
     mkdirSync(directory, { recursive: true })
-    const star = new NetworkNamespaces(directory, home)
-    await star.#add(ROUTER)
+    const namespaces = new NetworkNamespaces(directory, home)
+    await namespaces.#add(ROUTER)
     // A packet that took a detour comes from another device than its sender's, which `rp_filter` would not let pass.
     const settings =
       'cd /proc/sys/net/ipv4; echo 1 > ip_forward; echo 0 | tee conf/all/rp_filter > conf/default/rp_filter'
-    await star.onRouter(['sh', '-c', settings])
+    await namespaces.onRouter(['sh', '-c', settings])
     for (const [at, name] of [home, ...names].entries()) {
-      if (name !== home) await star.#add(name)
-      await star.#connect(name, `10.0.${at + 1}`)
+      if (name !== home) await namespaces.#add(name)
+      await namespaces.#connect(name, `10.0.${at + 1}`)
     }
-    return star
+    return namespaces
   }
 
   /** Returns what stands before a command, so that it runs in the place. */

@@ -4,10 +4,10 @@ import type { Impairment } from './network.ts'
 /** More than this is not waiting before a narrow link: a router has no room for it, and drops it. */
 const QUEUED_MS_MAX = 500
 
-export type Slowness = Pick<Impairment, 'delayMs' | 'jitterMs' | 'bytesPerSecond'>
+export type LinkShaping = Pick<Impairment, 'delayMs' | 'jitterMs' | 'bytesPerSecond'>
 
 export interface QueueOptions<Item> {
-  readonly slowness: Slowness
+  readonly shaping: LinkShaping
   readonly random: () => number
   readonly now: () => number
   readonly arrive: (item: Item, bytes: number) => void
@@ -20,7 +20,7 @@ interface Waiting<Item> {
   readonly atMs: number
 }
 
-export class SlowQueue<Item> {
+export class DelayQueue<Item> {
   readonly #options: QueueOptions<Item>
   readonly #waiting: Waiting<Item>[] = []
   #timer: NodeJS.Timeout | null = null
@@ -44,8 +44,8 @@ export class SlowQueue<Item> {
   }
 
   push(item: Item, bytes: number): void {
-    const { slowness, random, now } = this.#options
-    const { delayMs = 0, jitterMs = 0, bytesPerSecond = Infinity } = slowness
+    const { shaping, random, now } = this.#options
+    const { delayMs = 0, jitterMs = 0, bytesPerSecond = Infinity } = shaping
     const nowMs = now()
     this.#busyUntilMs = nowMs + this.backlogMs + (bytes / bytesPerSecond) * 1_000
     this.#lastAtMs = Math.max(this.#lastAtMs, this.#busyUntilMs + delayMs + random() * jitterMs)

@@ -1,6 +1,6 @@
 // The slow links of all faults that last. What travels over a link goes through the queue of each fault that it has, one after another.
 import type { Link } from './network.ts'
-import { type Slowness, SlowQueue } from './network-queue.ts'
+import { type LinkShaping, DelayQueue } from './network-queue.ts'
 
 const now = (): number => performance.now()
 
@@ -19,19 +19,19 @@ export interface SlowLinksOptions<Item> {
 export class SlowLinks<Item> {
   readonly #options: SlowLinksOptions<Item>
   /** For each fault its queues, by link. */
-  readonly #faults: ReadonlyMap<string, SlowQueue<Item>>[] = []
+  readonly #faults: ReadonlyMap<string, DelayQueue<Item>>[] = []
 
   constructor(options: SlowLinksOptions<Item>) {
     this.#options = options
   }
 
-  add(links: readonly Link[], slowness: Slowness): Delays {
-    const queues = new Map<string, SlowQueue<Item>>()
+  add(links: readonly Link[], shaping: LinkShaping): Delays {
+    const queues = new Map<string, DelayQueue<Item>>()
     for (const link of links) {
       const key = keyOf(link)
       const arrive = (item: Item, bytes: number): void =>
         void this.#pass(key, item, bytes, this.#faults.indexOf(queues) + 1)
-      queues.set(key, new SlowQueue({ slowness, random: Math.random, now, arrive }))
+      queues.set(key, new DelayQueue({ shaping, random: Math.random, now, arrive }))
     }
     this.#faults.push(queues)
     return {

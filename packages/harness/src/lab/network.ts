@@ -39,9 +39,9 @@ export const isSlow = ({ delayMs, jitterMs, bytesPerSecond }: Impairment): boole
   delayMs !== undefined || jitterMs !== undefined || bytesPerSecond !== undefined
 
 /** Links, a process, a disk or a clock while they are hurt. */
-export interface Impaired {
+export interface FaultHandle {
   /** Returns how much the fault has met so far, for its proof: "1,204 packets dropped"; null if nothing. */
-  met(): string | null | Promise<string | null>
+  evidence(): string | null | Promise<string | null>
   end(): void | Promise<void>
 }
 
@@ -50,9 +50,9 @@ export interface Network {
   /** Links to and from the clients can be hurt, too. */
   readonly hasClients: boolean
   /** Returns why the network cannot do this; null if it can. */
-  obstacle(impairment: Impairment): string | null
+  unsupportedReason(impairment: Impairment): string | null
   /** Hurts the links until `end`. Several may hurt one link at a time. */
-  impair(links: readonly Link[], impairment: Impairment): Promise<Impaired>
+  impair(links: readonly Link[], impairment: Impairment): Promise<FaultHandle>
   dispose(): Promise<void>
 }
 
@@ -60,7 +60,7 @@ export interface Network {
 export const noNetwork: Network = {
   kind: 'none',
   hasClients: false,
-  obstacle: () => 'network faults need Linux',
+  unsupportedReason: () => 'network faults need Linux',
   impair: () => Promise.reject(new Error('this network does not support fault injection')),
   dispose: () => Promise.resolve(),
 }

@@ -4,7 +4,7 @@ import type { Link } from './network.ts'
 import type { SlowLinks } from './network-slow-links.ts'
 
 /** What goes through a pipe: bytes, or null for the end of the connection. */
-export interface Parcel {
+export interface PipeChunk {
   readonly pipe: Pipe
   readonly chunk: Buffer | null
 }
@@ -13,7 +13,7 @@ export interface PipeOptions {
   readonly link: Link
   readonly source: Socket
   readonly target: Socket
-  readonly links: SlowLinks<Parcel>
+  readonly links: SlowLinks<PipeChunk>
   /** Asked for each chunk; true: it has to wait until `release`. */
   readonly isHeld: (chunk: Buffer | null) => boolean
 }

@@ -3,10 +3,10 @@
 import { once } from 'node:events'
 import { connect, createServer, type Server, type Socket } from 'node:net'
 import type { Machine } from './machine.ts'
-import { CLIENTS, type Impaired, type Impairment, isSlow, type Link, type Network } from './network.ts'
+import { CLIENTS, type FaultHandle, type Impairment, isSlow, type Link, type Network } from './network.ts'
 import { SlowLinks } from './network-slow-links.ts'
 import { ownerOf } from './proxies-origin.ts'
-import { type Parcel, Pipe } from './proxies-pipe.ts'
+import { type PipeChunk, Pipe } from './proxies-pipe.ts'
 
 const LOOPBACK = '127.0.0.1'
 
@@ -23,7 +23,7 @@ export class ProxiesNetwork implements Network {
   readonly #servers: Server[] = []
   readonly #pipes = new Set<Pipe>()
   readonly #faults = new Set<Fault>()
-  readonly #links = new SlowLinks<Parcel>({
+  readonly #links = new SlowLinks<PipeChunk>({
     isLossy: false,
     arrive: ({ pipe, chunk }) => pipe.arrive(chunk),
   })
@@ -46,26 +46,26 @@ export class ProxiesNetwork implements Network {
     this.#machines = machines
   }
 
-  obstacle({ loss }: Impairment): string | null {
+  unsupportedReason({ loss }: Impairment): string | null {
     return loss === undefined ? null : 'packet loss needs root on Linux: TCP proxies cannot drop packets'
   }
 
-  async impair(links: readonly Link[], impairment: Impairment): Promise<Impaired> {
+  async impair(links: readonly Link[], impairment: Impairment): Promise<FaultHandle> {
     const fault: Fault = { links, impairment, heldBytes: 0, resets: 0 }
     const delays = isSlow(impairment) ? this.#links.add(links, impairment) : null
     this.#faults.add(fault)
     if (impairment.cut === 'reject')
       for (const pipe of this.#pipes) if (isAmong(pipe.link, links)) this.#reset(pipe, fault)
     return {
-      met: async () => {
-        const met = [
+      evidence: async () => {
+        const evidence = [
           ...(fault.heldBytes > 0 ? [`${fault.heldBytes} bytes held back`] : []),
           ...(fault.resets > 0 ? [`${fault.resets} connections reset`] : []),
           ...(delays !== null && delays.longestMs() > (impairment.delayMs ?? 0)
             ? [`messages took up to ${delays.longestMs().toFixed(0)} ms`]
             : []),
         ]
-        return met.length === 0 ? null : met.join(', ')
+        return evidence.length === 0 ? null : evidence.join(', ')
       },
       end: async () => {
         this.#faults.delete(fault)
@@ -80,21 +80,24 @@ export class ProxiesNetwork implements Network {
     for (const server of this.#servers) server.close()
   }
 
-  async #join(near: Socket, port: number, to: string, machinePort: number): Promise<void> {
-    const from = await this.#originOf(near.remotePort ?? 0, port)
+  async #join(incoming: Socket, port: number, to: string, machinePort: number): Promise<void> {
+    const from = await this.#originOf(incoming.remotePort ?? 0, port)
     // Nobody waited for so long.
-    if (near.destroyed) return
-    const far = connect(machinePort, LOOPBACK)
-    const pipes = [this.#pipe({ from, to }, near, far), this.#pipe({ from: to, to: from }, far, near)]
+    if (incoming.destroyed) return
+    const upstream = connect(machinePort, LOOPBACK)
+    const pipes = [
+      this.#pipe({ from, to }, incoming, upstream),
+      this.#pipe({ from: to, to: from }, upstream, incoming),
+    ]
     for (const pipe of pipes) this.#pipes.add(pipe)
-    for (const socket of [near, far])
+    for (const socket of [incoming, upstream])
       socket.once('close', () => {
-        if (near.destroyed && far.destroyed) for (const pipe of pipes) this.#pipes.delete(pipe)
+        if (incoming.destroyed && upstream.destroyed) for (const pipe of pipes) this.#pipes.delete(pipe)
       })
     for (const fault of this.#faults)
       for (const pipe of pipes)
         if (fault.impairment.cut === 'reject' && isAmong(pipe.link, fault.links)) this.#reset(pipe, fault)
-    near.resume()
+    incoming.resume()
   }
 
   #pipe(link: Link, source: Socket, target: Socket): Pipe {

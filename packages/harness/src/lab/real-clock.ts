@@ -4,11 +4,11 @@ import { writeFileSync } from 'node:fs'
 import { fakeTime, findLibrary } from '../process/preload-library.ts'
 import type { ClockSkew } from './lab.ts'
 import type { Machine } from './machine.ts'
-import type { Impaired } from './network.ts'
+import type { FaultHandle } from './network.ts'
 
-const RIGHT: ClockSkew = { rate: 1, wallOffsetMs: 0 }
+const NO_SKEW: ClockSkew = { rate: 1, wallOffsetMs: 0 }
 /** HTTP tells the time in whole seconds. */
-const WRONG_S_MIN = 2
+const DETECTABLE_SKEW_S_MIN = 2
 const ANSWER_MS_MAX = 2_000
 
 /** Lets `skewClock` reach the nodes of these machines. To be called before they start. */
@@ -18,7 +18,7 @@ export function prepareClocks(machines: readonly Machine[]): void {
   const library = findLibrary(fakeTime, false)
   if (library === null) throw new Error('libfaketime is not installed')
   for (const machine of machines) {
-    setClock(machine, RIGHT)
+    setClock(machine, NO_SKEW)
     machine.environment.set('LD_PRELOAD', library)
     machine.environment.set('FAKETIME_TIMESTAMP_FILE', fileOf(machine))
     // Seconds until the file is read again.
@@ -28,15 +28,15 @@ export function prepareClocks(machines: readonly Machine[]): void {
 }
 
 /** The skew is met once the node itself tells a wrong time on this port. */
-export function skewClock(machine: Machine, port: string, skew: ClockSkew): Impaired {
+export function skewClock(machine: Machine, port: string, skew: ClockSkew): FaultHandle {
   setClock(machine, skew)
   return {
-    met: async () => {
+    evidence: async () => {
       const aheadS = await secondsAhead(machine.address(port).listen)
-      if (aheadS === null || Math.abs(aheadS) < WRONG_S_MIN) return null
+      if (aheadS === null || Math.abs(aheadS) < DETECTABLE_SKEW_S_MIN) return null
       return `the node reported a time ${Math.abs(aheadS)} s ${aheadS > 0 ? 'ahead' : 'behind'}`
     },
-    end: () => setClock(machine, RIGHT),
+    end: () => setClock(machine, NO_SKEW),
   }
 }
 

@@ -7,13 +7,13 @@ import { abilities, type Ability } from './abilities.ts'
 import type { Disk } from './disk.ts'
 import type { ClockSkew, Lab } from './lab.ts'
 import { type Address, Machine, machineNamed } from './machine.ts'
-import type { Impaired, Network } from './network.ts'
+import type { FaultHandle, Network } from './network.ts'
 import { skewClock } from './real-clock.ts'
 import { losePower, RealDisks } from './real-disks.ts'
 
 const STOPPED_POLL_MS = 5
 
-export interface LabPlan {
+export interface LabSpec {
   readonly nodes: number
   /** Names of the ports of each node. */
   readonly ports: readonly string[]
@@ -23,7 +23,7 @@ export interface LabPlan {
 }
 
 /** Where a machine is in the network. */
-export interface Place {
+export interface NetworkHost {
   /** By the name of the port. */
   readonly addresses: Readonly<Record<string, Address>>
   /** What stands before each command, to run it there. */
@@ -40,11 +40,15 @@ export class RealLab implements Lab {
   readonly #clientPort: string
 
   /** Puts a machine with a disk of its own at each place of the network. */
-  constructor({ directory, openDisk, ports }: LabPlan, network: Network, places: ReadonlyMap<string, Place>) {
+  constructor(
+    { directory, openDisk, ports }: LabSpec,
+    network: Network,
+    hosts: ReadonlyMap<string, NetworkHost>,
+  ) {
     mkdirSync(directory, { recursive: true })
-    this.machines = [...places].map(([name, place]) => {
+    this.machines = [...hosts].map(([name, host]) => {
       const logFile = path.join(directory, `${name}.log`)
-      return new Machine({ name, disk: openDisk(path.join(directory, name)), logFile, ...place })
+      return new Machine({ name, disk: openDisk(path.join(directory, name)), logFile, ...host })
     })
     this.network = network
     this.disks = new RealDisks(this.machines)
@@ -69,22 +73,22 @@ export class RealLab implements Lab {
     if (!machine.running) machine.start()
   }
 
-  async kill(node: string, how?: { readonly power: boolean }): Promise<Impaired> {
+  async kill(node: string, how?: { readonly power: boolean }): Promise<FaultHandle> {
     const machine = machineNamed(this.machines, node)
     const { pid } = machine
-    if (!(await machine.kill())) throw machine.endedByItself()
+    if (!(await machine.kill())) throw machine.unexpectedExitError()
     const isGone = (): string | null => (machine.running ? null : `process ${pid} is gone`)
-    return { met: how?.power === true ? await losePower(machine) : isGone, end: () => this.start(node) }
+    return { evidence: how?.power === true ? await losePower(machine) : isGone, end: () => this.start(node) }
   }
 
-  async pause(node: string): Promise<Impaired> {
+  async pause(node: string): Promise<FaultHandle> {
     const machine = machineNamed(this.machines, node)
     const { pid } = machine
     machine.signal('SIGSTOP')
     while (!isStopped(pid) && machine.running) await sleep(STOPPED_POLL_MS)
     const sinceMs = performance.now()
     return {
-      met: () =>
+      evidence: () =>
         machine.pid === pid && isStopped(pid)
           ? `was stopped for ${((performance.now() - sinceMs) / 1_000).toFixed(1)} s`
           : null,
@@ -92,7 +96,7 @@ export class RealLab implements Lab {
     }
   }
 
-  skewClock(node: string, skew: ClockSkew): Impaired {
+  skewClock(node: string, skew: ClockSkew): FaultHandle {
     return skewClock(machineNamed(this.machines, node), this.#clientPort, skew)
   }
 

@@ -30,7 +30,7 @@ export class RealOperator implements Operator {
 
   async view(): Promise<ClusterView | null> {
     const cache = await this.cache()
-    return cache === null ? null : cache.admin.view().catch(unlessRefused)
+    return cache === null ? null : cache.admin.view().catch(ignoreQuorateError)
   }
 
   async change(change: PlanChange): Promise<'done' | 'not-done' | 'unknown'> {
@@ -49,7 +49,7 @@ export class RealOperator implements Operator {
   async cache(): Promise<Cache | null> {
     this.#connected ??= this.#store
       .connect(this.#machines)
-      .then((client) => (isQuorate(client) ? client.cache : null), unlessRefused)
+      .then((client) => (isQuorate(client) ? client.cache : null), ignoreQuorateError)
     const cache = await this.#connected
     if (cache === null) this.#connected = null
     return cache
@@ -62,7 +62,7 @@ export class RealOperator implements Operator {
 }
 
 /** What the cluster cannot do under faults it may do a moment later. */
-export function unlessRefused(error: unknown): null {
+export function ignoreQuorateError(error: unknown): null {
   if (error instanceof QuorateError) return null
   throw error
 }

@@ -17,8 +17,8 @@ export class SyncTracer {
     this.#file = file
   }
 
-  /** Attaches to all threads of the process. `change` is an injection as strace(1) describes it: `error=EIO`. */
-  static async attach(pid: number, change: string, file: string): Promise<SyncTracer> {
+  /** Attaches to all threads of the process. `injection` is an injection as strace(1) describes it: `error=EIO`. */
+  static async attach(pid: number, injection: string, file: string): Promise<SyncTracer> {
     const calls = 'fdatasync,fsync'
     const flags = [
       '-f',
@@ -29,7 +29,7 @@ export class SyncTracer {
       '-e',
       `trace=${calls}`,
       '-e',
-      `inject=${calls}:${change}`,
+      `inject=${calls}:${injection}`,
     ]
     const child = spawn('strace', flags, { stdio: ['ignore', 'ignore', 'pipe'] })
     running.add(child)
@@ -47,7 +47,7 @@ export class SyncTracer {
   }
 
   /** The syncs that were changed so far. */
-  get met(): number {
+  get injectedCount(): number {
     return readFileSync(this.#file, 'utf8').match(/\((?:INJECTED|DELAYED)\)/g)?.length ?? 0
   }
 

@@ -24,8 +24,10 @@ export function readMutants(folder: string): Mutant[] {
     .filter((file) => file.endsWith('.txt'))
     .toSorted()
     .flatMap((file) => parseMutants(file, readFileSync(path.join(folder, file), 'utf8')))
-  const twice = mutants.find(({ name }, index) => mutants.findIndex((other) => other.name === name) < index)
-  if (twice !== undefined) throw new Error(`two mutants are called "${twice.name}"`)
+  const duplicate = mutants.find(
+    ({ name }, index) => mutants.findIndex((other) => other.name === name) < index,
+  )
+  if (duplicate !== undefined) throw new Error(`two mutants are called "${duplicate.name}"`)
   return mutants
 }
 
@@ -61,7 +63,7 @@ function linesOf(text: string): string[] {
 }
 
 /** Says why a mutant does not fit the sources in `packages`; null if it fits. */
-export function misfit(packages: string, { name, file, original, tests }: Mutant): string | null {
+export function whyNotApplicable(packages: string, { name, file, original, tests }: Mutant): string | null {
   const missing = [file, ...tests].filter((each) => !existsSync(path.join(packages, each)))
   if (missing.length > 0) return `"${name}" names ${missing.join(' ')}, which does not exist`
   const text = readFileSync(path.join(packages, file), 'utf8')

@@ -18,7 +18,7 @@ export interface Failure {
   /** As in the table. */
   readonly by: string
   /** The part of the trial that failed. */
-  readonly again: Trial
+  readonly rerun: Trial
 }
 
 /**
@@ -74,7 +74,7 @@ async function runSeed(copy: WorkspaceCopy, seed: number): ReturnType<typeof run
   if (timedOut) return 'timed out'
   if (code === 0) return 'passed'
   const violation = /^ *VIOLATION (.*)/m.exec(output)?.[1] ?? output.trim().split('\n').at(-1) ?? ''
-  return { by: `seed ${seed}: ${violation.slice(0, VIOLATION_CHARS_MAX)}`, again: { seed } }
+  return { by: `seed ${seed}: ${violation.slice(0, VIOLATION_CHARS_MAX)}`, rerun: { seed } }
 }
 
 interface FileReport {
@@ -115,9 +115,9 @@ async function runTests(copy: WorkspaceCopy, { files, names }: TestTrial): Retur
       throw new Error(`${file} does not load: ${message}`)
     const failed = assertionResults.find((test) => test.status === 'failed')
     if (failed !== undefined)
-      return { by: `${file}: ${failed.fullName.trim()}`, again: { files: [file], ...(names && { names }) } }
+      return { by: `${file}: ${failed.fullName.trim()}`, rerun: { files: [file], ...(names && { names }) } }
   }
-  return code === 0 ? 'passed' : { by: `${files[0]}: an error outside of any test`, again: { files } }
+  return code === 0 ? 'passed' : { by: `${files[0]}: an error outside of any test`, rerun: { files } }
 }
 
 /** Joins trials into as few as run the same tests and seeds, as each start of Vitest takes seconds. */

@@ -5,7 +5,7 @@ import { once } from 'node:events'
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { misfit, type Mutant, packageOf } from './mutant-file.ts'
+import { whyNotApplicable, type Mutant, packageOf } from './mutant-file.ts'
 
 /** A mutant can make code run for ever. A program that has found nothing in this time is ended, and has not found it. */
 const TIME_LIMIT_MS = 600_000
@@ -14,7 +14,7 @@ const OUTPUT_CHARS_MAX = 1_000_000
 /** Git's history, modules that are linked instead, and the data of `quorate dev`. */
 const NOT_COPIED = new Set(['.git', 'node_modules', '.quorate'])
 
-export interface ProgramEnd {
+export interface ProcessResult {
   /** Null if a signal ended it. */
   readonly code: number | null
   /** stdout and stderr, in the order of their arrival. */
@@ -42,8 +42,8 @@ export class WorkspaceCopy {
   /** Patches and compiles one file. Throws if the patch does not fit or does not compile. */
   async apply(mutant: Mutant): Promise<void> {
     const packages = path.join(this.directory, 'packages')
-    const complaint = misfit(packages, mutant)
-    if (complaint !== null) throw new Error(complaint)
+    const problem = whyNotApplicable(packages, mutant)
+    if (problem !== null) throw new Error(problem)
     const file = path.join(packages, mutant.file)
     fs.writeFileSync(file, fs.readFileSync(file, 'utf8').split(mutant.original).join(mutant.replacement))
     const project = ['-p', `packages/${packageOf(mutant.file)}`, '--skipLibCheck', '--singleThreaded']
@@ -65,7 +65,7 @@ export class WorkspaceCopy {
   }
 
   /** Runs Node in the copy to its end or the time limit, and then ends all processes that it started. */
-  async run(args: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<ProgramEnd> {
+  async run(args: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<ProcessResult> {
     const child = spawn(process.execPath, args, {
       cwd: this.directory,
       env: { ...process.env, ...environment },

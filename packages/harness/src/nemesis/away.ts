@@ -1,15 +1,15 @@
 // A node is away for so long that the others delete the log that it needs: it can come back by a snapshot only.
 import type { NodeStatus } from '@quorate/node'
 import type { Machine } from '../lab/machine.ts'
-import { type RealOperator, unlessRefused } from '../lab/real-operator.ts'
+import { type RealOperator, ignoreQuorateError } from '../lab/real-operator.ts'
 import { waitFor } from '../lab/wait-for.ts'
 import { StatusReader } from '../process/status-reader.ts'
 import type { Nemesis } from './fault.ts'
 
 const COMPACTION_TIMEOUT_MS = 60_000
-const ANSWERED_MS_MAX = 5_000
+const STATUS_TIMEOUT_MS = 5_000
 /** Written while the node is away: workloads alone may take a minute to fill what the others keep of their log. */
-const FILLING = { keys: 16, value: 'x'.repeat(4_096) }
+const FILLER = { keys: 16, value: 'x'.repeat(4_096) }
 
 export const away: Nemesis = {
   name: 'away',
@@ -25,7 +25,7 @@ export const away: Nemesis = {
     // Without it nobody could tell later what the node needs. Other faults may keep it from answering for a while.
     const before = await waitFor(
       async () => (await statusesOf(machines)).find(({ id }) => id === machine.name) ?? null,
-      ANSWERED_MS_MAX,
+      STATUS_TIMEOUT_MS,
     )
     if (before === null) return null
     await machine.kill()
@@ -47,8 +47,8 @@ export const away: Nemesis = {
 async function fillLogs(operator: RealOperator): Promise<void> {
   const cache = await operator.cache()
   if (cache === null) return
-  const keys = Array.from({ length: FILLING.keys }, (_, at) => `away-${at}`)
-  await Promise.all(keys.map((key) => cache.set(key, FILLING.value).catch(unlessRefused)))
+  const keys = Array.from({ length: FILLER.keys }, (_, at) => `away-${at}`)
+  await Promise.all(keys.map((key) => cache.set(key, FILLER.value).catch(ignoreQuorateError)))
 }
 
 /** Returns in how many groups no node has the entry behind the last one that this node had. */

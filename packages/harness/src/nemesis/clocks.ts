@@ -1,34 +1,35 @@
 // Clocks that jump, or run too fast or too slowly.
-import { asRate, offset, ofNode, rate } from '../schedule/argument.ts'
+import { asRate, offset, nodeArguments, rate } from '../schedule/argument.ts'
 import { type Effect, effectOf, type Fault, fault, type FaultContext } from './fault.ts'
 import { busiestLeader, claimOne } from './victims.ts'
 
 const HOUR_MS = 3_600_000
 /** A real node tells its time in whole seconds, so that only a coarse error can be proved. */
-const COARSE = [
+const COARSE_SKEWS = [
   ...[HOUR_MS, -HOUR_MS, 10_000, -10_000].map((wall) => ({ rate: 1, wall })),
   { rate: 3, wall: 0 },
   { rate: 0.2, wall: 0 },
 ]
 /** Other faults may keep the node from telling its time for a while. */
-const SHOWN_MS_MAX = 60_000
+const PROOF_TIMEOUT_MS = 60_000
 
 export const clock: Fault = fault({
   name: 'clock',
   about: 'the clock of a node jumps, or runs too fast or too slowly',
   abilities: ['clocks'],
   family: 'clock',
-  proofMsMax: SHOWN_MS_MAX,
-  arguments: { ...ofNode, rate, wall: offset },
+  proofMsMax: PROOF_TIMEOUT_MS,
+  arguments: { ...nodeArguments, rate, wall: offset },
   draw: (context) => {
     const { lab, random } = context
     const node = claimOne(context)
     if (node === null) return null
-    if (lab.kind === 'real') return { node, ...random.pick(COARSE), for: random.wholeBetween(2_000, 6_000) }
+    if (lab.kind === 'real')
+      return { node, ...random.pick(COARSE_SKEWS), for: random.wholeBetween(2_000, 6_000) }
     const wall = random.chance(0.3) ? HOUR_MS : random.wholeBetween(-5_000, 5_000)
     return { node, rate: asRate(random.between(0.5, 2)), wall, for: random.wholeBetween(500, 5_000) }
   },
-  strike: (context, given) => skew(context, given.node, given.rate, given.wall),
+  strike: (context, args) => skew(context, args.node, args.rate, args.wall),
 })
 
 export const leaderClock: Fault = fault({
@@ -37,8 +38,8 @@ export const leaderClock: Fault = fault({
   about: 'the wall clock of the busiest leader briefly jumps an hour ahead (sometimes behind)',
   abilities: ['clocks'],
   family: 'clock',
-  proofMsMax: SHOWN_MS_MAX,
-  arguments: { ...ofNode, wall: offset },
+  proofMsMax: PROOF_TIMEOUT_MS,
+  arguments: { ...nodeArguments, wall: offset },
   draw: async (context) => {
     const { random } = context
     const node = await busiestLeader(context)

@@ -1,12 +1,12 @@
 // Kills a leader at a chosen step of a move of slots: most steps last for milliseconds, and chance alone would hardly find them.
 import { flag, milliseconds, oneOf } from '../schedule/argument.ts'
-import { moveRoles, type MoveStep, moveSteps, movesUnderWay } from '../simulation/moves-under-way.ts'
+import { moveRoles, type MoveStep, moveSteps, movesInFlight } from '../simulation/moves-in-flight.ts'
 import { type Fault, virtualFault } from './fault.ts'
 
 /** Slots stand still for longer than that. */
 const POLL_MS = 4
 /** Steps of a move that is given up. Few are, unless an operator wants it. */
-const givenUp: ReadonlySet<MoveStep> = new Set(['dropped', 'thawed'])
+const abortSteps: ReadonlySet<MoveStep> = new Set(['dropped', 'thawed'])
 
 export const crashAtStep: Fault = virtualFault({
   name: 'crash-at-step',
@@ -23,15 +23,15 @@ export const crashAtStep: Fault = virtualFault({
   strike: ({ world, cluster }, { step, role, power }) => {
     let victim: string | undefined
     let isOver = false
-    let isWanted = !givenUp.has(step)
+    let isStepReachable = !abortSteps.has(step)
     const poll = (): void => {
       if (isOver) return
-      const moves = movesUnderWay(cluster)
+      const moves = movesInFlight(cluster)
       victim = moves.find(({ steps }) => steps.has(step))?.leaders[role]
-      const begun = moves.find(({ steps }) => steps.has('expected') || steps.has('frozen'))
-      if (!isWanted && begun?.leaders.meta !== undefined) {
-        isWanted = true
-        cluster.machine(begun.leaders.meta).operate({ do: 'change', change: { moves: [] } }, () => {})
+      const started = moves.find(({ steps }) => steps.has('expected') || steps.has('frozen'))
+      if (!isStepReachable && started?.leaders.meta !== undefined) {
+        isStepReachable = true
+        cluster.machine(started.leaders.meta).operate({ do: 'change', change: { moves: [] } }, () => {})
       }
       if (victim === undefined) world.process.schedule(POLL_MS, 'look', poll)
       else cluster.machine(victim).crash(power)

@@ -1,6 +1,13 @@
 // Faults that end processes: kills and losses of power, also at any boundary of the disk, and one after the other.
 import type { BoundaryHook } from '@quorate/runtime'
-import { flag, listOf, milliseconds, ofNode, ofNodes, whole } from '../schedule/argument.ts'
+import {
+  flag,
+  listOf,
+  milliseconds,
+  nodeArguments,
+  nodeListArguments,
+  integer,
+} from '../schedule/argument.ts'
 import { effectOf, type Fault, fault, type FaultContext, virtualFault } from './fault.ts'
 import { claimAll, claimMinority, claimOne } from './victims.ts'
 
@@ -10,7 +17,7 @@ const BOUNDARIES_MAX = 40
 const RECOVERING_MS_MAX = { virtual: 400, real: 1_500 }
 
 /** The page cache survives a kill, so that it does not test durability. */
-export const crash: Fault = killing({
+export const crash: Fault = killFault({
   name: 'crash',
   about: 'kill -9 of a node, which then restarts',
   sparesMajority: true,
@@ -19,7 +26,7 @@ export const crash: Fault = killing({
 })
 
 /** The directories have to hold every acknowledged write, as no node keeps one in memory. */
-export const crashAll: Fault = killing({
+export const crashAll: Fault = killFault({
   name: 'crash-all',
   nemesis: 'outage',
   about: 'kill -9 of all nodes at once',
@@ -27,14 +34,14 @@ export const crashAll: Fault = killing({
   power: false,
 })
 
-export const powerLoss: Fault = killing({
+export const powerLoss: Fault = killFault({
   name: 'power-loss',
   about: 'a minority of the machines loses power and all unsynced data',
   victims: claimMinority,
   power: true,
 })
 
-export const powerLossAll: Fault = killing({
+export const powerLossAll: Fault = killFault({
   name: 'power-loss-all',
   nemesis: 'power-loss',
   about: 'all machines lose power at once',
@@ -44,18 +51,21 @@ export const powerLossAll: Fault = killing({
   power: true,
 })
 
-interface Killing extends Pick<Fault, 'name' | 'nemesis' | 'about' | 'sparesMajority' | 'isEverySecond'> {
+interface KillFaultSpec extends Pick<
+  Fault,
+  'name' | 'nemesis' | 'about' | 'sparesMajority' | 'isEverySecond'
+> {
   readonly victims: (context: FaultContext) => string[] | null
   readonly power: boolean
 }
 
-function killing({ victims, power, ...described }: Killing): Fault {
+function killFault({ victims, power, ...described }: KillFaultSpec): Fault {
   return fault({
     ...described,
     abilities: power ? ['own-disks'] : [],
     family: 'crash',
     // `back`: when each of the nodes is started again, in ms behind the end of the fault. Those that come first may elect without the rest.
-    arguments: { ...ofNodes, back: listOf(milliseconds) },
+    arguments: { ...nodeListArguments, back: listOf(milliseconds) },
     draw: (context) => {
       const { random } = context
       const nodes = victims(context)
@@ -66,11 +76,11 @@ function killing({ victims, power, ...described }: Killing): Fault {
     strike: async ({ lab }, { nodes, back }) => {
       const killed = await Promise.all(nodes.map((node) => lab.kill(node, { power })))
       const effect = effectOf(`${power ? 'power loss' : 'kill -9'} of ${nodes.join(', ')}`, nodes, ...killed)
-      const comeBack = async (node: string, at: number): Promise<void> => {
+      const restart = async (node: string, at: number): Promise<void> => {
         await lab.sleep(back[at] ?? 0)
         lab.start(node)
       }
-      return effect && { ...effect, heal: async () => void (await Promise.all(nodes.map(comeBack))) }
+      return effect && { ...effect, heal: async () => void (await Promise.all(nodes.map(restart))) }
     },
   })
 }
@@ -82,7 +92,7 @@ export const crashThenPowerLoss: Fault = fault({
   about: 'nodes are killed, restart at `back`, and lose power at `dark`',
   abilities: ['own-disks'],
   family: 'crash',
-  arguments: { ...ofNodes, back: milliseconds, dark: milliseconds },
+  arguments: { ...nodeListArguments, back: milliseconds, dark: milliseconds },
   draw: (context) => {
     const { lab, random } = context
     const nodes = random.chance(0.5) ? claimAll(context) : claimMinority(context)
@@ -105,7 +115,7 @@ export const crashAtBoundary: Fault = virtualFault({
   name: 'crash-at-boundary',
   about: 'a node crashes just before its nth write, sync or rename takes effect',
   family: 'crash',
-  arguments: { ...ofNode, nth: whole, power: flag },
+  arguments: { ...nodeArguments, nth: integer, power: flag },
   draw: (context) => {
     const { random } = context
     const node = claimOne(context)

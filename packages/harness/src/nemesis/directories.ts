@@ -1,6 +1,6 @@
 // Faults of a data directory while its node is down: bits flip, it is emptied, or it is put back as it was some time ago.
-import { flag, milliseconds, ofNode, whole } from '../schedule/argument.ts'
-import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
+import { flag, milliseconds, nodeArguments, integer } from '../schedule/argument.ts'
+import { SEED_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { SimulatedMachine } from '../simulation/simulated-machine.ts'
 import {
   type Effect,
@@ -15,7 +15,7 @@ import { claimOne } from './victims.ts'
 
 const FLIPS_MAX = 3
 /** A start takes long on a busy machine. */
-const FOUND_MS_MAX = 60_000
+const DETECTION_TIMEOUT_MS = 60_000
 /** Within this time a peer that knows better must make an old copy halt. It is enough for several redials, greetings and heartbeats. */
 const REFUSAL_BUDGET_MS = 4_000
 const SETTLE_POLL_MS = 50
@@ -28,9 +28,16 @@ export const bitRot: Fault = fault({
   about: 'bits flip in the files of a node, which must detect the corruption',
   family: 'crash',
   destroysData: true,
-  proofMsMax: FOUND_MS_MAX,
+  proofMsMax: DETECTION_TIMEOUT_MS,
   // `chance` is the seed for the places where bits flip. The node starts again at `back`.
-  arguments: { ...ofNode, power: flag, store: flag, flips: whole, chance: whole, back: milliseconds },
+  arguments: {
+    ...nodeArguments,
+    power: flag,
+    store: flag,
+    flips: integer,
+    chance: integer,
+    back: milliseconds,
+  },
   draw: (context) => {
     const { lab, random } = context
     const { damaged } = lab.disks
@@ -40,7 +47,7 @@ export const bitRot: Fault = fault({
     const flips = 1 + random.below(FLIPS_MAX)
     const store = random.chance(0.5)
     const back = random.wholeBetween(50, 1_000)
-    const chance = random.below(CHANCE_MAX)
+    const chance = random.below(SEED_MAX)
     return { node, power, store, flips, chance, back, for: back + random.wholeBetween(1_000, 4_000) }
   },
   strike: async ({ lab }, { node, power, store, flips, chance, back }) => {
@@ -59,7 +66,7 @@ export const wipe: Fault = fault({
   about: 'the data of a node is deleted, and it starts empty at `back`',
   family: 'crash',
   destroysData: true,
-  arguments: { ...ofNode, power: flag, back: milliseconds },
+  arguments: { ...nodeArguments, power: flag, back: milliseconds },
   draw: (context) => {
     const { lab, random } = context
     const node = lab.disks.damaged === null ? claimOne(context) : null
@@ -96,13 +103,13 @@ export const oldCopy: Fault = virtualFault({
   about: 'the directory of a node is copied, and a few restarts later the node starts from the copy',
   family: 'crash',
   // `chance` is the seed for how long each life lasts.
-  arguments: { ...ofNode, lives: whole, chance: whole },
+  arguments: { ...nodeArguments, lives: integer, chance: integer },
   draw: (context) => {
     const { lab, random } = context
     const node = lab.disks.damaged === null ? claimOne(context) : null
     if (node === null) return null
     const lives = 1 + random.below(RESTARTS_MAX)
-    return { node, lives, chance: random.below(CHANCE_MAX), for: random.wholeBetween(8_000, 12_000) }
+    return { node, lives, chance: random.below(SEED_MAX), for: random.wholeBetween(8_000, 12_000) }
   },
   strike: (context, { node, lives, chance }) => {
     const { lab, cluster } = context
@@ -124,7 +131,7 @@ function restartThenRestoreCopy(
   const copy = machine.copyDirectory()
   let left = restarts
   let healed = false
-  let putBack = false
+  let isRestored = false
   const startRun = (): void => {
     left -= 1
     cluster.restartNode(name)
@@ -145,14 +152,14 @@ function restartThenRestoreCopy(
     machine.crash(random.chance(0.5))
     if (left > 0) return void world.process.schedule(random.between(20, 200), 'restart', startRun)
     machine.restoreDirectory(copy)
-    putBack = true
+    isRestored = true
     world.note(name, 'starts from an old copy of its directory')
     cluster.restartNode(name)
     expectRefusal(context, machine, 0)
   }
   world.process.schedule(random.between(20, 200), 'restart', startRun)
   return {
-    proof: () => (putBack && machine.refused ? 'the node has halted' : null),
+    proof: () => (isRestored && machine.refused ? 'the node has halted' : null),
     heal: () => {
       healed = true
       cluster.restartNode(name)

@@ -1,6 +1,6 @@
 // Disks that are slow, fail or are full under a node that runs.
 import type { Lab } from '../lab/lab.ts'
-import { flag, milliseconds, ofNode, ofNodes, oneOf, whole } from '../schedule/argument.ts'
+import { flag, milliseconds, nodeArguments, nodeListArguments, oneOf, integer } from '../schedule/argument.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
 import { claimAll, claimMinority, claimOne } from './victims.ts'
 
@@ -17,13 +17,13 @@ export const diskSlow: Fault = fault({
   nemesis: 'slow-sync',
   about: 'every disk sync on a node is slow',
   abilities: ['syncs'],
-  arguments: { ...ofNode, 'up-to': milliseconds },
+  arguments: { ...nodeArguments, 'up-to': milliseconds },
   draw: (context) => {
     const { lab, random } = context
     const node = claimOne(context)
     if (node === null) return null
-    const [leastMs, mostMs] = SYNC_MS[lab.kind]
-    return { node, 'up-to': random.wholeOfAnyScale(leastMs, mostMs), for: random.wholeBetween(500, 6_000) }
+    const [minMs, maxMs] = SYNC_MS[lab.kind]
+    return { node, 'up-to': random.wholeOfAnyScale(minMs, maxMs), for: random.wholeBetween(500, 6_000) }
   },
   strike: async ({ lab }, { node, 'up-to': msMax }) =>
     effectOf(`syncs of ${node} take ${msMax} ms`, [node], await lab.disks.slow(node, msMax)),
@@ -34,7 +34,7 @@ export const diskError: Fault = fault({
   nemesis: 'failing-sync',
   about: 'the disk of a node fails with EIO, after which the node must halt',
   abilities: ['syncs'],
-  arguments: { ...ofNode, operation: oneOf(OPERATIONS), store: flag, nth: whole },
+  arguments: { ...nodeArguments, operation: oneOf(OPERATIONS), store: flag, nth: integer },
   draw: (context) => {
     const { random } = context
     const node = claimOne(context)
@@ -54,7 +54,7 @@ export const diskFull: Fault = fault({
   nemesis: 'full-disk',
   about: 'the disk of a node is full or nearly full',
   abilities: ['own-disks'],
-  arguments: { ...ofNode, free: whole },
+  arguments: { ...nodeArguments, free: integer },
   draw: (context) => {
     const { lab, random } = context
     const node = claimOne(context)
@@ -75,7 +75,7 @@ export const disksFull: Fault = fault({
   isEverySecond: true,
   // If all peers of an old copy start again, none remembers the node's newest life, and `old-copy` would fail a run for no reason.
   isOnRequest: true,
-  arguments: { ...ofNodes, restart: flag },
+  arguments: { ...nodeListArguments, restart: flag },
   draw: (context) => {
     const { random } = context
     const nodes = (random.chance(1 / 3) ? claimAll(context) : null) ?? claimMinority(context)

@@ -3,10 +3,10 @@ import type { Ability } from '../lab/abilities.ts'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Lab, Operator } from '../lab/lab.ts'
 import type { Machine } from '../lab/machine.ts'
-import type { Impaired } from '../lab/network.ts'
+import type { FaultHandle } from '../lab/network.ts'
 import type { RealLab } from '../lab/real-lab.ts'
 import type { RealOperator } from '../lab/real-operator.ts'
-import type { Arguments, Shape } from '../schedule/argument.ts'
+import type { Arguments, ArgumentTypes } from '../schedule/argument.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import type { World } from '../simulation/world.ts'
@@ -39,11 +39,11 @@ export interface RealContext extends FaultContext {
 export interface VirtualContext extends FaultContext {
   readonly world: World
   readonly cluster: SimulatedCluster
-  readonly clients: MortalClients
+  readonly clients: CrashableClients
 }
 
 /** The simulated clients, as far as a fault needs them. */
-export interface MortalClients {
+export interface CrashableClients {
   /** The hosts of the clients that have a near cache; none in a run without near caches. */
   readonly hosts: ReadonlySet<ClientHost>
   pickVictim(random: SeededRandom): string | null
@@ -65,7 +65,7 @@ export interface Effect {
   heal(): void | Promise<void>
 }
 
-export interface Fault<Given = Arguments, Context extends FaultContext = FaultContext> {
+export interface Fault<Args = Arguments, Context extends FaultContext = FaultContext> {
   /** The kind in a schedule. */
   readonly name: string
   readonly about: string
@@ -74,11 +74,11 @@ export interface Fault<Given = Arguments, Context extends FaultContext = FaultCo
   /** Faults of one family would undo each other, so that a schedule has one at a time. Default: the name. */
   readonly family?: 'crash' | 'partition' | 'clock'
   /** The type of each argument, as a schedule writes it. `for` is the time from the strike until the fault is healed, ms. */
-  readonly arguments?: Shape<Given>
+  readonly arguments?: ArgumentTypes<Args>
   /** Draws whom the fault hits and how. Returns null if there is nobody to hit at this moment. */
-  draw?(context: Context): NoInfer<Given> | null | Promise<NoInfer<Given> | null>
+  draw?(context: Context): NoInfer<Args> | null | Promise<NoInfer<Args> | null>
   /** Makes the fault, and resolves once it is there; with null if those whom it should hit are not in the state that it needs. */
-  strike(context: Context, given: NoInfer<Given>): Effect | null | Promise<Effect | null>
+  strike(context: Context, args: NoInfer<Args>): Effect | null | Promise<Effect | null>
 
   /** In the simulator: a seed draws the fault only if a flag asks for it, or never. A schedule can always name it. */
   readonly isOnRequest?: true
@@ -110,17 +110,17 @@ export interface Fault<Given = Arguments, Context extends FaultContext = FaultCo
 export type Nemesis = Fault<Arguments, RealContext>
 
 /** Describes a fault for both labs. The types of `arguments` become those of `draw` and `strike`. */
-export function fault<Given extends Arguments>(description: Fault<Given>): Fault {
+export function fault<Args extends Arguments>(description: Fault<Args>): Fault {
   return description
 }
 
 /** Describes a fault that needs more than `Lab` has, and so the simulator. */
-export function virtualFault<Given extends Arguments>(description: Fault<Given, VirtualContext>): Fault {
+export function virtualFault<Args extends Arguments>(description: Fault<Args, VirtualContext>): Fault {
   return { ...description, abilities: ['simulation'] }
 }
 
 /** Returns why the lab cannot have the fault; null if it can. */
-export function obstacleOf({ abilities = [] }: Fault, lab: Pick<Lab, 'lacks'>): string | null {
+export function unsupportedReasonOf({ abilities = [] }: Fault, lab: Pick<Lab, 'lacks'>): string | null {
   return abilities.map((ability) => lab.lacks(ability)).find((reason) => reason !== null) ?? null
 }
 
@@ -128,7 +128,7 @@ export function obstacleOf({ abilities = [] }: Fault, lab: Pick<Lab, 'lacks'>): 
 export function effectOf(
   what: string,
   machines: readonly string[],
-  ...impaired: (Impaired | null)[]
+  ...impaired: (FaultHandle | null)[]
 ): Effect | null {
   const handles = impaired.filter((handle) => handle !== null)
   if (handles.length === 0) return null
@@ -136,8 +136,8 @@ export function effectOf(
     what,
     machines,
     proof: async () => {
-      const met = await Promise.all(handles.map(async (handle) => handle.met()))
-      return met.includes(null) ? null : met.join('; ')
+      const evidence = await Promise.all(handles.map(async (handle) => handle.evidence()))
+      return evidence.includes(null) ? null : evidence.join('; ')
     },
     heal: async () => void (await Promise.all(handles.map(async (handle) => handle.end()))),
   }

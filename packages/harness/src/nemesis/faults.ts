@@ -7,7 +7,7 @@ import { crashAtStep } from './crash-at-step.ts'
 import { crash, crashAll, crashAtBoundary, crashThenPowerLoss, powerLoss, powerLossAll } from './crashes.ts'
 import { bitRot, oldCopy, wipe } from './directories.ts'
 import { diskError, diskFull, disksFull, diskSlow } from './disks.ts'
-import { type Fault, obstacleOf } from './fault.ts'
+import { type Fault, unsupportedReasonOf } from './fault.ts'
 import { bandwidth, blackHole, cut, delay, loss, resets, slowLink, storm } from './links.ts'
 import { drain, members, transfer } from './members.ts'
 import { simulatedClientFaults } from './near-clients.ts'
@@ -65,12 +65,12 @@ export const faults: readonly Fault[] = [
 ]
 
 /** Returns why the simulator cannot have the fault; null if it can. */
-export const virtualObstacleOf = (fault: Fault): string | null =>
-  obstacleOf(fault, { lacks: virtualLabLacks })
+export const whyNotSimulated = (fault: Fault): string | null =>
+  unsupportedReasonOf(fault, { lacks: virtualLabLacks })
 
 /** The names of the faults of which each seed enables some. */
 export const swarmFaults: readonly string[] = faults
-  .filter((fault) => fault.isOnRequest !== true && virtualObstacleOf(fault) === null)
+  .filter((fault) => fault.isOnRequest !== true && whyNotSimulated(fault) === null)
   .map(({ name }) => name)
 
 export function faultNamed(name: string): Fault {

@@ -6,17 +6,17 @@ import {
   flag,
   listOf,
   milliseconds,
-  ofNodes,
+  nodeListArguments,
   oneOf,
   processName,
   rate,
-  whole,
+  integer,
 } from '../schedule/argument.ts'
 import { type Effect, effectOf, type Fault, fault, type FaultContext, virtualFault } from './fault.ts'
 import { names, shuffledNodes } from './victims.ts'
 
 const ONE_MACHINE_PROBABILITY = 0.5
-const ofLink = { from: processName, to: processName, for: milliseconds }
+const linkArguments = { from: processName, to: processName, for: milliseconds }
 
 /** As between continents: leases, elections and timeouts have to bear it. */
 export const delay: Fault = fault({
@@ -24,7 +24,7 @@ export const delay: Fault = fault({
   about: 'packets are delayed by 10 to 150 ms, with jitter',
   abilities: ['slow-links'],
   isOnRequest: true,
-  arguments: { ...ofNodes, extra: milliseconds },
+  arguments: { ...nodeListArguments, extra: milliseconds },
   draw: async (context) => ({ ...(await drawLinks(context)), extra: context.random.wholeBetween(10, 150) }),
   strike: (context, { nodes, extra }) => {
     const jitterMs = Math.round(extra / 2)
@@ -41,7 +41,7 @@ export const loss: Fault = fault({
   about: '1 to 5 % of all packets are lost',
   abilities: ['lossy-links'],
   isOnRequest: true,
-  arguments: { ...ofNodes, share: rate },
+  arguments: { ...nodeListArguments, share: rate },
   draw: async (context) => ({
     ...(await drawLinks(context)),
     share: asRate(context.random.between(0.01, 0.05)),
@@ -55,7 +55,7 @@ export const resets: Fault = fault({
   name: 'resets',
   about: 'connections are reset mid-request',
   abilities: ['links', 'kernel'],
-  arguments: { ...ofNodes, share: rate },
+  arguments: { ...nodeListArguments, share: rate },
   draw: async (context) => ({
     ...(await drawLinks(context)),
     share: asRate(context.random.between(0.002, 0.01)),
@@ -68,7 +68,7 @@ export const bandwidth: Fault = fault({
   name: 'bandwidth',
   about: 'bandwidth is so low that heartbeats queue behind data',
   abilities: ['slow-links', 'kernel'],
-  arguments: { ...ofNodes, bytes: whole },
+  arguments: { ...nodeListArguments, bytes: integer },
   draw: async (context) => ({
     ...(await drawLinks(context)),
     bytes: context.random.wholeBetween(20_000, 200_000),
@@ -111,7 +111,7 @@ export const slowLink: Fault = fault({
   about: 'one direction between two machines takes up to 800 ms longer',
   abilities: ['slow-links'],
   family: 'partition',
-  arguments: { ...ofLink, extra: milliseconds },
+  arguments: { ...linkArguments, extra: milliseconds },
   draw: (context) => {
     const { random } = context
     const [from = '', to] = random.shuffle(names(context))
@@ -147,13 +147,13 @@ export const storm: Fault = virtualFault({
     overtaking: asRate(random.between(0, 60)),
     for: random.wholeBetween(500, 4_000),
   }),
-  strike: ({ world: { conditions } }, given) => {
+  strike: ({ world: { conditions } }, args) => {
     const { profile, lostOrDuplicated } = conditions
     conditions.profile = {
-      delayMsMean: given.delay,
-      loss: given.loss,
-      duplication: given.duplication,
-      overtakingMs: given.overtaking,
+      delayMsMean: args.delay,
+      loss: args.loss,
+      duplication: args.duplication,
+      overtakingMs: args.overtaking,
     }
     return {
       proof: () =>
@@ -171,7 +171,7 @@ export const blackHole: Fault = virtualFault({
   name: 'black-hole',
   about: 'one of the three connections that a node keeps to another is silent, in one direction or both',
   // `once` silences only the connection of this moment: a new one gets through.
-  arguments: { ...ofLink, channel: oneOf(channels), ways: oneOf(['out', 'back', 'both']), once: flag },
+  arguments: { ...linkArguments, channel: oneOf(channels), ways: oneOf(['out', 'back', 'both']), once: flag },
   draw: (context) => {
     const { random } = context
     const [from = '', to = ''] = random.shuffle(names(context))
@@ -180,7 +180,7 @@ export const blackHole: Fault = virtualFault({
     return { from, to, channel, ways, once: random.chance(0.5), for: random.wholeBetween(300, 6_000) }
   },
   strike: ({ world }, { from: dialler, to: acceptor, channel, ways, once }) => {
-    const openings = new WeakMap<Uint8Array, Opening | null>()
+    const handshakes = new WeakMap<Uint8Array, Handshake | null>()
     let present: number | null = null
     let held = 0
     world.conditions.hasBlackHole = true
@@ -189,8 +189,8 @@ export const blackHole: Fault = virtualFault({
       if (ways !== 'both' && (ways === 'out') !== (from === dialler)) return false
       const { opening } = connection
       if (opening === null) return false
-      if (!openings.has(opening)) openings.set(opening, readOpening(opening))
-      const read = openings.get(opening) ?? null
+      if (!handshakes.has(opening)) handshakes.set(opening, readHandshake(opening))
+      const read = handshakes.get(opening) ?? null
       if (read === null || read.channel !== channel) return false
       present ??= read.link
       if (once && read.link !== present) return false
@@ -210,14 +210,14 @@ export const blackHole: Fault = virtualFault({
   },
 })
 
-interface Opening {
+interface Handshake {
   readonly channel: Channel
   /** Number of the link that the connection belongs to. */
   readonly link: number
 }
 
 /** Reads the hello of a node to a node; null for a connection of a client, which opens otherwise. */
-function readOpening(opening: Uint8Array): Opening | null {
+function readHandshake(opening: Uint8Array): Handshake | null {
   try {
     const frame = decodePeerFrame(opening)
     return frame.type === 'hello' ? { channel: frame.channel, link: frame.link } : null

@@ -1,8 +1,8 @@
 // Members and leaders of groups change under load.
-import { listOf, ofNode, ofNodes, whole, wholeOrNever } from '../schedule/argument.ts'
+import { listOf, nodeArguments, nodeListArguments, integer, integerOrNever } from '../schedule/argument.ts'
 import type { SimulatedCluster } from '../simulation/simulated-cluster.ts'
 import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
-import { CARRIED_OUT_MS_MAX, insist, order } from './orders.ts'
+import { PLAN_CHANGE_TIMEOUT_MS, submitUntilAccepted, submitChange } from './plan-changes.ts'
 import { claimAll, names } from './victims.ts'
 
 const RETRY_MS = 200
@@ -18,8 +18,8 @@ export const drain: Fault = fault({
   // With three copies of everything, one more node is needed that a copy can move to.
   nodesMin: MEMBERS + 1,
   isOnRequest: true,
-  proofMsMax: CARRIED_OUT_MS_MAX,
-  arguments: ofNode,
+  proofMsMax: PLAN_CHANGE_TIMEOUT_MS,
+  arguments: nodeArguments,
   draw: (context) => ({
     node: context.random.pick(names(context)),
     for: context.random.wholeBetween(1_000, 8_000),
@@ -30,7 +30,7 @@ export const drain: Fault = fault({
     const replicas = nodes.find(({ name }) => name === node)?.replicas ?? 0
     // An earlier drain may still be on its way.
     if (replicas === 0 || nodes.some(({ drained }) => drained)) return null
-    if (!(await order(context, { drain: [node] }))) return null
+    if (!(await submitChange(context, { drain: [node] }))) return null
     return {
       what: `${node} is drained`,
       machines: [node],
@@ -38,7 +38,7 @@ export const drain: Fault = fault({
         const left = (await operator.view())?.nodes.find(({ name }) => name === node)?.replicas ?? replicas
         return left < replicas ? `${replicas - left} of ${replicas} replicas moved` : null
       },
-      heal: () => insist(context, { undrain: [node] }, `undrain ${node}`),
+      heal: () => submitUntilAccepted(context, { undrain: [node] }, `undrain ${node}`),
     }
   },
 })
@@ -48,7 +48,7 @@ export const members: Fault = virtualFault({
   name: 'members',
   about: 'a group, perhaps the meta group, moves to other nodes; often its leader is not among them',
   // `withdraw`: the change is taken back this many ms after it was accepted.
-  arguments: { group: whole, ...ofNodes, withdraw: wholeOrNever },
+  arguments: { group: integer, ...nodeListArguments, withdraw: integerOrNever },
   draw: (context) => {
     const { cluster, random } = context
     const groups = cluster.leaders()
@@ -61,7 +61,7 @@ export const members: Fault = virtualFault({
   },
   strike: ({ world, cluster }, { group, nodes, withdraw }) => {
     // With fewer copies, or one on a directory that loses what it holds, a majority would not be whole.
-    if (nodes.length < MEMBERS || !nodes.every((name) => cluster.machine(name).sound)) return null
+    if (nodes.length < MEMBERS || !nodes.every((name) => cluster.machine(name).hasUsableDisk)) return null
     let change: number | null = null
     let healed = false
     const request = (): void => {
@@ -89,7 +89,9 @@ export const members: Fault = virtualFault({
 /** Draws nodes that run, half of the time without the leader. Returns null if there are too few of them. */
 function drawMembers(context: VirtualContext, leader: string): string[] | null {
   const { cluster, random } = context
-  const drawn = random.shuffle((claimAll(context) ?? []).filter((name) => cluster.machine(name).sound))
+  const drawn = random.shuffle(
+    (claimAll(context) ?? []).filter((name) => cluster.machine(name).hasUsableDisk),
+  )
   const count = drawn.length >= MEMBERS_MAX && random.chance(0.2) ? MEMBERS_MAX : MEMBERS
   const without = random.chance(0.5) ? drawn.filter((name) => name !== leader) : drawn
   const chosen = (without.length >= count ? without : drawn).slice(0, count)
@@ -99,23 +101,28 @@ function drawMembers(context: VirtualContext, leader: string): string[] | null {
 export const transfer: Fault = virtualFault({
   name: 'transfer',
   about: 'a node transfers leadership of one or all of its groups to other voters',
-  arguments: { ...ofNode, groups: listOf(whole) },
+  arguments: { ...nodeArguments, groups: listOf(integer) },
   draw: ({ cluster, random }) => {
     const led = ledGroups(cluster)
     if (led.length === 0) return null
     const one = random.pick(led)
-    const handed = random.chance(0.3) ? led.filter(({ node }) => node === one.node) : [one]
-    return { node: one.node, groups: handed.map(({ group }) => group), for: random.wholeBetween(200, 1_500) }
+    const transferred = random.chance(0.3) ? led.filter(({ node }) => node === one.node) : [one]
+    return {
+      node: one.node,
+      groups: transferred.map(({ group }) => group),
+      for: random.wholeBetween(200, 1_500),
+    }
   },
   strike: ({ cluster }, { node, groups }) => {
-    const handed = ledGroups(cluster).filter((one) => one.node === node && groups.includes(one.group))
-    if (handed.length === 0) return null
+    const transferred = ledGroups(cluster).filter((one) => one.node === node && groups.includes(one.group))
+    if (transferred.length === 0) return null
     cluster.machine(node).transferLeadership(groups)
     return {
       proof: () => {
         const successor = ledGroups(cluster).find(
           (now) =>
-            now.node !== node && handed.some(({ group, term }) => group === now.group && term < now.term),
+            now.node !== node &&
+            transferred.some(({ group, term }) => group === now.group && term < now.term),
         )
         return successor === undefined ? null : `${successor.node} leads group ${successor.group}`
       },

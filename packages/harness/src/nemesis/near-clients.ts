@@ -1,6 +1,6 @@
 // Faults of programs that have a near cache. Each tries to leave a program with a copy that its leader believes to be gone.
 import type { ClientHost, Direction } from '../lab/client-host.ts'
-import type { Impaired } from '../lab/network.ts'
+import type { FaultHandle } from '../lab/network.ts'
 import {
   type Arguments,
   asRate,
@@ -15,9 +15,9 @@ import { type Effect, effectOf, type Fault, virtualFault } from './fault.ts'
 
 const HOUR_MS = 3_600_000
 /** From less than the time for which a client trusts a copy, to several times the leader's wait. */
-const LASTS_MS = [100, 3_000] as const
+const DURATION_MS = [100, 3_000] as const
 /** Long, so that other faults meet a wrong clock. */
-const CLOCK_LASTS_MS = [2_000, 10_000] as const
+const CLOCK_DURATION_MS = [2_000, 10_000] as const
 /** The clocks of nodes have the same range, so a client and a node differ by a factor of four at most. */
 const [RATE_MIN, RATE_MAX] = [0.5, 2]
 
@@ -30,49 +30,49 @@ export interface ClientContext {
   readonly random: SeededRandom
 }
 
-export interface ClientFault<Given = Arguments> extends Pick<Fault<Given>, 'name' | 'about' | 'arguments'> {
-  draw(context: ClientContext): NoInfer<Given> | null
-  strike(context: ClientContext, given: NoInfer<Given>): Effect | null
+export interface ClientFault<Args = Arguments> extends Pick<Fault<Args>, 'name' | 'about' | 'arguments'> {
+  draw(context: ClientContext): NoInfer<Args> | null
+  strike(context: ClientContext, args: NoInfer<Args>): Effect | null
 }
 
-const clientFault = <Given extends Arguments>(description: ClientFault<Given>): ClientFault => description
+const clientFault = <Args extends Arguments>(description: ClientFault<Args>): ClientFault => description
 
-const ofClient = { client: processName, for: milliseconds }
+const clientArguments = { client: processName, for: milliseconds }
 
 const clientPause: ClientFault = clientFault({
   name: 'client-pause',
   about: 'a client is paused, and reads from its near cache as soon as it resumes',
-  arguments: ofClient,
+  arguments: clientArguments,
   draw: (context) => drawVictim(context),
-  strike: (context, { client }) => hurt(context, client, 'is paused', (host) => host.pause()),
+  strike: (context, { client }) => impairClient(context, client, 'is paused', (host) => host.pause()),
 })
 
 const clientSleep: ClientFault = clientFault({
   name: 'client-sleep',
   about: 'a client is suspended: its monotonic clock stops while its wall clock runs',
-  arguments: ofClient,
-  draw: (context) => drawVictim(context, (host) => host.admits('sleep')),
-  strike: (context, { client }) => hurt(context, client, 'sleeps', (host) => host.sleep()),
+  arguments: clientArguments,
+  draw: (context) => drawVictim(context, (host) => host.allowsClockFault('sleep')),
+  strike: (context, { client }) => impairClient(context, client, 'sleeps', (host) => host.sleep()),
 })
 
 const clientClock: ClientFault = clientFault({
   name: 'client-clock',
   about: 'both clocks of a client run too fast or too slowly, and its wall clock jumps',
-  arguments: { ...ofClient, rate, wall: offset },
+  arguments: { ...clientArguments, rate, wall: offset },
   draw: (context) => {
     const { random } = context
-    const victim = drawVictim(context, (host) => host.admits('skew'))
+    const victim = drawVictim(context, (host) => host.allowsClockFault('skew'))
     if (victim === null) return null
     return {
       client: victim.client,
-      for: random.wholeBetween(...CLOCK_LASTS_MS),
+      for: random.wholeBetween(...CLOCK_DURATION_MS),
       // The slowest clock is the dangerous one.
       rate: random.chance(0.5) ? RATE_MIN : asRate(random.between(RATE_MIN, RATE_MAX)),
       wall: random.pick([0, HOUR_MS, -HOUR_MS, random.wholeBetween(1, 500), -random.wholeBetween(1, 500)]),
     }
   },
   strike: (context, { client, rate: speed, wall }) =>
-    hurt(context, client, `has clocks at ${speed} times normal speed, offset by ${wall} ms`, (host) =>
+    impairClient(context, client, `has clocks at ${speed} times normal speed, offset by ${wall} ms`, (host) =>
       host.skewClocks({ rate: speed, wallOffsetMs: wall }),
     ),
 })
@@ -80,25 +80,25 @@ const clientClock: ClientFault = clientFault({
 const clientCut: ClientFault = clientFault({
   name: 'client-cut',
   about: 'traffic to a client, from it, or both is blocked',
-  arguments: { ...ofClient, direction: oneOf(DIRECTIONS) },
+  arguments: { ...clientArguments, direction: oneOf(DIRECTIONS) },
   draw: (context) => {
     const victim = drawVictim(context)
     return victim && { ...victim, direction: context.random.pick(DIRECTIONS) }
   },
   strike: (context, { client, direction }) =>
-    hurt(context, client, `is cut off (${direction})`, (host) => host.cut(direction)),
+    impairClient(context, client, `is cut off (${direction})`, (host) => host.cut(direction)),
 })
 
 const clientDisconnect: ClientFault = clientFault({
   name: 'client-disconnect',
   about: 'the connections of a client break, and it notices that later than the nodes',
-  arguments: ofClient,
+  arguments: clientArguments,
   draw: (context) => {
     const victim = drawVictim(context)
     return victim && { ...victim, for: context.random.wholeOfAnyScale(1, 1_000) }
   },
   strike: (context, { client }) =>
-    hurt(context, client, 'loses its connections', (host) => host.disconnect()),
+    impairClient(context, client, 'loses its connections', (host) => host.disconnect()),
 })
 
 export const nearClientFaults: readonly ClientFault[] = [
@@ -115,27 +115,27 @@ export const simulatedClientFaults: readonly Fault[] = nearClientFaults.map((fau
     ...fault,
     isOnRequest: true,
     draw: ({ clients: { hosts }, random }) => fault.draw({ hosts, random }),
-    strike: ({ clients: { hosts }, random }, given) => fault.strike({ hosts, random }, given),
+    strike: ({ clients: { hosts }, random }, args) => fault.strike({ hosts, random }, args),
   }),
 )
 
 /** Every second time it takes a program with wrong clocks, if there is one: a clock matters only once renewals stop. */
 function drawVictim(
   { hosts, random }: ClientContext,
-  fits: (host: ClientHost) => boolean = () => true,
+  isCandidate: (host: ClientHost) => boolean = () => true,
 ): { client: string; for: number } | null {
-  const fitting = [...hosts].filter(fits)
-  if (fitting.length === 0) return null
-  const skewed = fitting.filter(({ isSkewed }) => isSkewed)
-  const { name } = random.pick(skewed.length > 0 && random.chance(0.5) ? skewed : fitting)
-  return { client: name, for: random.wholeOfAnyScale(...LASTS_MS) }
+  const candidates = [...hosts].filter(isCandidate)
+  if (candidates.length === 0) return null
+  const skewed = candidates.filter(({ isSkewed }) => isSkewed)
+  const { name } = random.pick(skewed.length > 0 && random.chance(0.5) ? skewed : candidates)
+  return { client: name, for: random.wholeOfAnyScale(...DURATION_MS) }
 }
 
-function hurt(
+function impairClient(
   { hosts }: ClientContext,
   client: string,
   what: string,
-  impair: (host: ClientHost) => Impaired | null,
+  impair: (host: ClientHost) => FaultHandle | null,
 ): Effect | null {
   const host = [...hosts].find(({ name }) => name === client)
   return host === undefined ? null : effectOf(`${client} ${what}`, [], impair(host))

@@ -1,7 +1,7 @@
 // What `--nemesis` can name, made from the table of faults.
 import { abilities } from '../lab/abilities.ts'
 import type { Arguments } from '../schedule/argument.ts'
-import { type Fault, type Nemesis, obstacleOf } from './fault.ts'
+import { type Fault, type Nemesis, unsupportedReasonOf } from './fault.ts'
 import { faults } from './faults.ts'
 
 const nemesisOf = (fault: Fault): string => fault.nemesis ?? fault.name
@@ -45,18 +45,18 @@ function anyOf(name: string, members: readonly Fault[]): Nemesis {
       for (const fault of members) fault.prepare?.(context)
     },
     draw: async (context) => {
-      const possible = members.filter((fault) => obstacleOf(fault, context.lab) === null)
+      const possible = members.filter((fault) => unsupportedReasonOf(fault, context.lab) === null)
       const due = possible.filter((fault) => fault.isEverySecond === true && fault !== last)
       const others = possible.filter((fault) => fault.isEverySecond !== true || members.length === 1)
       for (const fault of [...due, ...context.random.shuffle(others)]) {
-        const given = fault.draw === undefined ? {} : await fault.draw(context)
-        if (given !== null) return { ...given, drawn: fault }
+        const args = fault.draw === undefined ? {} : await fault.draw(context)
+        if (args !== null) return { ...args, drawn: fault }
       }
       return null
     },
-    strike: (context, { drawn, ...given }) => {
+    strike: (context, { drawn, ...args }) => {
       last = drawn
-      return drawn.strike(context, given)
+      return drawn.strike(context, args)
     },
   }
   return nemesis

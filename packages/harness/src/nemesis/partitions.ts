@@ -1,16 +1,16 @@
 // Machines do not reach each other. Each shape of a partition is the set of links that it cuts.
 import type { Lab } from '../lab/lab.ts'
-import { across, among, bothWays, CLIENTS, type Impaired, type Link } from '../lab/network.ts'
+import { across, among, bothWays, CLIENTS, type FaultHandle, type Link } from '../lab/network.ts'
 import { waitFor } from '../lab/wait-for.ts'
 import {
   type Arguments,
   flag,
   listOf,
   milliseconds,
-  ofNodes,
+  nodeListArguments,
   optional,
   processName,
-  type Shape,
+  type ArgumentTypes,
 } from '../schedule/argument.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
@@ -21,7 +21,7 @@ const FLAPPING_PROBABILITY = 0.2
 const FLAP_MS = [100, 1_000] as const
 const FLAPS = 6
 /** Some links are quiet: a cut of a flapping partition stays for up to so long, until it has met something. */
-const MET_MS_MAX = { virtual: 1_000, real: 15_000 }
+const EFFECT_TIMEOUT_MS = { virtual: 1_000, real: 15_000 }
 
 const node = processName
 const nodes = listOf(processName)
@@ -35,7 +35,7 @@ export const partitionOne: Fault = partition({
   about: 'one machine is isolated',
   arguments: { node },
   draw: ([first = '']) => ({ node: first }),
-  cut: (given, all) => ({ what: `${given.node} is isolated`, links: between([given.node], all) }),
+  cut: (args, all) => ({ what: `${args.node} is isolated`, links: between([args.node], all) }),
 })
 
 export const partitionHalves: Fault = partition({
@@ -46,9 +46,9 @@ export const partitionHalves: Fault = partition({
     const half = Math.floor(all.length / 2)
     return { nodes: all.slice(0, random.wholeBetween(Math.min(2, half), half)) }
   },
-  cut: (given, all) => ({
-    what: `the links between ${given.nodes.join(', ')} and the others are cut`,
-    links: between(given.nodes, all),
+  cut: (args, all) => ({
+    what: `the links between ${args.nodes.join(', ')} and the others are cut`,
+    links: between(args.nodes, all),
   }),
 })
 
@@ -57,9 +57,9 @@ export const partitionBridge: Fault = partition({
   about: '`nodes` and the other machines are connected only through `node`',
   arguments: { node, nodes },
   draw: ([first = '', ...others]) => ({ node: first, nodes: others.slice(0, Math.floor(others.length / 2)) }),
-  cut: (given, all) => ({
-    what: `${given.nodes.join(', ')} and the others are connected only through ${given.node}`,
-    links: between(without(given.nodes, [given.node]), without(all, [given.node])),
+  cut: (args, all) => ({
+    what: `${args.nodes.join(', ')} and the others are connected only through ${args.node}`,
+    links: between(without(args.nodes, [args.node]), without(all, [args.node])),
   }),
 })
 
@@ -69,9 +69,9 @@ export const partitionOneWay: Fault = partition({
   about: 'all traffic from one machine is blocked',
   arguments: { node },
   draw: ([first = '']) => ({ node: first }),
-  cut: (given, all) => ({
-    what: `${given.node} can receive but not send`,
-    links: across([given.node], without(all, [given.node])),
+  cut: (args, all) => ({
+    what: `${args.node} can receive but not send`,
+    links: across([args.node], without(all, [args.node])),
   }),
 })
 
@@ -82,9 +82,9 @@ export const partitionDeaf: Fault = partition({
   isOnRequest: true,
   arguments: { node },
   draw: ([first = '']) => ({ node: first }),
-  cut: (given, all) => ({
-    what: `${given.node} can send but not receive`,
-    links: across(without(all, [given.node]), [given.node]),
+  cut: (args, all) => ({
+    what: `${args.node} can send but not receive`,
+    links: across(without(all, [args.node]), [args.node]),
   }),
 })
 
@@ -112,28 +112,25 @@ export const partitionClients: Fault = partition({
   abilities: ['client-links'],
   arguments: { node },
   draw: ([first = '']) => ({ node: first }),
-  cut: (given) => ({
-    what: `clients cannot reach ${given.node}`,
-    links: bothWays(across([CLIENTS], [given.node])),
+  cut: (args) => ({
+    what: `clients cannot reach ${args.node}`,
+    links: bothWays(across([CLIENTS], [args.node])),
   }),
 })
 
-interface PartitionShape<Given> extends Pick<
+interface PartitionShape<Args> extends Pick<
   Fault,
   'name' | 'about' | 'abilities' | 'isOnRequest' | 'nodesMin'
 > {
-  readonly arguments: Shape<Given>
+  readonly arguments: ArgumentTypes<Args>
   /** The order of `all` machines says who gets which part. */
-  draw(all: readonly string[], random: SeededRandom): NoInfer<Given>
+  draw(all: readonly string[], random: SeededRandom): NoInfer<Args>
   /** There are no links to cut if the machines are too few for the shape. */
-  cut(
-    given: NoInfer<Given>,
-    all: readonly string[],
-  ): { readonly what: string; readonly links: readonly Link[] }
+  cut(args: NoInfer<Args>, all: readonly string[]): { readonly what: string; readonly links: readonly Link[] }
 }
 
 /** What partitions of all shapes have. */
-type Manner = {
+type PartitionOptions = {
   readonly for: number
   /** Connections are reset. Otherwise packets vanish. */
   readonly reject: boolean
@@ -141,69 +138,69 @@ type Manner = {
   readonly flap: readonly number[]
 }
 
-function partition<Given extends Arguments>(shape: PartitionShape<Given>): Fault {
-  const manner: Shape<Manner> = {
+function partition<Args extends Arguments>(shape: PartitionShape<Args>): Fault {
+  const commonArguments: ArgumentTypes<PartitionOptions> = {
     for: milliseconds,
     reject: optional(flag, false),
     flap: optional(listOf(milliseconds), []),
   }
-  return fault<Given & Manner>({
+  return fault<Args & PartitionOptions>({
     abilities: ['links'],
     ...shape,
     nemesis: 'partition',
     family: 'partition',
-    arguments: { ...shape.arguments, ...manner } as Shape<Given & Manner>,
+    arguments: { ...shape.arguments, ...commonArguments } as ArgumentTypes<Args & PartitionOptions>,
     draw: async (context) => {
       const { random } = context
-      const given = shape.draw(await shuffledNodes(context), random)
-      if (shape.cut(given, names(context)).links.length === 0) return null
+      const args = shape.draw(await shuffledNodes(context), random)
+      if (shape.cut(args, names(context)).links.length === 0) return null
       const flaps = random.chance(FLAPPING_PROBABILITY) ? FLAPS : 0
       const flap = Array.from({ length: flaps }, () => random.wholeBetween(...FLAP_MS))
       return {
-        ...given,
+        ...args,
         for: random.wholeBetween(200, 5_000),
         reject: random.chance(REJECT_PROBABILITY),
         flap,
       }
     },
-    strike: async (context, given) => {
+    strike: async (context, args) => {
       const { lab } = context
-      const { what, links } = shape.cut(given, names(context))
+      const { what, links } = shape.cut(args, names(context))
       const machines = names(context).filter((name) =>
         links.some(({ from, to }) => from === name || to === name),
       )
-      const cut = (): Promise<Impaired> =>
-        lab.network.impair(links, { cut: given.reject ? 'reject' : 'drop' })
-      if (given.flap.length === 0) return effectOf(what, machines, await cut())
-      return effectOf(`${what} (flapping)`, machines, flapping(lab, cut, given.flap))
+      const cut = (): Promise<FaultHandle> =>
+        lab.network.impair(links, { cut: args.reject ? 'reject' : 'drop' })
+      if (args.flap.length === 0) return effectOf(what, machines, await cut())
+      return effectOf(`${what} (flapping)`, machines, flapping(lab, cut, args.flap))
     },
   })
 }
 
 /** Cuts links and lets them be, in turn. Its proof ends it, and waits for the cut that is there, so that even the shortest fault has one. */
-function flapping(lab: Lab, cut: () => Promise<Impaired>, periodsMs: readonly number[]): Impaired {
+function flapping(lab: Lab, cut: () => Promise<FaultHandle>, periodsMs: readonly number[]): FaultHandle {
   let isOver = false
   const wait = (period: number): Promise<void> => lab.sleep(periodsMs[period % periodsMs.length] ?? 0)
   const flap = async (): Promise<string | null> => {
     for (let cuts = 1; ; cuts++) {
       const impaired = await cut()
       await wait(2 * cuts - 2)
-      const met = await waitFor(() => impaired.met(), MET_MS_MAX[lab.kind], lab)
+      const evidence = await waitFor(() => impaired.evidence(), EFFECT_TIMEOUT_MS[lab.kind], lab)
       await impaired.end()
       // A cut without effect stays the last one, so that the fault has no proof.
-      if (met === null) return null
+      if (evidence === null) return null
       if (!isOver) await wait(2 * cuts - 1)
-      if (isOver) return `${cuts} cuts; during the last one: ${met}`
+      if (isOver) return `${cuts} cuts; during the last one: ${evidence}`
     }
   }
   const done = flap()
-  // `met` and `end` throw it.
+  // `evidence` and `end` throw it.
   done.catch(() => {})
   const end = (): Promise<string | null> => {
     isOver = true
     return done
   }
-  return { met: end, end: async () => void (await end()) }
+  return { evidence: end, end: async () => void (await end()) }
 }
 
 /** A real run fails if a fault has no proof, so a cut has to last until some node has sent something. */
@@ -217,7 +214,7 @@ export const swizzle: Fault = fault({
     'some machines lose all their links one after another, at `clog`, and get them back in another order, at `unclog`',
   abilities: ['links'],
   family: 'partition',
-  arguments: { ...ofNodes, clog: listOf(milliseconds), unclog: listOf(milliseconds) },
+  arguments: { ...nodeListArguments, clog: listOf(milliseconds), unclog: listOf(milliseconds) },
   draw: (context) => {
     const { lab, random } = context
     const all = names(context)
@@ -236,9 +233,9 @@ export const swizzle: Fault = fault({
       await lab.sleep(fromMs)
       const impaired = await lab.network.impair(between([victim], names(context)), { cut: 'drop' })
       await lab.sleep(Math.max(0, toMs - fromMs))
-      const met = await impaired.met()
+      const evidence = await impaired.evidence()
       await impaired.end()
-      return met
+      return evidence
     }
     const clogged = Promise.all(victims.map(clogOne))
     // `proof` throws it.
@@ -246,7 +243,7 @@ export const swizzle: Fault = fault({
     return {
       what: `${victims.join(', ')} lose their links one after another`,
       machines: victims,
-      proof: async () => (await clogged).find((met) => met !== null) ?? null,
+      proof: async () => (await clogged).find((evidence) => evidence !== null) ?? null,
       heal: () => {},
     }
   },

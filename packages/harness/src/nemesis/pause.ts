@@ -1,5 +1,5 @@
 // A node, often the leader, stands still, and goes on with what it believed.
-import { ofNode } from '../schedule/argument.ts'
+import { nodeArguments } from '../schedule/argument.ts'
 import { effectOf, type Fault, fault } from './fault.ts'
 import { claimOne, oftenLeader } from './victims.ts'
 
@@ -10,11 +10,11 @@ export const pause: Fault = fault({
   name: 'pause',
   about: 'a node is paused, and resumes with stale state',
   sparesMajority: true,
-  arguments: ofNode,
+  arguments: nodeArguments,
   draw: async (context) => {
     const node = claimOne(context, await oftenLeader(context))
-    const [leastMs, mostMs] = STALL_MS[context.lab.kind]
-    return node === null ? null : { node, for: context.random.wholeOfAnyScale(leastMs, mostMs) }
+    const [minMs, maxMs] = STALL_MS[context.lab.kind]
+    return node === null ? null : { node, for: context.random.wholeOfAnyScale(minMs, maxMs) }
   },
   strike: async ({ lab }, { node }) => effectOf(`${node} is paused`, [node], await lab.pause(node)),
 })

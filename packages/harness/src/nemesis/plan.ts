@@ -1,28 +1,28 @@
 // Operators who change the plan of a cluster under load: they drain nodes, change copies and labels, order moves, pause and go on.
 import type { Operation, PlanChange } from '@quorate/protocol'
-import { ofNode, operation as anOperation } from '../schedule/argument.ts'
+import { nodeArguments, operation as anOperation } from '../schedule/argument.ts'
 import { type Effect, type Fault, type VirtualContext, virtualFault } from './fault.ts'
 import { claimOne, names } from './victims.ts'
 
 const RETRY_MS = 500
 /** An ordered move leaves a group never fewer copies, so that with one damaged machine a majority stays whole. */
-const ORDERED_MIN = 3
-const ORDERED_MAX = 5
+const COPIES_MIN = 3
+const COPIES_MAX = 5
 /** How often an operator removes a node, if one hosts nothing. */
-const REMOVALS = 0.15
+const REMOVAL_PROBABILITY = 0.15
 
 export const plan: Fault = virtualFault({
   name: 'plan',
   about: 'an operator asks a node to change the plan or to remove an empty node',
   isOnRequest: true,
-  arguments: { ...ofNode, operation: anOperation },
+  arguments: { ...nodeArguments, operation: anOperation },
   draw: (context) => {
     const { random } = context
     const node = claimOne(context)
     if (node === null) return null
     const empty = emptyNodes(context)
     const operation: Operation =
-      empty.length > 0 && random.chance(REMOVALS)
+      empty.length > 0 && random.chance(REMOVAL_PROBABILITY)
         ? { do: 'remove', node: random.pick(empty) }
         : { do: 'change', change: random.pick(weighted)(context) }
     return { node, operation, for: random.wholeBetween(500, 4_000) }
@@ -44,7 +44,7 @@ export function retryOperation(
     cluster.machine(node).operate(operation, (answer) => {
       isDone ||= answer.ok
       if (!answer.ok) world.note('world', `operator at ${node}: ${answer.code} ${answer.message}`)
-      isOver ||= answer.ok || !passing.has(answer.code)
+      isOver ||= answer.ok || !retryableCodes.has(answer.code)
     })
     world.process.schedule(RETRY_MS, 'ask', request)
   }
@@ -58,13 +58,13 @@ export function retryOperation(
 }
 
 /** Refusals after which the same may be done a moment later. */
-const passing: ReadonlySet<string> = new Set(['NO_LEADER', 'UNKNOWN', 'OVERLOADED'])
+const retryableCodes: ReadonlySet<string> = new Set(['NO_LEADER', 'UNKNOWN', 'OVERLOADED'])
 
 /** With fewer copies the loss of one damaged machine would be the loss of data, and no fault of the product. */
 function isSafe(operation: Operation): boolean {
   if (operation.do !== 'change') return true
-  const { copies = ORDERED_MIN, moves = [] } = operation.change
-  return copies >= ORDERED_MIN && moves.every(({ nodes }) => nodes.length >= ORDERED_MIN)
+  const { copies = COPIES_MIN, moves = [] } = operation.change
+  return copies >= COPIES_MIN && moves.every(({ nodes }) => nodes.length >= COPIES_MIN)
 }
 
 /** Returns nodes that host no shard. */
@@ -82,7 +82,7 @@ const undrain: Draw = (context) => ({
 })
 const copies: Draw = ({ random }) => ({ copies: random.chance(0.5) ? 3 : 5 })
 const pause: Draw = () => ({ paused: true })
-const goOn: Draw = () => ({ paused: false })
+const resume: Draw = () => ({ paused: false })
 const limit: Draw = ({ random }) => ({ movesAtOnce: 1 + random.below(8) })
 const cancel: Draw = () => ({ moves: [] })
 
@@ -95,11 +95,11 @@ const label: Draw = (context) => {
   return { labels: Object.fromEntries(labelled.map((name) => [name, { [key]: value() }])) }
 }
 
-const order: Draw = (context) => {
+const manualMoves: Draw = (context) => {
   const { cluster, random } = context
   const groups = cluster.leaders().filter(({ group }) => group !== 0)
   const all = names(context)
-  const count = all.length >= ORDERED_MAX && random.chance(0.2) ? ORDERED_MAX : ORDERED_MIN
+  const count = all.length >= COPIES_MAX && random.chance(0.2) ? COPIES_MAX : COPIES_MIN
   const chosen = random.shuffle(groups).slice(0, 1 + random.below(4))
   return { moves: chosen.map(({ group }) => ({ group, nodes: random.shuffle(all).slice(0, count) })) }
 }
@@ -116,4 +116,4 @@ const weighted: readonly Draw[] = [
   copies,
   label,
   label,
-].concat([order, order, order, cancel, limit, pause, goOn, goOn])
+].concat([manualMoves, manualMoves, manualMoves, cancel, limit, pause, resume, resume])

@@ -1,10 +1,10 @@
 // Slots move between shards, and shards come and go, while other faults go on.
 import { META_GROUP, type PlanChange, type ShardChange } from '@quorate/protocol'
-import { milliseconds, ofNode, operation, whole } from '../schedule/argument.ts'
+import { milliseconds, nodeArguments, operation, integer } from '../schedule/argument.ts'
 import { slotsOf } from '../workload/key-slots.ts'
 import { keysOf, registerShape } from '../workload/plan.ts'
 import { type Fault, fault, type VirtualContext, virtualFault } from './fault.ts'
-import { CARRIED_OUT_MS_MAX, insist, order } from './orders.ts'
+import { PLAN_CHANGE_TIMEOUT_MS, submitUntilAccepted, submitChange } from './plan-changes.ts'
 import { retryOperation } from './plan.ts'
 import { claimOne } from './victims.ts'
 
@@ -17,8 +17,8 @@ export const slotsAndBack: Fault = fault({
   about: 'half of the slots of a shard move to another one, and back',
   needs: ['quorate'],
   isOnRequest: true,
-  proofMsMax: CARRIED_OUT_MS_MAX,
-  arguments: { from: whole, to: whole, for: milliseconds },
+  proofMsMax: PLAN_CHANGE_TIMEOUT_MS,
+  arguments: { from: integer, to: integer, for: milliseconds },
   draw: async ({ operator, random }) => {
     const shards = [...new Set(await operator.slotOwners())].filter((shard) => shard !== META_GROUP)
     const [from = 0, to] = random.shuffle(shards)
@@ -32,7 +32,7 @@ export const slotsAndBack: Fault = fault({
       shards: { do: 'move', to: shard, slots: half },
       maxPauseMs: PAUSE_MS_MAX,
     })
-    if (half.length === 0 || !(await order(context, moveTo(to)))) return null
+    if (half.length === 0 || !(await submitChange(context, moveTo(to)))) return null
     return {
       what: `${half.length} slots move from shard ${from} to shard ${to}`,
       proof: async () => {
@@ -40,7 +40,7 @@ export const slotsAndBack: Fault = fault({
         const arrived = half.filter((slot) => owners[slot] === to).length
         return arrived > 0 ? `${arrived} of ${half.length} slots moved` : null
       },
-      heal: () => insist(context, moveTo(from), 'move the slots back'),
+      heal: () => submitUntilAccepted(context, moveTo(from), 'move the slots back'),
     }
   },
 })
@@ -49,20 +49,20 @@ export const slotsAndBack: Fault = fault({
 const SLOTS = [1, 4_000] as const
 const PAUSES_MS = [300, 1_000, 3_000] as const
 /** How often an operator wants everything to stay where it is. */
-const CANCELS = 0.2
+const CANCEL_PROBABILITY = 0.2
 /** How often somebody names the slots that shall move: those that clients write to. */
-const NAMED = 0.6
+const NAMED_SLOTS_PROBABILITY = 0.6
 /** How often a change is about shards and not about slots alone. */
-const SHARDS = 0.3
+const SHARD_CHANGE_PROBABILITY = 0.3
 /** A run opens no more shards than this beyond those that it began with, or its nodes would have little time for anything else. */
 const OPENED_MAX = 4
-const written = slotsOf(keysOf(registerShape))
+const workloadSlots = slotsOf(keysOf(registerShape))
 
 export const slots: Fault = virtualFault({
   name: 'slots',
   about: 'an operator asks a node to open or retire a shard, to move slots, or to cancel all moves',
   isOnRequest: true,
-  arguments: { ...ofNode, operation },
+  arguments: { ...nodeArguments, operation },
   draw: (context) => {
     const { random } = context
     const node = claimOne(context)
@@ -70,22 +70,22 @@ export const slots: Fault = virtualFault({
     const change = { ...changeOf(context), maxPauseMs: random.pick(PAUSES_MS) }
     return { node, operation: { do: 'change' as const, change }, for: random.wholeBetween(500, 4_000) }
   },
-  strike: (context, given) => retryOperation(context, given.node, given.operation),
+  strike: (context, args) => retryOperation(context, args.node, args.operation),
 })
 
 function changeOf({ random, cluster }: VirtualContext): PlanChange {
   const led = cluster.leaders().flatMap(({ group }) => (group === META_GROUP ? [] : [group]))
   const [from = 1, to = 2] = random.shuffle(led)
-  if (random.chance(CANCELS)) return { moves: [] }
-  if (random.chance(SHARDS)) {
+  if (random.chance(CANCEL_PROBABILITY)) return { moves: [] }
+  if (random.chance(SHARD_CHANGE_PROBABILITY)) {
     const changes: ShardChange[] = [{ do: 'weight', shard: from, weight: random.pick([0.5, 1, 2]) }]
-    if (led.length < cluster.shardsAtFirst + OPENED_MAX)
+    if (led.length < cluster.initialShards + OPENED_MAX)
       changes.push({ do: 'add' }, { do: 'add' }, { do: 'split', shard: from })
     if (led.length > 2) changes.push({ do: 'remove', shard: from }, { do: 'merge', shard: from, into: to })
     return { shards: random.pick(changes) }
   }
-  if (random.chance(NAMED)) {
-    const named = written.filter(() => random.chance(0.5))
+  if (random.chance(NAMED_SLOTS_PROBABILITY)) {
+    const named = workloadSlots.filter(() => random.chance(0.5))
     if (named.length > 0) return { shards: { do: 'move', to, slots: named } }
   }
   return { shards: { do: 'move', from, to, slots: random.wholeBetween(...SLOTS) } }

@@ -39,7 +39,7 @@ export async function shuffledNodes(context: FaultContext): Promise<string[]> {
 }
 
 /** Returns the machines with the preferred one first, if it is among them. */
-export function preferring<Named extends { readonly name: string }>(
+export function preferredFirst<Named extends { readonly name: string }>(
   preferred: string | null | undefined,
   machines: readonly Named[],
 ): Named[] {

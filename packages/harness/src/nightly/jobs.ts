@@ -11,7 +11,7 @@ export interface Job {
 }
 
 /** This named run needs the source of Redis, which the user has to supply. */
-export const FOREIGN_SUITE = 'redis-suite'
+export const REDIS_SUITE = 'redis-suite'
 
 const SEEDS_PER_JOB = 20
 const FUZZ_SECONDS = 1_200
@@ -65,7 +65,7 @@ export function plannedJobs(seed: number, runs: readonly NamedRun[]): Job[] {
     },
     ...repetitions(seed),
     { name: 'mutants', script: 'mutants', args: ['--jobs', '2'] },
-    ...runs.filter(({ name }) => name !== FOREIGN_SUITE).map((run) => namedRunJob(run, seed)),
+    ...runs.filter(({ name }) => name !== REDIS_SUITE).map((run) => namedRunJob(run, seed)),
   ]
   const first = seed % jobs.length
   return [...jobs.slice(first), ...jobs.slice(0, first)]

@@ -26,10 +26,10 @@ export function summarize(
     results.filter(({ outcome }) => outcomes.includes(outcome))
   const [passed, failed] = [having('passed'), having('failed', 'hung')]
   const ended = new Set(having('passed', 'failed', 'hung', 'unavailable').map(({ job }) => job.name))
-  const leftOut = wanted.filter((name) => !ended.has(name))
+  const skipped = wanted.filter((name) => !ended.has(name))
   const lines = [
     ...having('unavailable').map(({ job, logFile }) => `NOT TESTED HERE: ${job.name}; ${logFile} says why`),
-    ...(leftOut.length === 0 ? [] : [`LEFT OUT for lack of time: --only ${leftOut.join(',')}`]),
+    ...(skipped.length === 0 ? [] : [`LEFT OUT for lack of time: --only ${skipped.join(',')}`]),
     ...failed.flatMap(({ job, outcome, logFile }) => [
       `${outcome.toUpperCase()}: ${job.name}; its output is in ${logFile}. To repeat it:`,
       `  ${commandOf(job)}`,

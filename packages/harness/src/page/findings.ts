@@ -3,7 +3,7 @@ import type { Block, DrawnOperation, Fault } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
 import type { Evidence, Finding } from '../trial/result.ts'
 import type { Operation } from '../workload/history.ts'
-import { formatLength, formatMoment, plural } from './numbers.ts'
+import { formatDuration, formatTimestamp, plural } from './numbers.ts'
 
 /** Further findings mostly show the same mistake again. */
 const FINDINGS_MAX = 50
@@ -25,7 +25,7 @@ export function findingBlocks(
       [by, message, ''],
       ...evidence.map((operation) => [
         '',
-        `${formatMoment(operation.callMs, 4)} ${operation.process}, ${operation.key}: ${inWords(operation)}`,
+        `${formatTimestamp(operation.callMs, 4)} ${operation.process}, ${operation.key}: ${formatOperation(operation)}`,
         operation.isSuspect === true ? { text: 'cannot be linearized', mark: 'suspect' } : '',
       ]),
     ])
@@ -61,7 +61,8 @@ function evidenceBlocks(
     return {
       line: lines.get(nameOf(operation)) ?? 0,
       process: operation.process,
-      operation: keys.size > 1 ? `${operation.key}: ${inWords(operation)}` : inWords(operation),
+      operation:
+        keys.size > 1 ? `${operation.key}: ${formatOperation(operation)}` : formatOperation(operation),
       call: nanosecondsOf(operation.callMs),
       return: operation.returnMs === null ? null : nanosecondsOf(operation.returnMs),
       note: null,
@@ -88,11 +89,13 @@ function explain(evidence: readonly Evidence[], focus: Evidence, keys: string): 
   if (evidence.length === 1) return `Nothing that clients did explains this operation on ${keys}.`
   const sentences = [`No order of these ${evidence.length} operations on ${keys} explains what clients saw.`]
   if (focus.isSuspect === true)
-    sentences.push(`Without the answer to ${focus.process} (${inWords(focus)}) a valid order would exist.`)
+    sentences.push(
+      `Without the answer to ${focus.process} (${formatOperation(focus)}) a valid order would exist.`,
+    )
   const staleMs = staleForMs(focus, evidence)
   if (staleMs !== null)
     sentences.push(
-      `The value that ${focus.process} read had been replaced at least ${formatLength(staleMs)} before the read started.`,
+      `The value that ${focus.process} read had been replaced at least ${formatDuration(staleMs)} before the read started.`,
     )
   return sentences.join(' ')
 }
@@ -108,22 +111,22 @@ function staleForMs({ f, seen, callMs }: Evidence, evidence: readonly Evidence[]
 }
 
 /** Puts an operation into a few words: what was asked, and the answer. */
-export function inWords(operation: Operation): string {
+export function formatOperation(operation: Operation): string {
   const { f, argument, expectedVersion } = operation
   const condition = expectedVersion === null ? '' : ` if version ${expectedVersion}`
-  return `${f}${argument === null ? '' : ` ${valueInWords(argument)}`}${condition} → ${answerInWords(operation)}`
+  return `${f}${argument === null ? '' : ` ${formatValue(argument)}`}${condition} → ${formatAnswer(operation)}`
 }
 
-function answerInWords({ f, type, applied, seen, error }: Operation): string {
+function formatAnswer({ f, type, applied, seen, error }: Operation): string {
   if (type !== 'ok') return `${type === 'fail' ? 'failed' : 'unknown'}${error === null ? '' : `, ${error}`}`
-  const shown = seen === null ? '' : seen.value === null ? 'nothing' : valueInWords(seen.value)
+  const shown = seen === null ? '' : seen.value === null ? 'nothing' : formatValue(seen.value)
   if (f === 'get' || f === 'incr') return shown
   if (applied) return 'done'
   return shown === '' ? 'not done' : `not done, saw ${shown}`
 }
 
 /** Takes any value, as stores and workloads of users may have others than these types say. */
-function valueInWords(value: unknown): string {
+function formatValue(value: unknown): string {
   const text = typeof value === 'string' ? value : JSON.stringify(value)
   return text.length <= VALUE_MAX ? text : `${text.slice(0, VALUE_MAX)}… (${text.length} characters)`
 }

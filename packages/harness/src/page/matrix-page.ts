@@ -1,7 +1,7 @@
 // The page of a matrix: a row for each run, with a link to the run's own page.
 import { type Cell, renderPage } from '@quorate/linearizability'
 import type { TrialResult } from '../trial/result.ts'
-import { formatRecoveries } from './figures.ts'
+import { formatRecoveries } from './stats.ts'
 import { formatCount } from './numbers.ts'
 
 export interface MatrixRow {

@@ -5,21 +5,21 @@ const counts = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
 export const formatCount = (count: number): string => counts.format(count)
 
 /** Between a number and its unit, which belong on one line. */
-const NEXT = '\u{A0}'
+const NBSP = '\u{A0}'
 
 /** Formats a length of time, with two or three digits that matter: "0.42 ms", "874 ms", "3.9 s", "12 min 5 s". */
-export function formatLength(ms: number): string {
-  if (ms < 10) return `${Number(ms.toPrecision(2))}${NEXT}ms`
-  if (Math.round(ms) < 1_000) return `${Math.round(ms)}${NEXT}ms`
-  if (Math.round(ms / 100) < 600) return `${(ms / 1_000).toFixed(1)}${NEXT}s`
+export function formatDuration(ms: number): string {
+  if (ms < 10) return `${Number(ms.toPrecision(2))}${NBSP}ms`
+  if (Math.round(ms) < 1_000) return `${Math.round(ms)}${NBSP}ms`
+  if (Math.round(ms / 100) < 600) return `${(ms / 1_000).toFixed(1)}${NBSP}s`
   const seconds = Math.round(ms / 1_000)
   const [hours, minutes] = [Math.floor(seconds / 3_600), Math.floor(seconds / 60) % 60]
-  return hours > 0 ? `${hours}${NEXT}h ${minutes}${NEXT}min` : `${minutes}${NEXT}min ${seconds % 60}${NEXT}s`
+  return hours > 0 ? `${hours}${NBSP}h ${minutes}${NBSP}min` : `${minutes}${NBSP}min ${seconds % 60}${NBSP}s`
 }
 
 /** Formats a moment of the run in seconds, as the drawings of a page do: "67.4 s". */
-export const formatMoment = (ms: number, digits: number = 1): string =>
-  `${(ms / 1_000).toFixed(digits)}${NEXT}s`
+export const formatTimestamp = (ms: number, digits: number = 1): string =>
+  `${(ms / 1_000).toFixed(digits)}${NBSP}s`
 
 /** Counts a thing in words: "1 fault", "3 faults". */
 export const plural = (count: number, noun: string): string =>

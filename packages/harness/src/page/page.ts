@@ -1,16 +1,16 @@
 // The page of a run on real processes: the verdict, what is wrong, who led, the faults with their proofs, and figures.
 import { type Bar, type Block, type Cell, type Fault, renderPage } from '@quorate/linearizability'
 import { NS_PER_MS } from '../check/records.ts'
-import { type FaultRecord, isProved, type LeadingRecord, type TrialResult } from '../trial/result.ts'
+import { type FaultRecord, isProved, type LeadersSample, type TrialResult } from '../trial/result.ts'
 import type { Operation } from '../workload/history.ts'
-import { figureBlocks, formatRecoveries } from './figures.ts'
+import { statsBlocks, formatRecoveries } from './stats.ts'
 import { findingBlocks } from './findings.ts'
-import { formatCount, formatLength, formatMoment, plural } from './numbers.ts'
+import { formatCount, formatDuration, formatTimestamp, plural } from './numbers.ts'
 
 /** Nobody reads more faults than this; `verdict.json` has all. */
 const FAULTS_MAX = 2_000
 /** The number of moments of a run that a screen can tell apart. */
-const MOMENTS = 400
+const TIME_BUCKETS = 400
 
 const ISOLATIONS: Readonly<Record<string, string>> = {
   namespaces: 'a network namespace for each machine',
@@ -25,24 +25,24 @@ export function formatPage(result: TrialResult, history: readonly Operation[]): 
   const title = `${store}: ${workloads.join(', ')} under ${nemeses.join(', ') || 'no faults'}`
   const faults = result.faults.map(bandOf)
   return renderPage(verdict, title, [
-    { kind: 'paragraph', text: meaningOf(result) },
-    { kind: 'facts', facts: factsOf(result) },
+    { kind: 'paragraph', text: explainVerdict(result) },
+    { kind: 'facts', facts: runInfoOf(result) },
     ...(repeat === undefined ? [] : [{ kind: 'code', text: repeat } as const]),
     ...findingBlocks(findings, history, faults),
     { kind: 'heading', text: 'Leaders and faults' },
     {
       kind: 'timeline',
       caption: 'The groups that each machine led',
-      bars: reignsOf(leaders, lengthMs),
+      bars: leadershipBars(leaders, lengthMs),
       faults,
       until: lengthMs * NS_PER_MS,
     },
     ...faultBlocks(result),
-    ...figureBlocks(result, history),
+    ...statsBlocks(result, history),
   ])
 }
 
-function meaningOf({ verdict, faults, nemeses, counts }: TrialResult): string {
+function explainVerdict({ verdict, faults, nemeses, counts }: TrialResult): string {
   switch (verdict) {
     case 'ok':
       return `A correct store could have given all ${formatCount(counts.ok)} answers. ${
@@ -59,7 +59,7 @@ function meaningOf({ verdict, faults, nemeses, counts }: TrialResult): string {
   }
 }
 
-function factsOf({
+function runInfoOf({
   nodes,
   clients,
   seed,
@@ -74,7 +74,7 @@ function factsOf({
     Network: ISOLATIONS[isolation.network] ?? isolation.network,
     Disks: ISOLATIONS[isolation.disks] ?? isolation.disks,
     Started: startedAt.replace('T', ' ').replace(/\.\d+Z$/, ' UTC'),
-    Duration: formatLength(lengthMs),
+    Duration: formatDuration(lengthMs),
   }
 }
 
@@ -86,26 +86,28 @@ const bandOf = ({ nemesis, machines, fromMs, toMs }: FaultRecord): Fault => ({
 })
 
 /** Returns a bar for each time in which a machine led the same groups in the same terms. */
-export function reignsOf(leaders: readonly LeadingRecord[], lengthMs: number): Bar[] {
+export function leadershipBars(leaders: readonly LeadersSample[], lengthMs: number): Bar[] {
   // The last record of each moment stands for it, so that the page of a long run stays small.
   const moments = [
-    ...new Map(leaders.map((record) => [Math.floor((record.atMs / lengthMs) * MOMENTS), record])).values(),
+    ...new Map(
+      leaders.map((record) => [Math.floor((record.atMs / lengthMs) * TIME_BUCKETS), record]),
+    ).values(),
   ]
-  const reigns: Bar[] = []
+  const spans: Bar[] = []
   for (const [at, { atMs, leading }] of moments.entries()) {
     const [from, to] = [atMs * NS_PER_MS, (moments[at + 1]?.atMs ?? lengthMs) * NS_PER_MS]
     if (atMs >= lengthMs) break
     for (const lane of new Set(leading.map(({ machine }) => machine))) {
       const own = leading.filter(({ machine }) => machine === lane)
       const title = `${lane} leads ${own.map(({ group, term }) => `${group} in term ${term}`).join(', ')}`
-      const before = reigns.findLastIndex((reign) => reign.to === from && reign.title === title)
-      const reign = reigns[before]
-      if (reign === undefined)
-        reigns.push({ lane, from, to, label: own.map(({ group }) => group).join(', '), title })
-      else reigns[before] = { ...reign, to }
+      const before = spans.findLastIndex((span) => span.to === from && span.title === title)
+      const span = spans[before]
+      if (span === undefined)
+        spans.push({ lane, from, to, label: own.map(({ group }) => group).join(', '), title })
+      else spans[before] = { ...span, to }
     }
   }
-  return reigns
+  return spans
 }
 
 function faultBlocks({ faults, nemeses }: TrialResult): Block[] {
@@ -113,11 +115,11 @@ function faultBlocks({ faults, nemeses }: TrialResult): Block[] {
     .toSorted((left, right) => left.fromMs - right.fromMs)
     .slice(0, FAULTS_MAX)
     .map((fault) => [
-      formatMoment(fault.fromMs),
-      formatLength(fault.toMs - fault.fromMs),
+      formatTimestamp(fault.fromMs),
+      formatDuration(fault.toMs - fault.fromMs),
       `${fault.nemesis}: ${fault.what}`,
       proofOf(fault),
-      fault.recoveryMs === null ? 'overlapped another fault' : formatLength(fault.recoveryMs),
+      fault.recoveryMs === null ? 'overlapped another fault' : formatDuration(fault.recoveryMs),
     ])
   const byNemesis = nemeses.map((name) => {
     const own = faults.filter(({ nemesis }) => nemesis === name)

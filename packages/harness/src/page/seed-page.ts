@@ -5,8 +5,8 @@ import { durationOf, formatFault } from '../schedule/schedule.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
 import type { SeedResult } from '../simulation/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
-import { findingBlocks, inWords } from './findings.ts'
-import { formatMoment } from './numbers.ts'
+import { findingBlocks, formatOperation } from './findings.ts'
+import { formatTimestamp } from './numbers.ts'
 
 /** Nobody reads more events than this, so only the last ones before the violation are shown. */
 const EVENTS_MAX = 400
@@ -14,7 +14,7 @@ const EVENTS_MAX = 400
 const BEFORE_MS = 2_000
 const AFTER_MS = 200
 
-export interface WatchedSeed extends Pick<
+export interface TracedSeed extends Pick<
   SeedResult,
   'seed' | 'violations' | 'history' | 'schedule' | 'loadFromMs'
 > {
@@ -23,7 +23,7 @@ export interface WatchedSeed extends Pick<
 }
 
 /** `replay` is the command that runs the seed again. */
-export function formatSeedPage(run: WatchedSeed, replay: string): string {
+export function formatSeedPage(run: TracedSeed, replay: string): string {
   const { seed, violations, history, lines } = run
   const findings = violations.map(({ checker, message, operations, suspects = [] }) => ({
     by: checker,
@@ -41,7 +41,7 @@ export function formatSeedPage(run: WatchedSeed, replay: string): string {
       kind: 'table',
       caption: 'Faults and violations of the whole run',
       heads: ['at', 'what'],
-      rows: faults.map(({ timeMs, text }) => [formatMoment(timeMs, 4), text]),
+      rows: faults.map(({ timeMs, text }) => [formatTimestamp(timeMs, 4), text]),
     },
     eventTable(eventsOf(run)),
   ])
@@ -57,7 +57,7 @@ export function bandsOf({ schedule, loadFromMs }: Pick<SeedResult, 'schedule' | 
 }
 
 /** Selects what happened near the violation; of the messages only those of its shard, if that is known. */
-function eventsOf({ lines, messages, violations }: WatchedSeed): TraceLine[] {
+function eventsOf({ lines, messages, violations }: TracedSeed): TraceLine[] {
   const operations = violations.flatMap((violation) => violation.operations)
   const shards = new Set(operations.map(({ shard }) => shard))
   const sent = messages
@@ -70,7 +70,9 @@ function eventsOf({ lines, messages, violations }: WatchedSeed): TraceLine[] {
   const clientEvents = operations.flatMap((operation) => {
     const { process, f, key, callMs, returnMs } = operation
     const call = { timeMs: callMs, process, text: `calls ${f} ${key}` }
-    return returnMs === null ? [call] : [call, { timeMs: returnMs, process, text: inWords(operation) }]
+    return returnMs === null
+      ? [call]
+      : [call, { timeMs: returnMs, process, text: formatOperation(operation) }]
   })
   const found = lines.find(({ text }) => text.startsWith('VIOLATION')) ?? lines.at(-1)
   const focus = clientEvents.length > 0 ? clientEvents.map(({ timeMs }) => timeMs) : [found?.timeMs ?? 0]
@@ -87,7 +89,7 @@ const isNode = (process: string): boolean => /^n\d+$/.test(process)
 function eventTable(events: readonly TraceLine[]): Block {
   const nodes = [...new Set(events.map(({ process }) => process))].filter(isNode).toSorted()
   const rows = events.map(({ timeMs, process, text }) => [
-    formatMoment(timeMs, 4),
+    formatTimestamp(timeMs, 4),
     ...nodes.map((node) => (node === process ? text : '')),
     isNode(process) ? '' : `${process}: ${text}`,
   ])

@@ -11,11 +11,11 @@ export const browserPackages: Readonly<Record<string, string>> = { chromium, ipr
 
 const running = new Set<ChildProcess>()
 process.on('exit', () => {
-  for (const child of running) endBrowser(child)
+  for (const child of running) killBrowser(child)
 })
 
 /** A page that has not reported by then will not report. */
-const VISIT_MS = 30_000
+const VISIT_TIMEOUT_MS = 30_000
 
 /** Starts a browser that keeps all it has in `profile`, and ends with this process at the latest. */
 export function startBrowser(profile: string, url: string): ChildProcess {
@@ -50,18 +50,18 @@ export async function visit<T>(url: string, directory: string, done: Promise<T>)
     throw new Error(`the browser exited with ${String(code)}`)
   })
   try {
-    return await Promise.race([done, early, late()])
+    return await Promise.race([done, early, visitTimeout()])
   } finally {
-    endBrowser(child)
+    killBrowser(child)
     await exit
   }
 }
 
-async function late(): Promise<never> {
-  await sleep(VISIT_MS, undefined, { ref: false })
-  throw new Error(`the page did not report back within ${VISIT_MS} ms`)
+async function visitTimeout(): Promise<never> {
+  await sleep(VISIT_TIMEOUT_MS, undefined, { ref: false })
+  throw new Error(`the page did not report back within ${VISIT_TIMEOUT_MS} ms`)
 }
 
-export function endBrowser({ pid, exitCode, signalCode }: ChildProcess): void {
+export function killBrowser({ pid, exitCode, signalCode }: ChildProcess): void {
   if (pid !== undefined && exitCode === null && signalCode === null) process.kill(-pid, 'SIGKILL')
 }

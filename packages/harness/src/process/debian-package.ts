@@ -1,23 +1,25 @@
 // Finds and installs the Debian packages that stores, faults, tests and benchmarks need.
 import { spawnSync } from 'node:child_process'
 import { existsSync, rmSync, writeFileSync } from 'node:fs'
-import { NotHereError } from './refusal.ts'
+import { UnsupportedEnvironmentError } from './errors.ts'
 
 /** Debian asks this program before it starts a service. */
 const SERVICE_POLICY = '/usr/sbin/policy-rc.d'
 
-interface Needing {
+interface PackageRequirement {
   readonly name: string
   /** Debian packages, with a program (or file) of each by which it is found. */
   readonly packages?: Readonly<Record<string, string>>
 }
 
 /** Installs what is missing if that is allowed; throws otherwise. Has to be called where the network of the system is. */
-export function needPrograms(requirements: readonly Needing[], isAllowed: boolean): void {
+export function ensurePackages(requirements: readonly PackageRequirement[], isAllowed: boolean): void {
   const missing = missingPackages(requirements)
   if (missing.length === 0) return
   if (!isAllowed)
-    throw new NotHereError(`not installed: ${missing.join(', ')} (pass --install, or install them yourself)`)
+    throw new UnsupportedEnvironmentError(
+      `not installed: ${missing.join(', ')} (pass --install, or install them yourself)`,
+    )
   installPackages(...missing)
   const still = missingPackages(requirements)
   if (still.length > 0) throw new Error(`installed, but not found: ${still.join(', ')}`)
@@ -27,14 +29,14 @@ export function needPrograms(requirements: readonly Needing[], isAllowed: boolea
  * For tests, with Debian packages and a program of each. Where CI runs, which has to run every test, it installs what is missing. Elsewhere
  * it returns why a test has to be skipped; null if it can run.
  */
-export function lackOf(packages: Readonly<Record<string, string>>): string | null {
+export function skipReasonFor(packages: Readonly<Record<string, string>>): string | null {
   const part = { name: 'test', packages }
-  if (process.env['CI'] === 'true') needPrograms([part], true)
+  if (process.env['CI'] === 'true') ensurePackages([part], true)
   const missing = missingPackages([part])
   return missing.length === 0 ? null : `not installed: ${missing.join(', ')}`
 }
 
-export function missingPackages(requirements: readonly Needing[]): string[] {
+export function missingPackages(requirements: readonly PackageRequirement[]): string[] {
   const needed = new Map(requirements.flatMap(({ packages = {} }) => Object.entries(packages)))
   return [...needed].filter(([, program]) => !isFound(program)).map(([name]) => name)
 }

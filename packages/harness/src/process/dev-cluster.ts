@@ -2,7 +2,7 @@
 import type { ClusterOverview } from '@quorate/page'
 import path from 'node:path'
 import { launcher } from '../store/quorate-serve.ts'
-import { NamespacedProcess } from './own-namespace.ts'
+import { NamespacedProcess } from './namespaced-process.ts'
 
 export interface DevCluster {
   /** The page of `quorate dev`, with a slash at the end. */
@@ -16,7 +16,7 @@ export interface DevCluster {
 /** Returns the address of a node's own page, at its port for operators. The first node has the index 0. */
 export const nodeUrlAt = (index: number): string => `http://127.0.0.1:${7600 + index}/`
 
-export const pictureOf = async (pageUrl: string): Promise<ClusterOverview> =>
+export const fetchOverview = async (pageUrl: string): Promise<ClusterOverview> =>
   (await (await fetch(`${pageUrl}page/picture`)).json()) as ClusterOverview
 
 /** Resolves when the cluster serves. */
@@ -27,7 +27,7 @@ export async function startDev(directory: string, flags: readonly string[]): Pro
   for (;;) {
     const [url, pageUrl] = [printedValue('ready'), printedValue('page')]
     if (url !== undefined && pageUrl !== undefined) return { url, pageUrl, data, stop: () => dev.stop() }
-    if ((await Promise.race([dev.wrote(), dev.ended])) !== undefined)
+    if ((await Promise.race([dev.nextOutput(), dev.ended])) !== undefined)
       throw new Error(`quorate dev exited unexpectedly: ${dev.output}`)
   }
 }

@@ -4,7 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { WebSocket } from 'ws'
 import { waitFor } from '../lab/wait-for.ts'
-import { endBrowser, startBrowser } from './browser.ts'
+import { killBrowser, startBrowser } from './browser.ts'
 
 const TIMEOUT_MS = 30_000
 
@@ -19,7 +19,7 @@ export interface Screen {
 export const desktop: Screen = { width: 1200, height: 900, colors: 'light' }
 
 /** The beginning of a page, in its own pixels; the picture has `scale` times as many. */
-export interface Part {
+export interface Clip {
   readonly width: number
   readonly height: number
   readonly scale: number
@@ -38,12 +38,12 @@ export class DevTools {
   readonly #end: () => Promise<void>
   readonly #pending = new Map<number, (message: Message) => void>()
   /** What the pages have complained about, as of something that their own policy forbids. */
-  readonly complaints: string[] = []
+  readonly errors: string[] = []
 
   private constructor(socket: WebSocket, end: () => Promise<void>) {
     this.#socket = socket
     this.#end = end
-    socket.on('message', (data: Buffer) => this.#take(JSON.parse(data.toString()) as Message))
+    socket.on('message', (data: Buffer) => this.#onMessage(JSON.parse(data.toString()) as Message))
   }
 
   static async open(directory: string): Promise<DevTools> {
@@ -60,7 +60,7 @@ export class DevTools {
     await once(socket, 'open')
     return new DevTools(socket, async () => {
       socket.terminate()
-      endBrowser(child)
+      killBrowser(child)
       await exit
     })
   }
@@ -74,7 +74,7 @@ export class DevTools {
     url: string,
     { width, height, colors, isPhone = false }: Screen,
     script = '',
-  ): Promise<OpenPage> {
+  ): Promise<BrowserPage> {
     const { browserContextId } = await this.send('Target.createBrowserContext', {})
     const { targetId } = await this.send('Target.createTarget', { url: 'about:blank', browserContextId })
     const { sessionId } = await this.send('Target.attachToTarget', { targetId, flatten: true })
@@ -86,7 +86,7 @@ export class DevTools {
       features: [{ name: 'prefers-color-scheme', value: colors }],
     })
     if (script !== '') await send('Page.addScriptToEvaluateOnNewDocument', { source: script })
-    const page = new OpenPage(send)
+    const page = new BrowserPage(send)
     await page.navigate(url)
     return page
   }
@@ -101,17 +101,17 @@ export class DevTools {
     })
   }
 
-  #take(message: Message): void {
+  #onMessage(message: Message): void {
     if (message.id !== undefined) this.#pending.get(message.id)?.(message)
     const text = JSON.stringify(message.params)
-    const isComplaint =
+    const isError =
       message.method === 'Runtime.exceptionThrown' ||
       (message.method === 'Log.entryAdded' && text.includes('"level":"error"'))
-    if (isComplaint) this.complaints.push(text)
+    if (isError) this.errors.push(text)
   }
 }
 
-export class OpenPage {
+export class BrowserPage {
   readonly #send: (method: string, params?: object) => Promise<Record<string, unknown>>
 
   constructor(send: (method: string, params?: object) => Promise<Record<string, unknown>>) {
@@ -133,12 +133,12 @@ export class OpenPage {
   }
 
   /** Waits until an expression is true in the page. */
-  async has(condition: string): Promise<void> {
+  async waitForCondition(condition: string): Promise<void> {
     await until(condition, async () => ((await this.value(condition)) === true ? true : null))
   }
 
   /** Waits until a person would read this text. */
-  async reads(text: RegExp): Promise<void> {
+  async waitForText(text: RegExp): Promise<void> {
     let seen = ''
     await until(
       `the page says ${String(text)}`,
@@ -163,7 +163,7 @@ export class OpenPage {
   }
 
   /** Takes a picture of the whole page, also of what is below the screen; or of its beginning. */
-  async take(file: string, part?: Part): Promise<void> {
+  async screenshot(file: string, part?: Clip): Promise<void> {
     const clip = part === undefined ? {} : { clip: { x: 0, y: 0, ...part } }
     const { data } = await this.#send('Page.captureScreenshot', { captureBeyondViewport: true, ...clip })
     writeFileSync(file, Buffer.from(String(data), 'base64'))

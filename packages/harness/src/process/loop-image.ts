@@ -4,11 +4,11 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { outputOf } from './restartable.ts'
+import { outputOf } from './restartable-process.ts'
 
 const IMAGE_MEBIBYTES = 192
 /** Enough for ext4 with a journal. */
-const TRIED_MEBIBYTES = 8
+const PROBE_MEBIBYTES = 8
 
 /** Seconds between ext4's own commits: so long that nothing becomes durable by itself within a round. */
 const COMMIT_SECONDS = 300
@@ -19,16 +19,16 @@ process.on('exit', () => {
 })
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(130))
 
-/** What `loopMountObstacle` has found out. */
-let obstacle: string | null | undefined
+/** What `loopMountBlocker` has found out. */
+let blocker: string | null | undefined
 
 /** Returns why loop mounts cannot be used here; null if they can. */
-export function loopMountObstacle(): string | null {
-  if (obstacle === undefined) obstacle = findObstacle()
-  return obstacle
+export function loopMountBlocker(): string | null {
+  if (blocker === undefined) blocker = findBlocker()
+  return blocker
 }
 
-function findObstacle(): string | null {
+function findBlocker(): string | null {
   if (process.platform !== 'linux') return 'loop mounts need Linux'
   if (process.getuid?.() !== 0) return 'loop mounts need root'
   for (const tool of ['mkfs.ext4', 'mount', 'losetup'])
@@ -36,7 +36,7 @@ function findObstacle(): string | null {
   // Whether the root of a container may mount, and has loop devices, only a try tells.
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-loop-'))
   try {
-    new LoopImage(path.join(directory, 'try'), TRIED_MEBIBYTES).dispose()
+    new LoopImage(path.join(directory, 'try'), PROBE_MEBIBYTES).dispose()
     return null
   } catch (error) {
     // Behind the last colon stands what the system says, as `Operation not permitted`.

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { createServer, get } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
-import { type DevCluster, nodeUrlAt, pictureOf } from './dev-cluster.ts'
+import { type DevCluster, nodeUrlAt, fetchOverview } from './dev-cluster.ts'
 import { desktop, type DevTools } from './devtools.ts'
 import { printLine } from './report.ts'
 
@@ -14,10 +14,10 @@ import { printLine } from './report.ts'
 const markup = (name: string): string => `<marquee>${name}</marquee>`
 
 /** Looks at the page of a node: a key, its value and an event have markup in them. */
-export async function markupStaysText(browser: DevTools, { url, pageUrl }: DevCluster): Promise<void> {
+export async function checkHtmlEscaping(browser: DevTools, { url, pageUrl }: DevCluster): Promise<void> {
   const cache = await connect(url)
   // A node counts only the keys of the shards that it leads. So each shard needs keys, and the node must lead one.
-  const { nodes } = await pictureOf(pageUrl)
+  const { nodes } = await fetchOverview(pageUrl)
   const nodeUrl = nodeUrlAt(
     nodes.findIndex(({ leads }) => leads === Math.max(...nodes.map((node) => node.leads))),
   )
@@ -27,14 +27,14 @@ export async function markupStaysText(browser: DevTools, { url, pageUrl }: DevCl
   // The node logs the origin that it refuses.
   await once(get(nodeUrl, { agent: false, headers: { origin: markup('event') } }), 'response')
   const page = await browser.page(nodeUrl, desktop)
-  await page.reads(/<marquee>event/)
+  await page.waitForText(/<marquee>event/)
   await page.click('section[aria-labelledby=hot] button')
-  await page.reads(/largest keys\s+<marquee>key[^]*largest prefixes\s+<marquee>key/)
+  await page.waitForText(/largest keys\s+<marquee>key[^]*largest prefixes\s+<marquee>key/)
   await page.type('section[aria-labelledby=keys] input', markup('key'))
   await page.click('section[aria-labelledby=keys] form button')
-  await page.reads(/40 keys[^]*<marquee>key[^]*<marquee>value/)
+  await page.waitForText(/40 keys[^]*<marquee>key[^]*<marquee>value/)
   await page.click('table.keys button')
-  await page.reads(/<marquee>key.*\s+version \d+, never expires\s+<marquee>value/)
+  await page.waitForText(/<marquee>key.*\s+version \d+, never expires\s+<marquee>value/)
   assert((await page.value('document.querySelector("marquee")')) === null, 'the page rendered text as HTML')
   await page.close()
   printLine('HTML in keys, values and events is escaped')
@@ -47,14 +47,14 @@ const reportFrameUrlScript = `
   if (parent !== window) addEventListener('load', () => parent.postMessage(document.title + ' ' + location.href, '*'))`
 
 /** A page of another port frames both pages and reads their pictures. It does the same with its own server, where both must succeed. */
-export async function foreignPagesSeeNothing(browser: DevTools, dev: DevCluster): Promise<void> {
+export async function checkCrossOriginBlocked(browser: DevTools, dev: DevCluster): Promise<void> {
   const server = createServer((_, response) =>
     response.setHeader('content-type', 'text/html').end('<title>Quorate</title>'),
   ).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const own = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
   const page = await browser.page(`${own}foreign`, desktop, reportFrameUrlScript)
-  await page.has('document.title === "Quorate" && document.body !== null')
+  await page.waitForCondition('document.title === "Quorate" && document.body !== null')
   await page.value(`(async () => {
     const read = []
     for (const url of ${JSON.stringify([dev.pageUrl, nodeUrlAt(0), own])}) {
@@ -63,7 +63,7 @@ export async function foreignPagesSeeNothing(browser: DevTools, dev: DevCluster)
     }
     window.read = read
   })()`)
-  await page.has('window.read !== undefined')
+  await page.waitForCondition('window.read !== undefined')
   const seen = JSON.stringify(await page.value('[read, framed.filter((one) => one.startsWith("Quorate"))]'))
   assert(seen === JSON.stringify([[own], [`Quorate ${own}`]]), `a cross-origin page read and framed ${seen}`)
   await page.close()
@@ -71,7 +71,7 @@ export async function foreignPagesSeeNothing(browser: DevTools, dev: DevCluster)
   printLine('a cross-origin page can neither read the page nor frame it')
 }
 
-export async function nothingWithoutToken(browser: DevTools, { pageUrl, data }: DevCluster): Promise<void> {
+export async function checkTokenRequired(browser: DevTools, { pageUrl, data }: DevCluster): Promise<void> {
   const page = await browser.page(pageUrl, desktop)
   const signIn = async (token: string): Promise<void> => {
     assert(
@@ -81,11 +81,11 @@ export async function nothingWithoutToken(browser: DevTools, { pageUrl, data }: 
     await page.type('input[type=password]', token)
     await page.click('form button')
   }
-  await page.reads(/requires a token/)
+  await page.waitForText(/requires a token/)
   await signIn('a-guess')
-  await page.reads(/is invalid or has been revoked/)
+  await page.waitForText(/is invalid or has been revoked/)
   await signIn(readFileSync(path.join(data, 'token'), 'utf8'))
-  await page.reads(/1 node[^]*Inspect a key/)
+  await page.waitForText(/1 node[^]*Inspect a key/)
   await page.close()
   printLine('with tokens enabled, the page shows nothing before sign-in')
 }

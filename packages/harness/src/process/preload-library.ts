@@ -4,18 +4,18 @@ import { installPackages } from './debian-package.ts'
 
 interface PreloadLibrary {
   readonly debianPackage: string
-  readonly places: readonly string[]
+  readonly paths: readonly string[]
 }
 
 /** Sets the wall clock to what `FAKETIME` says. */
 export const fakeTime: PreloadLibrary = {
   debianPackage: 'libfaketime',
-  places: inLibraryDirectories('faketime/libfaketime.so.1'),
+  paths: inLibraryDirectories('faketime/libfaketime.so.1'),
 }
 
 /** Returns the library's path; null if it is missing and must not be installed. Throws if the installation fails. */
-export function findLibrary({ debianPackage, places }: PreloadLibrary, install: boolean): string | null {
-  const find = (): string | null => places.find((place) => existsSync(place)) ?? null
+export function findLibrary({ debianPackage, paths }: PreloadLibrary, install: boolean): string | null {
+  const find = (): string | null => paths.find((place) => existsSync(place)) ?? null
   const known = find()
   if (known !== null || !install) return known
   installPackages(debianPackage)

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import path from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
 import { checkout as root } from '../install/package.ts'
-import { NotHereError } from './refusal.ts'
+import { UnsupportedEnvironmentError } from './errors.ts'
 import { progress } from './report.ts'
 
 /** The releases whose builds are packed. */
@@ -43,7 +43,7 @@ export function releaseIn(checkout: string, name: string): ReleasedBuild {
 export function buildCommit(commit: string, directory: string): ReleasedBuild {
   // A clone may lack that part of the history, and a copy may have no repository.
   if (spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: root }).status !== 0)
-    throw new NotHereError(`commit ${commit} not found in this repository`)
+    throw new UnsupportedEnvironmentError(`commit ${commit} not found in this repository`)
   progress(`building ${commit}`)
   mkdirSync(directory, { recursive: true })
   const archive = `${directory}.tar`

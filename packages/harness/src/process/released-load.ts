@@ -6,10 +6,10 @@ import { pathToFileURL } from 'node:url'
 import type { Operation } from '../workload/history.ts'
 import type { LoadOptions } from './load-run.ts'
 import type { ReleasedBuild } from './released-build.ts'
-import { killAtExit } from './restartable.ts'
+import { killAtExit } from './restartable-process.ts'
 
 /** The clocks of two processes can be compared only this exactly, so operations count as longer by this much at both ends. */
-const BLUR_MS = 0.1
+const CLOCK_UNCERTAINTY_MS = 0.1
 
 /** How often the process prints the operations that have ended. */
 const PRINT_MS = 50
@@ -55,12 +55,12 @@ export async function startReleasedLoad(
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]()
   const first = await lines.next()
   if (first.done === true) throw new Error(`the clients of ${name} failed to start`)
-  const later = Number(first.value) - clockAhead()
+  const offsetMs = Number(first.value) - clockAhead()
   let completed = 0
   const read = async (): Promise<void> => {
     for await (const line of lines) {
       completed += 1
-      record(inTimeOf(later, JSON.parse(line) as Operation))
+      record(shiftTimes(offsetMs, JSON.parse(line) as Operation))
     }
   }
   const reading = read()
@@ -75,12 +75,12 @@ export async function startReleasedLoad(
   }
 }
 
-function inTimeOf(later: number, operation: Operation): Operation {
+function shiftTimes(offsetMs: number, operation: Operation): Operation {
   const { callMs, returnMs } = operation
   return {
     ...operation,
-    callMs: callMs + later - BLUR_MS,
-    returnMs: returnMs === null ? null : returnMs + later + BLUR_MS,
+    callMs: callMs + offsetMs - CLOCK_UNCERTAINTY_MS,
+    returnMs: returnMs === null ? null : returnMs + offsetMs + CLOCK_UNCERTAINTY_MS,
   }
 }
 

@@ -1,5 +1,5 @@
 // How a program reports: progress on stderr, the outcome on stdout, and an exit code.
-import { EXIT_SKIPPED, EXIT_USAGE, NotHereError, HarnessUsageError } from './refusal.ts'
+import { EXIT_SKIPPED, EXIT_USAGE, UnsupportedEnvironmentError, HarnessUsageError } from './errors.ts'
 
 const EXIT_INTERRUPTED = 130
 
@@ -29,7 +29,7 @@ function explain(error: unknown): number {
     progress(error.message)
     return EXIT_USAGE
   }
-  if (error instanceof NotHereError) {
+  if (error instanceof UnsupportedEnvironmentError) {
     progress(`SKIPPED: ${error.message}`)
     return EXIT_SKIPPED
   }

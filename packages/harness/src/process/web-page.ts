@@ -56,7 +56,7 @@ export async function servePage(port: number, node: NodeAddresses): Promise<Page
   let reported: ((reached: readonly Attempt[]) => void) | null = null
   const server = createServer((request, response) => {
     if (request.url === '/') response.setHeader('content-type', 'text/html').end(page)
-    else if (request.url !== '/report') passOn(node.operators, request, response)
+    else if (request.url !== '/report') proxyRequest(node.operators, request, response)
     else
       void text(request).then((body) => {
         const reached = Object.entries(JSON.parse(body) as Record<Attempt, boolean>)
@@ -71,7 +71,7 @@ export async function servePage(port: number, node: NodeAddresses): Promise<Page
 }
 
 /** Passes a request on to the node as it is, as if the page's name led there by now. */
-function passOn(
+function proxyRequest(
   address: string,
   { method, url, rawHeaders }: IncomingMessage,
   response: ServerResponse,

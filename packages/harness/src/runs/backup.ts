@@ -13,7 +13,7 @@ import { printLine, progress } from '../process/report.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import { runQuorate } from '../store/quorate-serve.ts'
 import { percentile } from '../trial/percentile.ts'
-import type { ScriptedLoad, Steps } from '../trial/script.ts'
+import type { ScriptedLoad, ScriptSteps } from '../trial/script.ts'
 import type { Operation } from '../workload/history.ts'
 
 const TIMEOUT_MS = 30_000
@@ -32,7 +32,7 @@ const flags = {
   restoreRate: text('passed to `quorate restore --rate`', '0'),
 }
 
-type Given = Values<typeof flags>
+type RunOptions = Values<typeof flags>
 
 export const backup: NamedRun = scriptedRun({
   name: 'backup',
@@ -46,7 +46,11 @@ export const backup: NamedRun = scriptedRun({
   }),
 })
 
-async function start(context: WorkloadContext, cluster: QuorateCluster, given: Given): Promise<ScriptedLoad> {
+async function start(
+  context: WorkloadContext,
+  cluster: QuorateCluster,
+  given: RunOptions,
+): Promise<ScriptedLoad> {
   progress(`writing ${given.keys} keys`)
   const cache = await connect(cluster.endpoints, { timeout: TIMEOUT_MS })
   for (const keys of batchesOf(given))
@@ -74,7 +78,11 @@ async function start(context: WorkloadContext, cluster: QuorateCluster, given: G
   }
 }
 
-async function backUp(cluster: QuorateCluster, steps: Steps, { runs, calm, rate }: Given): Promise<void> {
+async function backUp(
+  cluster: QuorateCluster,
+  steps: ScriptSteps,
+  { runs, calm, rate }: RunOptions,
+): Promise<void> {
   const file = fileOf(cluster)
   const limit = rate === undefined ? [] : ['--rate', rate]
   const [before, during]: [number[], number[]] = [[], []]
@@ -91,7 +99,7 @@ async function backUp(cluster: QuorateCluster, steps: Steps, { runs, calm, rate 
 }
 
 /** Starts an empty cluster on the same machines, and restores the last backup into it. The data of the first cluster stays beside it. */
-async function restore(cluster: QuorateCluster, { restoreRate }: Given): Promise<void> {
+async function restore(cluster: QuorateCluster, { restoreRate }: RunOptions): Promise<void> {
   await cluster.stop()
   for (const machine of cluster.machines)
     cluster.install(machine, { flags: { data: path.join(machine.disk.directory, 'restored') } })
@@ -104,7 +112,7 @@ async function restore(cluster: QuorateCluster, { restoreRate }: Given): Promise
 /** `slots`: the shard of each slot in the cluster that was backed up. */
 async function compare(
   { endpoints }: QuorateCluster,
-  given: Given,
+  given: RunOptions,
   history: readonly Operation[],
   slots: ArrayLike<number>,
 ): Promise<Violation[]> {
@@ -121,13 +129,13 @@ async function compare(
   return check.violations
 }
 
-function* batchesOf({ keys }: Given): Generator<string[]> {
+function* batchesOf({ keys }: RunOptions): Generator<string[]> {
   for (let from = 0; from < keys; from += BATCH_SIZE)
     yield Array.from({ length: Math.min(BATCH_SIZE, keys - from) }, (_, at) => `k${from + at}`)
 }
 
 /** Each value begins with a name of its own: the key for its first value, and later the number of the write. */
-const padded = (name: string, { valueBytes }: Given): string => `${name} `.padEnd(valueBytes, '.')
+const padded = (name: string, { valueBytes }: RunOptions): string => `${name} `.padEnd(valueBytes, '.')
 
 const fileOf = (cluster: QuorateCluster): string =>
   path.join(cluster.machine('n1').disk.directory, 'quorate.bak')

@@ -30,7 +30,7 @@ export const browser: NamedRun = checkRun({
     await cluster.start(SERVED_TIMEOUT_MS)
     const clients = cluster.machine('n1').address('client').listen
     const peers = cluster.machine('n1').address('peer').listen
-    await servesPrograms(clients, launcher)
+    await checkNonBrowserClients(clients, launcher)
     const server = await servePage(port, { clients, peers, operators })
     const mayReach = new Map<string, readonly Attempt[]>([
       [`http://127.0.0.1:${port}`, []],
@@ -51,7 +51,7 @@ export const browser: NamedRun = checkRun({
 const listOf = (attempts: readonly Attempt[]): string => attempts.join(', ') || 'nothing'
 
 /** Checks that the node serves the client and the command line, which are no pages. */
-async function servesPrograms(address: string, launcher: string | undefined): Promise<void> {
+async function checkNonBrowserClients(address: string, launcher: string | undefined): Promise<void> {
   const cache = await connect(address)
   await cache.set('key', 'value')
   await cache.close()

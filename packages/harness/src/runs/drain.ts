@@ -10,8 +10,8 @@ export const simulatedDrain: NamedRun = checkRun({
   flags: { shards: count('number of shards', 256), seed: count('the seed of the simulation', 1, 0) },
   check: async ({ shards, seed }) => {
     // The simulator brings the whole node with it, which every other run would have to load, too.
-    const { Drain } = await import('../simulation/drain.ts')
-    const drain = new Drain(shards, seed)
+    const { DrainScenario } = await import('../simulation/drain.ts')
+    const drain = new DrainScenario(shards, seed)
     await drain.start()
     const cache = await drain.connect('c1')
     await drain.world.time.until(drain.use(cache), 600_000)

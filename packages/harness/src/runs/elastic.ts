@@ -28,15 +28,15 @@ interface Step {
   readonly hosts: readonly string[]
 }
 
-const growing: readonly Step[] = [
+const growthSteps: readonly Step[] = [
   { what: 'the cluster grows to three nodes', machines: ['n2', 'n3'], act: join, hosts: ['n1', 'n2', 'n3'] },
 ]
 
-const comingAndGoing: readonly Step[] = [
+const churnSteps: readonly Step[] = [
   { what: 'two nodes join', machines: ['n4', 'n5'], act: join, hosts: ['n1', 'n2', 'n3', 'n4', 'n5'] },
   { what: 'a node is drained', machines: ['n1'], act: drain, hosts: ['n2', 'n3', 'n4', 'n5'] },
   { what: 'a disk is lost', machines: ['n2'], act: loseDisk, hosts: ['n2', 'n3', 'n4', 'n5'] },
-  { what: 'a node fails permanently', machines: ['n3'], act: bury, hosts: ['n2', 'n4', 'n5'] },
+  { what: 'a node fails permanently', machines: ['n3'], act: killPermanently, hosts: ['n2', 'n4', 'n5'] },
 ]
 
 export const elastic: NamedRun = scriptedRun({
@@ -54,7 +54,7 @@ export const elastic: NamedRun = scriptedRun({
   },
   scenario: ({ shards, clients, think, calm, replaceAfter, killEvery, grow }) => ({
     nodes: grow ? 3 : 5,
-    founders: grow ? 1 : 3,
+    bootstrapNodes: grow ? 1 : 3,
     survivors: grow ? 3 : 4,
     shards,
     clients,
@@ -64,7 +64,7 @@ export const elastic: NamedRun = scriptedRun({
       play: async (steps) => {
         await steps.baseline(calm)
         const kills = new RandomKills(cluster.machines, steps, context.random, killEvery * 1_000)
-        for (const { what, machines, act, hosts } of grow ? growing : comingAndGoing)
+        for (const { what, machines, act, hosts } of grow ? growthSteps : churnSteps)
           await steps.run(what, machines, async () => {
             for (const name of machines) await act(cluster.machine(name), cluster, kills)
             const wanted = `all replicas are on ${hosts.join(' ')} (${what})`
@@ -92,7 +92,7 @@ async function loseDisk(machine: Machine, _: QuorateCluster, kills: RandomKills)
   machine.start()
 }
 
-function bury(machine: Machine, _: QuorateCluster, kills: RandomKills): Promise<void> {
+function killPermanently(machine: Machine, _: QuorateCluster, kills: RandomKills): Promise<void> {
   return kills.killNow(machine)
 }
 
@@ -105,11 +105,11 @@ function isPlaced(answers: readonly NodeStatus[], shards: number, hosts: readonl
   const live = groups.flatMap(({ replicas }) => replicas.filter(({ state }) => state === 'live'))
   if (live.length !== shards * COPIES || live.some(({ node }) => !hosts.includes(node))) return false
   const replicasPerNode = Math.floor(live.length / hosts.length)
-  const whole = groups.filter(
+  const complete = groups.filter(
     ({ leader }) => leader?.voters.length === COPIES && leader.learners.length === 0,
   )
   return (
-    whole.length === shards &&
+    complete.length === shards &&
     hosts.every((name) => live.filter(({ node }) => node === name).length >= replicasPerNode)
   )
 }

@@ -11,11 +11,11 @@ import type { WorkloadContext } from '../workload/workload.ts'
 import { printLine, progress } from '../process/report.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
-import type { ScriptedLoad, Steps } from '../trial/script.ts'
+import type { ScriptedLoad, ScriptSteps } from '../trial/script.ts'
 import type { PlannedOperation } from '../workload/plan.ts'
 import type { Worker } from '../workload/worker.ts'
 import { zipf } from '../workload/zipf.ts'
-import { ContentWatch, type Watched } from './content-watch.ts'
+import { UsageMonitor, type PeakUsage } from './usage-monitor.ts'
 import { LocalCaches } from './local-caches.ts'
 
 const POLL_MS = 100
@@ -28,7 +28,7 @@ const BYTES_ABOVE_LIMIT = 1.25
 const HITS_OF_LRU_MIN = 0.95
 const ERRORS_SHOWN_MAX = 5
 /** Longer than any follower waits before it campaigns. */
-const LEADER_AWAY_MS = 1_500
+const LEADER_PAUSE_MS = 1_500
 /** All accesses count, but the history has only one in so many: millions of operations would not fit into memory. */
 const RECORDED_ONE_IN = 16
 
@@ -48,7 +48,7 @@ const flags = {
   minutes: amount('time limit; the run fails if any values are still unwritten', 20),
 }
 
-type Given = Values<typeof flags>
+type RunOptions = Values<typeof flags>
 
 export const eviction: NamedRun = scriptedRun({
   name: 'eviction',
@@ -63,9 +63,13 @@ export const eviction: NamedRun = scriptedRun({
   }),
 })
 
-async function start(context: WorkloadContext, cluster: QuorateCluster, given: Given): Promise<ScriptedLoad> {
-  const watch = new ContentWatch(cluster)
-  const accesses = new Accesses(given, context.random)
+async function start(
+  context: WorkloadContext,
+  cluster: QuorateCluster,
+  given: RunOptions,
+): Promise<ScriptedLoad> {
+  const watch = new UsageMonitor(cluster)
+  const accesses = new CacheAsideLoad(given, context.random)
   const values = new LongValues(() => given.value)
   const clients = await context.repeat('eviction', (worker) => accesses.next(worker), {
     count: 1,
@@ -83,15 +87,15 @@ async function start(context: WorkloadContext, cluster: QuorateCluster, given: G
     },
     stop: () => clients.stop(),
     judge: async () => {
-      const wrong = [...accesses.judge(), ...judgeContent(await watch.stop())]
-      return wrong.map((message): Violation => ({ checker: 'eviction', message, operations: [] }))
+      const problems = [...accesses.judge(), ...checkUsage(await watch.stop())]
+      return problems.map((message): Violation => ({ checker: 'eviction', message, operations: [] }))
     },
   }
 }
 
 /** What the clients do, and how it went: they read keys, and write what they miss and some of what they hit. */
-class Accesses {
-  readonly #given: Given
+class CacheAsideLoad {
+  readonly #given: RunOptions
   readonly #random: SeededRandom
   readonly #nextKey: () => number
   readonly #local: LocalCaches
@@ -103,7 +107,7 @@ class Accesses {
   #hits = 0
   #refused = 0
 
-  constructor(given: Given, random: SeededRandom) {
+  constructor(given: RunOptions, random: SeededRandom) {
     this.#given = given
     this.#random = random
     this.#nextKey = zipf(given.keys, given.skew, () => random.next())
@@ -153,13 +157,13 @@ class Accesses {
     printLine(
       `hits ${percent(ratio)}; lru-cache ${percent(lru)}, first in first out ${percent(fifo)}: ${(ratio / lru).toFixed(3)} of lru-cache`,
     )
-    const wrong: string[] = []
+    const problems: string[] = []
     if (this.#written < this.#wanted)
-      wrong.push(`${this.#wanted - this.#written} values were not written in time`)
-    if (this.#refused > 0) wrong.push(`${this.#refused} operations were refused`)
+      problems.push(`${this.#wanted - this.#written} values were not written in time`)
+    if (this.#refused > 0) problems.push(`${this.#refused} operations were refused`)
     if (ratio < HITS_OF_LRU_MIN * lru)
-      wrong.push(`the hit rate is below ${HITS_OF_LRU_MIN} times that of lru-cache`)
-    return wrong
+      problems.push(`the hit rate is below ${HITS_OF_LRU_MIN} times that of lru-cache`)
+    return problems
   }
 
   #refuse(error: string | null): void {
@@ -171,7 +175,7 @@ class Accesses {
 const percent = (part: number): string => `${(100 * part).toFixed(1)} %`
 
 /** Prints what the nodes held, and returns what is wrong. */
-function judgeContent({ fillRatio, samples, gapMs, residentMib, diskMib }: Watched): string[] {
+function checkUsage({ fillRatio, samples, gapMs, residentMib, diskMib }: PeakUsage): string[] {
   printLine(
     `peak replica size: ${fillRatio.toFixed(3)} of its limit in ${samples} samples, at most ${gapMs.toFixed(0)} ms apart`,
   )
@@ -187,9 +191,9 @@ function judgeContent({ fillRatio, samples, gapMs, residentMib, diskMib }: Watch
  */
 async function moveLeaders(
   cluster: QuorateCluster,
-  steps: Steps,
+  steps: ScriptSteps,
   everyMs: number,
-  accesses: Accesses,
+  accesses: CacheAsideLoad,
 ): Promise<number> {
   let moves = 0
   if (everyMs === 0) return moves
@@ -200,9 +204,9 @@ async function moveLeaders(
       .toSorted((left, right) => right.led - left.led)
     if (busiest === undefined || busiest.led === 0) throw new Error('no node leads a group')
     const machine = cluster.machine(busiest.id)
-    await steps.hurt('pause', `${machine.name} is paused`, machine, async () => {
+    await steps.injectFault('pause', `${machine.name} is paused`, machine, async () => {
       machine.signal('SIGSTOP')
-      await sleep(LEADER_AWAY_MS)
+      await sleep(LEADER_PAUSE_MS)
       machine.signal('SIGCONT')
       return `it led ${busiest.led} groups`
     })

@@ -25,7 +25,7 @@ const flags = {
   rate: text('passed as `--rate` to export and import', '0'),
 }
 
-type Given = Values<typeof flags>
+type RunOptions = Values<typeof flags>
 
 export const files: NamedRun = checkRun({
   name: 'files',
@@ -72,7 +72,7 @@ async function timed(
   command: string,
   file: string,
   endpoints: readonly string[],
-  { keys, rate }: Given,
+  { keys, rate }: RunOptions,
 ): Promise<void> {
   const startedMs = performance.now()
   await runQuorate([command, file, '--rate', rate], endpoints)
@@ -106,19 +106,19 @@ const forJson: typeof forCsv = [
   bytesOf,
 ]
 
-function valueOf(at: number, { csv }: Given): number | Uint8Array {
+function valueOf(at: number, { csv }: RunOptions): number | Uint8Array {
   const kinds = csv ? forCsv : forJson
   return kinds[at % kinds.length]?.(at) ?? 0
 }
 
 /** One key in a hundred is not UTF-8. */
-const keyOf = (at: number, { csv }: Given): Buffer =>
+const keyOf = (at: number, { csv }: RunOptions): Buffer =>
   Buffer.from(`key:${at}${!csv && at % 100 === 0 ? '\xff' : ''}`, 'latin1')
 const numberOf = (key: Uint8Array): number =>
   Number.parseInt(Buffer.from(key.subarray(4)).toString('latin1'), 10)
 
 /** Resolves with the deadline of each key; 0 for none. */
-async function fill(cache: Cache, given: Given): Promise<Float64Array> {
+async function fill(cache: Cache, given: RunOptions): Promise<Float64Array> {
   progress(`writing ${given.keys} keys`)
   const deadlines = new Float64Array(given.keys)
   const write = (at: number): Promise<unknown> =>
@@ -135,7 +135,7 @@ async function fill(cache: Cache, given: Given): Promise<Float64Array> {
   return deadlines
 }
 
-async function compare(cache: Cache, given: Given, deadlines: Float64Array): Promise<string[]> {
+async function compare(cache: Cache, given: RunOptions, deadlines: Float64Array): Promise<string[]> {
   const violations: string[] = []
   const seen = new Uint8Array(given.keys)
   let [wrong, earliest, latest] = [0, 0, 0]

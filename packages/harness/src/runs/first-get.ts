@@ -21,7 +21,7 @@ const RUNS = 3
 const TIMEOUT_MS = 60_000
 
 /** Finds the sentence in README.md whose times are compared with the measured ones. */
-const PROMISE =
+const README_CLAIM =
   /the first `get` is answered (?<cluster>[\d.]+) s after `quorate dev` begins, and (?<embedded>[\d.]+) s after a program/
 
 const PROGRAM = `import { connect } from 'quorate'
@@ -41,16 +41,16 @@ export const firstGet: NamedRun = checkRun({
   flags: { git: toggle('install from git, not from a packed file') },
   check: async ({ git }, directory) => {
     const readme = readFileSync(path.join(checkout, 'README.md'), 'utf8').replaceAll(/\s+/g, ' ')
-    const promised = PROMISE.exec(readme)?.groups
+    const promised = README_CLAIM.exec(readme)?.groups
     if (promised === undefined) return ['README.md does not state the time to the first get']
     const project = path.join(directory, 'project')
     await install(project, git ? `git+file://${checkout}` : await packed(directory))
     writeFileSync(path.join(project, 'program.mjs'), PROGRAM)
-    printTimes('quorate dev', Number(promised['cluster']), await repeated(() => firstOfCluster(project)))
+    printTimes('quorate dev', Number(promised['cluster']), await repeated(() => timeDevCluster(project)))
     printTimes(
       'embedded',
       Number(promised['embedded']),
-      await repeated((run) => firstOfProgram(project, run)),
+      await repeated((run) => timeEmbeddedNode(project, run)),
     )
     return []
   },
@@ -94,7 +94,7 @@ async function repeated(measure: (run: number) => Promise<number>): Promise<numb
   return runs
 }
 
-async function firstOfCluster(project: string): Promise<number> {
+async function timeDevCluster(project: string): Promise<number> {
   const [port = 0] = await freePorts(1)
   const startedMs = performance.now()
   const dev = spawn('node_modules/.bin/quorate', ['dev', '--port', `${port}`, '--data', `dev-${port}`], {
@@ -115,7 +115,7 @@ async function firstOfCluster(project: string): Promise<number> {
   }
 }
 
-async function firstOfProgram(project: string, run: number): Promise<number> {
+async function timeEmbeddedNode(project: string, run: number): Promise<number> {
   const data = path.join(project, `embedded-${run}`)
   mkdirSync(data)
   const startedMs = performance.now()

@@ -11,9 +11,9 @@ import { checkRun } from '../command/check-run.ts'
 import { count, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { freePorts } from '../process/free-ports.ts'
-import { hasNamespaces, NamespacedProcess } from '../process/own-namespace.ts'
+import { hasNamespaces, NamespacedProcess } from '../process/namespaced-process.ts'
 import { printLine, progress } from '../process/report.ts'
-import { killAtExit } from '../process/restartable.ts'
+import { killAtExit } from '../process/restartable-process.ts'
 import { removeWorkDirectory } from '../process/work-directory.ts'
 import { launcher as ownLauncher } from '../store/quorate-serve.ts'
 
@@ -33,18 +33,18 @@ export const firstStart: NamedRun = checkRun({
     const isNamespaced = hasNamespaces()
     if (!isNamespaced) progress('PID namespaces are unavailable (they need root); using plain processes')
     for (let core = 0; core < busy; core += 1) keepCoreBusy()
-    const wrong: string[] = []
+    const failures: string[] = []
     for (let round = 1; round <= rounds; round += 1) {
       const data = path.join(directory, `round-${round}`)
       mkdirSync(data)
       const faults = await startTwo({ data, launcher, isNamespaced })
       if (faults.length === 0) removeWorkDirectory(data)
-      else wrong.push(`round ${round}: ${faults.join('; ')}`)
-      if (faults.length > 0) progress(wrong.at(-1) ?? '')
-      if (round % PROGRESS_ROUNDS === 0) progress(`${round} rounds, ${wrong.length} failed`)
+      else failures.push(`round ${round}: ${faults.join('; ')}`)
+      if (faults.length > 0) progress(failures.at(-1) ?? '')
+      if (round % PROGRESS_ROUNDS === 0) progress(`${round} rounds, ${failures.length} failed`)
     }
-    printLine(`${rounds} rounds of two simultaneous first starts, ${wrong.length} failed`)
-    return wrong
+    printLine(`${rounds} rounds of two simultaneous first starts, ${failures.length} failed`)
+    return failures
   },
 })
 
@@ -66,43 +66,43 @@ function keepCoreBusy(): void {
 /** Starts two nodes on one directory; returns what went wrong. */
 async function startTwo(round: Round): Promise<string[]> {
   const ports = await freePorts(4)
-  const places = [ports.slice(0, 2), ports.slice(2)] as const
-  const [one, other] = places.map((place) => startNode(round, place)) as [
+  const portPairs = [ports.slice(0, 2), ports.slice(2)] as const
+  const [one, other] = portPairs.map((portPair) => startNode(round, portPair)) as [
     NamespacedProcess,
     NamespacedProcess,
   ]
   try {
     const first = await Promise.race([
-      one.ended.then((ended) => ({ ended, stayed: other, place: places[1] })),
-      other.ended.then((ended) => ({ ended, stayed: one, place: places[0] })),
+      one.ended.then((ended) => ({ ended, survivor: other, portPair: portPairs[1] })),
+      other.ended.then((ended) => ({ ended, survivor: one, portPair: portPairs[0] })),
       sleep(DECIDED_WITHIN_MS, null, { ref: false }),
     ])
     if (first === null) return ['neither node was refused']
-    const { ended, stayed, place } = first
+    const { ended, survivor, portPair } = first
     const faults = /\(IN_USE\)/.test(ended.output) ? [] : [`one node exited with ${lastLine(ended.output)}`]
-    return [...faults, ...(await expectKept(round, stayed, place))]
+    return [...faults, ...(await checkDurability(round, survivor, portPair))]
   } finally {
     await Promise.all([one.kill(), other.kill()])
   }
 }
 
 /** Checks that the node that stayed takes a write, ends in order, and has the write when it is started again. */
-async function expectKept(
+async function checkDurability(
   round: Round,
-  stayed: NamespacedProcess,
-  place: readonly number[],
+  survivor: NamespacedProcess,
+  portPair: readonly number[],
 ): Promise<string[]> {
   const { data } = round
-  const written = await queryNode(stayed, place, (cache) => cache.set(KEY, data))
+  const written = await queryNode(survivor, portPair, (cache) => cache.set(KEY, data))
   if (written instanceof Error) return [`the surviving node is not serving: ${written.message}`]
-  const deleted = stayed.deletedFiles(data)
+  const deleted = survivor.deletedFiles(data)
   const faults =
     deleted.length === 0 ? [] : [`${deleted.length} open files of the surviving node were deleted`]
-  const { code, output } = await stayed.stop()
+  const { code, output } = await survivor.stop()
   if (code !== 0) faults.push(`the surviving node exited with ${code}: ${lastLine(output)}`)
-  const restarted = startNode(round, place)
+  const restarted = startNode(round, portPair)
   try {
-    const found = await queryNode(restarted, place, (cache) => cache.get(KEY))
+    const found = await queryNode(restarted, portPair, (cache) => cache.get(KEY))
     if (found instanceof Error) faults.push(`the surviving node failed to restart: ${found.message}`)
     else if (found !== data) faults.push('THE ACKNOWLEDGED WRITE IS LOST')
   } finally {

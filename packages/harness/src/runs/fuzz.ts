@@ -1,10 +1,10 @@
 // Feeds generated and damaged inputs to the parsers that this project wrote (docs/contributing/harness.md, "The fuzzer").
 import { checkRun } from '../command/check-run.ts'
-import { amount, count, optional, repeatCommand, text, trialFlags } from '../command/flags.ts'
+import { amount, count, optional, reproduceCommand, text, trialFlags } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { defaultCaps, MIB } from '../fuzz/caps.ts'
 import { fuzz, type FuzzResult } from '../fuzz/fuzz.ts'
-import { HarnessUsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/errors.ts'
 import { printLine, progress } from '../process/report.ts'
 import { formatTable } from '../process/table.ts'
 
@@ -45,7 +45,7 @@ export const fuzzRun: NamedRun = checkRun({
       })
       rows.push(rowOf(name, isInNode, result))
       for (const finding of result.findings) {
-        const repeat = repeatCommand({ seed, target: name, input: finding.input }, 'fuzz')
+        const repeat = reproduceCommand({ seed, target: name, input: finding.input }, 'fuzz')
         violations.push(`${name}: ${finding.reason}\n  input: ${finding.preview}\n  repeat: ${repeat}`)
       }
     }
@@ -57,6 +57,6 @@ export const fuzzRun: NamedRun = checkRun({
 
 function rowOf(name: string, isInNode: boolean, result: FuzzResult): string[] {
   const { inputs, refused, findings, cpuMs, blockedMs, memoryBytes } = result
-  const figures = [inputs, refused, findings.length, cpuMs, isInNode ? blockedMs : null, memoryBytes / MIB]
-  return [name, ...figures.map((figure) => figure?.toFixed(0) ?? '-')]
+  const stats = [inputs, refused, findings.length, cpuMs, isInNode ? blockedMs : null, memoryBytes / MIB]
+  return [name, ...stats.map((figure) => figure?.toFixed(0) ?? '-')]
 }

@@ -7,7 +7,7 @@ import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { checkout, installInto, packPackage, runIn } from '../install/package.ts'
 import { writeTypeProjects } from '../install/type-projects.ts'
-import { HarnessUsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 
 /** The commit that is checked out. */
@@ -26,7 +26,7 @@ const USE = `
   await node.stop()`
 
 /** Each way gets an empty folder and the packed file. A way that throws has failed. */
-const ways: Record<string, (folder: string, file: string) => Promise<void>> = {
+const scenarios: Record<string, (folder: string, file: string) => Promise<void>> = {
   'installed from git': async (folder) => {
     await installInto(folder, FROM_GIT)
     await use(folder)
@@ -92,14 +92,14 @@ export const install: NamedRun = checkRun({
   flags: {},
   operand: ['[part]', 'run only the scenarios whose name contains this text'],
   check: async (_, directory, [part = '']) => {
-    const chosen = Object.entries(ways).filter(([name]) => name.includes(part))
+    const chosen = Object.entries(scenarios).filter(([name]) => name.includes(part))
     if (chosen.length === 0)
-      throw new HarnessUsageError(`no scenario matches; choose from: ${Object.keys(ways).join('; ')}`)
+      throw new HarnessUsageError(`no scenario matches; choose from: ${Object.keys(scenarios).join('; ')}`)
     const file = await packPackage(directory)
     const failures: string[] = []
-    for (const [name, way] of chosen) {
+    for (const [name, scenario] of chosen) {
       const startedMs = performance.now()
-      const failure = await way(path.join(directory, name.replaceAll(/\W+/g, '-')), file).then(
+      const failure = await scenario(path.join(directory, name.replaceAll(/\W+/g, '-')), file).then(
         () => null,
         textOf,
       )

@@ -5,20 +5,20 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../command/check-run.ts'
 import { amount, count, text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
-import { HarnessUsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
-import { atLeast, atMost, type Figure, formatFigures, missesOf } from './near/figure.ts'
+import { atLeast, atMost, type Stat, formatStats, missedTargets } from './near/stat.ts'
 
 const START_MS = 60_000
 
-interface Sizes {
+interface RunOptions {
   readonly programs: number
   readonly seconds: number
   readonly idleSeconds: number
 }
 
-export const lockFigures: NamedRun = checkRun({
+export const lockBenchmark: NamedRun = checkRun({
   name: 'locks',
   about: 'measure lock hand-overs per second under contention, and log entries while waiters are idle',
   flags: {
@@ -28,17 +28,17 @@ export const lockFigures: NamedRun = checkRun({
     idleSeconds: amount('how long one client holds the lock while all others wait', 8),
   },
   check: async ({ waiters, ...sizes }, directory) => {
-    const crowds = waiters.split(',').map(Number)
-    if (!crowds.every((size) => Number.isInteger(size) && size > 0))
+    const waiterCounts = waiters.split(',').map(Number)
+    if (!waiterCounts.every((size) => Number.isInteger(size) && size > 0))
       throw new HarnessUsageError('--waiters must be positive integers, such as 10,100')
     const cluster = await QuorateCluster.open({ nodes: 3, shards: 1, directory })
     const misses: string[] = []
     try {
       await cluster.start(START_MS)
-      for (const size of crowds) {
-        const figures = await measure(cluster, size, sizes)
-        printLine(`${formatFigures(`${size.toLocaleString('en')} waiters`, figures)}\n`)
-        misses.push(...missesOf(figures))
+      for (const size of waiterCounts) {
+        const stats = await measure(cluster, size, sizes)
+        printLine(`${formatStats(`${size.toLocaleString('en')} waiters`, stats)}\n`)
+        misses.push(...missedTargets(stats))
       }
     } finally {
       await cluster.kill()
@@ -47,7 +47,7 @@ export const lockFigures: NamedRun = checkRun({
   },
 })
 
-async function measure(cluster: QuorateCluster, size: number, sizes: Sizes): Promise<Figure[]> {
+async function measure(cluster: QuorateCluster, size: number, sizes: RunOptions): Promise<Stat[]> {
   const { programs, seconds, idleSeconds } = sizes
   const open = (): Promise<Cache> => connect(cluster.endpoints)
   const [owner, ...caches] = await Promise.all([
@@ -57,21 +57,23 @@ async function measure(cluster: QuorateCluster, size: number, sizes: Sizes): Pro
   try {
     const name = `lock-${size}`
     const first = await owner.lock(name)
-    const crowd = new Crowd(name)
-    await Promise.all(caches.map((cache, at) => crowd.join(cache, Math.ceil((size - at) / caches.length))))
+    const contenders = new LockContenders(name)
+    await Promise.all(
+      caches.map((cache, at) => contenders.join(cache, Math.ceil((size - at) / caches.length))),
+    )
     const before = await entriesOf(cluster)
     await sleep(idleSeconds * 1_000)
     const idle = (await entriesOf(cluster)) - before
-    const early = crowd.holds
+    const early = contenders.holds
     const startMs = performance.now()
     await first.release()
     await sleep(seconds * 1_000)
-    const rate = crowd.holds / ((performance.now() - startMs) / 1_000)
-    await crowd.leave()
+    const rate = contenders.holds / ((performance.now() - startMs) / 1_000)
+    await contenders.leave()
     return [
       atLeast('hand-overs', rate, 1, '/s'),
       atMost(`log entries in ${idleSeconds} s without a hand-over`, idle, 0, ''),
-      atMost('overlapping or out-of-order grants', early + crowd.wrong, 0, ''),
+      atMost('overlapping or out-of-order grants', early + contenders.wrong, 0, ''),
     ]
   } finally {
     await Promise.all([owner, ...caches].map((cache) => cache.close()))
@@ -92,7 +94,7 @@ async function entriesOf(cluster: QuorateCluster): Promise<number> {
 }
 
 /** Callers that give the lock back as soon as they have it, and then wait again. */
-class Crowd {
+class LockContenders {
   holds = 0
   /** Grants whose token did not grow, or that overtook an earlier call of the same client. */
   wrong = 0

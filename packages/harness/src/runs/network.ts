@@ -37,7 +37,7 @@ export const networkFaults: NamedRun = checkRun({
   check: async (_, directory) => {
     const lab = await openLab({ nodes: 1, ports: ['echo'], directory, needsImages: false })
     try {
-      await hurt(lab)
+      await injectFaults(lab)
     } finally {
       await lab.dispose()
     }
@@ -45,7 +45,7 @@ export const networkFaults: NamedRun = checkRun({
   },
 })
 
-async function hurt({ machines, network }: RealLab): Promise<void> {
+async function injectFaults({ machines, network }: RealLab): Promise<void> {
   const [machine] = machines
   if (machine === undefined) return
   const [host = '', port = ''] = machine.address('echo').listen.split(':')
@@ -55,19 +55,19 @@ async function hurt({ machines, network }: RealLab): Promise<void> {
   const listens = async () =>
     (await exchange(host, Number(port), ANSWER_MS_MAX)) === 'ECONNREFUSED' ? null : true
   if ((await waitFor(listens, WAIT_MS_MAX)) === null)
-    throw new Error(`the echo server is not listening:\n${machine.lastLog()}`)
+    throw new Error(`the echo server is not listening:\n${machine.logTail()}`)
   for (const [name, impairment] of Object.entries(impairments)) {
     const impaired = await network.impair(bothWays([{ from: CLIENTS, to: machine.name }]), impairment)
     const timeoutMs = impairment.cut === 'drop' ? CUT_ANSWER_MS_MAX : ANSWER_MS_MAX
     const deadlineMs = performance.now() + WAIT_MS_MAX
     let seen = await exchange(host, Number(port), timeoutMs)
-    let met = await impaired.met()
+    let met = await impaired.evidence()
     // Chance may have spared the few packets of one exchange.
     while (met === null && Object.keys(impairment).length > 0) {
       if (performance.now() > deadlineMs)
         throw new Error(`${name} affected no packets within ${WAIT_MS_MAX} ms`)
       seen = await exchange(host, Number(port), timeoutMs)
-      met = await impaired.met()
+      met = await impaired.evidence()
     }
     printLine(`${name}: ${seen} (${met ?? 'no traffic affected'})`)
     await impaired.end()

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { checkRun } from '../command/check-run.ts'
 import { count } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
-import { hasNamespaces, NamespacedProcess } from '../process/own-namespace.ts'
+import { hasNamespaces, NamespacedProcess } from '../process/namespaced-process.ts'
 import { printLine, progress } from '../process/report.ts'
 import { removeWorkDirectory } from '../process/work-directory.ts'
 
@@ -101,7 +101,10 @@ class Opener {
         this.#linesRead += 1
         return answer
       }
-      const isLate = await Promise.race([this.process.wrote(), sleep(ANSWER_WITHIN_MS, true, { ref: false })])
+      const isLate = await Promise.race([
+        this.process.nextOutput(),
+        sleep(ANSWER_WITHIN_MS, true, { ref: false }),
+      ])
       if (isLate === true) throw new Error(`no answer to "${line}": ${this.process.output}`)
     }
   }

@@ -51,7 +51,7 @@ interface Reader {
 
 type Open = (dist: string, dataDirectory: string) => Reader | Promise<Reader>
 
-export const ownClients: NamedRun = checkRun({
+export const inProcessClients: NamedRun = checkRun({
   name: 'own-clients',
   about: 'measure the latency of an embedded lease read and of a Redis GET, optionally against another build',
   flags: {
@@ -62,14 +62,20 @@ export const ownClients: NamedRun = checkRun({
     const builds = [checkout, ...(beside === undefined ? [] : [beside])].map((at) => path.resolve(at, 'dist'))
     const missing = builds.filter((dist) => !existsSync(path.join(dist, 'node.js')))
     if (missing.length > 0) return missing.map((dist) => `${dist} is not built`)
-    report('embedded lease read', await inTurns(embedded, builds, path.join(directory, 'embedded'), rounds))
-    report('GET at the Redis port', await inTurns(redisPort, builds, path.join(directory, 'redis'), rounds))
+    report(
+      'embedded lease read',
+      await runInterleaved(embedded, builds, path.join(directory, 'embedded'), rounds),
+    )
+    report(
+      'GET at the Redis port',
+      await runInterleaved(redisPort, builds, path.join(directory, 'redis'), rounds),
+    )
     return []
   },
 })
 
 /** Returns the microseconds of each build's rounds. */
-async function inTurns(
+async function runInterleaved(
   open: Open,
   builds: readonly string[],
   data: string,
@@ -106,8 +112,8 @@ function report(what: string, [own = [], other]: readonly number[][]): void {
 }
 
 function spreadOf(times: readonly number[]): string {
-  const [least, median, most] = [0, 0.5, 1].map((quantile) => percentile(times, quantile).toFixed(1))
-  return `${median} us (${least} to ${most})`
+  const [min, median, max] = [0, 0.5, 1].map((quantile) => percentile(times, quantile).toFixed(1))
+  return `${median} us (${min} to ${max})`
 }
 
 function embedded(dist: string, data: string): Reader {

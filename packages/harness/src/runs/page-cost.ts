@@ -22,8 +22,8 @@ const TYPING_MS = 1500
  * The load begins so many writes, and as many reads, at each beat: 2,000 operations a second. A load as fast as possible would change the
  * size of its batches from run to run, and with that the cost of an operation by half.
  */
-const KEYS_PER_BEAT = 20
-const BEAT_MS = 20
+const KEYS_PER_TICK = 20
+const TICK_MS = 20
 const WARM_RUNS = 4
 const KEYS = 10_000
 /** As `main-page.ts` of the page has it. */
@@ -55,10 +55,8 @@ export const pageCost: NamedRun = checkRun({
   },
 })
 
-function spreadOf(figures: readonly number[], digits: number): string {
-  const [lowest, median, highest] = [0, 0.5, 1].map((quantile) =>
-    percentile(figures, quantile).toFixed(digits),
-  )
+function spreadOf(stats: readonly number[], digits: number): string {
+  const [lowest, median, highest] = [0, 0.5, 1].map((quantile) => percentile(stats, quantile).toFixed(digits))
   return `${median} (${lowest} to ${highest})`
 }
 
@@ -78,7 +76,7 @@ async function measureTime(browser: DevTools, { pageUrl }: DevCluster, runsWante
       const page = await browser.page('about:blank', desktop, recordFirstPaint)
       await sleep(TYPING_MS)
       await page.navigate(url)
-      await page.has('window.firstSight > 0 && document.querySelector("canvas") !== null')
+      await page.waitForCondition('window.firstSight > 0 && document.querySelector("canvas") !== null')
       times.push(Number(await page.value('firstSight')))
       bytes = Math.max(bytes, Number(await page.value(bytesLoaded)))
       await page.close()
@@ -104,15 +102,15 @@ async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: numb
   }
   // In the first runs the leaders gather, and Node compiles the code of the nodes.
   for (let run = 0; run < WARM_RUNS; run += 1) await cpuMsPerOperation(VIEWERS)
-  const crowds = [0, 1, VIEWERS]
+  const viewerCounts = [0, 1, VIEWERS]
   const runs: Map<number, number>[] = []
   for (let run = 0; run < runsWanted; run += 1) {
     const costs = new Map<number, number>()
-    for (const viewers of [...crowds.slice(run % 3), ...crowds.slice(0, run % 3)])
+    for (const viewers of [...viewerCounts.slice(run % 3), ...viewerCounts.slice(0, run % 3)])
       costs.set(viewers, await cpuMsPerOperation(viewers))
     runs.push(costs)
   }
-  for (const viewers of crowds.slice(1)) {
+  for (const viewers of viewerCounts.slice(1)) {
     const ratios = runs.map((costs) => (costs.get(viewers) ?? NaN) / (costs.get(0) ?? NaN))
     printLine(`node CPU per operation with ${viewers} viewers: ${spreadOf(ratios, 3)} times that with none`)
   }
@@ -122,13 +120,13 @@ async function measureCpu({ url }: DevCluster, runsWanted: number, seconds: numb
 /** Resolves with the number of operations. */
 async function load(cache: Cache, end: AbortSignal): Promise<number> {
   const startMs = performance.now()
-  let beats = 0
-  for (; !end.aborted; beats += 1) {
-    const keys = Array.from({ length: KEYS_PER_BEAT }, () => `key:${Math.floor(Math.random() * KEYS)}`)
+  let ticks = 0
+  for (; !end.aborted; ticks += 1) {
+    const keys = Array.from({ length: KEYS_PER_TICK }, () => `key:${Math.floor(Math.random() * KEYS)}`)
     await Promise.all(keys.flatMap((key) => [cache.set(key, 'x'.repeat(100)), cache.get(key)]))
-    await sleep(Math.max(0, startMs + (beats + 1) * BEAT_MS - performance.now()))
+    await sleep(Math.max(0, startMs + (ticks + 1) * TICK_MS - performance.now()))
   }
-  return beats * KEYS_PER_BEAT * 2
+  return ticks * KEYS_PER_TICK * 2
 }
 
 /** Asks what the page asks, from `phase` seconds on. Browsers would take the cores from the nodes, and change what an operation costs. */
@@ -177,10 +175,12 @@ async function probeBesideViewers(browser: DevTools): Promise<boolean> {
     }
   })
   const pages = await Promise.all(Array.from({ length: VIEWERS }, () => browser.page(nodeUrl, desktop)))
-  await Promise.all(pages.map((page) => page.reads(/Hot and large keys/)))
+  await Promise.all(pages.map((page) => page.waitForText(/Hot and large keys/)))
   await Promise.all(pages.map((page) => page.click('section[aria-labelledby=hot] button')))
   await Promise.all(
-    pages.map((page) => page.reads(/busiest keys|Nothing was counted|requests are already in progress/)),
+    pages.map((page) =>
+      page.waitForText(/busiest keys|Nothing was counted|requests are already in progress/),
+    ),
   )
   end.abort()
   await Promise.all(probes)

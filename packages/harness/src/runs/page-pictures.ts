@@ -8,9 +8,9 @@ import { checkRun } from '../command/check-run.ts'
 import { text } from '../command/flags.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { browserPackages } from '../process/browser.ts'
-import { pictureOf, startDev } from '../process/dev-cluster.ts'
-import { desktop, DevTools, type OpenPage, type Screen } from '../process/devtools.ts'
-import { foreignPagesSeeNothing, markupStaysText, nothingWithoutToken } from '../process/page-checks.ts'
+import { fetchOverview, startDev } from '../process/dev-cluster.ts'
+import { desktop, DevTools, type BrowserPage, type Screen } from '../process/devtools.ts'
+import { checkCrossOriginBlocked, checkHtmlEscaping, checkTokenRequired } from '../process/page-checks.ts'
 import { printLine } from '../process/report.ts'
 import { runQuorate } from '../store/quorate-serve.ts'
 
@@ -20,7 +20,7 @@ const CURVE_MS = 12_000
 const guide = { width: 800, height: 960, scale: 0.75 }
 const phone: Screen = { width: 390, height: 844, colors: 'dark', isPhone: true }
 
-export const pagePictures: NamedRun = checkRun({
+export const pageScreenshots: NamedRun = checkRun({
   name: 'page-pictures',
   about: 'take screenshots of the `quorate dev` page in Chromium, and check its content',
   flags: { out: text('output directory for the screenshots', 'page-pictures') },
@@ -30,15 +30,15 @@ export const pagePictures: NamedRun = checkRun({
     const dev = await startDev(directory, ['--nodes', '4', '--shards', '8'])
     mkdirSync(out, { recursive: true })
     const browser = await DevTools.open(directory)
-    await realNodes(browser, dev.pageUrl, out)
-    await madeUp(browser, dev.pageUrl, out)
-    await markupStaysText(browser, dev)
+    await screenshotRealNodes(browser, dev.pageUrl, out)
+    await screenshotMockStates(browser, dev.pageUrl, out)
+    await checkHtmlEscaping(browser, dev)
     // The checks below are refused, of which the browser complains rightly.
-    const complaints = [...browser.complaints]
-    await foreignPagesSeeNothing(browser, dev)
+    const complaints = [...browser.errors]
+    await checkCrossOriginBlocked(browser, dev)
     await dev.stop()
     const secured = await startDev(path.join(directory, 'secured'), ['--nodes', '1', '--tls'])
-    await nothingWithoutToken(browser, secured)
+    await checkTokenRequired(browser, secured)
     await secured.stop()
     await browser.close()
     printLine(`screenshots saved in ${path.resolve(out)}`)
@@ -46,45 +46,45 @@ export const pagePictures: NamedRun = checkRun({
   },
 })
 
-async function realNodes(browser: DevTools, url: string, out: string): Promise<void> {
+async function screenshotRealNodes(browser: DevTools, url: string, out: string): Promise<void> {
   const page = await browser.page(url, desktop)
-  await page.reads(/All is well/)
-  await page.reads(/Demo load/)
+  await page.waitForText(/All is well/)
+  await page.waitForText(/Demo load/)
   await page.click('[role=switch]')
   await sleep(CURVE_MS)
   await page.click('section[aria-labelledby=hot] button')
-  await page.reads(/busiest prefixes[^]*page-load:/)
+  await page.waitForText(/busiest prefixes[^]*page-load:/)
   await page.type('section[aria-labelledby=keys] input', 'page-load:')
   await page.click('section[aria-labelledby=keys] form button')
-  await page.reads(/\d keys?, /)
+  await page.waitForText(/\d keys?, /)
   await take(page, out, 'well')
 
-  const { nodes } = await pictureOf(url)
+  const { nodes } = await fetchOverview(url)
   const victim = nodes.toSorted((one, other) => other.leads - one.leads)[0]?.name ?? ''
   await page.click(`[aria-label="kill -9 ${victim}"]`)
-  await page.reads(new RegExp(`every shard is served[^]*${victim} is stopped`))
+  await page.waitForText(new RegExp(`every shard is served[^]*${victim} is stopped`))
   await sleep(CURVE_MS / 2)
-  await page.reads(/\b0 failed/)
+  await page.waitForText(/\b0 failed/)
   await take(page, out, 'killed')
-  await page.take(path.join(out, 'guide.png'), guide)
+  await page.screenshot(path.join(out, 'guide.png'), guide)
   const small = await browser.page(url, phone)
-  await small.reads(/wrong/)
+  await small.waitForText(/wrong/)
   await sleep(CURVE_MS / 2)
   await take(small, out, 'phone')
   await small.close()
   await page.click(`[aria-label="start ${victim}"]`)
-  await page.reads(/All is well/)
+  await page.waitForText(/All is well/)
 
   await runQuorate(['node', 'drain', 'n4', '--yes'], ['127.0.0.1:7400'])
-  await page.reads(/n4 is drained/)
-  await page.reads(/\b0 failed/)
+  await page.waitForText(/n4 is drained/)
+  await page.waitForText(/\b0 failed/)
   await take(page, out, 'drained')
   await page.close()
 }
 
 /** Shows what cannot be had on one machine: the page is the real one, and gets other answers. */
-async function madeUp(browser: DevTools, url: string, out: string): Promise<void> {
-  const real = await pictureOf(url)
+async function screenshotMockStates(browser: DevTools, url: string, out: string): Promise<void> {
+  const real = await fetchOverview(url)
   const [first] = real.nodes
   if (first === undefined) throw new Error('the page lists no nodes')
   const full: ClusterOverview = {
@@ -99,7 +99,7 @@ async function madeUp(browser: DevTools, url: string, out: string): Promise<void
       },
     ],
   }
-  await takeMadeUp(browser, url, out, 'full-disk', [full], /the disk of n2 is full/)
+  await screenshotMock(browser, url, out, 'full-disk', [full], /the disk of n2 is full/)
   const turns = Array.from({ length: 60 }, (_, turn) => ({
     askAgainMs: 100,
     findings: [
@@ -116,7 +116,7 @@ async function madeUp(browser: DevTools, url: string, out: string): Promise<void
     showsKeys: false,
     nodes: manyNodes(first, turn),
   }))
-  await takeMadeUp(browser, url, out, 'many', turns, /<i>n5<\/i>/)
+  await screenshotMock(browser, url, out, 'many', turns, /<i>n5<\/i>/)
 }
 
 const manyNodes = (like: NodeOverview, turn: number): NodeOverview[] =>
@@ -131,7 +131,7 @@ const manyNodes = (like: NodeOverview, turn: number): NodeOverview[] =>
     diskMs: 1 + (index % 7) / 5,
   }))
 
-async function takeMadeUp(
+async function screenshotMock(
   browser: DevTools,
   url: string,
   out: string,
@@ -146,13 +146,13 @@ async function takeMadeUp(
       Response.json(path.startsWith('/page/picture') ? pictures[turn++ % pictures.length] : [])
   }`
   const page = await browser.page(url, desktop, script)
-  await page.reads(expected)
+  await page.waitForText(expected)
   await sleep(CURVE_MS / 2)
   await take(page, out, name)
   await page.close()
 }
 
-async function take(page: OpenPage, out: string, name: string): Promise<void> {
-  await page.take(path.join(out, `${name}.png`))
+async function take(page: BrowserPage, out: string, name: string): Promise<void> {
+  await page.screenshot(path.join(out, `${name}.png`))
   printLine(`${name}.png`)
 }

@@ -4,7 +4,7 @@ import type { Random } from '@quorate/runtime'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Machine } from '../lab/machine.ts'
 import { printLine } from '../process/report.ts'
-import type { Steps } from '../trial/script.ts'
+import type { ScriptSteps } from '../trial/script.ts'
 
 export interface Victim {
   readonly node: string
@@ -12,14 +12,14 @@ export interface Victim {
   readonly role: string
 }
 
-export interface Victims {
+export interface VictimSelector {
   /** Resolves with the node that is to die next; null if any will do. */
   next(): Promise<Victim | null>
 }
 
 export class RandomKills {
   readonly #machines: readonly Machine[]
-  readonly #steps: Steps
+  readonly #steps: ScriptSteps
   readonly #random: Random
   /** How many nodes were killed, by their part. */
   readonly #killed = new Map<string, number>()
@@ -33,10 +33,10 @@ export class RandomKills {
   /** Begins at once. `everyMs` 0: kills nobody. */
   constructor(
     machines: readonly Machine[],
-    steps: Steps,
+    steps: ScriptSteps,
     random: Random,
     everyMs: number,
-    victims?: Victims,
+    victims?: VictimSelector,
   ) {
     this.#machines = machines
     this.#steps = steps
@@ -61,7 +61,7 @@ export class RandomKills {
     printLine(total === 0 ? '0 kills' : `${total} kills (${counts.join(', ')})`)
   }
 
-  async #run(everyMs: number, victims: Victims | undefined): Promise<void> {
+  async #run(everyMs: number, victims: VictimSelector | undefined): Promise<void> {
     while (!this.#isStopped) {
       await sleep(everyMs)
       const chosen = await victims?.next()
@@ -72,7 +72,7 @@ export class RandomKills {
       if (this.#isStopped || machine === undefined) continue
       const role = chosen?.node === machine.name ? chosen.role : 'others'
       this.#killed.set(role, (this.#killed.get(role) ?? 0) + 1)
-      this.#restarted = this.#steps.hurt('crash', `${machine.name} is killed`, machine, () =>
+      this.#restarted = this.#steps.injectFault('crash', `${machine.name} is killed`, machine, () =>
         restart(machine),
       )
       await this.#restarted

@@ -7,7 +7,7 @@ import type { NamedRun } from '../command/named-run.ts'
 import { checkout, installInto } from '../install/package.ts'
 import type { Machine } from '../lab/machine.ts'
 import { printLine, progress } from '../process/report.ts'
-import { outputOf } from '../process/restartable.ts'
+import { outputOf } from '../process/restartable-process.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
 
 const PACKAGES = [
@@ -64,7 +64,7 @@ export const redisPackages: NamedRun = checkRun({
 const forClusters = (machine: Machine): string => machine.address('redis-cluster').listen
 
 async function startCluster(directory: string): Promise<QuorateCluster> {
-  const cluster = await QuorateCluster.open({ nodes: 3, shards: 3, directory, morePorts: PORTS })
+  const cluster = await QuorateCluster.open({ nodes: 3, shards: 3, directory, extraPorts: PORTS })
   const advertised = cluster.machines.map((machine) => `${machine.name}=${forClusters(machine)}`).join()
   for (const machine of cluster.machines) {
     const redis = machine.address('redis').listen

@@ -9,7 +9,7 @@ import { stripVTControlCharacters } from 'node:util'
 import { checkRun } from '../command/check-run.ts'
 import type { NamedRun } from '../command/named-run.ts'
 import { freePorts } from '../process/free-ports.ts'
-import { HarnessUsageError } from '../process/refusal.ts'
+import { HarnessUsageError } from '../process/errors.ts'
 import { printLine } from '../process/report.ts'
 import { QuorateCluster } from '../store/quorate-cluster.ts'
 

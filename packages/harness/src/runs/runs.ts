@@ -10,16 +10,16 @@ import { firstGet } from './first-get.ts'
 import { firstStart } from './first-start.ts'
 import { fuzzRun } from './fuzz.ts'
 import { install } from './install.ts'
-import { lockFigures } from './locks.ts'
+import { lockBenchmark } from './locks.ts'
 import { sharedMachines } from './machines/machines.ts'
 import { moreCores } from './machines/more-cores.ts'
 import { nearControls } from './near-controls/near-controls.ts'
 import { near } from './near/near.ts'
 import { networkFaults } from './network.ts'
 import { openRace } from './open-race.ts'
-import { ownClients } from './own-clients.ts'
+import { inProcessClients } from './own-clients.ts'
 import { pageCost } from './page-cost.ts'
-import { pagePictures } from './page-pictures.ts'
+import { pageScreenshots } from './page-pictures.ts'
 import { presets } from './presets.ts'
 import { redisAnswers } from './redis-answers.ts'
 import { redisPackages } from './redis-packages.ts'
@@ -28,7 +28,7 @@ import { shardChanges } from './shards.ts'
 import { fairnessBenchmark } from './shares/fairness.ts'
 import { slowClock } from './slow-clock.ts'
 import { upgrade } from './upgrade.ts'
-import { watchFigures } from './watch/watch.ts'
+import { watchBenchmark } from './watch/watch.ts'
 
 /** Trials whose steps a script gives. */
 const scripted = [elastic, shardChanges, upgrade, eviction, backup]
@@ -41,20 +41,20 @@ const checks = [
   sharedMachines,
   moreCores,
   browser,
-  pagePictures,
+  pageScreenshots,
   pageCost,
   install,
   firstGet,
-  ownClients,
+  inProcessClients,
   redisAnswers,
   redisSuite,
   redisPackages,
   simulatedDrain,
-  watchFigures,
+  watchBenchmark,
   near,
   nearControls,
   slowClock,
-  lockFigures,
+  lockBenchmark,
   fairnessBenchmark,
   files,
   fuzzRun,

@@ -9,8 +9,8 @@ import { startKeyed } from '../workload/keyed.ts'
 import { printLine } from '../process/report.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
 import { steadyShape } from '../workload/plan.ts'
-import { RandomKills, type Victim, type Victims } from './random-kills.ts'
-import { ifKilled, settleShards } from './settle-shards.ts'
+import { RandomKills, type Victim, type VictimSelector } from './random-kills.ts'
+import { nullOnQuorateError, applyShardChange } from './apply-shard-change.ts'
 
 const VIEW_TIMEOUT_MS = 1_000
 
@@ -35,11 +35,11 @@ export const shardChanges: NamedRun = scriptedRun({
       play: async (steps) => {
         const admin = await connect(cluster.endpoints)
         await steps.baseline(calm)
-        const movers = new Movers(cluster, admin)
+        const movers = new SlotMoveVictims(cluster, admin)
         const kills = new RandomKills(cluster.machines, steps, context.random, killEvery * 1_000, movers)
         for (const [what, changes] of plan(shards))
           await steps.run(what, [], async () => {
-            for (const change of changes) await settleShards(admin, change)
+            for (const change of changes) await applyShardChange(admin, change)
           })
         await kills.stop()
         await admin.close()
@@ -50,13 +50,13 @@ export const shardChanges: NamedRun = scriptedRun({
 })
 
 /** Ids go on where the cluster was founded. */
-const plan = (founded: number): readonly (readonly [string, readonly ShardChange[]])[] => [
+const plan = (initialShards: number): readonly (readonly [string, readonly ShardChange[]])[] => [
   ['add four shards', [{ do: 'add', count: 4 }]],
   [
     'remove two shards',
     [
       { do: 'remove', shard: 1 },
-      { do: 'remove', shard: founded + 2 },
+      { do: 'remove', shard: initialShards + 2 },
     ],
   ],
   ['split a shard', [{ do: 'split', shard: 2 }]],
@@ -72,7 +72,7 @@ function longestPauseMs({ machines }: QuorateCluster): number {
 const ROLES = ['source', 'target', 'meta'] as const
 
 /** The nodes that take part while slots move, each in its turn: those that lead the source, the target and the meta group. */
-class Movers implements Victims {
+class SlotMoveVictims implements VictimSelector {
   readonly #cluster: QuorateCluster
   readonly #admin: Cache
   #turn = 0
@@ -84,7 +84,7 @@ class Movers implements Victims {
 
   /** Resolves with null while no slot moves or nobody leads the group. */
   async next(): Promise<Victim | null> {
-    const view = await this.#admin.admin.view({ timeout: VIEW_TIMEOUT_MS }).catch(ifKilled)
+    const view = await this.#admin.admin.view({ timeout: VIEW_TIMEOUT_MS }).catch(nullOnQuorateError)
     const [move] = view?.slots?.underWay ?? []
     if (move === undefined) return null
     const role = ROLES[this.#turn % ROLES.length] ?? 'meta'

@@ -16,8 +16,8 @@ export const slowClock: NamedRun = checkRun({
   flags: {},
   check: async () => {
     // The simulator brings the whole node with it, which every other run would have to load, too.
-    const { readWithSlowClock } = await import('../simulation/near-scene.ts')
-    const { holdWithSlowClock } = await import('../simulation/lock-scene.ts')
+    const { readWithSlowClock } = await import('../simulation/near-cache-scenario.ts')
+    const { holdWithSlowClock } = await import('../simulation/lock-scenario.ts')
     const scenes = { reader: readWithSlowClock, holder: holdWithSlowClock }
     const failures: string[] = []
     for (const [who, play] of Object.entries(scenes))

@@ -24,17 +24,17 @@ import { type ReleasedLoad, startReleasedLoad } from '../process/released-load.t
 import { printLine } from '../process/report.ts'
 import { makeWorkDirectory, removeWorkDirectory } from '../process/work-directory.ts'
 import type { QuorateCluster } from '../store/quorate-cluster.ts'
-import type { ScriptContext, ScriptedLoad, Steps } from '../trial/script.ts'
+import type { ScriptContext, ScriptedLoad, ScriptSteps } from '../trial/script.ts'
 import type { Operation } from '../workload/history.ts'
 import { slotsOf } from '../workload/key-slots.ts'
 import { mixedShape } from '../workload/plan.ts'
-import { settleShards } from './settle-shards.ts'
+import { applyShardChange } from './apply-shard-change.ts'
 
 const POLL_MS = 100
 /** Operations that the clients of each version end before every step, and after the last one. */
 const OPERATIONS_BETWEEN = 100
 
-const today = releaseIn(thisCheckout, 'today')
+const currentBuild = releaseIn(thisCheckout, 'today')
 
 export const upgrade: NamedRun = scriptedRun({
   name: 'upgrade',
@@ -59,7 +59,7 @@ export const upgrade: NamedRun = scriptedRun({
         ? (packed.find(({ name }) => from.startsWith(name)) ??
           buildCommit(from, path.join(directory, 'release')))
         : releaseIn(path.resolve(checkout), path.basename(checkout))
-    const builds = [...new Set([today, ...packed, released])]
+    const builds = [...new Set([currentBuild, ...packed, released])]
     return {
       nodes: 3,
       shards,
@@ -101,14 +101,14 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
       const upgraded = await changeVersions(cluster, steps, loads, plan)
       if (upgraded < cluster.machines.length) return
       movesFromMs = performance.now()
-      await gatherSlots(cluster, steps, keys)
+      await moveSlotsToOneShard(cluster, steps, keys)
       await waitForWork(loads)
     },
     stop: async () => void (await Promise.all(loads.map((load) => load.stop()))),
     judge: () => keyed.judge(),
     // The first release knows no moves, and its clients are called `c1`, `c2` and so on. An operation that was under way may be asked
     // again under another name where the slot has gone, and its client cannot tell then what became of the first request.
-    excuses: ({ process: client, type, callMs }) =>
+    allowsFailure: ({ process: client, type, callMs }) =>
       type === 'info' && /^c\d/.test(client) && callMs > movesFromMs - limits.operationTimeoutMsDefault,
   }
 }
@@ -116,7 +116,7 @@ async function start(context: ScriptContext, cluster: QuorateCluster, plan: Plan
 /** Resolves with the number of nodes that have today's version in the end. */
 async function changeVersions(
   cluster: QuorateCluster,
-  steps: Steps,
+  steps: ScriptSteps,
   loads: readonly ReleasedLoad[],
   { released, order }: Plan,
 ): Promise<number> {
@@ -125,7 +125,7 @@ async function changeVersions(
     await waitForWork(loads)
     const isBack = upgraded.delete(name)
     if (!isBack) upgraded.add(name)
-    const [from, to] = isBack ? [today, released] : [released, today]
+    const [from, to] = isBack ? [currentBuild, released] : [released, currentBuild]
     await steps.run(`${name} restarts as ${to.name}`, [name], () =>
       replace(cluster, cluster.machine(name), from, to),
     )
@@ -137,16 +137,16 @@ async function changeVersions(
 }
 
 /** Lets one shard have the slots of all keys that the clients write. */
-async function gatherSlots(
+async function moveSlotsToOneShard(
   { endpoints }: QuorateCluster,
-  steps: Steps,
+  steps: ScriptSteps,
   keys: readonly string[],
 ): Promise<void> {
   const admin = await connect(endpoints)
   const slots = slotsOf(keys)
   const owners = admin.shardMap().slots
   const moved = slots.filter((slot) => owners[slot] !== 1).length
-  await steps.run(`${moved} slots move`, [], () => settleShards(admin, { do: 'move', to: 1, slots }))
+  await steps.run(`${moved} slots move`, [], () => applyShardChange(admin, { do: 'move', to: 1, slots }))
   await admin.close()
 }
 
@@ -167,25 +167,25 @@ async function replace(
   from: ReleasedBuild,
   to: ReleasedBuild,
 ): Promise<void> {
-  if (!(await node.stop())) throw node.endedByItself()
+  if (!(await node.stop())) throw node.unexpectedExitError()
   cluster.install(node, { launcher: to.launcher })
   node.start()
   const startedMs = performance.now()
   // Costs less than the command, which is a process of its own each time.
   await cluster.waitUntilServed(SERVED_TIMEOUT_MS)
-  let healthError = await complaintOf(from, cluster.endpoints)
+  let healthError = await healthErrorOf(from, cluster.endpoints)
   while (healthError !== null) {
     if (!node.running)
-      throw new Error(`${node.name} exited after restarting as ${to.name}:\n${node.lastLog()}`)
+      throw new Error(`${node.name} exited after restarting as ${to.name}:\n${node.logTail()}`)
     if (performance.now() - startedMs > SERVED_TIMEOUT_MS)
-      throw new Error(`${from.name} reports the cluster as unhealthy:\n${healthError}\n${node.lastLog()}`)
+      throw new Error(`${from.name} reports the cluster as unhealthy:\n${healthError}\n${node.logTail()}`)
     await sleep(POLL_MS)
-    healthError = await complaintOf(from, cluster.endpoints)
+    healthError = await healthErrorOf(from, cluster.endpoints)
   }
 }
 
 /** Returns what `quorate health` of this build says against the cluster; null if nothing. */
-function complaintOf({ launcher }: ReleasedBuild, endpoints: readonly string[]): Promise<string | null> {
+function healthErrorOf({ launcher }: ReleasedBuild, endpoints: readonly string[]): Promise<string | null> {
   const args = [launcher, 'health', '--endpoints', endpoints.join(',')]
   return new Promise((resolve) => {
     execFile(process.execPath, args, (error, stdout, stderr) =>

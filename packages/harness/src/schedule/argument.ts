@@ -15,7 +15,7 @@ export interface ArgumentType<Value> {
 export type Arguments = Readonly<Record<string, unknown>>
 
 /** The type of each argument. */
-export type Shape<Given> = { readonly [Name in keyof Given]: ArgumentType<Given[Name]> }
+export type ArgumentTypes<Args> = { readonly [Name in keyof Args]: ArgumentType<Args[Name]> }
 
 /** A name must not contain what separates parts of a list, arguments or lines. */
 const NAME = /^[a-z][a-z0-9-]*$/
@@ -23,7 +23,7 @@ const NAME = /^[a-z][a-z0-9-]*$/
 const LIST_MAX = 1_000
 const RATE_DECIMALS = 3
 
-export const whole: ArgumentType<number> = {
+export const integer: ArgumentType<number> = {
   description: 'a non-negative integer',
   parse: (text) => {
     const value = /^\d{1,16}$/.test(text) ? Number(text) : Number.NaN
@@ -34,7 +34,7 @@ export const whole: ArgumentType<number> = {
 
 /** Milliseconds are whole, so that a printed value is exactly the one that was used. */
 export const milliseconds: ArgumentType<number> = {
-  ...whole,
+  ...integer,
   description: 'a non-negative integer (milliseconds)',
 }
 
@@ -42,7 +42,7 @@ export const milliseconds: ArgumentType<number> = {
 export const offset: ArgumentType<number> = {
   description: 'an integer (milliseconds, may be negative)',
   parse: (text) => {
-    const value = whole.parse(text.replace(/^-/, ''))
+    const value = integer.parse(text.replace(/^-/, ''))
     if (value === undefined || !text.startsWith('-')) return value
     return value === 0 ? undefined : -value
   },
@@ -74,10 +74,10 @@ export const processName: ArgumentType<string> = {
   format: (value) => value,
 }
 
-export const wholeOrNever: ArgumentType<number | null> = {
-  description: `${whole.description}, or never`,
-  parse: (text) => (text === 'never' ? null : whole.parse(text)),
-  format: (value) => (value === null ? 'never' : whole.format(value)),
+export const integerOrNever: ArgumentType<number | null> = {
+  description: `${integer.description}, or never`,
+  parse: (text) => (text === 'never' ? null : integer.parse(text)),
+  format: (value) => (value === null ? 'never' : integer.format(value)),
 }
 
 export function oneOf<Word extends string>(words: readonly Word[]): ArgumentType<Word> {
@@ -107,10 +107,10 @@ export function listOf<Value>(part: ArgumentType<Value>): ArgumentType<readonly 
   return {
     description: `a comma-separated list in which each item is ${part.description}`,
     parse: (text) => {
-      const texts = text.split(',')
-      if (texts.length > LIST_MAX) return undefined
+      const strings = text.split(',')
+      if (strings.length > LIST_MAX) return undefined
       const values: Value[] = []
-      for (const one of texts) {
+      for (const one of strings) {
         const value = part.parse(one)
         if (value === undefined) return undefined
         values.push(value)
@@ -126,8 +126,11 @@ export function optional<Value>(type: ArgumentType<Value>, absent: Value): Argum
 }
 
 /** Whom most faults hit, and for how long. */
-export const ofNode: Shape<{ node: string; for: number }> = { node: processName, for: milliseconds }
-export const ofNodes: Shape<{ nodes: readonly string[]; for: number }> = {
+export const nodeArguments: ArgumentTypes<{ node: string; for: number }> = {
+  node: processName,
+  for: milliseconds,
+}
+export const nodeListArguments: ArgumentTypes<{ nodes: readonly string[]; for: number }> = {
   nodes: listOf(processName),
   for: milliseconds,
 }

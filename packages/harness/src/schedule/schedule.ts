@@ -3,7 +3,7 @@
  * that begin with `#` and empty lines are ignored. Every argument of a kind is written once, in any order; a few may be left out.
  */
 import type { Fault } from '../nemesis/fault.ts'
-import { faultNamed, faults as knownFaults, virtualObstacleOf } from '../nemesis/faults.ts'
+import { faultNamed, faults as knownFaults, whyNotSimulated } from '../nemesis/faults.ts'
 import type { Arguments } from './argument.ts'
 
 export interface ScheduledFault {
@@ -47,11 +47,11 @@ export function formatSchedule(faults: readonly ScheduledFault[]): string {
 
 /** Formats the kind and the arguments of a fault. */
 export function formatFault({ kind, arguments: given }: Omit<ScheduledFault, 'atMs'>): string {
-  const words = Object.entries(faultNamed(kind).arguments ?? {}).flatMap(([name, type]) => {
+  const tokens = Object.entries(faultNamed(kind).arguments ?? {}).flatMap(([name, type]) => {
     const text = type.format(given[name])
     return 'absent' in type && text === type.format(type.absent) ? [] : [`${name}=${text}`]
   })
-  return [kind, ...words].join(' ')
+  return [kind, ...tokens].join(' ')
 }
 
 /** Parses a schedule. Throws ScheduleError at the first line that cannot be followed. */
@@ -59,9 +59,9 @@ export function parseSchedule(text: string): ScheduledFault[] {
   const faults: ScheduledFault[] = []
   const ends = new Map<string, number>()
   for (const [index, content] of text.split('\n').entries()) {
-    const words = content.trim().split(/\s+/)
-    if (words[0] === '' || words[0]?.startsWith('#') === true) continue
-    const fault = parseFault(words, index + 1)
+    const tokens = content.trim().split(/\s+/)
+    if (tokens[0] === '' || tokens[0]?.startsWith('#') === true) continue
+    const fault = parseFault(tokens, index + 1)
     if (fault.atMs < (faults.at(-1)?.atMs ?? 0))
       throw new ScheduleError('NOT_ASCENDING', index + 1, 'the time is earlier than on the previous line')
     const family = familyOf(fault.kind)
@@ -80,28 +80,28 @@ export function durationOf({ arguments: given }: ScheduledFault): number {
 
 export const familyOf = (kind: string): string => faultNamed(kind).family ?? kind
 
-function parseFault([time = '', kind = '', ...words]: readonly string[], line: number): ScheduledFault {
+function parseFault([time = '', kind = '', ...tokens]: readonly string[], line: number): ScheduledFault {
   const [, seconds, decimals] = TIME.exec(time) ?? []
   if (seconds === undefined)
     throw new ScheduleError('BAD_TIME', line, `invalid time ${time}: expected seconds, such as 12.345`)
   const fault = knownFaults.find(({ name }) => name === kind)
   if (fault === undefined) throw new ScheduleError('UNKNOWN_KIND', line, `unknown fault ${kind}`)
-  const obstacle = virtualObstacleOf(fault)
-  if (obstacle !== null)
-    throw new ScheduleError('NOT_SIMULATED', line, `${kind} is not possible in the simulator: ${obstacle}`)
+  const reason = whyNotSimulated(fault)
+  if (reason !== null)
+    throw new ScheduleError('NOT_SIMULATED', line, `${kind} is not possible in the simulator: ${reason}`)
   const atMs = Number(seconds) * 1000 + Number((decimals ?? '').padEnd(3, '0'))
-  return { atMs, kind, arguments: parseArguments(fault, words, line) }
+  return { atMs, kind, arguments: parseArguments(fault, tokens, line) }
 }
 
 function parseArguments(
   { name: kind, arguments: types = {} }: Fault,
-  words: readonly string[],
+  tokens: readonly string[],
   line: number,
 ): Arguments {
   const shape = new Map(Object.entries(types))
   const given = new Map<string, unknown>()
-  for (const word of words) {
-    const [name = '', ...rest] = word.split('=')
+  for (const token of tokens) {
+    const [name = '', ...rest] = token.split('=')
     const type = shape.get(name)
     if (type === undefined)
       throw new ScheduleError(
@@ -112,7 +112,7 @@ function parseArguments(
     if (given.has(name)) throw new ScheduleError('REPEATED_ARGUMENT', line, `${name} is given twice`)
     const value = type.parse(rest.join('='))
     if (value === undefined)
-      throw new ScheduleError('BAD_ARGUMENT', line, `${word}: ${name} must be ${type.description}`)
+      throw new ScheduleError('BAD_ARGUMENT', line, `${token}: ${name} must be ${type.description}`)
     given.set(name, value)
   }
   for (const [name, type] of shape) if ('absent' in type && !given.has(name)) given.set(name, type.absent)

@@ -1,12 +1,12 @@
 // The flags of the simulator's command line.
 import { parseArgs } from 'node:util'
-import type { CommonOrder, SeedOrder } from './run-order.ts'
+import type { CommonSeedOptions, SeedJob } from './seed-job.ts'
 
 export interface SimArguments {
   /** Run many seeds and sum them up; or, with one seed: print it event by event, print its faults, or shrink them. */
   readonly mode: 'summary' | 'events' | 'print-schedule' | 'shrink'
   readonly seeds: readonly number[]
-  readonly common: CommonOrder
+  readonly common: CommonSeedOptions
   /** A file with the faults of a single seed; undefined: the seed draws them. */
   readonly scheduleFile: string | undefined
   /** Directory for the files that a failing seed leaves. */
@@ -85,20 +85,18 @@ export function parseSimArguments(argv: readonly string[]): SimArguments {
 }
 
 /** Returns the command that runs the seed again. */
-export function replayCommand(order: SeedOrder): string {
+export function replayCommand(job: SeedJob): string {
   const flags = [
-    order.seconds !== undefined && `--time ${order.seconds}`,
-    order.shards !== undefined && `--shards ${order.shards}`,
-    order.cache && '--cache',
-    order.relocations && '--moves',
-    order.plans && '--plans',
-    order.slotMoves && '--slot-moves',
-    order.near && '--near',
-    order.workload !== undefined && `--workload ${order.workload}`,
+    job.seconds !== undefined && `--time ${job.seconds}`,
+    job.shards !== undefined && `--shards ${job.shards}`,
+    job.cache && '--cache',
+    job.relocations && '--moves',
+    job.plans && '--plans',
+    job.slotMoves && '--slot-moves',
+    job.near && '--near',
+    job.workload !== undefined && `--workload ${job.workload}`,
   ]
-  return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${order.seed}`].join(
-    ' ',
-  )
+  return ['node packages/harness/dist/main-sim.js', ...flags.filter(Boolean), `--seed ${job.seed}`].join(' ')
 }
 
 /** Parses `1..300`, which includes both ends. */

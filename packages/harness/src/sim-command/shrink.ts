@@ -7,37 +7,37 @@ import type { SeedResult } from '../simulation/run-seed.ts'
 import type { TraceLine } from '../simulation/trace.ts'
 import type { ObservedMessage } from '../simulation/observed-message.ts'
 import { replayCommand } from './arguments.ts'
-import type { SeedOrder, Watchers } from './run-order.ts'
+import type { SeedJob, RunObservers } from './seed-job.ts'
 
 /** How many runs one seed may take. */
 const RUNS_MAX = 24
 
 export interface ShrinkOptions {
-  readonly order: SeedOrder
+  readonly job: SeedJob
   /** Directory for the files. */
   readonly out: string
   readonly print: (line: string) => void
   /** Runs an order in a process of its own; null if that gave no result. */
-  readonly run: (order: SeedOrder) => Promise<SeedResult | null>
+  readonly run: (job: SeedJob) => Promise<SeedResult | null>
   /** Runs an order in this process, and reports what happens. */
-  readonly watch: (order: SeedOrder, watchers: Watchers) => Promise<SeedResult>
+  readonly watch: (job: SeedJob, observers: RunObservers) => Promise<SeedResult>
 }
 
 /** Shrinks the faults of `result`, which the order gave: a run with violations. */
 export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Promise<void> {
-  const { order, out, print, run, watch } = options
-  const { seed } = order
+  const { job, out, print, run, watch } = options
+  const { seed } = job
   const checkers = new Set(result.violations.map(({ checker }) => checker))
-  const orderOf = (faults: readonly ScheduledFault[]): SeedOrder => ({
-    ...order,
+  const jobOf = (faults: readonly ScheduledFault[]): SeedJob => ({
+    ...job,
     schedule: formatSchedule(faults),
   })
   // A run that fails by another checker has another bug.
   const fails = async (faults: readonly ScheduledFault[]): Promise<boolean> =>
-    (await run(orderOf(faults)))?.violations.some(({ checker }) => checkers.has(checker)) === true
+    (await run(jobOf(faults)))?.violations.some(({ checker }) => checkers.has(checker)) === true
   const { faults, runs } = await shrinkFaults(result.schedule, fails, RUNS_MAX)
   const file = path.join(out, `seed-${seed}.schedule`)
-  const replay = `${replayCommand(order)} --schedule ${file}`
+  const replay = `${replayCommand(job)} --schedule ${file}`
   print(
     `seed ${seed} still fails with ${faults.length} of its ${result.schedule.length} faults (${runs} runs):`,
   )
@@ -45,7 +45,7 @@ export async function shrinkSeed(result: SeedResult, options: ShrinkOptions): Pr
   writeFileSync(file, `# ${replay}\n${formatSchedule(faults)}`)
   const lines: TraceLine[] = []
   const messages: ObservedMessage[] = []
-  const last = await watch(orderOf(faults), {
+  const last = await watch(jobOf(faults), {
     sink: (line) => lines.push(line),
     message: (message) => messages.push(message),
   })

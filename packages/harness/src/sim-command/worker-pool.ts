@@ -1,7 +1,7 @@
 // Worker processes that run seeds: a simulation shares its process neither with a test runner nor with runs in another time zone.
 import { type ChildProcess, fork } from 'node:child_process'
 import type { SeedResult } from '../simulation/run-seed.ts'
-import { runOrder, type SeedOrder } from './run-order.ts'
+import { runSeedJob, type SeedJob } from './seed-job.ts'
 
 /** A run takes a few seconds of a core, or ten minutes on a busy machine. One that takes this long computes for ever. */
 const SEED_TIMEOUT_MS = 1_800_000
@@ -10,7 +10,7 @@ const SEED_TIMEOUT_MS = 1_800_000
 export const WORKER_FLAG = '--worker'
 
 /** Surroundings that must not change a run. */
-export interface Surroundings {
+export interface WorkerEnvironment {
   readonly environment: Readonly<Record<string, string>>
   readonly nodeFlags: readonly string[]
 }
@@ -21,12 +21,12 @@ export interface Surroundings {
  */
 const LESS_INLINING = '--max-inlined-bytecode-size-cumulative=300'
 
-export const plainSurroundings: Surroundings = {
+export const defaultEnvironment: WorkerEnvironment = {
   environment: { TZ: 'UTC' },
   // A run makes many short-lived objects and frames. In so much room most of them die before the garbage collector copies them.
   nodeFlags: ['--max-semi-space-size=32', LESS_INLINING],
 }
-export const otherSurroundings: Surroundings = {
+export const alternateEnvironment: WorkerEnvironment = {
   environment: { TZ: 'Asia/Kathmandu', LANG: 'tr_TR.UTF-8' },
   nodeFlags: ['--stack-size=1500', '--max-semi-space-size=1', LESS_INLINING],
 }
@@ -39,17 +39,17 @@ export type SeedReport =
 /** Runs every seed once, `jobs` at a time. Reports each when it ends. */
 export async function runSeeds(
   program: string,
-  orders: readonly SeedOrder[],
+  seedJobs: readonly SeedJob[],
   jobs: number,
-  surroundings: Surroundings,
+  workerEnvironment: WorkerEnvironment,
   report: (report: SeedReport) => void,
 ): Promise<void> {
-  const waiting = [...orders]
+  const waiting = [...seedJobs]
   const lane = async (): Promise<void> => {
     let worker: ChildProcess | null = null
-    for (let order = waiting.shift(); order !== undefined; order = waiting.shift()) {
-      worker ??= startWorker(program, surroundings)
-      const outcome = await runOne(worker, order)
+    for (let job = waiting.shift(); job !== undefined; job = waiting.shift()) {
+      worker ??= startWorker(program, workerEnvironment)
+      const outcome = await runOne(worker, job)
       if ('error' in outcome) {
         worker.kill('SIGKILL')
         worker = null
@@ -58,10 +58,10 @@ export async function runSeeds(
     }
     worker?.kill()
   }
-  await Promise.all(Array.from({ length: Math.min(jobs, orders.length) }, lane))
+  await Promise.all(Array.from({ length: Math.min(jobs, seedJobs.length) }, lane))
 }
 
-function startWorker(program: string, { environment, nodeFlags }: Surroundings): ChildProcess {
+function startWorker(program: string, { environment, nodeFlags }: WorkerEnvironment): ChildProcess {
   return fork(program, [WORKER_FLAG], {
     execArgv: [...nodeFlags],
     env: { ...process.env, ...environment },
@@ -69,8 +69,8 @@ function startWorker(program: string, { environment, nodeFlags }: Surroundings):
   })
 }
 
-function runOne(worker: ChildProcess, order: SeedOrder): Promise<SeedReport> {
-  const { seed } = order
+function runOne(worker: ChildProcess, job: SeedJob): Promise<SeedReport> {
+  const { seed } = job
   return new Promise((resolve) => {
     const finish = (report: SeedReport): void => {
       clearTimeout(timer)
@@ -87,7 +87,7 @@ function runOne(worker: ChildProcess, order: SeedOrder): Promise<SeedReport> {
     )
     worker.on('message', onMessage)
     worker.on('exit', onExit)
-    worker.send(order)
+    worker.send(job)
   })
 }
 
@@ -95,5 +95,5 @@ function runOne(worker: ChildProcess, order: SeedOrder): Promise<SeedReport> {
 export function serveParent(): void {
   // A worker ends with its parent, as nobody else wants its results.
   process.on('disconnect', () => process.exit(1))
-  process.on('message', (order: SeedOrder) => void runOrder(order).then((result) => process.send?.(result)))
+  process.on('message', (job: SeedJob) => void runSeedJob(job).then((result) => process.send?.(result)))
 }

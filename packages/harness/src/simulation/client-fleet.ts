@@ -11,9 +11,9 @@ import {
 } from '../workload/clients.ts'
 import type { Operation } from '../workload/history.ts'
 import { NearCacheHosts } from '../workload/near-clients.ts'
-import { isPlanned } from '../workload/plan.ts'
+import { isGeneratedKey } from '../workload/plan.ts'
 import { type Load, type Tally, tallyOf, withEvictions, type WorkloadContext } from '../workload/workload.ts'
-import type { AlwaysOn } from './always-on.ts'
+import type { InvariantMonitor } from './invariant-monitor.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { clockOf, createSimulatedClient, type SimulatedClient, SLOWDOWN } from './simulated-client.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
@@ -21,7 +21,7 @@ import type { DrawnWorkload } from './swarm.ts'
 import type { World } from './world.ts'
 
 /** Loyal clients take these nodes in turns: every cluster has them. */
-const LOYAL_NODES = 3
+const PINNED_NODES = 3
 /** A simulated key is written about once a second. */
 const BURST_GAP_MS = 40
 
@@ -30,11 +30,11 @@ export class ClientFleet {
   readonly histories: Map<string, Operation[]> = new Map()
   readonly #world: World
   readonly #cluster: SimulatedCluster
-  readonly #always: AlwaysOn
+  readonly #invariants: InvariantMonitor
   readonly #near: NearCacheHosts | undefined
   readonly #groups: ClientGroup[] = []
   /** The group of each client that a fault has killed, and that was not replaced yet. */
-  readonly #shortOfOne: ClientGroup[] = []
+  readonly #awaitingReplacement: ClientGroup[] = []
   /** By the name of the workload. */
   #loads: ReadonlyMap<string, Load> = new Map()
   /** What each judge that has ended has found, by the name of its workload. */
@@ -42,12 +42,12 @@ export class ClientFleet {
   #evictions: WorkloadContext['evictions']
   #started: Promise<unknown> = Promise.resolve()
   #spawned = 0
-  #spawnedLoyal = 0
+  #spawnedPinned = 0
 
-  constructor(world: World, cluster: SimulatedCluster, always: AlwaysOn, hasNearCaches = false) {
+  constructor(world: World, cluster: SimulatedCluster, invariants: InvariantMonitor, hasNearCaches = false) {
     this.#world = world
     this.#cluster = cluster
-    this.#always = always
+    this.#invariants = invariants
     this.#near = hasNearCaches ? new NearCacheHosts(BURST_GAP_MS) : undefined
   }
 
@@ -87,7 +87,7 @@ export class ClientFleet {
   }
 
   #judgeKeys(history: readonly Operation[]): Violation[] {
-    const planned = history.filter(({ key }) => isPlanned(key))
+    const planned = history.filter(({ key }) => isGeneratedKey(key))
     return judgeHistory(withEvictions(planned, { evictions: this.#evictions }))
   }
 
@@ -121,7 +121,7 @@ export class ClientFleet {
       if (client === undefined) continue
       const hadWork = hasWork(client)
       group.crash(client)
-      this.#shortOfOne.push(group)
+      this.#awaitingReplacement.push(group)
       return { hadWork }
     }
     return null
@@ -129,7 +129,7 @@ export class ClientFleet {
 
   /** Starts a client in the place of one that `crash` has killed. */
   startOne(): void {
-    this.#shortOfOne.shift()?.startOne()
+    this.#awaitingReplacement.shift()?.startOne()
   }
 
   #contextOf({ workload, clients }: DrawnWorkload): WorkloadContext {
@@ -169,16 +169,18 @@ export class ClientFleet {
   #spawn(role: string, kind: ClientKind): SimulatedClient {
     const { isLoyal, isNear } = kind
     this.#spawned += 1
-    const only = isLoyal ? this.#cluster.machines[this.#spawnedLoyal++ % LOYAL_NODES]?.name : undefined
-    const name = only === undefined ? `c${this.#spawned}` : `c${this.#spawned}-at-${only}`
+    const pinnedNode = isLoyal
+      ? this.#cluster.machines[this.#spawnedPinned++ % PINNED_NODES]?.name
+      : undefined
+    const name = pinnedNode === undefined ? `c${this.#spawned}` : `c${this.#spawned}-at-${pinnedNode}`
     this.#world.note(name, `is ${role}${isNear ? ', with a near cache' : ''}`)
-    return createSimulatedClient(name, this.#world, this.#cluster, only, kind)
+    return createSimulatedClient(name, this.#world, this.#cluster, pinnedNode, kind)
   }
 
   #answered(operation: Operation): void {
     const { process, type, f, key, argument, seen, error } = operation
     const world = this.#world
-    this.#always.answered(operation)
+    this.#invariants.answered(operation)
     world.trace.text(
       world.time.nowMs,
       process,

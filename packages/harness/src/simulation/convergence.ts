@@ -29,10 +29,10 @@ export function groupsThatDiffer(
       else known.push({ ...shard, node: id })
     }
   const machines = new Set(statuses.map(({ id }) => id))
-  return groups.filter((group) => !isWhole(replicas.get(group) ?? [], machines, damage))
+  return groups.filter((group) => !isConverged(replicas.get(group) ?? [], machines, damage))
 }
 
-function isWhole(
+function isConverged(
   replicas: readonly Replica[],
   machines: ReadonlySet<string>,
   { damaged, broken }: Damage,

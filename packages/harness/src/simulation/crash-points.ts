@@ -1,5 +1,5 @@
 // Counts who died at which step of a move of slots, whatever ended the process.
-import { type MoveRole, moveRoles, type MoveStep, moveSteps, movesUnderWay } from './moves-under-way.ts'
+import { type MoveRole, moveRoles, type MoveStep, moveSteps, movesInFlight } from './moves-in-flight.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 /** How many leaders died, by step and role: `frozen source`. */
@@ -20,7 +20,7 @@ export class CrashPoints {
   /** To be called right before the process of the machine ends. */
   dying(machine: string): void {
     const points = new Set<string>()
-    for (const { leaders, steps } of movesUnderWay(this.#cluster))
+    for (const { leaders, steps } of movesInFlight(this.#cluster))
       for (const role of moveRoles)
         if (leaders[role] === machine) for (const step of steps) points.add(nameOf(step, role))
     for (const point of points) this.#counts[point] = (this.#counts[point] ?? 0) + 1

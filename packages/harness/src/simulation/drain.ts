@@ -14,7 +14,7 @@ const THINK_MS = 2
 /** Keys for each shard: enough that hardly any shard has none. */
 const KEYS_PER_SHARD = 4
 
-export interface MapsSeen {
+export interface MapTraffic {
   /** Connections to nodes: each brings a map. */
   readonly welcomes: number
   /** Maps that nodes sent by themselves. */
@@ -23,18 +23,18 @@ export interface MapsSeen {
   readonly bytes: number
 }
 
-export interface Served {
+export interface ClientStats {
   readonly operations: number
   readonly slowestMs: number
   /** Codes of operations that failed. */
   readonly failures: readonly string[]
 }
 
-export class Drain {
+export class DrainScenario {
   readonly world: World
   readonly cluster: SimulatedCluster
   readonly #shards: number
-  readonly #seen = new Map<string, MapsSeen>()
+  readonly #seen = new Map<string, MapTraffic>()
 
   /** Three nodes host all shards. A fourth is there to take over. */
   constructor(shards: number, seed: number) {
@@ -84,7 +84,7 @@ export class Drain {
   }
 
   /** Reads and writes keys of all shards until `done`, or each of them once. */
-  async use(cache: Cache, done: () => boolean = () => true): Promise<Served> {
+  async use(cache: Cache, done: () => boolean = () => true): Promise<ClientStats> {
     const { time, process } = this.world
     const failures: string[] = []
     let [operations, slowestMs] = [0, 0]
@@ -102,7 +102,7 @@ export class Drain {
   }
 
   /** Returns which maps the client has got so far. */
-  mapsOf(client: string): MapsSeen {
+  mapsOf(client: string): MapTraffic {
     return this.#seen.get(client) ?? { welcomes: 0, pushes: 0, bytes: 0 }
   }
 

@@ -12,7 +12,7 @@ interface Trap {
 
 const timerNames = ['setTimeout', 'setInterval', 'setImmediate']
 // `getRandomValues` of this module needs no trap, as it calls the global one.
-const chanceNames = ['randomBytes', 'randomFillSync', 'randomFill', 'randomInt', 'randomUUID']
+const randomNames = ['randomBytes', 'randomFillSync', 'randomFill', 'randomInt', 'randomUUID']
 const localeText = ['localeCompare', 'toLocaleUpperCase', 'toLocaleLowerCase']
 
 // Each line is a way around the port. Locale functions depend on the machine; the two signals and weak references depend on the
@@ -23,7 +23,7 @@ const traps: readonly Trap[] = [
   ...named(performance, 'performance', ['now', 'mark', 'measure']),
   ...named(process, 'process', ['hrtime', 'uptime']),
   ...named(globalThis.crypto, 'crypto', ['getRandomValues', 'randomUUID']),
-  ...named(nodeCrypto, 'node:crypto', chanceNames),
+  ...named(nodeCrypto, 'node:crypto', randomNames),
   ...named(nodeTimers, 'node:timers', timerNames),
   ...named(timersPromises, 'node:timers/promises', timerNames),
   ...named(timersPromises.scheduler, 'node:timers/promises.scheduler', ['wait', 'yield']),

@@ -5,7 +5,7 @@ import { UNTRACED } from '@quorate/runtime'
 import type { Effect, VirtualContext } from '../nemesis/fault.ts'
 import { faultNamed } from '../nemesis/faults.ts'
 import { nearClientFaults } from '../nemesis/near-clients.ts'
-import { preferring } from '../nemesis/victims.ts'
+import { preferredFirst } from '../nemesis/victims.ts'
 import { durationOf, familyOf, formatFault, type ScheduledFault } from '../schedule/schedule.ts'
 import { SeededRandom } from './seeded-random.ts'
 import type { SimulatedMachine } from './simulated-machine.ts'
@@ -25,7 +25,7 @@ const STEP_PAUSE_MS_MEAN = 5_000
  */
 const CLOCK_PAUSE_MS = 2 * limits.electionTimeoutMsMax
 
-const OF_CLIENTS = nearClientFaults.map(({ name }) => name)
+const CLIENT_FAULT_KINDS = nearClientFaults.map(({ name }) => name)
 
 /** Faults that are told to end have healed within this time. Most do at once; some have steps left, or have to ask the cluster. */
 const HEALING_BUDGET_MS = 60_000
@@ -72,7 +72,7 @@ export class Nemesis {
   /** Without the faults of near clients, which must not make up for a cluster that nothing has hurt. */
   get total(): number {
     return [...this.#counts].reduce(
-      (sum, [kind, count]) => (OF_CLIENTS.includes(kind) ? sum : sum + count),
+      (sum, [kind, count]) => (CLIENT_FAULT_KINDS.includes(kind) ? sum : sum + count),
       0,
     )
   }
@@ -115,7 +115,7 @@ export class Nemesis {
         ...this.#drawAttempts('steps', ['crash-at-step'], STEP_PAUSE_MS_MEAN),
       )
     if (clientFaultPauseMsMean !== undefined)
-      attempts.push(...this.#drawAttempts('clients', OF_CLIENTS, clientFaultPauseMsMean))
+      attempts.push(...this.#drawAttempts('clients', CLIENT_FAULT_KINDS, clientFaultPauseMsMean))
     return attempts
   }
 
@@ -130,8 +130,8 @@ export class Nemesis {
   }
 
   async #attempt({ atMs, kind }: Attempt, number: number): Promise<void> {
-    const faults = [...this.#active].filter((other) => !isBeside(other.kind))
-    if (!isBeside(kind) && faults.length >= ACTIVE_MAX) return
+    const faults = [...this.#active].filter((other) => !isBackgroundFault(other.kind))
+    if (!isBackgroundFault(kind) && faults.length >= ACTIVE_MAX) return
     // Two faults of one family would undo each other.
     if ([...this.#active].some((other) => familyOf(other.kind) === familyOf(kind))) return
     if (familyOf(kind) === 'clock' && this.#context.world.time.nowMs < this.#clockHealedAt + CLOCK_PAUSE_MS)
@@ -178,11 +178,14 @@ export class Nemesis {
       const running = cluster.machines.filter((machine) => machine.running)
       // "All" are all that run.
       if (count === cluster.machines.length) return running.length > 0 ? running : null
-      return running.length < count ? null : preferring(preferred, random.shuffle(running)).slice(0, count)
+      return running.length < count
+        ? null
+        : preferredFirst(preferred, random.shuffle(running)).slice(0, count)
     }
     return { ...this.#context, random, claim }
   }
 }
 
 /** Operators and the faults of near clients come beside all other faults: they do not stop the cluster. */
-const isBeside = (kind: string): boolean => kind === 'plan' || kind === 'slots' || OF_CLIENTS.includes(kind)
+const isBackgroundFault = (kind: string): boolean =>
+  kind === 'plan' || kind === 'slots' || CLIENT_FAULT_KINDS.includes(kind)

@@ -98,10 +98,10 @@ export class NetworkConditions {
   /** Returns whether frames between the two may be lost, doubled or overtaken, as none of a stream are. */
   isLossy(from: string, to: string): boolean {
     const { loss, duplication, overtakingMs } = this.profile
-    const isPoor =
+    const isDegraded =
       loss + duplication + overtakingMs > 0 ||
       this.#faults.some((fault) => fault.impairment.loss !== undefined && fault.has(from, to))
-    return isPoor && this.#isNode(from) && this.#isNode(to)
+    return isDegraded && this.#isNode(from) && this.#isNode(to)
   }
 
   markHandshake(frame: Uint8Array): void {
@@ -118,10 +118,10 @@ export class NetworkConditions {
       this.lostOrDuplicated += 1
       return []
     }
-    const first = this.#delay(from, to) + this.#holdBack()
+    const first = this.#delay(from, to) + this.#reorderDelay()
     if (!this.#random.chance(this.profile.duplication)) return [first]
     this.lostOrDuplicated += 1
-    return [first, this.#delay(from, to) + this.#holdBack()]
+    return [first, this.#delay(from, to) + this.#reorderDelay()]
   }
 
   /** Whether everybody can reach everybody, perhaps with losses. */
@@ -155,7 +155,7 @@ export class NetworkConditions {
     return ms
   }
 
-  #holdBack(): number {
+  #reorderDelay(): number {
     const { overtakingMs } = this.profile
     return overtakingMs > 0 && this.#random.chance(REORDER_PROBABILITY)
       ? this.#random.exponential(overtakingMs)

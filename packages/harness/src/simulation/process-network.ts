@@ -10,12 +10,12 @@ import type { World } from './world.ts'
 const POISON = 0xdb
 
 /** What the network of one process needs of the world around it. */
-export type Surroundings = Pick<World, 'conditions' | 'frameArrived' | 'machineAt'>
+export type ProcessNetworkDeps = Pick<World, 'conditions' | 'frameArrived' | 'machineAt'>
 
 export function createProcessNetwork(
   process: SimulatedProcess,
   network: Network,
-  world: Surroundings,
+  world: ProcessNetworkDeps,
 ): Network {
   return {
     dial: (address, handlers) =>
@@ -57,7 +57,7 @@ function wrapHandlers(
   process: SimulatedProcess,
   handlers: ConnectionHandlers,
   host: string,
-  world: Surroundings,
+  world: ProcessNetworkDeps,
 ): ConnectionHandlers {
   return {
     opened: () => process.receiveLater('opened', 0, () => handlers.opened?.(), handlers),

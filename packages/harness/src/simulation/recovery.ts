@@ -1,8 +1,8 @@
 // What has to become of a simulated cluster once the faults are over, and within which time. Each function fails the run otherwise.
 import { limits } from '@quorate/protocol'
-import { PlanWatch } from './plan-watch.ts'
+import { PlanPoller } from './plan-poller.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
-import { SlotWatch } from './slot-watch.ts'
+import { SlotMovePoller } from './slot-move-poller.ts'
 import type { RunPlan } from './swarm.ts'
 
 /** After everything is healed, every shard must be served within this time. */
@@ -42,28 +42,28 @@ function withdrawChanges(cluster: SimulatedCluster): void {
 }
 
 /** Waits until replicas are where operators want them. */
-export async function carryOutPlan(cluster: SimulatedCluster, { shards }: RunPlan): Promise<void> {
+export async function waitForPlan(cluster: SimulatedCluster, { shards }: RunPlan): Promise<void> {
   const { world } = cluster
-  const watch = new PlanWatch(cluster)
-  watch.poll()
+  const poller = new PlanPoller(cluster)
+  poller.poll()
   const budgetMs = PLAN_BUDGET_MS + PLAN_BUDGET_MS_PER_SHARD * shards
-  if (!(await world.until(() => watch.isSettled, budgetMs)))
-    world.fail(`the plan has not completed after ${budgetMs} ms: ${watch.flaws.join('; ')}`)
+  if (!(await world.until(() => poller.isSettled, budgetMs)))
+    world.fail(`the plan has not completed after ${budgetMs} ms: ${poller.problems.join('; ')}`)
 }
 
 /** Waits until all slots are where operators want them. */
-export async function moveSlots(cluster: SimulatedCluster): Promise<void> {
+export async function waitForSlotMoves(cluster: SimulatedCluster): Promise<void> {
   const { world } = cluster
-  const watch = new SlotWatch(cluster)
-  watch.poll()
-  if (!(await world.until(() => watch.isSettled, SLOTS_BUDGET_MS)))
-    world.fail(`slot moves have not completed after ${SLOTS_BUDGET_MS} ms: ${watch.lastReport}`)
+  const poller = new SlotMovePoller(cluster)
+  poller.poll()
+  if (!(await world.until(() => poller.isSettled, SLOTS_BUDGET_MS)))
+    world.fail(`slot moves have not completed after ${SLOTS_BUDGET_MS} ms: ${poller.lastReport}`)
   else if (!(await world.until(() => cluster.slotsOwned() === limits.slots, RECOVERY_BUDGET_MS)))
     world.fail(`the shards own ${cluster.slotsOwned()} slots in total, expected ${limits.slots}`)
 }
 
 /** Waits until the replicas of each group are equal. */
-export async function converge(cluster: SimulatedCluster): Promise<void> {
+export async function waitForConvergence(cluster: SimulatedCluster): Promise<void> {
   if (!(await cluster.world.until(() => cluster.converged(), CONVERGENCE_BUDGET_MS)))
     cluster.world.fail(`replicas did not converge: ${cluster.describe()}`)
 }

@@ -13,15 +13,15 @@ import {
   type Operation,
   type RelaxedCounts,
 } from '../workload/history.ts'
-import { isPlanned } from '../workload/plan.ts'
+import { isGeneratedKey } from '../workload/plan.ts'
 import type { Tally } from '../workload/workload.ts'
-import { AlwaysOn } from './always-on.ts'
+import { InvariantMonitor } from './invariant-monitor.ts'
 import { ClientFleet } from './client-fleet.ts'
 import type { CrashPointCounts } from './crash-points.ts'
 import { installGuards } from './guards.ts'
 import { Nemesis } from './nemesis.ts'
 import type { ObservedMessage } from './observed-message.ts'
-import { carryOutPlan, converge, heal, moveSlots } from './recovery.ts'
+import { waitForPlan, waitForConvergence, heal, waitForSlotMoves } from './recovery.ts'
 import { SimulatedCluster } from './simulated-cluster.ts'
 import { wallMsAt } from './simulated-process.ts'
 import { drawWorkloads, planRun, type RunPlan, type RunOverrides } from './swarm.ts'
@@ -106,11 +106,11 @@ class SeedRun {
   readonly #plan: RunPlan
   readonly #evictions: Evictions
   readonly #cluster: SimulatedCluster
-  readonly #always: AlwaysOn
+  readonly #invariants: InvariantMonitor
   readonly #clients: ClientFleet
   readonly #nemesis: Nemesis
   /** What the run had to show, and did not. */
-  readonly #lacking: Violation[] = []
+  readonly #coverageViolations: Violation[] = []
   #loadFromMs = 0
 
   constructor(world: World, options: RunOptions) {
@@ -126,11 +126,11 @@ class SeedRun {
       relocations: plan.faults.includes('move') || schedule?.some(({ kind }) => kind === 'move') === true,
       shardsChange: plan.slotPauseMsMean !== undefined,
     })
-    this.#always = new AlwaysOn(world, this.#cluster, plan, this.#evictions, message)
+    this.#invariants = new InvariantMonitor(world, this.#cluster, plan, this.#evictions, message)
     this.#clients = new ClientFleet(
       world,
       this.#cluster,
-      this.#always,
+      this.#invariants,
       plan.clientFaultPauseMsMean !== undefined,
     )
     this.#nemesis = new Nemesis({ world, cluster: this.#cluster, clients: this.#clients }, plan, schedule)
@@ -140,7 +140,7 @@ class SeedRun {
     const [world, cluster, plan, clients] = [this.#world, this.#cluster, this.#plan, this.#clients]
     world.note('world', `plan ${JSON.stringify(plan)}`)
     for (const { name } of cluster.machines) cluster.startNode(name)
-    this.#always.start()
+    this.#invariants.start()
     if (!(await world.until(() => cluster.served(), BOOT_BUDGET_MS)))
       return world.fail(`the cluster did not form: ${cluster.describe()}`)
     world.note('world', 'served')
@@ -155,13 +155,14 @@ class SeedRun {
     await world.pass(HEALED_LOAD_MS)
     await this.#within(STOP_BUDGET_MS, 'the last operations of the clients', clients.stop())
 
-    if (plan.operatorPauseMsMean !== undefined) await carryOutPlan(cluster, plan)
-    if (plan.slotPauseMsMean !== undefined) await moveSlots(cluster)
+    if (plan.operatorPauseMsMean !== undefined) await waitForPlan(cluster, plan)
+    if (plan.slotPauseMsMean !== undefined) await waitForSlotMoves(cluster)
     await this.#within(FINAL_READS_BUDGET_MS, 'the final reads', clients.judge())
-    await converge(cluster)
+    await waitForConvergence(cluster)
     this.#evictions.checkKeys([...clients.histories.values()].flat())
-    this.#always.check(true)
-    if (this.#options.schedule === undefined) this.#lacking.push(...this.#checkFloor(), ...clients.lacks())
+    this.#invariants.check(true)
+    if (this.#options.schedule === undefined)
+      this.#coverageViolations.push(...this.#checkFloor(), ...clients.lacks())
   }
 
   result(): Omit<SeedResult, 'cpuMs'> {
@@ -172,14 +173,14 @@ class SeedRun {
     const all = [...seen, ...this.#evictions.operations]
     const violations = [
       ...world.violations,
-      ...this.#always.violations,
+      ...this.#invariants.violations,
       ...this.#evictions.violations,
       ...this.#clients.violations(),
-      ...this.#lacking,
+      ...this.#coverageViolations,
       ...checkLogClock(all, wallMsAt),
       ...checkShardOrder(all),
     ]
-    const { hashes: hashesCompared, durable: durableJudged, moved: slotsMoved } = this.#always.compared
+    const { hashes: hashesCompared, durable: durableJudged, moved: slotsMoved } = this.#invariants.compared
     return {
       seed: world.seed,
       plan: this.#plan,
@@ -193,15 +194,15 @@ class SeedRun {
       workloads: Object.fromEntries(histories.map(([name, history]) => [name, countAnswered(history)])),
       tally: this.#clients.tally(),
       relaxed: countRelaxed(called),
-      barrierWaits: this.#always.barrierWaits.total,
+      barrierWaits: this.#invariants.barrierWaits.total,
       faults: Object.fromEntries(this.#nemesis.counts),
       hashesCompared,
       durableJudged,
       slotsMoved,
-      crashPoints: this.#always.crashPoints,
+      crashPoints: this.#invariants.crashPoints,
       loadFromMs: this.#loadFromMs,
       schedule: this.#nemesis.schedule,
-      history: violations.length === 0 ? [] : all.filter(({ key }) => isPlanned(key)),
+      history: violations.length === 0 ? [] : all.filter(({ key }) => isGeneratedKey(key)),
     }
   }
 
@@ -213,7 +214,7 @@ class SeedRun {
   #checkFloor(): Violation[] {
     const { histories } = this.#clients
     const reads = countRelaxed([...histories.values()].flat())
-    const near = this.#options.near === true ? checkNearFloor(reads, this.#always.barrierWaits.total) : []
+    const near = this.#options.near === true ? checkNearFloor(reads, this.#invariants.barrierWaits.total) : []
     const size = {
       simulatedSeconds: this.#world.time.nowMs / 1000,
       // Other workloads, which a seed may or may not have, must not make up for this one, and neither must reads from memory.
@@ -221,8 +222,8 @@ class SeedRun {
         (histories.get(combined.name) ?? []).filter(({ isFromMemory }) => isFromMemory !== true),
       ),
       effectiveFaults: this.#nemesis.total,
-      comparedStates: this.#always.compared.hashes,
-      durableWrites: this.#always.compared.durable,
+      comparedStates: this.#invariants.compared.hashes,
+      durableWrites: this.#invariants.compared.durable,
     }
     return [...checkFloor(size, floorFor(this.#plan.durationMs / 1_000)), ...near]
   }

@@ -2,7 +2,7 @@
 import { createSeededRandom, type Random } from '@quorate/runtime'
 
 /** Seeds that are themselves drawn are below this. */
-export const CHANCE_MAX: number = 2 ** 31
+export const SEED_MAX: number = 2 ** 31
 
 export class SeededRandom implements Random {
   readonly #source: Random

@@ -17,8 +17,8 @@ import type { World } from './world.ts'
 export const SLOWDOWN = 40
 
 /** The timeout of a loyal client. An election is over by then, so that the winner first hears the operations that waited for it. */
-const LOYAL_TIMEOUT_MS = 300
-const LOYAL_PAUSE_MS_MEAN = 200
+const PINNED_TIMEOUT_MS = 300
+const PINNED_PAUSE_MS_MEAN = 200
 /**
  * The share of its turns that a loyal client uses while nobody is cut off. There is little to find then, and every answer that
  * another node leads costs a dozen events.
@@ -30,7 +30,7 @@ export interface SimulatedClient extends Required<ClientProcess> {
 }
 
 /**
- * With `only` the client is loyal: it reaches that node alone, and has only what that node says of itself. So it asks a deposed
+ * With `pinnedNode` the client is loyal: it reaches that node alone, and has only what that node says of itself. So it asks a deposed
  * leader that does not know it yet, and writes to the next leader as soon as it leads. Other clients find that one only when the
  * old leader has given up.
  */
@@ -38,21 +38,24 @@ export function createSimulatedClient(
   name: string,
   world: World,
   cluster: SimulatedCluster,
-  only?: string,
+  pinnedNode?: string,
   { isNear = false, hasHost = false }: Partial<ClientKind> = {},
 ): SimulatedClient {
   const process = new SimulatedProcess(name, world.time)
-  const network = following(cluster, createProcessNetwork(process, world.hub.networkFor(name), world))
+  const network = withNameResolution(
+    cluster,
+    createProcessNetwork(process, world.hub.networkFor(name), world),
+  )
   const runtime = {
     clock: process.clock,
     timers: process.timers,
     random: new SeededRandom(world.seed, `${name}/client`),
-    network: only === undefined ? network : reachingOnly(network, cluster.machine(only)),
+    network: pinnedNode === undefined ? network : pinnedTo(network, cluster.machine(pinnedNode)),
   }
-  const endpoints = endpointsOf(cluster, only)
+  const endpoints = endpointsOf(cluster, pinnedNode)
   const host = isNear || hasHost ? new ClientHost(name, runtime) : null
   const common = host === null ? { runtime } : optionsOn(host, isNear)
-  const options = only === undefined ? common : { ...common, timeout: LOYAL_TIMEOUT_MS }
+  const options = pinnedNode === undefined ? common : { ...common, timeout: PINNED_TIMEOUT_MS }
   const clock = host === null ? clockOf(process, world) : clockOn(host, clockOf(process, world))
   // The workload has random numbers apart from those of the client code.
   const random = new SeededRandom(world.seed, `${name}/workload`)
@@ -69,8 +72,8 @@ export function createSimulatedClient(
         return null
       }),
     think: async (meanMs) => {
-      if (only === undefined) return clock.sleep(random.exponential(meanMs * SLOWDOWN))
-      do await clock.sleep(random.exponential(LOYAL_PAUSE_MS_MEAN))
+      if (pinnedNode === undefined) return clock.sleep(random.exponential(meanMs * SLOWDOWN))
+      do await clock.sleep(random.exponential(PINNED_PAUSE_MS_MEAN))
       while (world.conditions.isFullyConnected && !random.chance(PINNED_ACTIVITY_WHEN_CONNECTED))
     },
     crash: () => {
@@ -89,18 +92,18 @@ export function clockOf(process: SimulatedProcess, { time }: World): WorkerClock
   }
 }
 
-function endpointsOf({ machines, relocations }: SimulatedCluster, only: string | undefined): string[] {
-  if (only !== undefined) return [relocations ? nameOf(only) : clientAddressOf(only)]
+function endpointsOf({ machines, relocations }: SimulatedCluster, pinnedNode: string | undefined): string[] {
+  if (pinnedNode !== undefined) return [relocations ? dnsAddressOf(pinnedNode) : clientAddressOf(pinnedNode)]
   const addresses = machines.map(({ name }) => clientAddressOf(name))
   // If nodes move, every address may be an old one, and names that follow nodes have to be enough. A majority of the nodes has
   // them, as a minority may have halted for good.
-  return relocations ? [...addresses, ...majorityOf(machines).map(nameOf)] : addresses
+  return relocations ? [...addresses, ...majorityOf(machines).map(dnsAddressOf)] : addresses
 }
 
 /** Lets a client reach one node only: at any other address nobody listens. */
-function reachingOnly(network: Network, known: SimulatedMachine): Network {
+function pinnedTo(network: Network, known: SimulatedMachine): Network {
   const isKnown = (address: string): boolean =>
-    address === clientAddressOf(known.place) || address === nameOf(known.name)
+    address === clientAddressOf(known.host) || address === dnsAddressOf(known.name)
   return {
     ...network,
     dial: (address, handlers) => network.dial(isKnown(address) ? address : 'nowhere:1', handlers),
@@ -111,12 +114,12 @@ const majorityOf = (machines: readonly SimulatedMachine[]): string[] =>
   machines.slice(0, Math.floor(machines.length / 2) + 1).map(({ name }) => name)
 
 /** Returns an address that leads to a node wherever it is. */
-const nameOf = (node: string): string => clientAddressOf(`name-of-${node}`)
+const dnsAddressOf = (node: string): string => clientAddressOf(`name-of-${node}`)
 
-function following(cluster: SimulatedCluster, network: Network): Network {
-  const placed = (address: string): string => {
-    const node = cluster.machines.find(({ name }) => nameOf(name) === address)
-    return node === undefined ? address : clientAddressOf(node.place)
+function withNameResolution(cluster: SimulatedCluster, network: Network): Network {
+  const resolveAddress = (address: string): string => {
+    const node = cluster.machines.find(({ name }) => dnsAddressOf(name) === address)
+    return node === undefined ? address : clientAddressOf(node.host)
   }
-  return { ...network, dial: (address, handlers) => network.dial(placed(address), handlers) }
+  return { ...network, dial: (address, handlers) => network.dial(resolveAddress(address), handlers) }
 }

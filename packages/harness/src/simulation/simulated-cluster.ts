@@ -23,20 +23,20 @@ export class SimulatedCluster {
   readonly relocations: boolean
   readonly #world: World
   /** How many shards it was founded with. */
-  readonly shardsAtFirst: number
+  readonly initialShards: number
   readonly #shardsChange: boolean
   #hasFormed = false
 
   constructor(world: World, options: ClusterOptions) {
     this.#world = world
-    this.shardsAtFirst = options.shards
+    this.initialShards = options.shards
     this.relocations = options.relocations === true
     this.#shardsChange = options.shardsChange === true
     const all = nodeNames(options.nodes + options.spares)
     const bootstrap = all.slice(0, options.nodes)
-    const placeOf = (name: string): string => this.machine(name).place
-    this.machines = all.map((name) => new SimulatedMachine(name, world, { ...options, bootstrap, placeOf }))
-    world.machineAt = (place) => this.machines.find((machine) => machine.place === place)?.name ?? place
+    const hostOf = (name: string): string => this.machine(name).host
+    this.machines = all.map((name) => new SimulatedMachine(name, world, { ...options, bootstrap, hostOf }))
+    world.machineAt = (host) => this.machines.find((machine) => machine.host === host)?.name ?? host
   }
 
   machine(name: string): SimulatedMachine {
@@ -48,7 +48,7 @@ export class SimulatedCluster {
   /** All groups: those that the cluster was founded with, or where that changes, those that live on some node. */
   #groups(statuses: readonly NodeStatus[]): number[] {
     if (!this.#shardsChange || !this.#hasFormed)
-      return Array.from({ length: this.shardsAtFirst + 1 }, (_, group) => group)
+      return Array.from({ length: this.initialShards + 1 }, (_, group) => group)
     const hosted = statuses.flatMap(({ shards }) => shards.filter(({ state }) => state === 'live'))
     return [...new Set(hosted.map(({ group }) => group))]
   }
@@ -128,7 +128,7 @@ export class SimulatedCluster {
     if (statuses.length + refused < this.machines.length) return false
     const damaged = new Set(this.machines.filter((machine) => machine.damaged).map(({ name }) => name))
     // No replica stays on a damaged directory, though the meta group asks its node again and again to be a member.
-    const broken = new Set(this.machines.filter((machine) => !machine.sound).map(({ name }) => name))
+    const broken = new Set(this.machines.filter((machine) => !machine.hasUsableDisk).map(({ name }) => name))
     const open = statuses.flatMap(({ changes }) => changes)
     if (open.some(({ target }) => !target.some((name) => broken.has(name)))) return false
     return groupsThatDiffer(statuses, this.#groups(statuses), { damaged, broken }).length === 0

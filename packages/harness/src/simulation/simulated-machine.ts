@@ -13,7 +13,7 @@ import { type BoundaryHook, createMemoryDisk, type MemoryDisk, type Timers } fro
 import { createMemoryStateWorld, type MemoryStateWorld } from '@quorate/storage'
 import { createProcessNetwork } from './process-network.ts'
 import { SeededRandom } from './seeded-random.ts'
-import { simulatedEffort } from './simulated-effort.ts'
+import { simulatedCpuUsage } from './simulated-cpu-usage.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { World } from './world.ts'
 
@@ -53,21 +53,21 @@ export interface MachineOptions {
   /** Names of the nodes that form the cluster. */
   readonly bootstrap: readonly string[]
   /** Returns the place where the machine of that name is now. */
-  readonly placeOf: (name: string) => string
+  readonly hostOf: (name: string) => string
   readonly shards: number
   readonly settings: Partial<NodeSettings>
   readonly maxBytes: number
   readonly removed: NonNullable<NodeOptions['removed']>
 }
 
-export function clientAddressOf(place: string): string {
-  return `${place}:${CLIENT_PORT}`
+export function clientAddressOf(host: string): string {
+  return `${host}:${CLIENT_PORT}`
 }
 
 export class SimulatedMachine {
   readonly name: string
   /** The place at which the machine's next start listens. Its first place has the machine's own name. */
-  place: string
+  host: string
   /** Called before every operation of the disk takes effect. */
   readonly hooks: Set<BoundaryHook> = new Set()
   /** Lives that ended because of the disk. */
@@ -94,7 +94,7 @@ export class SimulatedMachine {
 
   constructor(name: string, world: World, options: MachineOptions) {
     this.name = name
-    this.place = name
+    this.host = name
     this.#world = world
     this.#options = options
     this.#process = new SimulatedProcess(name, world.time)
@@ -118,7 +118,7 @@ export class SimulatedMachine {
   }
 
   /** Whether a replica that comes to its disk now stays there. After a wipe it does, as the machine's next directory is as good as any. */
-  get sound(): boolean {
+  get hasUsableDisk(): boolean {
     return !this.damaged || this.#wiped
   }
 
@@ -145,7 +145,7 @@ export class SimulatedMachine {
   }
 
   /** Flips a bit anywhere in the log of a node that is down; returns what was done, for people. */
-  rotLog(random: SeededRandom): string {
+  corruptLog(random: SeededRandom): string {
     this.#wiped = false
     const files = this.#disk.paths().filter((path) => path.startsWith(LOG_DIRECTORY))
     const [file] = random.shuffle(files.filter((path) => this.#disk.sizeOf(path) > 0))
@@ -155,7 +155,7 @@ export class SimulatedMachine {
     return `bit rot in ${file} at ${position}`
   }
 
-  rotStore(): string {
+  corruptStore(): string {
     this.#wiped = false
     return this.#states.flipBit(STATE_DIRECTORY) ? 'bit rot in the state store' : 'no row to damage'
   }
@@ -216,13 +216,13 @@ export class SimulatedMachine {
     const process = new SimulatedProcess(name, world.time)
     this.#process = process
     this.#runId += 1
-    const { bootstrap, placeOf, shards, settings } = this.#options
+    const { bootstrap, hostOf, shards, settings } = this.#options
     const node = createNode({
       name,
       dataDirectory: DATA_DIRECTORY,
-      listen: clientAddressOf(this.place),
-      peerListen: `${this.place}:${PEER_PORT}`,
-      bootstrap: bootstrap.map((other) => ({ name: other, address: `${placeOf(other)}:${PEER_PORT}` })),
+      listen: clientAddressOf(this.host),
+      peerListen: `${this.host}:${PEER_PORT}`,
+      bootstrap: bootstrap.map((other) => ({ name: other, address: `${hostOf(other)}:${PEER_PORT}` })),
       shards,
       maxBytes: this.#options.maxBytes,
       removed: this.#options.removed,
@@ -233,11 +233,11 @@ export class SimulatedMachine {
         random: new SeededRandom(world.seed, `${name}/${this.#runId}`),
         disk: this.#disk.disk,
         network: createProcessNetwork(process, world.hub.networkFor(name), world),
-        effort: simulatedEffort(world.seed, `${name}/${this.#runId}`, () => process.clock.monotonicMs()),
+        effort: simulatedCpuUsage(world.seed, `${name}/${this.#runId}`, () => process.clock.monotonicMs()),
       },
       openStateStore: this.#states.open,
-      log: ({ code, ...facts }) => {
-        if (process.alive) world.note(name, `${code} ${JSON.stringify(facts)}`)
+      log: ({ code, ...fields }) => {
+        if (process.alive) world.note(name, `${code} ${JSON.stringify(fields)}`)
       },
     })
     world.note(name, `start (run ${this.#runId})`)
@@ -270,7 +270,7 @@ export class SimulatedMachine {
     return this.#responsiveNode?.status() ?? null
   }
 
-  measures(): NodeMeasures | null {
+  metrics(): NodeMeasures | null {
     return this.#responsiveNode?.measures() ?? null
   }
 
@@ -344,12 +344,12 @@ export class SimulatedMachine {
     // What a process that is dead by now reports does not count.
     if (!process.alive) return
     const text = describeCauses(error)
-    if (this.sound && removalHalt.test(text)) return this.#replaceDirectory()
+    if (this.hasUsableDisk && removalHalt.test(text)) return this.#replaceDirectory()
     const byDisk = diskHalt.test(text) || /NO_SPACE/.test(text)
     const byDamage = !byDisk && this.damaged && damageHalt.test(text)
     if (!byDisk && !byDamage) return this.#world.fail(`${this.name} ${what}: ${text}`)
     // Leaves out the stack, which names files of the machine that runs this: a trace is the same wherever it is made.
-    this.#world.note(this.name, `${what} as expected: ${sayCauses(error)}`)
+    this.#world.note(this.name, `${what} as expected: ${summarizeCauses(error)}`)
     if (byDisk) this.haltsByDisk.add(process)
     this.crash(false)
     // A directory that the node does not trust is left to people. A disk may be better the next time.
@@ -365,9 +365,9 @@ function describeCauses(error: unknown): string {
   return `${error.message}${codeOf(error)}${cause} ${error.stack ?? ''}`
 }
 
-function sayCauses(error: unknown): string {
+function summarizeCauses(error: unknown): string {
   if (!(error instanceof Error)) return String(error)
-  const cause = error.cause === undefined ? '' : ` <- ${sayCauses(error.cause)}`
+  const cause = error.cause === undefined ? '' : ` <- ${summarizeCauses(error.cause)}`
   return `${error.message}${codeOf(error)}${cause}`
 }
 

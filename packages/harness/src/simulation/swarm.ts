@@ -99,10 +99,10 @@ export function planRun(seed: number, overrides: RunOverrides = {}): RunPlan {
     overrides.slotMoves === true ? withSlotMoves(sized, new SeededRandom(seed, 'slot-moves')) : sized
   const near = new SeededRandom(seed, 'near-caches')
   const isNear = near.chance(NEAR_PROBABILITY) || overrides.near === true
-  const whole = isNear
+  const complete = isNear
     ? { ...plan, clientFaultPauseMsMean: near.between(...CLIENT_FAULT_PAUSE_MS_MEAN) }
     : plan
-  return overrides.seconds === undefined ? whole : withDuration(whole, overrides.seconds * 1_000)
+  return overrides.seconds === undefined ? complete : withDuration(complete, overrides.seconds * 1_000)
 }
 
 /** Draws the workloads of a run. Each has a stream of chance of its own, so that a new workload changes only the seeds that draw it. */

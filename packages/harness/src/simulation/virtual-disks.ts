@@ -1,7 +1,7 @@
 // What goes wrong with the disks of simulated machines, and how the lab sees that it did.
 import { type BoundaryHook, DiskError } from '@quorate/runtime'
 import type { BitRot, DiskFailure, Disks } from '../lab/lab.ts'
-import type { Impaired } from '../lab/network.ts'
+import type { FaultHandle } from '../lab/network.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 
 /** A process whose disk failed must have ended within this time, once syncs that are under way have ended. */
@@ -16,18 +16,18 @@ export class VirtualDisks implements Disks {
   }
 
   /** Slows every batch of the state store down, too. */
-  async slow(node: string, msMax: number): Promise<Impaired> {
+  async slow(node: string, msMax: number): Promise<FaultHandle> {
     const machine = this.#cluster.machine(node)
     machine.setDiskLatency(msMax / 4, msMax)
     const before = machine.syncs
     return {
-      met: () => (machine.syncs > before ? `${machine.syncs - before} syncs were slow` : null),
+      evidence: () => (machine.syncs > before ? `${machine.syncs - before} syncs were slow` : null),
       end: () => machine.setDiskLatency(),
     }
   }
 
   /** The machine's supervisor starts the node again. */
-  async fail(node: string, { operation, store, nth }: DiskFailure): Promise<Impaired | null> {
+  async fail(node: string, { operation, store, nth }: DiskFailure): Promise<FaultHandle | null> {
     const { world } = this.#cluster
     const machine = this.#cluster.machine(node)
     const { process } = machine
@@ -48,7 +48,7 @@ export class VirtualDisks implements Disks {
     if (store) machine.failStoreWrite(nth)
     else machine.hooks.add(hook)
     return {
-      met: () => (machine.haltsByDisk.has(process) ? 'the node has halted' : null),
+      evidence: () => (machine.haltsByDisk.has(process) ? 'the node has halted' : null),
       end: () => {
         machine.hooks.delete(hook)
         machine.failStoreWrite(0)
@@ -56,7 +56,7 @@ export class VirtualDisks implements Disks {
     }
   }
 
-  async fill(node: string, freeBytes: number): Promise<Impaired> {
+  async fill(node: string, freeBytes: number): Promise<FaultHandle> {
     const machine = this.#cluster.machine(node)
     const { process, disk } = machine
     disk.capacityBytes = disk.usedBytes + freeBytes
@@ -69,7 +69,7 @@ export class VirtualDisks implements Disks {
     }
     poll()
     return {
-      met: () => (isNoticed ? 'the node ran low on disk space' : null),
+      evidence: () => (isNoticed ? 'the node ran low on disk space' : null),
       end: () => {
         isOver = true
         disk.capacityBytes = Number.MAX_SAFE_INTEGER
@@ -94,13 +94,13 @@ export class VirtualDisks implements Disks {
     return 'the directory is gone'
   }
 
-  flipBits(node: string, { store, flips, random }: BitRot): Impaired {
+  flipBits(node: string, { store, flips, random }: BitRot): FaultHandle {
     const machine = this.#cluster.machine(node)
     machine.damaged = true
     for (let flip = 0; flip < flips; flip++)
-      this.#cluster.world.note(node, store ? machine.rotStore() : machine.rotLog(random))
+      this.#cluster.world.note(node, store ? machine.corruptStore() : machine.corruptLog(random))
     return {
-      met: () => {
+      evidence: () => {
         if (machine.refused) return 'the node refuses to start'
         const isQuarantined = machine.status()?.shards.some(({ state }) => state === 'condemned')
         return isQuarantined === true ? 'a replica is quarantined' : null

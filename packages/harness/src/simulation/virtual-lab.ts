@@ -1,7 +1,7 @@
 // The lab of the simulator: what a fault asks for is done to simulated processes, and to the memory network between them.
 import { virtualLabLacks, type Ability } from '../lab/abilities.ts'
 import type { ClockSkew, Lab } from '../lab/lab.ts'
-import type { Impaired } from '../lab/network.ts'
+import type { FaultHandle } from '../lab/network.ts'
 import { SeededRandom } from './seeded-random.ts'
 import type { SimulatedCluster } from './simulated-cluster.ts'
 import { VirtualDisks } from './virtual-disks.ts'
@@ -39,30 +39,30 @@ export class VirtualLab implements Lab {
     this.#cluster.restartNode(node)
   }
 
-  async kill(node: string, how?: { readonly power: boolean }): Promise<Impaired | null> {
+  async kill(node: string, how?: { readonly power: boolean }): Promise<FaultHandle | null> {
     const machine = this.#cluster.machine(node)
     if (!machine.running) return null
     machine.crash(how?.power === true)
-    return { met: () => `${node} crashed`, end: () => this.start(node) }
+    return { evidence: () => `${node} crashed`, end: () => this.start(node) }
   }
 
-  async pause(node: string): Promise<Impaired | null> {
+  async pause(node: string): Promise<FaultHandle | null> {
     const { process } = this.#cluster.machine(node)
     if (!process.alive) return null
     process.pause()
     const random = new SeededRandom(this.#cluster.world.seed, `${node} goes on after ${this.nowMs()}`)
     return {
-      met: () =>
+      evidence: () =>
         process.deferredSinceStart > 0 ? `${process.deferredSinceStart} events were delayed` : null,
       end: () => process.resume(random),
     }
   }
 
-  skewClock(node: string, skew: ClockSkew): Impaired | null {
+  skewClock(node: string, skew: ClockSkew): FaultHandle | null {
     const { process } = this.#cluster.machine(node)
     // At rate 0 no timer would ever end.
     if (!process.alive || skew.rate === 0) return null
     process.skew(skew)
-    return { met: () => 'the clock was skewed', end: () => process.skew({ rate: 1, wallOffsetMs: 0 }) }
+    return { evidence: () => 'the clock was skewed', end: () => process.skew({ rate: 1, wallOffsetMs: 0 }) }
   }
 }

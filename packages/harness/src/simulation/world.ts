@@ -2,7 +2,7 @@
 import { VirtualTime } from '@quorate/runtime'
 import { createMemoryNetwork, type MemoryHub } from '@quorate/transport'
 import type { Violation } from '../check/violation.ts'
-import type { Impaired, Impairment, Link } from '../lab/network.ts'
+import type { FaultHandle, Impairment, Link } from '../lab/network.ts'
 import { SeededRandom } from './seeded-random.ts'
 import { SimulatedProcess } from './simulated-process.ts'
 import type { Trace } from './trace.ts'
@@ -26,7 +26,7 @@ export class World {
   /** Called for every frame that arrives, with both hosts. The bytes are the receiver's again when this returns. */
   frameArrived: ((from: string, to: string, bytes: Uint8Array) => void) | null = null
   /** Returns the machine at a place, which an address names. The place of a machine that has never moved has the machine's name. */
-  machineAt: (place: string) => string = (place) => place
+  machineAt: (host: string) => string = (host) => host
   /** Called when a node has recovered: what it says now is what its directory held. */
   nodeStarted: ((machine: string) => void) | null = null
   /** Called right before the process of a machine ends, however it does. */
@@ -55,7 +55,7 @@ export class World {
   }
 
   /** Hurts the links between nodes until `end`: cuts them, or makes them slow or lossy. */
-  impair(links: readonly Link[], impairment: Impairment): Impaired {
+  impair(links: readonly Link[], impairment: Impairment): FaultHandle {
     const { conditions, hub } = this
     const fault = new LinkFault(links, impairment)
     // Makes the hub ask again who can reach whom, so that frames that waited go on.
@@ -64,7 +64,7 @@ export class World {
     updatePartitions()
     if (impairment.cut === 'reject') hub.cut((from, to) => fault.severs(from, to))
     return {
-      met: () => (fault.hits > 0 ? `frames or connections were affected ${fault.hits} times` : null),
+      evidence: () => (fault.hits > 0 ? `frames or connections were affected ${fault.hits} times` : null),
       end: () => {
         // Nothing is sent again on a link that loses frames. So the connection breaks, like TCP after a long silence.
         hub.cut((from, to) => fault.hasBroken(from, to))

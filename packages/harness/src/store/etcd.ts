@@ -1,6 +1,6 @@
 // etcd of Debian, through its JSON gateway. It is linearizable: what is found here is a mistake of this harness until it is proved.
 import { flagsOf } from './flags.ts'
-import { jsonCaller } from './json-caller.ts'
+import { jsonHttpClient } from './json-http-client.ts'
 import type { Store } from './store.ts'
 
 interface Answer {
@@ -28,7 +28,7 @@ export const etcd: Store = {
     }),
   }),
   connect: async (machines) => {
-    const call = jsonCaller<Answer>(machines, 'client')
+    const call = jsonHttpClient<Answer>(machines, 'client')
     return {
       get: async (key) => {
         const [entry] = (await call('/v3/kv/range', { key: encode(key) })).kvs ?? []

@@ -12,7 +12,7 @@ const POLL_MS = 25
 
 export interface ClusterOptions extends ServeOptions {
   /** How many of the machines, from the first on, found the cluster. The others join when they are started. Default: all. */
-  readonly founders?: number
+  readonly bootstrapNodes?: number
   /** Options of the client that reads the statuses: TLS, a token, a longer timeout. */
   readonly observer?: ConnectOptions
 }
@@ -23,26 +23,26 @@ export interface PlainClusterOptions extends ClusterOptions {
   /** Gets the log and the disk of each machine. */
   readonly directory: string
   /** Names of ports that each machine has beside `client` and `peer`. */
-  readonly morePorts?: readonly string[]
+  readonly extraPorts?: readonly string[]
 }
 
 export class QuorateCluster {
   readonly machines: readonly Machine[]
-  readonly founders: readonly Machine[]
+  readonly bootstrapNodes: readonly Machine[]
   readonly #options: ClusterOptions
   readonly #reader: StatusReader
 
   constructor(machines: readonly Machine[], options: ClusterOptions) {
     this.machines = machines
-    this.founders = machines.slice(0, options.founders)
+    this.bootstrapNodes = machines.slice(0, options.bootstrapNodes)
     this.#options = options
     this.#reader = new StatusReader(this.endpoints, options.observer)
   }
 
   /** Makes machines on plain loopback ports and installs a node on each. Nothing runs yet. */
   static async open(options: PlainClusterOptions): Promise<QuorateCluster> {
-    const { nodes, directory, morePorts = [] } = options
-    const { machines } = await openPlainLab({ nodes, directory, ports: ['client', 'peer', ...morePorts] })
+    const { nodes, directory, extraPorts = [] } = options
+    const { machines } = await openPlainLab({ nodes, directory, ports: ['client', 'peer', ...extraPorts] })
     const cluster = new QuorateCluster(machines, options)
     for (const machine of machines) cluster.install(machine)
     return cluster
@@ -62,12 +62,12 @@ export class QuorateCluster {
 
   /** Sets what the next start of a machine runs: a node with the options of the cluster, but for `changes`, such as another launcher. */
   install(machine: Machine, changes: Partial<ServeOptions> = {}): void {
-    machine.install(serveCommand(machine, this.founders, { ...this.#options, ...changes }))
+    machine.install(serveCommand(machine, this.bootstrapNodes, { ...this.#options, ...changes }))
   }
 
   /** Starts the founders that do not run, and waits until the cluster is served. Throws at once if one of them ends meanwhile. */
   async start(timeoutMs: number): Promise<void> {
-    for (const machine of this.founders) if (!machine.running) machine.start()
+    for (const machine of this.bootstrapNodes) if (!machine.running) machine.start()
     await this.waitFor('every node answers and every shard is served', timeoutMs, (statuses) => {
       const ended = this.#ended()
       if (ended.length > 0) throw new Error(ended.join('\n'))
@@ -128,14 +128,14 @@ export class QuorateCluster {
 
   #isServed(statuses: readonly NodeStatus[]): boolean {
     const groups = Array.from({ length: this.shards + 1 }, (_, group) => group)
-    return statuses.length >= this.founders.length && areServed(statuses, groups)
+    return statuses.length >= this.bootstrapNodes.length && areServed(statuses, groups)
   }
 
   /** Describes each founder that does not run. */
   #ended(): string[] {
-    return this.founders
+    return this.bootstrapNodes
       .filter(({ running }) => !running)
-      .map((machine) => `${machine.name} is not running; its log ends with:\n${machine.lastLog()}`)
+      .map((machine) => `${machine.name} is not running; its log ends with:\n${machine.logTail()}`)
   }
 }
 

@@ -16,7 +16,7 @@ export const quorateUnsynced: Store = {
 }
 
 /** The first alone would hardly show: a leader that hears of nobody steps down before clients can write to the next one. */
-const TRUSTS_ITSELF = [
+const STALE_READ_MUTANTS = [
   'a leader answers reads that nobody has confirmed',
   'a leader that hears of nobody leads on',
 ]
@@ -31,7 +31,7 @@ export const quorateStale: Store = {
     const mutants = readMutants(path.join(checkout, 'packages/harness/mutants'))
     // Removed when this process ends.
     const copy = new WorkspaceCopy(checkout)
-    for (const name of TRUSTS_ITSELF) {
+    for (const name of STALE_READ_MUTANTS) {
       const mutant = mutants.find((one) => one.name === name)
       if (mutant === undefined) throw new Error(`unknown mutant "${name}"`)
       await copy.apply(mutant)

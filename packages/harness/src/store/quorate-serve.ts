@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import type { Command, Machine } from '../lab/machine.ts'
-import { outputOf } from '../process/restartable.ts'
+import { outputOf } from '../process/restartable-process.ts'
 import { type Flags, flagsOf } from './flags.ts'
 
 /** `bin/quorate.js` of this build. */
@@ -39,12 +39,16 @@ export const dataDirectoryOf = (machine: Machine): string => path.resolve(machin
  * Returns `quorate serve` with a user's defaults, for a machine with the ports `client` and `peer`. A machine that is not among
  * the founders joins through them.
  */
-export function serveCommand(machine: Machine, founders: readonly Machine[], options: ServeOptions): Command {
+export function serveCommand(
+  machine: Machine,
+  bootstrapNodes: readonly Machine[],
+  options: ServeOptions,
+): Command {
   const { shards, flags = {}, environment, nodeArguments = [] } = options
   const peer = machine.address('peer')
-  const entry = founders.includes(machine)
-    ? { bootstrap: founders.map((one) => `${one.name}=${peerOf(one)}`).join(), shards }
-    : { join: founders.map(peerOf).join() }
+  const entry = bootstrapNodes.includes(machine)
+    ? { bootstrap: bootstrapNodes.map((one) => `${one.name}=${peerOf(one)}`).join(), shards }
+    : { join: bootstrapNodes.map(peerOf).join() }
   const serveArguments = flagsOf({
     id: machine.name,
     data: dataDirectoryOf(machine),

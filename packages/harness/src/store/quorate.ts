@@ -4,9 +4,9 @@ import type { Machine } from '../lab/machine.ts'
 import { connectQuorate } from '../workload/quorate-client.ts'
 import type { Flags } from './flags.ts'
 import { QuorateCluster } from './quorate-cluster.ts'
-import { compareCopies, untilWhole } from './quorate-copies.ts'
+import { compareReplicas, waitForFullReplication } from './quorate-replicas.ts'
 import { serveCommand, type ServeOptions } from './quorate-serve.ts'
-import type { Leading, Store } from './store.ts'
+import type { GroupLeader, Store } from './store.ts'
 
 const UNDER_TEST: Flags = {
   // The machines have networks of their own, in which nobody else is.
@@ -58,17 +58,18 @@ export function quorateStore(options: QuorateOptions = {}): Store {
         given,
       ),
     statuses: (machines) => observe(machines, (cluster) => cluster.statuses()),
-    leaders: (machines) => observe(machines, async (cluster) => leadingOf(await cluster.statuses())),
-    whole: (machines, timeoutMs) => observe(machines, (cluster) => untilWhole(cluster, timeoutMs)),
+    leaders: (machines) => observe(machines, async (cluster) => leadersOf(await cluster.statuses())),
+    whole: (machines, timeoutMs) =>
+      observe(machines, (cluster) => waitForFullReplication(cluster, timeoutMs)),
     settle: (machines, timeoutMs) =>
       observe(
         machines,
-        async (cluster) => (await compareCopies(cluster, machines.length, timeoutMs)).violations,
+        async (cluster) => (await compareReplicas(cluster, machines.length, timeoutMs)).violations,
       ),
   }
 }
 
-function leadingOf(statuses: readonly NodeStatus[]): Leading[] {
+function leadersOf(statuses: readonly NodeStatus[]): GroupLeader[] {
   return statuses.flatMap(({ id, shards }) =>
     shards
       .filter(({ role }) => role === 'leader')

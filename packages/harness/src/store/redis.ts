@@ -5,7 +5,7 @@ import type { Machine } from '../lab/machine.ts'
 import type { StoreClient } from './client.ts'
 import { type Flags, flagsOf } from './flags.ts'
 import type { Server } from './servers.ts'
-import type { Leading, Store } from './store.ts'
+import type { GroupLeader, Store } from './store.ts'
 
 const SENTINEL_TIMEOUT_MS = 500
 
@@ -15,7 +15,7 @@ const portOf = (machine: Machine, port: string): { host: string; port: number } 
 }
 
 /** Asks the Sentinel beside a server whether that is the primary: one that is cut off says so, too, as its clients believe it. */
-async function primaryOn(machine: Machine): Promise<readonly Leading[]> {
+async function primaryOn(machine: Machine): Promise<readonly GroupLeader[]> {
   const sentinel = new Redis({
     ...portOf(machine, 'sentinel'),
     commandTimeout: SENTINEL_TIMEOUT_MS,

@@ -40,7 +40,7 @@ async function untilListening(machine: Machine): Promise<void> {
   const deadlineMs = performance.now() + START_MS_MAX
   while (!(await isListening(machine.address('client').listen))) {
     if (!machine.running || performance.now() > deadlineMs)
-      throw new Error(`${machine.name} is not listening; its log ends with:\n${machine.lastLog()}`)
+      throw new Error(`${machine.name} is not listening; its log ends with:\n${machine.logTail()}`)
     await sleep(POLL_MS)
   }
 }

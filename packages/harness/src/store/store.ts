@@ -16,7 +16,7 @@ export type Feature =
   | 'quorate'
 
 /** A machine tells by this who leads what. */
-export interface Leading {
+export interface GroupLeader {
   readonly machine: string
   readonly group: string
   readonly term: number
@@ -42,7 +42,7 @@ export interface Store {
   /** Returns the status of each node of Quorate that answers. */
   statuses?(machines: readonly Machine[]): Promise<readonly NodeStatus[]>
   /** Returns who leads which group, for the page; missing = the page does not show it. */
-  leaders?(machines: readonly Machine[]): Promise<readonly Leading[]>
+  leaders?(machines: readonly Machine[]): Promise<readonly GroupLeader[]>
   /** Waits, while clients write, until each machine has all that was written before; rejects if that takes longer. */
   whole?(machines: readonly Machine[], timeoutMs: number): Promise<void>
   /** Waits, when nobody writes any more, until all copies are the same, and returns where they differ. */

@@ -8,28 +8,28 @@ import { RealOperator } from '../lab/real-operator.ts'
 import { waitFor } from '../lab/wait-for.ts'
 import type { Effect, Nemesis, RealContext } from '../nemesis/fault.ts'
 import type { Arguments } from '../schedule/argument.ts'
-import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
+import { SEED_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { Store } from '../store/store.ts'
-import { Claims } from './claims.ts'
+import { MachineReservations } from './machine-reservations.ts'
 import type { FaultRecord } from './result.ts'
-import { Rounds } from './rounds.ts'
+import { NemesisRounds } from './rounds.ts'
 
-const LASTS_MS = [2_000, 6_000] as const
+const DURATION_RANGE_MS = [2_000, 6_000] as const
 /**
  * A fault lasts so much longer than its `for`: a run has time for few, so each should outlast an election. Crashes do not, as a node that is
  * back at once is a case of its own.
  */
-const LONGER_MS = 2_000
+const EXTRA_DURATION_MS = 2_000
 /** Some faults meet a packet or a sync by chance only, and the last fault of a run may have been there only for a moment. */
 const PROOF_MS_MAX = 15_000
 /** From the start of a round until a nemesis strikes. */
-const WAITS_MS = [0, 2_000] as const
+const DELAY_RANGE_MS = [0, 2_000] as const
 /** A nemesis that found no machines for so long, or was refused, leaves the round, and is one of the next. */
 const TURN_MS_MAX = 60_000
 /** Until a nemesis looks again whether it can have machines. */
 const RETRY_MS = 100
 /** A node that lost its data gets it back group by group, each after some seconds; on a busy machine that takes minutes. */
-const WHOLE_TIMEOUT_MS = 600_000
+const REPLICATION_TIMEOUT_MS = 600_000
 
 export interface FaultOptions {
   readonly lab: RealLab
@@ -42,28 +42,28 @@ export interface FaultOptions {
   readonly progress: (text: string) => void
 }
 
-interface Struck {
+interface InjectedFault {
   readonly effect: Effect
   readonly given: Arguments
   readonly fromMs: number
 }
 
-export class Faults {
+export class TrialFaultRunner {
   readonly records: FaultRecord[] = []
   readonly #options: FaultOptions
   readonly #random: SeededRandom
   readonly #operator: RealOperator
-  readonly #claims: Claims
-  readonly #rounds: Rounds
+  readonly #reservations: MachineReservations
+  readonly #rounds: NemesisRounds
   #open = 0
-  #struck = 0
+  #injected = 0
 
   constructor(options: FaultOptions) {
     this.#options = options
-    this.#random = new SeededRandom(Math.floor(options.random.next() * CHANCE_MAX), 'faults')
+    this.#random = new SeededRandom(Math.floor(options.random.next() * SEED_MAX), 'faults')
     this.#operator = new RealOperator(options.store, options.lab.machines)
-    this.#claims = new Claims(options.lab.machines, this.#random)
-    this.#rounds = new Rounds(options.nemeses, options.random)
+    this.#reservations = new MachineReservations(options.lab.machines, this.#random)
+    this.#rounds = new NemesisRounds(options.nemeses, options.random)
   }
 
   /** Called before the nodes start. */
@@ -88,24 +88,24 @@ export class Faults {
   }
 
   async #round(): Promise<void> {
-    await Promise.all(this.#rounds.draw().map((nemesis) => this.#strikeOnce(nemesis)))
-    await this.#whole()
+    await Promise.all(this.#rounds.draw().map((nemesis) => this.#injectOnce(nemesis)))
+    await this.#waitForReplication()
   }
 
-  async #strikeOnce(nemesis: Nemesis): Promise<void> {
-    await sleep(this.#random.between(...WAITS_MS))
+  async #injectOnce(nemesis: Nemesis): Promise<void> {
+    await sleep(this.#random.between(...DELAY_RANGE_MS))
     const taken: Machine[] = []
-    const struck = await this.#strike(nemesis, taken)
-    if (struck === null) return
-    this.#rounds.struck(nemesis)
-    await this.#endure(nemesis, struck)
+    const injected = await this.#inject(nemesis, taken)
+    if (injected === null) return
+    this.#rounds.recordInjection(nemesis)
+    await this.#holdAndHeal(nemesis, injected)
     // A node that is still behind counts as hurt: with another one a majority could be missing.
-    if (taken.length > 0) await this.#whole()
-    this.#claims.free(taken)
+    if (taken.length > 0) await this.#waitForReplication()
+    this.#reservations.free(taken)
   }
 
   /** Resolves with the fault once there are machines for it; null if its turn ends before. */
-  async #strike(nemesis: Nemesis, taken: Machine[]): Promise<Struck | null> {
+  async #inject(nemesis: Nemesis, taken: Machine[]): Promise<InjectedFault | null> {
     const latest = performance.now() + TURN_MS_MAX
     while (performance.now() < latest) {
       const context = this.#context(taken)
@@ -114,38 +114,38 @@ export class Faults {
       const fromMs = this.#options.now()
       const effect = given === null ? null : await nemesis.strike(context, given)
       if (given !== null && effect !== null) return { effect, given, fromMs }
-      this.#claims.free(taken.splice(0))
+      this.#reservations.free(taken.splice(0))
       await sleep(RETRY_MS)
     }
     return null
   }
 
-  async #endure(nemesis: Nemesis, struck: Struck): Promise<void> {
+  async #holdAndHeal(nemesis: Nemesis, injected: InjectedFault): Promise<void> {
     const { now, untilServed, progress } = this.#options
-    const { effect, fromMs } = struck
+    const { effect, fromMs } = injected
     const { what = nemesis.name, machines = [] } = effect
     this.#open += 1
-    this.#struck += 1
+    this.#injected += 1
     progress(`${nemesis.name}: ${what}`)
     let proof: string | null = null
     let problem: string | null = null
     // What clients have seen so far counts, whatever becomes of this fault.
-    const noted = (error: unknown): void => void (problem ??= messageOf(error))
-    await sleep(this.#remainingMs(nemesis, struck))
+    const recordProblem = (error: unknown): void => void (problem ??= messageOf(error))
+    await sleep(this.#remainingMs(nemesis, injected))
     try {
       proof = await waitFor(() => effect.proof(), nemesis.proofMsMax ?? PROOF_MS_MAX)
     } catch (error) {
-      noted(error)
+      recordProblem(error)
     }
     try {
       await effect.heal()
     } catch (error) {
-      noted(error)
+      recordProblem(error)
     }
     this.#open -= 1
     const toMs = now()
-    const strikes = this.#struck
-    const isAlone = (): boolean => this.#open === 0 && this.#struck === strikes
+    const injections = this.#injected
+    const isAlone = (): boolean => this.#open === 0 && this.#injected === injections
     const servedMs = isAlone() ? await untilServed() : null
     // Another fault that began meanwhile may have made it long.
     const recoveryMs = isAlone() ? servedMs : null
@@ -155,9 +155,9 @@ export class Faults {
   }
 
   /** Waits until all copies are complete. Other faults of the round may prevent that as long as they go on. */
-  async #whole(): Promise<void> {
+  async #waitForReplication(): Promise<void> {
     const { store, lab } = this.#options
-    await store.whole?.(lab.machines, WHOLE_TIMEOUT_MS)
+    await store.whole?.(lab.machines, REPLICATION_TIMEOUT_MS)
   }
 
   #context(taken: Machine[]): RealContext {
@@ -168,18 +168,18 @@ export class Faults {
       operator: this.#operator,
       random: this.#random,
       claim: (count, preferred) => {
-        const machines = this.#claims.take(count, preferred)
+        const machines = this.#reservations.take(count, preferred)
         if (machines !== null) taken.push(...machines)
         return machines
       },
-      whole: () => this.#whole(),
+      whole: () => this.#waitForReplication(),
     }
   }
 
   /** Returns for how long a fault that has just struck goes on. */
-  #remainingMs({ family, lastsMs = LASTS_MS }: Nemesis, { given, fromMs }: Struck): number {
+  #remainingMs({ family, lastsMs = DURATION_RANGE_MS }: Nemesis, { given, fromMs }: InjectedFault): number {
     const forMs = given['for']
     if (typeof forMs !== 'number') return this.#random.between(...lastsMs)
-    return Math.max(0, fromMs + forMs + (family === 'crash' ? 0 : LONGER_MS) - this.#options.now())
+    return Math.max(0, fromMs + forMs + (family === 'crash' ? 0 : EXTRA_DURATION_MS) - this.#options.now())
   }
 }

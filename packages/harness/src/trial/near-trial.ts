@@ -5,7 +5,7 @@ import { checkNearFloor } from '../check/floor.ts'
 import { BarrierWaitCounter } from '../check/barrier-waits.ts'
 import type { Machine } from '../lab/machine.ts'
 import { type ClientFault, nearClientFaults } from '../nemesis/near-clients.ts'
-import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
+import { SEED_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { Store } from '../store/store.ts'
 import { countRelaxed, type Operation } from '../workload/history.ts'
 import { NearCacheHosts } from '../workload/near-clients.ts'
@@ -29,7 +29,7 @@ export class NearTrial {
   constructor(store: Pick<Store, 'statuses'>, machines: readonly Machine[], random: Random) {
     this.#store = store
     this.#machines = machines
-    this.#random = new SeededRandom(Math.floor(random.next() * CHANCE_MAX), 'clients')
+    this.#random = new SeededRandom(Math.floor(random.next() * SEED_MAX), 'clients')
   }
 
   /** Hurts clients until `work` ends, heals them, and settles as `work` did. */
@@ -51,18 +51,18 @@ export class NearTrial {
 
   async #repeat(fault: ClientFault, signal: AbortSignal): Promise<void> {
     const context = { hosts: this.clients.hosts, random: this.#random }
-    while (await rest(this.#random.exponential(FAULT_PAUSE_MS_MEAN), signal)) {
+    while (await abortableSleep(this.#random.exponential(FAULT_PAUSE_MS_MEAN), signal)) {
       const given = fault.draw(context)
       const effect = given === null ? null : fault.strike(context, given)
       if (effect === null) continue
-      await rest(Number(given?.['for']), signal)
+      await abortableSleep(Number(given?.['for']), signal)
       if ((await effect.proof()) !== null) this.#faults[fault.name] = (this.#faults[fault.name] ?? 0) + 1
       await effect.heal()
     }
   }
 
   async #watch(signal: AbortSignal): Promise<void> {
-    while (await rest(POLL_MS, signal)) await this.#poll()
+    while (await abortableSleep(POLL_MS, signal)) await this.#poll()
   }
 
   async #poll(): Promise<void> {
@@ -73,5 +73,5 @@ export class NearTrial {
 }
 
 /** Resolves with false as soon as the signal aborts. */
-const rest = (ms: number, signal: AbortSignal): Promise<boolean> =>
+const abortableSleep = (ms: number, signal: AbortSignal): Promise<boolean> =>
   sleep(ms, true, { signal }).catch(() => false)

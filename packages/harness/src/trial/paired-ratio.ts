@@ -4,8 +4,8 @@ export interface PairedRatio {
   /** The geometric mean of the pairs' ratios. */
   readonly mean: number
   /** Two standard errors to each side. From about thirty pairs on, that is the 95 % confidence interval. */
-  readonly least: number
-  readonly most: number
+  readonly min: number
+  readonly max: number
 }
 
 /** Returns the ratio of the first rate of each pair to the second. @throws RangeError for fewer than two pairs, which show no spread. */
@@ -16,5 +16,5 @@ export function pairedRatio(pairs: readonly (readonly [number, number])[]): Pair
   const mean = logs.reduce((sum, log) => sum + log, 0) / length
   const variance = logs.reduce((sum, log) => sum + (log - mean) ** 2, 0) / (length - 1)
   const margin = 2 * Math.sqrt(variance / length)
-  return { mean: Math.exp(mean), least: Math.exp(mean - margin), most: Math.exp(mean + margin) }
+  return { mean: Math.exp(mean), min: Math.exp(mean - margin), max: Math.exp(mean + margin) }
 }

@@ -1,13 +1,13 @@
 import { printLine } from '../process/report.ts'
 import { countErrors } from '../workload/history.ts'
 import { isProved, recoveriesOf } from './result.ts'
-import type { TrialEnd } from './trial.ts'
+import type { TrialOutput } from './trial.ts'
 
 const FINDINGS_SHOWN = 10
 const OPERATIONS_SHOWN = 12
 
 /** Prints the result for people, the verdict in the last line. */
-export function printResult({ result, history }: TrialEnd): void {
+export function printResult({ result, history }: TrialOutput): void {
   const { verdict, counts, rates, faults, near, tally = {}, findings } = result
   printLine(`operations ok ${counts.ok}, failed ${counts.fail}, unknown ${counts.info}`)
   for (const [error, count] of countErrors(history)) printLine(`  ${error} ${count}`)

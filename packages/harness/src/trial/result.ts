@@ -1,5 +1,5 @@
 // What a run leaves in its directory: `verdict.json`, which the page, the matrix and other programs read, and `history.jsonl`.
-import type { Leading } from '../store/store.ts'
+import type { GroupLeader } from '../store/store.ts'
 import type { Operation } from '../workload/history.ts'
 
 export type Verdict = 'ok' | 'illegal' | 'unknown' | 'failed'
@@ -28,10 +28,10 @@ export const isProved = ({ proof, problem = null }: FaultRecord): boolean =>
 export const recoveriesOf = (faults: readonly FaultRecord[]): number[] =>
   faults.flatMap(({ recoveryMs }) => recoveryMs ?? [])
 
-export interface LeadingRecord {
+export interface LeadersSample {
   /** When it was known; it may have been so for a moment already. */
   readonly atMs: number
-  readonly leading: readonly Leading[]
+  readonly leading: readonly GroupLeader[]
 }
 
 export interface Finding {
@@ -82,7 +82,7 @@ export interface TrialResult {
   /** Operations per second before the first fault, during all, and after the last. */
   readonly rates: { readonly before: number; readonly during: number; readonly after: number }
   readonly faults: readonly FaultRecord[]
-  readonly leaders: readonly LeadingRecord[]
+  readonly leaders: readonly LeadersSample[]
   readonly near?: NearResult
   /** What workloads have counted besides operations. */
   readonly tally?: Readonly<Record<string, number>>

@@ -10,7 +10,7 @@ import type { FaultRecord } from './result.ts'
 export interface Script {
   readonly name: string
   /** The number of machines, from the first on, that run at the beginning. The script starts the others. */
-  readonly founders: number
+  readonly bootstrapNodes: number
   /** Starts the clients once the store serves. */
   start(context: ScriptContext): Promise<ScriptedLoad>
 }
@@ -23,20 +23,20 @@ export interface ScriptContext extends WorkloadContext {
 
 export interface ScriptedLoad extends Load {
   /** Resolves after the last step. */
-  play(steps: Steps): Promise<void>
+  play(steps: ScriptSteps): Promise<void>
   /** Under a script no operation may fail or have an unknown outcome, but those for which this returns true. */
-  excuses?(operation: Operation): boolean
+  allowsFailure?(operation: Operation): boolean
 }
 
 /** What clients noticed of a step. */
-export interface Noticed {
+export interface StepImpact {
   readonly p99Ms: number
   /** The time of the step and the latencies of the operations that ended in it, in words. */
   readonly summary: string
 }
 
 /** Runs the steps of a script, prints what clients notice of each, and records them for the verdict and the page. */
-export class Steps {
+export class ScriptSteps {
   readonly records: FaultRecord[] = []
   readonly #script: string
   readonly #history: readonly Operation[]
@@ -50,20 +50,25 @@ export class Steps {
   }
 
   /** Does nothing for a while, to compare steps with. */
-  baseline(seconds: number): Promise<Noticed> {
+  baseline(seconds: number): Promise<StepImpact> {
     return this.#measure('baseline', () => sleep(seconds * 1_000))
   }
 
   /** Runs one step. `act` resolves when the step has had its effect, and rejects if it has none. */
-  async run(what: string, machines: readonly string[], act: () => Promise<unknown>): Promise<Noticed> {
+  async run(what: string, machines: readonly string[], act: () => Promise<unknown>): Promise<StepImpact> {
     const fromMs = this.#now()
-    const noticed = await this.#measure(what, act)
-    this.#record({ nemesis: this.#script, what, machines, fromMs, proof: noticed.summary })
-    return noticed
+    const impact = await this.#measure(what, act)
+    this.#record({ nemesis: this.#script, what, machines, fromMs, proof: impact.summary })
+    return impact
   }
 
   /** Hurts a machine beside the steps. `act` makes the fault, heals it, and resolves with its proof. */
-  async hurt(nemesis: string, what: string, machine: Machine, act: () => Promise<string>): Promise<void> {
+  async injectFault(
+    nemesis: string,
+    what: string,
+    machine: Machine,
+    act: () => Promise<string>,
+  ): Promise<void> {
     const fromMs = this.#now()
     this.#record({ nemesis, what, machines: [machine.name], fromMs, proof: await act() })
   }
@@ -72,7 +77,7 @@ export class Steps {
     this.records.push({ ...fault, toMs: this.#now(), recoveryMs: null })
   }
 
-  async #measure(what: string, act: () => Promise<unknown>): Promise<Noticed> {
+  async #measure(what: string, act: () => Promise<unknown>): Promise<StepImpact> {
     progress(what)
     const from = this.#history.length
     const fromMs = this.#now()

@@ -25,10 +25,10 @@ export function checkThresholds(inputs: ThresholdInputs): Finding[] {
   const recoveryMsMax = inputs.recoveryMsMax + waitMs
   const findings: Finding[] = []
   const find = (by: string, message: string): void => void findings.push({ by, message, operations: [] })
-  const least = clients * RATE_PER_CLIENT_MIN
-  if (rates.before < least)
-    find('rate', `${rates.before.toFixed(0)} operations/s before the faults, expected at least ${least}`)
-  const kept = Math.max(least, rates.before * RATE_KEPT_MIN)
+  const min = clients * RATE_PER_CLIENT_MIN
+  if (rates.before < min)
+    find('rate', `${rates.before.toFixed(0)} operations/s before the faults, expected at least ${min}`)
+  const kept = Math.max(min, rates.before * RATE_KEPT_MIN)
   if (rates.after < kept)
     find('rate', `${rates.after.toFixed(0)} operations/s after healing, expected at least ${kept.toFixed(0)}`)
   if (isAlwaysServed && unknown > 0)

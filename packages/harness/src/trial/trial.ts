@@ -11,13 +11,13 @@ import type { Nemesis } from '../nemesis/fault.ts'
 import { workloadClient } from '../store/client.ts'
 import type { Store } from '../store/store.ts'
 import { countHistory, type Operation } from '../workload/history.ts'
-import { Faults } from './faults.ts'
+import { TrialFaultRunner } from './faults.ts'
 import { checkThresholds, type ThresholdInputs } from './thresholds.ts'
-import { LeaderWatch } from './leader-watch.ts'
+import { LeaderPoller } from './leader-poller.ts'
 import { NearTrial } from './near-trial.ts'
 import { timeUntilServed } from './probe.ts'
 import type { Evidence, FaultRecord, Finding, TrialResult, Verdict } from './result.ts'
-import { type Script, type ScriptedLoad, Steps } from './script.ts'
+import { type Script, type ScriptedLoad, ScriptSteps } from './script.ts'
 
 const SERVED_TIMEOUT_MS = 60_000
 const SETTLE_TIMEOUT_MS = 60_000
@@ -49,34 +49,34 @@ export interface TrialPlan {
   readonly progress: (text: string) => void
 }
 
-export interface TrialEnd {
+export interface TrialOutput {
   readonly result: TrialResult
   /** Times are ms since the workloads began. */
   readonly history: readonly Operation[]
 }
 
-export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
+export async function runTrial(plan: TrialPlan): Promise<TrialOutput> {
   const { store, lab, workloads, script, lengthMs, random, progress } = plan
   const { machines } = lab
   const about = describePlan(plan)
   const connect = async (options?: ConnectOptions) => workloadClient(await store.connect(machines, options))
-  let beganMs = performance.now()
-  const now = (): number => performance.now() - beganMs
+  let startedAtMs = performance.now()
+  const now = (): number => performance.now() - startedAtMs
   const untilServed = (): Promise<number> => timeUntilServed(connect, SERVED_TIMEOUT_MS)
   // A probe that gave up within the limit would report a store that never recovers as one that recovered in time.
   const untilRecovered = (): Promise<number> =>
     timeUntilServed(connect, plan.recoveryMsMax + SERVED_TIMEOUT_MS)
-  const faults = new Faults({ ...plan, now, untilServed: untilRecovered })
+  const faults = new TrialFaultRunner({ ...plan, now, untilServed: untilRecovered })
   for (const machine of machines) machine.install(store.command(machine, machines))
   faults.prepare()
-  const founders = machines.slice(0, script?.founders)
-  for (const machine of founders) machine.start()
-  if ((await untilServed()) >= SERVED_TIMEOUT_MS) throw new Error(notServed(founders))
+  const bootstrapNodes = machines.slice(0, script?.bootstrapNodes)
+  for (const machine of bootstrapNodes) machine.start()
+  if ((await untilServed()) >= SERVED_TIMEOUT_MS) throw new Error(notServed(bootstrapNodes))
 
   const history: Operation[] = []
   const record = (operation: Operation): void => void history.push(operation)
-  beganMs = performance.now()
-  const leaders = new LeaderWatch(store, machines, now)
+  startedAtMs = performance.now()
+  const leaders = new LeaderPoller(store, machines, now)
   const near = plan.hasNearCaches === true ? new NearTrial(store, machines, random) : undefined
   const { context, check } = openContext({ ...plan, machines, connect, record, near: near?.clients })
   const loads: Load[] = []
@@ -89,9 +89,9 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   // A mistake in a workload shows in its first steps.
   check()
   const before = rate.take()
-  const steps = new Steps(script?.name ?? '', history, now)
-  const hurting = scripted?.play(steps) ?? faults.run(lengthMs - 2 * baselineMs)
-  await (near?.during(hurting) ?? hurting)
+  const steps = new ScriptSteps(script?.name ?? '', history, now)
+  const faultPhase = scripted?.play(steps) ?? faults.run(lengthMs - 2 * baselineMs)
+  await (near?.during(faultPhase) ?? faultPhase)
   const during = rate.take()
   await sleep(baselineMs)
   const rates = { before, during, after: rate.take() }
@@ -109,11 +109,11 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
   const missed =
     scripted === undefined
       ? thresholdFindingsOf(plan, { rates, faults: faults.records, unknown: counts.info, waitMs })
-      : unexcused(history, scripted).map((violation) => found(violation, beganMs))
+      : unexpectedFailures(history, scripted).map((violation) => toFinding(violation, startedAtMs))
   const nearEnd = await near?.end(history)
-  const lacking = [...missed, ...(nearEnd?.lacks ?? []), ...loads.flatMap((load) => load.lacks?.(seen) ?? [])]
+  const unmet = [...missed, ...(nearEnd?.lacks ?? []), ...loads.flatMap((load) => load.lacks?.(seen) ?? [])]
   const result: TrialResult = {
-    verdict: verdictOf(violations, lacking),
+    verdict: verdictOf(violations, unmet),
     ...about,
     lengthMs: endedMs,
     counts,
@@ -121,9 +121,9 @@ export async function runTrial(plan: TrialPlan): Promise<TrialEnd> {
     ...seen,
     ...(nearEnd && { near: nearEnd.near }),
     tally: tallyOf(loads),
-    findings: [...violations.map((violation) => found(violation, beganMs)), ...lacking],
+    findings: [...violations.map((violation) => toFinding(violation, startedAtMs)), ...unmet],
   }
-  return { result, history: history.map((operation) => shifted(operation, beganMs)) }
+  return { result, history: history.map((operation) => shifted(operation, startedAtMs)) }
 }
 
 /** Returns the part of the result that is known before the trial begins. */
@@ -143,8 +143,10 @@ function describePlan({ store, lab, workloads, nemeses, script, clients, seed, r
 }
 
 /** The one gate of a script, whose steps prove themselves: no operation fails, or may have, while nodes change one at a time. */
-function unexcused(history: readonly Operation[], load: ScriptedLoad): Violation[] {
-  const failed = history.filter((operation) => operation.type !== 'ok' && load.excuses?.(operation) !== true)
+function unexpectedFailures(history: readonly Operation[], load: ScriptedLoad): Violation[] {
+  const failed = history.filter(
+    (operation) => operation.type !== 'ok' && load.allowsFailure?.(operation) !== true,
+  )
   if (failed.length === 0) return []
   const message = `${failed.length} operations failed or have an unknown outcome, expected none`
   return [{ checker: 'outcome', message, operations: failed.slice(0, FAILED_SHOWN_MAX) }]
@@ -198,25 +200,25 @@ function verdictOf(violations: readonly Violation[], failed: readonly Finding[])
   return failed.length > 0 ? 'failed' : 'ok'
 }
 
-function found({ checker, message, operations, suspects = [] }: Violation, beganMs: number): Finding {
+function toFinding({ checker, message, operations, suspects = [] }: Violation, startedAtMs: number): Finding {
   const evidence = operations.map((operation): Evidence => {
-    const own = shifted(operation, beganMs)
+    const own = shifted(operation, startedAtMs)
     return suspects.includes(operation) ? { ...own, isSuspect: true } : own
   })
   return { by: checker, message, operations: evidence.map((one) => describeOperation(one)), evidence }
 }
 
 /** Returns the operation with its times counted from the start of the workloads. */
-function shifted(operation: Operation, beganMs: number): Operation {
+function shifted(operation: Operation, startedAtMs: number): Operation {
   const { callMs, returnMs } = operation
   return {
     ...operation,
-    callMs: callMs - beganMs,
-    returnMs: returnMs === null ? null : returnMs - beganMs,
+    callMs: callMs - startedAtMs,
+    returnMs: returnMs === null ? null : returnMs - startedAtMs,
   }
 }
 
 function notServed(machines: readonly Machine[]): string {
-  const logs = machines.map((machine) => `${machine.name}:\n${machine.lastLog()}`)
+  const logs = machines.map((machine) => `${machine.name}:\n${machine.logTail()}`)
   return `the store is still unavailable after ${SERVED_TIMEOUT_MS} ms\n${logs.join('\n')}`
 }

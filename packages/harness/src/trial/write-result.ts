@@ -4,13 +4,13 @@ import path from 'node:path'
 import { readLines } from '@quorate/linearizability'
 import type { Operation } from '../workload/history.ts'
 import type { TrialResult } from './result.ts'
-import type { TrialEnd } from './trial.ts'
+import type { TrialOutput } from './trial.ts'
 
 const VERDICT = 'verdict.json'
 const HISTORY = 'history.jsonl'
 const LINES_AT_ONCE = 10_000
 
-export function writeResult(directory: string, { result, history }: TrialEnd): void {
+export function writeResult(directory: string, { result, history }: TrialOutput): void {
   mkdirSync(directory, { recursive: true })
   const file = path.join(directory, HISTORY)
   writeFileSync(file, '')

@@ -11,7 +11,7 @@ const PAUSE_IN_GAPS = 25
 /** How many of the keys that it last read from memory a client reads again when they are most likely to be wrong. */
 const WATCHED_MAX = 8
 /** Long enough that the history shows a read as called after the operation that caused it. */
-const MOMENT_MS = 0.001
+const EPSILON_MS = 0.001
 
 export interface BurstOptions {
   /** Returns the keys from which the next burst takes some. */
@@ -90,7 +90,7 @@ export class Bursts {
 
   async #readSoon(key: string): Promise<void> {
     this.#due.add(key)
-    await this.#client.worker.clock.sleep(MOMENT_MS)
+    await this.#client.worker.clock.sleep(EPSILON_MS)
     this.#due.delete(key)
     this.#watched.delete(key)
     await this.#read(key)

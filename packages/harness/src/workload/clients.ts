@@ -7,7 +7,7 @@ import type { Operation } from './history.ts'
 import type { NearCacheHosts } from './near-clients.ts'
 import type { PlannedOperation } from './plan.ts'
 import {
-  type ShortPlan,
+  type OperationSpec,
   type Step,
   unanswered,
   type Worker,
@@ -132,7 +132,7 @@ export class ClientGroup implements Clients {
 
   /** Starts one more client, under a name that no other had. */
   startOne(): void {
-    if (!this.#isStopped) this.#watch(this.#join(this.#spawn()))
+    if (!this.#isStopped) this.#reportFailureOf(this.#join(this.#spawn()))
   }
 
   /** Kills a client. Its operations under way may still happen, so they are recorded as unknown. */
@@ -184,11 +184,11 @@ export class ClientGroup implements Clients {
     const { workers, thinkMs } = this.options
     const client = await this.#connect(process)
     if (this.#isStopped) return client?.connection.close()
-    if (client === null) return this.#watch(process.think(thinkMs).then(() => this.#join(process)))
+    if (client === null) return this.#reportFailureOf(process.think(thinkMs).then(() => this.#join(process)))
     this.running.add(client)
     for (let number = 1; number <= workers; number += 1) {
       const name = workers === 1 ? process.name : `${process.name}.${number}`
-      this.#watch(this.#repeat(client, this.#workerOf(client, name)))
+      this.#reportFailureOf(this.#repeat(client, this.#workerOf(client, name)))
     }
     const { near } = this.#world
     if (near !== undefined && process.isNear && process.host !== null)
@@ -207,7 +207,7 @@ export class ClientGroup implements Clients {
       return step
     }
     const bursts = new Bursts({ worker, gapMs, isRunning, track }, this.options.bursts)
-    this.#watch(bursts.run())
+    this.#reportFailureOf(bursts.run())
     return bursts
   }
 
@@ -231,14 +231,14 @@ export class ClientGroup implements Clients {
       random: client.process.random,
       run: (operation) => this.#run(client, name, operation),
       record: (operation) => this.#record(operation),
-      crashAfter: (delayMs) => this.#watch(this.#crashAfter(client, delayMs)),
+      crashAfter: (delayMs) => this.#reportFailureOf(this.#crashAfter(client, delayMs)),
     }
   }
 
   async #run(
     { process, connection, calls }: RunningClient,
     name: string,
-    plan: ShortPlan,
+    plan: OperationSpec,
   ): Promise<Operation> {
     const isLease =
       process.isNear && plan.f === 'get' && plan.how === undefined && process.random.chance(LEASE_FRACTION)
@@ -277,7 +277,7 @@ export class ClientGroup implements Clients {
   }
 
   /** Reports the failure of work that nobody waits for. */
-  #watch(work: Promise<void>): void {
+  #reportFailureOf(work: Promise<void>): void {
     work.catch((error: unknown) => this.#fail(error))
   }
 

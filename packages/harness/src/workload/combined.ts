@@ -22,11 +22,11 @@ const LONG_LENGTH = 140_000
 const SCANS_PROBABILITY = 0.5
 
 /** One for each of the first three nodes. */
-const LOYAL_CLIENTS = 3
+const PINNED_CLIENTS = 3
 /** Several, so that a leader that was cut off is still read from while writes to it hang. */
-const LOYAL_WORKERS = 3
+const PINNED_WORKERS = 3
 /** Few, so that somebody reads what somebody else has just written. */
-const LOYAL_KEYS = 3
+const PINNED_CLIENT_KEYS = 3
 
 export const combined: Workload = {
   name: 'combined',
@@ -41,14 +41,14 @@ export const combined: Workload = {
     const hasScans = random.chance(SCANS_PROBABILITY)
     const values = LongValues.amongShortOnes(hasLongValues ? LONG_LENGTH : 0)
     const load = await startKeyed(context, 'combined', shape, { values, hasPositions: true })
-    await Promise.all([joinLoyalClients(load), hasScans && joinScanners(load)])
+    await Promise.all([joinPinnedClients(load), hasScans && joinScanners(load)])
     return load
   },
 }
 
-function joinLoyalClients(load: KeyedLoad): Promise<Clients> {
+function joinPinnedClients(load: KeyedLoad): Promise<Clients> {
   let written = 0
-  const keys = (): string[] => load.keys().slice(0, LOYAL_KEYS)
+  const keys = (): string[] => load.keys().slice(0, PINNED_CLIENT_KEYS)
   const step: Step = ({ name, run, random }) => {
     const key = random.pick(keys())
     if (random.chance(0.5)) return run({ f: 'get', key })
@@ -56,8 +56,8 @@ function joinLoyalClients(load: KeyedLoad): Promise<Clients> {
     return run({ f: 'set', key, argument: `${name}.${written}` })
   }
   return load.join('combined-loyal', step, {
-    count: LOYAL_CLIENTS,
-    workers: LOYAL_WORKERS,
+    count: PINNED_CLIENTS,
+    workers: PINNED_WORKERS,
     isLoyal: true,
     bursts: { keys },
   })

@@ -4,7 +4,7 @@ import { createRealRuntime, type Random } from '@quorate/runtime'
 import { createWebSocketNetwork } from '@quorate/transport'
 import { ClientHost, type HostRuntime } from '../lab/client-host.ts'
 import type { Machine } from '../lab/machine.ts'
-import { CHANCE_MAX, SeededRandom } from '../simulation/seeded-random.ts'
+import { SEED_MAX, SeededRandom } from '../simulation/seeded-random.ts'
 import type { Store } from '../store/store.ts'
 import { ClientGroup, type ClientWorld } from './clients.ts'
 import type { Operation } from './history.ts'
@@ -47,7 +47,7 @@ export function openContext({
   record,
   near,
 }: ContextDeps): OpenContext {
-  const seed = Math.floor(random.next() * CHANCE_MAX)
+  const seed = Math.floor(random.next() * SEED_MAX)
   const errors: unknown[] = []
   const world: ClientWorld = {
     near,

@@ -1,21 +1,21 @@
 // Load alone may cost no leader its place: elections that no fault explains.
 import type { Cache, NodeReport } from '@quorate/client'
 import type { NodeStatus } from '@quorate/node'
-import type { Leading } from '../store/store.ts'
+import type { GroupLeader } from '../store/store.ts'
 import type { Finding } from '../trial/result.ts'
 import { isQuorate } from './cache-of.ts'
 import type { WorkerClock } from './worker.ts'
-import type { Surroundings, WorkloadContext } from './workload.ts'
+import type { RunEvents, WorkloadContext } from './workload.ts'
 
-const HAND_OVER_ATTEMPTS = 20
+const TRANSFER_ATTEMPTS = 20
 /** A new leader tells that it leads within this time, ms. */
-const HAND_OVER_MS = 200
+const TRANSFER_MS = 200
 
 /**
  * Returns each election since `before` was the state of things, up to the first fault. Behind a fault nobody can tell what an election comes
  * from.
  */
-export function findElections({ faults, leaders }: Surroundings, before: readonly Leading[]): Finding[] {
+export function findElections({ faults, leaders }: RunEvents, before: readonly GroupLeader[]): Finding[] {
   const untilMs = Math.min(...faults.map(({ fromMs }) => fromMs))
   const terms = new Map(before.map(({ group, term }) => [group, term]))
   const findings: Finding[] = []
@@ -35,7 +35,7 @@ export function findElections({ faults, leaders }: Surroundings, before: readonl
  * Spreads the leaders of a Quorate cluster evenly over its nodes. Otherwise it does so itself after some time, and that looks like an
  * election. Other stores stay as they are. Resolves with who leads what then.
  */
-export async function spreadLeaders(context: WorkloadContext): Promise<readonly Leading[]> {
+export async function spreadLeaders(context: WorkloadContext): Promise<readonly GroupLeader[]> {
   if (context.leaders === undefined) return []
   const client = await context.connect()
   if (isQuorate(client)) await spread(client.cache, context.clock)
@@ -44,16 +44,16 @@ export async function spreadLeaders(context: WorkloadContext): Promise<readonly 
 }
 
 async function spread(cache: Cache, clock: WorkerClock): Promise<void> {
-  for (let attempt = 0; attempt < HAND_OVER_ATTEMPTS; attempt += 1) {
-    const next = nextHandOver(await cache.status())
+  for (let attempt = 0; attempt < TRANSFER_ATTEMPTS; attempt += 1) {
+    const next = nextLeaderTransfer(await cache.status())
     if (next === undefined) return
     await cache.admin.transferLeader(next.group, next.to)
-    await clock.sleep(HAND_OVER_MS)
+    await clock.sleep(TRANSFER_MS)
   }
 }
 
 /** Returns a shard whose leader leads two more than another voter of it does. */
-function nextHandOver(
+function nextLeaderTransfer(
   reports: readonly NodeReport[],
 ): { readonly group: number; readonly to: string } | undefined {
   const led = reports.flatMap(({ status }) => {

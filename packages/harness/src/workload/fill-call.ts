@@ -43,7 +43,7 @@ const RELEASE_MS_MAX = 9_000
 const RELEASE_STEP_MS = 250
 
 /** Returns the key at which a client keeps the lease of a value that is still served. */
-const besideOf = (key: string): string => `\0fill:${key}`
+const leaseKeyOf = (key: string): string => `\0fill:${key}`
 
 export class FillCall {
   readonly #plan: FillPlan
@@ -104,7 +104,7 @@ export class FillCall {
   }
 
   /** Records what is under way as unknown: it may still happen, and nobody will hear of it. */
-  lost(): void {
+  recordInFlightAsUnknown(): void {
     for (const intent of this.#intents) this.#record(intent, { type: 'info', error: 'CLIENT_CRASHED' })
   }
 
@@ -168,7 +168,7 @@ export class FillCall {
       if (intent === undefined) return this.#violate(`sent an unexpected ${op} for ${key}`)
       const applied = result?.type === 'written' || (result?.type === 'deleted' && result.existed)
       this.#record(intent, { ...common, applied })
-      this.#wrote(intent, result)
+      this.#onWrite(intent, result)
     }
     this.#sinceMs = this.#options.clock.nowMs()
     this.#sinceOwnMs = ownMs(this.#options.clock)
@@ -191,12 +191,12 @@ export class FillCall {
     if (typeof value !== 'number') this.#intents = [{ ...hold, key, expectedVersion: version ?? 0 }]
     else if (staleMs === 0 || expiresAt === 0 || t < expiresAt - staleMs) this.#intents = []
     else {
-      this.#intents = [{ ...hold, key: besideOf(key), expectedVersion: 0 }]
+      this.#intents = [{ ...hold, key: leaseKeyOf(key), expectedVersion: 0 }]
       this.#stale = version ?? 0
     }
   }
 
-  #wrote(intent: Intent, result: Result | null): void {
+  #onWrite(intent: Intent, result: Result | null): void {
     const plan = this.#plan
     const { key, argument, f } = intent
     this.#intents = this.#intents.filter((one) => one !== intent)

@@ -5,7 +5,7 @@ import { cacheOf } from './cache-of.ts'
 import { FillCall, type FillOperation } from './fill-call.ts'
 import { drawFill, type FillPlan } from './fill-plan.ts'
 import { ownMs, type Worker, type WorkloadClient } from './worker.ts'
-import { lackUnless, withEvictions, type Workload } from './workload.ts'
+import { requireCoverage, withEvictions, type Workload } from './workload.ts'
 
 /** Fewer keys than clients, so that callers meet. */
 const KEYS_PER_CLIENT = 2 / 3
@@ -14,7 +14,7 @@ const CALLERS = 2
 /** The share of loads during whose lease the client crashes. */
 const CRASH_PROBABILITY = 0.03
 /** Loading behind a stale value, which no caller waits for, is over within this time: two timeouts. */
-const BEHIND_MS_MAX = 10_000
+const REVALIDATION_MS_MAX = 10_000
 /** The longest lease that a loader may have left is over by then. */
 const LAST_TIMEOUT_MS = 10_000
 
@@ -43,7 +43,7 @@ export const fills: Workload = {
     return {
       stop: () => clients.stop(),
       judge: async () => {
-        calls.giveUp()
+        calls.abandonOpenCalls()
         await clients.once(async (worker) => {
           for (const key of keys) {
             const from = history.length
@@ -56,7 +56,7 @@ export const fills: Workload = {
         })
         return [...calls.violations, ...checkFills(withEvictions(history, context))]
       },
-      lacks: () => lackUnless(history.some(isLease), 'fills', 'no client acquired a fill lease'),
+      lacks: () => requireCoverage(history.some(isLease), 'fills', 'no client acquired a fill lease'),
     }
   },
 }
@@ -89,12 +89,13 @@ class FillCalls {
     for (const [other, overMs] of open) if (overMs < ownMs(clock)) open.delete(other)
     open.set(call, Infinity)
     await call.run(cacheOf(client))
-    open.set(call, ownMs(clock) + BEHIND_MS_MAX)
+    open.set(call, ownMs(clock) + REVALIDATION_MS_MAX)
   }
 
   /** Records as unknown what was under way when its client crashed or was closed: nobody has heard how it ended. */
-  giveUp(): void {
-    for (const { open } of this.#clients.values()) for (const call of open.keys()) call.lost()
+  abandonOpenCalls(): void {
+    for (const { open } of this.#clients.values())
+      for (const call of open.keys()) call.recordInFlightAsUnknown()
   }
 
   violate(message: string, operations: readonly FillOperation[] = []): void {

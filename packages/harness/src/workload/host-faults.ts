@@ -13,7 +13,7 @@ const PREFERRED_PROBABILITY = 0.7
 /** A real node's clock may run at three times its rate, and a client's clock may be four times slower than that. */
 const REAL_RATE_MIN = 0.75
 /** Every run has these faults, however short it is. */
-const NEEDED = ['client-clock', 'client-pause']
+const REQUIRED_FAULTS = ['client-clock', 'client-pause']
 
 export class HostFaults {
   /** The workload adds the hosts of its clients. */
@@ -37,7 +37,7 @@ export class HostFaults {
 
   /** The needed kinds of faults that have not taken effect. */
   get missing(): string[] {
-    return NEEDED.filter((kind) => !this.#counts.has(kind))
+    return REQUIRED_FAULTS.filter((kind) => !this.#counts.has(kind))
   }
 
   /** Hurts hosts until `stop`. Resolves when all faults are healed. */
@@ -47,7 +47,7 @@ export class HostFaults {
       const kinds = new Set(this.#active.values())
       const kind = this.missing.find((name) => !kinds.has(name))
       this.#strike(nearClientFaults.find(({ name }) => name === kind) ?? random.pick(nearClientFaults))
-      await this.#rest(kind === undefined ? random.exponential(GAP_MS_MEAN) : POLL_MS)
+      await this.#sleepUnlessStopped(kind === undefined ? random.exponential(GAP_MS_MEAN) : POLL_MS)
     }
     await Promise.all(this.#active.keys())
   }
@@ -72,12 +72,12 @@ export class HostFaults {
   }
 
   async #heal(kind: string, effect: Effect, afterMs: number): Promise<void> {
-    await this.#rest(afterMs)
+    await this.#sleepUnlessStopped(afterMs)
     if ((await effect.proof()) !== null) this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
     await effect.heal()
   }
 
-  async #rest(ms: number): Promise<void> {
+  async #sleepUnlessStopped(ms: number): Promise<void> {
     for (let leftMs = ms; leftMs > 0 && !this.#isStopped; leftMs -= POLL_MS)
       await this.#context.clock.sleep(Math.min(leftMs, POLL_MS))
   }

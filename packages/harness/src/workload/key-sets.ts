@@ -7,26 +7,26 @@ import type { WorkloadContext } from './workload.ts'
  * The more operations of a key have an unknown outcome, the more orders have to be tried. A minute brings few, whatever is hurt.
  * Clients that are slowed down keep their keys longer by as much.
  */
-const LAST_MS = 60_000
+const ROTATION_MS = 60_000
 
 interface KeySet {
   readonly shape: WorkloadShape
   readonly keys: readonly string[]
   readonly sinceMs: number
   /** By the client. */
-  readonly planners: Map<string, OperationGenerator>
+  readonly generators: Map<string, OperationGenerator>
 }
 
 export class KeySets {
   readonly #shape: WorkloadShape
   readonly #clock: WorkloadContext['clock']
-  readonly #lastMs: number
+  readonly #rotationMs: number
   readonly #sets: KeySet[] = []
 
   constructor(shape: WorkloadShape, { clock, slowdown }: Pick<WorkloadContext, 'clock' | 'slowdown'>) {
     this.#shape = shape
     this.#clock = clock
-    this.#lastMs = LAST_MS * slowdown
+    this.#rotationMs = ROTATION_MS * slowdown
   }
 
   /** Returns all keys that were ever in use. */
@@ -40,24 +40,24 @@ export class KeySets {
   }
 
   /** Returns what plans the operations of this client on the keys that are in use now. */
-  plannerOf({ name, random }: Pick<Worker, 'name' | 'random'>): OperationGenerator {
-    const { shape, planners } = this.#newest()
-    const planner = planners.get(name) ?? new OperationGenerator(name, shape, random)
-    planners.set(name, planner)
-    return planner
+  generatorOf({ name, random }: Pick<Worker, 'name' | 'random'>): OperationGenerator {
+    const { shape, generators } = this.#newest()
+    const generator = generators.get(name) ?? new OperationGenerator(name, shape, random)
+    generators.set(name, generator)
+    return generator
   }
 
   #newest(): KeySet {
     const last = this.#sets.at(-1)
     const nowMs = this.#clock.nowMs()
-    if (last !== undefined && nowMs - last.sinceMs < this.#lastMs) return last
+    if (last !== undefined && nowMs - last.sinceMs < this.#rotationMs) return last
     const { suffix = '' } = this.#shape
     const shape = { ...this.#shape, suffix: last === undefined ? suffix : `${suffix}-${this.#sets.length}` }
     const next = {
       shape,
       keys: keysOf(shape),
       sinceMs: nowMs,
-      planners: new Map<string, OperationGenerator>(),
+      generators: new Map<string, OperationGenerator>(),
     }
     this.#sets.push(next)
     return next

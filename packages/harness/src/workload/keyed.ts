@@ -69,9 +69,9 @@ export async function startKeyed(
     return group
   }
   const step: Step = async (worker) => {
-    const planner = sets.plannerOf(worker)
-    const { key, seen } = await worker.run(planner.next())
-    if (seen !== null) planner.saw(key, seen)
+    const generator = sets.generatorOf(worker)
+    const { key, seen } = await worker.run(generator.next())
+    if (seen !== null) generator.saw(key, seen)
   }
   const clients = await join(name, step, { ...options, thinkMs: shape.thinkMsMean })
   return {

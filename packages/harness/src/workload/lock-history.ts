@@ -1,5 +1,5 @@
 // Records what the holders of locks do and see, and plays the resource outside the cluster to which they write.
-import type { LockEvent, LockFact } from '../check/locks.ts'
+import type { LockEvent, LockEventData } from '../check/locks.ts'
 import type { ClientHost } from '../lab/client-host.ts'
 import type { Tally } from './workload.ts'
 import type { WorkerClock } from './worker.ts'
@@ -18,7 +18,7 @@ export interface Hold extends Grant {
   readonly isAbortEventOverdue: () => boolean
 }
 
-export interface Claim {
+export interface LockRequest {
   readonly lock: string
   readonly client: string
   readonly host: ClientHost
@@ -53,7 +53,7 @@ export class LockHistory {
   }
 
   /** To be called in the turn in which the program gets the lock. Looks at the signal of every other holder, as its program could now. */
-  begin({ lock, client, host, hasRun }: Claim, { token, signal }: Grant): Hold {
+  begin({ lock, client, host, hasRun }: LockRequest, { token, signal }: Grant): Hold {
     this.#counts.holds += 1
     if ((this.#lastClient.get(lock) ?? client) !== client) this.#counts['hand-overs'] += 1
     this.#lastClient.set(lock, client)
@@ -86,7 +86,7 @@ export class LockHistory {
     this.#note(hold.lock, { type: 'left', hold: hold.name })
   }
 
-  writeOutside({ lock, name, token }: Hold): void {
+  writeExternal({ lock, name, token }: Hold): void {
     const isAccepted = token >= (this.#highest.get(lock) ?? 0)
     if (isAccepted) this.#highest.set(lock, token)
     else this.#counts['fenced writes'] += 1
@@ -112,7 +112,7 @@ export class LockHistory {
     this.#note(lock, { type: 'saw', version, since })
   }
 
-  #note(lock: string, fact: LockFact): void {
-    this.events.push({ ...fact, lock, atMs: this.#clock.nowMs() })
+  #note(lock: string, data: LockEventData): void {
+    this.events.push({ ...data, lock, atMs: this.#clock.nowMs() })
   }
 }

@@ -5,9 +5,9 @@ import { cacheOf } from './cache-of.ts'
 import { HostFaults } from './host-faults.ts'
 import { LockHistory } from './lock-history.ts'
 import { drawLockPlan } from './lock-plan.ts'
-import { guardedKey, LockTurn, unlessFailed } from './lock-turn.ts'
+import { guardedKey, LockCycle, unlessFailed } from './lock-cycle.ts'
 import type { Worker } from './worker.ts'
-import { lackUnless, type Load, type Tally, type Workload, type WorkloadContext } from './workload.ts'
+import { requireCoverage, type Load, type Tally, type Workload, type WorkloadContext } from './workload.ts'
 
 /** The tags put the locks into slots that the simulator's operators move. */
 const LOCKS = ['{key-0}lock', '{key-1}lock', '{key-2}lock']
@@ -18,7 +18,7 @@ const READERS = 2
 /** After healing, every waiter has had its turn within this time, although some locks have to run out first. */
 const DRAIN_MS = 30_000
 /** A lock that nobody renews is gone within this time: the longest `ttl`, counted anew after a change of leader or two. */
-const LEFT_MS = 15_000
+const EXPIRY_TIMEOUT_MS = 15_000
 const POLL_MS = 100
 
 const violation = violationsOf('locks')
@@ -35,7 +35,7 @@ class LockLoad {
   readonly #context: WorkloadContext
   readonly #history: LockHistory
   readonly #faults: HostFaults
-  readonly #turns = new Set<LockTurn>()
+  readonly #cycles = new Set<LockCycle>()
 
   constructor(context: WorkloadContext) {
     this.#context = context
@@ -45,7 +45,7 @@ class LockLoad {
 
   async start(): Promise<Load> {
     const context = this.#context
-    const hurting = this.#faults.run()
+    const injecting = this.#faults.run()
     const [holders, readers] = await Promise.all([
       context.repeat('locks', (worker) => this.#take(worker), {
         workers: CALLERS,
@@ -61,20 +61,20 @@ class LockLoad {
       // Waiters keep their places, and `judge` waits for them: that may take longer than a run allows for `stop`.
       stop: async () => {
         this.#faults.stop()
-        for (const turn of this.#turns) turn.hurry()
+        for (const cycle of this.#cycles) cycle.releaseEarly()
         drained = holders.stop()
         drained.catch(() => {})
-        await Promise.all([hurting, readers.stop()])
+        await Promise.all([injecting, readers.stop()])
       },
       judge: async () => {
         const stuck = await this.#drain()
         if (stuck.length === 0) await drained
-        const left = await readers.once((worker) => this.#findLeft(worker))
-        return [...checkLocks(this.#history.events), ...stuck, ...left]
+        const leaked = await readers.once((worker) => this.#findLeakedLocks(worker))
+        return [...checkLocks(this.#history.events), ...stuck, ...leaked]
       },
       lacks: () => [
-        ...lackUnless((this.#history.counts['hand-overs'] ?? 0) > 0, 'locks', 'no lock changed hands'),
-        ...this.#faults.missing.flatMap((kind) => lackUnless(false, 'locks', `no ${kind} took effect`)),
+        ...requireCoverage((this.#history.counts['hand-overs'] ?? 0) > 0, 'locks', 'no lock changed hands'),
+        ...this.#faults.missing.flatMap((kind) => requireCoverage(false, 'locks', `no ${kind} took effect`)),
       ],
       tally: () => this.#tally(),
     }
@@ -84,10 +84,10 @@ class LockLoad {
     const { host, random } = worker
     if (host === null) throw new Error(`${worker.name} has no host`)
     this.#faults.hosts.add(host)
-    const turn = new LockTurn(worker, host, drawLockPlan(LOCKS, random), this.#history)
-    this.#turns.add(turn)
-    await turn.run()
-    this.#turns.delete(turn)
+    const cycle = new LockCycle(worker, host, drawLockPlan(LOCKS, random), this.#history)
+    this.#cycles.add(cycle)
+    await cycle.run()
+    this.#cycles.delete(cycle)
   }
 
   /** Reads the lock's entry and what its holders wrote, which also shows writes whose answer was lost. Resolves with whether the lock is free. */
@@ -104,23 +104,25 @@ class LockLoad {
 
   /** Waits until every living client has had its turn. Reports and aborts the turns that do not end. */
   async #drain(): Promise<Violation[]> {
-    const living = (): LockTurn[] => [...this.#turns].filter(({ claim }) => !claim.host.isKilled)
+    const living = (): LockCycle[] => [...this.#cycles].filter(({ request }) => !request.host.isKilled)
     await this.#until(DRAIN_MS, async () => living().length === 0)
-    return living().map((turn) => {
-      turn.abort()
-      const { client, lock } = turn.claim
+    return living().map((cycle) => {
+      cycle.abort()
+      const { client, lock } = cycle.request
       return violation(
-        `${lock}: ${client} is still waiting ${DRAIN_MS} ms after healing: ${JSON.stringify(turn.plan)}`,
+        `${lock}: ${client} is still waiting ${DRAIN_MS} ms after healing: ${JSON.stringify(cycle.plan)}`,
       )
     })
   }
 
-  async #findLeft(worker: Worker): Promise<Violation[]> {
+  async #findLeakedLocks(worker: Worker): Promise<Violation[]> {
     const areFree = await Promise.all(
-      LOCKS.map((lock) => this.#until(LEFT_MS, () => this.#read(worker, lock))),
+      LOCKS.map((lock) => this.#until(EXPIRY_TIMEOUT_MS, () => this.#read(worker, lock))),
     )
     return LOCKS.filter((_, at) => areFree[at] !== true).map((lock) =>
-      violation(`${lock}: its entry is still there, or cannot be read, ${LEFT_MS} ms after the last holder`),
+      violation(
+        `${lock}: its entry is still there, or cannot be read, ${EXPIRY_TIMEOUT_MS} ms after the last holder`,
+      ),
     )
   }
 

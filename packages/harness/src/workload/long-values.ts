@@ -2,9 +2,9 @@
 import { crc16 } from '@quorate/protocol'
 import type { Outcome, WorkloadClient } from './worker.ts'
 
-const END = '|'
+const SEPARATOR = '|'
 /** Made once: the clients share the machine with the store, which has to be the one that is busy. */
-const FILLING = '.'.repeat(1_000_000)
+const PADDING = '.'.repeat(1_000_000)
 const LONG_ONE_IN = 12
 
 export class LongValues {
@@ -37,7 +37,7 @@ export class LongValues {
   shortened<Answer extends Pick<Outcome, 'seen'>>(answer: Answer): Answer {
     const { seen } = answer
     if (typeof seen?.value !== 'string') return answer
-    const [name = ''] = seen.value.split(END, 1)
+    const [name = ''] = seen.value.split(SEPARATOR, 1)
     const value =
       this.#valueOf(name) === seen.value ? name : `damaged: ${seen.value.length} characters of ${name}`
     return { ...answer, seen: { ...seen, value } }
@@ -47,6 +47,6 @@ export class LongValues {
     const length = this.#lengthOf(name)
     if (length === 0) return name
     // The name stands at both ends, so that halves of two values are found.
-    return `${name}${END}${FILLING.slice(0, length - 2 * (name.length + END.length))}${END}${name}`
+    return `${name}${SEPARATOR}${PADDING.slice(0, length - 2 * (name.length + SEPARATOR.length))}${SEPARATOR}${name}`
   }
 }

@@ -46,15 +46,15 @@ export function optionsOn({ runtime }: ClientHost, isNear: boolean): ConnectOpti
 }
 
 /** Returns the clock of the workload on a host. The history has the right time; pauses go by the host's timers, and wait for its program. */
-export function clockOn(host: ClientHost, right: WorkerClock): WorkerClock {
+export function clockOn(host: ClientHost, trueClock: WorkerClock): WorkerClock {
   const { clock, timers } = host.runtime
   return {
-    nowMs: () => right.nowMs(),
+    nowMs: () => trueClock.nowMs(),
     ownMs: () => clock.monotonicMs(),
     // A real timer takes at least 1 ms.
     sleep: (delayMs) =>
       delayMs < 1
-        ? right.sleep(delayMs).then(() => host.running())
+        ? trueClock.sleep(delayMs).then(() => host.running())
         : new Promise((resolve) => void timers.after(delayMs, resolve)),
   }
 }

@@ -7,9 +7,9 @@ import type { WorkloadShape } from './plan.ts'
 import { findElections, spreadLeaders } from './elections.ts'
 import { startKeyed } from './keyed.ts'
 import { LongValues } from './long-values.ts'
-import { lackUnless, type Workload, type WorkloadContext } from './workload.ts'
+import { requireCoverage, type Workload, type WorkloadContext } from './workload.ts'
 
-const TIMES_CLIENTS = 32
+const CLIENT_MULTIPLIER = 32
 /**
  * All clients together write 28 MiB at once, more than the 20 MiB that a shard of Quorate lets wait. V8 gives longer strings pages of their
  * own, which takes the clients more time than the store needs for a write: the probe, in their process, would measure that.
@@ -38,7 +38,7 @@ export const overload: Workload = {
   start: async (context) => {
     const leading = await spreadLeaders(context)
     const load = await startKeyed(context, 'overload', shape, {
-      count: context.clients * TIMES_CLIENTS,
+      count: context.clients * CLIENT_MULTIPLIER,
       values: new LongValues(() => LENGTH),
       wrap: (client) => ({
         ...client,
@@ -56,8 +56,8 @@ export const overload: Workload = {
       },
       lacks: (seen) => [
         ...findElections(seen, leading),
-        ...lackUnless(wasOverloaded, 'overload', 'the store refused nothing: it was not overloaded'),
-        ...lackUnless(
+        ...requireCoverage(wasOverloaded, 'overload', 'the store refused nothing: it was not overloaded'),
+        ...requireCoverage(
           servedMs < SERVED_MS_MAX,
           'overload',
           `some keys are still unavailable ${SERVED_MS_MAX} ms after the load stopped`,

@@ -65,18 +65,18 @@ export const mixedShape: WorkloadShape = {
   weights: { get: 5, set: 4, cas: 2, incr: 4, del: 1 },
 }
 
-const BRIEF = 'brief-'
+const TTL_KEY_PREFIX = 'brief-'
 const TTL_KEY_FRACTION = 0.2
 const TTL_MS_MAX = 3_000
 
 /** Returns whether a key of the workload expires, so that what holds of it depends on time. */
-export function isBrief(key: string): boolean {
-  return key.startsWith(BRIEF)
+export function isTtlKey(key: string): boolean {
+  return key.startsWith(TTL_KEY_PREFIX)
 }
 
 /** Returns whether a key is one that a `OperationGenerator` uses, so that a model of `quorate-check` fits its history. */
-export function isPlanned(key: string): boolean {
-  return isBrief(key) || key.startsWith('key-') || key.startsWith('counter-')
+export function isGeneratedKey(key: string): boolean {
+  return isTtlKey(key) || key.startsWith('key-') || key.startsWith('counter-')
 }
 
 export class OperationGenerator {
@@ -110,10 +110,10 @@ export class OperationGenerator {
     const {
       registerKeys,
       counterKeys,
-      briefKeys,
+      briefKeys: ttlKeys,
       briefShare: ttlKeyFraction = TTL_KEY_FRACTION,
     } = this.#shape
-    if (briefKeys !== undefined && this.#random.chance(ttlKeyFraction)) return this.#brief(briefKeys)
+    if (ttlKeys !== undefined && this.#random.chance(ttlKeyFraction)) return this.#ttlOperation(ttlKeys)
     const f = this.#kind()
     if (f === 'incr') return { f, key: this.#counter(), argument: 1, expectedVersion: null }
     // One get in four reads a counter, if there are both kinds of keys.
@@ -126,8 +126,8 @@ export class OperationGenerator {
     return { f, key, argument, expectedVersion: f === 'cas' ? (this.#versions.get(key) ?? 0) : null }
   }
 
-  #brief(keys: number): PlannedOperation {
-    const key = this.#oneOf(BRIEF, keys)
+  #ttlOperation(keys: number): PlannedOperation {
+    const key = this.#oneOf(TTL_KEY_PREFIX, keys)
     const planned = { key, argument: null, expectedVersion: null }
     const kind = this.#random.next()
     if (kind < 0.5) return { f: 'get', ...planned }
@@ -168,10 +168,15 @@ function isKind(text: string): text is keyof WorkloadShape['weights'] {
 }
 
 /** Returns every key that a workload of this shape can touch. */
-export function keysOf({ registerKeys, briefKeys = 0, counterKeys, suffix = '' }: WorkloadShape): string[] {
+export function keysOf({
+  registerKeys,
+  briefKeys: ttlKeys = 0,
+  counterKeys,
+  suffix = '',
+}: WorkloadShape): string[] {
   return [
     ...Array.from({ length: registerKeys }, (_, index) => `key-${index}${suffix}`),
-    ...Array.from({ length: briefKeys }, (_, index) => `${BRIEF}${index}${suffix}`),
+    ...Array.from({ length: ttlKeys }, (_, index) => `${TTL_KEY_PREFIX}${index}${suffix}`),
     ...Array.from({ length: counterKeys }, (_, index) => `counter-${index}${suffix}`),
   ]
 }

@@ -7,7 +7,7 @@ import type { Operation } from './history.ts'
 import { type KeyedLoad, partOfCombined, startKeyed } from './keyed.ts'
 import type { WorkloadShape } from './plan.ts'
 import type { Step, Worker } from './worker.ts'
-import { lackUnless, type Workload } from './workload.ts'
+import { requireCoverage, type Workload } from './workload.ts'
 
 const SCANNERS = 2
 const SCAN_EVERY_MS = 175
@@ -28,7 +28,7 @@ export const scan: Workload = {
   start: async (context) => {
     const load = await startKeyed(context, 'scan', shape)
     const { history } = await joinScanners(load)
-    return { ...load, lacks: () => lackUnless(history.length > 0, 'scan', 'no scan returned a page') }
+    return { ...load, lacks: () => requireCoverage(history.length > 0, 'scan', 'no scan returned a page') }
   },
 }
 

@@ -1,12 +1,12 @@
 // Elements are only added, while others read the whole set again and again.
 import { QuorateError } from '@quorate/protocol'
-import { checkElements, type WholeRead } from '../check/elements.ts'
+import { checkElements, type FullRead } from '../check/elements.ts'
 import { judgeHistory } from '../check/judge.ts'
 import type { Violation } from '../check/violation.ts'
 import type { Operation } from './history.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Step, Worker } from './worker.ts'
-import { lackUnless, type Workload } from './workload.ts'
+import { requireCoverage, type Workload } from './workload.ts'
 
 /** A set with so many elements is full, and the next one begins: reads would take ever longer. */
 const ELEMENTS_MAX = 10_000
@@ -41,7 +41,7 @@ export const set: Workload = {
           for (const one of sets) violations.push(...(await one.judge(worker, adding.history)))
           return violations
         }),
-      lacks: () => lackUnless(reads > 0, 'set', 'no scan completed'),
+      lacks: () => requireCoverage(reads > 0, 'set', 'no scan completed'),
     }
   },
 }
@@ -49,7 +49,7 @@ export const set: Workload = {
 class ElementSet {
   size = 0
   readonly #prefix: string
-  readonly #reads: WholeRead[] = []
+  readonly #reads: FullRead[] = []
 
   constructor(number: number) {
     this.#prefix = `set-${number}.`

@@ -6,7 +6,7 @@ import type { Violation } from '../check/violation.ts'
 import type { Operation } from './history.ts'
 import { cacheOf } from './cache-of.ts'
 import type { Step, Worker } from './worker.ts'
-import { lackUnless, type Workload } from './workload.ts'
+import { requireCoverage, type Workload } from './workload.ts'
 
 const BANKS = 4
 const ACCOUNTS = 5
@@ -45,7 +45,7 @@ export const transfers: Workload = {
         proved += 1
         const keys = balances.filter((_, at) => gains[at] !== 0).map(({ key }) => key)
         if (keys.length > 0) done.push({ bank, keys, lastVersion: result.version, returnMs: clock.nowMs() })
-        violations.push(...judged(bank, balances))
+        violations.push(...checkTotal(bank, balances))
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error
       }
@@ -66,11 +66,11 @@ export const transfers: Workload = {
                 done.filter((transfer) => transfer.bank === bank),
               ),
             )
-            violations.push(...judged(bank, await lastOf(cacheOf(client), bank)))
+            violations.push(...checkTotal(bank, await finalBalances(cacheOf(client), bank)))
           }
           return violations
         }),
-      lacks: () => lackUnless(proved > 0, 'transfers', 'no transaction was applied'),
+      lacks: () => requireCoverage(proved > 0, 'transfers', 'no transaction was applied'),
     }
   },
 }
@@ -79,7 +79,7 @@ const keysOf = (bank: number): string[] =>
   Array.from({ length: ACCOUNTS }, (_, account) => `{bank-${bank}}${account}`)
 
 /** Reads until nothing has changed between the reads: a transfer with an unknown outcome may still come. */
-async function lastOf(cache: Cache, bank: number): Promise<Balance[]> {
+async function finalBalances(cache: Cache, bank: number): Promise<Balance[]> {
   for (;;) {
     const entries = await Promise.all(keysOf(bank).map((key) => cache.getEntry<number>(key)))
     const balances = keysOf(bank).map((key, at) => ({
@@ -111,7 +111,7 @@ function changeOf({ key, value, version }: Balance, gain: number): Change {
     : { op: 'set', key, value: value + gain, ...condition }
 }
 
-function judged(bank: number, balances: readonly Balance[]): Violation[] {
+function checkTotal(bank: number, balances: readonly Balance[]): Violation[] {
   const sum = balances.reduce((all, { value }) => all + value, 0)
   if (sum === 0) return []
   const message = `the accounts of bank ${bank} sum to ${sum}, expected 0: ${JSON.stringify(balances)}`

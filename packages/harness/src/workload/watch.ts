@@ -9,7 +9,7 @@ import type { Operation } from './history.ts'
 import { watchedKeys, WatchWriter } from './watch-writes.ts'
 import { Watchers } from './watchers.ts'
 import type { Worker } from './worker.ts'
-import { lackUnless, withEvictions, type Workload, type WorkloadContext } from './workload.ts'
+import { requireCoverage, withEvictions, type Workload, type WorkloadContext } from './workload.ts'
 
 /**
  * `resumers` of the watchers go from client to client. On real processes all clients share the harness's process, so few writers keep it
@@ -47,9 +47,7 @@ export const watch: Workload = {
       bursts: isReal ? null : bursts,
     })
     const resuming = Promise.all(
-      Array.from({ length: size.resumers }, (_, index) =>
-        watchers.resumeAgainAndAgain(`resumer-${index + 1}`),
-      ),
+      Array.from({ length: size.resumers }, (_, index) => watchers.resumeRepeatedly(`resumer-${index + 1}`)),
     )
     // `judge` awaits it.
     resuming.catch(() => {})
@@ -64,7 +62,7 @@ export const watch: Workload = {
       },
       judge: async () => {
         const history = (): Operation[] => [...writing.history, ...watching.history, ...writer.transacted]
-        const violations = await judgeAtRest(context, writing, watchers, history)
+        const violations = await judgeWhenCaughtUp(context, writing, watchers, history)
         watchers.end()
         await Promise.all([watching.stop(), resuming])
         return [...watchers.failures.map((failure) => violation(failure)), ...violations]
@@ -75,15 +73,19 @@ export const watch: Workload = {
         // The simulator does not tell its faults, and many of them are meant to lose the window of changes.
         const excess = isReal ? tooManyGaps(gaps(), size.watchers, during) : null
         return [
-          ...lackUnless(changes >= size.changesMin, 'watch', `watchers received only ${changes} changes`),
-          ...lackUnless(
+          ...requireCoverage(
+            changes >= size.changesMin,
+            'watch',
+            `watchers received only ${changes} changes`,
+          ),
+          ...requireCoverage(
             watchers.streams.some(({ isOpen }) => isOpen),
             'watch',
             'no watch lasted until the final reads',
           ),
-          ...lackUnless(!isReal || count('resumed') > 0, 'watch', 'no watcher resumed from a cursor'),
-          ...lackUnless(!isReal || count('current') > 0, 'watch', 'no watcher received `current`'),
-          ...lackUnless(excess === null, 'watch-gaps', excess ?? ''),
+          ...requireCoverage(!isReal || count('resumed') > 0, 'watch', 'no watcher resumed from a cursor'),
+          ...requireCoverage(!isReal || count('current') > 0, 'watch', 'no watcher received `current`'),
+          ...requireCoverage(excess === null, 'watch-gaps', excess ?? ''),
         ]
       },
       tally: () => ({
@@ -99,7 +101,7 @@ export const watch: Workload = {
 }
 
 /** Reads all keys and judges, again and again while the only fault is that a watcher has not arrived at these reads yet. */
-function judgeAtRest(
+function judgeWhenCaughtUp(
   context: WorkloadContext,
   clients: Clients,
   watchers: Watchers,

@@ -19,7 +19,7 @@ const SLOW_FRACTION = 0.25
 const STALL_MS = 3_000
 const RECONNECT_MS = 500
 /** Long enough that the history shows a read as called after the event. */
-const MOMENT_MS = 0.001
+const EPSILON_MS = 0.001
 
 interface Watched extends Stream {
   readonly target: WatchTarget
@@ -64,7 +64,7 @@ export class Watchers {
   }
 
   /** Follows one stream through many clients: each stops after a while, and the next one goes on from the last cursor. */
-  async resumeAgainAndAgain(name: string): Promise<void> {
+  async resumeRepeatedly(name: string): Promise<void> {
     const { clock, random } = this.#context
     let stream: Watched | undefined
     let cursor: string | undefined
@@ -90,7 +90,7 @@ export class Watchers {
   /** Finds out which streams somebody still listens to. The clock of a client that has crashed wakes nobody. */
   async markOpen(waitMs: number): Promise<void> {
     for (const stream of this.streams)
-      void stream.listener?.sleep(MOMENT_MS).then(() => (stream.isOpen = stream.listener !== null))
+      void stream.listener?.sleep(EPSILON_MS).then(() => (stream.isOpen = stream.listener !== null))
     await this.#context.clock.sleep(waitMs)
   }
 
@@ -140,11 +140,11 @@ export class Watchers {
     stream.listener = clock
     try {
       for await (const event of watch) {
-        stream.received.push({ event: this.#shared(event), atMs: clock.nowMs() })
+        stream.received.push({ event: this.#intern(event), atMs: clock.nowMs() })
         if (this.#isDraining || (event.type !== 'set' && event.type !== 'gone')) continue
         if (clock.nowMs() >= untilMs) return event.cursor
         if (run !== undefined && random.chance(this.#readFraction)) {
-          await clock.sleep(MOMENT_MS)
+          await clock.sleep(EPSILON_MS)
           await run({ f: 'get', key: event.key })
         }
         if (clock.nowMs() < stallAtMs) continue
@@ -161,7 +161,7 @@ export class Watchers {
     return undefined
   }
 
-  #shared(event: WatchEvent): StreamEvent {
+  #intern(event: WatchEvent): StreamEvent {
     const streamEvent = toStreamEvent(event)
     const name = JSON.stringify(streamEvent)
     if (!this.#interned.has(name)) this.#interned.set(name, streamEvent)

@@ -1,7 +1,7 @@
 // Clients count within time windows, as a limit of requests does.
 import { checkWindows } from '../check/windows.ts'
 import type { Step } from './worker.ts'
-import { lackUnless, withEvictions, type Workload } from './workload.ts'
+import { requireCoverage, withEvictions, type Workload } from './workload.ts'
 
 /** As long as an election takes, so that many windows end while there is no leader. */
 const WINDOW_MS = 1_500
@@ -28,7 +28,7 @@ export const windows: Workload = {
       stop: () => clients.stop(),
       judge: async () => checkWindows(withEvictions(history, context), WINDOW_MS),
       lacks: () =>
-        lackUnless(
+        requireCoverage(
           history.some(({ applied }) => applied),
           'windows',
           'no increment was applied',

@@ -33,7 +33,7 @@ export interface WorkerClock {
 export const ownMs = (clock: WorkerClock): number => clock.ownMs?.() ?? clock.nowMs()
 
 /** What is left out is null: `{ f: 'get', key: 'a' }`. */
-export type ShortPlan = Pick<PlannedOperation, 'f' | 'key'> & Partial<PlannedOperation>
+export type OperationSpec = Pick<PlannedOperation, 'f' | 'key'> & Partial<PlannedOperation>
 
 export interface Worker {
   /** Unique in the run. */
@@ -48,7 +48,7 @@ export interface Worker {
   readonly clock: WorkerClock
   readonly random: SeededRandom
   /** Runs an operation and records it. Never rejects: its `type` tells how it ended. */
-  readonly run: (operation: ShortPlan) => Promise<Operation>
+  readonly run: (operation: OperationSpec) => Promise<Operation>
   /** Records an operation that did not go through `run`. */
   readonly record: (operation: Operation) => void
   /** Lets the client crash after this time, and another one take its place. Only the simulator can: elsewhere nothing happens. */

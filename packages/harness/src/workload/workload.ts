@@ -2,8 +2,8 @@
 // simulator, so it takes time and chance from its context (docs/contributing/harness.md, "A workload for both worlds").
 import type { Violation } from '../check/violation.ts'
 import type { SeededRandom } from '../simulation/seeded-random.ts'
-import type { Feature, Leading } from '../store/store.ts'
-import type { FaultRecord, Finding, LeadingRecord } from '../trial/result.ts'
+import type { Feature, GroupLeader } from '../store/store.ts'
+import type { FaultRecord, Finding, LeadersSample } from '../trial/result.ts'
 import type { Clients, ClientsOptions } from './clients.ts'
 import type { Operation } from './history.ts'
 import type { Step, WorkerClock, WorkloadClient } from './worker.ts'
@@ -48,7 +48,7 @@ export interface WorkloadContext {
   /** Connects a client whose operations nobody records. The caller closes it. */
   connect(): Promise<WorkloadClient>
   /** Resolves with who leads what. Missing in the simulator, and if the store does not tell. */
-  readonly leaders?: (() => Promise<readonly Leading[]>) | undefined
+  readonly leaders?: (() => Promise<readonly GroupLeader[]>) | undefined
 }
 
 /** A workload that has been started. */
@@ -58,7 +58,7 @@ export interface Load {
   /** Reads what is left in the store, after all faults are healed, and judges everything that was seen. */
   judge(): Promise<readonly Violation[]>
   /** Returns what the run had to show besides, and did not: then it proves nothing. Called after `judge`. Default: nothing. */
-  lacks?(during: Surroundings): readonly Finding[]
+  lacks?(during: RunEvents): readonly Finding[]
   /** Returns counts that say how much the run has shown, for its summary. Called after `judge`. */
   tally?(): Tally
 }
@@ -70,13 +70,13 @@ export const tallyOf = (loads: Iterable<Load>): Tally =>
   Object.fromEntries([...loads].flatMap((load) => Object.entries(load.tally?.() ?? {})))
 
 /** What went on while the workload ran on real processes; empty in the simulator. Times are ms since the workloads began. */
-export interface Surroundings {
+export interface RunEvents {
   readonly faults: readonly FaultRecord[]
-  readonly leaders: readonly LeadingRecord[]
+  readonly leaders: readonly LeadersSample[]
 }
 
 /** Returns the finding for `lacks`, unless the run has shown what it had to. */
-export const lackUnless = (isShown: boolean, by: string, message: string): Finding[] =>
+export const requireCoverage = (isShown: boolean, by: string, message: string): Finding[] =>
   isShown ? [] : [{ by, message, operations: [] }]
 
 /** Returns the history, followed by the evictions of its keys. */

@@ -39,7 +39,7 @@ export class Scenario {
       shards,
       launcher,
       directory: this.file(`cluster-${this.#clustersOpened}`),
-      morePorts: ['redis'],
+      extraPorts: ['redis'],
       flags: (machine: Machine) => ({ redis: machine.address('redis').listen, ...flags }),
     })
     this.#clusters.push(cluster)

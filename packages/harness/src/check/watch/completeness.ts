@@ -38,9 +38,11 @@ export function checkCompleteness(
     if (isEnd && segment.sinceMs === Infinity)
       return [behind(`${stream.name} is still waiting for \`${stream.hasCurrent ? 'current' : 'ready'}\``)]
     return stream.keys.flatMap((key) => {
-      const place = { stream, segment, key, ledger: ledger.of(key) }
+      const keySegment = { stream, segment, key, ledger: ledger.of(key) }
       const read = isEnd ? finalReads.get(key) : undefined
-      return findHole(place, isEnd) ?? checkScan(place) ?? (read && compareEnd(place, read)) ?? []
+      return (
+        findHole(keySegment, isEnd) ?? checkScan(keySegment) ?? (read && compareEnd(keySegment, read)) ?? []
+      )
     })
   })
 }
@@ -69,14 +71,14 @@ function segmentsOf(stream: Stream, ledger: Ledger): Segment[] {
 }
 
 /** One key in one part of a stream. */
-interface Place {
+interface KeySegment {
   readonly stream: Stream
   readonly segment: Segment
   readonly key: string
   readonly ledger: KeyLedger
 }
 
-function findHole({ stream, segment, key, ledger }: Place, isEnd: boolean): Violation | undefined {
+function findHole({ stream, segment, key, ledger }: KeySegment, isEnd: boolean): Violation | undefined {
   const events = segment.events.get(key) ?? []
   const versions = new Set(events.map(({ version }) => version))
   const slot = segment.slots.get(ledger.slot)
@@ -94,7 +96,7 @@ function findHole({ stream, segment, key, ledger }: Place, isEnd: boolean): Viol
 }
 
 /** Checks that the entries before `current` are no older than the call of `watch`, and that the changes join them. */
-function checkScan({ stream, segment, key, ledger }: Place): Violation | undefined {
+function checkScan({ stream, segment, key, ledger }: KeySegment): Violation | undefined {
   if (!stream.hasCurrent || segment.isScanning) return undefined
   const wrong = (change: KeyChange): Violation =>
     violation(`${stream.name} received \`current\` without ${describeChange(change)}`, ...evidenceOf(change))
@@ -119,13 +121,13 @@ function checkScan({ stream, segment, key, ledger }: Place): Violation | undefin
 }
 
 /** Compares the last thing that the watcher knows of the key with the final read. */
-function compareEnd({ stream, segment, key }: Place, read: Operation): Violation | undefined {
+function compareEnd({ stream, segment, key }: KeySegment, read: Operation): Violation | undefined {
   const last = segment.events.get(key)?.at(-1)
   if (last === undefined && !stream.hasCurrent) return undefined
-  const [believed, found] = [last?.type === 'set' ? last.value : null, read.seen?.value ?? null]
-  if (believed === found) return undefined
+  const [lastSeen, found] = [last?.type === 'set' ? last.value : null, read.seen?.value ?? null]
+  if (lastSeen === found) return undefined
   return behind(
-    `${stream.name} last saw ${String(believed)} for ${key}, but the final value is ${String(found)}`,
+    `${stream.name} last saw ${String(lastSeen)} for ${key}, but the final value is ${String(found)}`,
     read,
   )
 }

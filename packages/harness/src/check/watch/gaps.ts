@@ -1,6 +1,6 @@
 // A gap is always allowed, so a store that tells nothing but gaps would pass. These bounds say how rare gaps have to be.
-import type { LeadingRecord } from '../../trial/result.ts'
-import type { Surroundings } from '../../workload/workload.ts'
+import type { LeadersSample } from '../../trial/result.ts'
+import type { RunEvents } from '../../workload/workload.ts'
 import type { Stream } from './stream.ts'
 
 const META_GROUP = '0'
@@ -18,7 +18,7 @@ export function countGaps({ received, hasCurrent }: Stream): number {
 }
 
 /** Counts the times that a shard got a leader of a later term. */
-export function countLeaderChanges(leaders: readonly LeadingRecord[]): number {
+export function countLeaderChanges(leaders: readonly LeadersSample[]): number {
   const terms = new Map<string, number>()
   let changes = 0
   for (const { group, term } of leaders.flatMap(({ leading }) => leading)) {
@@ -31,11 +31,7 @@ export function countLeaderChanges(leaders: readonly LeadingRecord[]): number {
 }
 
 /** Returns why there are too many gaps; null if there are not. */
-export function tooManyGaps(
-  gaps: number,
-  watchers: number,
-  { faults, leaders }: Surroundings,
-): string | null {
+export function tooManyGaps(gaps: number, watchers: number, { faults, leaders }: RunEvents): string | null {
   if (gaps === 0) return null
   if (faults.length === 0) return `${gaps} gaps without a fault, expected none`
   const changes = countLeaderChanges(leaders)

@@ -13,7 +13,7 @@ export type Transactions = ReadonlyMap<unknown, readonly string[]>
  * shard from an older version. The order of a slot holds through moves.
  */
 export function checkOrder(stream: Stream, ledger: Ledger, transactions: Transactions): Violation[] {
-  const reader = new OrderReader(stream, ledger, transactions)
+  const reader = new WatchOrderChecker(stream, ledger, transactions)
   for (const received of stream.received) {
     const problem = isChange(received) ? reader.change(received.event) : reader.mark(received.event.type)
     if (problem !== null) return [violation(`${stream.name} received ${problem}`)]
@@ -21,7 +21,7 @@ export function checkOrder(stream: Stream, ledger: Ledger, transactions: Transac
   return []
 }
 
-class OrderReader {
+class WatchOrderChecker {
   readonly #stream: Stream
   readonly #ledger: Ledger
   readonly #transactions: Transactions

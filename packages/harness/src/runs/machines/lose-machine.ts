@@ -3,7 +3,7 @@ import { type Cache, connect } from '@quorate/client'
 import { slotOf } from '@quorate/protocol'
 import { waitFor } from '../../lab/wait-for.ts'
 import { printLine } from '../../process/report.ts'
-import type { MachineDeployment } from './site.ts'
+import type { MachineDeployment } from './deployment.ts'
 
 const TIMEOUT_MS = 20_000
 const WRITERS = 32
@@ -16,11 +16,11 @@ export async function loseMachine(deployment: MachineDeployment, cache: Cache): 
   const acknowledged: string[] = []
   /** Acknowledged writes by shard, of those that began since this was replaced. */
   let counts = new Map<number | undefined, number>()
-  let [begun, isWriting] = [0, true]
+  let [started, isWriting] = [0, true]
   const write = async (): Promise<void> => {
     for (;;) {
       if (!isWriting) return
-      const [key, counted] = [`key-${begun++}`, counts]
+      const [key, counted] = [`key-${started++}`, counts]
       // A write that fails promises nothing. A shard whose writes all fail is found by its count.
       const isDone = await cache.set(key, key, { timeout: TIMEOUT_MS }).then(
         () => true,

@@ -1,11 +1,11 @@
 // Two nodes on each of three machines, as the template unit starts them. One machine dies, and all shards must be served.
-import { RespClient, wordsOf } from '../../answers/resp-client.ts'
+import { RespClient, splitArgs } from '../../answers/resp-client.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { count } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
 import { openLab } from '../../lab/open-lab.ts'
 import { loseMachine } from './lose-machine.ts'
-import { PORTS, MachineDeployment } from './site.ts'
+import { PORTS, MachineDeployment } from './deployment.ts'
 
 export const sharedMachines: NamedRun = checkRun({
   name: 'machines',
@@ -18,7 +18,7 @@ export const sharedMachines: NamedRun = checkRun({
       const deployment = new MachineDeployment(lab.machines, 2, shards)
       const cache = await deployment.start()
       try {
-        return [...(await faultsOfRedisPorts(deployment)), ...(await loseMachine(deployment, cache))]
+        return [...(await checkRedisPorts(deployment)), ...(await loseMachine(deployment, cache))]
       } finally {
         await cache.close()
       }
@@ -29,7 +29,7 @@ export const sharedMachines: NamedRun = checkRun({
 })
 
 /** Each node has to take a write on its Redis port, and to direct clients in cluster mode only to ports that exist. */
-async function faultsOfRedisPorts(deployment: MachineDeployment): Promise<string[]> {
+async function checkRedisPorts(deployment: MachineDeployment): Promise<string[]> {
   const faults: string[] = []
   for (const address of deployment.addresses('redis')) {
     const answer = await request(address, `SET ${address} 1`)
@@ -49,7 +49,7 @@ async function request(address: string, command: string): Promise<string> {
   const { hostname, port } = new URL(`redis://${address}`)
   const client = await RespClient.open(Number(port), hostname)
   try {
-    return await client.request(wordsOf(command))
+    return await client.request(splitArgs(command))
   } finally {
     client.close()
   }

@@ -17,7 +17,7 @@ import { flagsOf } from '../../store/flags.ts'
 import { runQuorate } from '../../store/quorate-serve.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { loseMachine } from './lose-machine.ts'
-import { PORTS, MachineDeployment } from './site.ts'
+import { PORTS, MachineDeployment } from './deployment.ts'
 
 const MACHINES = 3
 /** `--mix` of `quorate bench`. */
@@ -27,12 +27,12 @@ const KEYS = 256
 const LEADERS_TIMEOUT_MS = 90_000
 
 /** The figures of one cluster by their titles, each with a number for each turn. */
-type Figures = Map<string, number[]>
+type StatsByTitle = Map<string, number[]>
 
 interface Contender {
   readonly deployment: MachineDeployment
   readonly cache: Cache
-  readonly figures: Figures
+  readonly stats: StatsByTitle
 }
 
 export const moreCores: NamedRun = checkRun({
@@ -55,7 +55,7 @@ export const moreCores: NamedRun = checkRun({
         nodesEach,
         shards,
       )
-      const contender = { deployment, cache: await deployment.start(), figures: new Map() }
+      const contender = { deployment, cache: await deployment.start(), stats: new Map() }
       contenders.push(contender)
       await contender.cache.admin.apply({ leaders: 'even' })
       return contender
@@ -67,8 +67,8 @@ export const moreCores: NamedRun = checkRun({
       for (const { deployment } of contenders) await load(deployment, warm, new Map())
       for (let turn = 1; turn <= turns; turn += 1) {
         progress(`round ${turn} of ${turns}`)
-        for (const { deployment, figures } of turn % 2 === 1 ? contenders : contenders.toReversed())
-          await load(deployment, seconds, figures)
+        for (const { deployment, stats } of turn % 2 === 1 ? contenders : contenders.toReversed())
+          await load(deployment, seconds, stats)
       }
       printLine(table(contenders))
       return await loseMachine(two.deployment, two.cache)
@@ -98,21 +98,21 @@ async function untilAllLead({ cache }: Contender): Promise<void> {
 
 async function watchIdle(contenders: readonly Contender[], seconds: number): Promise<void> {
   await Promise.all(
-    contenders.map(async ({ deployment: { pids }, figures }) => {
+    contenders.map(async ({ deployment: { pids }, stats }) => {
       const before = cpuMsOf(pids)
       await sleep(seconds * 1_000)
       const cpuMs = cpuMsOf(pids) - before
       const bytes = pids.reduce((sum, pid) => sum + anonymousBytes(pid), 0)
-      figures.set('idle machine: % of a core', [cpuMs / MACHINES / seconds / 10])
-      figures.set('idle machine: MB of memory', [bytes / MACHINES / 1e6])
+      stats.set('idle machine: % of a core', [cpuMs / MACHINES / seconds / 10])
+      stats.set('idle machine: MB of memory', [bytes / MACHINES / 1e6])
     }),
   )
 }
 
 /** Runs `quorate bench` once for writes and once for reads, with 256 operations in flight, and adds its figures. */
-async function load(deployment: MachineDeployment, seconds: number, figures: Figures): Promise<void> {
+async function load(deployment: MachineDeployment, seconds: number, stats: StatsByTitle): Promise<void> {
   const add = (title: string, value: number): void =>
-    void figures.set(title, [...(figures.get(title) ?? []), value])
+    void stats.set(title, [...(stats.get(title) ?? []), value])
   for (const [kind, mix] of Object.entries(MIXES)) {
     const flags = flagsOf({ mix, seconds, keys: KEYS, connections: 1, concurrency: 256, output: 'json' })
     const before = deployment.pids.map((pid) => cpuMsOf([pid]))
@@ -134,8 +134,8 @@ const median = (values: readonly number[]): number => percentile(values, 0.5)
 
 /** Shows the medians, and the median of the ratios turn by turn. */
 function table([one, two]: readonly Contender[]): string {
-  const rows = [...(one?.figures ?? [])].map(([title, ones]) => {
-    const twos = two?.figures.get(title) ?? []
+  const rows = [...(one?.stats ?? [])].map(([title, ones]) => {
+    const twos = two?.stats.get(title) ?? []
     const ratios = twos.map((value, turn) => value / (ones[turn] ?? Number.NaN))
     return [title, ...[ones, twos, ratios].map((values) => String(Number(median(values).toPrecision(3))))]
   })

@@ -6,13 +6,13 @@ import { redisPackage } from '../../answers/redis-server.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
-import { HarnessUsageError } from '../../process/refusal.ts'
+import { HarnessUsageError } from '../../process/errors.ts'
 import { printLine } from '../../process/report.ts'
 import { etcd } from '../../store/etcd.ts'
 import type { Contender } from './contender.ts'
 import { contenders } from './contenders.ts'
-import { describeStep, judgeSteps } from './recorder.ts'
-import { takeSteps } from './steps.ts'
+import { describeStep, checkSteps } from './recorder.ts'
+import { runSteps } from './steps.ts'
 
 interface Fault {
   readonly name: string
@@ -61,8 +61,8 @@ async function tryFault(
   mkdirSync(directory)
   const server = await contender.start(directory)
   try {
-    const steps = await takeSteps(server, slowMs)
-    const { verdict, shortest } = judgeSteps(steps)
+    const steps = await runSteps(server, slowMs)
+    const { verdict, shortest } = checkSteps(steps)
     const write = steps.findLast(({ f }) => f === 'set')
     const tookMs = write === undefined ? NaN : (write.return - write.call) / 1000
     printLine(`${title}: ${verdict} (${steps.length} operations; the write took ${tookMs.toFixed(0)} ms)`)

@@ -59,7 +59,7 @@ export class Recorder {
 }
 
 /** Returns the checker's verdict and, for an illegal history, the shortest part that the checker has found to be illegal. */
-export function judgeSteps(steps: readonly Step[]): {
+export function checkSteps(steps: readonly Step[]): {
   readonly verdict: Verdict
   readonly shortest: readonly Step[]
 } {

@@ -17,7 +17,7 @@ const CACHED_MS = 100
 const TIMEOUT_MS = 60_000
 
 /** Resolves with the history. For `slowMs` before the cut, the server's messages need three seconds to the reader. */
-export async function takeSteps(server: ContenderServer, slowMs: number): Promise<readonly Step[]> {
+export async function runSteps(server: ContenderServer, slowMs: number): Promise<readonly Step[]> {
   const network = new ProxiesNetwork()
   const [port = 0] = await freePorts(1)
   await network.open(port, SERVER, Number(new URL(`tcp://${server.address}`).port))

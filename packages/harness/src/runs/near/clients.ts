@@ -16,7 +16,7 @@ export const leaseClient = (endpoints: readonly string[], isNear: boolean): Prom
   })
 
 /** A client with a near cache that knows where its answers came from. Its observer costs time, so it is not for measuring reads. */
-export class Rememberer {
+export class NearBenchClient {
   readonly cache: Cache
   readonly #counts: { fromNode: number }
 
@@ -25,7 +25,7 @@ export class Rememberer {
     this.#counts = counts
   }
 
-  static async open(endpoints: readonly string[]): Promise<Rememberer> {
+  static async open(endpoints: readonly string[]): Promise<NearBenchClient> {
     const counts = { fromNode: 0 }
     const cache = await connect(endpoints, {
       consistency: 'lease',
@@ -33,18 +33,18 @@ export class Rememberer {
       timeout: TIMEOUT_MS,
       observer: ({ attempts }) => void (counts.fromNode += attempts === 0 ? 0 : 1),
     })
-    return new Rememberer(cache, counts)
+    return new NearBenchClient(cache, counts)
   }
 
   /** Reads the key until the answer comes from memory. The first grant of a cluster waits for its level and for the mark. */
-  async remember(key: string): Promise<void> {
-    const isRemembered = await waitFor(async () => {
+  async readUntilCached(key: string): Promise<void> {
+    const isCached = await waitFor(async () => {
       await this.cache.get(key)
       const before = this.#counts.fromNode
       await this.cache.get(key)
       return this.#counts.fromNode === before ? true : null
     }, TIMEOUT_MS)
-    if (isRemembered === null) throw new Error(`${key} was never served from the near cache`)
+    if (isCached === null) throw new Error(`${key} was never served from the near cache`)
   }
 }
 

@@ -3,9 +3,9 @@ import type { Cache } from '@quorate/client'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { percentile } from '../../trial/percentile.ts'
-import { leaseClient, probe, Rememberer, TIMEOUT_MS } from './clients.ts'
-import { type Figure, written } from './figure.ts'
-import { SHARD, type Sizes, type Stage } from './stage.ts'
+import { leaseClient, probe, NearBenchClient, TIMEOUT_MS } from './clients.ts'
+import { type Stat, formatQuantity } from './stat.ts'
+import { SHARD, type RunOptions, type NearBenchClusters } from './clusters.ts'
 
 /** Longer than the 600 ms for which a change counts as recent, and for which a new leader may hold answers back. */
 const SETTLE_MS = 800
@@ -20,23 +20,25 @@ const faults: Readonly<Record<string, Fault>> = {
     admin.transferLeader(SHARD, machines.find(({ name }) => name !== leader)?.name),
 }
 
-export async function measureGaps(stage: Stage, { rounds }: Sizes): Promise<Figure[]> {
-  const figures: Figure[] = []
+export async function measureGaps(clusters: NearBenchClusters, { rounds }: RunOptions): Promise<Stat[]> {
+  const stats: Stat[] = []
   for (const [name, fault] of Object.entries(faults))
     for (const isNear of [true, false]) {
-      const cluster = await stage.cluster(isNear)
+      const cluster = await clusters.cluster(isNear)
       const all: number[][] = []
       for (let round = 0; round < rounds; round += 1) all.push(await measureRound(cluster, isNear, fault))
       for (const [at, what] of PROBES.entries()) {
         const gaps = all.map((round) => round[at] ?? NaN)
-        const [least, median, most] = [0, 0.5, 1].map((quantile) => written(percentile(gaps, quantile), ''))
-        figures.push({
+        const [min, median, max] = [0, 0.5, 1].map((quantile) =>
+          formatQuantity(percentile(gaps, quantile), ''),
+        )
+        stats.push({
           what: `${name}, ${isNear ? 'with' : 'without'} near caches: ${what}`,
-          seen: `${median} ms (${least} to ${most})`,
+          seen: `${median} ms (${min} to ${max})`,
         })
       }
     }
-  return figures
+  return stats
 }
 
 /** Resolves with the longest duration of each of `PROBES`. Each probe has its own client, because a request waits as a whole. */
@@ -47,7 +49,7 @@ async function measureRound(cluster: QuorateCluster, isNear: boolean, fault: Fau
   const [quiet, changing] = [await openReader(endpoints, isNear), await openReader(endpoints, isNear)]
   const operations = [() => quiet.get('quiet'), () => changing.get('changing'), () => writer.incr('changing')]
   const end = new AbortController()
-  const strike = async (): Promise<void> => {
+  const inject = async (): Promise<void> => {
     await sleep(SETTLE_MS)
     await fault(cluster, await leaderOf(cluster), writer)
     // A write that begins after the fault ends only when the new leader holds nothing back any more.
@@ -56,7 +58,7 @@ async function measureRound(cluster: QuorateCluster, isNear: boolean, fault: Fau
   }
   const [durations] = await Promise.all([
     Promise.all(operations.map((operation) => probe(operation, end.signal))),
-    strike().finally(() => end.abort()),
+    inject().finally(() => end.abort()),
   ])
   await Promise.all([writer, quiet, changing].map((cache) => cache.close()))
   await cluster.start(TIMEOUT_MS)
@@ -65,9 +67,9 @@ async function measureRound(cluster: QuorateCluster, isNear: boolean, fault: Fau
 
 async function openReader(endpoints: readonly string[], isNear: boolean): Promise<Cache> {
   if (!isNear) return leaseClient(endpoints, false)
-  const rememberer = await Rememberer.open(endpoints)
-  await rememberer.remember('quiet')
-  return rememberer.cache
+  const reader = await NearBenchClient.open(endpoints)
+  await reader.readUntilCached('quiet')
+  return reader.cache
 }
 
 async function leaderOf(cluster: QuorateCluster): Promise<string> {

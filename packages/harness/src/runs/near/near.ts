@@ -3,16 +3,18 @@ import { redisPackage } from '../../answers/redis-server.ts'
 import { checkRun } from '../../command/check-run.ts'
 import { amount, count, text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
-import { HarnessUsageError } from '../../process/refusal.ts'
+import { HarnessUsageError } from '../../process/errors.ts'
 import { printLine, progress } from '../../process/report.ts'
-import { type Figure, formatFigures, missesOf } from './figure.ts'
+import { type Stat, formatStats, missedTargets } from './stat.ts'
 import { measureGaps } from './gaps.ts'
 import { measureReads } from './reads.ts'
-import { type Sizes, Stage } from './stage.ts'
+import { type RunOptions, NearBenchClusters } from './clusters.ts'
 import { measureStalls } from './stalls.ts'
 import { measureCounter, measureWrites } from './writes.ts'
 
-const measurements: Readonly<Record<string, (stage: Stage, sizes: Sizes) => Promise<Figure[]>>> = {
+const measurements: Readonly<
+  Record<string, (clusters: NearBenchClusters, sizes: RunOptions) => Promise<Stat[]>>
+> = {
   reads: measureReads,
   writes: measureWrites,
   counter: measureCounter,
@@ -39,19 +41,19 @@ export const near: NamedRun = checkRun({
       throw new HarnessUsageError(
         `unknown part "${unknown}"; the parts are ${Object.keys(measurements).join(', ')}`,
       )
-    const stage = new Stage(directory)
+    const clusters = new NearBenchClusters(directory)
     const misses: string[] = []
     try {
       for (const [name, measure] of Object.entries(measurements)) {
         if (!wanted.includes(name)) continue
         const startMs = performance.now()
-        const figures = await measure(stage, sizes)
+        const stats = await measure(clusters, sizes)
         progress(`${name} took ${((performance.now() - startMs) / 1000).toFixed(0)} s`)
-        printLine(`${formatFigures(name, figures)}\n`)
-        misses.push(...missesOf(figures))
+        printLine(`${formatStats(name, stats)}\n`)
+        misses.push(...missedTargets(stats))
       }
     } finally {
-      await stage.end()
+      await clusters.end()
     }
     return misses
   },

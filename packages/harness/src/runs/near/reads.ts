@@ -4,8 +4,8 @@ import { LRUCache } from 'lru-cache'
 import { startRedisServer } from '../../answers/redis-server.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { leaseClient } from './clients.ts'
-import { atLeast, type Figure, shown, speed } from './figure.ts'
-import { countOf, type Sizes, type Stage } from './stage.ts'
+import { atLeast, type Stat, reportOnly, advisory } from './stat.ts'
+import { countOf, type RunOptions, type NearBenchClusters } from './clusters.ts'
 
 const KEYS = Array.from({ length: 1000 }, (_, index) => `key:${index}`)
 const TEXT = 'x'.repeat(100)
@@ -25,8 +25,11 @@ interface Round {
 
 const contender = (name: string, read: Read) => ({ name, read, rounds: [] as Round[] })
 
-export async function measureReads(stage: Stage, { rounds, seconds }: Sizes): Promise<Figure[]> {
-  const cluster = await stage.cluster(true)
+export async function measureReads(
+  clusters: NearBenchClusters,
+  { rounds, seconds }: RunOptions,
+): Promise<Stat[]> {
+  const cluster = await clusters.cluster(true)
   const cache = await leaseClient(cluster.endpoints, true)
   const [strings, objects, frozen] = [
     cache.keyspace('text:'),
@@ -63,8 +66,8 @@ export async function measureReads(stage: Stage, { rounds, seconds }: Sizes): Pr
   const reads = ours.flatMap((one) => one.rounds).reduce((sum, round) => sum + round.reads, 0)
   return [
     ...ours.flatMap(({ name, rounds: all }) => [
-      speed(atLeast(`${name}: reads`, median(all, 'perSecond'), READS_PER_SECOND_MIN, '/s')),
-      speed(
+      advisory(atLeast(`${name}: reads`, median(all, 'perSecond'), READS_PER_SECOND_MIN, '/s')),
+      advisory(
         atLeast(
           `${name}: rate relative to lru-cache`,
           median(all, 'perSecond') / median(local.rounds, 'perSecond'),
@@ -72,11 +75,11 @@ export async function measureReads(stage: Stage, { rounds, seconds }: Sizes): Pr
           '',
         ),
       ),
-      shown(`${name}: p50`, median(all, 'medianUs'), 'µs'),
+      reportOnly(`${name}: p50`, median(all, 'medianUs'), 'µs'),
     ]),
     ...others.flatMap(({ name, rounds: all }) => [
-      shown(`${name}: reads`, median(all, 'perSecond'), '/s'),
-      shown(`${name}: p50`, median(all, 'medianUs'), 'µs'),
+      reportOnly(`${name}: reads`, median(all, 'perSecond'), '/s'),
+      reportOnly(`${name}: p50`, median(all, 'medianUs'), 'µs'),
     ]),
     atLeast('reads that came from memory', 100 * (1 - atNodes / reads), 99, '%'),
   ]

@@ -1,8 +1,8 @@
 // Measures how long writes wait for a program that remembers their key and is stopped or killed.
 import { leaseClient, probe } from './clients.ts'
-import { atMost, type Figure, shown } from './figure.ts'
-import { Program } from './program.ts'
-import type { Stage } from './stage.ts'
+import { atMost, type Stat, reportOnly } from './stat.ts'
+import { ClientProcess } from './client-process.ts'
+import type { NearBenchClusters } from './clusters.ts'
 
 /** Long enough for a second wait of 600 ms to show. */
 const WATCH_MS = 1500
@@ -10,8 +10,8 @@ const WAIT_MS_MAX = 700
 /** A write that takes longer has waited for a near cache; no disk that is fit for this run needs so long. */
 const DELAYED_MS = 150
 
-export async function measureStalls(stage: Stage): Promise<Figure[]> {
-  const { endpoints } = await stage.cluster(true)
+export async function measureStalls(clusters: NearBenchClusters): Promise<Stat[]> {
+  const { endpoints } = await clusters.cluster(true)
   // Two clients, because operations of one client share requests, and a request waits as a whole.
   const [writer, bystander] = [await leaseClient(endpoints, false), await leaseClient(endpoints, false)]
   const watch = (key: string) => {
@@ -22,24 +22,24 @@ export async function measureStalls(stage: Stage): Promise<Figure[]> {
     ])
   }
   const [, before] = await watch('unremembered')
-  const figures = [shown('before: longest write', Math.max(...before), 'ms')]
+  const stats = [reportOnly('before: longest write', Math.max(...before), 'ms')]
   for (const [what, signal] of [
     ['stopped', 'SIGSTOP'],
     ['killed', 'SIGKILL'],
   ] as const) {
     await writer.set(what, 'old')
-    const programs = await Program.start(endpoints, {})
+    const programs = await ClientProcess.start(endpoints, {})
     for (const program of programs) {
       await program.request({ do: 'remember', key: what })
       program.signal(signal)
     }
-    const [remembered, others] = await watch(what)
+    const [cached, others] = await watch(what)
     await Promise.all(programs.map((program) => program.kill()))
-    const delayed = remembered.filter((ms) => ms > DELAYED_MS).length
-    figures.push(
-      atMost(`${what}: longest write of its key`, Math.max(...remembered), WAIT_MS_MAX, 'ms'),
+    const delayed = cached.filter((ms) => ms > DELAYED_MS).length
+    stats.push(
+      atMost(`${what}: longest write of its key`, Math.max(...cached), WAIT_MS_MAX, 'ms'),
       {
-        ...shown(`${what}: writes of its key that waited`, delayed, ''),
+        ...reportOnly(`${what}: writes of its key that waited`, delayed, ''),
         target: { expected: 'exactly 1', isMet: delayed === 1 },
       },
       atMost(
@@ -51,5 +51,5 @@ export async function measureStalls(stage: Stage): Promise<Figure[]> {
     )
   }
   await Promise.all([writer.close(), bystander.close()])
-  return figures
+  return stats
 }

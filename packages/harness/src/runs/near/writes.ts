@@ -2,9 +2,9 @@
 import type { QuorateCluster } from '../../store/quorate-cluster.ts'
 import { percentile } from '../../trial/percentile.ts'
 import { leaseClient, timed } from './clients.ts'
-import { atLeast, atMost, type Figure, shown, speed } from './figure.ts'
-import { Program } from './program.ts'
-import { countOf, type Sizes, type Stage } from './stage.ts'
+import { atLeast, atMost, type Stat, reportOnly, advisory } from './stat.ts'
+import { ClientProcess } from './client-process.ts'
+import { countOf, type RunOptions, type NearBenchClusters } from './clusters.ts'
 
 /** Programs read so many keys, and then the keys are written. A near cache lapses 10 s after its last read, so a block must be quicker. */
 const BLOCK_KEYS = 250
@@ -15,70 +15,73 @@ const FACTOR_MAX = { one: 1.1, many: 2 }
 const COUNTING_CLIENTS = 8
 const COUNTER_RATIO_MIN = 0.95
 
-export async function measureWrites(stage: Stage, sizes: Sizes): Promise<Figure[]> {
-  const cluster = await stage.cluster(true)
-  const figures: Figure[] = []
+export async function measureWrites(clusters: NearBenchClusters, sizes: RunOptions): Promise<Stat[]> {
+  const cluster = await clusters.cluster(true)
+  const stats: Stat[] = []
   for (const clients of new Set([1, sizes.programs]))
-    figures.push(...(await writeRemembered(cluster, clients, sizes)))
-  return figures
+    stats.push(...(await writeCachedKeys(cluster, clients, sizes)))
+  return stats
 }
 
 /** One write at a time: a remembered key and a key that nobody remembers take turns, so that both meet the same disk and load. */
-async function writeRemembered(
+async function writeCachedKeys(
   cluster: QuorateCluster,
   clients: number,
-  { keys, writeSeconds }: Sizes,
-): Promise<Figure[]> {
+  { keys, writeSeconds }: RunOptions,
+): Promise<Stat[]> {
   const writer = await leaseClient(cluster.endpoints, false)
-  const programs = await Program.start(cluster.endpoints, { clients, processes: PROCESSES })
+  const programs = await ClientProcess.start(cluster.endpoints, { clients, processes: PROCESSES })
   await Promise.all(programs.map((program) => program.request({ do: 'remember', key: 'first' })))
   const invalidations = () => countOf(cluster, ({ near }) => near?.recalls)
   const waits = () =>
     countOf(cluster, ({ near }) => near?.waits.counts.reduce((sum, count) => sum + count, 0))
   const [invalidationsBefore, waitsBefore] = [await invalidations(), await waits()]
-  const remembered: number[] = []
+  const cached: number[] = []
   const plain: number[] = []
   const endMs = performance.now() + writeSeconds * 1000
   do {
-    const length = Math.min(BLOCK_KEYS, keys - remembered.length)
-    const block = Array.from({ length }, (_, index) => `${clients}:${remembered.length + index}`)
+    const length = Math.min(BLOCK_KEYS, keys - cached.length)
+    const block = Array.from({ length }, (_, index) => `${clients}:${cached.length + index}`)
     await Promise.all(block.flatMap((key) => [writer.set(key, VALUE), writer.set(`plain:${key}`, VALUE)]))
     await Promise.all(programs.map((program) => program.request({ do: 'read', keys: block })))
     for (const key of block) {
-      remembered.push(await timed(() => writer.set(key, VALUE)))
+      cached.push(await timed(() => writer.set(key, VALUE)))
       plain.push(await timed(() => writer.set(`plain:${key}`, VALUE)))
     }
-  } while (remembered.length < keys && performance.now() < endMs)
+  } while (cached.length < keys && performance.now() < endMs)
   const [invalidated, waited] = [(await invalidations()) - invalidationsBefore, (await waits()) - waitsBefore]
   await Promise.all([writer.close(), ...programs.map((program) => program.close())])
 
   const who = clients === 1 ? 'read by 1 program' : `read by ${clients} programs`
   const factorMax = clients === 1 ? FACTOR_MAX.one : FACTOR_MAX.many
   return [
-    shown(`${who}: cached keys written`, remembered.length, ''),
+    reportOnly(`${who}: cached keys written`, cached.length, ''),
     ...[50, 99].flatMap((percent) => {
-      const [near, far] = [percentile(remembered, percent / 100), percentile(plain, percent / 100)]
+      const [near, far] = [percentile(cached, percent / 100), percentile(plain, percent / 100)]
       return [
-        shown(`${who}: p${percent} of a cached key`, near, 'ms'),
-        shown(`${who}: p${percent} of an uncached key`, far, 'ms'),
-        speed(atMost(`${who}: p${percent}, cached relative to uncached`, near / far, factorMax, 'times')),
+        reportOnly(`${who}: p${percent} of a cached key`, near, 'ms'),
+        reportOnly(`${who}: p${percent} of an uncached key`, far, 'ms'),
+        advisory(atMost(`${who}: p${percent}, cached relative to uncached`, near / far, factorMax, 'times')),
       ]
     }),
     // With fewer recalls the programs did not remember the keys, and the times above would be too good.
     atLeast(
       `${who}: invalidations per write, each acknowledged`,
-      invalidated / remembered.length,
+      invalidated / cached.length,
       0.95 * clients,
       '',
     ),
-    shown(`${who}: writes that waited for an invalidation`, (100 * waited) / remembered.length, '%'),
+    reportOnly(`${who}: writes that waited for an invalidation`, (100 * waited) / cached.length, '%'),
   ]
 }
 
-export async function measureCounter(stage: Stage, { rounds, seconds }: Sizes): Promise<Figure[]> {
+export async function measureCounter(
+  clusters: NearBenchClusters,
+  { rounds, seconds }: RunOptions,
+): Promise<Stat[]> {
   const start = async (isNear: boolean) => {
-    const { endpoints } = await stage.cluster(isNear)
-    const programs = await Program.start(endpoints, {
+    const { endpoints } = await clusters.cluster(isNear)
+    const programs = await ClientProcess.start(endpoints, {
       clients: COUNTING_CLIENTS,
       processes: PROCESSES,
       isNear,
@@ -100,8 +103,8 @@ export async function measureCounter(stage: Stage, { rounds, seconds }: Sizes): 
   await Promise.all([...near.programs, ...plain.programs].map((program) => program.close()))
   const [withNear, without] = [percentile(near.rates, 0.5), percentile(plain.rates, 0.5)]
   return [
-    shown(`${COUNTING_CLIENTS} clients get and incr, with near caches`, withNear, '/s'),
-    shown(`${COUNTING_CLIENTS} clients get and incr, without`, without, '/s'),
-    speed(atLeast('rate with near caches relative to without', withNear / without, COUNTER_RATIO_MIN, '')),
+    reportOnly(`${COUNTING_CLIENTS} clients get and incr, with near caches`, withNear, '/s'),
+    reportOnly(`${COUNTING_CLIENTS} clients get and incr, without`, without, '/s'),
+    advisory(atLeast('rate with near caches relative to without', withNear / without, COUNTER_RATIO_MIN, '')),
   ]
 }

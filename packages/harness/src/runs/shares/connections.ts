@@ -11,17 +11,17 @@ export interface Target {
   readonly keys: readonly string[]
 }
 
-export interface KeyValues {
+export interface KeyValueClient {
   get(key: string): Promise<unknown>
   set(key: string, value: string): Promise<unknown>
   close(): Promise<unknown>
 }
 
 /** Opens connections with a user's defaults, the timeout of five seconds among them. */
-export const openConnections = (target: Target, count: number): Promise<KeyValues[]> =>
+export const openConnections = (target: Target, count: number): Promise<KeyValueClient[]> =>
   Promise.all(Array.from({ length: count }, () => open(target)))
 
-async function open({ endpoints, redis, token }: Target): Promise<KeyValues> {
+async function open({ endpoints, redis, token }: Target): Promise<KeyValueClient> {
   if (redis === null) return connect(endpoints, { token })
   const client = new Redis(`redis://${redis}`, { password: token, lazyConnect: true })
   await client.connect()

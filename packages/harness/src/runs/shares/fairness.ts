@@ -11,16 +11,16 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { checkRun } from '../../command/check-run.ts'
 import { amount, count, optional, text } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
-import { OrderedProcess } from '../../process/ordered-process.ts'
-import { HarnessUsageError } from '../../process/refusal.ts'
+import { RpcChildProcess } from '../../process/rpc-child-process.ts'
+import { HarnessUsageError } from '../../process/errors.ts'
 import { printLine } from '../../process/report.ts'
 import { percentile } from '../../trial/percentile.ts'
-import { atLeast, atMost, type Figure, formatFigures, missesOf, shown } from '../near/figure.ts'
-import { type KeyValues, openConnections } from './connections.ts'
-import type { GreedyResult, GreedyOrder } from './greedy-client.ts'
+import { atLeast, atMost, type Stat, formatStats, missedTargets, reportOnly } from '../near/stat.ts'
+import { type KeyValueClient, openConnections } from './connections.ts'
+import type { GreedyResult, GreedyCommand } from './greedy-client.ts'
 import { type Load, loads } from './loads.ts'
-import { runSteadyLoad, ORDINARY_CLIENTS, type Served } from './ordinary-clients.ts'
-import { type FairnessCluster, startSite } from './site.ts'
+import { runSteadyLoad, ORDINARY_CLIENTS, type LatencyStats } from './ordinary-clients.ts'
+import { type FairnessCluster, startFairnessCluster } from './cluster.ts'
 
 const RATE_RATIO_MIN = 0.95
 /** A node of 66dfe779, which `--beside` may name, treats a client as alone only five seconds after the last request of another. */
@@ -30,7 +30,7 @@ const WARM_SECONDS = 1
 /** New connections need so long until the compiler has optimized their code, in the clients and in the nodes. */
 const ORDINARY_WARM_SECONDS = 4
 
-interface Sizes {
+interface RunOptions {
   readonly seconds: number
   readonly rate: number
   readonly rounds: number
@@ -41,7 +41,7 @@ interface Sizes {
 /** One build under one load. */
 interface Side {
   readonly cluster: FairnessCluster
-  readonly greedy: OrderedProcess<GreedyOrder, GreedyResult>
+  readonly greedy: RpcChildProcess<GreedyCommand, GreedyResult>
   /** The rounds of the greedy client alone: operations a second, and the nodes' CPU for each operation in µs. */
   readonly alone: { readonly rate: number; readonly cpuUs: number }[]
 }
@@ -64,17 +64,17 @@ export const fairnessBenchmark: NamedRun = checkRun({
     const clusters: FairnessCluster[] = []
     const misses: string[] = []
     try {
-      clusters.push(await startSite(path.join(directory, 'own')))
-      if (other !== undefined) clusters.push(await startSite(path.join(directory, 'other'), other))
+      clusters.push(await startFairnessCluster(path.join(directory, 'own')))
+      if (other !== undefined) clusters.push(await startFairnessCluster(path.join(directory, 'other'), other))
       // In its first seconds a cluster stalls now and then, which would make the first "before" too high. These figures are dropped.
       for (const load of chosen.slice(0, 1))
         await measure(clusters, load, { ...sizes, rounds: 0, repeats: 1, seconds: WARM_SECONDS })
       for (const load of chosen) {
         const [own = [], others] = await measure(clusters, load, sizes)
-        printLine(`${formatFigures(load.about, own)}\n`)
+        printLine(`${formatStats(load.about, own)}\n`)
         const unjudged = others?.map(({ what, seen }) => ({ what, seen }))
-        if (unjudged !== undefined) printLine(`${formatFigures(`the same with ${beside}`, unjudged)}\n`)
-        misses.push(...missesOf(own).map((miss) => `with ${load.about}, ${miss}`))
+        if (unjudged !== undefined) printLine(`${formatStats(`the same with ${beside}`, unjudged)}\n`)
+        misses.push(...missedTargets(own).map((miss) => `with ${load.about}, ${miss}`))
       }
     } finally {
       await Promise.all(clusters.map((cluster) => cluster.end()))
@@ -98,9 +98,13 @@ function launcherOf(checkout: string): string {
 }
 
 /** Resolves with the figures of each site. */
-async function measure(clusters: readonly FairnessCluster[], load: Load, sizes: Sizes): Promise<Figure[][]> {
+async function measure(
+  clusters: readonly FairnessCluster[],
+  load: Load,
+  sizes: RunOptions,
+): Promise<Stat[][]> {
   const main = new URL('../../main-greedy-client.js', import.meta.url)
-  const sides = clusters.map((cluster): Side => ({ cluster, greedy: new OrderedProcess(main), alone: [] }))
+  const sides = clusters.map((cluster): Side => ({ cluster, greedy: new RpcChildProcess(main), alone: [] }))
   try {
     const rested = sleep(sizes.rounds > 0 ? ALONE_AFTER_MS : 0)
     for (const { cluster, greedy } of sides) {
@@ -129,35 +133,35 @@ const median = <Name extends string>(rounds: readonly Record<Name, number>[], na
     0.5,
   )
 
-function aloneFigures({ alone }: Side): Figure[] {
+function aloneStats({ alone }: Side): Stat[] {
   if (alone.length === 0) return []
   return [
-    shown('rate of the greedy client alone', median(alone, 'rate'), '/s'),
-    shown('node CPU per greedy operation', median(alone, 'cpuUs'), 'µs'),
+    reportOnly('rate of the greedy client alone', median(alone, 'rate'), '/s'),
+    reportOnly('node CPU per greedy operation', median(alone, 'cpuUs'), 'µs'),
   ]
 }
 
 /** The ordinary clients of one side, and their measurements so far. */
 interface Ordinary {
   readonly side: Side
-  readonly run: (seconds: number) => Promise<Served>
-  readonly before: Served
-  readonly during: (Served & { readonly greedyRate: number; readonly greedyFailures: number })[]
+  readonly run: (seconds: number) => Promise<LatencyStats>
+  readonly before: LatencyStats
+  readonly during: (LatencyStats & { readonly greedyRate: number; readonly greedyFailures: number })[]
 }
 
 async function measureContended(
   sides: readonly Side[],
   load: Load,
-  { rate, seconds, repeats }: Sizes,
-): Promise<Figure[][]> {
-  const opened: KeyValues[] = []
+  { rate, seconds, repeats }: RunOptions,
+): Promise<Stat[][]> {
+  const opened: KeyValueClient[] = []
   const all: Ordinary[] = []
   try {
     for (const side of sides) {
       const target = side.cluster.targetOf('ordinary', load)
       const clients = await openConnections(target, ORDINARY_CLIENTS)
       opened.push(...clients)
-      const run = (time: number): Promise<Served> =>
+      const run = (time: number): Promise<LatencyStats> =>
         runSteadyLoad(clients, { keys: target.keys, rate, seconds: time })
       await side.cluster.untilIdle()
       await run(ORDINARY_WARM_SECONDS)
@@ -175,33 +179,33 @@ async function measureContended(
           greedyFailures: greedyResult.failures,
         })
       }
-    const figures: Figure[][] = []
+    const stats: Stat[][] = []
     for (const one of all)
-      figures.push([...contendedStats(one, await one.run(seconds)), ...aloneFigures(one.side)])
-    return figures
+      stats.push([...contendedStats(one, await one.run(seconds)), ...aloneStats(one.side)])
+    return stats
   } finally {
     await Promise.all(opened.map((client) => client.close()))
   }
 }
 
-function contendedStats({ before, during }: Ordinary, after: Served): Figure[] {
-  const phases = Object.entries<readonly Served[]>({ before: [before], during, after: [after] })
+function contendedStats({ before, during }: Ordinary, after: LatencyStats): Stat[] {
+  const phases = Object.entries<readonly LatencyStats[]>({ before: [before], during, after: [after] })
   const sum = (name: 'failures' | 'greedyFailures'): number =>
     during.reduce((total, round) => total + round[name], 0)
   return [
     ...phases.map(([when, rounds]) =>
-      shown(`p50 of ordinary clients ${when}`, median(rounds, 'p50Ms'), 'ms'),
+      reportOnly(`p50 of ordinary clients ${when}`, median(rounds, 'p50Ms'), 'ms'),
     ),
     ...phases.map(([when, rounds]) =>
-      shown(`p99 of ordinary clients ${when}`, median(rounds, 'p99Ms'), 'ms'),
+      reportOnly(`p99 of ordinary clients ${when}`, median(rounds, 'p99Ms'), 'ms'),
     ),
     ...phases.map(([when, rounds]) =>
-      shown(`rate of ordinary clients ${when}`, median(rounds, 'rate'), '/s'),
+      reportOnly(`rate of ordinary clients ${when}`, median(rounds, 'rate'), '/s'),
     ),
-    shown('p99 during, as a multiple of before', median(during, 'p99Ms') / before.p99Ms, ''),
+    reportOnly('p99 during, as a multiple of before', median(during, 'p99Ms') / before.p99Ms, ''),
     atLeast('rate during, as a fraction of before', median(during, 'rate') / before.rate, RATE_RATIO_MIN, ''),
     atMost('failed operations of ordinary clients', sum('failures'), 0, ''),
-    shown('rate of the greedy client during', median(during, 'greedyRate'), '/s'),
-    shown('failed operations of the greedy client', sum('greedyFailures'), ''),
+    reportOnly('rate of the greedy client during', median(during, 'greedyRate'), '/s'),
+    reportOnly('failed operations of the greedy client', sum('greedyFailures'), ''),
   ]
 }

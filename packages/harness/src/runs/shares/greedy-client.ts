@@ -1,9 +1,9 @@
 // The client of the run `shares` that asks as fast as it can. It has a process of its own.
 import { setPriority } from 'node:os'
-import { type KeyValues, openConnections, type Target } from './connections.ts'
+import { type KeyValueClient, openConnections, type Target } from './connections.ts'
 import type { Load } from './loads.ts'
 
-export type GreedyOrder =
+export type GreedyCommand =
   | { readonly do: 'join'; readonly target: Target; readonly load: Load; readonly nice: number }
   /** Begins operations for so long, and waits for the last answer. */
   | { readonly do: 'ask'; readonly seconds: number }
@@ -15,9 +15,9 @@ export interface GreedyResult {
 }
 
 export class GreedyClient {
-  #joined: { connections: readonly KeyValues[]; keys: readonly string[]; load: Load } | null = null
+  #joined: { connections: readonly KeyValueClient[]; keys: readonly string[]; load: Load } | null = null
 
-  async execute(order: GreedyOrder): Promise<GreedyResult> {
+  async execute(order: GreedyCommand): Promise<GreedyResult> {
     if (order.do === 'ask') return this.#flood(order.seconds)
     const { target, load, nice } = order
     setPriority(nice)
@@ -32,15 +32,15 @@ export class GreedyClient {
     const isRead = (instead ?? load.operation) === 'get'
     const value = 'x'.repeat(load.valueBytes)
     const startMs = performance.now()
-    let [begun, failures] = [0, 0]
-    const repeat = async (connection: KeyValues): Promise<void> => {
+    let [started, failures] = [0, 0]
+    const repeat = async (connection: KeyValueClient): Promise<void> => {
       do {
-        const key = keys[begun++ % keys.length] ?? ''
+        const key = keys[started++ % keys.length] ?? ''
         await (isRead ? connection.get(key) : connection.set(key, value)).catch(() => (failures += 1))
       } while (performance.now() - startMs < 1_000 * seconds)
     }
     const loops = { length: load.inFlight / connections.length }
     await Promise.all(connections.flatMap((connection) => Array.from(loops, () => repeat(connection))))
-    return { operations: begun - failures, failures, seconds: (performance.now() - startMs) / 1_000 }
+    return { operations: started - failures, failures, seconds: (performance.now() - startMs) / 1_000 }
   }
 }

@@ -12,7 +12,7 @@ export interface Load {
   /** The greedy client has another token than the ordinary ones. */
   readonly hasOwnToken: boolean
   /** The ordinary clients use only a shard that another node leads, which feels the greedy client as a follower. */
-  readonly isApart: boolean
+  readonly hasSeparateLeader: boolean
 }
 
 const writes: Load = {
@@ -23,7 +23,7 @@ const writes: Load = {
   connections: 1,
   isRedis: false,
   hasOwnToken: false,
-  isApart: false,
+  hasSeparateLeader: false,
 }
 
 export const loads: Readonly<Record<string, Load>> = {
@@ -39,5 +39,5 @@ export const loads: Readonly<Record<string, Load>> = {
     connections: 50,
     hasOwnToken: true,
   },
-  follower: { ...writes, about: '20,000 writes at another leader', isApart: true },
+  follower: { ...writes, about: '20,000 writes at another leader', hasSeparateLeader: true },
 }

@@ -2,12 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { percentile } from '../../trial/percentile.ts'
 import { timed } from '../near/clients.ts'
-import type { KeyValues } from './connections.ts'
+import type { KeyValueClient } from './connections.ts'
 
 export const ORDINARY_CLIENTS = 10
 const VALUE = 'x'.repeat(100)
 
-export interface Served {
+export interface LatencyStats {
   readonly p50Ms: number
   readonly p99Ms: number
   /** Operations a second that succeeded, up to the last answer. */
@@ -23,7 +23,10 @@ export interface SteadyLoad {
 }
 
 /** Reads and writes in turns. An operation begins at its time even if earlier ones have not ended, so that a stall counts for all that it hits. */
-export async function runSteadyLoad(clients: readonly KeyValues[], load: SteadyLoad): Promise<Served> {
+export async function runSteadyLoad(
+  clients: readonly KeyValueClient[],
+  load: SteadyLoad,
+): Promise<LatencyStats> {
   const { keys, rate, seconds } = load
   const startMs = performance.now()
   const operations: Promise<number>[] = []

@@ -9,21 +9,29 @@ import path from 'node:path'
 import { checkRun } from '../../command/check-run.ts'
 import { amount, count, text, toggle } from '../../command/flags.ts'
 import type { NamedRun } from '../../command/named-run.ts'
-import { OrderedProcess } from '../../process/ordered-process.ts'
-import { HarnessUsageError } from '../../process/refusal.ts'
+import { RpcChildProcess } from '../../process/rpc-child-process.ts'
+import { HarnessUsageError } from '../../process/errors.ts'
 import { printLine } from '../../process/report.ts'
 import { pairedRatio } from '../../trial/paired-ratio.ts'
 import { percentile } from '../../trial/percentile.ts'
-import { atLeast, type Figure, formatFigures, missesOf, shown, speed, written } from '../near/figure.ts'
-import { Audience, type AudienceOrder } from './audience.ts'
-import { WatchBenchCluster } from './site.ts'
+import {
+  atLeast,
+  type Stat,
+  formatStats,
+  missedTargets,
+  reportOnly,
+  advisory,
+  formatQuantity,
+} from '../near/stat.ts'
+import { WatcherPool, type WatcherCommand } from './watcher-pool.ts'
+import { WatchBenchCluster } from './cluster.ts'
 
 const PROBES = 10
 const OTHER_SHARD_RATIO_MIN = 0.95
 /** The rate of a new cluster doubles during its first ten seconds of load. */
 const WARM_SECONDS = 15
 
-interface Sizes {
+interface RunOptions {
   readonly watchers: number
   readonly rounds: number
   readonly pairs: number
@@ -31,14 +39,14 @@ interface Sizes {
   readonly writers: number
 }
 
-interface Stage {
+interface WatchFixture {
   readonly watched: WatchBenchCluster
   readonly plain: WatchBenchCluster
-  readonly crowd: OrderedProcess<AudienceOrder, number[]>
-  readonly probes: Audience
+  readonly crowd: RpcChildProcess<WatcherCommand, number[]>
+  readonly probes: WatcherPool
 }
 
-export const watchFigures: NamedRun = checkRun({
+export const watchBenchmark: NamedRun = checkRun({
   name: 'watch',
   about: 'measure many watchers of one prefix: CPU per event, delivery delay, and impact on another shard',
   flags: {
@@ -55,33 +63,34 @@ export const watchFigures: NamedRun = checkRun({
     const rates = listed.split(',').map(Number)
     if (!rates.every((rate) => rate > 0))
       throw new HarnessUsageError(`--rates must be positive numbers, got "${listed}"`)
-    const stage: Stage = {
+    const fixture: WatchFixture = {
       watched: await WatchBenchCluster.start(path.join(directory, 'watched'), apart),
       plain: await WatchBenchCluster.start(path.join(directory, 'plain'), apart),
-      crowd: new OrderedProcess(new URL('../../main-watch-crowd.js', import.meta.url)),
-      probes: new Audience(),
+      crowd: new RpcChildProcess(new URL('../../main-watch-crowd.js', import.meta.url)),
+      probes: new WatcherPool(),
     }
     const misses: string[] = []
     try {
-      await join(stage, sizes.watchers)
-      for (const site of [stage.watched, stage.plain]) await site.writeOtherShard(sizes.writers, WARM_SECONDS)
+      await join(fixture, sizes.watchers)
+      for (const site of [fixture.watched, fixture.plain])
+        await site.writeOtherShard(sizes.writers, WARM_SECONDS)
       for (const rate of rates) {
-        const figures = [
-          ...(await measureDelivery(stage, rate, sizes)),
-          ...(await measureOtherShard(stage, rate, sizes)),
+        const stats = [
+          ...(await measureDelivery(fixture, rate, sizes)),
+          ...(await measureOtherShard(fixture, rate, sizes)),
         ]
-        printLine(`${formatFigures(`${sizes.watchers} watchers, ${rate} changes a second`, figures)}\n`)
-        misses.push(...missesOf(figures).map((miss) => `at ${rate} changes a second, ${miss}`))
+        printLine(`${formatStats(`${sizes.watchers} watchers, ${rate} changes a second`, stats)}\n`)
+        misses.push(...missedTargets(stats).map((miss) => `at ${rate} changes a second, ${miss}`))
       }
     } finally {
-      await Promise.all([stage.crowd.kill(), stage.probes.close()])
-      await Promise.all([stage.watched.end(), stage.plain.end()])
+      await Promise.all([fixture.crowd.kill(), fixture.probes.close()])
+      await Promise.all([fixture.watched.end(), fixture.plain.end()])
     }
     return misses
   },
 })
 
-async function join({ watched, crowd, probes }: Stage, watchers: number): Promise<void> {
+async function join({ watched, crowd, probes }: WatchFixture, watchers: number): Promise<void> {
   const { endpoints } = watched.cluster
   for (let probe = 0; probe < PROBES; probe += 1) {
     await crowd.request({ do: 'join', endpoints, clients: Math.ceil((watchers - probe) / PROBES) - 1 })
@@ -91,7 +100,7 @@ async function join({ watched, crowd, probes }: Stage, watchers: number): Promis
 
 /** Changes watched keys for one round, and resolves when every watcher has them all. `beside` runs for as long as the changes. */
 async function round<Beside>(
-  { watched, crowd, probes }: Stage,
+  { watched, crowd, probes }: WatchFixture,
   { rate, seconds, isCrowdStopped }: { rate: number; seconds: number; isCrowdStopped: boolean },
   beside?: () => Promise<Beside>,
 ) {
@@ -103,23 +112,27 @@ async function round<Beside>(
   return { writeMs, result, probeDelays, crowdDelays: await crowd.request(order) }
 }
 
-async function measureDelivery(stage: Stage, rate: number, { rounds, seconds }: Sizes): Promise<Figure[]> {
-  const { watched, plain } = stage
+async function measureDelivery(
+  fixture: WatchFixture,
+  rate: number,
+  { rounds, seconds }: RunOptions,
+): Promise<Stat[]> {
+  const { watched, plain } = fixture
   const stopped = []
   for (let index = 0; index < rounds; index += 1)
-    stopped.push(await round(stage, { rate, seconds, isCrowdStopped: true }))
+    stopped.push(await round(fixture, { rate, seconds, isCrowdStopped: true }))
 
   // The CPU is taken while the crowd reads, because waking a reader costs the sender something.
   const length = rounds * seconds
   const before = { watched: watched.cpuMs(), plain: plain.cpuMs() }
-  const running = await round(stage, { rate, seconds: length, isCrowdStopped: false }, () =>
+  const running = await round(fixture, { rate, seconds: length, isCrowdStopped: false }, () =>
     plain.change(rate, length),
   )
   const cpuMs = watched.cpuMs() - before.watched - (plain.cpuMs() - before.plain)
   const delays = [...running.probeDelays, ...running.crowdDelays]
   return [
-    shown('CPU of the leader for each delivered change', (1_000 * cpuMs) / delays.length, 'µs'),
-    shown('CPU of the leader for all watchers', cpuMs / (10 * length), '% of a core'),
+    reportOnly('CPU of the leader for each delivered change', (1_000 * cpuMs) / delays.length, 'µs'),
+    reportOnly('CPU of the leader for all watchers', cpuMs / (10 * length), '% of a core'),
     ...percentiles(
       'from the call of `set` to its answer',
       stopped.flatMap(({ writeMs }) => writeMs),
@@ -132,39 +145,42 @@ async function measureDelivery(stage: Stage, rate: number, { rounds, seconds }: 
   ]
 }
 
-const percentiles = (what: string, times: readonly number[]): Figure[] =>
-  [50, 99].map((percent) => shown(`${what}, p${percent}`, percentile(times, percent / 100), 'ms'))
+const percentiles = (what: string, times: readonly number[]): Stat[] =>
+  [50, 99].map((percent) => reportOnly(`${what}, p${percent}`, percentile(times, percent / 100), 'ms'))
 
 async function measureOtherShard(
-  stage: Stage,
+  fixture: WatchFixture,
   rate: number,
-  { pairs, seconds, writers }: Sizes,
-): Promise<Figure[]> {
-  const { watched, plain } = stage
+  { pairs, seconds, writers }: RunOptions,
+): Promise<Stat[]> {
+  const { watched, plain } = fixture
   const [beside, alone]: [number[], number[]] = [[], []]
   const sides = [
     async () => {
       const write = (): Promise<number> => watched.writeOtherShard(writers, seconds)
-      beside.push((await round(stage, { rate, seconds, isCrowdStopped: true }, write)).result ?? NaN)
+      beside.push((await round(fixture, { rate, seconds, isCrowdStopped: true }, write)).result ?? NaN)
     },
     async () => {
-      stage.crowd.signal('SIGSTOP')
+      fixture.crowd.signal('SIGSTOP')
       const [writes] = await Promise.all([
         plain.writeOtherShard(writers, seconds),
         plain.change(rate, seconds),
       ])
-      stage.crowd.signal('SIGCONT')
+      fixture.crowd.signal('SIGCONT')
       alone.push(writes)
     },
   ]
   // The order changes with each pair, so that a drift of the machine hits both sides.
   for (let index = 0; index < pairs; index += 1)
     for (const side of index % 2 === 0 ? sides : sides.toReversed()) await side()
-  const { mean, least, most } = pairedRatio(beside.map((writes, index) => [writes, alone[index] ?? NaN]))
+  const { mean, min, max } = pairedRatio(beside.map((writes, index) => [writes, alone[index] ?? NaN]))
   return [
-    shown('writes to another shard', percentile(beside, 0.5), '/s'),
-    shown('writes to another shard without watchers', percentile(alone, 0.5), '/s'),
-    speed(atLeast('rate with watchers relative to without', mean, OTHER_SHARD_RATIO_MIN, '')),
-    { what: 'its 95 % confidence interval', seen: `${written(least, '')} to ${written(most, '')}` },
+    reportOnly('writes to another shard', percentile(beside, 0.5), '/s'),
+    reportOnly('writes to another shard without watchers', percentile(alone, 0.5), '/s'),
+    advisory(atLeast('rate with watchers relative to without', mean, OTHER_SHARD_RATIO_MIN, '')),
+    {
+      what: 'its 95 % confidence interval',
+      seen: `${formatQuantity(min, '')} to ${formatQuantity(max, '')}`,
+    },
   ]
 }

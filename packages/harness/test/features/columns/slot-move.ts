@@ -1,6 +1,6 @@
 // Every key moves to another shard: first all keys of shard 1 to shard 2, and then all to shard 1.
 import { expect, vi } from 'vitest'
-import { settleShards } from '../../../src/runs/settle-shards.ts'
+import { applyShardChange } from '../../../src/runs/apply-shard-change.ts'
 import { slotsOf } from '../../../src/workload/key-slots.ts'
 import { TIMEOUT_MS } from '../app.ts'
 import type { Column } from '../column.ts'
@@ -15,7 +15,7 @@ export const slotMove: Column = {
     const keys = scenario.rows.map(({ prefix }) => prefix)
     for (const { key } of await app.keys()) keys.push(key)
     const slots = slotsOf(keys)
-    for (const to of [2, 1]) await settleShards(app.cache, { do: 'move', to, slots })
+    for (const to of [2, 1]) await applyShardChange(app.cache, { do: 'move', to, slots })
     const owners = (): Set<unknown> => new Set(slots.map((slot) => app.cache.shardMap().slots[slot]))
     await vi.waitFor(() => expect(owners()).toEqual(new Set([1])), TIMEOUT_MS)
     return () => app

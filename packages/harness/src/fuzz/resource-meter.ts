@@ -1,0 +1,77 @@
+// Measures one input at a time. A second thread samples memory and time, because the input may never give the main thread back.
+import { once } from 'node:events'
+import { Worker } from 'node:worker_threads'
+import type { Usage } from './caps.ts'
+
+export const SAMPLE_MS = 5
+
+export interface Sample {
+  readonly cpuMs: number
+  readonly clockMs: number
+  readonly residentBytes: number
+}
+
+export interface WatchdogData {
+  readonly caps: Usage
+  /** Shared with the main thread: the highest resident bytes since the input began. */
+  readonly peak: Float64Array
+}
+
+/** Both threads read the same counters of the process. */
+export function sample(): Sample {
+  const { user, system } = process.cpuUsage()
+  return {
+    cpuMs: (user + system) / 1_000,
+    clockMs: Number(process.hrtime.bigint()) / 1e6,
+    residentBytes: process.memoryUsage.rss(),
+  }
+}
+
+/** The garbage collector has threads of its own, so the CPU time of the process may exceed the time on the clock. */
+const busyMs = (from: Sample, to: Sample): number =>
+  Math.min(to.cpuMs - from.cpuMs, to.clockMs - from.clockMs)
+
+export const usageBetween = (from: Sample, to: Sample): Usage => ({
+  cpuMs: busyMs(from, to),
+  blockedMs: 0,
+  memoryBytes: to.residentBytes - from.residentBytes,
+  elapsedMs: to.clockMs - from.clockMs,
+})
+
+export class ResourceMeter {
+  readonly #watchdog: Worker
+  readonly #peak = new Float64Array(new SharedArrayBuffer(Float64Array.BYTES_PER_ELEMENT))
+
+  private constructor(caps: Usage) {
+    const workerData: WatchdogData = { caps, peak: this.#peak }
+    this.#watchdog = new Worker(new URL('../main-fuzz-watchdog.js', import.meta.url), { workerData })
+  }
+
+  static async start(caps: Usage): Promise<ResourceMeter> {
+    const meter = new ResourceMeter(caps)
+    await once(meter.#watchdog, 'message')
+    return meter
+  }
+
+  async measure<Result>(work: () => Promise<Result>): Promise<{ result: Result; usage: Usage }> {
+    const start = sample()
+    let [turn, blockedMs] = [start, 0]
+    const noteTurn = (): void => {
+      const now = sample()
+      blockedMs = Math.max(blockedMs, busyMs(turn, now))
+      turn = now
+    }
+    const turns = setInterval(noteTurn, SAMPLE_MS)
+    this.#peak[0] = 0
+    this.#watchdog.postMessage(start, [])
+    try {
+      const result = await work()
+      noteTurn()
+      const residentBytes = Math.max(start.residentBytes, turn.residentBytes, this.#peak[0])
+      return { result, usage: { ...usageBetween(start, { ...turn, residentBytes }), blockedMs } }
+    } finally {
+      this.#watchdog.postMessage(null, [])
+      clearInterval(turns)
+    }
+  }
+}

@@ -1,0 +1,39 @@
+// A child process of the harness that carries out one order at a time, and can be stopped and killed.
+import { type ChildProcess, fork } from 'node:child_process'
+import { once } from 'node:events'
+import { killAtExit } from './restartable-process.ts'
+
+export class RpcChildProcess<Command extends { readonly do: string }, Answer> {
+  readonly #child: ChildProcess
+  readonly #exit: Promise<unknown>
+
+  /** `main` is a module that calls `serveCommands`. */
+  constructor(main: URL) {
+    this.#child = fork(main)
+    this.#exit = once(this.#child, 'exit')
+    killAtExit(this.#child)
+  }
+
+  /** Resolves when the order is carried out. */
+  async request(command: Command): Promise<Answer> {
+    this.#child.send(command)
+    const answer = await Promise.race([once(this.#child, 'message'), this.#exit.then(() => null)])
+    if (answer === null) throw new Error(`a child process exited during "${command.do}"`)
+    return answer[0] as Answer
+  }
+
+  signal(name: 'SIGSTOP' | 'SIGCONT' | 'SIGKILL'): void {
+    this.#child.kill(name)
+  }
+
+  async kill(): Promise<void> {
+    this.signal('SIGKILL')
+    await this.#exit
+  }
+}
+
+/** Runs in the child. A failure ends the process, and so does the end of the harness. */
+export function serveCommands(execute: (command: never) => Promise<unknown>): void {
+  process.on('message', (command) => void execute(command as never).then((answer) => process.send?.(answer)))
+  process.on('disconnect', () => process.exit(0))
+}

@@ -1,0 +1,61 @@
+// The clusters of the run `near`, and what its parts have in common.
+import type { NodeStatus } from '@quorate/node'
+import { mkdirSync } from 'node:fs'
+import path from 'node:path'
+import { QuorateCluster } from '../../store/quorate-cluster.ts'
+import { NearBenchClient, TIMEOUT_MS } from './clients.ts'
+
+/** The clusters have one shard, so that one fault hits every key. */
+export const SHARD = 1
+
+export interface RunOptions {
+  readonly rounds: number
+  readonly seconds: number
+  readonly keys: number
+  readonly programs: number
+  readonly writeSeconds: number
+}
+
+export class NearBenchClusters {
+  readonly #directory: string
+  readonly #clusters = new Map<boolean, QuorateCluster>()
+
+  constructor(directory: string) {
+    this.#directory = directory
+  }
+
+  /** Returns the cluster for clients with near caches, or the cluster that never sees a near cache. The first call starts it. */
+  async cluster(isNear: boolean): Promise<QuorateCluster> {
+    const known = this.#clusters.get(isNear)
+    if (known !== undefined) return known
+    const directory = path.join(this.#directory, isNear ? 'near' : 'plain')
+    mkdirSync(directory)
+    const cluster = await QuorateCluster.open({ nodes: 3, shards: 1, directory })
+    this.#clusters.set(isNear, cluster)
+    await cluster.start(2 * TIMEOUT_MS)
+    if (isNear) {
+      // The first near cache raises the cluster's level, which no measurement should pay for.
+      const first = await NearBenchClient.open(cluster.endpoints)
+      await first.readUntilCached('first')
+      await first.cache.close()
+    }
+    return cluster
+  }
+
+  async end(): Promise<void> {
+    for (const cluster of this.#clusters.values()) await cluster.kill()
+  }
+}
+
+/** Sums a count over all nodes. */
+export async function countOf(
+  cluster: QuorateCluster,
+  count: (status: NodeStatus) => number | undefined,
+): Promise<number> {
+  const statuses = await cluster.waitFor(
+    'every node answers',
+    TIMEOUT_MS,
+    ({ length }) => length === cluster.machines.length,
+  )
+  return statuses.reduce((sum, status) => sum + (count(status) ?? 0), 0)
+}

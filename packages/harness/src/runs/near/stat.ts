@@ -1,0 +1,50 @@
+// A measured figure, beside its target.
+import { formatTable } from '../../process/table.ts'
+
+export interface Stat {
+  readonly what: string
+  readonly seen: string
+  /** Absent for a figure that is only shown. */
+  readonly target?: { readonly expected: string; readonly isMet: boolean }
+  /** A figure of speed depends on the machine, so a run prints its miss but does not fail for it. */
+  readonly isAdvisory?: boolean
+}
+
+/** Formats a number with three digits or all of its whole ones, and its unit. */
+export function formatQuantity(value: number, unit: string): string {
+  const digits = value >= 100 ? { maximumFractionDigits: 0 } : { maximumSignificantDigits: 3 }
+  return `${value.toLocaleString('en', digits)} ${unit}`.trimEnd()
+}
+
+export const reportOnly = (what: string, value: number, unit: string): Stat => ({
+  what,
+  seen: formatQuantity(value, unit),
+})
+
+export const atLeast = (what: string, value: number, min: number, unit: string): Stat => ({
+  ...reportOnly(what, value, unit),
+  target: { expected: `at least ${formatQuantity(min, unit)}`, isMet: value >= min },
+})
+
+export const atMost = (what: string, value: number, max: number, unit: string): Stat => ({
+  ...reportOnly(what, value, unit),
+  target: { expected: `at most ${formatQuantity(max, unit)}`, isMet: value <= max },
+})
+
+export const advisory = (stat: Stat): Stat => ({ ...stat, isAdvisory: true })
+
+export function formatStats(title: string, stats: readonly Stat[]): string {
+  const rows = stats.map(({ what, seen, target, isAdvisory }) => [
+    what,
+    seen,
+    target?.expected ?? '',
+    target?.isMet === false ? (isAdvisory === true ? 'missed (not enforced)' : 'MISSED') : '',
+  ])
+  return formatTable([title, 'seen', 'asked', ''], rows)
+}
+
+/** Returns a sentence for each figure that misses its target and fails the run. */
+export const missedTargets = (stats: readonly Stat[]): string[] =>
+  stats.flatMap(({ what, seen, target, isAdvisory }) =>
+    target?.isMet === false && isAdvisory !== true ? [`${what}: ${seen}, expected ${target.expected}`] : [],
+  )

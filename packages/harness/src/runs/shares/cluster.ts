@@ -1,0 +1,81 @@
+// A cluster of the run `shares`, of one build. It asks for tokens, n2 leads its last shard, and n1 leads all others.
+import { connect } from '@quorate/client'
+import { encodeKey, slotOf } from '@quorate/protocol'
+import { randomBytes } from 'node:crypto'
+import { mkdirSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { waitFor } from '../../lab/wait-for.ts'
+import { cpuMsOf } from '../../process/cpu-time.ts'
+import { QuorateCluster } from '../../store/quorate-cluster.ts'
+import { dataDirectoryOf } from '../../store/quorate-serve.ts'
+import { TIMEOUT_MS } from '../near/clients.ts'
+import type { Target } from './connections.ts'
+import type { Load } from './loads.ts'
+
+const SHARDS = 8
+const KEYS = 1_000
+/** Nodes are idle if together they use at most a tenth of a core for a second. */
+const IDLE = { spanMs: 1_000, cpuMs: 100, timeoutMs: 60_000 }
+
+export interface FairnessCluster {
+  /** Returns where the greedy client or the ordinary ones connect under this load. */
+  targetOf(who: 'greedy' | 'ordinary', load: Load): Target
+  /** The CPU time of the three nodes so far. */
+  cpuMs(): number
+  /** Waits until the nodes have done what an earlier load left behind, such as checkpoints and compactions. */
+  untilIdle(): Promise<void>
+  end(): Promise<void>
+}
+
+/** `launcher` is `bin/quorate.js` of another build. */
+export async function startFairnessCluster(directory: string, launcher?: string): Promise<FairnessCluster> {
+  mkdirSync(directory)
+  const admin = { token: randomBytes(32).toString('base64url'), timeout: TIMEOUT_MS }
+  const cluster = await QuorateCluster.open({
+    nodes: 3,
+    shards: SHARDS,
+    directory,
+    launcher,
+    extraPorts: ['redis'],
+    observer: admin,
+    flags: (machine) => ({ 'balance-leaders-ms': 0, tokens: true, redis: machine.address('redis').listen }),
+  })
+  for (const data of cluster.machines.map(dataDirectoryOf)) {
+    mkdirSync(data, { recursive: true })
+    writeFileSync(path.join(data, 'admin-token'), admin.token)
+  }
+  await cluster.start(2 * TIMEOUT_MS)
+  const cache = await connect(cluster.endpoints, admin)
+  const shop = await cache.admin.createToken('shop', { rights: ['read', 'write'] })
+  const batch = await cache.admin.createToken('batch', { rights: ['read', 'write'] })
+  for (const { id, shards } of await cluster.statuses())
+    for (const { group, role } of shards)
+      if (group > 0 && role !== 'leader' && id === (group === SHARDS ? 'n2' : 'n1'))
+        await cache.admin.transferLeader(group, id)
+  const { slots } = cache.shardMap()
+  await cache.close()
+  const pids = (await cluster.statuses()).map(({ pid }) => pid)
+  return {
+    targetOf: (who, { isRedis, hasOwnToken, hasSeparateLeader }) => ({
+      endpoints: cluster.endpoints,
+      redis: isRedis ? cluster.machine('n1').address('redis').listen : null,
+      token: who === 'greedy' && hasOwnToken ? batch : shop,
+      keys: Array.from({ length: KEYS }, (_, index) => `${who}:${index}`).filter(
+        (key) => !hasSeparateLeader || (slots[slotOf(encodeKey(key))] === SHARDS) === (who === 'ordinary'),
+      ),
+    }),
+    cpuMs: () => cpuMsOf(pids),
+    untilIdle: () => untilIdle(pids),
+    end: () => cluster.kill(),
+  }
+}
+
+async function untilIdle(pids: readonly number[]): Promise<void> {
+  const isIdle = await waitFor(async () => {
+    const beforeMs = cpuMsOf(pids)
+    await sleep(IDLE.spanMs)
+    return cpuMsOf(pids) - beforeMs <= IDLE.cpuMs ? true : null
+  }, IDLE.timeoutMs)
+  if (isIdle === null) throw new Error(`the nodes are still busy ${IDLE.timeoutMs} ms after the last request`)
+}

@@ -1,0 +1,102 @@
+// A cluster of the run `watch`, with its writers. Watched keys change in one shard, and the other shard takes as many writes as it can.
+import { type Cache, connect } from '@quorate/client'
+import type { NodeStatus } from '@quorate/node'
+import { encodeKey, slotOf } from '@quorate/protocol'
+import { mkdirSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { cpuMsOf } from '../../process/cpu-time.ts'
+import { QuorateCluster } from '../../store/quorate-cluster.ts'
+import { TIMEOUT_MS, timed } from '../near/clients.ts'
+import { PREFIX, stampedValue } from './watcher-pool.ts'
+
+const WATCHED_SHARD = 1
+const OTHER_SHARD = 2
+/** About half of them fall to each shard. */
+const KEYS = 2_000
+const VALUE = 'x'.repeat(100)
+
+export class WatchBenchCluster {
+  readonly cluster: QuorateCluster
+  readonly #cache: Cache
+  /** The process that leads the watched shard. */
+  readonly #pid: number
+  readonly #watched: readonly string[]
+  readonly #other: readonly string[]
+
+  private constructor(cluster: QuorateCluster, cache: Cache, pid: number) {
+    this.cluster = cluster
+    this.#cache = cache
+    this.#pid = pid
+    const { slots } = cache.shardMap()
+    const keysIn = (shard: number, prefix: string): string[] =>
+      Array.from({ length: KEYS }, (_, index) => prefix + index).filter(
+        (key) => slots[slotOf(encodeKey(key))] === shard,
+      )
+    this.#watched = keysIn(WATCHED_SHARD, PREFIX)
+    this.#other = keysIn(OTHER_SHARD, 'other:')
+  }
+
+  /** One node leads both shards, as in any cluster that is not busy, unless `hasSeparateLeader`. */
+  static async start(directory: string, hasSeparateLeader: boolean): Promise<WatchBenchCluster> {
+    mkdirSync(directory)
+    const cluster = await QuorateCluster.open({
+      nodes: 3,
+      shards: 2,
+      directory,
+      flags: { 'balance-leaders-ms': 0 },
+    })
+    await cluster.start(2 * TIMEOUT_MS)
+    const cache = await connect(cluster.endpoints, { timeout: TIMEOUT_MS })
+    const lead = async (shard: number, node: string): Promise<number> => {
+      const leaderIn = (statuses: readonly NodeStatus[]) =>
+        statuses.find(
+          ({ id, shards }) =>
+            id === node && shards.some(({ group, role }) => group === shard && role === 'leader'),
+        )
+      if (leaderIn(await cluster.statuses()) === undefined) await cache.admin.transferLeader(shard, node)
+      const statuses = await cluster.waitFor(
+        `${node} leads shard ${shard}`,
+        TIMEOUT_MS,
+        (all) => leaderIn(all) !== undefined,
+      )
+      return leaderIn(statuses)?.pid ?? NaN
+    }
+    await lead(OTHER_SHARD, hasSeparateLeader ? 'n2' : 'n1')
+    return new WatchBenchCluster(cluster, cache, await lead(WATCHED_SHARD, 'n1'))
+  }
+
+  cpuMs(): number {
+    return cpuMsOf([this.#pid])
+  }
+
+  /** Changes watched keys at a steady rate, whether earlier writes have ended or not. Resolves with the time of each write, ms. */
+  async change(rate: number, seconds: number): Promise<number[]> {
+    const startMs = performance.now()
+    const writes: Promise<number>[] = []
+    for (let index = 0; index < Math.ceil(rate * seconds); index += 1) {
+      const key = this.#watched[index % this.#watched.length] ?? PREFIX
+      writes.push(timed(() => this.#cache.set(key, stampedValue())))
+      await sleep(Math.max(0, startMs + ((index + 1) * 1_000) / rate - performance.now()))
+    }
+    return Promise.all(writes)
+  }
+
+  /** Keeps so many writes to the other shard under way, and resolves with the writes a second. */
+  async writeOtherShard(writers: number, seconds: number): Promise<number> {
+    const startMs = performance.now()
+    let writes = 0
+    const write = async (): Promise<void> => {
+      while (performance.now() - startMs < seconds * 1_000) {
+        writes += 1
+        await this.#cache.set(this.#other[writes % this.#other.length] ?? 'other', VALUE)
+      }
+    }
+    await Promise.all(Array.from({ length: writers }, write))
+    return (1_000 * writes) / (performance.now() - startMs)
+  }
+
+  async end(): Promise<void> {
+    await this.#cache.close()
+    await this.cluster.kill()
+  }
+}

@@ -1,0 +1,98 @@
+// What the simulator prints: the events of one run with a column per node, the result of a run, and the sums of many.
+import { describeOperation } from '../check/violation.ts'
+import { crashPointTable } from '../simulation/crash-points.ts'
+import type { SeedResult } from '../simulation/run-seed.ts'
+import type { TraceLine } from '../simulation/trace.ts'
+
+const COLUMN_WIDTH = 26
+/** `world` and as many nodes as a run can have; clients share one column. */
+const columns = ['world', 'n1', 'n2', 'n3', 'n4', 'n5'] as const
+
+export const eventHeader: string = [
+  '     time',
+  ...columns.map((name) => name.padEnd(COLUMN_WIDTH)),
+  'client',
+].join(' | ')
+
+/** Formats an event in the column of its process. A text wider than its column goes on to the right, so that nothing is cut off. */
+export function formatEvent({ timeMs, process, text }: TraceLine): string {
+  const time = (timeMs / 1000).toFixed(4).padStart(9)
+  const column = columns.findIndex((name) => name === process)
+  if (column < 0) return `${time} | ${' '.repeat((COLUMN_WIDTH + 3) * columns.length)}${process} ${text}`
+  return `${time} | ${' '.repeat((COLUMN_WIDTH + 3) * column)}${text}`
+}
+
+export function describeResult(result: SeedResult): string[] {
+  const { seed, plan, counts, violations, traceHash, events, simulatedMs, faults } = result
+  return [
+    `seed ${seed}: ${plan.nodes} nodes, ${plan.shards} shards, ${(simulatedMs / 1000).toFixed(1)} simulated s, ${events} events, ` +
+      `${counts.ok} ok, ${counts.fail} fail, ${counts.info} unknown`,
+    `  workloads ${JSON.stringify(result.workloads)}`,
+    `  faults ${JSON.stringify(faults)}`,
+    ...[...describeNear([result]), ...describeTally([result])].map((line) => `  ${line}`),
+    ...violations.flatMap(({ checker, message, operations }) => [
+      `  VIOLATION ${checker}: ${message}`,
+      ...operations.map((operation) => `    ${describeOperation(operation)}`),
+    ]),
+    `  trace ${traceHash}`,
+    violations.length === 0 ? `seed ${seed}: ok` : `seed ${seed}: ${violations.length} violations`,
+  ]
+}
+
+/** Sums up many runs: how much was simulated and checked, and which faults had an effect. */
+export function describeTotals(results: readonly SeedResult[], realSeconds: number): string[] {
+  const total = (value: (result: SeedResult) => number): number =>
+    results.reduce((sum, result) => sum + value(result), 0)
+  const simulatedSeconds = total(({ simulatedMs }) => simulatedMs) / 1000
+  const cpuSeconds = total(({ cpuMs }) => cpuMs) / 1000
+  return [
+    `runs ${results.length}, simulated ${simulatedSeconds.toFixed(0)} s in ${realSeconds.toFixed(0)} s: ` +
+      `${(simulatedSeconds / realSeconds).toFixed(1)} simulated seconds per real second, ` +
+      `${(simulatedSeconds / cpuSeconds).toFixed(1)} per CPU second`,
+    `events ${total(({ events }) => events)}, ${(total(({ events }) => events) / realSeconds).toFixed(0)} a second; ` +
+      `operations ${(total(({ counts }) => counts.ok) / realSeconds).toFixed(1)} a second`,
+    `faults ${sumByName(results.map(({ faults }) => faults))}`,
+    `operations checked ${total(({ counts }) => counts.ok)}, failed ${total(({ counts }) => counts.fail)}, ` +
+      `unknown ${total(({ counts }) => counts.info)}; state hashes compared ${total((result) => result.hashesCompared)}, ` +
+      `writes found on the disks ${total(({ durableJudged }) => durableJudged)}; ` +
+      `evictions ${total(({ evictions }) => evictions)}, slots moved ${total(({ slotsMoved }) => slotsMoved)}`,
+    `lease reads ${total(({ relaxed }) => relaxed.lease)}, stale reads ${total(({ relaxed }) => relaxed.stale)} ` +
+      `(${total(({ relaxed }) => relaxed.dated)} with an age); keys seen by scans ${total(({ scanned }) => scanned)}`,
+    ...describeNear(results),
+    ...describeTally(results),
+    `by workload: ${sumByName(results.map(({ workloads }) => workloads))}`,
+    ...(total(({ slotsMoved }) => slotsMoved) > 0
+      ? crashPointTable(results.map(({ crashPoints }) => crashPoints))
+      : []),
+  ]
+}
+
+/** Returns no line if none of the runs had near caches. */
+function describeNear(results: readonly SeedResult[]): string[] {
+  const near = results.filter(({ plan }) => plan.clientFaultPauseMsMean !== undefined)
+  if (near.length === 0) return []
+  const sum = (value: (result: SeedResult) => number): number =>
+    near.reduce((all, one) => all + value(one), 0)
+  const reads = `${sum(({ relaxed }) => relaxed.fromMemory)} of ${sum(({ relaxed }) => relaxed.lease)} lease reads from memory`
+  const line = `${reads}, ${sum(({ barrierWaits }) => barrierWaits)} answers waited for an invalidation`
+  if (results.length === 1) return [`near caches: ${line}`]
+  const hitRatio = Math.min(...near.map(({ relaxed }) => relaxed.fromMemory / Math.max(1, relaxed.lease)))
+  const waits = Math.min(...near.map(({ barrierWaits }) => barrierWaits))
+  return [
+    `near caches in ${near.length} runs: ${line}; minimum per run: ${Math.floor(100 * hitRatio)} % and ${waits}`,
+  ]
+}
+
+/** Returns no line if no workload has counted anything. */
+function describeTally(results: readonly SeedResult[]): string[] {
+  const tallies = results.map(({ tally }) => tally).filter((tally) => Object.keys(tally).length > 0)
+  return tallies.length === 0 ? [] : [sumByName(tallies)]
+}
+
+/** Adds up the counts of all runs: `crash 7, pause 3`. */
+function sumByName(runs: readonly Readonly<Record<string, number>>[]): string {
+  const sums = new Map<string, number>()
+  for (const [name, count] of runs.flatMap((counts) => Object.entries(counts)))
+    sums.set(name, (sums.get(name) ?? 0) + count)
+  return [...sums].map(([name, sum]) => `${name} ${sum}`).join(', ') || 'none'
+}

@@ -1,0 +1,164 @@
+// Checks the invariants that hold at every moment of every run, on nodes, wire, disks and answers.
+import { DurableQuorumChecker } from '../check/durable-quorum.ts'
+import type { Evictions } from '../check/evictions.ts'
+import { BarrierWaitCounter } from '../check/barrier-waits.ts'
+import { ReplicaProgress } from '../check/replica-progress.ts'
+import { SlotOwners } from '../check/slot-owners.ts'
+import { StateHashChecker } from '../check/state-hashes.ts'
+import type { Violation } from '../check/violation.ts'
+import { RaftSafetyChecker } from '../check/raft-safety.ts'
+import type { Operation } from '../workload/history.ts'
+import { slotsOf } from '../workload/key-slots.ts'
+import { keysOf, registerShape } from '../workload/plan.ts'
+import { type CrashPointCounts, CrashPoints } from './crash-points.ts'
+import { observeFrame, type ObservedMessage, readPeerFrame } from './observed-message.ts'
+import type { SimulatedCluster } from './simulated-cluster.ts'
+import type { SimulatedMachine } from './simulated-machine.ts'
+import type { RunPlan } from './swarm.ts'
+import type { World } from './world.ts'
+
+/** A group whose members change never has fewer copies than this. */
+const MEMBERS_MIN = 3
+
+/** A broken rule is broken again and again, so only the first violations are shown. */
+const SHOWN_MAX = 5
+
+const CHECK_INTERVAL_MS = 600
+/** A slot stands still for longer than that while it moves. */
+const MOVE_CHECK_INTERVAL_MS = 20
+
+export class InvariantMonitor {
+  readonly barrierWaits: BarrierWaitCounter = new BarrierWaitCounter()
+  readonly #world: World
+  readonly #cluster: SimulatedCluster
+  readonly #hashes = new StateHashChecker()
+  readonly #progress = new ReplicaProgress()
+  readonly #wire = new RaftSafetyChecker()
+  readonly #durable = new DurableQuorumChecker()
+  readonly #owners = new SlotOwners()
+  readonly #evictions: Evictions
+  readonly #crashPoints: CrashPoints
+  /** The slots of the workload's keys, if slots move. */
+  readonly #slots: readonly number[]
+  /** Whether members change, so that a group may have been smaller than it is now. */
+  readonly #changing: boolean
+  /** The quorum of each group. */
+  readonly #quorums = new Map<number, number>()
+
+  constructor(
+    world: World,
+    cluster: SimulatedCluster,
+    plan: RunPlan,
+    evictions: Evictions,
+    message?: (message: ObservedMessage) => void,
+  ) {
+    this.#world = world
+    this.#cluster = cluster
+    this.#evictions = evictions
+    this.#crashPoints = new CrashPoints(cluster)
+    if (plan.slotPauseMsMean !== undefined) world.nodeDying = (name) => this.#crashPoints.dying(name)
+    this.#slots = plan.slotPauseMsMean === undefined ? [] : slotsOf(keysOf(registerShape))
+    this.#changing = plan.faults.includes('members') || plan.operatorPauseMsMean !== undefined
+    // Looks at the node before a peer has told it anything.
+    world.nodeStarted = (name) => {
+      this.#progress.started(name)
+      const machine = cluster.machine(name)
+      const status = machine.status()
+      if (status === null) return
+      this.#progress.observe(status, !machine.damaged)
+      this.barrierWaits.observe(status)
+    }
+    world.logSynced = (machine, bytes) => this.#durable.synced(machine, bytes)
+    world.frameArrived = (from, to, bytes) => {
+      if (!isNode(from) || !isNode(to)) return
+      const frame = readPeerFrame(bytes, message === undefined ? 'messages' : 'all')
+      if (frame === null) return
+      if (frame.type === 'messages') for (const one of frame.messages) this.#wire.observe(one)
+      if (message !== undefined)
+        for (const one of observeFrame(world.time.nowMs, from, to, frame)) message(one)
+    }
+  }
+
+  /** How many states were compared with a counterpart, how many acknowledged writes were looked for on the disks, and how many slots moved. */
+  get compared(): { readonly hashes: number; readonly durable: number; readonly moved: number } {
+    return { hashes: this.#hashes.compared, durable: this.#durable.checkedWrites, moved: this.#owners.moved }
+  }
+
+  /** Counts the leaders that died, by the step of a move of slots. */
+  get crashPoints(): CrashPointCounts {
+    return this.#crashPoints.counts
+  }
+
+  get violations(): Violation[] {
+    return [this.#hashes, this.#progress, this.#wire, this.#durable, this.#owners].flatMap(({ violations }) =>
+      violations.slice(0, SHOWN_MAX),
+    )
+  }
+
+  /** Checks an answer that a client got at this moment. */
+  answered(operation: Operation): void {
+    if (operation.type === 'ok' && operation.shard !== null)
+      this.#durable.acknowledged(operation, this.#quorumOf(operation.shard))
+  }
+
+  /** Returns the quorum of the smallest configuration that may have committed what was just answered. */
+  #quorumOf(group: number): number {
+    const known = this.#quorums.get(group)
+    if (known !== undefined) return known
+    const replicas = this.#cluster
+      .statuses()
+      .flatMap(({ shards }) => shards.filter((one) => one.group === group))
+    const copies = this.#changing ? MEMBERS_MIN : Math.min(...replicas.map(({ voters }) => voters.length))
+    const quorum = Math.floor(copies / 2) + 1
+    // Perhaps no node of the group can be asked at this moment.
+    if (!Number.isFinite(quorum)) return Math.floor(MEMBERS_MIN / 2) + 1
+    this.#quorums.set(group, quorum)
+    return quorum
+  }
+
+  /** Looks at the nodes from now on. */
+  start(): void {
+    const movesSlots = this.#slots.length > 0
+    this.#every(CHECK_INTERVAL_MS, () => this.check(!movesSlots))
+    if (movesSlots) this.#every(MOVE_CHECK_INTERVAL_MS, () => this.#checkMoves())
+  }
+
+  #every(intervalMs: number, check: () => void): void {
+    check()
+    this.#world.process.schedule(intervalMs, 'observe', () => this.#every(intervalMs, check))
+  }
+
+  /** Checks every node. */
+  check(areSlotsSettled: boolean): void {
+    const clusters = new Set<string>()
+    for (const machine of this.#cluster.machines) {
+      const status = machine.status()
+      if (status === null) continue
+      this.#hashes.observe(status)
+      this.barrierWaits.observe(status)
+      this.#progress.observe(status, !machine.damaged)
+      // A shard that gives slots away, or takes full ones, is above its limit until it has evicted.
+      if (areSlotsSettled) this.#evictions.observe(status)
+      if (status.clusterId !== null) clusters.add(status.clusterId)
+      for (const slot of this.#slots)
+        for (const { group } of status.shards) this.#observe(machine, group, slot)
+    }
+    if (clusters.size > 1) this.#world.fail(`there is more than one cluster: ${[...clusters].join(' ')}`)
+  }
+
+  /** Asks both shards of every open move for the slots of the workload's keys. Costs little, so that it can be done often. */
+  #checkMoves(): void {
+    for (const machine of this.#cluster.machines)
+      for (const { from, to } of machine.slotMoves())
+        for (const slot of this.#slots) for (const group of [from, to]) this.#observe(machine, group, slot)
+  }
+
+  #observe(machine: SimulatedMachine, group: number, slot: number): void {
+    const owner = machine.slotOwner(group, slot)
+    if (owner !== null) this.#owners.observe(group, slot, owner)
+  }
+}
+
+function isNode(host: string): boolean {
+  return host.startsWith('n')
+}

@@ -1,0 +1,51 @@
+// An operator who looks at a healed cluster until it is as its plan says.
+import type { ClusterView } from '@quorate/protocol'
+import { placementProblems } from '../check/planned-placement.ts'
+import type { SimulatedCluster } from './simulated-cluster.ts'
+
+const POLL_MS = 500
+/** Looks in a row that must find nothing to do: a plan that undoes itself would rest for one of them. */
+const SETTLED_POLLS_MIN = 6
+
+export class PlanPoller {
+  readonly #cluster: SimulatedCluster
+  #settledPolls = 0
+  #refusals = 0
+  #problems: readonly string[] = ['no node has reported the plan']
+
+  constructor(cluster: SimulatedCluster) {
+    this.#cluster = cluster
+  }
+
+  get isSettled(): boolean {
+    return this.#settledPolls >= SETTLED_POLLS_MIN
+  }
+
+  get problems(): readonly string[] {
+    return this.#problems
+  }
+
+  /** Looks until the cluster is at rest. Lets replicas move again if somebody has paused that, however late his word has come. */
+  poll(): void {
+    if (this.isSettled) return
+    const running = this.#cluster.machines.filter((one) => one.running)
+    const machine = running[this.#refusals % running.length]
+    machine?.operate({ do: 'view' }, (answer) => {
+      // One that was removed belongs to no cluster, and cannot tell.
+      if (!answer.ok || answer.view === null) return void (this.#refusals += 1)
+      if (answer.view.paused) machine.operate({ do: 'change', change: { paused: false } }, () => {})
+      this.#judge(answer.view)
+    })
+    this.#cluster.world.process.schedule(POLL_MS, 'look', () => this.poll())
+  }
+
+  #judge(view: ClusterView): void {
+    const { machines } = this.#cluster
+    const broken = new Set(machines.filter(({ hasUsableDisk }) => !hasUsableDisk).map(({ name }) => name))
+    this.#problems = [
+      ...(view.paused ? ['the plan is paused'] : []),
+      ...placementProblems(view, this.#cluster.statuses(), broken),
+    ]
+    this.#settledPolls = this.#problems.length === 0 ? this.#settledPolls + 1 : 0
+  }
+}

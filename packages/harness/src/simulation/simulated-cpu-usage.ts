@@ -1,0 +1,29 @@
+// How busy a simulated machine is: for some seconds this much, then another amount. So leaders go together, and are spread again.
+import type { Effort } from '@quorate/runtime'
+import { SeededRandom } from './seeded-random.ts'
+
+const SPAN_MS = 5_000
+const CPUS = 4
+
+export function simulatedCpuUsage(seed: number, name: string, nowMs: () => number): Effort {
+  const random = new SeededRandom(seed, `${name}/effort`)
+  let [fromMs, busyMs, utilization] = [nowMs(), 0, 0]
+  const advance = (): void => {
+    for (let now = nowMs(); now > fromMs;) {
+      const untilMs = Math.min(now, (Math.floor(fromMs / SPAN_MS) + 1) * SPAN_MS)
+      busyMs += utilization * (untilMs - fromMs)
+      fromMs = untilMs
+      if (fromMs % SPAN_MS === 0) utilization = random.chance(0.5) ? 0 : random.next()
+    }
+  }
+  return {
+    busyMs: () => {
+      advance()
+      return busyMs
+    },
+    freeCpus: () => {
+      advance()
+      return CPUS * (1 - utilization)
+    },
+  }
+}
